@@ -7,6 +7,7 @@ namespace ActorEtcd.Persistence;
 internal static class DiskErrors
 {
     private const int InputOutput = 5;
+    private const int InvalidArgument = 22;
     private const int NoSpace = 28;
     private const int QuotaExceeded = 122;
     private const int WindowsCrc = unchecked((int)0x80070017);
@@ -19,6 +20,9 @@ internal static class DiskErrors
     public static bool IsDamage(Exception failure) =>
         failure is EndOfStreamException or FileNotFoundException
         || (failure is IOException && failure.HResult is InputOutput or WindowsCrc);
+
+    /// <summary>Whether the system refused the form of a call.</summary>
+    public static bool IsInvalidArgument(IOException failure) => failure.HResult == InvalidArgument;
 
     /// <summary>Whether a write failed because there was no room for it; what had been written before is untouched.</summary>
     public static bool IsNoSpace(Exception? failure) =>

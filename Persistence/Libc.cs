@@ -11,6 +11,15 @@ internal static partial class Libc
     private const int AdviseDontNeed = 4;
     private const int Interrupted = 4;
     private const int NotSupported = 95;
+    private const int SetStatusFlags = 4;
+
+    /// <summary><c>O_DIRECT</c>, whose number depends on the processor; 0 where it is not known.</summary>
+    private static int Direct => RuntimeInformation.ProcessArchitecture switch
+    {
+        Architecture.X64 => 0x4000,
+        Architecture.Arm64 => 0x10000,
+        _ => 0,
+    };
 
     /// <summary>Forces the file's data, and the metadata needed to read it back, to the device.</summary>
     public static void FlushData(SafeFileHandle file)
@@ -89,6 +98,19 @@ internal static partial class Libc
         }
     }
 
+    /// <summary>Lets reads and writes go straight to the device, in whole blocks; false where the file system cannot.</summary>
+    public static bool TryBypassCache(SafeFileHandle file) =>
+        OperatingSystem.IsLinux() && Direct != 0 && Fcntl(file, SetStatusFlags, Direct) == 0;
+
+    /// <summary>Ends what <see cref="TryBypassCache"/> began.</summary>
+    public static void UseCache(SafeFileHandle file)
+    {
+        if (Fcntl(file, SetStatusFlags, 0) != 0)
+        {
+            throw Failure("fcntl", null);
+        }
+    }
+
     private static void ThrowUnlessInterrupted(string call)
     {
         if (Marshal.GetLastPInvokeError() != Interrupted)
@@ -111,6 +133,9 @@ internal static partial class Libc
 
     [LibraryImport("libc", EntryPoint = "fallocate", SetLastError = true)]
     private static partial int Fallocate(SafeFileHandle file, int mode, long offset, long length);
+
+    [LibraryImport("libc", EntryPoint = "fcntl", SetLastError = true)]
+    private static partial int Fcntl(SafeFileHandle file, int command, int argument);
 
     [LibraryImport("libc", EntryPoint = "posix_fadvise")]
     private static partial int Fadvise(SafeFileHandle file, long offset, long length, int advice);

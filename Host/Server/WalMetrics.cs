@@ -12,12 +12,12 @@ internal sealed class WalMetrics(MetricRegistry registry, DiskSpace diskSpace, L
 
     private readonly Histogram _flush = registry.Histogram(
         "etcd_disk_wal_fsync_duration_seconds",
-        "How long flushes of the write-ahead log take.",
+        "How long flushes of the write-ahead log take, with the write before each.",
         Histogram.Exponential(0.001, 2, 14));
 
     private readonly Histogram _write = registry.Histogram(
         "etcd_disk_wal_write_duration_seconds",
-        "How long handing a batch of the write-ahead log to the system takes, before its flush.",
+        "How long writing a batch of the write-ahead log takes, before its flush.",
         Histogram.Exponential(0.001, 2, 14));
 
     // etcd tells this count as a gauge.

@@ -8,14 +8,26 @@ internal sealed class DiskFile(string path, FileMode mode) : IWalFile
     private readonly SafeFileHandle _handle = File.OpenHandle(
         path, mode, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
 
+    private DirectAppender? _appender;
+
     public long Length => RandomAccess.GetLength(_handle);
+
+    /// <summary>The file for calls that keep to no blocks, or change what the appender knows of it.</summary>
+    private SafeFileHandle Cached
+    {
+        get
+        {
+            _appender?.Pause();
+            return _handle;
+        }
+    }
 
     public int Read(Span<byte> destination, long offset)
     {
         var total = 0;
         while (total < destination.Length)
         {
-            var read = RandomAccess.Read(_handle, destination[total..], offset + total);
+            var read = RandomAccess.Read(Cached, destination[total..], offset + total);
             if (read == 0)
             {
                 break;
@@ -27,15 +39,28 @@ internal sealed class DiskFile(string path, FileMode mode) : IWalFile
         return total;
     }
 
-    public void Write(ReadOnlySpan<byte> source, long offset) => RandomAccess.Write(_handle, source, offset);
+    public void Write(ReadOnlySpan<byte> source, long offset) => RandomAccess.Write(Cached, source, offset);
 
-    public void Reserve(long length) => Libc.Reserve(_handle, length);
+    public void Append(ReadOnlySpan<byte> source, long offset)
+    {
+        _appender ??= new DirectAppender(_handle);
+        if (!_appender.TryAppend(source, offset))
+        {
+            Write(source, offset);
+        }
+    }
 
-    public void Truncate(long length) => RandomAccess.SetLength(_handle, length);
+    public void Reserve(long length) => Libc.Reserve(Cached, length);
+
+    public void Truncate(long length) => RandomAccess.SetLength(Cached, length);
 
     public void FlushData() => Libc.FlushData(_handle);
 
     public void FlushAll() => RandomAccess.FlushToDisk(_handle);
 
-    public void Dispose() => _handle.Dispose();
+    public void Dispose()
+    {
+        _handle.Dispose();
+        _appender?.Dispose();
+    }
 }

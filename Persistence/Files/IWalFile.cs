@@ -10,6 +10,9 @@ internal interface IWalFile : IDisposable
 
     void Write(ReadOnlySpan<byte> source, long offset);
 
+    /// <summary>A write that a flush follows, behind which the file has only zeros. It may wait for the device.</summary>
+    void Append(ReadOnlySpan<byte> source, long offset) => Write(source, offset);
+
     /// <summary>Reserves space up to the length; what was not written reads as zeros.</summary>
     void Reserve(long length);
 

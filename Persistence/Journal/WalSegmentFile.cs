@@ -97,8 +97,9 @@ internal sealed class WalSegmentFile : IDisposable
             position += size;
         }
 
-        Write(frames[written..]);
+        // The write counts too: it may be what waits for the device, and a slow disk must show in the time of flushes.
         var started = Stopwatch.GetTimestamp();
+        Write(frames[written..]);
         Flush(frames, isEnd: false);
         _options.Observer.Flushed(Stopwatch.GetElapsedTime(started), frames.Length, records);
         Tell(_prepared is null && _space != WalSpace.Enough ? WalSpace.Short : WalSpace.Enough, "its place is not reserved yet");
@@ -136,19 +137,19 @@ internal sealed class WalSegmentFile : IDisposable
         if (!frames.IsEmpty)
         {
             var started = Stopwatch.GetTimestamp();
-            Write(_file, frames, Offset);
+            Append(frames);
             _options.Observer.Written(Stopwatch.GetElapsedTime(started));
             Offset += frames.Length;
         }
     }
 
-    private void Write(IWalFile file, ReadOnlySpan<byte> bytes, long offset)
+    private void Append(ReadOnlySpan<byte> frames)
     {
         while (true)
         {
             try
             {
-                file.Write(bytes, offset);
+                _file.Append(frames, Offset);
                 return;
             }
             catch (IOException failure)

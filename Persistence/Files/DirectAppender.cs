@@ -1,0 +1,119 @@
+using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
+
+namespace ActorEtcd.Persistence.Files;
+
+/// <summary>
+/// Appends to the reserved space of a file past the system's cache, in whole blocks, so that the flush behind an append has as little
+/// to do as can be. The file gets the bytes that plain writes would give it: what the first block held before is written again, as the
+/// cache does with a page, and zeros follow the end.
+/// <para>
+/// The first write to a reserved block changes the file's metadata, which the flush has to write too: that doubles its time. So a small
+/// append that reaches such a block takes the zeros of the next ones along.
+/// </para>
+/// </summary>
+/// <param name="file">Used by one thread at a time.</param>
+internal sealed unsafe class DirectAppender(SafeFileHandle file) : IDisposable
+{
+    /// <summary>Places, lengths and addresses of direct writes are multiples of the device's block; this does for all usual ones.</summary>
+    public const int BlockBytes = 4096;
+
+    /// <summary>The longest write. Pages of the buffer that no write has needed take no memory.</summary>
+    public const int BytesMax = 1 << 20;
+
+    private const int ZerosAheadBytes = 128 << 10;
+
+    /// <summary>Larger appends would use the zeros up in a few steps, and have everything written twice for it.</summary>
+    private const int SmallBytesMax = ZerosAheadBytes / 8;
+
+    // Between two appends it begins with the bytes of the block in which the file's content ends.
+    private byte* _buffer;
+    private bool _isDirect;
+    private bool _isRefused;
+    private long _end;
+    private long _reservedEnd;
+    private long _touchedEnd;
+
+    private Span<byte> Buffer => new(_buffer, BytesMax);
+
+    /// <summary>False when the bytes have to go through the cache, after <see cref="Pause"/>.</summary>
+    /// <param name="offset">Where the file's content ends; only zeros follow.</param>
+    public bool TryAppend(ReadOnlySpan<byte> source, long offset)
+    {
+        var end = offset + source.Length;
+        var (from, to) = (BlockOf(offset), BlockOf(end + BlockBytes - 1));
+        if (_isRefused || to - from > BytesMax || !TryGoOnAt(offset) || to > _reservedEnd)
+        {
+            return false;
+        }
+
+        if (to > _touchedEnd && source.Length <= SmallBytesMax)
+        {
+            to = Math.Min(to + ZerosAheadBytes, _reservedEnd);
+        }
+
+        var blocks = Buffer[..(int)(to - from)];
+        source.CopyTo(blocks[(int)(offset - from)..]);
+        blocks[(int)(end - from)..].Clear();
+        try
+        {
+            RandomAccess.Write(file, blocks, from);
+        }
+        catch (IOException failure) when (DiskErrors.IsInvalidArgument(failure))
+        {
+            // The device has larger blocks.
+            _isRefused = true;
+            return false;
+        }
+
+        blocks[(int)(BlockOf(end) - from)..(int)(end - from)].CopyTo(blocks);
+        _end = end;
+        _touchedEnd = Math.Max(_touchedEnd, to);
+        return true;
+    }
+
+    /// <summary>Lets the file be read and changed in any way, until the next append.</summary>
+    public void Pause()
+    {
+        if (_isDirect)
+        {
+            Libc.UseCache(file);
+            _isDirect = false;
+        }
+    }
+
+    public void Dispose()
+    {
+        _isRefused = true;
+        NativeMemory.AlignedFree(_buffer);
+        _buffer = null;
+    }
+
+    private static long BlockOf(long offset) => offset & -BlockBytes;
+
+    private bool TryGoOnAt(long offset)
+    {
+        if (_isDirect && offset == _end)
+        {
+            return true;
+        }
+
+        Pause();
+        if (_buffer is null)
+        {
+            _buffer = (byte*)NativeMemory.AlignedAlloc(BytesMax, BlockBytes);
+        }
+
+        var begun = Buffer[..(int)(offset - BlockOf(offset))];
+        if (RandomAccess.Read(file, begun, BlockOf(offset)) != begun.Length)
+        {
+            return false;
+        }
+
+        _end = offset;
+        _reservedEnd = BlockOf(RandomAccess.GetLength(file));
+        _isDirect = Libc.TryBypassCache(file);
+        _isRefused = !_isDirect;
+        return _isDirect;
+    }
+}
