@@ -25,12 +25,12 @@ internal sealed class FileSegment : Segment
     private bool _isMistrusted;
 
     /// <summary>A new, empty segment; the file comes into being with the first flush.</summary>
-    public FileSegment(long id, string path, int capacity, Action<SafeFileHandle> flush)
+    public FileSegment(long id, string path, int capacity, Action<SafeFileHandle> flush, RegionSweeper sweeper)
         : base(id, capacity)
     {
         Path = path;
         _flush = flush;
-        _region = MappedRegion.Allocate(capacity);
+        _region = MappedRegion.Allocate(capacity, sweeper);
         Header.CopyTo(GetSpan());
         Begin(HeaderSize);
     }
@@ -60,11 +60,11 @@ internal sealed class FileSegment : Segment
     protected override bool MayRot => _isMapped;
 
     /// <summary>Opens the file that the manifest names, cuts what is beyond the manifest and checks the rest.</summary>
-    public static FileSegment Open(SegmentInfo info, string path, int capacity, Action<SafeFileHandle> flush)
+    public static FileSegment Open(SegmentInfo info, string path, int capacity, Action<SafeFileHandle> flush, RegionSweeper sweeper)
     {
         try
         {
-            return capacity > info.Length ? OpenToAppend(info, path, capacity, flush) : OpenToRead(info, path, flush);
+            return capacity > info.Length ? OpenToAppend(info, path, capacity, flush, sweeper) : OpenToRead(info, path, flush, sweeper);
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
         {
@@ -132,6 +132,15 @@ internal sealed class FileSegment : Segment
         }
     }
 
+    /// <summary>The segment is never flushed again, and its file is deleted. Those who still have it go on reading.</summary>
+    public void Retire()
+    {
+        _isMapped |= _file is not null;
+        _region.Retire(_file, FlushedLength);
+        _file?.Dispose();
+        _file = null;
+    }
+
     public override unsafe Span<byte> GetSpan() => new((void*)_region.Address, Capacity);
 
     public override unsafe MemoryHandle Pin(int elementIndex = 0) =>
@@ -193,20 +202,20 @@ internal sealed class FileSegment : Segment
         File.Delete(Path);
     }
 
-    private static FileSegment OpenToRead(SegmentInfo info, string path, Action<SafeFileHandle> flush)
+    private static FileSegment OpenToRead(SegmentInfo info, string path, Action<SafeFileHandle> flush, RegionSweeper sweeper)
     {
         using var file = OpenFile(info, path);
-        var segment = new FileSegment(info, path, info.Length, MappedRegion.OfFile(file, info.Length), file: null, flush);
+        var segment = new FileSegment(info, path, info.Length, MappedRegion.OfFile(file, info.Length, sweeper), file: null, flush);
         SegmentCheck.Verify(path, segment.GetSpan(), info);
         return segment;
     }
 
-    private static FileSegment OpenToAppend(SegmentInfo info, string path, int capacity, Action<SafeFileHandle> flush)
+    private static FileSegment OpenToAppend(SegmentInfo info, string path, int capacity, Action<SafeFileHandle> flush, RegionSweeper sweeper)
     {
         var file = OpenFile(info, path);
         try
         {
-            var segment = new FileSegment(info, path, capacity, MappedRegion.Allocate(capacity), file, flush);
+            var segment = new FileSegment(info, path, capacity, MappedRegion.Allocate(capacity, sweeper), file, flush);
             FileBytes.ReadExactly(file, segment.GetSpan()[..info.Length]);
             SegmentCheck.Verify(path, segment.GetSpan()[..info.Length], info);
             return segment;

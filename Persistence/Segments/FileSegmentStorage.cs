@@ -40,17 +40,19 @@ internal sealed class FileSegmentStorage : ISegmentStorage
         _lastId = Directory.EnumerateFiles(directory).Select(IdOf).DefaultIfEmpty(0).Max();
     }
 
+    public RegionSweeper Sweeper { get; init; } = RegionSweeper.Shared;
+
     public Segment Create(int capacity)
     {
         var id = Interlocked.Increment(ref _lastId);
-        var segment = new FileSegment(id, PathOf(id), capacity, _flush);
+        var segment = new FileSegment(id, PathOf(id), capacity, _flush, Sweeper);
         _segments[id] = segment;
         return segment;
     }
 
     public Segment Open(SegmentInfo info, int capacity)
     {
-        var segment = NamingDamage(info, () => FileSegment.Open(info, PathOf(info.Id), capacity, _flush));
+        var segment = NamingDamage(info, () => FileSegment.Open(info, PathOf(info.Id), capacity, _flush, Sweeper));
         _segments[info.Id] = segment;
         _received.TryRemove(info.Id, out _);
         return segment;
@@ -82,7 +84,6 @@ internal sealed class FileSegmentStorage : ISegmentStorage
     {
         lock (_flushing)
         {
-            MappedRegion.Sweep();
             var infos = manifest.Segments.Select(FlushOne).ToArray();
             if (_hasNewFiles)
             {
@@ -98,9 +99,9 @@ internal sealed class FileSegmentStorage : ISegmentStorage
 
     public void Discard(Segment segment)
     {
-        if (_segments.TryRemove(segment.Id, out var file))
+        if (_segments.ContainsKey(segment.Id))
         {
-            Writing(file.Path, () => File.Delete(file.Path));
+            Delete(segment.Id);
         }
     }
 
@@ -119,8 +120,7 @@ internal sealed class FileSegmentStorage : ISegmentStorage
         foreach (var id in doomed)
         {
             _dropped.TryRemove(id, out _);
-            _segments.TryRemove(id, out _);
-            Writing(PathOf(id), () => File.Delete(PathOf(id)));
+            Delete(id);
         }
 
         if (doomed.Count > 0)
@@ -216,6 +216,19 @@ internal sealed class FileSegmentStorage : ISegmentStorage
         {
             throw new SegmentDamagedException(damage.Segment, damage.Offset, damage.Reason) { Info = info };
         }
+    }
+
+    private void Delete(long id)
+    {
+        if (_segments.TryRemove(id, out var segment))
+        {
+            lock (_flushing)
+            {
+                Writing(segment.Path, segment.Retire);
+            }
+        }
+
+        Writing(PathOf(id), () => File.Delete(PathOf(id)));
     }
 
     private void VerifyUnlessDropped(string path, SegmentInfo info)

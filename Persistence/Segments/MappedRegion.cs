@@ -1,42 +1,37 @@
-using System.Collections.Concurrent;
 using Microsoft.Win32.SafeHandles;
 
 namespace ActorEtcd.Persistence.Segments;
 
-/// <summary>
-/// A region of memory that is given back when nobody refers to it any more. A span does not count as a reference,
-/// so the region is kept for a while after that: longer than anybody works on a span.
-/// </summary>
+/// <summary>A region of memory that a <see cref="RegionSweeper"/> gives back when nobody refers to it any more.</summary>
 internal sealed class MappedRegion
 {
-    private static readonly TimeSpan Grace = TimeSpan.FromMinutes(1);
-    private static readonly ConcurrentQueue<(nint Address, nint Length, long Since)> Released = new();
-
     private readonly nint _length;
+    private readonly RegionSweeper _sweeper;
     private bool _isFile;
 
-    private MappedRegion(nint address, nint length, bool isFile)
+    private MappedRegion(nint address, nint length, bool isFile, RegionSweeper sweeper)
     {
         Address = address;
         _length = length;
         _isFile = isFile;
+        _sweeper = sweeper;
     }
 
-    ~MappedRegion() => Released.Enqueue((Address, _length, Environment.TickCount64));
+    ~MappedRegion() => _sweeper.Release(Address, _length);
 
     public nint Address { get; }
 
-    public static MappedRegion Allocate(int length) => new(MemoryMap.Allocate(length), length, isFile: false);
+    public static MappedRegion Allocate(int length, RegionSweeper sweeper) => new(MemoryMap.Allocate(length), length, isFile: false, sweeper);
 
     /// <summary>The beginning of the file in memory: mapped where that is possible, read otherwise.</summary>
-    public static unsafe MappedRegion OfFile(SafeFileHandle file, int length)
+    public static unsafe MappedRegion OfFile(SafeFileHandle file, int length, RegionSweeper sweeper)
     {
         if (MemoryMap.MapsFiles)
         {
-            return new MappedRegion(MemoryMap.MapFile(file, length), length, isFile: true);
+            return new MappedRegion(MemoryMap.MapFile(file, length), length, isFile: true, sweeper);
         }
 
-        var region = Allocate(length);
+        var region = Allocate(length, sweeper);
         FileBytes.ReadExactly(file, new Span<byte>((void*)region.Address, length));
         return region;
     }
@@ -77,14 +72,18 @@ internal sealed class MappedRegion
         }
     }
 
-    /// <summary>Frees the regions that nobody has referred to for long enough.</summary>
-    public static void Sweep()
+    /// <summary>Only those who have the region already will read it: memory goes at once as far as a file can take its place.</summary>
+    /// <param name="file">Holds the first bytes of a region that is plain memory, if any does.</param>
+    /// <param name="length">How many.</param>
+    public void Retire(SafeFileHandle? file, int length)
     {
-        while (Released.TryPeek(out var region)
-            && Environment.TickCount64 - region.Since > Grace.TotalMilliseconds
-            && Released.TryDequeue(out region))
+        var wholePages = length - (length % Environment.SystemPageSize);
+        if (MemoryMap.MapsFiles && file is not null && wholePages > 0)
         {
-            MemoryMap.Free(region.Address, region.Length);
+            MemoryMap.ReplaceByFile(Address, file, wholePages);
         }
+
+        ReleasePages();
+        _sweeper.Retire(this);
     }
 }

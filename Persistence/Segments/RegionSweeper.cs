@@ -1,0 +1,88 @@
+namespace ActorEtcd.Persistence.Segments;
+
+/// <summary>
+/// Frees the regions that nobody uses any more, and with them the disk space of deleted files, which the system keeps while they are
+/// mapped. Only a full collection of garbage tells that no reader is left, and a server with little to do has none for days: so one is
+/// asked for when none comes by itself. Safe from any thread.
+/// <para>Time is counted in sweeps, which a process that is suspended does not make.</para>
+/// </summary>
+/// <param name="time">Has the timer, which runs only while something waits.</param>
+/// <param name="collect">Starts a full collection.</param>
+internal sealed class RegionSweeper(TimeProvider time, Action collect)
+{
+    /// <summary>A span does not count as a reference: a region stays for a minute after the last one, longer than anybody works on a span.</summary>
+    private const int GraceSweeps = 12;
+
+    private const int PatienceSweeps = 6;
+
+    /// <summary>A larger heap takes longer to collect, so it is asked for more rarely: a sweep later for so many bytes.</summary>
+    private const long HeapBytesPerSweep = 64L << 20;
+
+    public static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
+
+    public static readonly RegionSweeper Shared = new(
+        TimeProvider.System, static () => GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false));
+
+    private readonly Lock _gate = new();
+    private readonly List<(WeakReference Region, long Since)> _retired = [];
+    private readonly Queue<(nint Address, nint Length, long Since)> _released = [];
+    private ITimer? _timer;
+    private long _sweeps;
+    private long _collectedAt;
+
+    /// <summary>The store is done with the region; readers may not be.</summary>
+    public void Retire(MappedRegion region)
+    {
+        lock (_gate)
+        {
+            _retired.Add((new WeakReference(region), _sweeps));
+            StartTimer();
+        }
+    }
+
+    /// <summary>Nobody refers to the region any more.</summary>
+    public void Release(nint address, nint length)
+    {
+        lock (_gate)
+        {
+            _released.Enqueue((address, length, _sweeps));
+            StartTimer();
+        }
+    }
+
+    private void StartTimer() => _timer ??= time.CreateTimer(static sweeper => ((RegionSweeper)sweeper!).Sweep(), this, Interval, Interval);
+
+    private void Sweep()
+    {
+        List<(nint Address, nint Length, long Since)> due = [];
+        bool mustCollect;
+        lock (_gate)
+        {
+            _sweeps++;
+            while (_released.TryPeek(out var oldest) && _sweeps - oldest.Since > GraceSweeps)
+            {
+                due.Add(_released.Dequeue());
+            }
+
+            _retired.RemoveAll(static retired => !retired.Region.IsAlive);
+            mustCollect = _retired.Exists(retired => IsOverdue(retired.Since));
+            _collectedAt = mustCollect ? _sweeps : _collectedAt;
+            if (_retired.Count == 0 && _released.Count == 0)
+            {
+                _timer?.Dispose();
+                _timer = null;
+            }
+        }
+
+        // Outside the lock: the file system frees the blocks of a deleted file in this call.
+        due.ForEach(static region => MemoryMap.Free(region.Address, region.Length));
+        if (mustCollect)
+        {
+            collect();
+        }
+    }
+
+    // A region that has outlived a collection has a reader, who may keep it for good: each wait for it is twice as long.
+    private bool IsOverdue(long since) =>
+        _sweeps - since >= PatienceSweeps + (GC.GetTotalMemory(forceFullCollection: false) / HeapBytesPerSweep) + (2 * Math.Max(0, _collectedAt - since));
+}

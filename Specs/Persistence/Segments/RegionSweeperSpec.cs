@@ -1,0 +1,91 @@
+using System.Runtime.CompilerServices;
+using ActorEtcd.Persistence.Segments;
+using ActorEtcd.Store;
+using Microsoft.Extensions.Time.Testing;
+using Xunit;
+
+namespace ActorEtcd.Specs.Persistence.Segments;
+
+/// <summary>A deleted file takes disk space for as long as it is mapped or open.</summary>
+public sealed class RegionSweeperSpec : IDisposable
+{
+    private const int Half = 50_000;
+
+    private readonly TemporaryDirectory _directory = new();
+    private readonly FakeTimeProvider _time = new();
+    private readonly FileSegmentStorage _storage;
+    private ReadOnlyMemory<byte> _read;
+    private int _collections;
+
+    public RegionSweeperSpec() => _storage = new FileSegmentStorage(_directory.Path) { Sweeper = new RegionSweeper(_time, Collect) };
+
+    private bool IsMapped => File.ReadAllText("/proc/self/maps").Contains(_directory.Path, StringComparison.Ordinal);
+
+    public void Dispose() => _directory.Dispose();
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Deleted_segment_of_an_idle_store_is_unmapped_but_not_within_a_minute(bool wasFlushedWhole)
+    {
+        WriteAndDelete(wasFlushedWhole);
+        _read = default;
+
+        _time.Advance(TimeSpan.FromMinutes(1));
+        Assert.True(IsMapped);
+        for (var minute = 0; minute < 60 && IsMapped; minute++)
+        {
+            // Another spec's collection may have come first.
+            GC.WaitForPendingFinalizers();
+            _time.Advance(TimeSpan.FromMinutes(1));
+        }
+
+        Assert.False(IsMapped);
+    }
+
+    [Fact]
+    public void Reader_that_stays_keeps_its_bytes_and_causes_few_collections()
+    {
+        WriteAndDelete(wasFlushedWhole: false);
+
+        _time.Advance(TimeSpan.FromMinutes(20));
+
+        Assert.InRange(_collections, 1, 5);
+        Assert.True(IsMapped);
+        Assert.Equal((Half, Half), (_read.Span.Count((byte)1), _read.Span.Count((byte)2)));
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private void WriteAndDelete(bool wasFlushedWhole)
+    {
+        var segment = _storage.Create(4 * Half);
+        Append(segment, 1);
+        Flush(segment);
+        Append(segment, 2);
+        segment.Seal();
+        if (wasFlushedWhole)
+        {
+            Flush(segment);
+        }
+
+        _read = segment.Slice(Segment.HeaderSize, 2 * Half);
+        _storage.Drop(segment);
+        _storage.Retain(StoreManifest.Empty);
+        Assert.Empty(Directory.GetFiles(_directory.Path));
+    }
+
+    private static void Append(Segment segment, byte value)
+    {
+        segment.Reserve(Half).Fill(value);
+        segment.Commit(Half, main: value);
+    }
+
+    private void Flush(Segment segment) => _storage.Flush(StoreManifest.Empty with { Segments = [SegmentInfos.Of(segment, 0)] });
+
+    private void Collect()
+    {
+        _collections++;
+        GC.Collect();
+        GC.WaitForPendingFinalizers();
+    }
+}
