@@ -16,6 +16,7 @@ internal static class Committing
     {
         var prevIndex = s.Log.LastIndex;
         s.Log.Append(entries);
+        s.Leading?.Pace.Appended(s.Now);
         s.WrittenCommit = commitIndex;
         fx.Add(new RaftEffect.WriteEntries(
             s.Persist.Request(s.Log.LastIndex, s.Now), prevIndex, entries, commitIndex));
@@ -35,6 +36,7 @@ internal static class Committing
 
         var wasOpen = s.Log.CommitIndex >= leading.TermStartIndex;
         CommitTo(s, reached, fx);
+        leading.Pace.Committed(s.Now);
         if (!wasOpen)
         {
             Reads.TermOpened(s, leading, fx);

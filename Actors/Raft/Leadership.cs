@@ -14,6 +14,8 @@ internal sealed class Leadership
 
     public ReadRounds Reads { get; } = new();
 
+    public CommitPace Pace { get; } = new();
+
     /// <summary>
     /// The newest configuration change that may be in the log and not applied. Invariant: no other change is
     /// appended before it is applied.

@@ -32,7 +32,7 @@ internal static class Membership
         }
 
         // Members that leave hear a last time that their leaving is committed.
-        Replication.NotifyCommit(s, leading, fx);
+        CommitNotices.TellAll(s, leading, fx);
         if (!configuration.IsVoter(s.Id))
         {
             // A leader outside the voters would count majorities that it is no part of.

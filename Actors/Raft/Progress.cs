@@ -36,6 +36,9 @@ internal sealed class Progress(MemberId id)
     /// <summary>The commit index that the member was last told.</summary>
     public long ToldCommit { get; set; }
 
+    /// <summary>The newest entry that clients of the member are known to wait for.</summary>
+    public long AwaitedIndex { get; set; }
+
     /// <summary>Whether an append was accepted since the last answered heartbeat.</summary>
     public bool MovedSinceHeartbeat { get; set; }
 

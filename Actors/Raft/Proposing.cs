@@ -50,6 +50,7 @@ internal static class Proposing
         if (refusal is null)
         {
             Append(s, s.Leading!, EntryKind.Command, m.Payloads, fx);
+            CommitNotices.Await(s, m.From, s.Log.LastIndex, fx);
         }
         else
         {
@@ -92,6 +93,7 @@ internal static class Proposing
         if (refusal is null)
         {
             AppendConfigurationChange(s, s.Leading!, m.Change, fx);
+            CommitNotices.Await(s, m.From, s.Log.LastIndex, fx);
         }
         else
         {

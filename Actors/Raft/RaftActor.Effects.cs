@@ -30,6 +30,9 @@ internal sealed partial class RaftActor
                 _apply.Tell(new ApplyCommitted(e.Entries, e.CommitIndex));
                 ScheduleFlush();
                 break;
+            case RaftEffect.AwaitEntries:
+                AwaitEntries();
+                break;
             case RaftEffect.AnswerRead e:
                 if (_reads.Remove(e.Context, out var read))
                 {
@@ -114,6 +117,16 @@ internal sealed partial class RaftActor
         {
             _isRoundAwaited = true;
             Timers.StartSingleTimer(RoundTimer, RoundTick.Instance, _settings.NearestWithin);
+        }
+    }
+
+    // One timer for as many commits as come meanwhile.
+    private void AwaitEntries()
+    {
+        if (!_areEntriesAwaited)
+        {
+            _areEntriesAwaited = true;
+            Timers.StartSingleTimer(NoticeTimer, NoticeTick.Instance, CommitPace.Closely);
         }
     }
 

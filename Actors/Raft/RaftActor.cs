@@ -19,6 +19,7 @@ namespace ActorEtcd.Raft;
 /// AppliedTo                 -> the next batch for the apply actor
 /// Propose                   -> new entries, or a refusal
 /// FlushTick                 -> news of the commit index, behind whatever may carry it by itself
+/// NoticeTick                -> the same, when it has waited for entries in vain
 /// RoundTick                 -> members that were not asked yet, if reads still wait for those that were
 /// CheckpointSaved           -> entries up to it may be forgotten
 /// CheckpointFetched, CheckpointFetchFailed, CheckpointInstalled -> the core's rules for checkpoints
@@ -33,6 +34,7 @@ internal sealed partial class RaftActor : FSM<RaftRole, RaftState>, IWithTimers
     private const string ElectionTimer = "election";
     private const string HeartbeatTimer = "heartbeat";
     private const string RoundTimer = "round";
+    private const string NoticeTimer = "notice";
 
     private readonly RaftSettings _settings;
     private readonly IActorRef _logActor;
@@ -50,6 +52,7 @@ internal sealed partial class RaftActor : FSM<RaftRole, RaftState>, IWithTimers
     private IActorRef _proposer = ActorRefs.Nobody;
     private bool _isFlushScheduled;
     private bool _isRoundAwaited;
+    private bool _areEntriesAwaited;
     private long _leaderChanges;
     private TimeSpan _heartbeatAt;
     private long _proposalsRefused;
@@ -120,6 +123,10 @@ internal sealed partial class RaftActor : FSM<RaftRole, RaftState>, IWithTimers
                 RaftCore.Applied(Turn(), m.Index, _effects);
                 return Take();
             case FlushTick:
+                _isFlushScheduled = false;
+                return Flush();
+            case NoticeTick:
+                _areEntriesAwaited = false;
                 return Flush();
             case RoundTick:
                 _isRoundAwaited = false;
@@ -251,7 +258,6 @@ internal sealed partial class RaftActor : FSM<RaftRole, RaftState>, IWithTimers
 
     private State<RaftRole, RaftState> Flush()
     {
-        _isFlushScheduled = false;
         RaftCore.Flush(Turn(), _effects);
         return Take();
     }
@@ -357,6 +363,11 @@ internal sealed partial class RaftActor : FSM<RaftRole, RaftState>, IWithTimers
     {
         public static readonly ElectionTick Instance = new(IsAfterGrace: false);
         public static readonly ElectionTick AfterGrace = new(IsAfterGrace: true);
+    }
+
+    private sealed class NoticeTick : INodeMessage
+    {
+        public static readonly NoticeTick Instance = new();
     }
 
     private sealed class RoundTick : INodeMessage

@@ -152,12 +152,12 @@ internal static class RaftCore
         Finish(s, fx);
     }
 
-    /// <summary>Tells followers about a commit index that no entries carry to them.</summary>
+    /// <summary>Tells followers about a commit index that no entries carry to them; again after <see cref="RaftEffect.AwaitEntries"/>.</summary>
     public static void Flush(RaftState s, List<RaftEffect> fx)
     {
         if (s.Leading is not null)
         {
-            Replication.NotifyCommit(s, s.Leading, fx);
+            CommitNotices.Flush(s, s.Leading, fx);
         }
     }
 

@@ -41,6 +41,12 @@ internal abstract record RaftEffect
         public static readonly AwaitRound Instance = new();
     }
 
+    /// <summary>Flush again after <see cref="CommitPace.Closely"/>: news of the commit index waits for entries that may not come.</summary>
+    public sealed record AwaitEntries : RaftEffect
+    {
+        public static readonly AwaitEntries Instance = new();
+    }
+
     public sealed record RefuseProposals(
         ImmutableArray<ReadOnlyMemory<byte>> Payloads, ProposalRefusal Reason) : RaftEffect;
 

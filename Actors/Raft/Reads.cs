@@ -71,6 +71,7 @@ internal static class Reads
             foreach (var read in reads)
             {
                 Answer(s, read, index, fx);
+                CommitNotices.Await(s, read.Origin, index, fx);
             }
         }
 

@@ -108,22 +108,6 @@ internal static class Replication
         fx.Add(new RaftEffect.Send(AppendAfter(s, progress, [])));
     }
 
-    /// <summary>Tells the commit index to followers that no entries will tell.</summary>
-    public static void NotifyCommit(RaftState s, Leadership leading, List<RaftEffect> fx)
-    {
-        foreach (var progress in leading.Members)
-        {
-            if (progress.Id != s.Id
-                && progress.State == ProgressState.Replicate
-                && progress.ToldCommit < s.Log.CommitIndex)
-            {
-                progress.ToldCommit = s.Log.CommitIndex;
-                fx.Add(new RaftEffect.Send(
-                    new PeerMessage.CommitNotice(s.Id, progress.Id, s.Term, s.Log.CommitIndex)));
-            }
-        }
-    }
-
     /// <summary>
     /// The entries that the follower needs are gone from memory; the newest checkpoint covers them. A member
     /// that does not answer is not sent one.

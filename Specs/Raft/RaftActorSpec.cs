@@ -180,6 +180,28 @@ public sealed class RaftActorSpec : PatientTestKit
     }
 
     [Fact]
+    public void Last_commit_of_each_stream_of_writes_is_told_after_a_millisecond()
+    {
+        var raft = LeadOpenly();
+        var index = 1L;
+        for (var stream = 0; stream < 2; stream++)
+        {
+            for (var write = 0; write < 2 * CommitPace.MissCost; write++)
+            {
+                raft.Tell(Proposal("a"), TestActor);
+                raft.Tell(new LogPersisted(_log.ExpectMsg<PersistEntries>().Sequence));
+                raft.Tell(new PeerMessage.AppendReply(Second, Me, 1, Accepted: true, ++index, 0, 0));
+            }
+
+            _second.FishForMessage<PeerMessage.AppendEntries>(m => m.PrevIndex == index - 1);
+            Settle(raft);
+            Assert.False(_second.HasMessages);
+            Time.Advance(CommitPace.Closely);
+            Assert.Equal(index, _second.ExpectMsg<PeerMessage.CommitNotice>().CommitIndex);
+        }
+    }
+
+    [Fact]
     public void Heartbeats_that_a_leader_sends_late_are_counted()
     {
         LeadOpenly();

@@ -221,14 +221,10 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
                 _isBeating = false;
                 break;
             case RaftEffect.AwaitRound:
-                var life = _life;
-                world.After(state.Settings.NearestWithin, number, () =>
-                {
-                    if (life == _life)
-                    {
-                        Step(RaftCore.RoundTimeout);
-                    }
-                });
+                StepAfter(state.Settings.NearestWithin, RaftCore.RoundTimeout);
+                break;
+            case RaftEffect.AwaitEntries:
+                StepAfter(CommitPace.Closely, RaftCore.Flush);
                 break;
             case RaftEffect.AnswerRead e:
                 Answer(e);
@@ -284,6 +280,18 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
                 Step(RaftCore.Flush);
             });
         }
+    }
+
+    private void StepAfter(TimeSpan delay, Action<RaftState, List<RaftEffect>> input)
+    {
+        var life = _life;
+        world.After(delay, number, () =>
+        {
+            if (life == _life)
+            {
+                Step(input);
+            }
+        });
     }
 
     private void Fetched(RaftEffect.FetchCheckpoint fetch)

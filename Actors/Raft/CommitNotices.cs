@@ -1,0 +1,62 @@
+namespace ActorEtcd.Raft;
+
+/// <summary>
+/// How followers hear of a commit index that no entries carry to them. For a client that writes without a pause such notices would be
+/// a third of all messages, and stand in the way of its next write, which tells the same. So they wait for it while
+/// <see cref="CommitPace"/> expects it, but never those for a follower at which a write or a linearizable read waits.
+/// </summary>
+internal static class CommitNotices
+{
+    public static void Flush(RaftState s, Leadership leading, List<RaftEffect> fx)
+    {
+        var mayWait = leading.Pace.ExpectsEntries(s.Now);
+        var isWaiting = false;
+        foreach (var progress in leading.Members)
+        {
+            if (!mayWait || progress.AwaitedIndex > progress.ToldCommit)
+            {
+                Tell(s, progress, fx);
+            }
+
+            isWaiting |= IsUntold(s, progress);
+        }
+
+        if (isWaiting)
+        {
+            fx.Add(RaftEffect.AwaitEntries.Instance);
+        }
+    }
+
+    public static void TellAll(RaftState s, Leadership leading, List<RaftEffect> fx)
+    {
+        foreach (var progress in leading.Members)
+        {
+            Tell(s, progress, fx);
+        }
+    }
+
+    /// <summary>Clients of the member wait until it has applied the index.</summary>
+    public static void Await(RaftState s, MemberId member, long index, List<RaftEffect> fx)
+    {
+        if (s.Leading?.Find(member) is { } progress && index > progress.ToldCommit)
+        {
+            progress.AwaitedIndex = Math.Max(progress.AwaitedIndex, index);
+            if (index <= s.Log.CommitIndex)
+            {
+                Tell(s, progress, fx);
+            }
+        }
+    }
+
+    private static bool IsUntold(RaftState s, Progress progress) =>
+        progress.Id != s.Id && progress.State == ProgressState.Replicate && progress.ToldCommit < s.Log.CommitIndex;
+
+    private static void Tell(RaftState s, Progress progress, List<RaftEffect> fx)
+    {
+        if (IsUntold(s, progress))
+        {
+            progress.ToldCommit = s.Log.CommitIndex;
+            fx.Add(new RaftEffect.Send(new PeerMessage.CommitNotice(s.Id, progress.Id, s.Term, s.Log.CommitIndex)));
+        }
+    }
+}
