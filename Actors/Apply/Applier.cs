@@ -18,6 +18,7 @@ internal sealed class Applier : ILeaseSet
 {
     private readonly MvccStore _store;
     private readonly LeaseTable _leases = new();
+    private readonly KeyLookahead _lookahead = new();
     private readonly AuthStore _auth;
     private readonly V2Store _v2;
     private readonly Func<ulong, bool> _isOwnRequest;
@@ -102,6 +103,20 @@ internal sealed class Applier : ILeaseSet
         Versions = Versions,
         V2 = _v2.Capture(),
     };
+
+    /// <summary>The entries come next: makes the puts among the first <see cref="KeyLookahead.KeysMax"/> cheaper, and changes nothing.</summary>
+    public void LookAhead(ReadOnlySpan<LogEntry> entries)
+    {
+        foreach (var entry in entries[..Math.Min(entries.Length, KeyLookahead.KeysMax)])
+        {
+            if (entry.Kind == EntryKind.Command && CommandCodec.PutKeyOf(entry.Data) is { IsEmpty: false } key)
+            {
+                _lookahead.Add(key);
+            }
+        }
+
+        _store.LookAhead(_lookahead);
+    }
 
     /// <summary>Applies one entry; visible only after <see cref="Publish"/>.</summary>
     /// <param name="counters">Counts the operations, when given.</param>

@@ -184,8 +184,14 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
     {
         var clock = Context.System.Scheduler;
         var begun = clock.HighResMonotonicClock;
-        foreach (var entry in entries)
+        for (var at = 0; at < entries.Length; at++)
         {
+            if (at % KeyLookahead.KeysMax == 0 && entries.Length > 1)
+            {
+                _applier.LookAhead(entries.AsSpan()[at..]);
+            }
+
+            var entry = entries[at];
             if (entry.Index <= _index)
             {
                 continue;

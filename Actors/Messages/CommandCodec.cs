@@ -98,6 +98,31 @@ internal static class CommandCodec
         return 0;
     }
 
+    /// <summary>The key of a put that begins with it, as those of all usual clients do; empty for any other bytes.</summary>
+    public static Bytes PutKeyOf(ReadOnlyMemory<byte> payload)
+    {
+        try
+        {
+            var reader = new ProtoReader(payload);
+            while (reader.Next())
+            {
+                if (reader.Field == PutField)
+                {
+                    var put = new ProtoReader(reader.Bytes());
+                    return put.Next() && put.Field == 1 ? put.Bytes() : default;
+                }
+
+                reader.Skip();
+            }
+        }
+        catch (MalformedMessageException)
+        {
+            // Whoever decodes it tells.
+        }
+
+        return default;
+    }
+
     private static byte[] Encode(ulong requestId, AuthInfo? requester, int field, byte[] body)
     {
         var payload = NewPayload(requestId, requester, field, body.Length, out var position);

@@ -43,6 +43,8 @@ internal sealed class KeyIndex
         return Tree;
     }
 
+    public void LookAhead(KeyLookahead keys) => keys.Run(_root);
+
     public void Seek(ReadOnlySpan<byte> key)
     {
         _depth = 0;

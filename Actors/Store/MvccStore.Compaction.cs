@@ -24,6 +24,7 @@ internal sealed partial class MvccStore
     /// </summary>
     public bool CompactSlice(int itemsMax)
     {
+        _sizeOfOlder = null;
         var items = 0;
         while (items < itemsMax && IsCompacting)
         {
@@ -35,7 +36,17 @@ internal sealed partial class MvccStore
             queue.Dequeue();
         }
 
+        Shrink(_garbage);
+        Shrink(_tombstonesAtCompaction);
         return IsCompacting;
+    }
+
+    private static void Shrink(Queue<Garbage> queue)
+    {
+        if (queue.Capacity > SpareItemsMax && queue.Count < queue.Capacity / 8)
+        {
+            queue.TrimExcess(Math.Max(SpareItemsMax, 2 * queue.Count));
+        }
     }
 
     // Returns the number of nodes that had to be built or dropped.

@@ -38,6 +38,7 @@ internal sealed partial class MvccStore
             return false;
         }
 
+        _sizeOfOlder = null;
         var rewrite = _rewrite;
         for (var items = 0; items < itemsMax && !rewrite.IsFinished; items++)
         {
@@ -63,7 +64,8 @@ internal sealed partial class MvccStore
         return found;
     }
 
-    // A run of neighbours whose live records fit one segment, and that take less space then.
+    // A run of neighbours whose live records fit one segment, and that take less space then. A segment that was written with a
+    // larger capacity may have more: it is a run by itself.
     private Rewrite? FindRun()
     {
         for (var first = 0; first < _segments.Length; first++)
@@ -73,7 +75,7 @@ internal sealed partial class MvccStore
             var hasGarbage = false;
             while (first + count < _segments.Length
                 && IsCandidate(_segments[first + count])
-                && live + _segments[first + count].LiveBytes <= _settings.SegmentCapacity)
+                && (count == 0 || live + _segments[first + count].LiveBytes <= _settings.SegmentCapacity))
             {
                 live += _segments[first + count].LiveBytes;
                 hasGarbage |= HasGarbage(_segments[first + count]);
@@ -116,7 +118,7 @@ internal sealed partial class MvccStore
 
         if (rewrite.Output is null)
         {
-            rewrite.Output = _storage.Create(Math.Max(_settings.SegmentCapacity, Segment.HeaderSize + frame.Length));
+            rewrite.Output = _storage.Create(Math.Max(_settings.SegmentCapacity, Segment.HeaderSize + (int)source.LiveBytes));
             TakeSegments(_segments);
         }
 

@@ -137,6 +137,7 @@ internal sealed partial class MvccStore
             return;
         }
 
+        _sizeOfOlder = null;
         for (; _sub > 0; _sub--)
         {
             var change = _changes[^1];
@@ -180,6 +181,7 @@ internal sealed partial class MvccStore
     private void TakeSegments(ImmutableArray<Segment> segments)
     {
         _segments = segments;
+        _sizeOfOlder = null;
         _index.Segments = new SegmentTable(segments, _rewrite?.Output);
     }
 

@@ -11,6 +11,9 @@ namespace ActorEtcd.Store;
 /// </summary>
 internal sealed partial class MvccStore
 {
+    /// <summary>A list that has grown longer, as by the deletion of many keys, gives its room back when it is done.</summary>
+    private const int SpareItemsMax = 1 << 16;
+
     private readonly ISegmentStorage _storage;
     private readonly ILeaseSet _leases;
     private readonly StoreSettings _settings;
@@ -19,6 +22,9 @@ internal sealed partial class MvccStore
 
     // In order of revision; the last one is appended to unless it is sealed.
     private ImmutableArray<Segment> _segments = [];
+
+    // Of all but the last segment, so that a put need not look at each; whoever changes one of them forgets it.
+    private StoreSize? _sizeOfOlder;
     private long _revision;
     private long _compactRevision;
     private ulong _historyHash;
@@ -63,15 +69,8 @@ internal sealed partial class MvccStore
     {
         get
         {
-            var total = _rewrite?.OutputBytes ?? 0;
-            var live = _rewrite?.OutputLiveBytes ?? 0;
-            foreach (var segment in _segments)
-            {
-                total += segment.Length;
-                live += segment.LiveBytes;
-            }
-
-            return new StoreSize(total, live);
+            var older = _sizeOfOlder ??= SizeOfOlder();
+            return _segments is [.., var last] ? new StoreSize(older.TotalBytes + last.Length, older.LiveBytes + last.LiveBytes) : older;
         }
     }
 
@@ -79,6 +78,9 @@ internal sealed partial class MvccStore
     /// The changes since the last <see cref="Publish"/>, in order; those of one request have one main revision.
     /// </summary>
     public IReadOnlyList<StoreChange> Changes => _changes;
+
+    /// <summary>The keys will be put next.</summary>
+    public void LookAhead(KeyLookahead keys) => _index.LookAhead(keys);
 
     public PutResult Put(PutRequest request)
     {
@@ -136,6 +138,7 @@ internal sealed partial class MvccStore
         var view = NewView(appliedIndex, term);
         ImmutableArray<StoreChange> changes = [.. _changes];
         _changes.Clear();
+        _changes.Capacity = Math.Min(_changes.Capacity, SpareItemsMax);
         Volatile.Write(ref _view, view);
         return new PublishedBatch(view, changes);
     }
@@ -165,6 +168,19 @@ internal sealed partial class MvccStore
 
     private StoreView NewView(long appliedIndex, long term) => new(
         _index.Freeze(), _revision, _compactRevision, _historyHash, appliedIndex, term, Size);
+
+    private StoreSize SizeOfOlder()
+    {
+        var total = _rewrite?.OutputBytes ?? 0;
+        var live = _rewrite?.OutputLiveBytes ?? 0;
+        for (var index = 0; index < _segments.Length - 1; index++)
+        {
+            total += _segments[index].Length;
+            live += _segments[index].LiveBytes;
+        }
+
+        return new StoreSize(total, live);
+    }
 
     // All of the request's changes, or none when it meets a damaged record.
     private TResult Whole<TRequest, TResult>(TRequest request, Func<MvccStore, TRequest, TResult> apply)

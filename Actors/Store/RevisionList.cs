@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace ActorEtcd.Store;
 
 /// <summary>
@@ -15,7 +17,11 @@ internal sealed class RevisionList
     /// <summary>Changes, forgotten ones too.</summary>
     public int Count { get; private set; }
 
-    public ref RevisionEntry this[int index] => ref _chunks[index / ChunkLength][index % ChunkLength];
+    public ref RevisionEntry this[int index]
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => ref _chunks[(uint)index / ChunkLength][(uint)index % ChunkLength];
+    }
 
     /// <summary>Adds a change on top of an older one of the same key, or of <see cref="None"/>.</summary>
     public int Add(RevisionEntry entry, int prev)

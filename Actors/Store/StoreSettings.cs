@@ -4,7 +4,7 @@ namespace ActorEtcd.Store;
 public sealed record StoreSettings
 {
     /// <summary>Bytes of a segment; a longer record gets a segment of its own.</summary>
-    public int SegmentCapacity { get; init; } = 64 * 1024 * 1024;
+    public int SegmentCapacity { get; init; } = 16 * 1024 * 1024;
 
     /// <summary>A sealed segment with a smaller part of live bytes is rewritten.</summary>
     public double RewriteLiveRatio { get; init; } = 0.5;

@@ -48,6 +48,47 @@ public sealed class FileSegmentStorageSpec : IDisposable
     }
 
     [Fact]
+    public void Segment_of_a_larger_capacity_than_todays_gives_its_garbage_back()
+    {
+        var storage = new FileSegmentStorage(_directory);
+        var store = new MvccStore(storage, new AllLeases(), new StoreSettings { SegmentCapacity = 100_000 });
+        Fill(store, rounds: 200);
+        store.Compact(store.Revision - 200);
+        store = Recover(storage.Flush(store.Capture()));
+        var before = store.View;
+        Assert.InRange(before.Size.LiveBytes, 2 * Small.SegmentCapacity, before.Size.TotalBytes / 2);
+
+        while (store.RewriteSlice(100))
+        {
+        }
+
+        var after = store.Publish(2, 1).View;
+        Assert.Equal(new StoreSize(before.Size.LiveBytes + Segment.HeaderSize, before.Size.LiveBytes), after.Size);
+        Assert.Equal(before.HashKv(0), after.HashKv(0));
+    }
+
+    [Fact]
+    public void Size_after_each_step_of_upkeep_is_what_a_recovery_counts()
+    {
+        var storage = new FileSegmentStorage(_directory);
+        var store = new MvccStore(storage, new AllLeases(), Small);
+        Fill(store, rounds: 100);
+        var full = store.Size;
+
+        store.Compact(store.Revision - 20);
+        store.CompactSlice(int.MaxValue);
+        var compacted = store.Size;
+        Assert.True(compacted.LiveBytes < full.LiveBytes / 10, $"{full} became {compacted}");
+        while (store.RewriteSlice(1))
+        {
+            Assert.Equal(compacted.LiveBytes, store.Size.LiveBytes);
+        }
+
+        Fill(store, rounds: 20);
+        Assert.Equal(store.Size, Recover(storage.Flush(store.Capture())).Size);
+    }
+
+    [Fact]
     public void Readers_of_a_dropped_segment_keep_their_bytes()
     {
         var storage = new FileSegmentStorage(_directory);

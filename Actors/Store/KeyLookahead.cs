@@ -1,0 +1,118 @@
+namespace ActorEtcd.Store;
+
+/// <summary>
+/// Brings into the processor's caches what the puts of some keys are about to need of the index. In a large index each step of a search
+/// waits for memory; here all keys take each step together, so they wait once. It changes nothing, and goes by digests alone: a wrong
+/// turn only costs the gain. For the writer's thread.
+/// </summary>
+internal sealed class KeyLookahead
+{
+    /// <summary>About as many as a processor can wait for at once.</summary>
+    public const int KeysMax = 16;
+
+    private readonly Walk[] _walks = new Walk[KeysMax];
+    private int _count;
+
+    /// <summary>Of what was read: the compiler would leave out a read that nothing depends on.</summary>
+    private long _sum;
+
+    public void Add(Bytes key) => _walks[_count++].Key = key;
+
+    /// <summary>Looks for the keys that were added, and forgets them.</summary>
+    public void Run(TreeNode root)
+    {
+        var walks = _walks.AsSpan(0, _count);
+        if (walks.Length > 1 && root is InnerNode)
+        {
+            foreach (ref var walk in walks)
+            {
+                walk.Node = root;
+            }
+
+            // All leaves are at the same depth.
+            while (walks[0].Node is InnerNode)
+            {
+                Descend(walks);
+            }
+
+            SearchLeaves(walks);
+            TouchChanges(walks);
+        }
+
+        walks.Clear();
+        _count = 0;
+    }
+
+    private void Enter(Span<Walk> walks)
+    {
+        foreach (ref var walk in walks)
+        {
+            (walk.Index, walk.Last) = (0, walk.Node.Count - 1);
+        }
+
+        foreach (ref var walk in walks)
+        {
+            walk.Digest = KeyDigest.Of(walk.Key.Span, walk.Node.Skip);
+
+            // The key that a search takes the common part from.
+            _sum += (walk.Node is LeafNode leaf ? leaf.All[0].Key : ((InnerNode)walk.Node).All[Math.Min(1, walk.Last)].Key).Length;
+        }
+    }
+
+    private void Descend(Span<Walk> walks)
+    {
+        Enter(walks);
+        for (var step = TreeNode.Width / 2; step > 0; step /= 2)
+        {
+            foreach (ref var walk in walks)
+            {
+                walk.Step(step, ((InnerNode)walk.Node).All[walk.Index + step].Digest);
+            }
+        }
+
+        foreach (ref var walk in walks)
+        {
+            walk.Node = ((InnerNode)walk.Node).All[walk.Index].Child;
+        }
+    }
+
+    private void SearchLeaves(Span<Walk> walks)
+    {
+        Enter(walks);
+        for (var step = TreeNode.Width / 2; step > 0; step /= 2)
+        {
+            foreach (ref var walk in walks)
+            {
+                walk.Step(step, walk.Leaf.All[walk.Index + step].Digest);
+            }
+        }
+    }
+
+    private void TouchChanges(Span<Walk> walks)
+    {
+        foreach (ref var walk in walks)
+        {
+            _sum += walk.Leaf.All[walk.Index].Key.Length + walk.Leaf.Revisions.Count;
+        }
+
+        foreach (ref var walk in walks)
+        {
+            var changes = walk.Leaf.Revisions;
+            _sum += changes[walk.Leaf.All[walk.Index].Head].Main + changes[changes.Count - 1].Jump;
+        }
+    }
+
+    private struct Walk
+    {
+        public Bytes Key;
+        public TreeNode Node;
+        public ulong Digest;
+        public int Index;
+        public int Last;
+
+        public readonly LeafNode Leaf => (LeafNode)Node;
+
+        // Without a branch: a wrong guess of the processor would end the waits of the keys behind this one.
+        public void Step(int step, ulong digestThere) => Index += step * ((Index + step <= Last ? 1 : 0) & (digestThere <= Digest ? 1 : 0));
+    }
+}
