@@ -2,8 +2,8 @@ namespace ActorEtcd.Host.Server;
 
 /// <summary>
 /// Keeps a server with little to do small. Under load the collector may wait for much young garbage (see Host.csproj), since each
-/// collection stops all threads; while it is quiet the garbage goes early. Once, soon after the start, the pages of the program go that
-/// only the start has needed.
+/// collection stops all threads; while it is quiet the garbage goes early, and so does what a burst has left. Once, soon after the start,
+/// the pages of the program go that only the start has needed.
 /// </summary>
 internal sealed class QuietMemory : IDisposable
 {
@@ -19,14 +19,36 @@ internal sealed class QuietMemory : IDisposable
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
 
     private readonly Timer _timer;
+    private readonly Timer _burstTimer;
     private int _looks;
     private long _allocated;
     private long _garbage;
     private int _collections;
 
-    public QuietMemory() => _timer = new Timer(static state => ((QuietMemory)state!).Look(), this, Interval, Interval);
+    public QuietMemory(TimeSpan electionTimeout)
+    {
+        _timer = new Timer(static state => ((QuietMemory)state!).Look(), this, Interval, Interval);
+        _burstTimer = new Timer(static end => Follow((BurstEnd)end!), new BurstEnd(electionTimeout), BurstEnd.Interval, BurstEnd.Interval);
+    }
 
-    public void Dispose() => _timer.Dispose();
+    public void Dispose()
+    {
+        _timer.Dispose();
+        _burstTimer.Dispose();
+    }
+
+    private static void Follow(BurstEnd end)
+    {
+        var step = end.Look(GC.GetTotalAllocatedBytes(), GC.GetTotalMemory(forceFullCollection: false));
+        if (step == BurstEnd.Step.Measure)
+        {
+            GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
+        }
+        else if (step == BurstEnd.Step.Compact)
+        {
+            GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+        }
+    }
 
     private void Look()
     {

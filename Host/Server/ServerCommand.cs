@@ -134,7 +134,7 @@ internal static class ServerCommand
         }
 
         int code;
-        using var memory = new QuietMemory();
+        using var memory = new QuietMemory(options.ElectionTimeout);
         await using (var server = await EtcdServer.StartAsync(options, log, exit))
         {
             code = await exit.Code;

@@ -1,0 +1,59 @@
+namespace ActorEtcd.Host.Server;
+
+/// <summary>
+/// Tells which collections give back the memory of a burst of work, once the server is nearly idle. Only one that moves all objects
+/// together does, and it stops all threads for about a millisecond for each megabyte that lives. So one beside the running program finds
+/// out first how much that is.
+/// </summary>
+/// <param name="electionTimeout">The pause stays far below it.</param>
+internal sealed class BurstEnd(TimeSpan electionTimeout)
+{
+    /// <summary>From one look to the next.</summary>
+    public static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
+
+    /// <summary>Who allocates less between two looks is nearly idle.</summary>
+    private const long IdleBytes = 4L << 20;
+
+    private const long BurstBytesMin = 128L << 20;
+    private const long LiveBytesMax = 64L << 20;
+
+    private long _allocated;
+    private long _burstBytes;
+    private bool _isMeasured;
+
+    public enum Step
+    {
+        None,
+        Measure,
+        Compact,
+    }
+
+    /// <param name="allocated">Bytes since the start.</param>
+    /// <param name="heapBytes">Bytes of the objects that no collection has found dead yet.</param>
+    public Step Look(long allocated, long heapBytes)
+    {
+        var (since, wasMeasured) = (allocated - _allocated, _isMeasured);
+        (_allocated, _isMeasured) = (allocated, false);
+        if (since >= IdleBytes)
+        {
+            _burstBytes += since;
+            return Step.None;
+        }
+
+        if (wasMeasured)
+        {
+            _burstBytes = 0;
+            return heapBytes <= LiveBytesMax * Math.Min(1, electionTimeout.TotalSeconds) ? Step.Compact : Step.None;
+        }
+
+        // A burst that is small beside the heap is not worth a walk through all of it.
+        if (_burstBytes < Math.Max(BurstBytesMin, heapBytes))
+        {
+            return Step.None;
+        }
+
+        // When work comes back in between, only a small heap is measured again.
+        (_isMeasured, _burstBytes) = (true, BurstBytesMin);
+        return Step.Measure;
+    }
+}
