@@ -42,7 +42,7 @@ internal sealed record BenchOptions
 
         The names of etcd's own tool are known too: txn-put for txn, lease-keepalive for lease.
         watch puts as fast as it can; watch-latency puts again when the last watcher has the event, and tells how long that took.
-        With --rate a request's latency counts from the moment it was due, not from when it could be sent.
+        With --rate the latency of a request that finds all clients busy counts from the moment it was due.
         """;
 
     // What etcd's benchmark tool calls them.

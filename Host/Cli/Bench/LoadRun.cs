@@ -57,7 +57,8 @@ internal sealed class LoadRun
         }
 
         long due = _start + (long)(number * (double)Stopwatch.Frequency / _options.Rate);
-        return due <= Stopwatch.GetTimestamp() ? ValueTask.FromResult(due) : WaitUntilAsync(due);
+        TimeSpan wait = Stopwatch.GetElapsedTime(Stopwatch.GetTimestamp(), due);
+        return wait <= TimeSpan.Zero ? ValueTask.FromResult(due) : WaitAsync(wait);
     }
 
     public void Succeeded(long number, long since)
@@ -89,10 +90,12 @@ internal sealed class LoadRun
         return BenchResult.Of(_options, Latencies, _errors, duration, _usageBefore, usage);
     }
 
-    private static async ValueTask<long> WaitUntilAsync(long due)
+    private static async ValueTask<long> WaitAsync(TimeSpan wait)
     {
-        await Task.Delay(Stopwatch.GetElapsedTime(Stopwatch.GetTimestamp(), due)).ConfigureAwait(false);
-        return due;
+        await Task.Delay(wait).ConfigureAwait(false);
+
+        // Timers are some milliseconds off either way, which is none of the server's doing.
+        return Stopwatch.GetTimestamp();
     }
 
     private void BeginMeasuring()
