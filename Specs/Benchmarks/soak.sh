@@ -1,6 +1,8 @@
 #!/usr/bin/env bash
 # Puts, watches, reads, runs transactions and keeps leases alive on one server for a long time, with a compaction every ten seconds.
-# Shows minute by minute how it does, and ends with 1 when memory or latencies grow, or a watcher missed an event.
+# Shows minute by minute how it does, and compares the last minute with the fifth. Latencies change with the machine too: so at the end
+# a fresh server gets the same load beside the old one, for five minutes more.
+# Ends with 1 when the old server has grown or is slower, or a watcher missed an event.
 # Usage: soak.sh [seconds] [puts per second] [binary]; without a binary it publishes one to bin/.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
@@ -10,10 +12,10 @@ binary=${3:-bin/actor-etcd}
 [ $# -ge 3 ] || dotnet publish Host -c Release -o bin --nologo -v quiet
 
 exec python3 - "$binary" "$seconds" "$rate" <<'PYTHON'
-import json, shutil, socket, statistics, subprocess, sys, tempfile, time, urllib.request
+import contextlib, json, os, socket, statistics, subprocess, sys, tempfile, time, urllib.request
 
 binary, seconds, rate = sys.argv[1], int(sys.argv[2]), int(sys.argv[3])
-SAMPLE_SECONDS, COMPACT_SECONDS, KEPT_REVISIONS = 2, 10, 1000
+SAMPLE_SECONDS, COMPACT_SECONDS, KEPT_REVISIONS = 0.5, 10, 1000
 STREAMS, WATCHERS = 50, 20
 MINUTE = 60
 # Other keys than the watched ones, whose events are counted.
@@ -24,12 +26,10 @@ OTHERS = {
     "txn": (200, ["--clients", "10", "--txn-ops", "10"]),
     "lease": (500, ["--clients", "50"]),
 }
-# What the last third may hold more than the second: collections of garbage are not timed by us.
-SLACK = 1.10
-# A virtual machine's neighbours make latencies go up and down more than memory.
-LATENCY_SLACK = 1.5
-# Memory goes up and down with the segments between two checkpoints (checkpoint-bytes); a third of a run must see a peak of it.
-RECORD_BYTES, CHECKPOINT_BYTES = 330, 128 << 20
+# By how much the end may be worse. Collections of garbage are not timed by us, and tails go up and down more than all else.
+RATE_SLACK, MEMORY_SLACK, LATENCY_SLACK = 1.02, 1.10, 1.25
+P99 = [f"p99 {name}" for name in OTHERS]
+COLUMNS = ["request/s", "cpu %", "RSS MB", "anon MB", *P99]
 
 
 def free_port():
@@ -44,112 +44,116 @@ def post(port, path, body):
         return json.load(answer)
 
 
-def compact(port):
-    revision = int(post(port, "/v3/kv/range", {"key": "eA==", "serializable": True})["header"]["revision"])
-    if revision > KEPT_REVISIONS:
-        post(port, "/v3/kv/compaction", {"revision": str(revision - KEPT_REVISIONS)})
+class Server:
+    """A server under its loads. All its processes end with the stack."""
+
+    def __init__(self, name, stack, minutes):
+        self.name, self._stack, self._port = name, stack, free_port()
+        data = stack.enter_context(tempfile.TemporaryDirectory(prefix="actor-etcd-soak-"))
+        url, peer_url = f"http://127.0.0.1:{self._port}", f"http://127.0.0.1:{free_port()}"
+        self._pid = self._start(
+            "--data-dir", data, "--listen-client-urls", url, "--advertise-client-urls", url, "--listen-peer-urls", peer_url,
+            "--initial-advertise-peer-urls", peer_url, "--initial-cluster", f"default={peer_url}", "--log-level", "error").pid
+        if self._start("bench", "ready", "--endpoints", url).wait() != 0:
+            raise RuntimeError(f"the {name} server did not become ready")
+        # A minute ends with the sample after its loads have.
+        self._watch = self._bench("watch", rate, minutes * (MINUTE + 1), "--clients", "50", "--streams", str(STREAMS), "--watch-per-stream", str(WATCHERS))
+        self._compacted = time.monotonic()
+
+    def begin_minute(self):
+        self._loads = [self._bench(name, each, MINUTE, "--key-size", str(KEY_BYTES), *more) for name, (each, more) in OTHERS.items()]
+        self._before, self._memory = self._counts(), []
+
+    def sample(self):
+        """True while the loads of the minute run."""
+        with open(f"/proc/{self._pid}/status") as status:
+            fields = dict(line.split(":", 1) for line in status)
+        self._memory.append([int(fields[name].split()[0]) / 1024 for name in ("VmRSS", "RssAnon")])
+        if time.monotonic() - self._compacted >= COMPACT_SECONDS:
+            self._compacted = time.monotonic()
+            if (revision := self._revision()) > KEPT_REVISIONS:
+                post(self._port, "/v3/kv/compaction", {"revision": str(revision - KEPT_REVISIONS)})
+        return any(load.poll() is None for load in self._loads)
+
+    def end_minute(self):
+        """The minute's figures by column; of memory the most."""
+        results = dict(zip(OTHERS, map(result_of, self._loads)))
+        took, busy, revisions = (after - before for after, before in zip(self._counts(), self._before))
+        requests = (revisions - results["txn"]["requests"]) / took + sum(result["requests_per_second"] for result in results.values())
+        tails = [result["latency_ms_p99"] for result in results.values()]
+        return dict(zip(COLUMNS, [requests, 100 * busy / took, *map(max, zip(*self._memory)), *tails]))
+
+    def saw_all_events(self):
+        result = result_of(self._watch)
+        print(f"watchers of the {self.name} server saw {result['events']} events and missed {result['events_missing']}")
+        return result["events_missing"] == 0
+
+    def _counts(self):
+        with open(f"/proc/{self._pid}/stat") as stat:
+            user, system = stat.read().rsplit(")", 1)[1].split()[11:13]
+        return time.monotonic(), (int(user) + int(system)) / os.sysconf("SC_CLK_TCK"), self._revision()
+
+    def _revision(self):
+        return int(post(self._port, "/v3/kv/range", {"key": "eA==", "serializable": True})["header"]["revision"])
+
+    def _bench(self, name, per_second, duration, *arguments):
+        return self._start("bench", name, "--endpoints", f"127.0.0.1:{self._port}", "--conns", "10", "--key-space-size", "2000",
+                           "--val-size", "256", "--rate", str(per_second), "--total", str(per_second * duration), "--json", *arguments)
+
+    def _start(self, *arguments):
+        process = self._stack.enter_context(subprocess.Popen([binary, *arguments], stdout=subprocess.PIPE, text=True))
+        self._stack.callback(process.kill)
+        return process
 
 
-def memory_mb(pid):
-    fields = dict(line.split(":", 1) for line in open(f"/proc/{pid}/status") if line.startswith("Rss") or line.startswith("VmRSS"))
-    return {name: int(value.split()[0]) / 1024 for name, value in fields.items()}
+def result_of(load):
+    output = load.communicate()[0]
+    if load.returncode != 0:
+        raise RuntimeError(f"bench {load.args[2]} failed: {output}")
+    return json.loads(output)
 
 
-class Minutes:
-    """One load beside the puts: what it measured in each minute."""
+def run_minute(number, *servers):
+    for server in servers:
+        server.begin_minute()
+    while any([server.sample() for server in servers]):
+        time.sleep(SAMPLE_SECONDS)
+    figures = [server.end_minute() for server in servers]
+    for server, row in zip(servers, figures):
+        print(f"{number:6} {server.name:>6}" + "".join(f"{row[column]:11.2f}" for column in COLUMNS), flush=True)
+    return figures
 
-    def __init__(self, name, endpoint):
-        rate, arguments = OTHERS[name]
-        self.name, self.p99 = name, []
-        self._command = [binary, "bench", name, "--endpoints", endpoint, "--conns", "10", "--key-size", str(KEY_BYTES),
-                         "--key-space-size", "2000", "--val-size", "256", "--rate", str(rate), "--total", str(rate * MINUTE), "--json", *arguments]
-        self._run = None
 
-    def go_on(self):
-        """Takes the result of a minute that has ended and starts the next."""
-        if self._run is not None:
-            if self._run.poll() is None:
-                return
-            result = json.loads(self._run.stdout.read())
-            if self._run.returncode != 0:
-                raise RuntimeError(f"{self.name}: {result}")
-            self.p99.append(result["latency_ms_p99"])
-        self._run = subprocess.Popen(self._command, stdout=subprocess.PIPE, text=True)
+def holds(what, before, after, is_good):
+    print(f"{what}: {before:.2f}, {after:.2f}: {'steady' if is_good else 'WORSE'}")
+    return is_good
 
-    def end(self):
-        if self._run is not None:
-            self._run.kill()
-            self._run.wait()
+
+def judge(alone, beside):
+    early = len(beside)
+    before, after = alone[early - 1]["request/s"], alone[-1]["request/s"]
+    yield holds(f"requests a second in minute {early} and in the last", before, after, after * RATE_SLACK >= before)
+    # Memory goes up and down with the full collections, of which a single minute may have none.
+    before, after = (max(row["RSS MB"] for row in rows) for rows in (alone[:early], alone[-early:]))
+    yield holds(f"most memory in the first {early} minutes and in the last {early}", before, after, after <= before * MEMORY_SLACK)
+    for column in P99:
+        old, fresh = (statistics.median(row[column] for row in rows) for rows in zip(*beside))
+        yield holds(f"{column} of the fresh server and of the old one beside it", fresh, old, old <= fresh * LATENCY_SLACK)
 
 
 def main():
-    if rate * seconds * RECORD_BYTES < 3 * CHECKPOINT_BYTES:
-        print(f"{seconds} s at {rate}/s are too short to tell flat from growing memory: take {3 * CHECKPOINT_BYTES // (rate * RECORD_BYTES) + 1} s")
+    minutes = seconds // MINUTE
+    early = min(5, minutes // 2)
+    if early == 0:
+        print(f"{seconds} s have no two minutes to compare: take {10 * MINUTE} s or more")
         return 2
-    data, client, peer = tempfile.mkdtemp(prefix="actor-etcd-soak-"), free_port(), free_port()
-    url, peer_url = f"http://127.0.0.1:{client}", f"http://127.0.0.1:{peer}"
-    server = subprocess.Popen(
-        [binary, "--data-dir", data, "--listen-client-urls", url, "--advertise-client-urls", url,
-         "--listen-peer-urls", peer_url, "--initial-advertise-peer-urls", peer_url,
-         "--initial-cluster", f"default={peer_url}", "--log-level", "error"])
-    load, others = None, []
-    try:
-        endpoint = f"127.0.0.1:{client}"
-        subprocess.run([binary, "bench", "ready", "--endpoints", endpoint], check=True, stdout=subprocess.DEVNULL)
-        load = subprocess.Popen(
-            [binary, "bench", "watch", "--endpoints", endpoint, "--conns", "10", "--clients", "50", "--streams", str(STREAMS),
-             "--watch-per-stream", str(WATCHERS), "--key-space-size", "2000", "--val-size", "256",
-             "--rate", str(rate), "--total", str(rate * seconds), "--json"],
-            stdout=subprocess.PIPE, text=True)
-        others = [Minutes(name, endpoint) for name in OTHERS]
-        samples, start, compacted, told = [], time.monotonic(), 0, 0
-        print("  seconds   RSS MB  anonymous MB   p99 in ms: " + ", ".join(OTHERS), flush=True)
-        while load.poll() is None:
-            time.sleep(SAMPLE_SECONDS)
-            now = time.monotonic() - start
-            memory = memory_mb(server.pid)
-            samples.append((now, memory["VmRSS"], memory["RssAnon"]))
-            for other in others:
-                other.go_on()
-            if now - told >= MINUTE:
-                told = now
-                p99 = ", ".join(f"{other.p99[-1]:.1f}" if other.p99 else "-" for other in others)
-                print(f"{now:9.0f} {memory['VmRSS']:8.0f} {memory['RssAnon']:13.0f}   {p99}", flush=True)
-            if now - compacted >= COMPACT_SECONDS:
-                compacted = now
-                compact(client)
-        result = json.loads(load.stdout.read())
-        print(json.dumps(result, indent=1))
-        steady = [is_steady(other) for other in others]
-        return 0 if load.returncode == 0 and is_flat(samples) and all(steady) else 1
-    finally:
-        for other in others:
-            other.end()
-        if load is not None and load.poll() is None:
-            load.kill()
-        server.terminate()
-        server.wait(timeout=30)
-        shutil.rmtree(data, ignore_errors=True)
-
-
-def is_flat(samples):
-    third = len(samples) // 3
-    before = max(anonymous for _, _, anonymous in samples[third:2 * third])
-    after = max(anonymous for _, _, anonymous in samples[2 * third:])
-    flat = after <= before * SLACK
-    print(f"most anonymous memory in the second third {before:.0f} MB, in the last {after:.0f} MB: {'flat' if flat else 'it grows'}")
-    return flat
-
-
-def is_steady(other):
-    third = len(other.p99) // 3
-    if third == 0:
-        return True
-    before = statistics.median(other.p99[third:2 * third])
-    after = statistics.median(other.p99[2 * third:])
-    steady = after <= before * LATENCY_SLACK
-    print(f"p99 of {other.name} in the second third {before:.1f} ms, in the last {after:.1f} ms: {'steady' if steady else 'it grows'}")
-    return steady
+    with contextlib.ExitStack() as stack:
+        old = Server("old", stack, minutes + early)
+        print("minute server" + "".join(f"{column:>11}" for column in COLUMNS) + " (ms)", flush=True)
+        alone = [run_minute(number + 1, old)[0] for number in range(minutes)]
+        fresh = Server("fresh", stack, early)
+        beside = [run_minute(minutes + number + 1, old, fresh) for number in range(early)]
+        return 0 if all([*judge(alone, beside), old.saw_all_events(), fresh.saw_all_events()]) else 1
 
 
 sys.exit(main())
