@@ -16,6 +16,7 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
     private long _electionTimer;
     private bool _isBeating;
     private bool _isFlushPending;
+    private TimeSpan _entriesAwaitedUntil;
     private long _swapping;
     private TimeSpan _applyAt;
     private ulong _hash;
@@ -224,7 +225,7 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
                 StepAfter(state.Settings.NearestWithin, RaftCore.RoundTimeout);
                 break;
             case RaftEffect.AwaitEntries:
-                StepAfter(CommitPace.Closely, RaftCore.Flush);
+                AwaitEntries();
                 break;
             case RaftEffect.AnswerRead e:
                 Answer(e);
@@ -279,6 +280,16 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
                 _isFlushPending = false;
                 Step(RaftCore.Flush);
             });
+        }
+    }
+
+    // One timer at a time, as the actor has: each flush may ask for the next.
+    private void AwaitEntries()
+    {
+        if (world.Now >= _entriesAwaitedUntil)
+        {
+            _entriesAwaitedUntil = world.Now + CommitPace.Closely;
+            StepAfter(CommitPace.Closely, RaftCore.Flush);
         }
     }
 
