@@ -14,6 +14,10 @@ internal sealed class RaftSimWorld
 {
     private const long StepsMax = 3_000_000;
 
+    // Steps bring requests and requests bring steps, which among five quick members can feed itself. Clients stop here, so that only
+    // Raft's own messages reach the limit above.
+    private const long LoadedStepsMax = StepsMax * 2 / 3;
+
     private readonly PriorityQueue<SimEvent, (TimeSpan At, long Number)> _events = new();
     private readonly HashSet<(int From, int To)> _cut = [];
     private readonly TimeSpan[] _pausedUntil;
@@ -133,7 +137,7 @@ internal sealed class RaftSimWorld
             var next = _events.Dequeue();
             Now = priority.At;
             Dispatch(next);
-            if (interfere is not null && Random.Next(12) == 0)
+            if (interfere is not null && Steps < LoadedStepsMax && Random.Next(12) == 0)
             {
                 Use();
             }
