@@ -338,11 +338,15 @@ public sealed class RaftActorSpec : PatientTestKit
     private static Propose Proposal(params string[] payloads) =>
         new([.. payloads.Select(text => (ReadOnlyMemory<byte>)System.Text.Encoding.UTF8.GetBytes(text))]);
 
-    // What a timer has told the actor is behind it then.
+    // What a timer has told the actor is behind it then. The second round is for what it has told itself meanwhile, which may
+    // start a timer: one that starts after time has moved never fires.
     private void Settle(IActorRef raft)
     {
-        raft.Tell(new Identify(null), TestActor);
-        ExpectMsg<ActorIdentity>(TimeSpan.FromSeconds(60));
+        for (var round = 0; round < 2; round++)
+        {
+            raft.Tell(new Identify(null), TestActor);
+            ExpectMsg<ActorIdentity>(TimeSpan.FromSeconds(60));
+        }
     }
 
     private IActorRef Start(LogRecovered? recovered = null)
