@@ -1,49 +1,59 @@
-using System.Collections.Immutable;
+using Akka.Actor;
+using Akka.Persistence;
 
 namespace ActorEtcd.Persistence.Journal;
 
-/// <summary>The events of one journal request on their way to the device.</summary>
-internal sealed class PendingWrite(WalIndex index) : PendingAppend
+/// <summary>
+/// The events of one journal request on their way to the device. The writer's thread answers the persistent actor by the protocol of
+/// Akka.Persistence: once for the request, then once for each event and deferred handler, in their order.
+/// </summary>
+internal sealed class PendingWrite(WalIndex index, WriteMessages request, IActorRef journal) : PendingAppend
 {
-    private readonly TaskCompletionSource<IImmutableList<Exception>> _done = new();
-    private readonly List<(string PersistenceId, long Highest)> _written = [];
-    private ImmutableList<Exception>.Builder? _results;
-    private int _count;
+    private Dictionary<AtomicWrite, Exception>? _rejected;
 
-    /// <summary>
-    /// Null, or null at an event's place in the list, stands for success. Completes on the writer's thread: what follows
-    /// is a few messages to actors, cheaper there than a hop to another thread, and one put waits for it.
-    /// </summary>
-    public Task<IImmutableList<Exception>> Task => _done.Task;
-
-    public void AddWritten(string persistenceId, long highest)
-    {
-        _count++;
-        _results?.Add(null!);
-        _written.Add((persistenceId, highest));
-    }
-
-    public void AddRejected(Exception cause)
-    {
-        if (_results is null)
-        {
-            _results = ImmutableList.CreateBuilder<Exception>();
-            _results.AddRange(Enumerable.Repeat<Exception>(null!, _count));
-        }
-
-        _count++;
-        _results.Add(cause);
-    }
+    /// <summary>Nothing of this write goes to the log.</summary>
+    public void Reject(AtomicWrite write, Exception cause) => (_rejected ??= new(ReferenceEqualityComparer.Instance))[write] = cause;
 
     protected internal override void Completed(long firstSegment, long lastSegment)
     {
-        foreach (var (persistenceId, highest) in _written)
+        foreach (var envelope in request.Messages)
         {
-            index.AddEvents(persistenceId, highest, firstSegment, lastSegment);
+            if (envelope is AtomicWrite write && RejectionOf(write) is null)
+            {
+                index.AddEvents(write.PersistenceId, write.HighestSequenceNr, firstSegment, lastSegment);
+            }
         }
 
-        _done.SetResult(_results?.ToImmutable()!);
+        request.PersistentActor.Tell(WriteMessagesSuccessful.Instance, journal);
+        AnswerEach(failure: null);
     }
 
-    protected internal override void Failed(Exception cause) => _done.SetException(cause);
+    protected internal override void Failed(Exception cause)
+    {
+        request.PersistentActor.Tell(new WriteMessagesFailed(cause, request.Messages.OfType<AtomicWrite>().Count()), journal);
+        AnswerEach(cause);
+    }
+
+    private Exception? RejectionOf(AtomicWrite write) => _rejected?.GetValueOrDefault(write);
+
+    private void AnswerEach(Exception? failure)
+    {
+        var instance = request.ActorInstanceId;
+        foreach (var envelope in request.Messages)
+        {
+            if (envelope is not AtomicWrite write)
+            {
+                request.PersistentActor.Tell(new LoopMessageSuccess(envelope.Payload, instance), envelope.Sender);
+                continue;
+            }
+
+            foreach (var persistent in (IEnumerable<IPersistentRepresentation>)write.Payload)
+            {
+                IJournalResponse answer = failure is not null ? new WriteMessageFailure(persistent, failure, instance)
+                    : RejectionOf(write) is { } rejection ? new WriteMessageRejected(persistent, rejection, instance)
+                    : new WriteMessageSuccess(persistent, instance);
+                request.PersistentActor.Tell(answer, persistent.Sender);
+            }
+        }
+    }
 }

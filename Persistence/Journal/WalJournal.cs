@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Diagnostics;
 using System.Runtime.ExceptionServices;
 using Akka.Actor;
 using Akka.Configuration;
@@ -91,27 +92,32 @@ internal sealed class WalJournal : AsyncWriteJournal
         base.PostStop();
     }
 
-    protected override Task<IImmutableList<Exception>> WriteMessagesAsync(
-        IEnumerable<AtomicWrite> messages, CancellationToken cancellationToken)
+    /// <summary>
+    /// Takes writes before the base class does. That would send each answer through an actor which restores their order, and time
+    /// each write for a circuit breaker; the log completes in order by itself, and its first failure is its last.
+    /// </summary>
+    protected override bool AroundReceive(Receive receive, object message)
     {
-        var pending = new PendingWrite(_index);
-        var append = Wal.BeginAppend();
+        if (message is not WriteMessages request)
+        {
+            return base.AroundReceive(receive, message);
+        }
+
+        var pending = new PendingWrite(_index, request, Self);
         try
         {
-            foreach (var write in messages)
-            {
-                Encode(ref append, write, pending);
-            }
-
-            append.Commit(pending);
+            Write(request, pending);
         }
-        finally
+        catch (Exception e)
         {
-            append.Dispose();
+            pending.Failed(e);
         }
 
-        return pending.Task;
+        return true;
     }
+
+    protected override Task<IImmutableList<Exception>> WriteMessagesAsync(IEnumerable<AtomicWrite> messages, CancellationToken cancellationToken) =>
+        throw new UnreachableException($"{nameof(AroundReceive)} takes all writes");
 
     protected override async Task DeleteMessagesToAsync(
         string persistenceId, long toSequenceNr, CancellationToken cancellationToken)
@@ -170,18 +176,38 @@ internal sealed class WalJournal : AsyncWriteJournal
         }
     }
 
+    private void Write(WriteMessages request, PendingWrite pending)
+    {
+        var append = Wal.BeginAppend();
+        try
+        {
+            foreach (var envelope in request.Messages)
+            {
+                if (envelope is AtomicWrite write)
+                {
+                    Encode(ref append, write, pending);
+                }
+            }
+
+            append.Commit(pending);
+        }
+        finally
+        {
+            append.Dispose();
+        }
+    }
+
     private void Encode(ref WalAppend append, AtomicWrite write, PendingWrite pending)
     {
         try
         {
-            _codec.Write(ref append, write);
-            pending.AddWritten(write.PersistenceId, write.HighestSequenceNr);
+            _codec.Write(ref append, PreparePersistentBatch([write]).Single());
         }
         catch (Exception e)
         {
-            // The serializer's failure concerns this write alone: it is rejected, the others go on.
+            // The failure of an adapter or a serializer concerns this write alone: it is rejected, the others go on.
             append.CancelRecord();
-            pending.AddRejected(e);
+            pending.Reject(write, e);
         }
     }
 
