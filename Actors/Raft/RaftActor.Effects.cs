@@ -140,7 +140,8 @@ internal sealed partial class RaftActor
                 CheckpointSent(message.To);
             }
 
-            peer.Tell(message, Self);
+            // The message names its member. A sender's path would be written, parsed and looked up for nothing.
+            peer.Tell(message, ActorRefs.NoSender);
         }
         else if (_unknownPeers.Add(message.To))
         {
