@@ -250,6 +250,11 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
         }
 
         _listeners.Requests.Tell(new BatchApplied(batch.Index, batch.Outcomes));
+        if (batch.Outcomes.Length == 1)
+        {
+            Relay.KeepRest();
+        }
+
         if (!ReferenceEquals(wereMembers, _applier.Members))
         {
             Context.Parent.Tell(new MembersChanged(_applier.Members));

@@ -9,7 +9,7 @@ namespace ActorEtcd.Dispatch;
 /// client's linearizable ranges 1.1 times as late, for 1.25 times the processor time, and a member alone 1.3 times as late. Puts gain
 /// less. So the first mailbox that a request or a turn wakes runs on the same thread, directly afterwards, and whatever else it wakes
 /// goes to the thread pool as usual.
-/// Invariant: nothing waits here for longer than one turn, and a thread returns to its owner after
+/// Invariant: nothing waits here for longer than one turn (but see <see cref="KeepRest"/>), and a run ends after
 /// <see cref="LegsMax"/> turns; so nothing starves, and independent work still spreads over the cores.
 /// </summary>
 internal static class Relay
@@ -64,9 +64,17 @@ internal static class Relay
     public static void Execute(IRunnable run)
     {
         // A mailbox that used up its turn wakes itself: it goes to the back of everybody's queue.
-        if (ThreadLane is { IsOpen: true, Next: null } lane && !ReferenceEquals(lane.Running, run))
+        if (ThreadLane is not { IsOpen: true } lane || ReferenceEquals(lane.Running, run))
+        {
+            Queue(run);
+        }
+        else if (lane.Next is null)
         {
             lane.Next = run;
+        }
+        else if (lane.IsKeeping)
+        {
+            lane.Kept.Push(run);
         }
         else
         {
@@ -74,16 +82,54 @@ internal static class Relay
         }
     }
 
-    /// <summary>As <see cref="Execute"/>, for work that waits for a device: never on a thread that others need.</summary>
+    /// <summary>As <see cref="Execute"/>, for work that waits for a device: never on a thread while others need it.</summary>
     public static void ExecuteWaiting(IRunnable run)
     {
-        if (ThreadLane is { IsOpen: true, IsNeeded: true })
+        if (ThreadLane is not { IsOpen: true, IsNeeded: true } lane)
         {
-            Queue(run);
+            Execute(run);
+        }
+        else if (lane is { IsLent: true, Waiting: null })
+        {
+            lane.Waiting = run;
         }
         else
         {
-            Execute(run);
+            Queue(run);
+        }
+    }
+
+    /// <summary>
+    /// Does the work on a thread that nobody needs afterwards: so the wait for a device that the work causes follows here, and all that
+    /// comes of it. A member alone then answers a lone write without waking any other thread.
+    /// </summary>
+    public static void Lend(IThreadPoolWorkItem work)
+    {
+        var lane = ThreadLane ??= new Lane();
+        lane.IsLent = true;
+        work.Execute();
+        var run = lane.Waiting;
+        (lane.IsLent, lane.Waiting, lane.IsSpare) = (false, null, true);
+        while (run is not null)
+        {
+            // The owner wants its thread back: no foreign code, and no second wait.
+            lane.IsNeeded = true;
+            Run(lane, run);
+            lane.Kept.TryPop(out run);
+        }
+
+        lane.IsSpare = false;
+    }
+
+    /// <summary>
+    /// This turn has woken the actor that answers a request. After the wait of <see cref="Lend"/>, whatever else it wakes runs on this
+    /// thread too, behind the answer; it goes to the pool as soon as a later turn brings up more work.
+    /// </summary>
+    public static void KeepRest()
+    {
+        if (ThreadLane is { IsSpare: true, Running: not null } lane)
+        {
+            lane.IsKeeping = true;
         }
     }
 
@@ -119,6 +165,12 @@ internal static class Relay
                 lane.Running = run;
                 run.Run();
                 run = lane.TakeNext();
+                while (run is not null && !lane.IsKeeping && lane.Kept.TryPop(out var kept))
+                {
+                    Queue(kept);
+                }
+
+                lane.IsKeeping = false;
                 if (run is not null && lane.TakeCompletion(out var completion))
                 {
                     ThreadPool.UnsafeQueueUserWorkItem(completion, preferLocal: true);
@@ -160,6 +212,19 @@ internal static class Relay
         public bool IsOpen { get; set; }
 
         public bool IsNeeded { get; set; }
+
+        /// <summary>Within the work of <see cref="Lend"/>.</summary>
+        public bool IsLent { get; set; }
+
+        /// <summary>Within what follows that work.</summary>
+        public bool IsSpare { get; set; }
+
+        /// <summary>From <see cref="KeepRest"/> to the end of the turn.</summary>
+        public bool IsKeeping { get; set; }
+
+        public IRunnable? Waiting { get; set; }
+
+        public Stack<IRunnable> Kept { get; } = new();
 
         public Action<IThreadPoolWorkItem>? Owner { get; set; }
 

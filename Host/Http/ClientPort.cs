@@ -1,6 +1,8 @@
+using System.Buffers;
 using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
+using ActorEtcd.Host.Polling;
 using ActorEtcd.Host.Tls;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
@@ -107,7 +109,14 @@ internal sealed class ClientPort : IAsyncDisposable
     {
         try
         {
-            SniffedProtocol protocol = await FirstBytesAsync(connection);
+            using var limit = CancellationTokenSource.CreateLinkedTokenSource(_unbound.Token);
+            limit.CancelAfter(_timeout);
+            if (connection is PolledConnection polled && !await BeginsWithPrefaceAsync(polled, limit.Token))
+            {
+                connection = polled.WithPipes();
+            }
+
+            SniffedProtocol protocol = connection is PolledConnection ? SniffedProtocol.Http2 : await FirstBytesAsync(connection, limit.Token);
             if (protocol != SniffedProtocol.Undecided)
             {
                 if (!(protocol == SniffedProtocol.Tls ? Tls is not null : ServesClearText))
@@ -128,16 +137,22 @@ internal sealed class ClientPort : IAsyncDisposable
         await connection.DisposeAsync();
     }
 
-    // Undecided: the client closed, or took too long.
-    private async Task<SniffedProtocol> FirstBytesAsync(ConnectionContext connection)
+    // A preface that comes in pieces goes the way of the pipes, which can wait for more without taking anything.
+    private static async Task<bool> BeginsWithPrefaceAsync(PolledConnection connection, CancellationToken limit)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(_unbound.Token);
-        limit.CancelAfter(_timeout);
+        byte[] start = new byte[ProtocolSniffer.BytesMax];
+        int count = await connection.PeekAsync(start, limit);
+        return ProtocolSniffer.Decide(new ReadOnlySequence<byte>(start, 0, count)) == SniffedProtocol.Http2;
+    }
+
+    // Undecided: the client closed, or took too long.
+    private static async Task<SniffedProtocol> FirstBytesAsync(ConnectionContext connection, CancellationToken limit)
+    {
         PipeReader input = connection.Transport.Input;
         long examined = 0;
         while (true)
         {
-            ReadResult result = await input.ReadAsync(limit.Token);
+            ReadResult result = await input.ReadAsync(limit);
             SniffedProtocol protocol = result.Buffer.IsEmpty
                 ? SniffedProtocol.Undecided
                 : ProtocolSniffer.Decide(result.Buffer);

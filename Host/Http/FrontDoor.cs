@@ -1,5 +1,6 @@
 using System.Net;
 using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Polling;
 using ActorEtcd.Host.Tls;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting.Server;
@@ -48,14 +49,16 @@ internal sealed class FrontDoor : IAsyncDisposable
         var bound = new Dictionary<ListenEndPoint, EndPoint>(ReferenceEqualityComparer.Instance);
         try
         {
-            IConnectionListenerFactory sockets =
+            IConnectionListenerFactory piped =
                 services.GetServices<IConnectionListenerFactory>().First(factory => factory is SocketTransportFactory);
+            var polled = new PolledListener.Factory(services.GetRequiredService<IOptions<SocketTransportOptions>>().Value, loggers);
             KestrelServerOptions settings = services.GetRequiredService<IOptions<KestrelServerOptions>>().Value;
             foreach (IGrouping<object, ListenEndPoint> shared in options.EndPoints.GroupBy(PlaceOf))
             {
                 TlsServer? tls = shared.Select(static endPoint => endPoint.Tls).FirstOrDefault(static tls => tls is not null);
                 bool servesClearText = shared.Any(static endPoint => endPoint.Tls is null);
                 TimeSpan timeout = servesClearText ? options.SniffTimeout : options.TlsHandshakeTimeout;
+                IConnectionListenerFactory sockets = tls is null && Epoll.IsSupported ? polled : piped;
                 ClientPort port = await ClientPort.BindAsync(sockets, shared.First().Address, servesClearText, tls, timeout, logger);
                 ports.Add(port);
                 KestrelSettings.Listen(settings, options, port, http2);

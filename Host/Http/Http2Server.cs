@@ -31,9 +31,12 @@ internal sealed class Http2Server(IRequestHandler requests, FrontDoorOptions opt
     {
         var client = new FeatureCollection(connection.Features);
         client.Set<IHttpConnectionFeature>(ConnectionOf(connection.RemoteEndPoint, connection.LocalEndPoint));
-        IByteStream bytes = isClearText && connection.Features.Get<IConnectionSocketFeature>() is { } clear
-            ? new SocketBytes(connection, clear.Socket)
-            : new PipeBytes(connection);
+        IByteStream bytes = connection switch
+        {
+            IByteStream polled => polled,
+            _ when isClearText && connection.Features.Get<IConnectionSocketFeature>() is { } clear => new SocketBytes(connection, clear.Socket),
+            _ => new PipeBytes(connection),
+        };
         var server = new ServerConnection(bytes, client, requests, _limits, TimeProvider.System);
         CancellationToken leaving = connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? default;
         await using CancellationTokenRegistration leave = leaving.UnsafeRegister(static server => ((ServerConnection)server!).Leave(), server);

@@ -12,6 +12,9 @@ internal static class ProtocolSniffer
 
     private static ReadOnlySpan<byte> Preface => "PRI * HTTP/2.0\r\n"u8;
 
+    /// <summary>So many bytes always decide.</summary>
+    public static int BytesMax => Preface.Length;
+
     public static SniffedProtocol Decide(in ReadOnlySequence<byte> start)
     {
         int count = (int)Math.Min(start.Length, Preface.Length);

@@ -1,0 +1,92 @@
+using System.Net.Sockets;
+using ActorEtcd.Host.Http2;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
+
+namespace ActorEtcd.Host.Polling;
+
+/// <summary>A client's socket with no pipes around it. Kestrel only keeps track of it, and ends it when the server stops.</summary>
+internal sealed class PolledConnection : DefaultConnectionContext, IByteStream
+{
+    private const int UnreadBytesMax = 1 << 20;
+
+    private readonly Socket _socket;
+    private readonly PolledReader _reader;
+    private readonly SocketConnectionContextFactory _pipes;
+    private volatile bool _isClosed;
+    private volatile bool _isAborted;
+
+    public PolledConnection(Socket socket, SocketPoller poller, SocketConnectionContextFactory pipes)
+    {
+        (LocalEndPoint, RemoteEndPoint) = (socket.LocalEndPoint, socket.RemoteEndPoint);
+        _socket = socket;
+        _pipes = pipes;
+        _reader = new PolledReader(socket, poller);
+    }
+
+    /// <summary>Waits for the first bytes, and leaves them to be read.</summary>
+    public async Task<int> PeekAsync(Memory<byte> buffer, CancellationToken limit)
+    {
+        int count;
+        await using (limit.Register(Close))
+        {
+            count = await _reader.ReceiveAsync(buffer, SocketFlags.Peek);
+        }
+
+        limit.ThrowIfCancellationRequested();
+        return count;
+    }
+
+    /// <summary>Gives the socket to a connection of Kestrel's, which takes the place of this one.</summary>
+    public ConnectionContext WithPipes()
+    {
+        _reader.Dispose();
+        return _pipes.Create(_socket);
+    }
+
+    public ValueTask<int> ReceiveAsync(Memory<byte> buffer) => _isClosed ? default : _reader.ReceiveAsync(buffer, SocketFlags.None);
+
+    public ValueTask SendAsync(ReadOnlyMemory<byte> bytes) => _socket.SendAllAsync(bytes);
+
+    public void EndOutput() => _socket.ShutdownUnlessEnded(SocketShutdown.Send);
+
+    public void Close()
+    {
+        _isClosed = true;
+        _socket.ShutdownUnlessEnded(SocketShutdown.Receive);
+    }
+
+    public override void Abort(ConnectionAbortedException abortReason)
+    {
+        _isClosed = _isAborted = true;
+        _socket.ShutdownUnlessEnded(SocketShutdown.Both);
+    }
+
+    public override ValueTask DisposeAsync()
+    {
+        _reader.Dispose();
+        if (_isAborted)
+        {
+            _socket.Close(timeout: 0);
+        }
+        else
+        {
+            DropUnread();
+            _socket.ShutdownUnlessEnded(SocketShutdown.Both);
+            _socket.Dispose();
+        }
+
+        return base.DisposeAsync();
+    }
+
+    // The kernel resets a connection that is closed with unread bytes, which can cost the client its last answers.
+    private void DropUnread()
+    {
+        Span<byte> ignored = stackalloc byte[4096];
+        int left = _socket.SafeHandle.IsClosed ? 0 : UnreadBytesMax;
+        while (left > 0 && _socket.Receive(ignored, SocketFlags.None, out _) is > 0 and var count)
+        {
+            left -= count;
+        }
+    }
+}

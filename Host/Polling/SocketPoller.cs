@@ -1,0 +1,87 @@
+using System.Collections.Concurrent;
+using System.Net.Sockets;
+using ActorEtcd.Dispatch;
+
+namespace ActorEtcd.Host.Polling;
+
+/// <summary>
+/// Waits for the bytes of clients. The thread that the kernel wakes for one socket serves it itself; several go to the pool.
+/// .NET's own poller cannot do that: it either always wakes a second thread, or lets one long request hold up all sockets.
+/// Invariant: one thread always stays free to wait, however long the others take.
+/// </summary>
+internal sealed class SocketPoller
+{
+    /// <summary>Two, because a client's next request often comes before the thread that answered is back.</summary>
+    public const int ServingMax = 2;
+
+    private const int KeysMax = 64;
+
+    public static readonly SocketPoller Shared = new();
+
+    private readonly ConcurrentDictionary<long, IThreadPoolWorkItem> _readers = [];
+    private readonly Lock _gate = new();
+    private Epoll? _epoll;
+    private long _lastKey;
+    private int _serving;
+
+    /// <summary>Starts the threads, unless they run; they stay until the process ends.</summary>
+    public void Start()
+    {
+        lock (_gate)
+        {
+            if (_epoll is null)
+            {
+                _epoll = new Epoll();
+                for (int count = 0; count <= ServingMax; count++)
+                {
+                    new Thread(Poll) { IsBackground = true, Name = "client-poller" }.UnsafeStart();
+                }
+            }
+        }
+    }
+
+    /// <returns>The reader's key. Unlike a descriptor's number, no later socket gets it.</returns>
+    public long Add(IThreadPoolWorkItem reader)
+    {
+        long key = Interlocked.Increment(ref _lastKey);
+        _readers[key] = reader;
+        return key;
+    }
+
+    public void Remove(long key) => _readers.TryRemove(key, out _);
+
+    /// <summary>Runs the reader once, when the socket has bytes or has ended.</summary>
+    public void Ask(Socket socket, long key, bool isFirst) => _epoll!.Ask(socket.SafeHandle, key, isFirst);
+
+    private void Poll()
+    {
+        Span<long> keys = stackalloc long[KeysMax];
+        while (true)
+        {
+            HandOut(keys[.._epoll!.Wait(keys)]);
+        }
+    }
+
+    private void HandOut(ReadOnlySpan<long> keys)
+    {
+        foreach (long key in keys)
+        {
+            if (_readers.TryGetValue(key, out IThreadPoolWorkItem? reader) && !(keys.Length == 1 && TryServe(reader)))
+            {
+                ThreadPool.UnsafeQueueUserWorkItem(reader, preferLocal: false);
+            }
+        }
+    }
+
+    private bool TryServe(IThreadPoolWorkItem reader)
+    {
+        bool mayServe = Interlocked.Increment(ref _serving) <= ServingMax;
+        if (mayServe)
+        {
+            Relay.Lend(reader);
+        }
+
+        Interlocked.Decrement(ref _serving);
+        return mayServe;
+    }
+}
