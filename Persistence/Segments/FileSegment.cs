@@ -18,6 +18,9 @@ internal sealed class FileSegment : Segment
 {
     private const int PieceBytes = 4 << 20;
 
+    /// <summary>Less memory is not worth a flush.</summary>
+    private const int SpillBytesMin = 64 << 10;
+
     private readonly MappedRegion _region;
     private readonly Action<SafeFileHandle> _flush;
     private SafeFileHandle? _file;
@@ -129,6 +132,25 @@ internal sealed class FileSegment : Segment
         if (_isMapped)
         {
             _region.ReplaceFile(file, FlushedLength);
+        }
+    }
+
+    /// <summary>
+    /// Writes what no checkpoint has asked for, so that <see cref="Retire"/> frees its memory too. It would stay for minutes otherwise,
+    /// until no reader can be left, and a store that compacts often drops many segments in that time.
+    /// </summary>
+    public void Spill()
+    {
+        try
+        {
+            if (!_isMapped && !_isMistrusted && Length - FlushedLength >= SpillBytesMin)
+            {
+                Flush(Length);
+            }
+        }
+        catch (SegmentWriteException full) when (full.IsNoSpace)
+        {
+            // Then it stays in memory.
         }
     }
 

@@ -101,7 +101,7 @@ internal sealed class FileSegmentStorage : ISegmentStorage
     {
         if (_segments.ContainsKey(segment.Id))
         {
-            Delete(segment.Id);
+            Delete(segment.Id, spills: false);
         }
     }
 
@@ -120,7 +120,7 @@ internal sealed class FileSegmentStorage : ISegmentStorage
         foreach (var id in doomed)
         {
             _dropped.TryRemove(id, out _);
-            Delete(id);
+            Delete(id, spills: true);
         }
 
         if (doomed.Count > 0)
@@ -218,12 +218,17 @@ internal sealed class FileSegmentStorage : ISegmentStorage
         }
     }
 
-    private void Delete(long id)
+    private void Delete(long id, bool spills)
     {
         if (_segments.TryRemove(id, out var segment))
         {
             lock (_flushing)
             {
+                if (spills)
+                {
+                    Writing(segment.Path, segment.Spill);
+                }
+
                 Writing(segment.Path, segment.Retire);
             }
         }

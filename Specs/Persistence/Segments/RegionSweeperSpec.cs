@@ -1,7 +1,9 @@
+using System.Globalization;
 using System.Runtime.CompilerServices;
 using ActorEtcd.Persistence.Segments;
 using ActorEtcd.Store;
 using Microsoft.Extensions.Time.Testing;
+using Microsoft.Win32.SafeHandles;
 using Xunit;
 
 namespace ActorEtcd.Specs.Persistence.Segments;
@@ -9,15 +11,16 @@ namespace ActorEtcd.Specs.Persistence.Segments;
 /// <summary>A deleted file takes disk space for as long as it is mapped or open.</summary>
 public sealed class RegionSweeperSpec : IDisposable
 {
-    private const int Half = 50_000;
+    private const int Half = 100_000;
 
     private readonly TemporaryDirectory _directory = new();
     private readonly FakeTimeProvider _time = new();
     private readonly FileSegmentStorage _storage;
     private ReadOnlyMemory<byte> _read;
     private int _collections;
+    private bool _isFull;
 
-    public RegionSweeperSpec() => _storage = new FileSegmentStorage(_directory.Path) { Sweeper = new RegionSweeper(_time, Collect) };
+    public RegionSweeperSpec() => _storage = new FileSegmentStorage(_directory.Path, FlushFile) { Sweeper = new RegionSweeper(_time, Collect) };
 
     private bool IsMapped => File.ReadAllText("/proc/self/maps").Contains(_directory.Path, StringComparison.Ordinal);
 
@@ -55,8 +58,26 @@ public sealed class RegionSweeperSpec : IDisposable
         Assert.Equal((Half, Half), (_read.Span.Count((byte)1), _read.Span.Count((byte)2)));
     }
 
+    [Fact]
+    public void Segment_that_is_deleted_before_its_last_flush_leaves_memory_whole()
+    {
+        WriteAndDelete(wasFlushedWhole: false);
+
+        var mapping = File.ReadLines("/proc/self/maps").First(line => line.Contains(_directory.Path, StringComparison.Ordinal));
+        var ends = mapping.Split(' ')[0].Split('-').Select(static end => long.Parse(end, NumberStyles.HexNumber, CultureInfo.InvariantCulture)).ToArray();
+        Assert.InRange(ends[1] - ends[0], 2 * Half, 4 * Half);
+    }
+
+    [Fact]
+    public void Segment_whose_rest_finds_no_room_is_deleted_and_its_reader_keeps_its_bytes()
+    {
+        WriteAndDelete(wasFlushedWhole: false, isFull: true);
+
+        Assert.Equal((Half, Half), (_read.Span.Count((byte)1), _read.Span.Count((byte)2)));
+    }
+
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private void WriteAndDelete(bool wasFlushedWhole)
+    private void WriteAndDelete(bool wasFlushedWhole, bool isFull = false)
     {
         var segment = _storage.Create(4 * Half);
         Append(segment, 1);
@@ -69,6 +90,7 @@ public sealed class RegionSweeperSpec : IDisposable
         }
 
         _read = segment.Slice(Segment.HeaderSize, 2 * Half);
+        _isFull = isFull;
         _storage.Drop(segment);
         _storage.Retain(StoreManifest.Empty);
         Assert.Empty(Directory.GetFiles(_directory.Path));
@@ -81,6 +103,14 @@ public sealed class RegionSweeperSpec : IDisposable
     }
 
     private void Flush(Segment segment) => _storage.Flush(StoreManifest.Empty with { Segments = [SegmentInfos.Of(segment, 0)] });
+
+    private void FlushFile(SafeFileHandle file)
+    {
+        if (_isFull)
+        {
+            throw new IOException("No space left on device", hresult: 28);
+        }
+    }
 
     private void Collect()
     {
