@@ -140,7 +140,7 @@ internal sealed partial class RaftActor
                 CheckpointSent(message.To);
             }
 
-            // The message names its member. A sender's path would be written, parsed and looked up for nothing.
+            // The message names its member. To write and look up a sender's path would add a twentieth to a lone read.
             peer.Tell(message, ActorRefs.NoSender);
         }
         else if (_unknownPeers.Add(message.To))

@@ -5,7 +5,7 @@ namespace ActorEtcd.Persistence.Journal;
 
 /// <summary>A thread for each writer, and the pool for everything else.</summary>
 /// <param name="mayPoolWait">
-/// Whether a thread of the pool may wait for the device, one at a time. A member alone answers a lone put in seven eighths of the time and
+/// Whether a thread that runs actors may wait for the device, one at a time. A member alone answers a lone put in seven eighths of the time and
 /// with four fifths of the processor time when no other thread is woken to write. With others it is seven hundredths slower.
 /// </param>
 internal sealed class WalThreads(Func<bool> mayPoolWait) : IWalThreads
