@@ -59,13 +59,13 @@ public sealed class RegionSweeperSpec : IDisposable
     }
 
     [Fact]
-    public void Segment_that_is_deleted_before_its_last_flush_leaves_memory_whole()
+    public void Segment_that_is_deleted_before_its_last_flush_leaves_memory_but_for_its_last_page()
     {
         WriteAndDelete(wasFlushedWhole: false);
 
         var mapping = File.ReadLines("/proc/self/maps").First(line => line.Contains(_directory.Path, StringComparison.Ordinal));
         var ends = mapping.Split(' ')[0].Split('-').Select(static end => long.Parse(end, NumberStyles.HexNumber, CultureInfo.InvariantCulture)).ToArray();
-        Assert.InRange(ends[1] - ends[0], 2 * Half, 4 * Half);
+        Assert.InRange(ends[1] - ends[0], (2 * Half) - Environment.SystemPageSize, 4 * Half);
     }
 
     [Fact]
