@@ -51,7 +51,8 @@ internal sealed class FrontDoor : IAsyncDisposable
         {
             IConnectionListenerFactory piped =
                 services.GetServices<IConnectionListenerFactory>().First(factory => factory is SocketTransportFactory);
-            var polled = new PolledListener.Factory(services.GetRequiredService<IOptions<SocketTransportOptions>>().Value, loggers);
+            var polled = new PolledListener.Factory(
+                services.GetRequiredService<IOptions<SocketTransportOptions>>().Value, services.GetRequiredService<IMemoryPoolFactory<byte>>(), loggers);
             KestrelServerOptions settings = services.GetRequiredService<IOptions<KestrelServerOptions>>().Value;
             foreach (IGrouping<object, ListenEndPoint> shared in options.EndPoints.GroupBy(PlaceOf))
             {

@@ -1,7 +1,6 @@
 using System.Net.Sockets;
 using ActorEtcd.Host.Http2;
 using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 
 namespace ActorEtcd.Host.Polling;
 
@@ -12,11 +11,11 @@ internal sealed class PolledConnection : DefaultConnectionContext, IByteStream
 
     private readonly Socket _socket;
     private readonly PolledReader _reader;
-    private readonly SocketConnectionContextFactory _pipes;
+    private readonly KestrelPipes _pipes;
     private volatile bool _isClosed;
     private volatile bool _isAborted;
 
-    public PolledConnection(Socket socket, SocketPoller poller, SocketConnectionContextFactory pipes)
+    public PolledConnection(Socket socket, SocketPoller poller, KestrelPipes pipes)
     {
         (LocalEndPoint, RemoteEndPoint) = (socket.LocalEndPoint, socket.RemoteEndPoint);
         _socket = socket;

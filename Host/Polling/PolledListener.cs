@@ -7,11 +7,9 @@ using Microsoft.Extensions.Logging;
 namespace ActorEtcd.Host.Polling;
 
 /// <summary>Accepts <see cref="PolledConnection"/>s. Kestrel's own listener begins to read each socket at once, and never lets go.</summary>
-internal sealed class PolledListener(Socket listening, ILogger logger) : IConnectionListener
+internal sealed class PolledListener(Socket listening, KestrelPipes pipes) : IConnectionListener
 {
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(5);
-
-    private readonly SocketConnectionContextFactory _pipes = new(new SocketConnectionFactoryOptions(), logger);
 
     public EndPoint EndPoint { get; } = listening.LocalEndPoint!;
 
@@ -28,7 +26,7 @@ internal sealed class PolledListener(Socket listening, ILogger logger) : IConnec
                     socket.NoDelay = true;
                 }
 
-                return new PolledConnection(socket, SocketPoller.Shared, _pipes);
+                return new PolledConnection(socket, SocketPoller.Shared, pipes);
             }
             catch (ObjectDisposedException)
             {
@@ -51,12 +49,12 @@ internal sealed class PolledListener(Socket listening, ILogger logger) : IConnec
 
     public ValueTask DisposeAsync()
     {
-        _pipes.Dispose();
+        pipes.Dispose();
         return UnbindAsync();
     }
 
     /// <summary>Binds by Kestrel's options.</summary>
-    public sealed class Factory(SocketTransportOptions options, ILoggerFactory loggers) : IConnectionListenerFactory
+    public sealed class Factory(SocketTransportOptions options, IMemoryPoolFactory<byte> pools, ILoggerFactory loggers) : IConnectionListenerFactory
     {
         public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
         {
@@ -65,7 +63,7 @@ internal sealed class PolledListener(Socket listening, ILogger logger) : IConnec
             try
             {
                 socket.Listen(options.Backlog);
-                return new(new PolledListener(socket, loggers.CreateLogger<SocketTransportFactory>()));
+                return new(new PolledListener(socket, new KestrelPipes(pools.Create(), loggers.CreateLogger<SocketTransportFactory>())));
             }
             catch
             {

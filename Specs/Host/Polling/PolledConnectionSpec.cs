@@ -1,7 +1,7 @@
+using System.Buffers;
 using System.Net;
 using System.Net.Sockets;
 using ActorEtcd.Host.Polling;
-using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
@@ -12,7 +12,7 @@ public sealed class PolledConnectionSpec : IDisposable
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     private readonly SocketPoller _poller = new();
-    private readonly SocketConnectionContextFactory _pipes = new(new SocketConnectionFactoryOptions(), NullLogger.Instance);
+    private readonly KestrelPipes _pipes = new(MemoryPool<byte>.Shared, NullLogger.Instance);
     private readonly List<Socket> _sockets = [];
 
     public void Dispose()

@@ -1,0 +1,30 @@
+using System.Buffers;
+using System.Net.Sockets;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
+using Microsoft.Extensions.Logging;
+
+namespace ActorEtcd.Host.Polling;
+
+/// <summary>Makes Kestrel's connections of sockets that it has not accepted itself.</summary>
+/// <param name="blocks">Kestrel's own kind of pool. With the shared one, which such connections get otherwise, its chunked answers fail.</param>
+internal sealed class KestrelPipes(MemoryPool<byte> blocks, ILogger logger) : IMemoryPoolFeature, IDisposable
+{
+    private readonly SocketConnectionContextFactory _connections = new(new SocketConnectionFactoryOptions(), logger);
+
+    public MemoryPool<byte> MemoryPool => blocks;
+
+    public ConnectionContext Create(Socket socket)
+    {
+        ConnectionContext connection = _connections.Create(socket);
+        connection.Features.Set<IMemoryPoolFeature>(this);
+        return connection;
+    }
+
+    public void Dispose()
+    {
+        _connections.Dispose();
+        blocks.Dispose();
+    }
+}
