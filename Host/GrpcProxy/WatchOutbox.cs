@@ -1,6 +1,7 @@
 using System.Threading.Channels;
 using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Host.Services;
 
 namespace ActorEtcd.Host.GrpcProxy;
 
@@ -21,6 +22,8 @@ internal sealed class WatchOutbox(Action<ProxyWatcher> rejoin)
     private readonly HashSet<ProxyWatcher> _parked = [];
     private long _heldBytes;
 
+    public UnreadAnswers Answers { get; } = new();
+
     /// <summary>Takes events for the watcher; false: the outbox is full, and the watcher is parked.</summary>
     public bool TryPost(ProxyWatcher watcher, WatchResponse response)
     {
@@ -40,8 +43,16 @@ internal sealed class WatchOutbox(Action<ProxyWatcher> rejoin)
         return true;
     }
 
-    /// <summary>Takes what is no event: there are few of these, and a client must have them.</summary>
-    public void Post(WatchResponse response) => _responses.Writer.TryWrite((response, 0));
+    /// <summary>Takes what a client must have, however full the outbox is.</summary>
+    public void Post(WatchResponse response)
+    {
+        if (response.Events.Count == 0)
+        {
+            Answers.Add();
+        }
+
+        _responses.Writer.TryWrite((response, 0));
+    }
 
     public ValueTask<bool> WaitAsync(CancellationToken cancellation) => _responses.Reader.WaitToReadAsync(cancellation);
 
@@ -54,6 +65,11 @@ internal sealed class WatchOutbox(Action<ProxyWatcher> rejoin)
         }
 
         response = next.Response;
+        if (response.Events.Count == 0)
+        {
+            Answers.Remove();
+        }
+
         ProxyWatcher[] resumed = [];
         lock (_gate)
         {

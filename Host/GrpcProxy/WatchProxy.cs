@@ -23,6 +23,7 @@ internal sealed class WatchProxy(Upstream upstream, KeyNamespace space, Revision
         {
             while (await requests.MoveNextAsync())
             {
+                await outbox.Answers.WaitForRoomAsync(sending);
                 await stream.HandleAsync(requests.Current);
             }
 

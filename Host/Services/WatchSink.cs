@@ -22,13 +22,15 @@ internal sealed class WatchSink(Gauge? pendingEvents = null) : IWatchSink
     private int _isFull;
     private IActorRef? _stream;
 
+    public UnreadAnswers Answers { get; } = new();
+
     public bool Write(WatchUpdate update)
     {
         var held = Interlocked.Add(ref _heldBytes, update.Size);
-        CountEvents(update.Events.Length);
+        CountIn(update);
         if (!_updates.Writer.TryWrite(update))
         {
-            CountEvents(-update.Events.Length);
+            CountOut(update);
         }
 
         if (held <= HighBytes)
@@ -54,7 +56,7 @@ internal sealed class WatchSink(Gauge? pendingEvents = null) : IWatchSink
             return false;
         }
 
-        CountEvents(-update.Events.Length);
+        CountOut(update);
         if (Interlocked.Add(ref _heldBytes, -update.Size) <= LowBytes && Interlocked.Exchange(ref _isFull, 0) == 1)
         {
             _stream?.Tell(SinkDrained.Instance);
@@ -73,11 +75,27 @@ internal sealed class WatchSink(Gauge? pendingEvents = null) : IWatchSink
         }
     }
 
-    private void CountEvents(int events)
+    private void CountIn(WatchUpdate update)
     {
-        if (events != 0)
+        if (update.Events.IsEmpty)
         {
-            pendingEvents?.Add(events);
+            Answers.Add();
+        }
+        else
+        {
+            pendingEvents?.Add(update.Events.Length);
+        }
+    }
+
+    private void CountOut(WatchUpdate update)
+    {
+        if (update.Events.IsEmpty)
+        {
+            Answers.Remove();
+        }
+        else
+        {
+            pendingEvents?.Add(-update.Events.Length);
         }
     }
 }
