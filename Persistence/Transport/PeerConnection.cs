@@ -37,6 +37,7 @@ internal sealed class PeerConnection : AssociationHandle, IRunnable
     private bool _isWriting;
     private bool _isClosing;
     private bool _hasRefused;
+    private bool _hasRoom;
     private string? _end;
 
     public PeerConnection(
@@ -87,7 +88,7 @@ internal sealed class PeerConnection : AssociationHandle, IRunnable
     {
         while (Fill() is > 0 and var length)
         {
-            if (!HasRoom())
+            if (!_hasRoom && !HasRoom())
             {
                 new Thread(() => WriteAll(length)) { IsBackground = true, Name = "peer-writer" }.Start();
                 return;
@@ -97,6 +98,9 @@ internal sealed class PeerConnection : AssociationHandle, IRunnable
             {
                 return;
             }
+
+            // Only a send takes room away. Asking while the other member works saves a fiftieth of a lone linearizable read.
+            _hasRoom = HasRoom();
         }
     }
 
