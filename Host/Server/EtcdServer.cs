@@ -92,6 +92,9 @@ public sealed class EtcdServer : IAsyncDisposable
     /// <summary>For specs, which end it without the server's doing.</summary>
     internal ActorSystem ActorSystem => _system;
 
+    /// <summary>Done when this member has said that it is ready, or is told to stop before that.</summary>
+    internal Task Announced { get; private set; } = Task.CompletedTask;
+
     /// <summary>Starts a server; requests are taken when the task is done, and served once the cluster has a leader.</summary>
     public static async Task<EtcdServer> StartAsync(ServerOptions options, LogWriter log, ServerExit exit)
     {
@@ -281,7 +284,7 @@ public sealed class EtcdServer : IAsyncDisposable
         await publication.BeginAsync(_exit.Code);
         _doors = await ServerDoors.StartAsync(_options, grpc, table, router, probes => probes.MapProbes(info, registry), loggers);
         StartLog.Serving(_options, _log);
-        _ = publication.AnnounceAsync();
+        Announced = publication.AnnounceAsync();
     }
 
     private static JsonObject RaftStatus(EtcdNode node) => new()

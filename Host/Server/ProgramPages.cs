@@ -11,14 +11,20 @@ internal static class ProgramPages
 {
     private const string Mappings = "/proc/self/smaps";
 
+    /// <summary>For the other members to connect, and the first clients.</summary>
+    private static readonly TimeSpan Settling = TimeSpan.FromMilliseconds(400);
+
     /// <summary>Gives back what was never written to.</summary>
-    public static void Release()
+    /// <param name="ready">Takes as long as the replay of the log and the election do.</param>
+    public static async Task ReleaseAfterAsync(Task ready)
     {
         if (!OperatingSystem.IsLinux())
         {
             return;
         }
 
+        await ready;
+        await Task.Delay(Settling);
         try
         {
             foreach (var (start, length) in UnwrittenIn(File.ReadLines(Mappings)))

@@ -2,8 +2,7 @@ namespace ActorEtcd.Host.Server;
 
 /// <summary>
 /// Keeps a server with little to do small. Under load the collector may wait for much young garbage (see Host.csproj), since each
-/// collection stops all threads; while it is quiet the garbage goes early, and so does what a burst has left. Once, soon after the start,
-/// the pages of the program go that only the start has needed.
+/// collection stops all threads; while it is quiet the garbage goes early, and so does what a burst has left.
 /// </summary>
 internal sealed class QuietMemory : IDisposable
 {
@@ -13,14 +12,10 @@ internal sealed class QuietMemory : IDisposable
     /// <summary>Who allocates more than this between two looks is busy.</summary>
     private const long BusyBytes = 8L << 20;
 
-    /// <summary>Looks after which the start is over.</summary>
-    private const int LooksOfStart = 10;
-
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
 
     private readonly Timer _timer;
     private readonly Timer _burstTimer;
-    private int _looks;
     private long _allocated;
     private long _garbage;
     private int _collections;
@@ -52,11 +47,6 @@ internal sealed class QuietMemory : IDisposable
 
     private void Look()
     {
-        if (_looks < LooksOfStart && ++_looks == LooksOfStart)
-        {
-            ProgramPages.Release();
-        }
-
         var allocated = GC.GetTotalAllocatedBytes();
         var since = allocated - _allocated;
         var collections = GC.CollectionCount(0);
