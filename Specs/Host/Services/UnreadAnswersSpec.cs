@@ -15,9 +15,6 @@ public sealed class UnreadAnswersSpec
 
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
 
-    /// <summary>No event tells that a writer is held up for good.</summary>
-    private static readonly TimeSpan StuckAfter = TimeSpan.FromSeconds(1);
-
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -27,32 +24,15 @@ public sealed class UnreadAnswersSpec
         await using ProxyProcess? proxy = isProxied ? await ProxyProcess.StartAsync(ServerKind.ActorEtcd, server.Process.Endpoint) : null;
         await using EtcdChannel channel = await (proxy?.ConnectAsync() ?? server.Process.ConnectAsync());
         await using EtcdStream<WatchRequest, WatchResponse> watch = channel.Duplex(EtcdMethods.Watch);
+        await using EtcdStream<WatchRequest, WatchResponse> other = channel.Duplex(EtcdMethods.Watch);
 
-        // An empty range is refused, so nothing stays but the answer. Of long requests, few fit into the stream's window.
-        var key = ByteString.CopyFrom(new byte[100]);
-        int written = 0;
-        Task writing = Task.Run(async () =>
-        {
-            for (; written < Requests; Interlocked.Increment(ref written))
-            {
-                await watch.WriteAsync(new WatchRequest { CreateRequest = new WatchCreateRequest { Key = key, RangeEnd = key } });
-            }
-        });
-        await Poll.UntilAsync("the writer to stand still", Patience, async () =>
-        {
-            int before = Volatile.Read(ref written);
-            await Task.Delay(StuckAfter);
-            return before >= UnreadAnswers.CountMax && before == Volatile.Read(ref written);
-        });
+        await AskAsync(watch, UnreadAnswers.CountMax).WaitAsync(Patience);
+        Task asking = AskAsync(watch, Requests - UnreadAnswers.CountMax);
 
-        Assert.False(writing.IsCompleted, $"{written} requests were taken");
-        await channel.UnaryAsync(EtcdMethods.Put, new PutRequest { Key = key }, Patience);
-        for (int read = 0; read < Requests; read++)
-        {
-            Assert.True((await watch.ReadAsync().WaitAsync(Patience)).Canceled);
-        }
-
-        await writing.WaitAsync(Patience);
+        // A stream that is read gets through more than that meanwhile, on the same connection.
+        await Task.WhenAll(AskAsync(other, Requests), ReadAllAsync(other)).WaitAsync(Patience);
+        Assert.False(asking.IsCompleted, "all requests were taken");
+        await Task.WhenAll(asking, ReadAllAsync(watch)).WaitAsync(Patience);
     }
 
     [Fact]
@@ -72,4 +52,22 @@ public sealed class UnreadAnswersSpec
 
         await room.WaitAsync(Patience);
     }
+
+    // An empty range is refused, so nothing stays but the answer. Of long requests, few fit into the stream's window.
+    private static Task AskAsync(EtcdStream<WatchRequest, WatchResponse> watch, int requests) => Task.Run(async () =>
+    {
+        var key = ByteString.CopyFrom(new byte[100]);
+        for (int count = 0; count < requests; count++)
+        {
+            await watch.WriteAsync(new WatchRequest { CreateRequest = new WatchCreateRequest { Key = key, RangeEnd = key } });
+        }
+    });
+
+    private static Task ReadAllAsync(EtcdStream<WatchRequest, WatchResponse> watch) => Task.Run(async () =>
+    {
+        for (int count = 0; count < Requests; count++)
+        {
+            Assert.True((await watch.ReadAsync()).Canceled);
+        }
+    });
 }
