@@ -187,7 +187,9 @@ public sealed class PackagesSpec(PackagesSpec.Feed feed) : IClassFixture<Package
                 ["MSBUILDDISABLENODEREUSE"] = "1",
             };
             await using var run = ServerRun.Start(new ProcessStartInfo("dotnet"), arguments, environment, Path);
-            Assert.True(await run.ExitCodeAsync() == 0, $"dotnet {string.Join(' ', arguments)}\n{run.Story()}");
+
+            // Beside other specs, compiling the whole solution takes minutes.
+            Assert.True(await run.ExitCodeAsync(TimeSpan.FromMinutes(10)) == 0, $"dotnet {string.Join(' ', arguments)}\n{run.Story()}");
             return run.Story();
         }
     }

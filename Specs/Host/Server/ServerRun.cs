@@ -132,16 +132,16 @@ internal sealed class ServerRun : IAsyncDisposable
     }
 
     /// <summary>Waits for the end; all output is there afterwards.</summary>
-    public async Task<int> ExitCodeAsync()
+    public async Task<int> ExitCodeAsync(TimeSpan? within = null)
     {
-        using var timeout = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(within ?? Patience);
         try
         {
             await _process.WaitForExitAsync(timeout.Token);
         }
         catch (OperationCanceledException)
         {
-            throw new TimeoutException($"waited {Patience} for the server to end; it said:\n{Story()}");
+            throw new TimeoutException($"waited {within ?? Patience} for the server to end; it said:\n{Story()}");
         }
 
         await _reading;
