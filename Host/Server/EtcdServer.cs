@@ -1,4 +1,6 @@
+using ActorEtcd.Client;
 using ActorEtcd.Host.Config;
+using ActorEtcd.Host.Discovery;
 using ActorEtcd.Host.Http;
 using ActorEtcd.Host.Logging;
 using ActorEtcd.Host.Runtime;
@@ -8,6 +10,7 @@ using Akka.Actor;
 using Akka.Actor.Internal;
 using Akka.Actor.Setup;
 using Akka.Util;
+using Microsoft.Extensions.Logging;
 
 namespace ActorEtcd.Host.Server;
 
@@ -18,42 +21,64 @@ namespace ActorEtcd.Host.Server;
 public sealed class EtcdServer : IAsyncDisposable
 {
     private readonly MemberRuntime _member;
+    private readonly ServerExit _exit;
+    private readonly bool _ownsProcess;
     private ActorSystem? _system;
     private volatile bool _isDisposed;
 
-    private EtcdServer(MemberRuntime member) => _member = member;
+    private EtcdServer(MemberRuntime member, ServerExit exit, bool ownsProcess) => (_member, _exit, _ownsProcess) = (member, exit, ownsProcess);
+
+    /// <summary>The store, for the process that hosts the server. With auth enabled, it has the rights of <c>root</c>.</summary>
+    public Etcd Etcd => Etcd.Get(ActorSystem);
+
+    /// <summary>
+    /// Completes when the member stops on its own, with the exit code of a standalone server: 0 after its removal from the cluster, 1
+    /// after a failure. The log has the reason. Dispose the server then.
+    /// </summary>
+    public Task<int> ExitCode => _exit.Code;
 
     /// <summary>For specs that terminate it behind the server's back.</summary>
     internal ActorSystem ActorSystem => _system!;
 
-    /// <summary>Starts a server. It accepts requests when the task completes, and serves them once the cluster has a leader.</summary>
-    public static async Task<EtcdServer> StartAsync(ServerOptions options, LogWriter log, ServerExit exit)
+    /// <summary>
+    /// Starts a server inside an application. It accepts requests when the task completes, and serves them once the cluster has a
+    /// leader. It never exits the process: see <see cref="ExitCode"/>.
+    /// </summary>
+    /// <param name="flags">The server's flags, such as <c>--data-dir=data</c>. Environment variables are not read.</param>
+    /// <param name="loggerFactory">Receives the log, from <c>--log-level</c> upwards, in the category of this class.</param>
+    /// <param name="cancellationToken">Cancels the start. It has no effect afterwards.</param>
+    /// <exception cref="ConfigException">A flag is unknown or invalid; the message names it.</exception>
+    public static async Task<EtcdServer> StartAsync(IReadOnlyList<string> flags, ILoggerFactory loggerFactory, CancellationToken cancellationToken = default)
     {
-        ListenPorts.CheckFree(options.ListenPeerUrls);
-        ListenPorts.CheckFree([.. options.ListenClientUrls, .. options.ListenHttpUrls, .. options.ListenMetricsUrls], options.ReusePort);
-        AkkaLogActor.Use(log);
-        var settings = ServerMemberSettings.Of(options) with
+        var output = new ApplicationLog(loggerFactory.CreateLogger<EtcdServer>());
+        var options = ServerOptionsReader.Read(FlagParser.Parse(
+            ServerFlags.All, flags, new Dictionary<string, string>(), warning => output.Write(LogSeverity.Warn, "config", warning, [])));
+        if (options.Proxy.IsOn)
         {
-            PeerTls = PeerTls.Of(options, new HostLoggerFactory(log).CreateLogger("peers")),
-        };
-        var server = new EtcdServer(await MemberRuntime.OpenAsync(settings, ServerHost.LogTo(log), exit.Token));
-        try
-        {
-            await server.RunAsync(options, log, exit);
-            AkkaLogActor.EndStart();
-            return server;
+            throw new ConfigException("--proxy is not available inside an application; remove the flag, or run actor-etcd");
         }
-        catch
-        {
-            await server.DisposeAsync();
-            throw;
-        }
+
+        cancellationToken.ThrowIfCancellationRequested();
+        var (log, exit) = (new LogWriter(output, options.Log.Threshold), new ServerExit());
+        using var cancellation = cancellationToken.Register(() => exit.TrySet(0));
+        DataDirectoryCheck.CheckAccess(options);
+        return await StartAsync(await InitialMembers.FindAsync(options, log, exit.Token), log, exit, ownsProcess: false);
     }
+
+    /// <summary>
+    /// Starts a server that owns its process, and exits it if the write-ahead log fails. It accepts requests when the task completes,
+    /// and serves them once the cluster has a leader.
+    /// </summary>
+    public static Task<EtcdServer> StartAsync(ServerOptions options, LogWriter log, ServerExit exit) => StartAsync(options, log, exit, ownsProcess: true);
 
     /// <summary>Transfers leadership to another member and closes the client listeners.</summary>
     public Task StopAsync()
     {
-        ServiceManager.Stopping();
+        if (_ownsProcess)
+        {
+            ServiceManager.Stopping();
+        }
+
         return _member.DrainAsync();
     }
 
@@ -65,26 +90,49 @@ public sealed class EtcdServer : IAsyncDisposable
         await _member.DisposeAsync();
     }
 
-    private async Task RunAsync(ServerOptions options, LogWriter log, ServerExit exit)
+    private static async Task<EtcdServer> StartAsync(ServerOptions options, LogWriter log, ServerExit exit, bool ownsProcess)
     {
+        ListenPorts.CheckFree(options.ListenPeerUrls);
+        ListenPorts.CheckFree([.. options.ListenClientUrls, .. options.ListenHttpUrls, .. options.ListenMetricsUrls], options.ReusePort);
+        var settings = ServerMemberSettings.Of(options) with
+        {
+            PeerTls = PeerTls.Of(options, new HostLoggerFactory(log).CreateLogger("peers")),
+        };
+        var server = new EtcdServer(await MemberRuntime.OpenAsync(settings, ServerHost.LogTo(log), exit.Token), exit, ownsProcess);
+        try
+        {
+            await server.RunAsync(options, log);
+            return server;
+        }
+        catch
+        {
+            await server.DisposeAsync();
+            throw;
+        }
+    }
+
+    private async Task RunAsync(ServerOptions options, LogWriter log)
+    {
+        var akkaLog = AkkaLogSetup.Use(log);
         StartLog.Starting(options, _member.Start, log);
 
         // ActorSystem.Create would first look for settings in an app.config.
         var config = AkkaConfig.For(options, MemberHocon.Of(_member.Settings, _member.Start));
-        var system = new ActorSystemImpl(MemberAddresses.SystemName, config, ActorSystemSetup.Create(MemberTransport.SetupOf(_member)), Option<Props>.None);
+        var system = new ActorSystemImpl(MemberAddresses.SystemName, config, ActorSystemSetup.Create(MemberTransport.SetupOf(_member), akkaLog), Option<Props>.None);
         system.Start();
         _system = system;
-        var host = new ServerHost(system, options, log, exit);
+        var host = new ServerHost(system, options, log, _exit, _ownsProcess);
         _ = FailWithSystemAsync(host);
         _member.Run(system, host);
 
         // A recovering member can wait long for its peers, and must obey a signal meanwhile.
-        if (await Task.WhenAny(host.Serving, exit.Code) != host.Serving)
+        if (await Task.WhenAny(host.Serving, _exit.Code) != host.Serving)
         {
             throw new OperationCanceledException("shutdown was requested before this member was ready to serve");
         }
 
         await host.Serving;
+        akkaLog.EndStart();
     }
 
     // Without its actors a member would look alive and respond to nothing.
@@ -93,7 +141,7 @@ public sealed class EtcdServer : IAsyncDisposable
         await ActorSystem.WhenTerminated;
         if (!_isDisposed)
         {
-            host.OnFailed(new ActorEtcd.Client.NodeFailedException("the actor system terminated unexpectedly; stopping this member"));
+            host.OnFailed(new NodeFailedException("the actor system terminated unexpectedly; stopping this member"));
         }
     }
 }

@@ -11,7 +11,8 @@ using Akka.Event;
 namespace ActorEtcd.Host.Server;
 
 /// <summary>Turns the events of a member into a server's log lines, systemd notifications and exit code.</summary>
-internal sealed class ServerHost(ActorSystem system, ServerOptions options, LogWriter log, ServerExit exit) : IMemberHost
+/// <param name="ownsProcess">Whether the server may exit the process and notify systemd on its behalf.</param>
+internal sealed class ServerHost(ActorSystem system, ServerOptions options, LogWriter log, ServerExit exit, bool ownsProcess) : IMemberHost
 {
     private const string Caller = "server";
 
@@ -20,7 +21,7 @@ internal sealed class ServerHost(ActorSystem system, ServerOptions options, LogW
     /// <summary>Completes when the listeners first open, or fails with the reason why they never will.</summary>
     public Task Serving => _serving.Task;
 
-    public IFatalHandler? FatalHandler { get; } = new LoggingFatalHandler(log);
+    public IFatalHandler? FatalHandler { get; } = ownsProcess ? new LoggingFatalHandler(log) : null;
 
     public static MemberLog LogTo(LogWriter log) => (level, message, fields) => log.Write(SeverityOf(level), Caller, message, fields);
 
@@ -42,7 +43,10 @@ internal sealed class ServerHost(ActorSystem system, ServerOptions options, LogW
     {
         log.Write(LogSeverity.Info, Caller, $"enabled capabilities for version {options.CompatVersion[..options.CompatVersion.LastIndexOf('.')]}");
         log.Write(LogSeverity.Info, Caller, "ready to serve client requests");
-        ServiceManager.Ready();
+        if (ownsProcess)
+        {
+            ServiceManager.Ready();
+        }
     }
 
     public void OnFailed(Exception failure)

@@ -1,13 +1,8 @@
 using System.Text.RegularExpressions;
 using ActorEtcd.Client;
-using ActorEtcd.Host.Config;
-using ActorEtcd.Host.Logging;
-using ActorEtcd.Host.Server;
-using ActorEtcd.Specs.Host.Server;
 using ActorEtcd.Specs.Persistence.Embedding;
 using ActorEtcd.Specs.TestKit;
 using Akka.Actor;
-using Akka.Coordination;
 using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -21,6 +16,7 @@ public sealed partial class EmbeddingPageSpec
 {
     [Theory]
     [InlineData("docs/embedding/embedding.md", "Specs/Repo/EmbeddingPageSpec.cs")]
+    [InlineData("docs/embedding/hosting.md", "Specs/Repo/HostingPageSpec.cs")]
     [InlineData("docs/embedding/testkit.md", "Host/Samples/ChaosTest/BoxOfficeTest.cs")]
     public void Code_of_the_page_is_code_that_runs(string page, string source)
     {
@@ -80,9 +76,6 @@ public sealed partial class EmbeddingPageSpec
 
         Assert.Equal(visits + 1, (await etcd.GetAsync("visits"))!.Value.Length);
 
-        var lease = LeaseProvider.Get(system).GetLease("job", "akka.etcd.coordination", "owner-1");
-
-        Assert.True(await lease.Acquire());
         await host.StopAsync();
     }
 
@@ -130,25 +123,6 @@ public sealed partial class EmbeddingPageSpec
         etcd.InitialCluster = string.Join(',', etcd.InitialCluster.Split(',').Zip(ports, static (member, port) => $"{member.Split("//")[0]}//127.0.0.1:{port}"));
     }
 
-    [Fact]
-    public async Task Server_in_the_process_serves()
-    {
-        using var place = new Node();
-        await TwiceAsync(() => RunServerAsync(place));
-    }
-
-    private static async Task RunServerAsync(Node place)
-    {
-        var args = place.Arguments();
-
-        var flags = FlagParser.Parse(ServerFlags.All, args, new Dictionary<string, string>(), Console.Error.WriteLine);
-        using var log = new LogWriter(Console.OpenStandardError(), LogSeverity.Warn, json: true, TimeProvider.System);
-        await using var server = await EtcdServer.StartAsync(ServerOptionsReader.Read(flags), log, new ServerExit());
-
-        await place.PutAsync("k", "v");
-        await server.StopAsync();
-    }
-
     [LongFact]
     [Trait("Speed", "Slow")]
     public Task Test_of_the_test_kit_page_passes()
@@ -156,7 +130,7 @@ public sealed partial class EmbeddingPageSpec
 
     [Fact]
     public void No_other_page_has_code_that_is_not_run() => Assert.Equal(
-        ["embedding.md", "testkit.md"],
+        ["embedding.md", "hosting.md", "testkit.md"],
         Repository.Files("docs", ".md").Where(static page => Block().IsMatch(Repository.Read(page))).Select(Path.GetFileName).Order());
 
     private static async Task TwiceAsync(Func<Task> example)

@@ -7,7 +7,7 @@ namespace ActorEtcd.Client;
 /// A process can be paused between checking <see cref="IsHeld"/> and acting on it. Guard writes to the store with <see cref="Key"/>,
 /// and writes to other systems with <see cref="FencingRevision"/>.
 /// </remarks>
-public sealed class EtcdHeldKey : IAsyncDisposable
+public sealed class EtcdHeldKey : IEtcdHeldKey
 {
     private readonly Session _session;
     private readonly Claim _claim;

@@ -67,6 +67,7 @@ public static class EtcdHosting
         return builder
             .AddHocon(EtcdConfig.Default(), HoconAddMode.Append)
             .WithExtension<EtcdExtension>()
+            .WithEtcdStartup()
             .WithHealthCheck(HealthCheckName, static (system, _, _) => Task.FromResult(Check(Etcd.Get(system).Health)));
     }
 

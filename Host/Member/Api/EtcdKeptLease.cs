@@ -3,7 +3,7 @@ using ActorEtcd.Concurrency;
 namespace ActorEtcd.Client;
 
 /// <summary>A lease that is renewed in the background until it is disposed or lost. Thread-safe.</summary>
-public sealed class EtcdKeptLease : IAsyncDisposable
+public sealed class EtcdKeptLease : IEtcdKeptLease
 {
     private readonly Session _session;
 

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using ActorEtcd.Concurrency;
 using Akka.Actor;
 using Akka.Coordination;
+using Akka.Event;
 
 namespace ActorEtcd.Client;
 
@@ -16,6 +17,8 @@ namespace ActorEtcd.Client;
 [SuppressMessage("Reliability", "CA1001", Justification = "A semaphore whose wait handle is not used holds no resources.")]
 public sealed class EtcdLease : Akka.Coordination.Lease
 {
+    private static readonly TimeSpan AkkaDefaultTimeout = TimeSpan.FromSeconds(120);
+
     private readonly ExtendedActorSystem _system;
 
     // Operations run in order, so that a release also undoes an acquisition that is still in progress.
@@ -24,7 +27,17 @@ public sealed class EtcdLease : Akka.Coordination.Lease
 
     /// <summary>Called by Akka's <see cref="LeaseProvider"/>.</summary>
     public EtcdLease(LeaseSettings settings, ExtendedActorSystem system)
-        : base(settings) => _system = system;
+        : base(settings)
+    {
+        _system = system;
+        if (settings.TimeoutSettings.HeartbeatTimeout == AkkaDefaultTimeout && !system.Settings.Config.HasPath($"{EtcdLeaseOptions.Path}.heartbeat-timeout"))
+        {
+            Logging.GetLogger(system, "etcd").Warning(
+                "lease [{0}] has Akka's default TTL, so a crashed holder blocks it for two minutes; call WithEtcdLease or set {1}.heartbeat-timeout",
+                settings.LeaseName,
+                EtcdLeaseOptions.Path);
+        }
+    }
 
     /// <summary>The fencing token, or null while the lease is not held. Every later holder has a higher one.</summary>
     /// <remarks>It is the mod revision of the lease's key, so <see cref="EtcdTransaction.IfUnchanged"/> can guard a write with it.</remarks>

@@ -13,6 +13,9 @@ public sealed class EtcdOptions
     /// <summary>The data directory, used by this node only. Required.</summary>
     public string? DataDirectory { get; set; }
 
+    /// <summary>The client URLs of a remote cluster, comma-separated.</summary>
+    public string? Endpoints { get; set; }
+
     /// <summary>The member name, unique in the cluster.</summary>
     public string? Name { get; set; }
 
@@ -35,6 +38,12 @@ public sealed class EtcdOptions
     /// The server's TLS and auth flags, without dashes: <c>Security["peer-cert-file"] = path</c>. Needs the package ActorEtcd.Server.
     /// </summary>
     public IDictionary<string, string> Security { get; } = new Dictionary<string, string>();
+
+    /// <summary>TLS between the members, for <c>https</c> peer URLs.</summary>
+    public EtcdListenerTlsOptions? PeerTls { get; set; }
+
+    /// <summary>TLS for the <c>https</c> URLs in <see cref="ClientUrls"/>.</summary>
+    public EtcdListenerTlsOptions? ClientListenerTls { get; set; }
 
     /// <summary>The interval between the leader's heartbeats.</summary>
     public TimeSpan? HeartbeatInterval { get; set; }
@@ -156,6 +165,11 @@ public sealed class EtcdOptions
         Add("warning-apply-duration", WarningApplyDuration);
         Add("compat-version", CompatVersion);
         foreach (var (flag, value) in Security)
+        {
+            Add($"security.{flag}", value);
+        }
+
+        foreach (var (flag, value) in EtcdListenerTlsOptions.FlagsOf(this))
         {
             Add($"security.{flag}", value);
         }

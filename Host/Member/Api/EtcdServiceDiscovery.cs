@@ -1,8 +1,5 @@
 using System.Globalization;
 using System.Net;
-using ActorEtcd.Auth;
-using ActorEtcd.Messages;
-using ActorEtcd.Store;
 using Akka.Actor;
 using Akka.Discovery;
 
@@ -24,39 +21,33 @@ public sealed class EtcdServiceDiscovery : ServiceDiscovery
         _prefix = config.GetString("prefix", "/akka/discovery/");
     }
 
+    /// <summary>Reads the instances of a service. The read is linearizable.</summary>
+    /// <exception cref="TimeoutException">The store did not respond in time.</exception>
     public override async Task<Resolved> Lookup(Lookup lookup, TimeSpan resolveTimeout)
     {
-        var found = await RangeAsync($"{PathOf(lookup.ServiceName, lookup.PortName)}/").WaitAsync(resolveTimeout).ConfigureAwait(false);
-        return new Resolved(lookup.ServiceName, found.Kvs.Select(static record => Parse(record)).OfType<ResolvedTarget>().Distinct());
+        var found = await _etcd.GetPrefixAsync(PrefixOf(lookup.ServiceName, lookup.PortName)).WaitAsync(resolveTimeout).ConfigureAwait(false);
+        return new Resolved(lookup.ServiceName, found.Select(static entry => Parse(entry.ToString())).OfType<ResolvedTarget>().Distinct());
     }
 
     /// <summary>
     /// Registers a service instance until its lease expires or its key is deleted. Throws <see cref="EtcdException"/> if the write
-    /// fails.
+    /// fails. <c>WithEtcdDiscovery</c> keeps the application's own instance registered.
     /// </summary>
-    public async Task RegisterAsync(string service, string instance, ResolvedTarget target, LeaseId lease = default, string? portName = null)
-    {
-        var node = await _etcd.Node.ConfigureAwait(false);
-        var value = target.Port is { } port ? string.Create(CultureInfo.InvariantCulture, $"{target.Host}:{port}") : target.Host;
-        await node.PutAsync(
-            new PutRequest(Bytes.FromUtf8($"{PathOf(service, portName)}/{instance}"), Bytes.FromUtf8(value), lease), Credentials.Internal)
-            .ConfigureAwait(false);
-    }
+    public Task RegisterAsync(string service, string instance, ResolvedTarget target, LeaseId lease = default, string? portName = null)
+        => _etcd.PutAsync(PrefixOf(service, portName) + instance, AddressOf(target), lease);
 
-    // The range end of a path prefix replaces its trailing '/' with '0', the next byte.
-    private async Task<RangeResult> RangeAsync(string prefix)
+    internal static string AddressOf(ResolvedTarget target) => target switch
     {
-        var node = await _etcd.Node.ConfigureAwait(false);
-        var request = new RangeRequest { Key = Bytes.FromUtf8(prefix), RangeEnd = Bytes.FromUtf8(prefix[..^1] + '0') };
-        return await node.RangeAsync(request, Credentials.Internal).ConfigureAwait(false);
-    }
+        { Port: null } => target.Host,
+        { Host: [not '[', ..] host } when host.Contains(':') => string.Create(CultureInfo.InvariantCulture, $"[{host}]:{target.Port}"),
+        _ => string.Create(CultureInfo.InvariantCulture, $"{target.Host}:{target.Port}"),
+    };
 
-    private string PathOf(string service, string? portName) => portName is null ? _prefix + service : $"{_prefix}{service}/{portName}";
+    internal string PrefixOf(string service, string? portName) => portName is null ? $"{_prefix}{service}/" : $"{_prefix}{service}/{portName}/";
 
     // Any client can write these keys, so a value that is not a host is skipped.
-    private static ResolvedTarget? Parse(ReadOnlyMemory<byte> record)
+    private static ResolvedTarget? Parse(string text)
     {
-        var text = System.Text.Encoding.UTF8.GetString(KeyValue.Parse(record.Span).Value);
         var colon = text.LastIndexOf(':');
         var hasPort = colon > 0 && text.IndexOf(']', colon) < 0 && (text.IndexOf(':') == colon || text[colon - 1] == ']');
         var host = (hasPort ? text[..colon] : text).Trim('[', ']');

@@ -9,13 +9,13 @@ namespace ActorEtcd.Client;
 /// </summary>
 public sealed class EtcdTransaction
 {
-    private readonly Etcd _etcd;
+    private readonly IEtcd _etcd;
     private readonly ImmutableArray<Compare> _conditions;
     private readonly ImmutableArray<RequestOp> _then;
     private readonly ImmutableArray<RequestOp> _else;
 
     internal EtcdTransaction(
-        Etcd etcd, ImmutableArray<Compare> conditions, ImmutableArray<RequestOp> then, ImmutableArray<RequestOp> otherwise)
+        IEtcd etcd, ImmutableArray<Compare> conditions, ImmutableArray<RequestOp> then, ImmutableArray<RequestOp> otherwise)
     {
         _etcd = etcd;
         _conditions = conditions;

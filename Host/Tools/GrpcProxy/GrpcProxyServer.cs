@@ -56,9 +56,9 @@ internal sealed class GrpcProxyServer : IAsyncDisposable
         _log = log;
         _upstream = new Upstream(options);
         _space = new KeyNamespace(options.Namespace);
-        AkkaLogActor.Use(log);
+        var akkaLog = AkkaLogSetup.Use(log);
         _system = ActorSystem.Create("grpc-proxy", AkkaConfig.ForActorsAlone());
-        AkkaLogActor.EndStart();
+        akkaLog.EndStart();
         _leaderMonitor = new LeaderMonitor(_upstream, TimeProvider.System);
         _leader = new LeaderRequirement(() => _leaderMonitor.HasLeader, LeaderCheckInterval);
         _registration = options.ResolverPrefix.Length > 0 ? new ProxyRegistration(options, _upstream, _space, log) : null;

@@ -9,7 +9,7 @@ internal sealed class AkkaLastLogger : MinimalLogger
     {
         if (message is LogEvent happened)
         {
-            AkkaLogActor.Write(happened);
+            AkkaLogActor.Write(happened, AkkaLogSetup.Latest);
         }
     }
 }

@@ -9,21 +9,7 @@ namespace ActorEtcd.Host.Logging;
 /// <summary>Passes the log events of the actor system to the server's log.</summary>
 internal sealed class AkkaLogActor : UntypedActor, IRequiresMessageQueue<ILoggerMessageQueueSemantics>
 {
-    private static LogWriter? Writer;
-    private static volatile bool IsStarting;
-
-    /// <summary>
-    /// Sets the log for all instances, which Akka creates by type name. Call it before the first actor system starts. Until
-    /// <see cref="EndStart"/>, errors are logged at debug level, because a start-up failure is reported once, in the exit message.
-    /// </summary>
-    public static void Use(LogWriter writer)
-    {
-        Writer = writer;
-        IsStarting = true;
-    }
-
-    /// <summary>The server has started, so errors are logged at their own level from now on.</summary>
-    public static void EndStart() => IsStarting = false;
+    private readonly AkkaLogSetup? _log = Context.System.Settings.Setup.Get<AkkaLogSetup>().GetOrElse(AkkaLogSetup.Latest!);
 
     protected override void OnReceive(object message)
     {
@@ -33,7 +19,7 @@ internal sealed class AkkaLogActor : UntypedActor, IRequiresMessageQueue<ILogger
                 Sender.Tell(new LoggerInitialized());
                 break;
             case LogEvent happened:
-                Write(happened);
+                Write(happened, _log);
                 break;
             default:
                 Unhandled(message);
@@ -78,18 +64,18 @@ internal sealed class AkkaLogActor : UntypedActor, IRequiresMessageQueue<ILogger
     };
 
     /// <summary>Writes one event. Safe from any thread.</summary>
-    internal static void Write(LogEvent happened)
+    internal static void Write(LogEvent happened, AkkaLogSetup? log)
     {
-        var severity = SeverityOf(happened, IsStarting);
+        var severity = SeverityOf(happened, log is { IsStarting: true });
         var caller = CallerOf(happened);
         var text = happened.Message?.ToString() ?? string.Empty;
         if (happened.Cause is { } cause)
         {
-            Writer?.Write(severity, caller, text, ("error", FileFailure.Described(cause)), ("stacktrace", cause.StackTrace));
+            log?.Writer.Write(severity, caller, text, ("error", FileFailure.Described(cause)), ("stacktrace", cause.StackTrace));
         }
         else
         {
-            Writer?.Write(severity, caller, text);
+            log?.Writer.Write(severity, caller, text);
         }
     }
 }

@@ -15,6 +15,7 @@ public sealed class LogWriter : IDisposable
     private readonly LogSeverity _threshold;
     private readonly bool _json;
     private readonly TimeProvider _time;
+    private readonly ApplicationLog? _application;
 
     /// <param name="output">Where the lines go; closed with the writer.</param>
     /// <param name="threshold">Lines below it are left out.</param>
@@ -33,6 +34,10 @@ public sealed class LogWriter : IDisposable
         _time = time;
     }
 
+    /// <summary>Passes the lines to an application's logger, with their fields as structured values.</summary>
+    internal LogWriter(ApplicationLog application, LogSeverity threshold)
+        : this([], threshold, json: false, TimeProvider.System) => _application = application;
+
     public bool IsEnabled(LogSeverity severity) => severity >= _threshold;
 
     /// <param name="caller">The component that logs.</param>
@@ -41,6 +46,12 @@ public sealed class LogWriter : IDisposable
     {
         if (!IsEnabled(severity))
         {
+            return;
+        }
+
+        if (_application is not null)
+        {
+            _application.Write(severity, caller, message, fields);
             return;
         }
 
@@ -145,7 +156,7 @@ public sealed class LogWriter : IDisposable
     }
 
     // JSON with blanks, as zap's console form has it.
-    private static string Shown(object? value) => value switch
+    internal static string Shown(object? value) => value switch
     {
         long or int or uint => Convert.ToString(value, CultureInfo.InvariantCulture)!,
         bool flag => flag ? "true" : "false",

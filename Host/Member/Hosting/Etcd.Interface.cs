@@ -1,0 +1,31 @@
+using ActorEtcd.Messages;
+
+namespace ActorEtcd.Client;
+
+// List-then-watch, and the members of IEtcd whose signatures differ from the class's.
+public sealed partial class Etcd : IEtcd
+{
+    /// <summary>Lists a range of keys and then streams its changes, through outages and compactions.</summary>
+    /// <returns>
+    /// A listing, read in pages at one revision, and then one update for each revision that changes the range. If the next change was
+    /// compacted, a new listing takes the place of the missed changes.
+    /// </returns>
+    /// <remarks>The listing is linearizable. The changes may lag behind the cluster, as with <see cref="WatchAsync"/>.</remarks>
+    /// <exception cref="EtcdException">
+    /// Thrown during enumeration. <see cref="EtcdError.Stopped"/>: the actor system has terminated. Otherwise the request was rejected,
+    /// for example with <see cref="EtcdError.PermissionDenied"/>.
+    /// </exception>
+    public IAsyncEnumerable<EtcdUpdate> ListAndWatchAsync(EtcdRange range, CancellationToken cancellationToken = default)
+        => new ListThenWatch(this, range, _terminated.Token).RunAsync(cancellationToken);
+
+    Task<EtcdTransactionResult> IEtcd.CommitAsync(TxnRequest request, CancellationToken cancellationToken) => CommitAsync(request, cancellationToken);
+
+    async Task<IEtcdKeptLease> IEtcd.GrantLeaseAsync(TimeSpan timeToLive, CancellationToken cancellationToken)
+        => await GrantLeaseAsync(timeToLive, cancellationToken).ConfigureAwait(false);
+
+    async Task<IEtcdHeldKey> IEtcd.LockAsync(Bytes name, TimeSpan? timeToLive, CancellationToken cancellationToken)
+        => await LockAsync(name, timeToLive, cancellationToken).ConfigureAwait(false);
+
+    async Task<IEtcdHeldKey> IEtcd.CampaignAsync(Bytes name, Bytes value, TimeSpan? timeToLive, CancellationToken cancellationToken)
+        => await CampaignAsync(name, value, timeToLive, cancellationToken).ConfigureAwait(false);
+}

@@ -1,0 +1,50 @@
+using Akka.Configuration;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Logging;
+
+namespace ActorEtcd.Client;
+
+/// <summary>
+/// The keys below a prefix as a source of configuration. With <see cref="Endpoints"/> or a <see cref="Store"/>, they are loaded before
+/// the host is built. Otherwise they come from the store of <c>WithEtcd</c>, and are loaded while the host starts.
+/// </summary>
+/// <param name="prefix">The prefix, to which a missing final slash is added; empty for all keys.</param>
+public sealed class EtcdConfigurationSource(string prefix) : IConfigurationSource
+{
+    /// <summary>The prefix of the keys. It is empty or ends with a slash.</summary>
+    public string Prefix { get; } = prefix is null ? throw new ArgumentNullException(nameof(prefix)) : prefix is "" or [.., '/'] ? prefix : prefix + '/';
+
+    /// <summary>The source's own connection to a cluster: endpoints, TLS and credentials.</summary>
+    public EtcdOptions Connection { get; set; } = new();
+
+    /// <summary>The client URLs of a cluster, comma-separated. Short for the endpoints of <see cref="Connection"/>.</summary>
+    public string? Endpoints
+    {
+        get => Connection.Endpoints;
+        set => Connection.Endpoints = value;
+    }
+
+    /// <summary>A store that is already running, or a fake. The source does not stop it.</summary>
+    public IEtcd? Store { get; set; }
+
+    /// <summary>Whether the application starts without the values if they cannot be loaded. They then arrive with a reload.</summary>
+    public bool Optional { get; set; }
+
+    /// <summary>How long the start waits for the values. 30 seconds by default.</summary>
+    public TimeSpan LoadTimeout { get; set; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>Receives warnings about failures and ignored keys. By default the application's, once <c>WithEtcd</c> has started.</summary>
+    public ILoggerFactory? LoggerFactory { get; set; }
+
+    /// <summary>Creates the provider. Called by the configuration builder.</summary>
+    /// <exception cref="ConfigurationException">An option is invalid; the message names it.</exception>
+    public IConfigurationProvider Build(IConfigurationBuilder builder)
+    {
+        var problem = LoadTimeout.TotalMilliseconds is < 0 or > int.MaxValue ? $"{nameof(LoadTimeout)} must be between zero and 24 days"
+            : Connection.DataDirectory is not null ? $"{nameof(Connection)} cannot have a {nameof(Connection.DataDirectory)}; start the node with WithEtcd"
+            : Endpoints is not null && string.IsNullOrWhiteSpace(Endpoints) ? $"{nameof(Endpoints)} is empty; leave it null to use the store of WithEtcd"
+            : Endpoints is not null && Store is not null ? $"{nameof(Store)} and {nameof(Endpoints)} are both set; set only one"
+            : null;
+        return problem is null ? new EtcdConfigurationProvider(this) : throw new ConfigurationException($"{nameof(EtcdConfigurationSource)}.{problem}");
+    }
+}

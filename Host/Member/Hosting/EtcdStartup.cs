@@ -1,0 +1,88 @@
+using ActorEtcd.Persistence.Embedding;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Coordination;
+using Akka.DependencyInjection;
+using Akka.Hosting;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Logging;
+
+namespace ActorEtcd.Client;
+
+/// <summary>What <c>WithEtcd</c> does when the host starts: it checks the settings, and loads the configuration from the store.</summary>
+internal static class EtcdStartup
+{
+    public static AkkaConfigurationBuilder WithEtcdStartup(this AkkaConfigurationBuilder builder) => builder.StartActors(StartAsync);
+
+    /// <exception cref="ConfigurationException">The system has no store, so every request would fail.</exception>
+    public static Etcd StoreOf(ActorSystem system, string caller)
+    {
+        var etcd = EmbeddedSettings.SectionOf(system.Settings.Config);
+        return etcd.GetString("data-directory").Length > 0 || etcd.HasPath("endpoints") && !string.IsNullOrEmpty(etcd.GetString("endpoints"))
+            ? Etcd.Get(system)
+            : throw new ConfigurationException($"{caller} needs a store: call WithEtcd, or set akka.etcd.data-directory or akka.etcd.endpoints");
+    }
+
+    private static async Task StartAsync(ActorSystem system, IActorRegistry registry, IDependencyResolver services)
+    {
+        CheckNode(system);
+        CheckLease(system.Settings.Config);
+        foreach (var provider in ProvidersOf(services.GetService<IConfiguration>()))
+        {
+            await provider.AttachAsync(services.GetService<IEtcd>() ?? Etcd.Get(system), services.GetService<ILoggerFactory>()).ConfigureAwait(false);
+        }
+    }
+
+    private static void CheckNode(ActorSystem system)
+    {
+        var etcd = EmbeddedSettings.SectionOf(system.Settings.Config);
+        if (etcd.GetString("data-directory").Length == 0 || EmbeddedSettings.CustomClass(etcd, "embedded-class", typeof(EmbeddedNode).FullName!) is not null)
+        {
+            return;
+        }
+
+        try
+        {
+            // Akka creates an extension once, and throws the same exception again if that failed.
+            EmbeddedMember.Get(system);
+        }
+        catch (Exception failure) when (failure is not ConfigurationException)
+        {
+            // The node has reported it. The application runs without its node, as after a later failure.
+        }
+    }
+
+    // Akka reads these settings when an actor first asks for a lease, and then only that actor fails.
+    private static void CheckLease(Config config)
+    {
+        var lease = config.GetConfig(EtcdLeaseOptions.Path)
+            .SafeWithFallback(config.GetConfig("akka.coordination.lease"))
+            .SafeWithFallback(LeaseProvider.DefaultConfig().GetConfig("akka.coordination.lease"));
+        foreach (var key in new[] { "heartbeat-timeout", "lease-operation-timeout" })
+        {
+            Check(key, () => ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(lease.GetTimeSpan(key), TimeSpan.Zero, key));
+        }
+
+        Check("heartbeat-interval", () => TimeoutSettings.Create(lease));
+
+        static void Check(string key, Action read)
+        {
+            try
+            {
+                read();
+            }
+            catch (Exception invalid) when (invalid is ArgumentException or FormatException or OverflowException)
+            {
+                throw new ConfigurationException($"{EtcdLeaseOptions.Path}.{key} is invalid: {invalid.Message}", invalid);
+            }
+        }
+    }
+
+    private static IEnumerable<EtcdConfigurationProvider> ProvidersOf(IConfiguration? configuration)
+        => ((configuration as IConfigurationRoot)?.Providers ?? []).SelectMany(static IEnumerable<EtcdConfigurationProvider> (provider) => provider switch
+        {
+            EtcdConfigurationProvider own => [own],
+            ChainedConfigurationProvider chained => ProvidersOf(chained.Configuration),
+            _ => [],
+        });
+}

@@ -1,0 +1,67 @@
+using System.Collections.Immutable;
+using ActorEtcd.Messages;
+using Akka.Actor;
+
+namespace ActorEtcd.Client;
+
+/// <summary>
+/// The store, for application code that gets it from dependency injection. <see cref="Etcd"/> implements it, and
+/// <see cref="DelegatingEtcd"/> is a base class for decorators. Later releases may add members.
+/// </summary>
+public interface IEtcd
+{
+    /// <inheritdoc cref="Etcd.Health"/>
+    EtcdHealth Health { get; }
+
+    /// <inheritdoc cref="Etcd.PutAsync"/>
+    Task<long> PutAsync(Bytes key, Bytes value, LeaseId lease = default, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="Etcd.GetAsync"/>
+    Task<EtcdEntry?> GetAsync(Bytes key, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="Etcd.GetPrefixAsync"/>
+    Task<ImmutableArray<EtcdEntry>> GetPrefixAsync(Bytes prefix, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="Etcd.RangeAsync"/>
+    Task<ImmutableArray<EtcdEntry>> RangeAsync(EtcdRange range, long limit = 0, long revision = 0, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="Etcd.CountAsync"/>
+    Task<long> CountAsync(EtcdRange range, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="Etcd.DeleteAsync"/>
+    Task<bool> DeleteAsync(Bytes key, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="Etcd.DeleteRangeAsync"/>
+    Task<long> DeleteRangeAsync(EtcdRange range, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="Etcd.CompareAndSwapAsync"/>
+    Task<bool> CompareAndSwapAsync(Bytes key, Bytes? expected, Bytes value, CancellationToken cancellationToken = default);
+
+    /// <summary>Runs a transaction. <see cref="EtcdExtensions.Transaction"/> builds the request and calls this method.</summary>
+    /// <inheritdoc cref="EtcdTransaction.CommitAsync" path="/exception"/>
+    Task<EtcdTransactionResult> CommitAsync(TxnRequest request, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="Etcd.Watch(EtcdRange, IActorRef, EtcdWatchOptions?)"/>
+    IDisposable Watch(EtcdRange range, IActorRef subscriber, EtcdWatchOptions? options = null);
+
+    /// <inheritdoc cref="Etcd.WatchAsync"/>
+    IAsyncEnumerable<EtcdEvent> WatchAsync(EtcdRange range, EtcdWatchOptions? options = null, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="Etcd.ListAndWatchAsync"/>
+    IAsyncEnumerable<EtcdUpdate> ListAndWatchAsync(EtcdRange range, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="Etcd.GrantLeaseAsync"/>
+    Task<IEtcdKeptLease> GrantLeaseAsync(TimeSpan timeToLive, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="Etcd.LockAsync"/>
+    Task<IEtcdHeldKey> LockAsync(Bytes name, TimeSpan? timeToLive = null, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="Etcd.CampaignAsync"/>
+    Task<IEtcdHeldKey> CampaignAsync(Bytes name, Bytes value, TimeSpan? timeToLive = null, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="Etcd.LeaderAsync"/>
+    Task<EtcdEntry?> LeaderAsync(Bytes name, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="Etcd.LeadersAsync"/>
+    IAsyncEnumerable<EtcdEntry?> LeadersAsync(Bytes name, CancellationToken cancellationToken = default);
+}

@@ -1,0 +1,11 @@
+namespace ActorEtcd.Client;
+
+/// <summary>A lease that is renewed in the background. Disposing it revokes it. See <see cref="EtcdKeptLease"/>.</summary>
+public interface IEtcdKeptLease : IAsyncDisposable
+{
+    /// <inheritdoc cref="EtcdKeptLease.Id"/>
+    LeaseId Id { get; }
+
+    /// <inheritdoc cref="EtcdKeptLease.Lost"/>
+    CancellationToken Lost { get; }
+}
