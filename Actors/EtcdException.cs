@@ -1,7 +1,13 @@
 namespace ActorEtcd;
 
 /// <summary>A request failed with one of etcd's errors. It affects only that request.</summary>
-public sealed class EtcdException(EtcdError error) : Exception($"etcd error: {error}")
+public sealed class EtcdException : Exception
 {
-    public EtcdError Error { get; } = error;
+    public EtcdException(EtcdError error)
+        : base($"etcd error: {error}") => Error = error;
+
+    internal EtcdException(EtcdError error, string detail)
+        : base($"etcd error: {error}: {detail}") => Error = error;
+
+    public EtcdError Error { get; }
 }

@@ -33,7 +33,7 @@ internal sealed class ServerHost(ActorSystem system, ServerOptions options, LogW
 
     public void OnServing(EtcdNode node)
     {
-        Etcd.Get(system).Serve(node);
+        Etcd.HostedIn(system).Serve(node);
         StartLog.Serving(options, log);
         _serving.TrySetResult();
     }

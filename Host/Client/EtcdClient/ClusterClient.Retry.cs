@@ -1,14 +1,26 @@
+using System.Collections.Concurrent;
 using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.GrpcClient;
 using Google.Protobuf;
 
 namespace ActorEtcd.Host.EtcdClient;
 
-/// <summary>Calls of long-running commands, which survive outages, elections and expired tokens. The client must not be blocking.</summary>
+/// <summary>Calls of long-running programs, which survive outages, elections and expired tokens. The client must not be blocking.</summary>
 internal sealed partial class ClusterClient
 {
+    /// <summary>A shorter attempt at the end of a timeout would only turn a certain outcome into an unknown one.</summary>
+    private static readonly TimeSpan AttemptTimeoutMin = TimeSpan.FromSeconds(1);
+
+    private readonly Lock _tokenGate = new();
+
+    /// <summary>Calls in progress that cannot be repeated. Their connection stays open for them after a failover.</summary>
+    private readonly ConcurrentDictionary<Task, GrpcChannel> _writes = new();
+    private Task _authenticating = Task.CompletedTask;
     private volatile bool _needsToken;
     private volatile bool _isUnreachable;
+
+    /// <summary>Creates a client that connects and authenticates at its first attempt, so the cluster need not be running yet.</summary>
+    public static ClusterClient Create(ClusterClientOptions options) => new(options) { _needsToken = options.User != null };
 
     /// <summary>Repeats an attempt while it fails transiently.</summary>
     public static async Task<T> RetryAsync<T>(Func<Task<T>> attempt, CancellationToken cancellationToken)
@@ -40,32 +52,42 @@ internal sealed partial class ClusterClient
             cancellationToken);
     }
 
+    /// <summary>A unary call that is repeated while it fails transiently, until the timeout.</summary>
+    /// <param name="isIdempotent">False: a call whose outcome is unknown fails instead.</param>
+    /// <exception cref="ClientRpcException">
+    /// The call failed. If the failure is transient, the time ran out, and a call that is not idempotent has had no effect.
+    /// </exception>
+    public async Task<TResponse> RetryWithinAsync<TRequest, TResponse>(
+        GrpcMethod<TRequest, TResponse> method, TRequest request, bool isIdempotent, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        var deadline = Deadline.After(timeout);
+
+        // The timer ends only the waits between attempts. An attempt has a deadline of its own, so that its outcome is classified.
+        using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        waiting.CancelAfter(timeout);
+        try
+        {
+            return await RetryAsync(AttemptOnceAsync, waiting.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw new ClientRpcException(StatusCode.Unavailable, _lastFailure) { IsTransient = true };
+        }
+
+        async Task<TResponse> AttemptOnceAsync() => await AttemptOnAsync(
+            await PrepareAsync(waiting.Token).ConfigureAwait(false),
+            (channel, metadata) => channel
+                .UnaryAsync(method, request, deadline.Left > AttemptTimeoutMin ? deadline.Left : AttemptTimeoutMin, cancellationToken, metadata)
+                .AsTask(),
+            isIdempotent,
+            cancellationToken).ConfigureAwait(false);
+    }
+
     /// <summary>Makes one attempt, at a member that has a leader. After a transient failure, the next uses another endpoint or token.</summary>
     /// <exception cref="ClientRpcException">The attempt failed.</exception>
     public async Task<T> AttemptAsync<T>(
         Func<GrpcChannel, IReadOnlyList<KeyValuePair<string, string>>?, Task<T>> call, bool isIdempotent, CancellationToken cancellationToken)
-    {
-        var channel = await PrepareAsync(cancellationToken).ConfigureAwait(false);
-        try
-        {
-            return await call(channel, Metadata(requiresLeader: true)).ConfigureAwait(false);
-        }
-        catch (GrpcCallException failure)
-        {
-            cancellationToken.ThrowIfCancellationRequested();
-            bool isTransient = failure.IsUnprocessed || IsRejectedForNow(failure.Detail) || (isIdempotent && IsInterrupted(failure.Code, failure.Detail));
-            if (NeedsNewToken(failure.Detail))
-            {
-                _needsToken = isTransient = true;
-            }
-            else if (isTransient)
-            {
-                await ForgetAsync(channel, failure.Detail).ConfigureAwait(false);
-            }
-
-            throw new ClientRpcException(failure.Code, failure.Detail) { IsTransient = isTransient };
-        }
-    }
+        => await AttemptOnAsync(await PrepareAsync(cancellationToken).ConfigureAwait(false), call, isIdempotent, cancellationToken).ConfigureAwait(false);
 
     /// <summary>Whether authenticating again fixes the error: the token expired, permissions changed, or auth has been enabled.</summary>
     public bool NeedsNewToken(string error) => _options.User != null
@@ -74,11 +96,91 @@ internal sealed partial class ClusterClient
             || error.EndsWith("etcdserver: user name is empty", StringComparison.Ordinal));
 
     private static bool IsRejectedForNow(string error)
-        => error is "etcdserver: no leader" or "etcdserver: too many requests" or "etcdserver: rpc not supported for learner";
+        => error is "etcdserver: no leader" or "etcdserver: too many requests" or "etcdserver: rpc not supported for learner"
+            or "raft proposal dropped";
 
     private static bool IsInterrupted(StatusCode code, string error)
         => code is StatusCode.Unavailable or StatusCode.DeadlineExceeded or StatusCode.Canceled or StatusCode.Internal
             || error is "the server closed the stream" or "context canceled" or ClientRpcException.DeadlineText;
+
+    private async Task<T> AttemptOnAsync<T>(
+        GrpcChannel channel,
+        Func<GrpcChannel, IReadOnlyList<KeyValuePair<string, string>>?, Task<T>> call,
+        bool isIdempotent,
+        CancellationToken cancellationToken)
+    {
+        string? token = _token;
+        Task<T>? attempt = null;
+        try
+        {
+            attempt = call(channel, Metadata(requiresLeader: true));
+            if (!isIdempotent)
+            {
+                _writes[attempt] = channel;
+            }
+
+            return await attempt.ConfigureAwait(false);
+        }
+        catch (GrpcCallException failure)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            bool isRejected = failure.IsUnprocessed || IsRejectedForNow(failure.Detail);
+            bool isInterrupted = IsInterrupted(failure.Code, failure.Detail);
+            if (NeedsNewToken(failure.Detail))
+            {
+                isRejected = true;
+                ExpireToken(token, failure.Detail);
+            }
+            else if (isRejected || isInterrupted)
+            {
+                await ForgetAsync(channel, failure.Detail).ConfigureAwait(false);
+            }
+
+            throw new ClientRpcException(failure.Code, failure.Detail) { IsTransient = isRejected || (isIdempotent && isInterrupted) };
+        }
+        finally
+        {
+            if (!isIdempotent && attempt != null)
+            {
+                _writes.TryRemove(attempt, out _);
+            }
+        }
+    }
+
+    private void ExpireToken(string? refused, string why)
+    {
+        _lastFailure = why;
+        if (refused == _token)
+        {
+            _needsToken = true;
+        }
+    }
+
+    // Concurrent calls share one login, because each costs the server a password hash.
+    private Task RenewTokenAsync()
+    {
+        lock (_tokenGate)
+        {
+            return _needsToken && _authenticating.IsCompleted ? _authenticating = LogInAsync() : _authenticating;
+        }
+
+        async Task LogInAsync()
+        {
+            await AuthenticateAsync().ConfigureAwait(false);
+            _needsToken = false;
+        }
+    }
+
+    private async Task CloseAfterWritesAsync(GrpcChannel channel)
+    {
+        if (!_writes.IsEmpty)
+        {
+            await Task.WhenAll(_writes.Where(write => write.Value == channel).Select(static write => write.Key))
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        await channel.DisposeAsync().ConfigureAwait(false);
+    }
 
     private async Task<GrpcChannel> PrepareAsync(CancellationToken cancellationToken)
     {
@@ -87,8 +189,7 @@ internal sealed partial class ClusterClient
         {
             if (_needsToken)
             {
-                await AuthenticateAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
-                _needsToken = false;
+                await RenewTokenAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
             }
 
             var channel = await ChannelAsync(default, cancellationToken).ConfigureAwait(false);

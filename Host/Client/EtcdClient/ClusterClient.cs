@@ -26,12 +26,15 @@ internal sealed partial class ClusterClient : IAsyncDisposable
     private static readonly TimeSpan KeepAliveTimeMin = TimeSpan.FromSeconds(10);
 
     private readonly ClusterClientOptions _options;
+
+    // Never disposed: calls may still wait for it, and its wait handle is not used.
     private readonly SemaphoreSlim _connecting = new(1);
+    private volatile bool _isDisposed;
     private GrpcChannel? _channel;
     private int _next;
     private bool _streams;
     private string? _token;
-    private string _lastFailure = "no endpoint was tried";
+    private string _lastFailure = "no endpoint has responded";
 
     private ClusterClient(ClusterClientOptions options)
     {
@@ -146,8 +149,8 @@ internal sealed partial class ClusterClient : IAsyncDisposable
             return ValueTask.CompletedTask;
         }
 
-        _connecting.Dispose();
-        return _channel?.DisposeAsync() ?? ValueTask.CompletedTask;
+        _isDisposed = true;
+        return Interlocked.Exchange(ref _channel, null)?.DisposeAsync() ?? ValueTask.CompletedTask;
     }
 
     /// <exception cref="ClientRpcException">The request is larger than allowed.</exception>
@@ -243,7 +246,19 @@ internal sealed partial class ClusterClient : IAsyncDisposable
         await _connecting.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            return _channel is { IsOpen: true } ready ? ready : _channel = await ConnectAsync(deadline, cancellationToken).ConfigureAwait(false);
+            if (_channel is { IsOpen: true } ready)
+            {
+                return ready;
+            }
+
+            var connected = await ConnectAsync(deadline, cancellationToken).ConfigureAwait(false);
+            Interlocked.Exchange(ref _channel, connected);
+            if (_isDisposed)
+            {
+                await connected.DisposeAsync().ConfigureAwait(false);
+            }
+
+            return connected;
         }
         finally
         {
@@ -316,9 +331,13 @@ internal sealed partial class ClusterClient : IAsyncDisposable
             _next++;
 
             // Concurrent calls on a draining connection still get their responses.
-            if (!channel.IsDraining || channel.IsBlocking)
+            if (channel.IsBlocking)
             {
                 await channel.DisposeAsync().ConfigureAwait(false);
+            }
+            else if (!channel.IsDraining)
+            {
+                _ = CloseAfterWritesAsync(channel);
             }
         }
     }

@@ -2,7 +2,6 @@ using ActorEtcd.Concurrency;
 using ActorEtcd.Host.GrpcClient;
 using ActorEtcd.Messages;
 using ActorEtcd.Watch;
-using ActorEtcd.Wire;
 using Google.Protobuf;
 using Rpc = ActorEtcd.Host.Protos.Etcdserverpb;
 
@@ -63,15 +62,15 @@ internal sealed class RemoteStore(ClusterClient client) : ILeaseStore, IKeyStore
 
     public async Task<RangeResult> RangeAsync(RangeRequest request, CancellationToken cancellationToken)
     {
-        var response = await CallAsync(EtcdMethods.Range, Rpc.RangeRequest.Parser.ParseFrom(Encode(request)), cancellationToken).ConfigureAwait(false);
+        var response = await CallAsync(EtcdMethods.Range, KvMapping.MessageOf(request, Rpc.RangeRequest.Parser), cancellationToken).ConfigureAwait(false);
         LastHeader = response.Header;
-        return ResultOf(response, response.Header.Revision);
+        return KvMapping.ResultOf(response, response.Header.Revision);
     }
 
     public async Task<TxnResult> TxnAsync(TxnRequest request, CancellationToken cancellationToken)
     {
-        var response = await CallAsync(EtcdMethods.Txn, Rpc.TxnRequest.Parser.ParseFrom(Encode(request)), cancellationToken).ConfigureAwait(false);
-        return ResultOf(response, response.Header.Revision);
+        var response = await CallAsync(EtcdMethods.Txn, KvMapping.MessageOf(request, Rpc.TxnRequest.Parser), cancellationToken).ConfigureAwait(false);
+        return KvMapping.ResultOf(response, response.Header.Revision);
     }
 
     public async Task WatchUntilAsync(
@@ -79,13 +78,7 @@ internal sealed class RemoteStore(ClusterClient client) : ILeaseStore, IKeyStore
     {
         using var done = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         using var watches = new WatchSession(client);
-        var request = new Rpc.WatchCreateRequest
-        {
-            Key = ByteString.CopyFrom(range.Start.Span),
-            RangeEnd = ByteString.CopyFrom(range.End.Span),
-            StartRevision = fromRevision,
-        };
-        await watches.AddAsync(request, HandleAsync).ConfigureAwait(false);
+        await watches.AddAsync(KvMapping.WatchOf(range, fromRevision), HandleAsync).ConfigureAwait(false);
         await watches.RunAsync(done.Token).ConfigureAwait(false);
         cancellationToken.ThrowIfCancellationRequested();
 
@@ -99,38 +92,13 @@ internal sealed class RemoteStore(ClusterClient client) : ILeaseStore, IKeyStore
 
             foreach (var change in response.Events.TakeWhile(_ => !done.IsCancellationRequested))
             {
-                bool isDelete = change.Type == Protos.Mvccpb.Event.Types.EventType.Delete;
-                if (await handler(new WatchEvent(change.Kv.ModRevision, isDelete, change.Kv.Key.Memory, RecordOf(change.Kv), default)).ConfigureAwait(false))
+                if (await handler(KvMapping.EventOf(change)).ConfigureAwait(false))
                 {
                     await done.CancelAsync().ConfigureAwait(false);
                 }
             }
         }
     }
-
-    private static byte[] Encode(RequestOp request)
-    {
-        var bytes = new byte[KvCodec.Size(request)];
-        var writer = new ProtoWriter(bytes);
-        KvCodec.Write(ref writer, request);
-        return bytes;
-    }
-
-    private static ReadOnlyMemory<byte> RecordOf(Protos.Mvccpb.KeyValue kv) => kv.ToByteArray();
-
-    private static RangeResult ResultOf(Rpc.RangeResponse range, long revision) => new(revision, [.. range.Kvs.Select(RecordOf)], range.More, range.Count);
-
-    private static TxnResult ResultOf(Rpc.TxnResponse txn, long revision)
-        => new(revision, txn.Succeeded, [.. txn.Responses.Select(response => ResultOf(response, revision))]);
-
-    private static OpResult ResultOf(Rpc.ResponseOp response, long revision) => response switch
-    {
-        { ResponseRange: { } range } => ResultOf(range, revision),
-        { ResponseTxn: { } txn } => ResultOf(txn, revision),
-        { ResponseDeleteRange: { } delete } => new DeleteRangeResult(revision, delete.Deleted, [.. delete.PrevKvs.Select(RecordOf)]),
-        { ResponsePut.PrevKv: { } previous } => new PutResult(revision, RecordOf(previous)),
-        _ => new PutResult(revision, null),
-    };
 
     private Task<TResponse> CallAsync<TRequest, TResponse>(GrpcMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellationToken)
         where TRequest : IMessage<TRequest>

@@ -172,7 +172,9 @@ internal sealed class WatchSession : IDisposable
         {
             if (response.Canceled)
             {
+                // The fragments so far may hold only part of a revision.
                 IsOver = true;
+                _fragments = null;
             }
             else if (response.Created)
             {

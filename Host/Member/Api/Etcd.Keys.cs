@@ -1,10 +1,9 @@
 using System.Collections.Immutable;
-using ActorEtcd.Auth;
 using ActorEtcd.Messages;
 
 namespace ActorEtcd.Client;
 
-// Keys and values. The application's requests are not subject to role permissions.
+// Keys and values.
 public sealed partial class Etcd
 {
     /// <summary>Writes a key. The write is linearizable, and durable on a quorum when the task completes.</summary>
@@ -16,15 +15,12 @@ public sealed partial class Etcd
     /// <exception cref="EtcdException">
     /// After a timeout (<see cref="EtcdError.Timeout"/> and its variants) or <see cref="EtcdError.Stopped"/> the outcome is unknown.
     /// A rejected request changes nothing: for example <see cref="EtcdError.EmptyKey"/>, <see cref="EtcdError.RequestTooLarge"/>,
-    /// <see cref="EtcdError.LeaseNotFound"/>, <see cref="EtcdError.NoSpace"/> or <see cref="EtcdError.TooManyRequests"/>.
+    /// <see cref="EtcdError.LeaseNotFound"/>, <see cref="EtcdError.NoSpace"/>, <see cref="EtcdError.TooManyRequests"/>, or
+    /// <see cref="EtcdError.NoLeader"/> if no remote member with a leader could be reached.
     /// </exception>
     /// <exception cref="NodeFailedException">The local node has failed.</exception>
     public async Task<long> PutAsync(Bytes key, Bytes value, LeaseId lease = default, CancellationToken cancellationToken = default)
-    {
-        var node = await NodeAsync(cancellationToken).ConfigureAwait(false);
-        var put = node.PutAsync(new PutRequest(key, value, lease), Credentials.Internal);
-        return (await put.WaitAsync(cancellationToken).ConfigureAwait(false)).Revision;
-    }
+        => (await DirectStore.ExecuteAsync(new PutRequest(key, value, lease), cancellationToken).ConfigureAwait(false)).Revision;
 
     /// <summary>Reads a key. The read is linearizable: it sees every write that any member acknowledged before the call.</summary>
     /// <returns>The entry, or null if the key does not exist.</returns>
@@ -55,7 +51,7 @@ public sealed partial class Etcd
         EtcdRange range, long limit = 0, long revision = 0, CancellationToken cancellationToken = default)
     {
         var request = new RangeRequest { Key = range.Start, RangeEnd = range.End, Limit = limit, Revision = revision };
-        return EntriesOf(await ReadAsync(request, cancellationToken).ConfigureAwait(false));
+        return EntriesOf(await DirectStore.RangeAsync(request, cancellationToken).ConfigureAwait(false));
     }
 
     /// <summary>Counts the keys in a range. The read is linearizable.</summary>
@@ -64,7 +60,7 @@ public sealed partial class Etcd
     public async Task<long> CountAsync(EtcdRange range, CancellationToken cancellationToken = default)
     {
         var request = new RangeRequest { Key = range.Start, RangeEnd = range.End, CountOnly = true };
-        return (await ReadAsync(request, cancellationToken).ConfigureAwait(false)).Count;
+        return (await DirectStore.RangeAsync(request, cancellationToken).ConfigureAwait(false)).Count;
     }
 
     /// <summary>Deletes a key. The write is linearizable.</summary>
@@ -77,11 +73,7 @@ public sealed partial class Etcd
     /// <returns>The number of deleted keys.</returns>
     /// <inheritdoc cref="PutAsync" path="/exception"/>
     public async Task<long> DeleteRangeAsync(EtcdRange range, CancellationToken cancellationToken = default)
-    {
-        var node = await NodeAsync(cancellationToken).ConfigureAwait(false);
-        var delete = node.DeleteRangeAsync(new DeleteRangeRequest(range.Start, range.End), Credentials.Internal);
-        return ((DeleteRangeResult)await delete.WaitAsync(cancellationToken).ConfigureAwait(false)).Deleted;
-    }
+        => ((DeleteRangeResult)await DirectStore.ExecuteAsync(new DeleteRangeRequest(range.Start, range.End), cancellationToken).ConfigureAwait(false)).Deleted;
 
     /// <summary>Writes a key if it has the expected value. The comparison and the write are one linearizable operation.</summary>
     /// <param name="key">The key. The write detaches it from its lease.</param>
@@ -101,16 +93,9 @@ public sealed partial class Etcd
 
     internal async Task<EtcdTransactionResult> CommitAsync(TxnRequest request, CancellationToken cancellationToken)
     {
-        var node = await NodeAsync(cancellationToken).ConfigureAwait(false);
-        var done = (TxnResult)await node.TxnAsync(request, Credentials.Internal).WaitAsync(cancellationToken).ConfigureAwait(false);
+        var done = await DirectStore.TxnAsync(request, cancellationToken).ConfigureAwait(false);
         return new EtcdTransactionResult(done.Succeeded, done.Revision, done.Responses);
     }
 
     internal static ImmutableArray<EtcdEntry> EntriesOf(RangeResult result) => [.. result.Kvs.Select(EtcdEntry.Of)];
-
-    private async Task<RangeResult> ReadAsync(RangeRequest request, CancellationToken cancellationToken)
-    {
-        var node = await NodeAsync(cancellationToken).ConfigureAwait(false);
-        return await node.RangeAsync(request, Credentials.Internal).WaitAsync(cancellationToken).ConfigureAwait(false);
-    }
 }

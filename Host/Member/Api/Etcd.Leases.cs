@@ -1,7 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
-using ActorEtcd.Auth;
 using ActorEtcd.Concurrency;
 
 namespace ActorEtcd.Client;
@@ -19,12 +18,10 @@ public sealed partial class Etcd
 
     internal SessionOptions SessionOptions => new(SessionTime) { Stopping = _terminated.Token };
 
-    /// <summary>Retries key-value requests through elections and restarts of the node.</summary>
-    internal NodeStore RetryingStore => new(LiveNodeAsync, Credentials.Internal, cancellationToken => _terminated.IsCancellationRequested
+    /// <summary>Retries key-value requests through elections, outages and restarts of the node.</summary>
+    internal BackendStore RetryingStore => DirectStore.Retrying(cancellationToken => _terminated.IsCancellationRequested
         ? throw new EtcdException(EtcdError.Stopped)
         : SessionTime.DelayAsync(Delays.Retry, cancellationToken));
-
-    private NodeStore DirectStore => new(LiveNodeAsync, Credentials.Internal);
 
     /// <summary>Grants a lease and renews it in the background. Keys written with its ID are deleted when it ends.</summary>
     /// <param name="timeToLive">How long the lease outlives its last renewal. Rounded up to whole seconds and to the cluster's minimum.</param>
@@ -64,20 +61,8 @@ public sealed partial class Etcd
     public async Task<EtcdHeldKey> CampaignAsync(Bytes name, Bytes value, TimeSpan? timeToLive = null, CancellationToken cancellationToken = default)
     {
         var queue = new KeyQueue(RetryingStore, name.NotNull(nameof(name)));
-        var session = await Session.OpenAsync(DirectStore, timeToLive ?? LockTimeToLive, SessionOptions, cancellationToken).ConfigureAwait(false);
-        try
-        {
-            var claim = await queue.AcquireAsync(session, value, cancellationToken).ConfigureAwait(false)
-                ?? throw new EtcdException(session.State == SessionState.Stopped ? EtcdError.Stopped : EtcdError.LeaseNotFound);
-
-            // Proclamations are not retried: a delayed duplicate could overwrite a newer value.
-            return new EtcdHeldKey(session, claim with { Store = DirectStore });
-        }
-        catch
-        {
-            await session.DisposeAsync().ConfigureAwait(false);
-            throw;
-        }
+        return await DirectStore.Telemetry.RunAsync("campaign", () => AcquireAsync(queue, value, timeToLive ?? LockTimeToLive, cancellationToken))
+            .ConfigureAwait(false);
     }
 
     /// <summary>Reads the leader of an election. The read is linearizable.</summary>
@@ -113,7 +98,21 @@ public sealed partial class Etcd
         }
     }
 
-    // A terminated actor system never responds, not even with an error.
-    private ValueTask<EtcdNode> LiveNodeAsync(CancellationToken cancellationToken)
-        => _terminated.IsCancellationRequested ? throw new EtcdException(EtcdError.Stopped) : NodeAsync(cancellationToken);
+    private async ValueTask<EtcdHeldKey> AcquireAsync(KeyQueue queue, Bytes value, TimeSpan timeToLive, CancellationToken cancellationToken)
+    {
+        var session = await Session.OpenAsync(DirectStore, timeToLive, SessionOptions, cancellationToken).ConfigureAwait(false);
+        try
+        {
+            var claim = await queue.AcquireAsync(session, value, cancellationToken).ConfigureAwait(false)
+                ?? throw new EtcdException(session.State == SessionState.Stopped ? EtcdError.Stopped : EtcdError.LeaseNotFound);
+
+            // Proclamations are not retried: a delayed duplicate could overwrite a newer value.
+            return new EtcdHeldKey(session, claim with { Store = DirectStore });
+        }
+        catch
+        {
+            await session.DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
+    }
 }

@@ -21,10 +21,11 @@ public sealed partial class Etcd
     public IDisposable Watch(EtcdRange range, IActorRef subscriber, EtcdWatchOptions? options = null)
         => new Subscription(((ExtendedActorSystem)_system).SystemActorOf(SubscriptionActor.Props(WatchAsync(range, options), subscriber)));
 
-    /// <summary>Streams the changes of a range of keys, by default from the local node's revision at the time of the call.</summary>
-    /// <returns>Every change exactly once, in revision order, also across restarts of the node.</returns>
+    /// <summary>Streams the changes of a range of keys, by default after the latest revision that this instance knows at the call.</summary>
+    /// <returns>Every change exactly once, in revision order, also across restarts of the node and failovers.</returns>
     /// <remarks>
     /// A watch is not linearizable: it may lag behind the cluster, and is silent while the node is partitioned. A slow reader pauses it.
+    /// For the same reason it may begin with changes that other instances made shortly before the call.
     /// </remarks>
     /// <exception cref="EtcdException">
     /// Thrown during enumeration. <see cref="EtcdError.Compacted"/>: the next change was compacted; read the keys and watch again.
@@ -36,34 +37,18 @@ public sealed partial class Etcd
         options ??= EtcdWatchOptions.Default;
 
         // The start revision is fixed now rather than at the first enumeration, so writes in between are not missed.
-        var from = options.FromRevision > 0 ? options.FromRevision : Volatile.Read(ref _served) is { } node ? node.View.Revision + 1 : 0;
+        var from = options.FromRevision > 0 ? options.FromRevision : Backend.KnownRevision is > 0 and var known ? known + 1 : 0;
         return ReadAsync(range, from, options.WithPrevious, cancellationToken);
     }
 
     private async IAsyncEnumerable<EtcdEvent> ReadAsync(
         EtcdRange range, long from, bool withPrevious, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        EtcdNode? node = null;
-        while (true)
+        await foreach (var changes in DirectStore.WatchAsync(new WatchRange(range.Start, range.End), from, withPrevious, cancellationToken).ConfigureAwait(false))
         {
-            node = await NodeAfterAsync(node, cancellationToken).ConfigureAwait(false);
-            from = from == 0 ? Volatile.Read(ref _firstRevision) + 1 : from;
-            var create = new CreateWatch(new WatchRange(range.Start, range.End)) { StartRevision = from, PrevKv = withPrevious };
-            using var updates = await WatchQueue.OpenAsync(node, create).ConfigureAwait(false);
-            while (updates is not null && await updates.NextAsync(cancellationToken).ConfigureAwait(false) is { } update)
+            foreach (var change in changes)
             {
-                if (update.Canceled)
-                {
-                    throw new EtcdException(update.CompactRevision != 0 ? EtcdError.Compacted : EtcdError.WatchCanceled);
-                }
-
-                foreach (var change in update.Events)
-                {
-                    yield return EventOf(change);
-                }
-
-                // An update holds whole revisions.
-                from = update.Events.IsEmpty ? from : update.Events[^1].Revision + 1;
+                yield return EventOf(change);
             }
         }
     }

@@ -6,21 +6,28 @@ using Akka.Configuration;
 namespace ActorEtcd.Client;
 
 /// <summary>
-/// Creates the <see cref="Etcd"/> extension, and starts an embedded node if <c>akka.etcd.data-directory</c> is set. List it under
-/// <c>akka.extensions</c> to start with the actor system.
+/// Creates the <see cref="Etcd"/> extension: an embedded node if <c>akka.etcd.data-directory</c> is set, or a client if
+/// <c>akka.etcd.endpoints</c> is. List it under <c>akka.extensions</c> to start with the actor system.
 /// </summary>
 public sealed class EtcdExtension : ExtensionIdProvider<Etcd>
 {
     public override Etcd CreateExtension(ExtendedActorSystem system)
     {
-        var etcd = new Etcd(system);
         var config = EmbeddedSettings.SectionOf(system.Settings.Config);
-        if (config.GetString("data-directory").Length > 0)
+        var remote = RemoteSettings.Read(config);
+        var etcd = new Etcd(system);
+        if (remote is not null)
         {
             system.Settings.InjectTopLevelFallback(EtcdConfig.Default());
-            etcd.Embed(EmbeddedSettings.CustomClass(config, "embedded-class", typeof(EmbeddedNode).FullName!) is { } name
+            etcd.Connect(remote);
+        }
+        else if (config.GetString("data-directory").Length > 0)
+        {
+            system.Settings.InjectTopLevelFallback(EtcdConfig.Default());
+            var backend = etcd.Embed();
+            backend.Start(EmbeddedSettings.CustomClass(config, "embedded-class", typeof(EmbeddedNode).FullName!) is { } name
                 ? CustomNode(system, name)
-                : new EmbeddedNode(system, etcd.Expect, etcd.Serve));
+                : new EmbeddedNode(system, backend.Expect, backend.Serve));
         }
 
         return etcd;

@@ -1,4 +1,5 @@
 using ActorEtcd.Nodes;
+using ActorEtcd.Persistence.Embedding;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
@@ -9,7 +10,7 @@ namespace ActorEtcd.Client;
 /// <summary>The store for applications on Akka.Hosting.</summary>
 public static class EtcdHosting
 {
-    /// <summary>The name of the health check that comes with the node.</summary>
+    /// <summary>The name of the health check that comes with the store.</summary>
     public const string HealthCheckName = "etcd";
 
     private const string OwnTransport = "akka.remote.etcd";
@@ -37,7 +38,7 @@ public static class EtcdHosting
     /// </summary>
     private const string EndedByHost = "akka.coordinated-shutdown.run-by-clr-shutdown-hook = off";
 
-    /// <summary>Starts an embedded node with the actor system; <c>Etcd.Get(system)</c> returns it. See <see cref="EtcdOptions"/>.</summary>
+    /// <summary>Starts an embedded node or a client with the actor system; <c>Etcd.Get(system)</c> returns it. See <see cref="EtcdOptions"/>.</summary>
     public static AkkaConfigurationBuilder WithEtcd(this AkkaConfigurationBuilder builder, Action<EtcdOptions> configure)
     {
         var options = new EtcdOptions();
@@ -46,19 +47,24 @@ public static class EtcdHosting
     }
 
     /// <summary>
-    /// Starts a node with the actor system. If it has peers, it adds its own Akka.Remote transport, so call it after
-    /// <c>WithRemoting</c> and <c>WithClustering</c>. Throws <c>ConfigurationException</c> if no data directory is set.
+    /// Starts a node or a client with the actor system. A node with peers adds its own Akka.Remote transport, so call it after
+    /// <c>WithRemoting</c> and <c>WithClustering</c>.
     /// </summary>
+    /// <exception cref="ConfigurationException">
+    /// Neither or both of the data directory and the endpoints are set, or a setting of the client is invalid.
+    /// </exception>
     public static AkkaConfigurationBuilder WithEtcd(this AkkaConfigurationBuilder builder, EtcdOptions options)
     {
-        if (string.IsNullOrWhiteSpace(options.DataDirectory))
-        {
-            throw new ConfigurationException($"{nameof(WithEtcd)}: {nameof(EtcdOptions.DataDirectory)} is not set");
-        }
-
         builder.AddHocon(ConfigurationFactory.ParseString(options.ToHocon()), HoconAddMode.Prepend);
         builder.AddHocon(ConfigurationFactory.ParseString(EndedByHost), HoconAddMode.Prepend);
-        if (options.HasPeers)
+        var section = EmbeddedSettings.SectionOf(builder.Configuration.Value);
+        var isRemote = RemoteSettings.Read(section) is not null;
+        if (!isRemote && string.IsNullOrWhiteSpace(section.GetString("data-directory")))
+        {
+            throw new ConfigurationException(RemoteSettings.NeitherIsSet);
+        }
+
+        if (!isRemote && options.HasPeers)
         {
             AddTransport(builder);
         }

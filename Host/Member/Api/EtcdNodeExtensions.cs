@@ -15,6 +15,6 @@ internal static class EtcdNodeExtensions
         /// <param name="started">Completed when the node is ready, or failed with the reason.</param>
         /// <returns>The root actor. Stopping it stops the node.</returns>
         internal static IActorRef Start(ActorSystem system, EtcdSettings settings, Pending<EtcdNode> started)
-            => system.ActorOf(EtcdActor.Props(settings, new NodeStarter(started, node => Etcd.Get(system).Serve(node))), EtcdActor.Name);
+            => system.ActorOf(EtcdActor.Props(settings, new NodeStarter(started, Etcd.HostedIn(system).Serve)), EtcdActor.Name);
     }
 }

@@ -5,16 +5,22 @@ using ActorEtcd.Host.Runtime;
 namespace ActorEtcd.Client;
 
 /// <summary>
-/// The options of an embedded node for <c>WithEtcd</c>. Each property sets a key under <c>akka.etcd</c>; unset ones keep the default
-/// from <c>hocon/reference.conf</c>.
+/// The options of an embedded node or a client for <c>WithEtcd</c>. Each property sets a key under <c>akka.etcd</c>; unset ones keep the
+/// default from <c>hocon/reference.conf</c>.
 /// </summary>
 public sealed class EtcdOptions
 {
-    /// <summary>The data directory, used by this node only. Required.</summary>
+    /// <summary>The data directory, used by this node only. Set either this or <see cref="Endpoints"/>.</summary>
     public string? DataDirectory { get; set; }
 
-    /// <summary>The client URLs of a remote cluster, comma-separated.</summary>
+    /// <summary>
+    /// The client URLs of a remote cluster, ActorEtcd or etcd, comma-separated. The actor system then runs no node, and of the other
+    /// options only <see cref="Remote"/> applies.
+    /// </summary>
     public string? Endpoints { get; set; }
+
+    /// <summary>TLS, credentials and timeouts for <see cref="Endpoints"/>.</summary>
+    public EtcdRemoteOptions Remote { get; } = new();
 
     /// <summary>The member name, unique in the cluster.</summary>
     public string? Name { get; set; }
@@ -133,6 +139,14 @@ public sealed class EtcdOptions
     {
         var hocon = new StringBuilder("akka.etcd {\n");
         Add("data-directory", DataDirectory);
+        Add("endpoints", Endpoints);
+        Add("remote.ca-file", Remote.CaFile);
+        Add("remote.cert-file", Remote.CertFile);
+        Add("remote.key-file", Remote.KeyFile);
+        Add("remote.user", Remote.User);
+        Add("remote.password", Remote.Password);
+        Add("remote.connect-timeout", Remote.ConnectTimeout);
+        Add("remote.request-timeout", Remote.RequestTimeout);
         Add("name", Name);
         Add("initial-cluster", InitialCluster);
         Add("initial-cluster-state", JoinsExistingCluster ? "existing" : null);

@@ -6,26 +6,18 @@ using ActorEtcd.Watch;
 namespace ActorEtcd.Client;
 
 /// <summary>Runs sessions, locks and elections on a node in this process.</summary>
-/// <param name="current">Returns the running node, which changes when an embedded node restarts.</param>
+/// <param name="node">The running node.</param>
 /// <param name="credentials">On whose behalf the requests are made.</param>
-/// <param name="backOff">Awaited before a key-value request is retried while the cluster is unavailable. Null disables retries.</param>
-internal sealed class NodeStore(
-    Func<CancellationToken, ValueTask<EtcdNode>> current, Credentials credentials, Func<CancellationToken, Task>? backOff = null)
-    : ILeaseStore, IKeyStore
+internal sealed class NodeStore(EtcdNode node, Credentials credentials) : ILeaseStore, IKeyStore
 {
-    public NodeStore(EtcdNode node, Credentials credentials)
-        : this(_ => new(node), credentials)
-    {
-    }
-
     public async Task<LeaseGrantResult> GrantAsync(long ttlSeconds, CancellationToken cancellationToken)
-        => (LeaseGrantResult)await CallAsync(node => node.LeaseGrantAsync(new LeaseGrantRequest(LeaseId.None, ttlSeconds), credentials), cancellationToken)
+        => (LeaseGrantResult)await CallAsync(() => node.LeaseGrantAsync(new LeaseGrantRequest(LeaseId.None, ttlSeconds), credentials), cancellationToken)
             .ConfigureAwait(false);
 
     public async Task<long> RenewAsync(LeaseId lease, TimeSpan timeout, CancellationToken cancellationToken)
     {
         // The node retries internally too, but a new attempt gets a later deadline.
-        var renewal = CallAsync(node => node.LeaseRenewAsync(lease, credentials), cancellationToken);
+        var renewal = CallAsync(() => node.LeaseRenewAsync(lease, credentials), cancellationToken);
         return (await renewal.WaitAsync(timeout, cancellationToken).ConfigureAwait(false)).RemainingSeconds;
     }
 
@@ -33,7 +25,7 @@ internal sealed class NodeStore(
     {
         try
         {
-            await CallAsync(node => node.LeaseRevokeAsync(lease, credentials), cancellationToken).ConfigureAwait(false);
+            await CallAsync(() => node.LeaseRevokeAsync(lease, credentials), cancellationToken).ConfigureAwait(false);
         }
         catch (EtcdException failure) when (failure.Error == EtcdError.LeaseNotFound)
         {
@@ -42,15 +34,15 @@ internal sealed class NodeStore(
     }
 
     public Task<RangeResult> RangeAsync(RangeRequest request, CancellationToken cancellationToken)
-        => RetryAsync(node => node.RangeAsync(request, credentials), cancellationToken);
+        => CallAsync(() => node.RangeAsync(request, credentials), cancellationToken);
 
     public async Task<TxnResult> TxnAsync(TxnRequest request, CancellationToken cancellationToken)
-        => (TxnResult)await RetryAsync(node => node.TxnAsync(request, credentials), cancellationToken).ConfigureAwait(false);
+        => (TxnResult)await CallAsync(() => node.TxnAsync(request, credentials), cancellationToken).ConfigureAwait(false);
 
     public async Task WatchUntilAsync(
         WatchRange range, long fromRevision, Func<WatchEvent, ValueTask<bool>> handler, CancellationToken cancellationToken)
     {
-        var node = await RetryAsync(ValueTask.FromResult, cancellationToken).ConfigureAwait(false);
+        cancellationToken.ThrowIfCancellationRequested();
         if (await node.CheckReadAsync(range.Start, range.End, credentials).ConfigureAwait(false) is not EtcdError.None and var error)
         {
             throw new EtcdException(error);
@@ -69,31 +61,9 @@ internal sealed class NodeStore(
         }
     }
 
-    private static bool IsTransient(Exception failure) => failure is NodeFailedException or EtcdException
-    {
-        Error: EtcdError.Stopped or EtcdError.NoLeader or EtcdError.LeaderChanged or EtcdError.TooManyRequests or EtcdError.Timeout
-            or EtcdError.TimeoutDueToLeaderFail or EtcdError.TimeoutDueToConnectionLost or EtcdError.TimeoutWaitAppliedIndex,
-    };
-
-    private async Task<T> CallAsync<T>(Func<EtcdNode, ValueTask<T>> call, CancellationToken cancellationToken)
+    private static async Task<T> CallAsync<T>(Func<ValueTask<T>> call, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        var node = await current(cancellationToken).ConfigureAwait(false);
-        return await call(node).WaitAsync(cancellationToken).ConfigureAwait(false);
-    }
-
-    private async Task<T> RetryAsync<T>(Func<EtcdNode, ValueTask<T>> call, CancellationToken cancellationToken)
-    {
-        while (true)
-        {
-            try
-            {
-                return await CallAsync(call, cancellationToken).ConfigureAwait(false);
-            }
-            catch (Exception failure) when (backOff is not null && IsTransient(failure))
-            {
-                await backOff(cancellationToken).ConfigureAwait(false);
-            }
-        }
+        return await call().WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorEtcd.Alarms;
+using ActorEtcd.Client;
 using ActorEtcd.Compaction;
 using ActorEtcd.Host.Lifecycle;
 using ActorEtcd.Host.Runtime;
@@ -25,6 +26,8 @@ internal static class EmbeddedSettings
     /// <exception cref="ConfigurationException">A value is invalid; the message names the key.</exception>
     public static MemberSettings Read(Config etcd)
     {
+        // The peer transport gets here before the extension, and would create the data directory.
+        _ = RemoteSettings.Read(etcd);
         var (heartbeat, election) = (Interval(etcd, "heartbeat-interval"), Interval(etcd, "election-timeout"));
         if (election < 5 * heartbeat)
         {
@@ -74,17 +77,22 @@ internal static class EmbeddedSettings
     public static string? CustomClass(Config etcd, string key, string formerDefault)
         => TextOrNull(etcd, key) is { } name && name.Split(',')[0].Trim() != formerDefault ? name : null;
 
+    public static bool HasTransport(Config config) => config.GetStringList(TransportsKey, []).Contains(OwnTransport);
+
     /// <exception cref="ConfigurationException">The member has peers and no transport, so it would wait for them forever.</exception>
     public static void CheckTransport(Config config, MemberSettings settings)
     {
         var hasPeers = settings.Startup.InitialCluster.Count > 1 || settings.Startup.IsJoining || !settings.PeerListeners.IsEmpty;
-        if (hasPeers && !config.GetStringList(TransportsKey, []).Contains(OwnTransport))
+        if (hasPeers && !HasTransport(config))
         {
             throw new ConfigurationException(
                 $"akka.etcd: a member with peers needs the peer transport; call WithEtcd, or add \"{OwnTransport}\" to {TransportsKey} and set "
                 + $"{OwnTransport}.transport-class = \"{typeof(PeerTransport).FullName}, {typeof(PeerTransport).Assembly.GetName().Name}\"");
         }
     }
+
+    public static TimeSpan Interval(Config etcd, string key)
+        => Value(key, key => Duration(etcd, key), static time => time > TimeSpan.Zero, "a duration above zero");
 
     private static StartupSettings StartupOf(Config etcd)
     {
@@ -127,9 +135,6 @@ internal static class EmbeddedSettings
 
     private static TimeSpan Duration(Config etcd, string key)
         => Value(key, key => etcd.GetTimeSpan(key, allowInfinite: false), static time => time >= TimeSpan.Zero, "a duration such as 10s");
-
-    private static TimeSpan Interval(Config etcd, string key)
-        => Value(key, key => Duration(etcd, key), static time => time > TimeSpan.Zero, "a duration above zero");
 
     private static T Value<T>(string key, Func<string, T> read, Func<T, bool> isValid, string expected)
     {

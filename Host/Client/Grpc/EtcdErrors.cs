@@ -118,6 +118,9 @@ internal static class EtcdErrors
     /// <summary>The row of an error that the store or an actor reported.</summary>
     public static GrpcStatus Of(EtcdError error) => ByError[(int)error];
 
+    /// <summary>The error that a server's text stands for; none if it is not one of etcd's.</summary>
+    public static EtcdError ErrorOf(string text) => (EtcdError)Math.Max(0, Array.FindIndex(ByError, row => row.Message == text));
+
     private static GrpcStatus Make(StatusCode code, string text) => new(code, Prefix + text);
 
     private static GrpcStatus Find(EtcdError error) => error switch

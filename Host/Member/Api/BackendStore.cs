@@ -1,0 +1,110 @@
+using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
+using ActorEtcd.Concurrency;
+using ActorEtcd.Messages;
+using ActorEtcd.Watch;
+
+namespace ActorEtcd.Client;
+
+/// <summary>Measures and traces the requests to a back end, and runs sessions, locks and elections on it.</summary>
+/// <param name="backend">The embedded node or the remote cluster.</param>
+/// <param name="telemetry">Receives every request.</param>
+/// <param name="backOff">Awaited before a key-value request is retried while the cluster is unavailable. Null disables retries.</param>
+internal sealed class BackendStore(IEtcdBackend backend, StoreTelemetry telemetry, Func<CancellationToken, Task>? backOff = null)
+    : ILeaseStore, IKeyStore
+{
+    public StoreTelemetry Telemetry => telemetry;
+
+    /// <summary>Whether the error comes from an election, an overload or a lost connection.</summary>
+    public static bool IsOutage(EtcdError error) => error is EtcdError.NoLeader or EtcdError.LeaderChanged or EtcdError.TooManyRequests
+        or EtcdError.Timeout or EtcdError.TimeoutDueToLeaderFail or EtcdError.TimeoutDueToConnectionLost or EtcdError.TimeoutWaitAppliedIndex;
+
+    /// <summary>A store for idempotent requests. They have no spans, because a held lock repeats them for as long as it lives.</summary>
+    public BackendStore Retrying(Func<CancellationToken, Task> pause) => new(backend, telemetry, pause);
+
+    public ValueTask<OpResult> ExecuteAsync(RequestOp request, CancellationToken cancellationToken)
+        => StoreTelemetry.IsObserved ? ObservedAsync(request, cancellationToken) : backend.ExecuteAsync(request, cancellationToken);
+
+    public async Task<RangeResult> RangeAsync(RangeRequest request, CancellationToken cancellationToken)
+        => (RangeResult)await RetryAsync(request, cancellationToken).ConfigureAwait(false);
+
+    public async Task<TxnResult> TxnAsync(TxnRequest request, CancellationToken cancellationToken)
+        => (TxnResult)await RetryAsync(request, cancellationToken).ConfigureAwait(false);
+
+    public Task<LeaseGrantResult> GrantAsync(long ttlSeconds, CancellationToken cancellationToken)
+        => telemetry.RunAsync<LeaseGrantResult>("lease_grant", () => new(backend.GrantAsync(ttlSeconds, cancellationToken))).AsTask();
+
+    public Task<long> RenewAsync(LeaseId lease, TimeSpan timeout, CancellationToken cancellationToken)
+        => telemetry.RunAsync<long>("lease_renew", () => new(backend.RenewAsync(lease, timeout, cancellationToken)), isTraced: false).AsTask();
+
+    public Task RevokeAsync(LeaseId lease, CancellationToken cancellationToken) => telemetry.RunAsync("lease_revoke", async () =>
+    {
+        await backend.RevokeAsync(lease, cancellationToken).ConfigureAwait(false);
+        return true;
+    }).AsTask();
+
+    /// <inheritdoc cref="IEtcdBackend.WatchAsync"/>
+    public async IAsyncEnumerable<ImmutableArray<WatchEvent>> WatchAsync(
+        WatchRange range, long fromRevision, bool withPrevious, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        telemetry.AddWatches(1);
+        try
+        {
+            await foreach (var changes in backend.WatchAsync(range, fromRevision, withPrevious, cancellationToken).ConfigureAwait(false))
+            {
+                telemetry.AddEvents(changes.Length);
+                yield return changes;
+            }
+        }
+        finally
+        {
+            telemetry.AddWatches(-1);
+        }
+    }
+
+    public async Task WatchUntilAsync(
+        WatchRange range, long fromRevision, Func<WatchEvent, ValueTask<bool>> handler, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await foreach (var changes in WatchAsync(range, fromRevision, withPrevious: false, cancellationToken).ConfigureAwait(false))
+            {
+                foreach (var change in changes)
+                {
+                    if (await handler(change).ConfigureAwait(false))
+                    {
+                        return;
+                    }
+                }
+            }
+        }
+        catch (EtcdException failure) when (failure.Error == EtcdError.Compacted)
+        {
+            // The caller reads again.
+        }
+    }
+
+    private static bool IsTransient(Exception failure)
+        => failure is NodeFailedException || (failure is EtcdException { Error: var error } && (error == EtcdError.Stopped || IsOutage(error)));
+
+    private ValueTask<OpResult> ObservedAsync(RequestOp request, CancellationToken cancellationToken) => telemetry.RunAsync(
+        request switch { RangeRequest => "range", PutRequest => "put", DeleteRangeRequest => "delete", _ => "txn" },
+        () => backend.ExecuteAsync(request, cancellationToken),
+        isTraced: backOff is null);
+
+    private async ValueTask<OpResult> RetryAsync(RequestOp request, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            try
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                return await ExecuteAsync(request, cancellationToken).ConfigureAwait(false);
+            }
+            catch (Exception failure) when (backOff is not null && IsTransient(failure))
+            {
+                await backOff(cancellationToken).ConfigureAwait(false);
+            }
+        }
+    }
+}

@@ -1,0 +1,225 @@
+using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
+using ActorEtcd.Auth;
+using ActorEtcd.Members;
+using ActorEtcd.Messages;
+using ActorEtcd.Persistence.Embedding;
+using ActorEtcd.Watch;
+using Akka.Actor;
+
+namespace ActorEtcd.Client;
+
+/// <summary>
+/// Sends requests to the node of this actor system, which is replaced at each restart. They are not subject to role permissions.
+/// </summary>
+internal sealed class EmbeddedBackend : IEtcdBackend
+{
+    private readonly ActorSystem _system;
+    private readonly CancellationToken _terminated;
+    private readonly Lock _gate = new();
+    private TaskCompletionSource<EtcdNode> _node = NewNode();
+    private TaskCompletionSource<EtcdNode> _next = NewNode();
+    private IEmbeddedNode? _embedded;
+
+    /// <summary>The most recent node that served; it may have stopped since.</summary>
+    private EtcdNode? _served;
+
+    /// <summary>The revision at which a node first served here. Watches created earlier start after it.</summary>
+    private long _firstRevision;
+
+    public EmbeddedBackend(ActorSystem system, CancellationToken terminated)
+    {
+        _system = system;
+        _terminated = terminated;
+        terminated.Register(End);
+    }
+
+    public string Kind => "embedded";
+
+    public Task<EtcdNode> Node => Volatile.Read(ref _node).Task;
+
+    public EtcdHealth Health => Node switch
+    {
+        { IsCompletedSuccessfully: true, Result: var node } => EtcdHealth.Of(node),
+        { IsFaulted: true, Exception: var failure } => new EtcdHealth(IsHealthy: false, failure.InnerException!.Message),
+        _ => new EtcdHealth(IsHealthy: false, "the node is starting"),
+    };
+
+    public long KnownRevision => Volatile.Read(ref _served)?.View.Revision ?? 0;
+
+    public void Start(IEmbeddedNode node)
+    {
+        _embedded = node;
+        node.Start(Fail);
+    }
+
+    public async Task RestartAsync()
+    {
+        var embedded = _embedded ?? throw new InvalidOperationException("the actor system has no embedded node: akka.etcd.data-directory is not set");
+        await embedded.RestartAsync().ConfigureAwait(false);
+        await Node.ConfigureAwait(false);
+    }
+
+    /// <summary>The node is starting: requests wait for it.</summary>
+    public void Expect()
+    {
+        lock (_gate)
+        {
+            if (_node.Task.IsCompleted)
+            {
+                Volatile.Write(ref _node, NewNode());
+            }
+        }
+    }
+
+    public void Serve(EtcdNode node)
+    {
+        lock (_gate)
+        {
+            if (_served is null)
+            {
+                Volatile.Write(ref _firstRevision, node.View.Revision);
+            }
+
+            Volatile.Write(ref _served, node);
+            if (!_node.TrySetResult(node))
+            {
+                var served = NewNode();
+                served.SetResult(node);
+                Volatile.Write(ref _node, served);
+            }
+
+            _next.TrySetResult(node);
+            _next = NewNode();
+        }
+    }
+
+    public async ValueTask<OpResult> ExecuteAsync(RequestOp request, CancellationToken cancellationToken)
+    {
+        var node = await NodeAsync(cancellationToken).ConfigureAwait(false);
+        if (request is RangeRequest range)
+        {
+            return await node.RangeAsync(range, Credentials.Internal).WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+
+        var result = request switch
+        {
+            PutRequest put => node.PutAsync(put, Credentials.Internal),
+            DeleteRangeRequest delete => node.DeleteRangeAsync(delete, Credentials.Internal),
+            _ => node.TxnAsync((TxnRequest)request, Credentials.Internal),
+        };
+        return await result.WaitAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    public async IAsyncEnumerable<ImmutableArray<WatchEvent>> WatchAsync(
+        WatchRange range, long fromRevision, bool withPrevious, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        EtcdNode? node = null;
+        var from = fromRevision;
+        while (true)
+        {
+            node = await NodeAfterAsync(node, cancellationToken).ConfigureAwait(false);
+            from = from == 0 ? Volatile.Read(ref _firstRevision) + 1 : from;
+            using var updates = await WatchQueue.OpenAsync(node, new CreateWatch(range) { StartRevision = from, PrevKv = withPrevious }).ConfigureAwait(false);
+            while (updates is not null && await updates.NextAsync(cancellationToken).ConfigureAwait(false) is { } update)
+            {
+                if (update.Canceled)
+                {
+                    throw new EtcdException(update.CompactRevision != 0 ? EtcdError.Compacted : EtcdError.WatchCanceled);
+                }
+
+                if (!update.Events.IsEmpty)
+                {
+                    yield return update.Events;
+                    from = update.Events[^1].Revision + 1;
+                }
+            }
+        }
+    }
+
+    public async Task<LeaseGrantResult> GrantAsync(long ttlSeconds, CancellationToken cancellationToken)
+        => await (await LeasesAsync(cancellationToken).ConfigureAwait(false)).GrantAsync(ttlSeconds, cancellationToken).ConfigureAwait(false);
+
+    public async Task<long> RenewAsync(LeaseId lease, TimeSpan timeout, CancellationToken cancellationToken)
+        => await (await LeasesAsync(cancellationToken).ConfigureAwait(false)).RenewAsync(lease, timeout, cancellationToken).ConfigureAwait(false);
+
+    public async Task RevokeAsync(LeaseId lease, CancellationToken cancellationToken)
+        => await (await LeasesAsync(cancellationToken).ConfigureAwait(false)).RevokeAsync(lease, cancellationToken).ConfigureAwait(false);
+
+    public async Task<ImmutableArray<Member>> MembersAsync(CancellationToken cancellationToken)
+    {
+        var node = await NodeAsync(cancellationToken).ConfigureAwait(false);
+        await node.LinearizeAsync().AsTask().WaitAsync(cancellationToken).ConfigureAwait(false);
+        return [.. node.Members.Members.Values];
+    }
+
+    public async Task<ImmutableArray<Member>> AddMemberAsync(string peerUrl, bool isLearner, CancellationToken cancellationToken)
+    {
+        if (!EmbeddedSettings.HasTransport(_system.Settings.Config))
+        {
+            // The new member could never connect, and a voter would take the quorum with it.
+            throw new InvalidOperationException("this node has no peer listener; set akka.etcd.initial-cluster and restart the application before adding a member");
+        }
+
+        var node = await NodeAsync(cancellationToken).ConfigureAwait(false);
+        var member = new Member(ClusterIdentity.AddedMemberId([peerUrl], TimeProvider.System.GetUtcNow()), string.Empty, [peerUrl], [], isLearner);
+        return [.. (await node.MemberAddAsync(member).WaitAsync(cancellationToken).ConfigureAwait(false)).Members.Members.Values];
+    }
+
+    public async Task RemoveMemberAsync(MemberId id, CancellationToken cancellationToken)
+        => await (await NodeAsync(cancellationToken).ConfigureAwait(false)).MemberRemoveAsync(id).WaitAsync(cancellationToken).ConfigureAwait(false);
+
+    private static TaskCompletionSource<EtcdNode> NewNode() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Fails all further requests with the reason, and publishes it on the event stream.</summary>
+    private void Fail(NodeFailedException failure)
+    {
+        lock (_gate)
+        {
+            if (!_node.TrySetException(failure))
+            {
+                var next = NewNode();
+                next.SetException(failure);
+                Volatile.Write(ref _node, next);
+            }
+
+            // Marks the exception as observed, since the application need not await the node.
+            _ = _node.Task.Exception;
+        }
+
+        _system.EventStream.Publish(new EtcdNodeFailed(failure.Message));
+    }
+
+    // The actor system has terminated, so fail everything that waits for a node.
+    private void End()
+    {
+        lock (_gate)
+        {
+            foreach (var waited in new[] { _node, _next })
+            {
+                waited.TrySetException(new EtcdException(EtcdError.Stopped));
+                _ = waited.Task.Exception;
+            }
+        }
+    }
+
+    /// <summary>Waits for the node that replaces the given one, or for the first node if it is null.</summary>
+    private Task<EtcdNode> NodeAfterAsync(EtcdNode? ended, CancellationToken cancellationToken)
+    {
+        lock (_gate)
+        {
+            return _node.Task is { IsCompletedSuccessfully: true, Result: var node } && node != ended && !_terminated.IsCancellationRequested
+                ? Task.FromResult(node)
+                : _next.Task.WaitAsync(cancellationToken);
+        }
+    }
+
+    private async ValueTask<NodeStore> LeasesAsync(CancellationToken cancellationToken)
+        => new(await NodeAsync(cancellationToken).ConfigureAwait(false), Credentials.Internal);
+
+    // A terminated actor system never responds, not even with an error.
+    private ValueTask<EtcdNode> NodeAsync(CancellationToken cancellationToken)
+        => _terminated.IsCancellationRequested ? throw new EtcdException(EtcdError.Stopped)
+            : Node is { IsCompletedSuccessfully: true } running ? new(running.Result)
+            : new(Node.WaitAsync(cancellationToken));
+}

@@ -1,0 +1,11 @@
+namespace ActorEtcd.Client;
+
+/// <summary>The names to subscribe to for the metrics and traces of <see cref="Etcd"/>, embedded or remote.</summary>
+public static class EtcdTelemetry
+{
+    /// <summary>The name of the <c>Meter</c>, for OpenTelemetry's <c>AddMeter</c> and for <c>dotnet-counters</c>.</summary>
+    public const string MeterName = "ActorEtcd";
+
+    /// <summary>The name of the <c>ActivitySource</c>, for OpenTelemetry's <c>AddSource</c>.</summary>
+    public const string ActivitySourceName = "ActorEtcd";
+}

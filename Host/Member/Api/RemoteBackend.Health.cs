@@ -1,0 +1,80 @@
+using ActorEtcd.Host.EtcdClient;
+using ActorEtcd.Host.GrpcClient;
+using Akka.Event;
+using Rpc = ActorEtcd.Host.Protos.Etcdserverpb;
+
+namespace ActorEtcd.Client;
+
+// The periodic probe. It also moves idle watches away from a silent member, and keeps the token and the known revision fresh.
+internal sealed partial class RemoteBackend
+{
+    private const string Connecting = "connecting to akka.etcd.endpoints";
+
+    private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(2);
+
+    /// <summary>Empty while the cluster is healthy.</summary>
+    private volatile string _fault = Connecting;
+
+    public EtcdHealth Health => _terminated.IsCancellationRequested
+        ? new EtcdHealth(IsHealthy: false, "the actor system has terminated")
+        : _fault is var fault && fault.Length > 0 ? new EtcdHealth(IsHealthy: false, fault) : new EtcdHealth(IsHealthy: true, string.Empty);
+
+    private async Task MonitorAsync()
+    {
+        while (!_terminated.IsCancellationRequested)
+        {
+            Report(await ProbeAsync().ConfigureAwait(false));
+            await Task.Delay(ProbeInterval, _terminated).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        await _client.DisposeAsync().ConfigureAwait(false);
+    }
+
+    private async Task<string> ProbeAsync()
+    {
+        var timeout = _timeout / 3;
+        try
+        {
+            await ReadRevisionAsync(timeout, _terminated).ConfigureAwait(false);
+            return await AlarmsAsync(timeout).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            return $"no member at akka.etcd.endpoints serves this client: {(failure as ClientRpcException)?.Detail ?? failure.Message}";
+        }
+    }
+
+    // The Alarm call would write to the log.
+    private async Task<string> AlarmsAsync(TimeSpan timeout)
+    {
+        try
+        {
+            var status = await _client.RetryWithinAsync(EtcdMethods.Status, new Rpc.StatusRequest(), isIdempotent: true, timeout, _terminated).ConfigureAwait(false);
+            return status.Errors.Count == 0 ? string.Empty : $"the cluster reports: {string.Join("; ", status.Errors.Select(static error => error.Trim()))}";
+        }
+        catch (ClientRpcException failure) when (!failure.IsTransient)
+        {
+            // Some releases of etcd give the status only to administrators.
+            return string.Empty;
+        }
+    }
+
+    private void Report(string fault)
+    {
+        var before = _fault;
+        _fault = fault;
+        if (_terminated.IsCancellationRequested)
+        {
+            return;
+        }
+
+        if (fault.Length > 0 && before is "" or Connecting)
+        {
+            _log.Warning("{0}", fault);
+        }
+        else if (fault.Length == 0 && before.Length > 0)
+        {
+            _log.Info("the remote cluster is healthy");
+        }
+    }
+}

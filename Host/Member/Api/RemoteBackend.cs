@@ -1,0 +1,221 @@
+using System.Collections.Immutable;
+using ActorEtcd.Host.EtcdClient;
+using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Members;
+using ActorEtcd.Messages;
+using ActorEtcd.Store;
+using Akka.Event;
+using Rpc = ActorEtcd.Host.Protos.Etcdserverpb;
+
+namespace ActorEtcd.Client;
+
+/// <summary>Sends requests to a remote cluster, ActorEtcd or etcd, over one connection that moves between the endpoints.</summary>
+internal sealed partial class RemoteBackend : IEtcdBackend
+{
+    private readonly ClusterClient _client;
+    private readonly RemoteStore _leases;
+    private readonly TimeSpan _timeout;
+    private readonly ILoggingAdapter _log;
+    private readonly CancellationToken _terminated;
+    private long _firstRevision;
+    private long _knownRevision;
+
+    public RemoteBackend(RemoteSettings settings, ILoggingAdapter log, CancellationToken terminated)
+    {
+        _client = ClusterClient.Create(settings.Client);
+        _leases = new RemoteStore(_client);
+        _timeout = settings.RequestTimeout;
+        _log = log;
+        _terminated = terminated;
+        _ = Task.Run(MonitorAsync, CancellationToken.None);
+    }
+
+    public string Kind => "remote";
+
+    public long KnownRevision => Volatile.Read(ref _knownRevision);
+
+    public async ValueTask<OpResult> ExecuteAsync(RequestOp request, CancellationToken cancellationToken)
+    {
+        var isRead = request is RangeRequest || (request is TxnRequest reads && TxnReads.IsReadOnly(reads));
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _terminated);
+        try
+        {
+            // Watches that were created before the first contact must start before this request.
+            await FirstRevisionAsync(either.Token).ConfigureAwait(false);
+            var result = await SendAsync(request, isRead, either.Token).ConfigureAwait(false);
+            Observe(result.Revision);
+            return result;
+        }
+        catch (Exception failure) when (Translate(failure, isRead, cancellationToken) is { } translated)
+        {
+            throw translated;
+        }
+    }
+
+    // A duplicate lease has no keys and expires.
+    public async Task<LeaseGrantResult> GrantAsync(long ttlSeconds, CancellationToken cancellationToken)
+    {
+        var granted = await CallAsync(EtcdMethods.LeaseGrant, new Rpc.LeaseGrantRequest { TTL = ttlSeconds }, isIdempotent: true, cancellationToken)
+            .ConfigureAwait(false);
+        return new LeaseGrantResult(granted.Header.Revision, new LeaseId(granted.ID), granted.TTL);
+    }
+
+    public async Task<long> RenewAsync(LeaseId lease, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _terminated);
+        try
+        {
+            return await _leases.RenewAsync(lease, timeout, either.Token).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (Translate(failure, isIdempotent: true, cancellationToken) is { } translated)
+        {
+            throw translated;
+        }
+    }
+
+    public async Task RevokeAsync(LeaseId lease, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var request = new Rpc.LeaseRevokeRequest { ID = lease.Value };
+            Observe((await CallAsync(EtcdMethods.LeaseRevoke, request, isIdempotent: true, cancellationToken).ConfigureAwait(false)).Header.Revision);
+        }
+        catch (EtcdException failure) when (failure.Error == EtcdError.LeaseNotFound)
+        {
+            // Already expired or revoked.
+        }
+    }
+
+    public async Task<ImmutableArray<Member>> MembersAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            // etcd 3.4 ignores the request's flag, so a read brings its member up to date first.
+            await ExecuteAsync(new RangeRequest { Key = new byte[1], CountOnly = true }, cancellationToken).ConfigureAwait(false);
+        }
+        catch (EtcdException failure) when (failure.Error == EtcdError.PermissionDenied)
+        {
+            // The list needs no permission for any key.
+        }
+
+        var request = new Rpc.MemberListRequest { Linearizable = true };
+        return MembersOf((await CallAsync(EtcdMethods.MemberList, request, isIdempotent: true, cancellationToken).ConfigureAwait(false)).Members);
+    }
+
+    public async Task<ImmutableArray<Member>> AddMemberAsync(string peerUrl, bool isLearner, CancellationToken cancellationToken)
+    {
+        var request = new Rpc.MemberAddRequest { PeerURLs = { peerUrl }, IsLearner = isLearner };
+        return MembersOf((await CallAsync(AdminMethods.MemberAdd, request, isIdempotent: false, cancellationToken).ConfigureAwait(false)).Members);
+    }
+
+    public Task RemoveMemberAsync(MemberId id, CancellationToken cancellationToken)
+        => CallAsync(AdminMethods.MemberRemove, new Rpc.MemberRemoveRequest { ID = id.Value }, isIdempotent: false, cancellationToken);
+
+    private static ImmutableArray<Member> MembersOf(IEnumerable<Rpc.Member> members) =>
+    [
+        .. members
+            .Select(static member => new Member(new MemberId(member.ID), member.Name, [.. member.PeerURLs], [.. member.ClientURLs], member.IsLearner))
+            .OrderBy(static member => member.Id),
+    ];
+
+    private static EtcdException ErrorOf(ClientRpcException failure, bool isIdempotent)
+    {
+        var known = EtcdErrors.ErrorOf(failure.Detail);
+        if (known != EtcdError.None && (!failure.IsTransient || known == EtcdError.TooManyRequests))
+        {
+            // Stopped means to callers that their own actor system has terminated.
+            return known == EtcdError.Stopped ? new EtcdException(EtcdError.TimeoutDueToConnectionLost, failure.Detail) : new EtcdException(known);
+        }
+
+        var error = failure switch
+        {
+            { IsTransient: true } => isIdempotent ? EtcdError.Timeout : EtcdError.NoLeader,
+            { Code: StatusCode.ResourceExhausted } when failure.Detail.Contains("received message larger than max", StringComparison.Ordinal)
+                => EtcdError.RequestTooLarge,
+            { Code: StatusCode.Unimplemented } => EtcdError.UnknownMethod,
+            { Code: StatusCode.DeadlineExceeded } or { Detail: ClientRpcException.DeadlineText } => EtcdError.Timeout,
+
+            // Whatever else went wrong, the request may have been applied.
+            _ => EtcdError.TimeoutDueToConnectionLost,
+        };
+        return new EtcdException(error, failure.Detail);
+    }
+
+    /// <returns>Null for a failure that the caller should see unchanged.</returns>
+    private Exception? Translate(Exception failure, bool isIdempotent, CancellationToken cancellationToken) => failure switch
+    {
+        OperationCanceledException when cancellationToken.IsCancellationRequested => new OperationCanceledException(cancellationToken),
+        OperationCanceledException or ClientRpcException when _terminated.IsCancellationRequested => new EtcdException(EtcdError.Stopped),
+        ClientRpcException refusal => ErrorOf(refusal, isIdempotent),
+        _ => null,
+    };
+
+    private async Task<TResponse> CallAsync<TRequest, TResponse>(
+        GrpcMethod<TRequest, TResponse> method, TRequest request, bool isIdempotent, CancellationToken cancellationToken)
+    {
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _terminated);
+        try
+        {
+            await FirstRevisionAsync(either.Token).ConfigureAwait(false);
+            return await _client.RetryWithinAsync(method, request, isIdempotent, _timeout, either.Token).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (Translate(failure, isIdempotent, cancellationToken) is { } translated)
+        {
+            throw translated;
+        }
+    }
+
+    private async Task<OpResult> SendAsync(RequestOp request, bool isRead, CancellationToken cancellationToken)
+    {
+        switch (request)
+        {
+            case RangeRequest:
+                var range = await CallWithAsync(EtcdMethods.Range, KvMapping.MessageOf(request, Rpc.RangeRequest.Parser)).ConfigureAwait(false);
+                return KvMapping.ResultOf(range, range.Header.Revision);
+            case PutRequest:
+                var put = await CallWithAsync(EtcdMethods.Put, KvMapping.MessageOf(request, Rpc.PutRequest.Parser)).ConfigureAwait(false);
+                return KvMapping.ResultOf(put, put.Header.Revision);
+            case DeleteRangeRequest:
+                var delete = await CallWithAsync(EtcdMethods.DeleteRange, KvMapping.MessageOf(request, Rpc.DeleteRangeRequest.Parser)).ConfigureAwait(false);
+                return KvMapping.ResultOf(delete, delete.Header.Revision);
+            default:
+                // Refuses what the codec cannot write. The server applies its own limit.
+                RequestValidation.Check((TxnRequest)request, int.MaxValue);
+                var txn = await CallWithAsync(EtcdMethods.Txn, KvMapping.MessageOf(request, Rpc.TxnRequest.Parser)).ConfigureAwait(false);
+                return KvMapping.ResultOf(txn, txn.Header.Revision);
+        }
+
+        Task<TResponse> CallWithAsync<TRequest, TResponse>(GrpcMethod<TRequest, TResponse> method, TRequest message)
+            => _client.RetryWithinAsync(method, message, isRead, _timeout, cancellationToken);
+    }
+
+    private async ValueTask<long> FirstRevisionAsync(CancellationToken cancellationToken)
+    {
+        if (KnownRevision == 0)
+        {
+            await ReadRevisionAsync(_timeout, cancellationToken).ConfigureAwait(false);
+        }
+
+        return Volatile.Read(ref _firstRevision);
+    }
+
+    // An empty transaction needs no permission.
+    private async Task ReadRevisionAsync(TimeSpan timeout, CancellationToken cancellationToken)
+        => Observe((await _client.RetryWithinAsync(EtcdMethods.Txn, new Rpc.TxnRequest(), isIdempotent: true, timeout, cancellationToken)
+            .ConfigureAwait(false)).Header.Revision);
+
+    private void Observe(long revision)
+    {
+        var known = KnownRevision;
+        if (known == 0)
+        {
+            Interlocked.CompareExchange(ref _firstRevision, revision, 0);
+        }
+
+        while (known < revision && Interlocked.CompareExchange(ref _knownRevision, revision, known) is var found && found != known)
+        {
+            known = found;
+        }
+    }
+}

@@ -1,0 +1,125 @@
+using System.Net;
+using ActorEtcd.Host.EtcdClient;
+using ActorEtcd.Persistence.Embedding;
+using Akka.Configuration;
+
+namespace ActorEtcd.Client;
+
+/// <summary>The validated <c>akka.etcd.endpoints</c> and <c>akka.etcd.remote</c>.</summary>
+internal sealed record RemoteSettings(ClusterClientOptions Client, TimeSpan RequestTimeout)
+{
+    public const string NeitherIsSet = "this actor system has no store: set akka.etcd.data-directory (EtcdOptions.DataDirectory) to run a node, "
+        + "or akka.etcd.endpoints (EtcdOptions.Endpoints) to use a remote cluster";
+
+    public const string BothAreSet = "akka.etcd.data-directory (EtcdOptions.DataDirectory) and akka.etcd.endpoints (EtcdOptions.Endpoints) are both set; "
+        + "keep the first to run a node, or the second to use a remote cluster";
+
+    private const string EndpointsKey = "akka.etcd.endpoints (EtcdOptions.Endpoints)";
+
+    /// <param name="etcd">The section <c>akka.etcd</c>, with its defaults.</param>
+    /// <returns>Null if no endpoints are set.</returns>
+    /// <exception cref="ConfigurationException">A value is invalid; the message names the key.</exception>
+    public static RemoteSettings? Read(Config etcd)
+    {
+        var text = etcd.GetString("endpoints", string.Empty);
+        if (string.IsNullOrWhiteSpace(text))
+        {
+            return etcd.GetValue("endpoints")?.IsArray() == true && etcd.GetStringList("endpoints").Count > 0
+                ? throw new ConfigurationException($"{EndpointsKey} is a list; write the URLs in one string, separated by commas")
+                : null;
+        }
+
+        if (!string.IsNullOrEmpty(etcd.GetString("data-directory")))
+        {
+            throw new ConfigurationException(BothAreSet);
+        }
+
+        var remote = etcd.GetConfig("remote");
+        var (user, password) = (remote.GetString("user"), remote.GetString("password"));
+        if (string.IsNullOrEmpty(user) != string.IsNullOrEmpty(password))
+        {
+            throw new ConfigurationException("akka.etcd.remote: set both user and password, or neither");
+        }
+
+        ClientEndpoint[] endpoints = [.. text.Split(',', StringSplitOptions.TrimEntries).Select(EndpointOf)];
+        var client = new ClusterClientOptions
+        {
+            Endpoints = endpoints,
+            Tls = TlsOf(remote, endpoints),
+            User = string.IsNullOrEmpty(user) ? null : user,
+            Password = password ?? string.Empty,
+            DialTimeout = TimeoutOf(etcd, "remote.connect-timeout"),
+        };
+        return new RemoteSettings(client, TimeoutOf(etcd, "remote.request-timeout"));
+    }
+
+    // Timers and gRPC's timeout header have limits.
+    private static TimeSpan TimeoutOf(Config etcd, string key) => EmbeddedSettings.Interval(etcd, key) is { TotalDays: <= 1 } timeout
+        ? timeout
+        : throw new ConfigurationException($"akka.etcd.{key} is invalid, expected at most one day");
+
+    // The parser is as lenient as etcdctl, and would turn a typing error into an endless wait.
+    private static ClientEndpoint EndpointOf(string text)
+    {
+        if (text.Contains('@', StringComparison.Ordinal) && !text.StartsWith("unix", StringComparison.Ordinal))
+        {
+            throw new ConfigurationException($"{EndpointsKey} contains credentials; set akka.etcd.remote.user and password instead");
+        }
+
+        try
+        {
+            var endpoint = ClientEndpoint.Parse(text);
+            return IsWellFormed(endpoint) ? endpoint : throw new ArgumentException("malformed", nameof(text));
+        }
+        catch (ArgumentException)
+        {
+            throw new ConfigurationException($"{EndpointsKey}: \"{text}\" is not of the form http://host:port, https://host:port or unix://path");
+        }
+    }
+
+    private static bool IsWellFormed(ClientEndpoint endpoint)
+    {
+        if (endpoint.Address is not (IPEndPoint or DnsEndPoint))
+        {
+            return true;
+        }
+
+        var scheme = endpoint.IsSecure switch { true => "https://", false => "http://", null => string.Empty };
+        return endpoint.Address is IPEndPoint { Port: > 0 } or DnsEndPoint { Port: > 0 }
+            && endpoint.Authority is [not ':', ..]
+            && endpoint.Text.TrimEnd('/') == scheme + endpoint.Authority
+            && Uri.CheckHostName(endpoint.Host) != UriHostNameType.Unknown;
+    }
+
+    private static ClientTls? TlsOf(Config remote, ClientEndpoint[] endpoints)
+    {
+        var (authorities, certificate, key) = (FileOf("ca-file"), FileOf("cert-file"), FileOf("key-file"));
+        if (authorities.Length + certificate.Length + key.Length == 0)
+        {
+            return null;
+        }
+
+        if (Array.Find(endpoints, static endpoint => endpoint.IsSecure == false) is { } clear)
+        {
+            throw new ConfigurationException($"{EndpointsKey}: \"{clear.Text}\" is not encrypted, but akka.etcd.remote has TLS files; use https");
+        }
+
+        if ((certificate.Length == 0) != (key.Length == 0))
+        {
+            throw new ConfigurationException("akka.etcd.remote: set both cert-file and key-file, or neither");
+        }
+
+        try
+        {
+            return ClientTls.Load(certificate, key, authorities, serverName: string.Empty, skipsVerification: false, isDefault: true);
+        }
+        catch (CtlException invalid)
+        {
+            throw new ConfigurationException($"akka.etcd.remote: ca-file, cert-file or key-file is invalid: {invalid.Message}", invalid);
+        }
+
+        string FileOf(string name) => (remote.GetString(name) ?? string.Empty) is var path && (path.Length == 0 || File.Exists(path))
+            ? path
+            : throw new ConfigurationException($"akka.etcd.remote.{name}: the file {path} does not exist");
+    }
+}

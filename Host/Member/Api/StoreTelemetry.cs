@@ -1,0 +1,54 @@
+using System.Diagnostics;
+using System.Diagnostics.Metrics;
+
+namespace ActorEtcd.Client;
+
+/// <summary>
+/// Records the metrics and spans of one actor system's store, by OpenTelemetry's conventions for database clients. Keys and values
+/// are never recorded.
+/// </summary>
+internal sealed class StoreTelemetry(string system, string backend)
+{
+    private static readonly ActivitySource Source = new(EtcdTelemetry.ActivitySourceName);
+    private static readonly Meter Meter = new(EtcdTelemetry.MeterName);
+
+    private static readonly Histogram<double> Duration = Meter.CreateHistogram(
+        "db.client.operation.duration",
+        "s",
+        "Duration of requests, including retries.",
+        tags: null,
+        new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.0001, 0.0005, 0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5, 10] });
+
+    private static readonly UpDownCounter<long> Watches = Meter.CreateUpDownCounter<long>("actoretcd.client.watches", "{watch}", "Open watches.");
+    private static readonly Counter<long> Events = Meter.CreateCounter<long>("actoretcd.client.watch.events", "{event}", "Events that watches received.");
+
+    private readonly KeyValuePair<string, object?>[] _tags = [new("db.system.name", "etcd"), new("actoretcd.backend", backend), new("actoretcd.actor_system", system)];
+
+    public static bool IsObserved => Duration.Enabled || Source.HasListeners();
+
+    public void AddWatches(int count) => Watches.Add(count, _tags);
+
+    public void AddEvents(int count) => Events.Add(count, _tags);
+
+    public async ValueTask<T> RunAsync<T>(string operation, Func<ValueTask<T>> run, bool isTraced = true)
+    {
+        var tags = new TagList(_tags) { { "db.operation.name", operation } };
+        using var span = isTraced && Source.HasListeners() ? Source.StartActivity(operation, ActivityKind.Client, default(ActivityContext), tags) : null;
+        var started = Stopwatch.GetTimestamp();
+        try
+        {
+            return await run().ConfigureAwait(false);
+        }
+        catch (Exception failure)
+        {
+            var type = failure is EtcdException refusal ? refusal.Error.ToString() : failure.GetType().FullName;
+            tags.Add("error.type", type);
+            span?.SetTag("error.type", type).SetStatus(ActivityStatusCode.Error, failure.Message);
+            throw;
+        }
+        finally
+        {
+            Duration.Record(Stopwatch.GetElapsedTime(started).TotalSeconds, tags);
+        }
+    }
+}
