@@ -30,6 +30,15 @@ public sealed class PackagesSpec(PackagesSpec.Feed feed) : IClassFixture<Package
         Assert.All(["ActorEtcd", "ActorEtcd.Server", "ActorEtcd.TestKit", "actor-etcd"], package => Assert.Contains("LICENSE", feed.FilesOf(package)));
     }
 
+    [Fact]
+    public void Main_package_has_the_client_with_its_dependencies_and_no_aspnet()
+    {
+        var description = feed.DescriptionOf("ActorEtcd");
+        Assert.Contains("lib/net10.0/ActorEtcd.Client.dll", feed.FilesOf("ActorEtcd"));
+        Assert.All(["DnsClient", "Google.Protobuf", "NSec.Cryptography"], id => Assert.Contains($"id=\"{id}\"", description, StringComparison.Ordinal));
+        Assert.DoesNotContain("AspNetCore", description, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("ActorEtcd.Server")]
     [InlineData("ActorEtcd.TestKit")]

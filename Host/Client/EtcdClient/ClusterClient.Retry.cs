@@ -93,7 +93,10 @@ internal sealed partial class ClusterClient
     public bool NeedsNewToken(string error) => _options.User != null
         && (error.EndsWith(InvalidToken, StringComparison.Ordinal)
             || error.EndsWith("etcdserver: revision of auth store is old", StringComparison.Ordinal)
-            || error.EndsWith("etcdserver: user name is empty", StringComparison.Ordinal));
+            || error.EndsWith("etcdserver: user name is empty", StringComparison.Ordinal)
+
+            // Without a token, the server takes the name in a client certificate for the user.
+            || (_token == null && error.EndsWith("etcdserver: permission denied", StringComparison.Ordinal)));
 
     private static bool IsRejectedForNow(string error)
         => error is "etcdserver: no leader" or "etcdserver: too many requests" or "etcdserver: rpc not supported for learner"

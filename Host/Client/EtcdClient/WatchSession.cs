@@ -153,7 +153,8 @@ internal sealed class WatchSession : IDisposable
         }
     }
 
-    private sealed class Watch(long id, WatchCreateRequest request, Func<WatchResponse, Task> handle)
+    /// <summary>One watch, and the revision at which it resumes.</summary>
+    internal sealed class Watch(long id, WatchCreateRequest request, Func<WatchResponse, Task> handle)
     {
         private long _next = request.StartRevision;
         private WatchResponse? _fragments;

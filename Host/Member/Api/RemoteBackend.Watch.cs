@@ -46,11 +46,9 @@ internal sealed partial class RemoteBackend
     {
         try
         {
-            if (request.StartRevision == 0)
-            {
-                request.StartRevision = await ClusterClient.RetryAsync(() => FirstRevisionAsync(stop).AsTask(), stop).ConfigureAwait(false) + 1;
-            }
-
+            // Also for a watch of old revisions, whose events must not pass for the cluster's first known revision.
+            var first = await ClusterClient.RetryAsync(() => FirstRevisionAsync(stop).AsTask(), stop).ConfigureAwait(false);
+            request.StartRevision = request.StartRevision == 0 ? first + 1 : request.StartRevision;
             while (true)
             {
                 var canceled = await StreamAsync(request, batches, stop).ConfigureAwait(false);

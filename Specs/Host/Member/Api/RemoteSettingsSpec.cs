@@ -1,0 +1,134 @@
+using ActorEtcd.Client;
+using ActorEtcd.Specs.Persistence.Embedding;
+using ActorEtcd.Specs.TestKit;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Coordination;
+using Akka.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Xunit;
+
+namespace ActorEtcd.Specs.Client;
+
+/// <summary>The choice between a node and a client, and the client's settings.</summary>
+public sealed class RemoteSettingsSpec
+{
+    [Theory]
+    [InlineData("htp://a:2379")]
+    [InlineData("http://a:port")]
+    [InlineData("http://a:70000")]
+    [InlineData("http://a:2379/v3")]
+    [InlineData("http://a:2379;http://b:2379")]
+    [InlineData("http://a:2379 http://b:2379")]
+    [InlineData("http://a:2379,")]
+    [InlineData("http://:2379")]
+    [InlineData("unix://")]
+    [InlineData("http://ann:secret@a:2379")]
+    public void Malformed_endpoint_is_refused_by_name(string endpoints)
+    {
+        var message = RefusalOf(etcd => etcd.Endpoints = endpoints);
+        Assert.StartsWith("akka.etcd.endpoints", message, StringComparison.Ordinal);
+        Assert.DoesNotContain("secret", message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("http://a:2379, https://b.example:2379/")]
+    [InlineData("etcd_1:2379,10.0.0.1:2379,http://[::1]:2379,unix:///run/etcd.sock")]
+    public void Well_formed_endpoints_are_accepted(string endpoints)
+        => Assert.Equal(endpoints, Configure(etcd => etcd.Endpoints = endpoints).GetString("akka.etcd.endpoints"));
+
+    [Fact]
+    public void Client_that_shares_the_settings_of_the_members_gets_no_peer_transport() => Assert.False(Configure(static etcd =>
+    {
+        etcd.Endpoints = "http://a:2379";
+        etcd.InitialCluster = "a=http://a:2380";
+    }).HasPath("akka.remote.enabled-transports"));
+
+    [Fact]
+    public void Invalid_setting_of_the_client_is_refused_by_name()
+    {
+        using var directory = new TempDir();
+        var junk = Path.Combine(directory.Path, "junk.pem");
+        File.WriteAllText(junk, "junk");
+        Refused("akka.etcd.remote.ca-file", etcd => etcd.Remote.CaFile = junk + ".missing");
+        Refused("ca-file", etcd => etcd.Remote.CaFile = junk);
+        Refused("key-file", etcd => etcd.Remote.CertFile = junk);
+        Refused("key-file", etcd => etcd.Remote.CertFile = etcd.Remote.KeyFile = junk);
+        Refused("not encrypted", etcd => (etcd.Endpoints, etcd.Remote.CaFile) = ("http://a:2379", junk));
+        Refused("password", static etcd => etcd.Remote.User = "ann");
+        Refused("akka.etcd.remote.request-timeout", static etcd => etcd.Remote.RequestTimeout = TimeSpan.Zero);
+        Refused("akka.etcd.remote.connect-timeout", static etcd => etcd.Remote.ConnectTimeout = TimeSpan.FromDays(100));
+
+        static void Refused(string part, Action<EtcdOptions> configure) => Assert.Contains(
+            part,
+            RefusalOf(etcd =>
+            {
+                etcd.Endpoints = "https://a:2379";
+                configure(etcd);
+            }),
+            StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Neither_or_both_in_the_options_are_refused_with_both_names()
+    {
+        AssertNamesBoth(RefusalOf(static _ => { }));
+        AssertNamesBoth(RefusalOf(static etcd => (etcd.DataDirectory, etcd.Endpoints) = ("data", "http://a:2379")));
+    }
+
+    [Fact]
+    public void List_of_endpoints_in_hocon_is_refused() => Assert.Contains(
+        "akka.etcd.endpoints",
+        Assert.Throws<ConfigurationException>(static () => RemoteSettings.Read(
+            ActorEtcd.Persistence.Embedding.EmbeddedSettings.SectionOf("""akka.etcd.endpoints = ["http://a:2379", "http://b:2379"]"""))).Message,
+        StringComparison.Ordinal);
+
+    [Fact]
+    public async Task Actor_system_with_neither_fails_with_both_names_instead_of_waiting()
+    {
+        var system = ActorSystem.Create("shop", """akka.etcd.coordination.lease-class = "ActorEtcd.Client.EtcdLease, ActorEtcd.Member" """);
+        try
+        {
+            AssertNamesBoth(Assert.Throws<ConfigurationException>(() => Etcd.Get(system)).Message);
+            var failure = await Assert.ThrowsAnyAsync<Exception>(() => LeaseProvider.Get(system).GetLease("job", "akka.etcd.coordination", "ann").Acquire());
+            AssertNamesBoth(failure.ToString());
+        }
+        finally
+        {
+            await system.Terminate();
+        }
+    }
+
+    [Fact]
+    public async Task Actor_system_with_both_fails_before_it_creates_a_data_directory()
+    {
+        using var data = new TempDir();
+        await using var application = Application.Start(data, """akka.etcd.endpoints = "http://a:2379" """);
+
+        AssertNamesBoth(Assert.Throws<ConfigurationException>(() => application.Etcd).Message);
+        Assert.Empty(Directory.GetFileSystemEntries(data.Path));
+    }
+
+    [Fact]
+    public async Task Node_without_a_peer_listener_refuses_to_add_a_member()
+    {
+        using var data = new TempDir();
+        await using var application = Application.Start(data);
+
+        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => application.Etcd.AddMemberAsync("b", $"http://127.0.0.1:{FreePorts.Next()}"));
+
+        Assert.Contains("akka.etcd.initial-cluster", refusal.Message, StringComparison.Ordinal);
+        Assert.Single(await application.Etcd.MembersAsync());
+    }
+
+    private static void AssertNamesBoth(string message)
+    {
+        Assert.Contains("akka.etcd.data-directory", message, StringComparison.Ordinal);
+        Assert.Contains("akka.etcd.endpoints", message, StringComparison.Ordinal);
+    }
+
+    private static Config Configure(Action<EtcdOptions> configure)
+        => new AkkaConfigurationBuilder(new ServiceCollection(), "shop").WithEtcd(configure).Configuration.Value;
+
+    private static string RefusalOf(Action<EtcdOptions> configure) => Assert.Throws<ConfigurationException>(() => Configure(configure)).Message;
+}
