@@ -4,8 +4,8 @@ namespace ActorEtcd.Client;
 public static class EtcdTelemetry
 {
     /// <summary>The name of the <c>Meter</c>, for OpenTelemetry's <c>AddMeter</c> and for <c>dotnet-counters</c>.</summary>
-    public const string MeterName = "ActorEtcd";
+    public const string MeterName = "ActorEtcd.Client";
 
     /// <summary>The name of the <c>ActivitySource</c>, for OpenTelemetry's <c>AddSource</c>.</summary>
-    public const string ActivitySourceName = "ActorEtcd";
+    public const string ActivitySourceName = "ActorEtcd.Client";
 }

@@ -3,7 +3,7 @@ using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Protos.Mvccpb;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Client;
+namespace ActorEtcd.Specs.GrpcClient;
 
 /// <summary>Where a watch resumes when its stream breaks.</summary>
 public sealed class WatchSessionSpec
