@@ -1,5 +1,6 @@
 using ActorEtcd.Auth;
 using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Messages;
 using ActorEtcd.Specs.Persistence.Embedding;
 using ActorEtcd.Specs.TestKit;
 using Akka.Actor;
@@ -34,7 +35,7 @@ public abstract class ContractStore : IAsyncLifetime
 
         public override string Backend => "embedded";
 
-        public override async Task CompactAsync(long revision) => await (await Instance.Etcd.Node).CompactAsync(new Messages.CompactionRequest(revision));
+        public override async Task CompactAsync(long revision) => await (await Instance.Etcd.Node).CompactAsync(new CompactionRequest(revision));
 
         public override async Task RevokeAsync(LeaseId lease) => await (await Instance.Etcd.Node).LeaseRevokeAsync(lease, Credentials.Internal);
 
