@@ -93,10 +93,7 @@ internal sealed partial class ClusterClient
     public bool NeedsNewToken(string error) => _options.User != null
         && (error.EndsWith(InvalidToken, StringComparison.Ordinal)
             || error.EndsWith("etcdserver: revision of auth store is old", StringComparison.Ordinal)
-            || error.EndsWith("etcdserver: user name is empty", StringComparison.Ordinal)
-
-            // Without a token, the server takes the name in a client certificate for the user.
-            || (_token == null && error.EndsWith("etcdserver: permission denied", StringComparison.Ordinal)));
+            || error.EndsWith("etcdserver: user name is empty", StringComparison.Ordinal));
 
     private static bool IsRejectedForNow(string error)
         => error is "etcdserver: no leader" or "etcdserver: too many requests" or "etcdserver: rpc not supported for learner"
@@ -129,7 +126,10 @@ internal sealed partial class ClusterClient
             cancellationToken.ThrowIfCancellationRequested();
             bool isRejected = failure.IsUnprocessed || IsRejectedForNow(failure.Detail);
             bool isInterrupted = IsInterrupted(failure.Code, failure.Detail);
-            if (NeedsNewToken(failure.Detail))
+
+            // Auth was enabled after the login: without a token, the server takes the name in a client certificate for the user.
+            bool isAnonymous = token == null && _options.User != null && failure.Detail == "etcdserver: permission denied";
+            if (isAnonymous || NeedsNewToken(failure.Detail))
             {
                 isRejected = true;
                 ExpireToken(token, failure.Detail);

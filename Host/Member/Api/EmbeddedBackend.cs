@@ -47,6 +47,9 @@ internal sealed class EmbeddedBackend : IEtcdBackend
 
     public long KnownRevision => Volatile.Read(ref _served)?.View.Revision ?? 0;
 
+    /// <summary>Whether the node is this member, and has failed because the cluster removed it.</summary>
+    public bool WasRemovedAs(MemberId id) => Volatile.Read(ref _served)?.Settings.Raft.Id == id && Node.Exception?.InnerException?.Message == EmbeddedNode.Removed;
+
     public void Start(IEmbeddedNode node)
     {
         _embedded = node;

@@ -75,7 +75,15 @@ public sealed partial class Etcd
         ArgumentException.ThrowIfNullOrWhiteSpace(member);
         var url = PeerUrl.Parse(member)?.ToString() ?? member;
         MemberId? found = null;
-        return await ReconfigureAsync("member_remove", RemoveAsync, cancellationToken).ConfigureAwait(false);
+        try
+        {
+            return await ReconfigureAsync("member_remove", RemoveAsync, cancellationToken).ConfigureAwait(false);
+        }
+        catch (NodeFailedException) when (found is { } id && Backend is EmbeddedBackend embedded && embedded.WasRemovedAs(id))
+        {
+            // A member that retires itself may stop before it has applied the change.
+            return true;
+        }
 
         // A retry goes by the ID, so it cannot remove a successor with the same name.
         async Task<bool> RemoveAsync(ImmutableArray<Member> members)
@@ -113,6 +121,8 @@ public sealed partial class Etcd
                 }
             }
 
-            static bool MayPass(EtcdError error) => error is EtcdError.Unhealthy or EtcdError.MemberNotFound || BackendStore.IsOutage(error);
+            bool MayPass(EtcdError error) => error is EtcdError.Unhealthy or EtcdError.MemberNotFound
+                || BackendStore.IsOutage(error)
+                || (error == EtcdError.Stopped && !_terminated.IsCancellationRequested);
         });
 }

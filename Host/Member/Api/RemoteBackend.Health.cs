@@ -1,3 +1,4 @@
+using ActorEtcd.Concurrency;
 using ActorEtcd.Host.EtcdClient;
 using ActorEtcd.Host.GrpcClient;
 using Akka.Event;
@@ -21,10 +22,12 @@ internal sealed partial class RemoteBackend
 
     private async Task MonitorAsync()
     {
+        // Keeps the first connection off the thread that starts the actor system.
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         while (!_terminated.IsCancellationRequested)
         {
             Report(await ProbeAsync().ConfigureAwait(false));
-            await Task.Delay(ProbeInterval, _terminated).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await TimeProvider.System.DelayAsync(ProbeInterval, _terminated).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         await _client.DisposeAsync().ConfigureAwait(false);

@@ -53,7 +53,7 @@ internal sealed partial class RemoteBackend
             {
                 var canceled = await StreamAsync(request, batches, stop).ConfigureAwait(false);
                 await CheckResumableAsync(request, canceled, stop).ConfigureAwait(false);
-                await Task.Delay(Delays.Retry, stop).ConfigureAwait(false);
+                await TimeProvider.System.DelayAsync(Delays.Retry, stop).ConfigureAwait(false);
             }
         }
         catch (Exception failure) when (Translate(failure, isIdempotent: true, callers) is { } translated)

@@ -28,7 +28,7 @@ internal sealed partial class RemoteBackend : IEtcdBackend
         _timeout = settings.RequestTimeout;
         _log = log;
         _terminated = terminated;
-        _ = Task.Run(MonitorAsync, CancellationToken.None);
+        _ = MonitorAsync();
     }
 
     public string Kind => "remote";

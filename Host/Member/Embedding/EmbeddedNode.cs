@@ -15,6 +15,8 @@ namespace ActorEtcd.Persistence.Embedding;
 /// </summary>
 internal sealed class EmbeddedNode(ActorSystem system, Action starting, Action<EtcdNode> serving) : IEmbeddedNode, IMemberHost
 {
+    public const string Removed = "this member was removed from the cluster; its data directory must not be used again";
+
     private Action<NodeFailedException> _failed = static _ => { };
     private EmbeddedMember? _member;
 
@@ -68,9 +70,7 @@ internal sealed class EmbeddedNode(ActorSystem system, Action starting, Action<E
 
     public void OnFailed(Exception failure)
     {
-        var reason = failure is MemberRemovedException
-            ? "this member was removed from the cluster; its data directory must not be used again"
-            : failure.Message;
+        var reason = failure is MemberRemovedException ? Removed : failure.Message;
         Logging.GetLogger(system, "etcd").Error("the embedded node failed: {0}", reason);
         _failed(new NodeFailedException(reason));
     }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorEtcd.Members;
 using ActorEtcd.Messages;
 using Akka.Actor;
 
@@ -84,4 +85,15 @@ public abstract class DelegatingEtcd(IEtcd inner) : IEtcd
     /// <inheritdoc/>
     public virtual IAsyncEnumerable<EtcdEntry?> LeadersAsync(Bytes name, CancellationToken cancellationToken = default)
         => inner.LeadersAsync(name, cancellationToken);
+
+    /// <inheritdoc/>
+    public virtual Task<ImmutableArray<Member>> MembersAsync(CancellationToken cancellationToken = default) => inner.MembersAsync(cancellationToken);
+
+    /// <inheritdoc/>
+    public virtual Task<string> AddMemberAsync(string name, string peerUrl, bool asLearner = false, CancellationToken cancellationToken = default)
+        => inner.AddMemberAsync(name, peerUrl, asLearner, cancellationToken);
+
+    /// <inheritdoc/>
+    public virtual Task<bool> RemoveMemberAsync(string member, CancellationToken cancellationToken = default)
+        => inner.RemoveMemberAsync(member, cancellationToken);
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorEtcd.Members;
 using ActorEtcd.Messages;
 using Akka.Actor;
 
@@ -64,4 +65,13 @@ public interface IEtcd
 
     /// <inheritdoc cref="Etcd.LeadersAsync"/>
     IAsyncEnumerable<EtcdEntry?> LeadersAsync(Bytes name, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="Etcd.MembersAsync"/>
+    Task<ImmutableArray<Member>> MembersAsync(CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="Etcd.AddMemberAsync"/>
+    Task<string> AddMemberAsync(string name, string peerUrl, bool asLearner = false, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="Etcd.RemoveMemberAsync"/>
+    Task<bool> RemoveMemberAsync(string member, CancellationToken cancellationToken = default);
 }

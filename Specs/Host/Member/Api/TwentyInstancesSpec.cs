@@ -41,7 +41,9 @@ public sealed class TwentyInstancesSpec : IAsyncLifetime, IDisposable
         });
         _instances.Add(await StartAsync("d", cluster, joins: true));
         await _instances[^1].Etcd.Node.WaitAsync(Timeout);
-        etcd = _instances[1].Etcd;
+
+        // The member retires itself.
+        etcd = _instances[0].Etcd;
         await Poll.UntilAsync("the removal", Timeout, async () =>
         {
             await etcd.RemoveMemberAsync("a");
