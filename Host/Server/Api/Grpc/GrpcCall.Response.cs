@@ -92,6 +92,12 @@ internal sealed partial class GrpcCall
         where TPayload : struct, IGrpcPieces
     {
         long size = payload.ComputeSize();
+        if (size > PieceBytes)
+        {
+            // A client that is gone has no buffers, so nothing else would stop thousands of its responses from being encoded.
+            _lifetime.RequestAborted.ThrowIfCancellationRequested();
+        }
+
         if (size is > SmallPieceBytes and <= int.MaxValue && (size > WholeBytesMax || !HasRoom(size)))
         {
             return _deflate ? DeflatePiecesAsync(payload) : WritePiecesAsync(payload.Pieces(), size);

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using ActorEtcd.Auth;
 using ActorEtcd.Client;
@@ -21,6 +22,9 @@ internal sealed class WatchService(EtcdNode node, ResponseHeaders headers, Watch
 
     private const string Name = "etcdserverpb.Watch";
 
+    /// <summary>The few reasons for a refusal. Unread responses share them, because they are charged at a fixed size.</summary>
+    private static readonly ConcurrentDictionary<(StatusCode Code, string Message), string> Reasons = new();
+
     public void Register(GrpcMethodTable table) => table.BidiStream(Name, "Watch", WatchRequest.Parser, ServeAsync).Quick(Name);
 
     private async ValueTask ServeAsync(GrpcRequestStream<WatchRequest> requests, GrpcCall call)
@@ -33,6 +37,7 @@ internal sealed class WatchService(EtcdNode node, ResponseHeaders headers, Watch
         metrics.Streams.Increment();
         var sending = SendAsync(sink, charges, call);
         var credentials = CallCredentials.Of(call);
+        var isMailboxDrained = false;
         try
         {
             for (var count = 1; await requests.MoveNextAsync(); count++)
@@ -41,17 +46,20 @@ internal sealed class WatchService(EtcdNode node, ResponseHeaders headers, Watch
                 if (requests.Current.CreateRequest is not { } request)
                 {
                     Pass(requests.Current, stream);
+                    isMailboxDrained = false;
                 }
                 else if (CreateOf(request) is var create && await RefusalOfAsync(create, charges, credentials) is { } refusal)
                 {
                     // Clients match responses to create requests by their order.
-                    await DrainMailboxAsync(stream, call);
+                    await (isMailboxDrained ? Task.CompletedTask : DrainMailboxAsync(stream, call));
+                    isMailboxDrained = true;
                     charges.Skip();
                     sink.Write(Refused(refusal));
                 }
                 else
                 {
                     stream.Tell(create);
+                    isMailboxDrained = false;
                     if (node.Auth.IsEnabled)
                     {
                         meter.Authorized(call, watchers);
@@ -102,7 +110,7 @@ internal sealed class WatchService(EtcdNode node, ResponseHeaders headers, Watch
     {
         Created = true,
         Canceled = true,
-        CancelReason = $"rpc error: code = {status.Code} desc = {status.Message}",
+        CancelReason = Reasons.GetOrAdd((status.Code, status.Message), static status => $"rpc error: code = {status.Code} desc = {status.Message}"),
     };
 
     // Akka responds to Identify in mailbox order, and also for an actor that has stopped.

@@ -18,7 +18,7 @@ internal sealed class WatchSink(Gauge? pendingEvents = null, ClientAccount? acco
     private const long LowBytes = 1024 * 1024;
 
     /// <summary>The memory of a queued update and of each of its events, without their keys and values.</summary>
-    private const long UpdateBytes = 128;
+    private const long UpdateBytes = 160;
     private const long EventBytes = 64;
 
     private readonly Channel<(WatchUpdate Update, long OwnBytes)> _updates =

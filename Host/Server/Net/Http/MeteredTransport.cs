@@ -126,9 +126,9 @@ internal sealed class MeteredTransport : IDuplexPipe, IBudgetedConnection
             }
             else if (!_buffer.IsEmpty)
             {
-                // Consumed headers become UTF-16 strings.
+                // Consumed headers become UTF-16 strings, and Kestrel's pool keeps the blocks in which they arrived.
                 _consumed += bytes;
-                _charge.Set((2 * _consumed) + _buffer.Slice(consumed, examined).Length);
+                _charge.Set((3 * _consumed) + _buffer.Slice(consumed, examined).Length);
             }
 
             _buffer = default;
