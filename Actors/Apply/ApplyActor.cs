@@ -237,6 +237,7 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
         _replicated.Members = _applier.Members;
         _replicated.Alarms = _applier.Alarms;
         _replicated.Versions = _applier.Versions;
+        _replicated.LeaseCount = _applier.Leases.Count;
         var v2 = _replicated.V2.State;
         _replicated.V2.State = _applier.V2.State;
         _replicated.AppliedIndex = batch.Index;

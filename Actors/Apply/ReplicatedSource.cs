@@ -22,6 +22,7 @@ internal sealed class ReplicatedSource(
     private volatile AuthState _auth = auth ?? AuthState.Initial;
     private volatile ClusterVersions _versions = ClusterVersions.Unknown;
     private long _appliedIndex = appliedIndex;
+    private volatile int _leaseCount;
 
     public ApplyCounters Counters { get; } = new();
 
@@ -56,6 +57,12 @@ internal sealed class ReplicatedSource(
     {
         get => _versions;
         internal set => _versions = value;
+    }
+
+    public int LeaseCount
+    {
+        get => _leaseCount;
+        internal set => _leaseCount = value;
     }
 
     public long AppliedIndex

@@ -20,6 +20,7 @@ public sealed partial class EtcdNode
             throw new EtcdException(EtcdError.LeaseTTLTooLarge);
         }
 
+        Refuse(_running.Replicated.LeaseCount >= Settings.LeasesMax ? EtcdError.TooManyRequests : EtcdError.None);
         var id = request.Id;
         while (id.IsNone)
         {

@@ -230,6 +230,7 @@ internal sealed class EtcdActor : UntypedActor
         var replicated = new ReplicatedSource(applier.Members, applier.Alarms, opened.Manifest.Index, applier.Auth, new V2Source(applier.V2.State, applier.V2.Counters))
         {
             Versions = applier.Versions,
+            LeaseCount = applier.Leases.Count,
         };
         _settings.Peers.Follow(replicated.Members);
         _requests = Context.ActorOf(

@@ -113,6 +113,11 @@ public sealed record EtcdSettings
     /// <summary>The most keys that the ranges of one transaction may select together, because the result refers to each.</summary>
     internal long TxnReadKeysMax { get; init; } = long.MaxValue;
 
+    /// <summary>The number of leases at which this member refuses to propose more. The quota does not count them.</summary>
+    internal long LeasesMax { get; init; } = long.MaxValue;
+
+    internal long V2HistoryBytesMax { get; init; } = V2.V2History.BytesMax;
+
     /// <summary>The most live bytes in the store (etcd: <c>--quota-backend-bytes</c>).</summary>
     public long QuotaBytes { get; init; } = 2L * 1024 * 1024 * 1024;
 

@@ -53,6 +53,7 @@ internal sealed class StateOpenerActor(EtcdSettings settings) : UntypedActor
                 manifest.Configuration,
                 settings.RequestIds.MayBeOwn,
                 settings.AuthTokens);
+            applier.V2.HistoryBytesMax = settings.V2HistoryBytesMax;
             if (open.IsStart)
             {
                 settings.Segments.DeleteOrphans(manifest.Store);

@@ -30,12 +30,15 @@ public sealed record V2History(ImmutableList<V2Event> Events)
 
     public ulong Last => Events.IsEmpty ? 0 : Events[^1].Node.ModifiedIndex;
 
-    public V2History With(V2Event added)
+    public V2History With(V2Event added) => With(added, BytesMax);
+
+    /// <summary>The history is not part of the state's digest, so members may keep different amounts.</summary>
+    internal V2History With(V2Event added, long bytesMax)
     {
         Invariant.Check(
             Events.IsEmpty || added.Node.ModifiedIndex == Last + 1, $"event {added.Node.ModifiedIndex} does not follow event {Last}");
         var (events, bytes) = (Events.Add(added), Bytes + SizeOf(added));
-        while (events.Count > EventsMax || (bytes > BytesMax && events.Count > 1))
+        while (events.Count > EventsMax || (bytes > bytesMax && events.Count > 1))
         {
             bytes -= SizeOf(events[0]);
             events = events.RemoveAt(0);

@@ -95,7 +95,7 @@ internal sealed partial class V2Store
 
     private (V2Event? Event, V2Error? Error) Announce(V2Event storeEvent, ImmutableArray<string> removed)
     {
-        _state = _state with { History = _state.History.With(storeEvent) };
+        _state = _state with { History = _state.History.With(storeEvent, HistoryBytesMax) };
         if (!storeEvent.IsRefresh)
         {
             _notices.Add(new V2Notice(storeEvent, removed));

@@ -18,6 +18,8 @@ internal sealed partial class V2Store(V2State state)
     private readonly ImmutableArray<V2Notice>.Builder _notices = ImmutableArray.CreateBuilder<V2Notice>();
     private V2State _state = state;
 
+    public long HistoryBytesMax { get; set; } = V2History.BytesMax;
+
     /// <summary>Operation counts, including reads.</summary>
     public V2Counters Counters { get; } = new(state.Counts);
 

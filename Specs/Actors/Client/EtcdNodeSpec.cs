@@ -88,6 +88,20 @@ public sealed class EtcdNodeSpec : NodeSpecBase
     }
 
     [Fact]
+    public async Task Lease_beyond_the_limit_is_refused_until_another_is_revoked()
+    {
+        Settings = Settings with { LeasesMax = 2 };
+        var node = await StartAsync();
+        await node.LeaseGrantAsync(new LeaseGrantRequest(new LeaseId(1), 3600));
+        await node.LeaseGrantAsync(new LeaseGrantRequest(new LeaseId(2), 3600));
+        var third = new LeaseGrantRequest(new LeaseId(3), 3600);
+
+        await RefusedAsync(EtcdError.TooManyRequests, () => node.LeaseGrantAsync(third));
+        await node.LeaseRevokeAsync(new LeaseId(1));
+        Assert.Equal(third.Id, Assert.IsType<LeaseGrantResult>(await node.LeaseGrantAsync(third)).Id);
+    }
+
+    [Fact]
     public async Task Lease_without_an_id_gets_one_and_lives_as_long_as_the_least()
     {
         Settings = Settings with { LeaseTtlSecondsMin = 5 };
