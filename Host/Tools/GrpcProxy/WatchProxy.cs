@@ -17,7 +17,7 @@ internal sealed class WatchProxy(Upstream upstream, KeyNamespace space, Revision
     {
         var context = CallContext.Of(call);
         var outbox = new WatchOutbox(watcher => hub.Tell(new RejoinWatch(watcher)));
-        var stream = new WatchStream(upstream, space, seen, hub, context, outbox);
+        var stream = new WatchStream(upstream, space, seen, hub, context, outbox, call.Account);
         var sending = SendAsync(outbox, call);
         try
         {

@@ -1,6 +1,8 @@
+using ActorEtcd.Host.Budgets;
 using ActorEtcd.Host.EtcdClient;
 using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Host.Services;
 using Akka.Actor;
 using Google.Protobuf;
 
@@ -8,7 +10,7 @@ namespace ActorEtcd.Host.GrpcProxy;
 
 /// <summary>Handles the requests of one client watch stream: assigns watch IDs and routes the watches to the hub.</summary>
 internal sealed class WatchStream(
-    Upstream upstream, KeyNamespace space, RevisionsSeen seen, IActorRef hub, CallContext context, WatchOutbox outbox)
+    Upstream upstream, KeyNamespace space, RevisionsSeen seen, IActorRef hub, CallContext context, WatchOutbox outbox, ClientAccount? account)
 {
     private const long NoWatchId = -1;
 
@@ -37,8 +39,16 @@ internal sealed class WatchStream(
     {
         foreach (var watcher in _watchers.Values)
         {
-            hub.Tell(new LeaveWatch(watcher, IsRequested: false));
+            Leave(watcher, isRequested: false);
         }
+    }
+
+    private static int WeightOf(KeyInterval keys) => WatcherCharges.WeightOf(keys.Key.Length + keys.End.Length);
+
+    private void Leave(ProxyWatcher watcher, bool isRequested)
+    {
+        account?.Add(ClientResource.Watchers, -WeightOf(watcher.Keys));
+        hub.Tell(new LeaveWatch(watcher, isRequested));
     }
 
     private async ValueTask CreateAsync(WatchCreateRequest request)
@@ -66,6 +76,12 @@ internal sealed class WatchStream(
         var keys = space.In(requested);
         if (await HeaderIfAllowedAsync(keys) is not { } header)
         {
+            return;
+        }
+
+        if (account?.TryAdmit(ClientResource.Watchers, WeightOf(keys)) == false)
+        {
+            Refuse(EtcdErrors.TooManyRequests);
             return;
         }
 
@@ -109,7 +125,7 @@ internal sealed class WatchStream(
         }
         catch (GrpcStatusException rejection) when (rejection.Status.Code is StatusCode.PermissionDenied or StatusCode.Unauthenticated or StatusCode.InvalidArgument)
         {
-            Refuse($"rpc error: code = {rejection.Status.Code} desc = {rejection.Status.Message}");
+            Refuse(rejection.Status);
             return null;
         }
     }
@@ -127,9 +143,11 @@ internal sealed class WatchStream(
     {
         if (_watchers.Remove(id, out var watcher))
         {
-            hub.Tell(new LeaveWatch(watcher, IsRequested: true));
+            Leave(watcher, isRequested: true);
         }
     }
+
+    private void Refuse(GrpcStatus status) => Refuse($"rpc error: code = {status.Code} desc = {status.Message}");
 
     private void Refuse(string reason) => outbox.Post(new WatchResponse
     {

@@ -16,10 +16,12 @@ internal sealed class WatcherCharges(ClientAccount? account)
     private readonly Queue<int> _requested = [];
     private readonly Dictionary<long, int> _created = [];
 
+    public static int WeightOf(int keyBytes) => 1 + (keyBytes / KeyBytes);
+
     /// <summary>Admits a create request, which the caller must then pass to the actor.</summary>
     public bool TryAdmit(WatchRange range)
     {
-        var weight = 1 + ((range.Start.Length + range.End.Length) / KeyBytes);
+        var weight = WeightOf(range.Start.Length + range.End.Length);
         if (account?.TryAdmit(ClientResource.Watchers, weight) == false)
         {
             return false;

@@ -49,25 +49,21 @@ internal sealed partial class ProxyProcess : IAsyncDisposable
     }
 
     /// <summary>Starts a proxy for the endpoints and waits until it forwards a read.</summary>
-    public static async Task<ProxyProcess> StartAsync(ServerKind kind, string endpoints, params string[] arguments)
-    {
-        ProxyProcess proxy = Start(kind, endpoints, arguments);
-        try
-        {
-            await proxy.WaitUntilReadyAsync();
-            return proxy;
-        }
-        catch
-        {
-            await proxy.DisposeAsync();
-            throw;
-        }
-    }
+    public static Task<ProxyProcess> StartAsync(ServerKind kind, string endpoints, params string[] arguments) => ReadyAsync(Start(kind, endpoints, arguments));
 
     /// <summary>Starts our proxy with DNS discovery and waits until it forwards a read.</summary>
-    public static async Task<ProxyProcess> StartAsync(DnsServer dns, params string[] arguments)
+    public static Task<ProxyProcess> StartAsync(DnsServer dns, params string[] arguments)
+        => StartAsync([new(SrvQuery.ServersVariable, dns.Address)], "127.0.0.1:1", arguments);
+
+    /// <summary>Starts our proxy with environment variables and waits until it forwards a read.</summary>
+    public static Task<ProxyProcess> StartAsync(IEnumerable<KeyValuePair<string, string>> environment, string endpoints, params string[] arguments)
+        => ReadyAsync(Start(ServerKind.ActorEtcd, endpoints, environment, arguments));
+
+    /// <summary>Starts a proxy without waiting for readiness.</summary>
+    public static ProxyProcess Start(ServerKind kind, string endpoints, params string[] arguments) => Start(kind, endpoints, environment: [], arguments);
+
+    private static async Task<ProxyProcess> ReadyAsync(ProxyProcess proxy)
     {
-        ProxyProcess proxy = Start(ServerKind.ActorEtcd, "127.0.0.1:1", dns.Address, arguments);
         try
         {
             await proxy.WaitUntilReadyAsync();
@@ -80,10 +76,7 @@ internal sealed partial class ProxyProcess : IAsyncDisposable
         }
     }
 
-    /// <summary>Starts a proxy without waiting for readiness.</summary>
-    public static ProxyProcess Start(ServerKind kind, string endpoints, params string[] arguments) => Start(kind, endpoints, null, arguments);
-
-    private static ProxyProcess Start(ServerKind kind, string endpoints, string? nameServer, string[] arguments)
+    private static ProxyProcess Start(ServerKind kind, string endpoints, IEnumerable<KeyValuePair<string, string>> environment, string[] arguments)
     {
         int port = FreePorts.Next();
         ProcessStartInfo start = kind == ServerKind.Etcd ? new ProcessStartInfo(EtcdProcess.Binary) : ActorEtcdProcess.Executable();
@@ -93,9 +86,9 @@ internal sealed partial class ProxyProcess : IAsyncDisposable
             start.ArgumentList.Add(argument);
         }
 
-        if (nameServer is not null)
+        foreach ((string name, string value) in environment)
         {
-            start.Environment[SrvQuery.ServersVariable] = nameServer;
+            start.Environment[name] = value;
         }
 
         return new ProxyProcess(start, port);
