@@ -58,6 +58,9 @@ internal sealed record AbusePattern(int Connections, Func<byte[]> Bytes, int Cal
         return Http2(Ids(count).SelectMany(id => Stream(id, method, message, headers).Append(Frame(Frames.Data, Frames.EndStream, id))), window);
     }
 
+    /// <summary>The IDs of a client's first streams.</summary>
+    public static IEnumerable<int> Ids(int count) => Enumerable.Range(0, count).Select(static at => (2 * at) + 1);
+
     private static byte[] Streams(int count, string method, IMessage request, int messages = 1)
     {
         byte[] body = Join(Enumerable.Repeat(GrpcTestClient.Frame(request.ToByteArray()), messages));
@@ -71,8 +74,6 @@ internal sealed record AbusePattern(int Connections, Func<byte[]> Bytes, int Cal
 
     private static WatchRequest Watch(string key, long from = 0)
         => new() { CreateRequest = new WatchCreateRequest { Key = ByteString.CopyFromUtf8(key), StartRevision = from } };
-
-    private static IEnumerable<int> Ids(int count) => Enumerable.Range(0, count).Select(static at => (2 * at) + 1);
 
     private static IEnumerable<byte[]> Stream(int id, string method, byte[] body, params (string, string)[] headers)
         => body.Chunk(Frames.DefaultFrameBytesMax)

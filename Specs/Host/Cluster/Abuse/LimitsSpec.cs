@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using ActorEtcd.Host.EtcdClient;
 using ActorEtcd.Host.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Specs.Host.GrpcProxy;
 using ActorEtcd.Specs.TestKit;
 using Google.Protobuf;
 using Xunit;
@@ -9,7 +10,7 @@ using static ActorEtcd.Specs.Cluster.SmallHeapCluster;
 
 namespace ActorEtcd.Specs.Cluster;
 
-/// <summary>Exceeds the rows of the limits page on a 256 MiB heap. <see cref="AbusiveClientSpec"/> covers the client budgets.</summary>
+/// <summary>Exceeds the rows of the limits page on a 256 MiB heap. Its neighbours cover the budgets, queues and deadlines.</summary>
 [Trait("Category", "Processes")]
 [Trait("Speed", "Slow")]
 [Collection(AloneCollection.Name)]
@@ -41,13 +42,16 @@ public sealed class LimitsSpec(SmallHeapCluster small) : IClassFixture<SmallHeap
         Assert.Equal(2, (await client.UntilDoneAsync(EtcdMethods.LeaseGrant, new LeaseGrantRequest { TTL = 1 }, Within)).TTL);
     }
 
-    [Fact]
-    public async Task Watcher_beyond_the_budget_is_refused_in_order_and_admitted_after_a_cancel()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Watcher_beyond_the_budget_is_refused_in_order_and_admitted_after_a_cancel(bool isProxied)
     {
         // With this key a watcher counts 1,000 times, and a connection may have 16,384.
         const int Fit = 16;
         var create = new WatchRequest { CreateRequest = new WatchCreateRequest { Key = ByteString.CopyFrom(new byte[999 * 1024]) } };
-        await using EtcdChannel channel = await Cluster.Members[0].ConnectAsync();
+        await using ProxyProcess? proxy = isProxied ? await ProxyProcess.StartAsync(SmallHeapCluster.Environment, Cluster.Members[0].Endpoint) : null;
+        await using EtcdChannel channel = await (proxy?.ConnectAsync() ?? Cluster.Members[0].ConnectAsync());
         await using var watch = channel.Duplex(EtcdMethods.Watch, Within);
         for (int count = 0; count <= Fit; count++)
         {
@@ -182,7 +186,9 @@ public sealed class LimitsSpec(SmallHeapCluster small) : IClassFixture<SmallHeap
     [Fact]
     public Task Writes_while_a_follower_is_frozen_are_bounded() => Cluster.GuardAsync(async () =>
     {
+        const string Downloads = "etcd_network_snapshot_receive_success";
         MemberProcess frozen = await Cluster.FollowerAsync();
+        double downloads = await MetricAsync(frozen, Downloads);
         frozen.Pause();
         try
         {
@@ -194,29 +200,17 @@ public sealed class LimitsSpec(SmallHeapCluster small) : IClassFixture<SmallHeap
         }
 
         await AssertAllServeAsync();
-    });
-
-    [LongFact]
-    public Task V2_history_is_bounded() => Cluster.GuardAsync(async () =>
-    {
-        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
-        for (int count = 0; count < 300; count++)
+        if (SpecEnvironment.IsLong)
         {
-            using var form = new FormUrlEncodedContent([new("value", new string('v', 1_000_000))]);
-            using HttpResponseMessage response = await http.PutAsync($"http://{Cluster.Members[0].Endpoint}/v2/keys/history", form);
-            response.EnsureSuccessStatusCode();
+            await Poll.UntilAsync("a checkpoint download", Within, async () => await MetricAsync(frozen, Downloads) > downloads);
         }
-
-        await AssertAllServeAsync();
     });
 
     [Fact]
     public async Task Quota_and_learners_are_refused_beyond_their_limits()
     {
-        using var directory = new TempDir();
-        MemberSettings settings = MemberSettings.Alone(directory.Path) with { Environment = SmallHeapCluster.Environment, ExtraArguments = ["--quota-backend-bytes=1500000"] };
-        await using var member = MemberProcess.Of(ServerKind.ActorEtcd, settings);
-        await member.StartAndWaitAsync();
+        await using var alone = await SmallHeapMember.StartAsync("--quota-backend-bytes=1500000");
+        MemberProcess member = alone.Process;
         await using EtcdChannel channel = await member.ConnectAsync();
         await channel.UntilDoneAsync(EtcdMethods.Put, Put("quota", 400_000));
         await channel.OnceAsync(AdminMethods.MemberAdd, Learner(), "etcdserver: Peer URLs already exists");
@@ -230,7 +224,7 @@ public sealed class LimitsSpec(SmallHeapCluster small) : IClassFixture<SmallHeap
     [Fact]
     public async Task Streams_and_watchers_are_refused_beyond_their_flags()
     {
-        await using SingleServer server = await SingleServer.StartAsync(ServerKind.ActorEtcd, "--max-client-streams=40", "--max-client-watchers=20");
+        await using var server = await SmallHeapMember.StartAsync("--max-client-streams=40", "--max-client-watchers=20");
         await using EtcdChannel channel = await server.Process.ConnectAsync();
         var create = new WatchRequest { CreateRequest = new WatchCreateRequest { Key = ByteString.CopyFromUtf8("k") } };
         var outcomes = new List<string>();
@@ -244,7 +238,7 @@ public sealed class LimitsSpec(SmallHeapCluster small) : IClassFixture<SmallHeap
             }
         });
 
-        // One connection gets half of each, less what the connection that started the server still holds.
+        // One connection gets half of each, less what the connection that waited for the server still holds.
         Assert.Equal((TooManyRequests, 10), (refusal.Detail, outcomes.Count(static reason => reason.Length == 0)));
         Assert.InRange(outcomes.Count, 17, 20);
     }

@@ -59,12 +59,12 @@ public sealed class SmallHeapCluster : IAsyncLifetime
 
     internal static RangeRequest Range(string key, string end = "") => new() { Key = ByteString.CopyFromUtf8(key), RangeEnd = ByteString.CopyFromUtf8(end) };
 
-    /// <summary>The sum of metrics over their labels.</summary>
+    /// <summary>The sum of metrics, over all labels unless a name includes them.</summary>
     internal static async Task<double> MetricAsync(MemberProcess member, params string[] names)
     {
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         return (await http.GetStringAsync($"http://{member.Endpoint}/metrics")).Split('\n')
-            .Where(line => names.Contains(line.Split(' ', '{')[0]))
+            .Where(line => names.Contains(line.Split(' ', '{')[0]) || names.Contains(line.Split(' ')[0]))
             .Sum(static line => double.Parse(line[(line.LastIndexOf(' ') + 1)..], CultureInfo.InvariantCulture));
     }
 }
