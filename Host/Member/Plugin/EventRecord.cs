@@ -27,7 +27,7 @@ internal sealed record EventRecord(long Last, long Bucket, string WriterGuid, St
         return new EventRecord(write.HighestSequenceNr, Bucket: 0, events[0].WriterGuid ?? string.Empty, [.. events.Select(Store)]);
 
         StoredEvent Store(IPersistentRepresentation persistent) => new(
-            persistent.Timestamp > 0 ? persistent.Timestamp : now,
+            now,
             persistent.Manifest ?? string.Empty,
             persistent.Payload is Tagged { Tags: { } tags } ? [.. tags.Order(StringComparer.Ordinal)] : [],
             Payload.Of(system, persistent.Payload is Tagged tagged ? tagged.Payload : persistent.Payload));

@@ -68,6 +68,18 @@ public sealed class JournalFaultSpec : IClassFixture<EmbeddedFixture>
     }
 
     [Fact]
+    public async Task Recovery_whose_fence_does_not_fit_in_the_store_reads_the_head()
+    {
+        await _there.WriteAsync(Atomic("p", 1, "a", "b"));
+        _here.Send = _ =>
+        {
+            _here.Send = FaultyStore.Deliver;
+            throw new EtcdException(EtcdError.NoSpace);
+        };
+        Assert.Equal(2, await _here.RecoverAsync("p"));
+    }
+
+    [Fact]
     public async Task Writes_that_wait_share_a_transaction_and_a_conflict_fails_only_its_own()
     {
         await _there.WriteAsync(Atomic("7", 1, "first"));

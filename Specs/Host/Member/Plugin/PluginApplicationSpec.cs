@@ -59,6 +59,7 @@ public sealed partial class PluginApplicationSpec : IDisposable
         builder.Services.AddAkka("shop", akka => akka.AddHocon(hocon, HoconAddMode.Prepend).WithEtcdPersistence());
         using var host = builder.Build();
         Assert.Contains(expected, (await Assert.ThrowsAsync<ConfigurationException>(() => host.StartAsync())).Message, StringComparison.Ordinal);
+        await host.Services.GetRequiredService<ActorSystem>().Terminate();
     }
 
     [Fact]
@@ -102,23 +103,38 @@ public sealed partial class PluginApplicationSpec : IDisposable
         Assert.Empty(await client.KeysAsync("events", "p"));
     });
 
+    [LongFact]
+    [Trait("Speed", "Slow")]
+    public Task Store_of_the_documented_size_is_written_and_queried_after_a_restart() => RunAsync(string.Empty, async system =>
+    {
+        var client = new PluginClient(system);
+        await Parallel.ForAsync(0, 100_000, new ParallelOptions { MaxDegreeOfParallelism = 200 }, async (id, _) =>
+            await client.WriteAsync([.. Enumerable.Range(1, 10).Select(number => Atomic($"{id}", number, Tag(new byte[200], $"{id % 10}")))]));
+        await Etcd.Get(system).RestartAsync();
+
+        Assert.Equal(100_000, (await client.AllAsync(client.Queries.CurrentPersistenceIds())).Length);
+        Assert.Equal(100_000, (await client.AllAsync(client.Queries.CurrentEventsByTag("7", Offset.NoOffset()))).Length);
+        Assert.Equal(10, (await client.ReplayAsync("54321")).Events.Length);
+    });
+
     /// <summary>Stored data must stay readable. Never change these values; a new format gets a new version.</summary>
     [Fact]
     public Task Stored_format_is_that_of_version_1() => RunAsync("akka.persistence.snapshot-store.etcd.request-bytes-max = 4KiB", async system =>
     {
         var (client, etcd) = (new PluginClient(system), Etcd.Get(system));
         await client.ReplayAsync("a/b");
-        await client.WriteAsync(new AtomicWrite(new Persistent(Tag(new Strict("hi"), "t:1"), 1, "a/b", "m", writerGuid: "w", timestamp: 258)));
+        await client.WriteAsync(new AtomicWrite(new Persistent(Tag(new Strict("hi"), "t:1"), 1, "a/b", "m", writerGuid: "w")));
         await client.SaveAsync("a/b", 1, new Strict("hi"), new DateTime(259, DateTimeKind.Utc));
         await client.SaveAsync("a/b", 2, new Strict(new string('x', 4097)), new DateTime(260, DateTimeKind.Utc));
 
         var entries = await etcd.GetPrefixAsync("/akka/persistence/v1/");
+        var tagged = Assert.Single(await client.AllAsync(client.Queries.CurrentEventsByTag("t:1", Offset.NoOffset())));
         var upload = UploadId().Match(entries[0].Key.ToString()).Value;
         Assert.Equal(
             [
                 $"chunks/a%002fb/{upload}/0000000000000000 {Hex(new string('x', 4096))}",
                 $"chunks/a%002fb/{upload}/0000000000001000 78",
-                $"events/a%002fb/0000000000000001/0000000000000028 01 0000000000000000 0177 01 0201000000000000 016d 01 07{Hex("t%003a1")} 67120000 0153 026869",
+                $"events/a%002fb/0000000000000001/0000000000000028 01 0000000000000000 0177 01 {Hex(BitConverter.GetBytes(tagged.Timestamp))} 016d 01 07{Hex("t%003a1")} 67120000 0153 026869",
                 "fences/5c1",
                 $"heads/a%002fb 0000000000000001 {Hex(entries[4].Value)[16..48]}",
                 "ids/a%002fb",
@@ -129,7 +145,7 @@ public sealed partial class PluginApplicationSpec : IDisposable
             ],
             entries.Select(static entry => $"{entry.Key.ToString()["/akka/persistence/v1/".Length..]}{Hex(entry.Value)}"),
             EqualityComparer<string>.Create(static (left, right) => left?.Replace(" ", "", StringComparison.Ordinal) == right?.Replace(" ", "", StringComparison.Ordinal)));
-        Assert.Equal(Offset.Sequence(entries[^1].CreateRevision << 20), (await client.AllAsync(client.Queries.CurrentEventsByTag("t:1", Offset.NoOffset())))[0].Offset);
+        Assert.Equal(Offset.Sequence(entries[^1].CreateRevision << 20), tagged.Offset);
         Assert.Equal(((1027L << 20) + 5, 1538L << 20), (TagOffsets.Of(bucket: 2, revision: 1025, position: 5), TagOffsets.Of(bucket: 2, revision: 9999, position: 0)));
 
         await etcd.PutAsync(entries[2].Key, new byte[] { 2 });

@@ -47,11 +47,11 @@ public abstract partial class PluginContract(PluginFixture fixture)
     public async Task Event_keeps_its_metadata_manifests_and_actor_references()
     {
         var actor = Ledger.Start(fixture.System, Unique());
-        await _client.WriteAsync(new AtomicWrite(new Persistent(new Strict("a"), 1, _id, "v2", writerGuid: Writer, timestamp: 42)), Atomic(_id, 2, new Holder(actor)));
+        await _client.WriteAsync(new AtomicWrite(new Persistent(new Strict("a"), 1, _id, "v2", writerGuid: Writer)), Atomic(_id, 2, new Holder(actor)));
         var (events, _) = await _client.ReplayAsync(_id);
         Assert.Equal(new object[] { new Strict("a"), new Holder(actor) }, events.Select(static found => found.Payload));
-        Assert.Equal((_id, 1L, "v2", Writer, 42L), (events[0].PersistenceId, events[0].SequenceNr, events[0].Manifest, events[0].WriterGuid, events[0].Timestamp));
-        Assert.True(events[1].Timestamp > DateTime.UnixEpoch.Ticks);
+        Assert.Equal((_id, 1L, "v2", Writer), (events[0].PersistenceId, events[0].SequenceNr, events[0].Manifest, events[0].WriterGuid));
+        Assert.InRange(new DateTime(events[1].Timestamp), DateTime.UtcNow.AddDays(-1), DateTime.UtcNow.AddDays(1));
     }
 
     [Fact]
