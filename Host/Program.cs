@@ -1,6 +1,7 @@
 using ActorEtcd.Host.Cli;
 using ActorEtcd.Host.Cli.Bench;
 using ActorEtcd.Host.Cli.Ctl;
+using ActorEtcd.Host.Cli.Platform;
 using ActorEtcd.Host.Cli.Utl;
 using ActorEtcd.Host.Dashboard;
 using ActorEtcd.Host.GrpcProxy;
@@ -11,7 +12,7 @@ ClosedDescriptors.Replace();
 IgnoredInterrupt.Restore();
 
 // The tools must start quickly, so they load none of the server's code.
-Task<int> run = (CtlProcess.CalledAs(), args) switch
+Task<int> run = (RawCommandLine.CalledAs(), args) switch
 {
     ("etcdctl", _) => CtlProcess.RunAsync(args, "etcdctl"),
     ("etcdutl", _) => UtlTool.RunAsync(args, "etcdutl"),

@@ -14,6 +14,7 @@ using ActorEtcd.Persistence;
 using ActorEtcd.Persistence.Bbolt;
 using ActorEtcd.Persistence.EtcdData;
 using ActorEtcd.Persistence.Files;
+using ActorEtcd.Persistence.Platform;
 
 namespace ActorEtcd.Host.Server;
 

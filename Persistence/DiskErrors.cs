@@ -1,13 +1,20 @@
+using ActorEtcd.Persistence.Platform;
+
 namespace ActorEtcd.Persistence;
 
-/// <summary>Classifies I/O errors by the Linux errno or Windows code in <see cref="Exception.HResult"/>.</summary>
+/// <summary>Classifies I/O errors by the errno or Windows code in <see cref="Exception.HResult"/>.</summary>
 internal static class DiskErrors
 {
+    public const int WindowsSharingViolation = unchecked((int)0x80070020);
+
     private const int InputOutput = 5;
+    private const int CrossDevice = 18;
     private const int InvalidArgument = 22;
     private const int NoSpace = 28;
-    private const int QuotaExceeded = 122;
+    private const int WindowsAccessDenied = unchecked((int)0x80070005);
+    private const int WindowsOtherDevice = unchecked((int)0x80070011);
     private const int WindowsCrc = unchecked((int)0x80070017);
+    private const int WindowsHandleDiskFull = unchecked((int)0x80070027);
     private const int WindowsDiskFull = unchecked((int)0x80070070);
 
     /// <summary>
@@ -23,8 +30,14 @@ internal static class DiskErrors
     /// <summary>Whether the error is EINVAL.</summary>
     public static bool IsInvalidArgument(IOException failure) => failure.HResult == InvalidArgument;
 
+    /// <summary>Whether a rename failed because the target is on another file system.</summary>
+    public static bool IsCrossDevice(IOException failure) => failure.HResult is CrossDevice or WindowsOtherDevice;
+
+    /// <summary>Whether Windows may have refused a rename or deletion because the file is open.</summary>
+    public static bool MayBeInUse(IOException failure) => failure.HResult is WindowsSharingViolation or WindowsAccessDenied;
+
     /// <summary>Whether a write failed for lack of disk space. Earlier writes are intact.</summary>
     public static bool IsNoSpace(Exception? failure) =>
         failure is IOException
-        && (failure.HResult is NoSpace or QuotaExceeded or WindowsDiskFull || IsNoSpace(failure.InnerException));
+        && (failure.HResult is NoSpace or WindowsDiskFull or WindowsHandleDiskFull || failure.HResult == Os.QuotaExceeded || IsNoSpace(failure.InnerException));
 }

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Text.RegularExpressions;
+using ActorEtcd.Persistence.Platform;
 
 namespace ActorEtcd.Persistence;
 
@@ -16,7 +17,7 @@ internal static partial class FileFailure
     private const int ErrnoMax = 4095;
 
     public static string Of(Exception failure, string path)
-        => $"open {path}: {(Directory.Exists(path) ? MessageOf(IsDirectory) : ReasonOf(failure, path))}";
+        => $"open {path}: {(Os.HasErrno && Directory.Exists(path) ? MessageOf(IsDirectory) : ReasonOf(failure, path))}";
 
     /// <summary>The reason together with the path from the exception.</summary>
     public static string Of(Exception failure)
@@ -45,7 +46,7 @@ internal static partial class FileFailure
             above = Path.GetDirectoryName(above);
         }
 
-        return File.Exists(above) ? MessageOf(NoDirectory) : ReasonOf(failure);
+        return Os.HasErrno && File.Exists(above) ? MessageOf(NoDirectory) : ReasonOf(failure);
     }
 
     private static string MessageOf(int errno)
@@ -56,7 +57,7 @@ internal static partial class FileFailure
 
     private static int? ErrnoOf(Exception failure) => failure switch
     {
-        _ when OperatingSystem.IsWindows() => null,
+        _ when !Os.HasErrno => null,
         FileNotFoundException or DirectoryNotFoundException => NoSuchFile,
         PathTooLongException => NameTooLong,
         UnauthorizedAccessException => failure.InnerException is { } inner && ErrnoOf(inner) is { } errno ? errno : NotPermitted,

@@ -9,8 +9,6 @@ namespace ActorEtcd.Host.Server;
 internal static class DataDirectoryCheck
 {
     private const string Probe = ".touch";
-    private const int NoSpace = 28;
-    private const int NoQuota = 122;
 
     /// <exception cref="ConfigException">One of them cannot be made, or nothing can be written there.</exception>
     /// <exception cref="DanglingLinkException">The data directory's volume is missing.</exception>
@@ -36,7 +34,7 @@ internal static class DataDirectoryCheck
             File.WriteAllBytes(at, []);
             File.Delete(at);
         }
-        catch (IOException full) when (full.HResult is NoSpace or NoQuota)
+        catch (IOException full) when (DiskErrors.IsNoSpace(full))
         {
             // A full disk is handled where space is needed.
         }

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Http;
+using ActorEtcd.Persistence.Platform;
 
 namespace ActorEtcd.Host.Server;
 
@@ -24,7 +25,7 @@ internal static class ListenPorts
             {
                 if (mayBeShared)
                 {
-                    SharedPort.Allow(socket);
+                    SocketOptions.SharePort(socket);
                 }
 
                 socket.Bind(endPoint);

@@ -13,7 +13,6 @@ internal static class Quarantine
 {
     private const string InProgressName = "in-progress";
     private const string ReasonName = "reason";
-    private const int CrossDevice = 18;
 
     public static bool IsInterrupted(DataDirectory data) => Has(data, CurrentNumber(data), InProgressName);
 
@@ -62,7 +61,7 @@ internal static class Quarantine
         {
             Move(files, paths, target);
         }
-        catch (IOException failure) when (failure.HResult == CrossDevice)
+        catch (IOException failure) when (DiskErrors.IsCrossDevice(failure))
         {
             Move(files, paths, Path.Combine(Path.GetDirectoryName(paths[0])!, name));
         }

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using ActorEtcd.Persistence.Platform;
 using Microsoft.Win32.SafeHandles;
 
 namespace ActorEtcd.Persistence.Files;
@@ -73,7 +74,7 @@ internal sealed unsafe class DirectAppender(SafeFileHandle file) : IDisposable
     {
         if (_isDirect)
         {
-            Libc.UseCache(file);
+            SystemCalls.UseCache(file);
             _isDirect = false;
         }
     }
@@ -108,7 +109,7 @@ internal sealed unsafe class DirectAppender(SafeFileHandle file) : IDisposable
 
         _end = offset;
         _reservedEnd = BlockOf(RandomAccess.GetLength(file));
-        _isDirect = Libc.TryBypassCache(file);
+        _isDirect = SystemCalls.TryBypassCache(file);
         _isRefused = !_isDirect;
         return _isDirect;
     }

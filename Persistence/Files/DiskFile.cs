@@ -1,3 +1,4 @@
+using ActorEtcd.Persistence.Platform;
 using Microsoft.Win32.SafeHandles;
 
 namespace ActorEtcd.Persistence.Files;
@@ -49,13 +50,13 @@ internal sealed class DiskFile(string path, FileMode mode, PinnedDirectories? pi
         }
     }
 
-    public void Reserve(long length) => Libc.Reserve(Cached, length);
+    public void Reserve(long length) => SystemCalls.Reserve(Cached, length);
 
     public void Truncate(long length) => RandomAccess.SetLength(Cached, length);
 
-    public void FlushData() => Libc.FlushData(_handle);
+    public void FlushData() => SystemCalls.FlushData(_handle);
 
-    public void FlushAll() => Libc.FlushAll(_handle);
+    public void FlushAll() => SystemCalls.FlushAll(_handle);
 
     public void CheckIsAt(string path) => pinned?.CheckIsAt(_handle, path);
 

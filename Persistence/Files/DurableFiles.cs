@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using ActorEtcd.Persistence.Platform;
 using Microsoft.Win32.SafeHandles;
 
 namespace ActorEtcd.Persistence.Files;
@@ -8,8 +9,6 @@ internal static class DurableFiles
 {
     /// <summary>The suffix of a file that is being written. Such files are ignored after a crash.</summary>
     public const string TemporaryExtension = ".tmp";
-
-    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
     /// <summary>The absolute path without a trailing separator.</summary>
     public static string FullPath(string directory) => Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory));
@@ -32,18 +31,10 @@ internal static class DurableFiles
             CreateDirectory(parent);
         }
 
-        if (OperatingSystem.IsWindows())
-        {
-            Directory.CreateDirectory(full);
-        }
-        else
-        {
-            Directory.CreateDirectory(full, OwnerOnly);
-        }
-
+        OwnerOnly.CreateDirectory(full);
         try
         {
-            Libc.FlushDirectory(parent ?? full);
+            SystemCalls.FlushDirectory(parent ?? full);
         }
         catch (IOException)
         {
@@ -87,7 +78,7 @@ internal static class DurableFiles
     /// A checked <c>fsync</c>. Never repeat one that threw: the kernel reports a write error once and marks the pages clean, so
     /// the file has to be written again.
     /// </summary>
-    public static void Fsync(SafeFileHandle file) => Libc.FlushAll(file);
+    public static void Fsync(SafeFileHandle file) => SystemCalls.FlushAll(file);
 
     /// <summary>Writes the stream's buffer, then calls <see cref="Fsync(SafeFileHandle)"/>.</summary>
     public static void Fsync(FileStream file)
@@ -99,20 +90,20 @@ internal static class DurableFiles
     /// <summary>Renames a file, replacing the target, or a directory, and fsyncs the parents. Fails across file systems.</summary>
     public static void Rename(string from, string to)
     {
-        Libc.Rename(from, to);
+        SystemCalls.Rename(from, to);
         foreach (var parent in new[] { to, from }.Select(path => Path.GetDirectoryName(FullPath(path))!).Distinct())
         {
-            Libc.FlushDirectory(parent);
+            SystemCalls.FlushDirectory(parent);
         }
     }
 
     /// <summary>Durably deletes the file, if it exists.</summary>
     public static void Delete(string path)
     {
-        File.Delete(path);
-        Libc.FlushDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
+        SystemCalls.Delete(path);
+        SystemCalls.FlushDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
     }
 
     /// <summary>Fsyncs a directory.</summary>
-    public static void FlushDirectory(string directory) => Libc.FlushDirectory(directory);
+    public static void FlushDirectory(string directory) => SystemCalls.FlushDirectory(directory);
 }

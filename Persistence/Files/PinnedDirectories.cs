@@ -1,3 +1,4 @@
+using ActorEtcd.Persistence.Platform;
 using Microsoft.Win32.SafeHandles;
 
 namespace ActorEtcd.Persistence.Files;
@@ -6,13 +7,16 @@ namespace ActorEtcd.Persistence.Files;
 /// The directories of a running member, held open. Files in them are opened, renamed and deleted relative to these handles, so
 /// another directory that appears at the same path is never touched. A directory that is emptied in place, such as a mount point,
 /// is recognized by its lock file. Once anything is found replaced, every call on them fails.
-/// <para>Other directories, and all directories on systems other than Linux, are accessed by path.</para>
+/// <para>Other directories, and all directories on the portable path, are accessed by path.</para>
 /// </summary>
 internal sealed class PinnedDirectories : IDisposable
 {
     private const string Stopped = "the member has stopped";
 
     public static readonly PinnedDirectories None = new([], static _ => { });
+
+    /// <summary>The portable path on any platform.</summary>
+    public static readonly PinnedDirectories Portable = new([], static _ => { }) { IsPortable = true };
 
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
@@ -27,7 +31,7 @@ internal sealed class PinnedDirectories : IDisposable
     public PinnedDirectories(IEnumerable<string> directories, Action<string> onReplaced)
     {
         _onReplaced = onReplaced;
-        foreach (var directory in OperatingSystem.IsLinux() ? directories.Distinct() : [])
+        foreach (var directory in Os.IsLinux ? directories.Distinct() : [])
         {
             _directories[directory] = LinuxFiles.OpenDirectory(directory);
             var lockFile = Path.Combine(directory, DirectoryLock.FileName);
@@ -40,8 +44,11 @@ internal sealed class PinnedDirectories : IDisposable
         _timer = _directories.Count == 0 ? null : new Timer(_ => CheckWhileIdle(), null, CheckInterval, CheckInterval);
     }
 
+    /// <summary>Whether Windows' <see cref="SharingRules"/> apply.</summary>
+    public bool IsPortable { get; private init; } = !Os.IsLinux;
+
     /// <summary>Opens a file for reading and writing.</summary>
-    /// <param name="mode"><see cref="FileMode.Open"/> or <see cref="FileMode.Create"/>.</param>
+    /// <param name="mode"><see cref="FileMode.Open"/> or <see cref="FileMode.Create"/>; on the portable path, any.</param>
     public SafeFileHandle Open(string path, FileMode mode) => ParentOf(path) is { } directory
         ? LinuxFiles.Open(directory, path, creates: mode == FileMode.Create)
         : File.OpenHandle(path, mode, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
@@ -52,9 +59,13 @@ internal sealed class PinnedDirectories : IDisposable
         {
             LinuxFiles.Rename(source, from, target, to);
         }
+        else if (IsPortable)
+        {
+            PortableFiles.Rename(from, to);
+        }
         else
         {
-            Libc.Rename(from, to);
+            SystemCalls.Rename(from, to);
         }
     }
 
@@ -64,9 +75,27 @@ internal sealed class PinnedDirectories : IDisposable
         {
             LinuxFiles.Delete(directory, path);
         }
+        else if (IsPortable)
+        {
+            PortableFiles.Delete(path);
+        }
         else
         {
             File.Delete(path);
+        }
+    }
+
+    /// <summary>Deletes a file that this process may have mapped.</summary>
+    public void DeleteMapped(string path)
+    {
+        if (IsPortable)
+        {
+            ThrowIfFailed();
+            PortableFiles.DeleteMapped(path);
+        }
+        else
+        {
+            Delete(path);
         }
     }
 
@@ -74,11 +103,11 @@ internal sealed class PinnedDirectories : IDisposable
     {
         if (HandleOf(directory) is { } handle)
         {
-            Libc.FlushAll(handle);
+            SystemCalls.FlushAll(handle);
         }
         else
         {
-            Libc.FlushDirectory(directory);
+            SystemCalls.FlushDirectory(directory);
         }
     }
 
@@ -117,6 +146,11 @@ internal sealed class PinnedDirectories : IDisposable
         {
             Check();
         }
+        else if (IsPortable)
+        {
+            // Late work of a stopped member must not change the files of its successor.
+            ThrowIfFailed();
+        }
 
         return handle;
     }
@@ -141,6 +175,11 @@ internal sealed class PinnedDirectories : IDisposable
             }
         }
 
+        ThrowIfFailed();
+    }
+
+    private void ThrowIfFailed()
+    {
         if (Volatile.Read(ref _failure) is { } failure)
         {
             throw failure == Stopped ? new IOException(failure) : new DirectoryReplacedException(failure);

@@ -1,3 +1,5 @@
+using ActorEtcd.Persistence.Platform;
+
 namespace ActorEtcd.Persistence.Journal;
 
 /// <summary>Writes one line to standard error and exits the process with code 1.</summary>
@@ -15,6 +17,6 @@ internal sealed class ProcessExitFatalHandler : IFatalHandler
     {
         Console.Error.WriteLine($"fatal: {message}: {cause.Message}");
         Console.Error.Flush();
-        Libc.ExitNow(ExitCode);
+        SystemCalls.ExitNow(ExitCode);
     }
 }

@@ -264,6 +264,9 @@ internal sealed partial class WalSegmentFile : IDisposable
     private void Replace(IOException failure, ReadOnlySpan<byte> unflushed, bool isEnd)
     {
         var fresh = CopyWhenSpaceIsFree(failure, unflushed, isEnd);
+
+        // Windows cannot replace an open file.
+        _file.Dispose();
         try
         {
             WithSpace(() =>
@@ -279,7 +282,6 @@ internal sealed partial class WalSegmentFile : IDisposable
             throw;
         }
 
-        _file.Dispose();
         _file = fresh;
     }
 

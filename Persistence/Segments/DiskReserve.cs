@@ -1,5 +1,6 @@
 using ActorEtcd.Apply;
 using ActorEtcd.Persistence.Files;
+using ActorEtcd.Persistence.Platform;
 using ActorEtcd.Store;
 
 namespace ActorEtcd.Persistence.Segments;
@@ -30,7 +31,7 @@ internal sealed class DiskReserve(IWalFileSystem files, string directory, FileSe
     public long AvailableTo(string walDirectory)
     {
         var free = Preallocation.FreeBytes(walDirectory) ?? long.MaxValue;
-        var isShared = !OperatingSystem.IsLinux() || LinuxFiles.ShareVolume(directory, walDirectory);
+        var isShared = !Os.IsLinux || LinuxFiles.ShareVolume(directory, walDirectory);
         return free - (isShared ? SlackBytes + Volatile.Read(ref _lentBytes) : 0);
     }
 

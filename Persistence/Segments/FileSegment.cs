@@ -9,6 +9,7 @@ namespace ActorEtcd.Persistence.Segments;
 /// at the same address. Large flushes are fsynced in pieces so that the WAL, on the same disk, does not wait behind them. After an
 /// fsync fails with ENOSPC, the next flush writes the whole segment to a new file, because the kernel may have marked lost pages as
 /// clean. Any other fsync failure is fatal.
+/// <para>On the portable path the file is closed between flushes, because Windows cannot replace an open file or remove its directory.</para>
 /// </summary>
 internal sealed class FileSegment : Segment
 {
@@ -17,7 +18,7 @@ internal sealed class FileSegment : Segment
     /// <summary>Spilling fewer bytes to disk is not worthwhile.</summary>
     private const int SpillBytesMin = 64 << 10;
 
-    private readonly MappedRegion _region;
+    private readonly SegmentMemory _region;
     private readonly SegmentDisk _disk;
     private SafeFileHandle? _file;
     private bool _isMapped;
@@ -29,13 +30,13 @@ internal sealed class FileSegment : Segment
     {
         Path = path;
         _disk = disk;
-        _region = MappedRegion.Allocate(capacity, disk.Sweeper);
+        _region = disk.Allocate(path, capacity);
         Header.CopyTo(GetSpan());
         Begin(HeaderSize);
     }
 
     private FileSegment(
-        SegmentInfo info, string path, int capacity, MappedRegion region, SafeFileHandle? file, SegmentDisk disk)
+        SegmentInfo info, string path, int capacity, SegmentMemory region, SafeFileHandle? file, SegmentDisk disk)
         : base(info.Id, capacity)
     {
         Path = path;
@@ -63,11 +64,12 @@ internal sealed class FileSegment : Segment
     protected override bool MayRot => _isMapped;
 
     /// <summary>Opens a segment's file, truncates it to the manifest's length and verifies it.</summary>
-    public static FileSegment Open(SegmentInfo info, string path, int capacity, SegmentDisk disk)
+    /// <param name="mayCopy">On the portable path, keep a sealed segment in memory instead of mapping it.</param>
+    public static FileSegment Open(SegmentInfo info, string path, int capacity, SegmentDisk disk, bool mayCopy)
     {
         try
         {
-            return capacity > info.Length ? OpenToAppend(info, path, capacity, disk) : OpenToRead(info, path, disk);
+            return capacity > info.Length ? OpenToAppend(info, path, capacity, disk) : OpenToRead(info, path, disk, mayCopy);
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
         {
@@ -99,14 +101,17 @@ internal sealed class FileSegment : Segment
             }
             else
             {
-                _file ??= _disk.Files.Open(Path, FileMode.Create);
-                WriteInPieces(_file, FlushedLength, length);
+                WriteInPieces(OpenToWrite(), FlushedLength, length);
             }
         }
         catch (IOException cause) when (DiskErrors.IsNoSpace(cause))
         {
             CutBack();
             throw new SegmentWriteException(Path, cause) { IsNoSpace = true };
+        }
+        finally
+        {
+            CloseIfPortable();
         }
 
         FlushedCrc = Crc32C.Append(FlushedCrc, GetSpan()[FlushedLength..length]);
@@ -123,6 +128,26 @@ internal sealed class FileSegment : Segment
             _file.Dispose();
             _file = null;
             _isMapped = true;
+        }
+    }
+
+    /// <summary>The same on the portable path. If the file is unusable, the segment stays in memory and the scrubber reports it.</summary>
+    public void MapClosedFile()
+    {
+        if (_region.IsFile || !IsSealed || FlushedLength != Length)
+        {
+            return;
+        }
+
+        try
+        {
+            using var file = _disk.Files.Open(Path, FileMode.Open);
+            _isMapped = true;
+            _region.BecomeFile(file, FlushedLength);
+        }
+        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
+        {
+            // The next checkpoint tries again.
         }
     }
 
@@ -163,16 +188,26 @@ internal sealed class FileSegment : Segment
         _file = null;
     }
 
-    public override unsafe Span<byte> GetSpan() => new((void*)_region.Address, Capacity);
+    public override Span<byte> GetSpan() => _region.Span;
 
-    public override unsafe MemoryHandle Pin(int elementIndex = 0) =>
-        new((byte*)_region.Address + elementIndex, pinnable: this);
+    public override MemoryHandle Pin(int elementIndex = 0) => _region.Pin(elementIndex);
 
     public override void Unpin()
     {
     }
 
     public override void ReleasePages() => _region.ReleasePages();
+
+    private SafeFileHandle OpenToWrite() =>
+        _file is { IsClosed: false } ? _file : _file = _disk.Files.Open(Path, _file is null ? FileMode.Create : FileMode.Open);
+
+    private void CloseIfPortable()
+    {
+        if (_disk.Files.IsPortable)
+        {
+            _file?.Dispose();
+        }
+    }
 
     private void WriteInPieces(SafeFileHandle file, int from, int to)
     {
@@ -222,7 +257,7 @@ internal sealed class FileSegment : Segment
 
         if (FlushedLength > 0)
         {
-            RandomAccess.SetLength(_file, FlushedLength);
+            RandomAccess.SetLength(OpenToWrite(), FlushedLength);
             return;
         }
 
@@ -231,10 +266,10 @@ internal sealed class FileSegment : Segment
         _disk.Files.Delete(Path);
     }
 
-    private static FileSegment OpenToRead(SegmentInfo info, string path, SegmentDisk disk)
+    private static FileSegment OpenToRead(SegmentInfo info, string path, SegmentDisk disk, bool mayCopy)
     {
         using var file = OpenFile(info, path, disk);
-        var segment = new FileSegment(info, path, info.Length, MappedRegion.OfFile(file, info.Length, disk.Sweeper), file: null, disk);
+        var segment = new FileSegment(info, path, info.Length, disk.Load(path, file, info.Length, mayCopy), file: null, disk);
         SegmentCheck.Verify(path, segment.GetSpan(), info);
         return segment;
     }
@@ -244,9 +279,10 @@ internal sealed class FileSegment : Segment
         var file = OpenFile(info, path, disk);
         try
         {
-            var segment = new FileSegment(info, path, capacity, MappedRegion.Allocate(capacity, disk.Sweeper), file, disk);
+            var segment = new FileSegment(info, path, capacity, disk.Allocate(path, capacity), file, disk);
             FileBytes.ReadExactly(file, segment.GetSpan()[..info.Length]);
             SegmentCheck.Verify(path, segment.GetSpan()[..info.Length], info);
+            segment.CloseIfPortable();
             return segment;
         }
         catch

@@ -1,4 +1,5 @@
 using ActorEtcd.Persistence.Files;
+using ActorEtcd.Persistence.Platform;
 using ActorEtcd.Store;
 using Microsoft.Win32.SafeHandles;
 
@@ -42,7 +43,7 @@ internal sealed class FileSegmentReceiver(PinnedDirectories files, SegmentInfo i
 
         FileSegmentStorage.Writing(_part, () =>
         {
-            Libc.FlushData(_file);
+            SystemCalls.FlushData(_file);
             _file.Dispose();
             files.Rename(_part, path);
             files.FlushDirectory(Path.GetDirectoryName(path)!);

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using ActorEtcd.Persistence.Files;
+using ActorEtcd.Persistence.Platform;
 using ActorEtcd.Store;
 using Microsoft.Win32.SafeHandles;
 
@@ -12,6 +13,12 @@ internal sealed class FileSegmentStorage : ISegmentStorage
 {
     public const string Extension = ".seg";
     public const string PartExtension = ".part";
+
+    /// <summary>
+    /// On the portable path, a store of up to this many segments is not mapped. Windows cannot delete a mapped file, and
+    /// applications' tests delete their small stores as soon as the member stops.
+    /// </summary>
+    public const int UnmappedSegmentsMax = 4;
 
     private readonly string _directory;
     private readonly Action<SafeFileHandle> _flush;
@@ -26,7 +33,7 @@ internal sealed class FileSegmentStorage : ISegmentStorage
 
     /// <summary>Uses the directory, which is created when missing.</summary>
     public FileSegmentStorage(string directory)
-        : this(directory, Libc.FlushData)
+        : this(directory, SystemCalls.FlushData)
     {
     }
 
@@ -89,7 +96,8 @@ internal sealed class FileSegmentStorage : ISegmentStorage
 
     public Segment Open(SegmentInfo info, int capacity)
     {
-        var segment = ReportingCorruption(info, () => FileSegment.Open(info, PathOf(info.Id), capacity, Disk));
+        var mayCopy = _segments.Count < UnmappedSegmentsMax;
+        var segment = ReportingCorruption(info, () => FileSegment.Open(info, PathOf(info.Id), capacity, Disk, mayCopy));
         _segments[info.Id] = segment;
         _received.TryRemove(info.Id, out _);
         return segment;
@@ -165,10 +173,21 @@ internal sealed class FileSegmentStorage : ISegmentStorage
         {
             Writing(_directory, () => Files.FlushDirectory(_directory));
         }
+
+        if (Files.IsPortable)
+        {
+            MapSealed(manifest);
+            PortableFiles.Purge(_directory);
+        }
     }
 
     public void DeleteOrphans(StoreManifest manifest)
     {
+        if (Files.IsPortable)
+        {
+            PortableFiles.Purge(_directory);
+        }
+
         var named = manifest.AllSegments.Select(info => PathOf(info.Id)).ToHashSet();
         var orphans = Directory.EnumerateFiles(_directory)
             .Where(file => IdOf(file) > 0 && !named.Contains(file))
@@ -176,7 +195,7 @@ internal sealed class FileSegmentStorage : ISegmentStorage
         foreach (var orphan in orphans)
         {
             _segments.TryRemove(IdOf(orphan), out _);
-            Writing(orphan, () => Files.Delete(orphan));
+            Writing(orphan, () => Files.DeleteMapped(orphan));
         }
 
         if (orphans.Count > 0)
@@ -211,13 +230,20 @@ internal sealed class FileSegmentStorage : ISegmentStorage
         Invariant.Check(
             content.Length == info.Length && Crc32C.Compute(content.Span) == info.Crc, $"the replacement for segment {info.Id} does not match its length and checksum");
         var path = PathOf(info.Id);
-        var part = path + PartExtension;
-        Writing(part, () =>
+
+        // Windows cannot replace a mapped file. Overwriting it changes only the corrupt bytes, so a crash loses no intact one.
+        var inPlace = Files.IsPortable;
+        var written = inPlace ? path : path + PartExtension;
+        Writing(written, () =>
         {
-            using var file = Files.Open(part, FileMode.Create);
+            using var file = Files.Open(written, inPlace ? FileMode.OpenOrCreate : FileMode.Create);
             RandomAccess.Write(file, content.Span, 0);
-            Libc.FlushData(file);
-            Files.Rename(part, path);
+            SystemCalls.FlushData(file);
+            if (!inPlace)
+            {
+                Files.Rename(written, path);
+            }
+
             Files.FlushDirectory(_directory);
             if (_segments.TryGetValue(info.Id, out var segment))
             {
@@ -256,13 +282,28 @@ internal sealed class FileSegmentStorage : ISegmentStorage
         }
     }
 
+    // Not before the manifest is durable: recovery from an older one truncates the file, which Windows refuses while it is mapped.
+    private void MapSealed(StoreManifest durable)
+    {
+        lock (_flushing)
+        {
+            foreach (var info in _segments.Count > UnmappedSegmentsMax ? durable.AllSegments : [])
+            {
+                if (info.IsSealed && _segments.TryGetValue(info.Id, out var segment))
+                {
+                    segment.MapClosedFile();
+                }
+            }
+        }
+    }
+
     private void Delete(long id, bool spills)
     {
         if (_segments.TryRemove(id, out var segment))
         {
             lock (_flushing)
             {
-                if (spills)
+                if (spills && !Files.IsPortable)
                 {
                     Writing(segment.Path, segment.Spill);
                 }
@@ -271,7 +312,7 @@ internal sealed class FileSegmentStorage : ISegmentStorage
             }
         }
 
-        Writing(PathOf(id), () => Files.Delete(PathOf(id)));
+        Writing(PathOf(id), () => Files.DeleteMapped(PathOf(id)));
     }
 
     private void VerifyUnlessDropped(string path, SegmentInfo info)
@@ -299,7 +340,7 @@ internal sealed class FileSegmentStorage : ISegmentStorage
         Writing(segment.Path, () =>
         {
             _hasNewFiles |= segment.Flush(info.Length);
-            if (info.IsSealed)
+            if (info.IsSealed && !Files.IsPortable)
             {
                 segment.MapFile();
             }

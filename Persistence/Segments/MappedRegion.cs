@@ -1,9 +1,11 @@
+using System.Buffers;
+using ActorEtcd.Persistence.Platform;
 using Microsoft.Win32.SafeHandles;
 
 namespace ActorEtcd.Persistence.Segments;
 
-/// <summary>A memory region that a <see cref="RegionSweeper"/> frees once it is unreferenced.</summary>
-internal sealed class MappedRegion
+/// <summary>A segment's memory on Linux: a region at a fixed address, which a <see cref="RegionSweeper"/> frees once it is unreferenced.</summary>
+internal sealed unsafe class MappedRegion : SegmentMemory
 {
     private readonly nint _length;
     private readonly RegionSweeper _sweeper;
@@ -21,25 +23,21 @@ internal sealed class MappedRegion
 
     public nint Address { get; }
 
+    public override bool IsFile => _isFile;
+
+    public override Span<byte> Span => new((void*)Address, (int)_length);
+
     public static MappedRegion Allocate(int length, RegionSweeper sweeper) => new(MemoryMap.Allocate(length), length, isFile: false, sweeper);
 
-    /// <summary>The beginning of the file in memory: mapped where that is possible, read otherwise.</summary>
-    public static unsafe MappedRegion OfFile(SafeFileHandle file, int length, RegionSweeper sweeper)
-    {
-        if (MemoryMap.MapsFiles)
-        {
-            return new MappedRegion(MemoryMap.MapFile(file, length), length, isFile: true, sweeper);
-        }
+    /// <summary>Maps the beginning of the file.</summary>
+    public static MappedRegion OfFile(SafeFileHandle file, int length, RegionSweeper sweeper) =>
+        new(MemoryMap.MapFile(file, length), length, isFile: true, sweeper);
 
-        var region = Allocate(length, sweeper);
-        FileBytes.ReadExactly(file, new Span<byte>((void*)region.Address, length));
-        return region;
-    }
+    public override MemoryHandle Pin(int elementIndex) => new((byte*)Address + elementIndex, pinnable: this);
 
-    /// <summary>Replaces the region's first bytes with a mapping of a file that has the same content.</summary>
-    public void BecomeFile(SafeFileHandle file, int length)
+    public override void BecomeFile(SafeFileHandle file, int length)
     {
-        if (!MemoryMap.MapsFiles || _isFile)
+        if (_isFile)
         {
             return;
         }
@@ -55,16 +53,15 @@ internal sealed class MappedRegion
         _isFile = true;
     }
 
-    /// <summary>Replaces the mapped file with another that has the same content.</summary>
-    public void ReplaceFile(SafeFileHandle file, int length)
+    public override void ReplaceFile(SafeFileHandle file, int length)
     {
-        if (MemoryMap.MapsFiles && _isFile)
+        if (_isFile)
         {
             MemoryMap.ReplaceByFile(Address, file, length);
         }
     }
 
-    public void ReleasePages()
+    public override void ReleasePages()
     {
         if (_isFile)
         {
@@ -72,14 +69,11 @@ internal sealed class MappedRegion
         }
     }
 
-    /// <summary>The region gets no new readers, so free its memory as far as a file can back it.</summary>
-    /// <param name="file">Holds the first bytes of a region that is plain memory, if any does.</param>
-    /// <param name="length">The number of bytes that the file holds.</param>
-    public void Retire(SafeFileHandle? file, int length)
+    public override void Retire(SafeFileHandle? file, int length)
     {
         var wholePages = length - (length % Environment.SystemPageSize);
         var fileBytes = _isFile ? length : 0;
-        if (MemoryMap.MapsFiles && file is not null && wholePages > 0)
+        if (file is not null && wholePages > 0)
         {
             MemoryMap.ReplaceByFile(Address, file, wholePages);
             fileBytes = wholePages;

@@ -1,3 +1,5 @@
+using ActorEtcd.Persistence.Platform;
+
 namespace ActorEtcd.Persistence.Segments;
 
 /// <summary>
@@ -71,6 +73,12 @@ internal sealed class RegionSweeper(TimeProvider time, Action collect)
             }
         }
 
+        Retire(region);
+    }
+
+    /// <summary>The same for memory that <see cref="ReleaseDeletedFiles"/> cannot replace.</summary>
+    public void Retire(SegmentMemory region)
+    {
         lock (_gate)
         {
             _retired.Add((new WeakReference(region), _sweeps));
@@ -128,7 +136,10 @@ internal sealed class RegionSweeper(TimeProvider time, Action collect)
             _copied.Remove(address);
         }
 
-        MemoryMap.Free(address, length);
+        if (!FileViews.TryUnmap(address))
+        {
+            MemoryMap.Free(address, length);
+        }
     }
 
     // A region that survived a collection has a reader that may keep it indefinitely, so collections back off exponentially.

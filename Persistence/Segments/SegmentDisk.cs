@@ -5,4 +5,31 @@ namespace ActorEtcd.Persistence.Segments;
 
 /// <summary>The file operations of a segment.</summary>
 /// <param name="Flush">A checked <c>fdatasync</c>.</param>
-internal readonly record struct SegmentDisk(PinnedDirectories Files, Action<SafeFileHandle> Flush, RegionSweeper Sweeper);
+internal readonly record struct SegmentDisk(PinnedDirectories Files, Action<SafeFileHandle> Flush, RegionSweeper Sweeper)
+{
+    /// <summary>Writable memory for the segment that has this path.</summary>
+    public SegmentMemory Allocate(string path, int capacity) =>
+        Files.IsPortable ? new PortableMemory(capacity, Path.GetDirectoryName(path)!, Sweeper) : MappedRegion.Allocate(capacity, Sweeper);
+
+    /// <summary>The beginning of a file, to read.</summary>
+    /// <param name="mayCopy">On the portable path, read the file instead of mapping it.</param>
+    public SegmentMemory Load(string path, SafeFileHandle file, int length, bool mayCopy)
+    {
+        if (!Files.IsPortable)
+        {
+            return MappedRegion.OfFile(file, length, Sweeper);
+        }
+
+        var memory = Allocate(path, mayCopy ? length : 0);
+        if (mayCopy)
+        {
+            FileBytes.ReadExactly(file, memory.Span);
+        }
+        else
+        {
+            memory.BecomeFile(file, length);
+        }
+
+        return memory;
+    }
+}

@@ -1,4 +1,5 @@
 using System.Buffers;
+using ActorEtcd.Persistence.Platform;
 using ActorEtcd.Store;
 using Microsoft.Win32.SafeHandles;
 
@@ -16,14 +17,14 @@ internal static class SegmentFileCheck
     public static void Verify(string path, SegmentInfo info)
     {
         using var file = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
-        Libc.DropCache(file);
+        SystemCalls.DropCache(file);
         if (Checksum(path, file, info.Length) == info.Crc)
         {
             return;
         }
 
         // Read the file again to find the offset. If it is intact now, the corruption happened in transit and not on disk.
-        Libc.DropCache(file);
+        SystemCalls.DropCache(file);
         var bytes = new byte[info.Length];
         FileBytes.ReadExactly(file, bytes);
         SegmentCheck.Verify(path, bytes, info);

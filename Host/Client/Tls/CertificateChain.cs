@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using ActorEtcd.Persistence.Platform;
 
 namespace ActorEtcd.Host.Tls;
 
@@ -71,7 +72,7 @@ internal static class CertificateChain
             return authorities.Any(authority => authority.RawDataMemory.Span.SequenceEqual(certificate.RawDataMemory.Span));
         }
 
-        if (!OperatingSystem.IsLinux())
+        if (!Os.IsLinux)
         {
             return false;
         }

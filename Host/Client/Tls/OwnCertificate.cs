@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using ActorEtcd.Persistence.Platform;
 
 namespace ActorEtcd.Host.Tls;
 
@@ -26,7 +27,7 @@ internal sealed class OwnCertificate
         else
         {
             certificate.Dispose();
-            _context = SslStreamCertificateContext.Create(X509Certificate2.CreateFromPem(pem, keyPem), all, offline: true);
+            _context = SslStreamCertificateContext.Create(WithUsableKey(X509Certificate2.CreateFromPem(pem, keyPem)), all, offline: true);
         }
     }
 
@@ -68,6 +69,21 @@ internal sealed class OwnCertificate
 
             return null!;
         };
+    }
+
+    // A key from PEM exists only in this process, and Windows performs handshakes in another. Importing PKCS #12 puts the key in the
+    // user's key store, until the certificate is finalized.
+    private static X509Certificate2 WithUsableKey(X509Certificate2 fromPem)
+    {
+        if (Os.IsLinux)
+        {
+            return fromPem;
+        }
+
+        using (fromPem)
+        {
+            return X509CertificateLoader.LoadPkcs12(fromPem.Export(X509ContentType.Pkcs12), password: null);
+        }
     }
 
     // A placeholder that is never sent. .NET starts no handshake without a certificate whose key type it supports.

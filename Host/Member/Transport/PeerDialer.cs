@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using ActorEtcd.Persistence.Platform;
 using Akka.Remote.Transport;
 
 namespace ActorEtcd.Persistence.Transport;
@@ -9,8 +10,6 @@ namespace ActorEtcd.Persistence.Transport;
 /// <summary>Dials all addresses of all of a member's peer URLs at once, each on its own thread, so that none can delay another.</summary>
 internal sealed class PeerDialer(PeerTransportSetup setup, PeerTransportSettings settings)
 {
-    private const int TcpSynCount = 7;
-
     /// <summary>Failures of the network, the peer, its certificate or a local certificate file.</summary>
     public static bool IsExpected(Exception failure) => failure is SocketException or IOException or AuthenticationException
         or InvalidAssociationException or ObjectDisposedException or UnauthorizedAccessException or InvalidOperationException
@@ -71,10 +70,10 @@ internal sealed class PeerDialer(PeerTransportSetup setup, PeerTransportSettings
         try
         {
             PeerLink.Prepare(socket, settings.BytesPerSecondMax);
-            if (isTcp && OperatingSystem.IsLinux())
+            if (isTcp)
             {
                 // Fewer SYN retries detect an unreachable host in 3 seconds instead of two minutes.
-                socket.SetRawSocketOption((int)SocketOptionLevel.Tcp, TcpSynCount, BitConverter.GetBytes(1));
+                SocketOptions.LimitSynRetries(socket, 1);
             }
 
             using var limit = PeerLink.Limit(socket, settings.HandshakeTimeout);

@@ -1,14 +1,12 @@
 using System.Net.Sockets;
+using ActorEtcd.Persistence.Platform;
 
 namespace ActorEtcd.Persistence.Transport;
 
 /// <summary>A socket and its stream, plain or TLS.</summary>
 internal sealed record PeerLink(Socket Socket, Stream Stream) : IDisposable
 {
-    private const int TcpNotSentLowAt = 25;
     private const int LowAtBytes = 64 * 1024;
-    private const int SolSocket = 1;
-    private const int SocketMaxPacingRate = 47;
 
     private static readonly TimeSpan LingerTimeout = TimeSpan.FromSeconds(1);
 
@@ -25,13 +23,10 @@ internal sealed record PeerLink(Socket Socket, Stream Stream) : IDisposable
         if (socket.ProtocolType == ProtocolType.Tcp)
         {
             socket.NoDelay = true;
-            if (OperatingSystem.IsLinux())
+            SocketOptions.LimitUnsentBytes(socket, LowAtBytes);
+            if (bytesPerSecond > 0)
             {
-                socket.SetRawSocketOption((int)SocketOptionLevel.Tcp, TcpNotSentLowAt, BitConverter.GetBytes(LowAtBytes));
-                if (bytesPerSecond > 0)
-                {
-                    socket.SetRawSocketOption(SolSocket, SocketMaxPacingRate, BitConverter.GetBytes((int)Math.Min(bytesPerSecond, int.MaxValue)));
-                }
+                SocketOptions.LimitRate(socket, (int)Math.Min(bytesPerSecond, int.MaxValue));
             }
         }
     }

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using ActorEtcd.Persistence.Platform;
 
 namespace ActorEtcd.Host.Startup;
 
@@ -8,9 +9,6 @@ namespace ActorEtcd.Host.Startup;
 /// </summary>
 internal sealed class ServingSignals : IDisposable
 {
-    // Signals whose default is to end a process, and which etcd does not mind: SIGUSR1, SIGUSR2, SIGALRM, SIGIO and SIGPWR.
-    private static readonly int[] Spared = OperatingSystem.IsLinux() ? [10, 12, 14, 29, 30] : OperatingSystem.IsMacOS() ? [30, 31, 14, 23] : [];
-
     private readonly List<PosixSignalRegistration> _registrations = [];
 
     /// <param name="end">Called for each signal that requests an exit, instead of the default action.</param>
@@ -20,7 +18,7 @@ internal sealed class ServingSignals : IDisposable
         On(PosixSignal.SIGTERM, end);
         On(PosixSignal.SIGINT, end);
         On(PosixSignal.SIGHUP, isAtTerminal ? end : static _ => { });
-        foreach (var signal in Spared)
+        foreach (var signal in Os.UnusedSignals)
         {
             On((PosixSignal)signal, static _ => { });
         }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using ActorEtcd.Host.Cli.Platform;
 
 namespace ActorEtcd.Host.Cli.Bench;
 

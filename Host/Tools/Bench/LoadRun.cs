@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using ActorEtcd.Host.Cli.Platform;
 using ActorEtcd.Host.GrpcClient;
 
 namespace ActorEtcd.Host.Cli.Bench;

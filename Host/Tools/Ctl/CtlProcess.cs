@@ -1,22 +1,15 @@
 using System.Runtime.InteropServices;
 using System.Text;
 using ActorEtcd.Host.Cli.Output;
+using ActorEtcd.Host.Cli.Platform;
 
 namespace ActorEtcd.Host.Cli.Ctl;
 
 /// <summary>Connects etcdctl to the real process: its invocation name, standard streams and signals.</summary>
-internal static partial class CtlProcess
+internal static class CtlProcess
 {
-    /// <summary>More than any C library's <c>struct termios</c>.</summary>
-    private const int TerminalModeBytes = 256;
-
     // Keeps the signal registrations from being garbage-collected.
     private static readonly List<PosixSignalRegistration> Registrations = [];
-
-    /// <summary>Returns the file name in argv[0]. It comes from /proc because the runtime resolves symlinks.</summary>
-    public static string CalledAs() => OperatingSystem.IsLinux()
-        ? Path.GetFileName(RawCommandLine.Read()[0])
-        : Path.GetFileNameWithoutExtension(Environment.ProcessPath) ?? "";
 
     /// <summary>Runs etcdctl with the last arguments of the process.</summary>
     public static async Task<int> RunAsync(string[] arguments, string programName)
@@ -68,19 +61,7 @@ internal static partial class CtlProcess
         return source.Token;
     }
 
-    // .NET leaves echo off until it exits normally, which is too late for a child process or a fatal signal.
-    private static string ReadHidden()
-    {
-        var mode = new byte[TerminalModeBytes];
-        bool isSaved = OperatingSystem.IsLinux() && GetTerminalMode(descriptor: 0, mode) == 0;
-        string password = ReadKeys();
-        if (isSaved)
-        {
-            _ = SetTerminalMode(descriptor: 0, when: 0, mode);
-        }
-
-        return password;
-    }
+    private static string ReadHidden() => TerminalMode.RestoreAfter(ReadKeys);
 
     private static string ReadKeys()
     {
@@ -99,10 +80,4 @@ internal static partial class CtlProcess
 
         return password.ToString();
     }
-
-    [LibraryImport("libc", EntryPoint = "tcgetattr")]
-    private static partial int GetTerminalMode(int descriptor, Span<byte> mode);
-
-    [LibraryImport("libc", EntryPoint = "tcsetattr")]
-    private static partial int SetTerminalMode(int descriptor, int when, ReadOnlySpan<byte> mode);
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using ActorEtcd.Host.Cli.Platform;
 using ActorEtcd.Host.EtcdClient;
 using ActorEtcd.Host.Text;
 
@@ -89,7 +90,7 @@ internal sealed class CtlConsole
             environment[name] = value;
         }
 
-        var child = IsProcess && OperatingSystem.IsLinux()
+        var child = IsProcess && PosixSpawn.IsSupported
             ? PosixSpawn.Start(program, command, environment)
             : StartPortably(program, command.Skip(1), environment);
         await (supervise?.Invoke(child) ?? Task.CompletedTask);

@@ -4,6 +4,7 @@ using System.Net;
 using System.Net.Sockets;
 using ActorEtcd.Host.Logging;
 using ActorEtcd.Host.SrvRecords;
+using ActorEtcd.Persistence.Platform;
 
 namespace ActorEtcd.Host.Proxy;
 
@@ -32,7 +33,7 @@ internal sealed class TcpGateway : IAsyncDisposable
         _remotes = [.. endpoints.Select(static endpoint => new Remote(endpoint))];
         _retryDelay = retryDelay;
         _log = log;
-        Budgets.FileDescriptors.RaiseLimit();
+        FileDescriptors.RaiseLimit();
         _accepting = AcceptAsync();
         _monitoring = MonitorAsync();
     }

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using ActorEtcd.Persistence.Files;
+using ActorEtcd.Persistence.Platform;
 using ActorEtcd.Specs.Persistence.Embedding;
 using ActorEtcd.Specs.TestKit;
 using Xunit;

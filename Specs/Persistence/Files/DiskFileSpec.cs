@@ -1,5 +1,6 @@
 using ActorEtcd.Persistence;
 using ActorEtcd.Persistence.Files;
+using ActorEtcd.Persistence.Platform;
 using ActorEtcd.Specs.TestKit;
 using Xunit;
 using Xunit.Abstractions;
@@ -65,9 +66,9 @@ public sealed class DiskFileSpec(ITestOutputHelper output) : IDisposable
     public void Append_within_reserved_space_passes_the_cache_by_where_the_file_system_can()
     {
         using var handle = File.OpenHandle(FilePath, FileMode.Create, FileAccess.ReadWrite);
-        Libc.Reserve(handle, 2 * Block);
-        var canBypass = Libc.TryBypassCache(handle);
-        Libc.UseCache(handle);
+        SystemCalls.Reserve(handle, 2 * Block);
+        var canBypass = SystemCalls.TryBypassCache(handle);
+        SystemCalls.UseCache(handle);
         using var appender = new DirectAppender(handle);
 
         Assert.Equal(canBypass, appender.TryAppend(new byte[Block], offset: 40));

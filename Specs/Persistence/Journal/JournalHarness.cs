@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ActorEtcd.Host.Runtime;
 using ActorEtcd.Persistence;
 using ActorEtcd.Persistence.Files;
 using ActorEtcd.Persistence.Journal;
@@ -113,7 +114,7 @@ internal sealed class JournalHarness : IObserver<object>, IWalObserver, IDisposa
           journal {
             plugin = "akka.persistence.journal.etcd-wal"
             etcd-wal {
-              directory = "{{directory}}/wal"
+              directory = {{MemberHocon.Quote(Path.Combine(directory, "wal"))}}
               segment-bytes = 4096
               cluster-id = "c1"
               member-id = "a1"
@@ -121,7 +122,7 @@ internal sealed class JournalHarness : IObserver<object>, IWalObserver, IDisposa
           }
           snapshot-store {
             plugin = "akka.persistence.snapshot-store.etcd-snap"
-            etcd-snap.directory = "{{directory}}/snap"
+            etcd-snap.directory = {{MemberHocon.Quote(Path.Combine(directory, "snap"))}}
           }
         }
         akka.actor {

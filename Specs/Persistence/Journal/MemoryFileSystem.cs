@@ -42,7 +42,7 @@ internal sealed class MemoryFileSystem : IWalFileSystem
     {
         lock (_gate)
         {
-            return Files.ContainsKey(path) || Files.Keys.Any(name => name.StartsWith(path + "/", StringComparison.Ordinal));
+            return Files.ContainsKey(path) || Files.Keys.Any(name => name.StartsWith(path + Path.DirectorySeparatorChar, StringComparison.Ordinal));
         }
     }
 

@@ -209,7 +209,7 @@ public class WalCorruptionSpec(ITestOutputHelper output)
     public void Half_made_next_segment_is_ignored()
     {
         var files = ThreeSegments();
-        files.Files[WalHarness.Directory + "/next.tmp"] = new() { Bytes = [1, 2, 3] };
+        files.Files[Path.Combine(WalHarness.Directory, "next.tmp")] = new() { Bytes = [1, 2, 3] };
         Assert.Equal(Records, WalHarness.ReadAll(WalHarness.Options(files)).Records);
     }
 

@@ -9,9 +9,9 @@ namespace ActorEtcd.Specs.Persistence.Journal;
 /// <summary>Shortcuts for specs that write text records to a log and read them back.</summary>
 internal static class WalHarness
 {
-    public const string Directory = "/wal";
     public const byte Text = 9;
 
+    public static readonly string Directory = Path.DirectorySeparatorChar + "wal";
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     public static WalOptions Options(IWalFileSystem files, long segmentBytes = 1024) => new()

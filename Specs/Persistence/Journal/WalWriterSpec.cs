@@ -130,7 +130,7 @@ public class WalWriterSpec
         };
         var append = wal.Append("b");
         Assert.Throws<WalFailedException>(() => WalHarness.Finish(append, "the append to fail"));
-        Assert.Equal("the write-ahead log in /wal failed: no luck", fatal.First.Result);
+        Assert.Equal($"the write-ahead log in {WalHarness.Directory} failed: no luck", fatal.First.Result);
         var steps = _files.History();
         Assert.Throws<WalFailedException>(() => wal.AppendBatch("c"));
         Assert.Throws<WalFailedException>(() => wal.BeginAppend().Dispose());
@@ -165,7 +165,7 @@ public class WalWriterSpec
 
             Assert.Throws<WalFailedException>(() => WalHarness.Finish(append, "the append to fail"));
             var fatal = ((RecordingFatalHandler)options.FatalHandler).First.Result;
-            Assert.StartsWith("the write-ahead log in /wal failed: cannot reserve 1024 bytes for the next segment /wal/", fatal, StringComparison.Ordinal);
+            Assert.StartsWith($"the write-ahead log in {WalHarness.Directory} failed: cannot reserve 1024 bytes for the next segment {WalHarness.Directory}{Path.DirectorySeparatorChar}", fatal, StringComparison.Ordinal);
             Assert.EndsWith(": No space left on device", fatal, StringComparison.Ordinal);
         }
 

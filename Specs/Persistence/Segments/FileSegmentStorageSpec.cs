@@ -1,4 +1,5 @@
 using ActorEtcd.Messages;
+using ActorEtcd.Persistence.Platform;
 using ActorEtcd.Persistence.Segments;
 using ActorEtcd.Specs.Store;
 using ActorEtcd.Specs.TestKit;
@@ -43,7 +44,7 @@ public sealed class FileSegmentStorageSpec : IDisposable
             store = MvccStore.Recover(storage, new AllLeases(), Small, manifest, round, 1);
             storage.DeleteOrphans(manifest);
             AssertSame(view, store.View);
-            Assert.Equal(manifest.Segments.Length, Directory.GetFiles(_directory).Length);
+            Assert.Equal(manifest.Segments.Length, Files().Length);
         }
     }
 
@@ -105,7 +106,7 @@ public sealed class FileSegmentStorageSpec : IDisposable
         }
 
         storage.Retain(storage.Flush(store.Capture()));
-        var files = Directory.GetFiles(_directory).Length;
+        var files = Files().Length;
         var now = store.Publish(2, 1).View;
 
         Assert.True(files <= 2, $"{files} files are left for {now.Size}");
@@ -379,6 +380,10 @@ public sealed class FileSegmentStorageSpec : IDisposable
             Assert.Equal(Texts(expected, revision), Texts(actual, revision));
         }
     }
+
+    // On the portable path a deleted file stays under another name while it is mapped.
+    private string[] Files() =>
+        [.. Directory.GetFiles(_directory).Where(static file => Os.IsLinux || Path.GetExtension(file) != PortableFiles.DeletedExtension)];
 
     private (FileSegmentStorage Storage, StoreManifest Manifest, string Path) MappedSegment()
     {

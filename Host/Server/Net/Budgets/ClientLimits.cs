@@ -1,4 +1,5 @@
 using ActorEtcd.Persistence;
+using ActorEtcd.Persistence.Platform;
 
 namespace ActorEtcd.Host.Budgets;
 

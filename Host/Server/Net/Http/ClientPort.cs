@@ -5,6 +5,7 @@ using System.Net.Sockets;
 using ActorEtcd.Host.Budgets;
 using ActorEtcd.Host.Polling;
 using ActorEtcd.Host.Tls;
+using ActorEtcd.Persistence.Platform;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
 

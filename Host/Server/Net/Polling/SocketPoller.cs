@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net.Sockets;
 using ActorEtcd.Dispatch;
+using ActorEtcd.Persistence.Platform;
 
 namespace ActorEtcd.Host.Polling;
 

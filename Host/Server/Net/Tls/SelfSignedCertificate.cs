@@ -4,6 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Persistence.Files;
+using ActorEtcd.Persistence.Platform;
 
 namespace ActorEtcd.Host.Tls;
 
@@ -71,13 +72,7 @@ internal static class SelfSignedCertificate
 
     private static void WriteSecret(string path, string text)
     {
-        var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows())
-        {
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        }
-
-        using var file = new FileStream(path, options);
+        using var file = OwnerOnly.CreateFile(path);
         file.Write(Encoding.ASCII.GetBytes(text + "\n"));
         DurableFiles.Fsync(file);
     }

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using System.Globalization;
+using ActorEtcd.Persistence.Platform;
 
 namespace ActorEtcd.Host.Metrics;
 
@@ -34,31 +34,7 @@ internal static class ProcessMetrics
         return read(process);
     }
 
-    private static double OpenFiles()
-    {
-        try
-        {
-            return Directory.EnumerateFileSystemEntries("/proc/self/fd").Count();
-        }
-        catch (IOException)
-        {
-            return double.NaN;
-        }
-    }
+    private static double OpenFiles() => FileDescriptors.Count() ?? double.NaN;
 
-    private static double OpenFilesMax()
-    {
-        const string Row = "Max open files";
-        try
-        {
-            string? line = File.ReadLines("/proc/self/limits")
-                .FirstOrDefault(line => line.StartsWith(Row, StringComparison.Ordinal));
-            string? soft = line?[Row.Length..].Split(' ', StringSplitOptions.RemoveEmptyEntries).FirstOrDefault();
-            return double.TryParse(soft, CultureInfo.InvariantCulture, out double max) ? max : double.PositiveInfinity;
-        }
-        catch (IOException)
-        {
-            return double.NaN;
-        }
-    }
+    private static double OpenFilesMax() => FileDescriptors.SoftLimit() ?? double.NaN;
 }

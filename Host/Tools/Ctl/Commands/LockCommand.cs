@@ -2,6 +2,7 @@ using System.Globalization;
 using ActorEtcd.Concurrency;
 using ActorEtcd.Host.Cli.CommandLine;
 using ActorEtcd.Host.Cli.Output;
+using ActorEtcd.Host.Cli.Platform;
 using ActorEtcd.Host.EtcdClient;
 using ActorEtcd.Host.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;

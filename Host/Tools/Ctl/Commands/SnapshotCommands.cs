@@ -11,6 +11,7 @@ using ActorEtcd.Persistence;
 using ActorEtcd.Persistence.Bbolt;
 using ActorEtcd.Persistence.EtcdData;
 using ActorEtcd.Persistence.Files;
+using ActorEtcd.Persistence.Platform;
 
 namespace ActorEtcd.Host.Cli.Ctl.Commands;
 
@@ -125,16 +126,10 @@ internal static class SnapshotCommands
     private static async Task SaveAsync(CtlContext context, ClusterClient client, string path, string part)
     {
         long begin = Stopwatch.GetTimestamp();
-        var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows())
-        {
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        }
-
         FileStream file;
         try
         {
-            file = new FileStream(part, options);
+            file = OwnerOnly.CreateFile(part);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

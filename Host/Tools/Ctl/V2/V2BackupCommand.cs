@@ -2,6 +2,7 @@ using ActorEtcd.Persistence;
 using ActorEtcd.Persistence.Bbolt;
 using ActorEtcd.Persistence.EtcdData;
 using ActorEtcd.Persistence.Files;
+using ActorEtcd.Persistence.Platform;
 
 namespace ActorEtcd.Host.Cli.Ctl.V2;
 
@@ -70,7 +71,7 @@ internal static class V2BackupCommand
             // Leave nothing that looks like a backup, or that is in the way of the next attempt.
             if (Directory.Exists(copy) && !Directory.Exists(part))
             {
-                Libc.Rename(copy, part);
+                SystemCalls.Rename(copy, part);
             }
 
             FilesIn(walCopy).Except(earlier).ToList().ForEach(File.Delete);

@@ -1,4 +1,5 @@
 using ActorEtcd.Client;
+using ActorEtcd.Host.Runtime;
 using ActorEtcd.Specs.TestKit;
 using Akka.Actor;
 using Akka.Configuration;
@@ -22,7 +23,7 @@ internal sealed class Application : IAsyncDisposable
             akka {
               loglevel = WARNING
               stdout-loglevel = OFF
-              etcd.data-directory = "{{data.Path}}/etcd"
+              etcd.data-directory = {{MemberHocon.Quote(Path.Combine(data.Path, "etcd"))}}
             }
             """))));
 

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using ActorEtcd.Persistence.Platform;
 
 namespace ActorEtcd.Host.Tls;
 
@@ -55,7 +56,7 @@ internal static unsafe partial class OpenSslHandshake
 
     // .NET may be configured to use a different OpenSSL than the one found here.
     private static bool Install()
-        => OperatingSystem.IsLinux() && NativeLibrary.TryLoad(Ssl, out _) && NativeLibrary.TryLoad(Crypto, out _)
+        => Os.IsLinux && NativeLibrary.TryLoad(Ssl, out _) && NativeLibrary.TryLoad(Crypto, out _)
             && SafeEvpPKeyHandle.OpenSslVersion >> 28 == MajorVersion
             && NewIndex(ContextClass, 0, 0, &OnContext, 0, 0) >= 0;
 

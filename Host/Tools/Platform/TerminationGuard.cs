@@ -1,11 +1,11 @@
 using System.Runtime.InteropServices;
 using System.Runtime.Versioning;
 
-namespace ActorEtcd.Host.Cli.Ctl.Commands;
+namespace ActorEtcd.Host.Cli.Platform;
 
 /// <summary>
 /// Keeps a signal from terminating this process, and with it the renewals of a lock, while the lock's command still runs. SIGSEGV and
-/// SIGFPE stay with the runtime, which turns them into exceptions. <see cref="Output.ProcessSignals.IgnoreUnused"/> covers the rest.
+/// SIGFPE stay with the runtime, which turns them into exceptions. <see cref="ProcessSignals.IgnoreUnused"/> covers the rest.
 /// </summary>
 [SupportedOSPlatform("linux")]
 internal sealed partial class TerminationGuard : IDisposable

@@ -1,7 +1,7 @@
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 
-namespace ActorEtcd.Host.Polling;
+namespace ActorEtcd.Persistence.Platform;
 
 /// <summary>Linux <c>epoll</c> in one-shot mode. The instance stays open until the process exits.</summary>
 internal sealed partial class Epoll
@@ -18,7 +18,7 @@ internal sealed partial class Epoll
 
     private readonly int _descriptor = Checked(Create(CloseOnExec), "epoll_create1");
 
-    public static bool IsSupported => OperatingSystem.IsLinux() && RuntimeInformation.ProcessArchitecture is Architecture.X64 or Architecture.Arm64;
+    public static bool IsSupported => Os.IsLinux && RuntimeInformation.ProcessArchitecture is Architecture.X64 or Architecture.Arm64;
 
     /// <summary>Arms the socket, so that one <see cref="Wait"/> returns its key when it is readable.</summary>
     /// <param name="isFirst">The socket is not registered yet.</param>

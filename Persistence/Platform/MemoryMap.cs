@@ -2,11 +2,11 @@ using System.ComponentModel;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
-namespace ActorEtcd.Persistence.Segments;
+namespace ActorEtcd.Persistence.Platform;
 
 /// <summary>
-/// Memory outside the managed heap at fixed addresses. On Linux a region can be exchanged for a file with the same
-/// content while others read it; elsewhere regions are plain memory and stay so.
+/// Memory outside the managed heap at fixed addresses, on Linux. A region can be exchanged for a file with the same content while
+/// others read it.
 /// </summary>
 internal static unsafe partial class MemoryMap
 {
@@ -23,13 +23,9 @@ internal static unsafe partial class MemoryMap
     private const int InvalidArgument = 22;
     private const nint Failed = -1;
 
-    /// <summary>Whether files can be mapped here.</summary>
-    public static bool MapsFiles => OperatingSystem.IsLinux();
-
     /// <summary>Allocates writable memory, whose pages are committed on first write.</summary>
-    public static nint Allocate(nint length) => MapsFiles
-        ? Checked(Map(0, length, ProtectReadWrite, MapPrivate | MapAnonymous | MapNoReserve, -1, 0))
-        : (nint)NativeMemory.Alloc((nuint)length);
+    public static nint Allocate(nint length) =>
+        Checked(Map(0, length, ProtectReadWrite, MapPrivate | MapAnonymous | MapNoReserve, -1, 0));
 
     /// <summary>Maps the beginning of a file read-only.</summary>
     public static nint MapFile(SafeFileHandle file, nint length) =>
@@ -66,17 +62,7 @@ internal static unsafe partial class MemoryMap
     /// <summary>Releases the pages of a mapped file; they are read again on demand.</summary>
     public static void ReleasePages(nint address, nint length) => _ = Advise(address, length, AdviseDontNeed);
 
-    public static void Free(nint address, nint length)
-    {
-        if (MapsFiles)
-        {
-            _ = Unmap(address, length);
-        }
-        else
-        {
-            NativeMemory.Free((void*)address);
-        }
-    }
+    public static void Free(nint address, nint length) => _ = Unmap(address, length);
 
     private static nint Checked(nint address)
     {

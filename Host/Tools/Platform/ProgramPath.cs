@@ -2,7 +2,7 @@ using System.ComponentModel;
 using System.Runtime.InteropServices;
 using ActorEtcd.Host.Text;
 
-namespace ActorEtcd.Host.Cli.Output;
+namespace ActorEtcd.Host.Cli.Platform;
 
 /// <summary>
 /// Finds a program as Go's <c>exec.LookPath</c> does. .NET would look in its own directory and the current one before the PATH.

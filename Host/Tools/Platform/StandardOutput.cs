@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 using System.Text;
 using ActorEtcd.Host.EtcdClient;
 
-namespace ActorEtcd.Host.Cli.Output;
+namespace ActorEtcd.Host.Cli.Platform;
 
 /// <summary>
 /// Standard output or standard error of a Unix tool. .NET's console stream ignores a closed pipe, so <c>watch | head</c> would never

@@ -2,10 +2,10 @@ using System.ComponentModel;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
-namespace ActorEtcd.Persistence;
+namespace ActorEtcd.Persistence.Platform;
 
 /// <summary>System calls that .NET does not offer: fdatasync, directory fsync and preallocation.</summary>
-internal static partial class Libc
+internal static partial class SystemCalls
 {
     private const int ReadOnly = 0;
     private const int AdviseDontNeed = 4;
@@ -15,8 +15,8 @@ internal static partial class Libc
     private const int MacFullFsync = 51;
 
     // Binds these calls as the dynamic linker would, so that preloaded libraries, such as fault injectors, see them.
-    static Libc() => NativeLibrary.SetDllImportResolver(
-        typeof(Libc).Assembly, static (name, _, _) => name == "libc" && OperatingSystem.IsLinux() ? NativeLibrary.GetMainProgramHandle() : 0);
+    static SystemCalls() => NativeLibrary.SetDllImportResolver(
+        typeof(SystemCalls).Assembly, static (name, _, _) => name == "libc" && OperatingSystem.IsLinux() ? NativeLibrary.GetMainProgramHandle() : 0);
 
     /// <summary><c>O_DIRECT</c>, whose number depends on the processor; 0 where it is not known.</summary>
     private static int Direct => RuntimeInformation.ProcessArchitecture switch
@@ -47,7 +47,7 @@ internal static partial class Libc
     /// <summary>Forces the file's data, and the metadata needed to read it back, to the device.</summary>
     public static void FlushData(SafeFileHandle file)
     {
-        if (!OperatingSystem.IsLinux())
+        if (!Os.IsLinux)
         {
             FlushAll(file);
             return;
@@ -64,6 +64,7 @@ internal static partial class Libc
     {
         if (OperatingSystem.IsWindows())
         {
+            WindowsCalls.FlushDirectory(directory);
             return;
         }
 
@@ -83,29 +84,43 @@ internal static partial class Libc
     /// <summary><c>rename</c> and nothing else: when it fails, <c>File.Move</c> may fall back to a copy that is never fsynced.</summary>
     public static void Rename(string from, string to)
     {
-        if (!OperatingSystem.IsWindows())
+        if (Os.IsLinux)
         {
-            if (RenamePath(from, to) != 0)
-            {
-                throw Failure("rename", $"{from} {to}");
-            }
-        }
-        else if (Directory.Exists(from))
-        {
-            Directory.Move(from, to);
+            PosixRename(from, to);
         }
         else
         {
-            File.Move(from, to, overwrite: true);
+            PortableFiles.Rename(from, to);
+        }
+    }
+
+    public static void PosixRename(string from, string to)
+    {
+        if (RenamePath(from, to) != 0)
+        {
+            throw Failure("rename", $"{from} {to}");
+        }
+    }
+
+    /// <summary>Deletes the file, if it exists.</summary>
+    public static void Delete(string path)
+    {
+        if (Os.IsLinux)
+        {
+            File.Delete(path);
+        }
+        else
+        {
+            PortableFiles.Delete(path);
         }
     }
 
     /// <summary>Reserves space that reads as zeros up to the length, so that appending cannot run out of it half-way.</summary>
     public static void Reserve(SafeFileHandle file, long length)
     {
-        if (!OperatingSystem.IsLinux())
+        if (!Os.IsLinux)
         {
-            RandomAccess.SetLength(file, length);
+            Extend(file, length);
             return;
         }
 
@@ -113,7 +128,7 @@ internal static partial class Libc
         {
             if (Marshal.GetLastPInvokeError() == NotSupported)
             {
-                RandomAccess.SetLength(file, length);
+                Extend(file, length);
                 return;
             }
 
@@ -126,7 +141,7 @@ internal static partial class Libc
     {
         if (OperatingSystem.IsWindows())
         {
-            Environment.Exit(code);
+            WindowsCalls.ExitNow(code);
         }
 
         Exit(code);
@@ -135,7 +150,7 @@ internal static partial class Libc
     /// <summary>Advises the kernel to evict the file from the page cache.</summary>
     public static void DropCache(SafeFileHandle file)
     {
-        if (OperatingSystem.IsLinux())
+        if (Os.IsLinux)
         {
             _ = Fadvise(file, 0, 0, AdviseDontNeed);
         }
@@ -143,7 +158,7 @@ internal static partial class Libc
 
     /// <summary>Enables direct I/O. Returns false if the file system does not support it.</summary>
     public static bool TryBypassCache(SafeFileHandle file) =>
-        OperatingSystem.IsLinux() && Direct != 0 && Fcntl(file, SetStatusFlags, Direct) == 0;
+        Os.IsLinux && Direct != 0 && Fcntl(file, SetStatusFlags, Direct) == 0;
 
     /// <summary>Disables direct I/O.</summary>
     public static void UseCache(SafeFileHandle file)
@@ -151,6 +166,15 @@ internal static partial class Libc
         if (Fcntl(file, SetStatusFlags, 0) != 0)
         {
             throw Failure("fcntl", null);
+        }
+    }
+
+    // Like fallocate, it never shortens the file.
+    private static void Extend(SafeFileHandle file, long length)
+    {
+        if (RandomAccess.GetLength(file) < length)
+        {
+            RandomAccess.SetLength(file, length);
         }
     }
 

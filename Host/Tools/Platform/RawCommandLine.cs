@@ -1,13 +1,18 @@
 using System.Collections;
 using ActorEtcd.Host.Text;
 
-namespace ActorEtcd.Host.Cli.Ctl;
+namespace ActorEtcd.Host.Cli.Platform;
 
 /// <summary>The arguments and environment as the kernel passed them. The runtime replaces bytes that are not UTF-8.</summary>
 internal static class RawCommandLine
 {
     /// <summary>All arguments, beginning with the program's name. Linux only.</summary>
     public static List<string> Read() => Split(File.ReadAllBytes("/proc/self/cmdline"));
+
+    /// <summary>Returns the file name in argv[0]. It comes from /proc because the runtime resolves symlinks.</summary>
+    public static string CalledAs() => OperatingSystem.IsLinux()
+        ? Path.GetFileName(Read()[0])
+        : Path.GetFileNameWithoutExtension(Environment.ProcessPath) ?? "";
 
     /// <summary>The original form of the last arguments of the process.</summary>
     public static IReadOnlyList<string> Restore(string[] last) => OperatingSystem.IsLinux() ? Read()[^last.Length..] : last;

@@ -1,9 +1,8 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
-using ActorEtcd.Host.Cli.Output;
 
-namespace ActorEtcd.Host.Cli.Ctl.Commands;
+namespace ActorEtcd.Host.Cli.Platform;
 
 /// <summary>
 /// A command and its descendants, so that all can be stopped. Create it before the command starts. A separate process group would

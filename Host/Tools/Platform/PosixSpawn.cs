@@ -2,7 +2,7 @@ using System.ComponentModel;
 using System.Runtime.InteropServices;
 using ActorEtcd.Host.Text;
 
-namespace ActorEtcd.Host.Cli.Output;
+namespace ActorEtcd.Host.Cli.Platform;
 
 /// <summary>
 /// Starts a command on Linux. .NET's <c>Process</c> replaces bytes that are not UTF-8 in arguments and variables, passes on ignored
@@ -20,6 +20,8 @@ internal static partial class PosixSpawn
 
     /// <summary>All but SIGHUP, which stays ignored under <c>nohup</c>.</summary>
     private const ulong ResetSignals = ~1UL;
+
+    public static bool IsSupported => OperatingSystem.IsLinux();
 
     /// <param name="program">The file to execute.</param>
     /// <param name="arguments">The arguments, beginning with the command's name.</param>

@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
-namespace ActorEtcd.Persistence.Files;
+namespace ActorEtcd.Persistence.Platform;
 
 /// <summary>Linux calls that name a file relative to an open directory, and that identify files.</summary>
 internal static partial class LinuxFiles
@@ -32,7 +32,7 @@ internal static partial class LinuxFiles
     {
         if (RenameAt(fromDirectory, Path.GetFileName(from), toDirectory, Path.GetFileName(to)) != 0)
         {
-            throw Libc.Failure("rename", $"{from} {to}");
+            throw SystemCalls.Failure("rename", $"{from} {to}");
         }
     }
 
@@ -40,7 +40,7 @@ internal static partial class LinuxFiles
     {
         if (UnlinkAt(directory, Path.GetFileName(path), 0) != 0 && Marshal.GetLastPInvokeError() != NoSuchFile)
         {
-            throw Libc.Failure("unlink", path);
+            throw SystemCalls.Failure("unlink", path);
         }
     }
 
@@ -66,7 +66,7 @@ internal static partial class LinuxFiles
         int descriptor;
         while ((descriptor = OpenAt(directory, name, flags | CloseOnExec, ReadWriteForAll)) < 0)
         {
-            var failure = Libc.Failure("open", path);
+            var failure = SystemCalls.Failure("open", path);
             if (failure.HResult != Interrupted)
             {
                 throw failure.HResult == NoSuchFile ? new FileNotFoundException(failure.Message, path) : failure;

@@ -1,0 +1,30 @@
+using System.Runtime.InteropServices;
+
+namespace ActorEtcd.Host.Cli.Platform;
+
+/// <summary>The mode of the terminal on standard input.</summary>
+internal static partial class TerminalMode
+{
+    /// <summary>More than any C library's <c>struct termios</c>.</summary>
+    private const int ModeBytes = 256;
+
+    /// <summary>Restores the mode after a read. .NET leaves echo off until it exits normally, too late for a child process or a fatal signal.</summary>
+    public static string RestoreAfter(Func<string> read)
+    {
+        var mode = new byte[ModeBytes];
+        bool isSaved = OperatingSystem.IsLinux() && GetMode(descriptor: 0, mode) == 0;
+        string text = read();
+        if (isSaved)
+        {
+            _ = SetMode(descriptor: 0, when: 0, mode);
+        }
+
+        return text;
+    }
+
+    [LibraryImport("libc", EntryPoint = "tcgetattr")]
+    private static partial int GetMode(int descriptor, Span<byte> mode);
+
+    [LibraryImport("libc", EntryPoint = "tcsetattr")]
+    private static partial int SetMode(int descriptor, int when, ReadOnlySpan<byte> mode);
+}

@@ -1,0 +1,40 @@
+using System.Net.Sockets;
+
+namespace ActorEtcd.Persistence.Platform;
+
+/// <summary>Linux socket options for which .NET has no constants. Those that only tune a connection do nothing elsewhere.</summary>
+internal static class SocketOptions
+{
+    private const int SocketLevel = 1;
+    private const int TcpLevel = 6;
+    private const int TcpSynCount = 7;
+    private const int ReusePort = 15;
+    private const int TcpNotSentLowAt = 25;
+    private const int MaxPacingRate = 47;
+
+    public static void LimitSynRetries(Socket socket, int retries) => Set(socket, TcpLevel, TcpSynCount, retries);
+
+    public static void LimitUnsentBytes(Socket socket, int bytes) => Set(socket, TcpLevel, TcpNotSentLowAt, bytes);
+
+    public static void LimitRate(Socket socket, int bytesPerSecond) => Set(socket, SocketLevel, MaxPacingRate, bytesPerSecond);
+
+    /// <summary>Lets other sockets listen on the same port.</summary>
+    /// <exception cref="SocketException">This is not Linux.</exception>
+    public static void SharePort(Socket socket)
+    {
+        if (!Os.IsLinux)
+        {
+            throw new SocketException((int)SocketError.OperationNotSupported);
+        }
+
+        Set(socket, SocketLevel, ReusePort, 1);
+    }
+
+    private static void Set(Socket socket, int level, int name, int value)
+    {
+        if (Os.IsLinux)
+        {
+            socket.SetRawSocketOption(level, name, BitConverter.GetBytes(value));
+        }
+    }
+}

@@ -1,0 +1,54 @@
+#!/usr/bin/env bash
+# Runs the storage, cluster and embedding specs of specs.txt twice: on the portable path on Linux, and inside a self-contained win-x64
+# build under Wine. As root it first installs Debian's Wine. With the argument "linux" or "wine" it does only that run.
+set -euo pipefail
+root=$(cd "$(dirname "$0")/../.." && pwd)
+cd "$root"
+unset ACTOR_ETCD_SPECS_LONG ACTOR_ETCD_BINARY
+export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_EnableWriteXorExecute=0
+
+patterns() { sed -E '/^(#|$)/d' "$@"; }
+
+run_on_linux() {
+  local included excluded
+  included=$(patterns Specs/Portable/specs.txt | sed -n '/^!/!s/^/FullyQualifiedName~/p' | paste -sd '|')
+  excluded=$(patterns Specs/Portable/specs.txt | sed -n 's/^!/\&FullyQualifiedName!~/p' | paste -sd '\0')
+  ACTOR_ETCD_PORTABLE=1 ./test.sh --filter "($included)$excluded"
+}
+
+run_under_wine() {
+  if ! command -v wine >/dev/null; then
+    if [ "$(id -u)" -ne 0 ]; then
+      echo "run.sh: the specs need Wine; install wine and wine64, or run as root" >&2
+      exit 1
+    fi
+    apt-get update -qq
+    DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends wine wine64 >/dev/null
+  fi
+
+  local program=$root/.cache/win-x64 specs
+  rm -rf "$program"
+  dotnet build Specs -c Release --nologo -v quiet -p:RunAnalyzers=false
+  dotnet publish Host -c Release -r win-x64 --nologo -v quiet -p:RunAnalyzers=false -o "$program"
+
+  # The prefix links to the root directory, so it stays out of the repository, which specs search. Without the overrides, a new prefix
+  # offers to download Mono and Gecko, and adds entries to the desktop's menus.
+  WINEPREFIX=$(mktemp -d)
+  export WINEPREFIX WINEDEBUG=-all WINEDLLOVERRIDES='mscoree,mshtml,winemenubuilder.exe='
+  trap 'wineserver --kill || true; wineserver --wait; rm -rf "$WINEPREFIX"' EXIT
+  wineboot --init
+  wine winecfg /v win10
+
+  # Wine needs its mscoree to load managed assemblies. Its debugger would keep a crashed program waiting.
+  export WINEDLLOVERRIDES='mshtml,winemenubuilder.exe,winedbg.exe=' DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=1
+  mapfile -t specs < <(patterns Specs/Portable/specs.txt Specs/Portable/not-under-wine.txt)
+  DOTNET_STARTUP_HOOKS=$(winepath --windows Specs/bin/Release/net10.0/ActorEtcd.Specs.dll) \
+    timeout 1800 wine "$program/actor-etcd.exe" "${specs[@]}" </dev/null 2>&1 | cat
+}
+
+case "${1:-both}" in
+  linux) run_on_linux ;;
+  wine) run_under_wine ;;
+  both) run_on_linux; run_under_wine ;;
+  *) echo "usage: run.sh [linux|wine]" >&2; exit 2 ;;
+esac
