@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Net;
 using ActorEtcd.Client;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Server;
@@ -15,6 +16,7 @@ using Akka.Cluster.Hosting;
 using Akka.Cluster.Hosting.SBR;
 using Akka.Coordination;
 using Akka.Hosting;
+using Akka.Http.Dsl;
 using Akka.Management;
 using Akka.Management.Cluster.Bootstrap;
 using Akka.Management.Dsl;
@@ -151,24 +153,48 @@ public sealed class HostingPageSpec : IDisposable
         await Poll.UntilAsync("the application's lease", Application.Patience, () => job.Acquire());
     }
 
-    [Fact(Skip = "the listener of Akka.Management does not load with Ceen.Httpd 0.9.10")]
+    [Fact]
+    public void Discovery_registers_under_the_name_that_cluster_bootstrap_is_given()
+    {
+        var (akka, host, managementPort) = (new AkkaConfigurationBuilder(new ServiceCollection(), "other"), "127.0.0.1", 8558);
+
+        akka.WithAkkaManagement(hostName: host, port: managementPort)
+            .WithClusterBootstrap(serviceName: "shop", requiredContactPoints: 2)
+            .WithEtcdDiscovery();
+
+        Assert.Equal("shop", new EtcdDiscoveryOptions().NamesIn(akka.Configuration.Value, "other").Service);
+    }
+
+    [Fact]
     public async Task Instances_on_one_host_form_a_cluster_through_cluster_bootstrap()
     {
-        await using var cluster = await EtcdCluster.StartAsync(members: 2, seed: 1, static akka =>
+        const string Times = "akka.management.cluster.bootstrap { contact-point-discovery.stable-margin = 1s, contact-point.probe-interval = 500ms }";
+        using var stop = new CancellationTokenSource();
+        await using var cluster = await EtcdCluster.StartAsync(members: 2, seed: 1, static akka => akka
+            .WithRemoting("127.0.0.1", 0)
+            .WithClustering()
+            .WithAkkaManagement(hostName: "127.0.0.1", port: FreePorts.Next())
+            .WithClusterBootstrap(requiredContactPoints: 2, autoStart: false)
+            .WithEtcdDiscovery()
+            .AddHocon(Times, HoconAddMode.Prepend));
+        try
         {
-            var (host, managementPort) = ("127.0.0.1", FreePorts.Next());
-            akka.WithRemoting(host, 0).WithClustering();
+            foreach (var system in cluster.Members.Select(static member => member.System))
+            {
+                // Akka.Management's own listener does not load with every version of Ceen.Httpd that it allows.
+                var management = AkkaManagement.Get(system);
+                var routes = new Ceen.Httpd.ServerConfig { Router = new AkkaRouter(system, management.Routes()) };
+                _ = Ceen.Httpd.HttpServer.ListenAsync(new IPEndPoint(IPAddress.Loopback, management.Settings.Http.Port), false, routes, stop.Token);
+                await ClusterBootstrap.Get(system).Start();
+            }
 
-            akka.WithAkkaManagement(hostName: host, port: managementPort)
-                .WithClusterBootstrap(serviceName: "shop", requiredContactPoints: 2)
-                .WithEtcdDiscovery();
-
-            akka.AddHocon("akka.management.cluster.bootstrap { contact-point-discovery.stable-margin = 1s, contact-point.probe-interval = 500ms }", HoconAddMode.Prepend);
-        });
-
-        await Poll.UntilAsync("one cluster of both", EtcdCluster.OperationTimeout, () => Task.FromResult(cluster.Members.All(
-            static member => AkkaCluster.Get(member.System).State.Members.Count(static found => found.Status == MemberStatus.Up) == 2)));
-        await Task.WhenAll(cluster.Members.Select(static member => AkkaManagement.Get(member.System).Stop()));
+            await Poll.UntilAsync("one cluster of both", EtcdCluster.OperationTimeout, () => Task.FromResult(cluster.Members.All(
+                static member => AkkaCluster.Get(member.System).State.Members.Count(static found => found.Status == MemberStatus.Up) == 2)));
+        }
+        finally
+        {
+            await stop.CancelAsync();
+        }
     }
 
     [Fact]

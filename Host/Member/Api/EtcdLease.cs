@@ -33,9 +33,8 @@ public sealed class EtcdLease : Akka.Coordination.Lease
         if (settings.TimeoutSettings.HeartbeatTimeout == AkkaDefaultTimeout && !system.Settings.Config.HasPath($"{EtcdLeaseOptions.Path}.heartbeat-timeout"))
         {
             Logging.GetLogger(system, "etcd").Warning(
-                "lease [{0}] has Akka's default TTL, so a crashed holder blocks it for two minutes; call WithEtcdLease or set {1}.heartbeat-timeout",
-                settings.LeaseName,
-                EtcdLeaseOptions.Path);
+                "lease [{0}] has Akka's default TTL, so a crashed holder blocks it for two minutes; call WithEtcdLease or lower heartbeat-timeout",
+                settings.LeaseName);
         }
     }
 

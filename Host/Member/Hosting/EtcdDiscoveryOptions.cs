@@ -90,7 +90,9 @@ public sealed class EtcdDiscoveryOptions : IDiscoveryOptions
             var config = system.Settings.Config;
             var (service, portName) = NamesIn(config, system.Name);
             var address = EtcdServiceDiscovery.AddressOf(TargetIn(config));
-            var discovery = (EtcdServiceDiscovery)Discovery.Get(system).LoadServiceDiscovery(ConfigPath);
+
+            // Loading Akka's extension would inject its defaults, which is not thread-safe while Akka.Management starts in the background.
+            var discovery = new EtcdServiceDiscovery((ExtendedActorSystem)system, config.GetConfig($"akka.discovery.{ConfigPath}"));
             new SelfRegistration(etcd, discovery.PrefixOf(service, portName) + address, address, TimeToLive).Start(system);
         }
     }

@@ -1,3 +1,4 @@
+using ActorEtcd.Nodes;
 using ActorEtcd.Persistence.Embedding;
 using Akka.Actor;
 using Akka.Configuration;
@@ -12,6 +13,9 @@ namespace ActorEtcd.Client;
 /// <summary>What <c>WithEtcd</c> does when the host starts: it checks the settings, and loads the configuration from the store.</summary>
 internal static class EtcdStartup
 {
+    /// <summary>Keys of release 0.1.0 that are still accepted.</summary>
+    private static readonly string[] FormerKeys = ["client-doors-class", "embedded-class", "security-class"];
+
     public static AkkaConfigurationBuilder WithEtcdStartup(this AkkaConfigurationBuilder builder) => builder.StartActors(StartAsync);
 
     /// <exception cref="ConfigurationException">The system has no store, so every request would fail.</exception>
@@ -25,11 +29,25 @@ internal static class EtcdStartup
 
     private static async Task StartAsync(ActorSystem system, IActorRegistry registry, IDependencyResolver services)
     {
+        CheckKeys(system.Settings.Config);
         CheckNode(system);
         CheckLease(system.Settings.Config);
         foreach (var provider in ProvidersOf(services.GetService<IConfiguration>()))
         {
             await provider.AttachAsync(services.GetService<IEtcd>() ?? Etcd.Get(system), services.GetService<ILoggerFactory>()).ConfigureAwait(false);
+        }
+    }
+
+    // A misspelled key would leave its setting at the default. Sections are not checked: applications define their own for leases.
+    private static void CheckKeys(Config config)
+    {
+        var known = EtcdConfig.Default().GetConfig("akka.etcd");
+        foreach (var (key, value) in config.GetConfig("akka.etcd").AsEnumerable())
+        {
+            if (!value.IsObject() && known.Root.GetChildObject(key) is null && !FormerKeys.Contains(key))
+            {
+                throw new ConfigurationException($"akka.etcd.{key} is not a setting; reference.conf lists them");
+            }
         }
     }
 

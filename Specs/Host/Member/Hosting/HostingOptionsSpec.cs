@@ -13,6 +13,7 @@ public sealed class HostingOptionsSpec
 
     [Theory]
     [InlineData("akka.etcd.election-timeout = 200ms", "election-timeout")]
+    [InlineData("akka.etcd.initial-clustr = x", "akka.etcd.initial-clustr is not a setting")]
     [InlineData("akka.etcd.quota-bytes = plenty", "akka.etcd.quota-bytes")]
     [InlineData("akka.etcd.security.cert-fiel = x", "cert-fiel")]
     [InlineData("akka.etcd.coordination.heartbeat-timeout = 10s", "akka.etcd.coordination.heartbeat-interval")]
@@ -23,6 +24,16 @@ public sealed class HostingOptionsSpec
         var builder = TestHosts.WithNode(data, akka => akka.AddHocon(hocon, HoconAddMode.Prepend));
 
         Assert.Contains(named, (await Assert.ThrowsAsync<ConfigurationException>(() => builder.RunAsync())).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Former_keys_and_sections_of_the_application_are_accepted()
+    {
+        const string Hocon = "akka.etcd { embedded-class = \"\", gateway.pending-max = 10, own-lease.heartbeat-timeout = 1m }";
+        using var data = new TempDir();
+
+        await TestHosts.WithNode(data, static akka => akka.AddHocon(Hocon, HoconAddMode.Prepend))
+            .RunAsync(static async services => Assert.Null(await services.GetRequiredService<IEtcd>().GetAsync("k")));
     }
 
     [Theory]
