@@ -59,7 +59,7 @@ public sealed class HostingPageSpec : IDisposable
         });
     }
 
-    [Fact(Skip = "needs the remote client")]
+    [Fact]
     public async Task Configuration_with_endpoints_is_there_before_the_host_is_built_and_reloads()
     {
         using var place = new Node();
@@ -234,8 +234,8 @@ public sealed class HostingPageSpec : IDisposable
             {
                 (etcd.Name, etcd.DataDirectory, etcd.InitialCluster, etcd.ClientUrls) = (name, Path.Combine(_data.Path, name), members, url);
 
-                etcd.PeerTls = new() { CertificateFile = certificate, KeyFile = key, TrustedCaFile = authority };
-                etcd.ClientListenerTls = new() { CertificateFile = certificate, KeyFile = key, TrustedCaFile = authority };
+                etcd.PeerTls = new() { CertFile = certificate, KeyFile = key, TrustedCaFile = authority };
+                etcd.ClientListenerTls = new() { CertFile = certificate, KeyFile = key, TrustedCaFile = authority };
             }));
             return builder.Build();
         }

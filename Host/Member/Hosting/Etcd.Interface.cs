@@ -1,4 +1,6 @@
+using System.Runtime.CompilerServices;
 using ActorEtcd.Messages;
+using ActorEtcd.Watch;
 
 namespace ActorEtcd.Client;
 
@@ -15,8 +17,27 @@ public sealed partial class Etcd : IEtcd
     /// Thrown during enumeration. <see cref="EtcdError.Stopped"/>: the actor system has terminated. Otherwise the request was rejected,
     /// for example with <see cref="EtcdError.PermissionDenied"/>.
     /// </exception>
-    public IAsyncEnumerable<EtcdUpdate> ListAndWatchAsync(EtcdRange range, CancellationToken cancellationToken = default)
-        => new ListThenWatch(this, range, _terminated.Token).RunAsync(cancellationToken);
+    public async IAsyncEnumerable<EtcdUpdate> ListAndWatchAsync(EtcdRange range, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        while (true)
+        {
+            var listing = await new PagedListing(this, range, _terminated.Token).ReadAsync(cancellationToken).ConfigureAwait(false);
+            yield return listing;
+            var batches = DirectStore.WatchAsync(new WatchRange(range.Start, range.End), listing.Revision + 1, withPrevious: false, cancellationToken)
+                .GetAsyncEnumerator(cancellationToken);
+            await using (batches.ConfigureAwait(false))
+            {
+                while (await MoveUnlessCompactedAsync(batches).ConfigureAwait(false))
+                {
+                    // A batch holds whole revisions.
+                    foreach (var revision in batches.Current.Select(EventOf).GroupBy(static change => change.Revision))
+                    {
+                        yield return new EtcdUpdate(revision.Key, IsListing: false, [.. revision]);
+                    }
+                }
+            }
+        }
+    }
 
     Task<EtcdTransactionResult> IEtcd.CommitAsync(TxnRequest request, CancellationToken cancellationToken) => CommitAsync(request, cancellationToken);
 
@@ -28,4 +49,16 @@ public sealed partial class Etcd : IEtcd
 
     async Task<IEtcdHeldKey> IEtcd.CampaignAsync(Bytes name, Bytes value, TimeSpan? timeToLive, CancellationToken cancellationToken)
         => await CampaignAsync(name, value, timeToLive, cancellationToken).ConfigureAwait(false);
+
+    private static async ValueTask<bool> MoveUnlessCompactedAsync<T>(IAsyncEnumerator<T> watch)
+    {
+        try
+        {
+            return await watch.MoveNextAsync().ConfigureAwait(false);
+        }
+        catch (EtcdException failure) when (failure.Error == EtcdError.Compacted)
+        {
+            return false;
+        }
+    }
 }

@@ -14,15 +14,15 @@ public sealed class EtcdConfigurationSource(string prefix) : IConfigurationSourc
     /// <summary>The prefix of the keys. It is empty or ends with a slash.</summary>
     public string Prefix { get; } = prefix is null ? throw new ArgumentNullException(nameof(prefix)) : prefix is "" or [.., '/'] ? prefix : prefix + '/';
 
-    /// <summary>The source's own connection to a cluster: endpoints, TLS and credentials.</summary>
-    public EtcdOptions Connection { get; set; } = new();
-
-    /// <summary>The client URLs of a cluster, comma-separated. Short for the endpoints of <see cref="Connection"/>.</summary>
+    /// <summary>The client URLs of a cluster, comma-separated. The source opens a connection of its own.</summary>
     public string? Endpoints
     {
         get => Connection.Endpoints;
         set => Connection.Endpoints = value;
     }
+
+    /// <summary>TLS, credentials and timeouts for <see cref="Endpoints"/>.</summary>
+    public EtcdRemoteOptions Remote => Connection.Remote;
 
     /// <summary>A store that is already running, or a fake. The source does not stop it.</summary>
     public IEtcd? Store { get; set; }
@@ -36,12 +36,13 @@ public sealed class EtcdConfigurationSource(string prefix) : IConfigurationSourc
     /// <summary>Receives warnings about failures and ignored keys. By default the application's, once <c>WithEtcd</c> has started.</summary>
     public ILoggerFactory? LoggerFactory { get; set; }
 
+    internal EtcdOptions Connection { get; } = new();
+
     /// <summary>Creates the provider. Called by the configuration builder.</summary>
     /// <exception cref="ConfigurationException">An option is invalid; the message names it.</exception>
     public IConfigurationProvider Build(IConfigurationBuilder builder)
     {
         var problem = LoadTimeout.TotalMilliseconds is < 0 or > int.MaxValue ? $"{nameof(LoadTimeout)} must be between zero and 24 days"
-            : Connection.DataDirectory is not null ? $"{nameof(Connection)} cannot have a {nameof(Connection.DataDirectory)}; start the node with WithEtcd"
             : Endpoints is not null && string.IsNullOrWhiteSpace(Endpoints) ? $"{nameof(Endpoints)} is empty; leave it null to use the store of WithEtcd"
             : Endpoints is not null && Store is not null ? $"{nameof(Store)} and {nameof(Endpoints)} are both set; set only one"
             : null;

@@ -84,7 +84,7 @@ public sealed class EtcdDiscoveryOptions : IDiscoveryOptions
 
     private void Start(ActorSystem system)
     {
-        var etcd = EtcdStartup.StoreOf(system, nameof(EtcdHostingExtensions.WithEtcdDiscovery));
+        var etcd = Etcd.Get(system);
         if (RegisterSelf)
         {
             var config = system.Settings.Config;

@@ -16,7 +16,7 @@ public static class EtcdHostingExtensions
     /// </remarks>
     public static IServiceCollection AddEtcd(this IServiceCollection services)
     {
-        services.TryAddSingleton(static provider => EtcdStartup.StoreOf(provider.GetRequiredService<ActorSystem>(), nameof(AddEtcd)));
+        services.TryAddSingleton(static provider => Etcd.Get(provider.GetRequiredService<ActorSystem>()));
         services.TryAddSingleton<IEtcd>(static provider => provider.GetRequiredService<Etcd>());
         return services;
     }

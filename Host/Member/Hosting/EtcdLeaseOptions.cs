@@ -62,9 +62,10 @@ public sealed class EtcdLeaseOptions : LeaseOptionBase
             throw new ConfigurationException($"{nameof(EtcdLeaseOptions)}.{nameof(HeartbeatInterval)} must be less than half of {nameof(HeartbeatTimeout)}");
         }
 
+        // Without a store, the start fails here, and not only the first actor that asks for a lease.
         builder.AddHocon(ConfigurationFactory.ParseString(hocon), HoconAddMode.Prepend)
             .AddHocon(EtcdConfig.Default(), HoconAddMode.Append)
-            .StartActors(static (system, _) => { EtcdStartup.StoreOf(system, nameof(EtcdHostingExtensions.WithEtcdLease)); });
+            .StartActors(static (system, _) => { Etcd.Get(system); });
     }
 
     private static string Duration(TimeSpan time, string option) => time.TotalMilliseconds is >= 1 and <= int.MaxValue

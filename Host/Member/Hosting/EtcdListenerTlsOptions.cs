@@ -9,7 +9,7 @@ namespace ActorEtcd.Client;
 public sealed class EtcdListenerTlsOptions
 {
     /// <summary>The node's certificate, followed by its intermediates. Required.</summary>
-    public string? CertificateFile { get; set; }
+    public string? CertFile { get; set; }
 
     /// <summary>The certificate's private key. Required.</summary>
     public string? KeyFile { get; set; }
@@ -46,7 +46,7 @@ public sealed class EtcdListenerTlsOptions
 
         List<(string Flag, string Value)> flags =
         [
-            ($"{own}cert-file", Existing(CertificateFile, nameof(CertificateFile))),
+            ($"{own}cert-file", Existing(CertFile, nameof(CertFile))),
             ($"{own}key-file", Existing(KeyFile, nameof(KeyFile))),
         ];
         if (TrustedCaFile is not null)

@@ -18,15 +18,6 @@ internal static class EtcdStartup
 
     public static AkkaConfigurationBuilder WithEtcdStartup(this AkkaConfigurationBuilder builder) => builder.StartActors(StartAsync);
 
-    /// <exception cref="ConfigurationException">The system has no store, so every request would fail.</exception>
-    public static Etcd StoreOf(ActorSystem system, string caller)
-    {
-        var etcd = EmbeddedSettings.SectionOf(system.Settings.Config);
-        return etcd.GetString("data-directory").Length > 0 || etcd.HasPath("endpoints") && !string.IsNullOrEmpty(etcd.GetString("endpoints"))
-            ? Etcd.Get(system)
-            : throw new ConfigurationException($"{caller} needs a store: call WithEtcd, or set akka.etcd.data-directory or akka.etcd.endpoints");
-    }
-
     private static async Task StartAsync(ActorSystem system, IActorRegistry registry, IDependencyResolver services)
     {
         CheckKeys(system.Settings.Config);

@@ -148,7 +148,7 @@ public sealed class EtcdConfigurationSpec : IDisposable
         Refused("LoadTimeout", static source => source.LoadTimeout = TimeSpan.FromSeconds(-1));
         Refused("Endpoints is empty", static source => source.Endpoints = " ");
         Refused("Store and Endpoints", static source => source.Endpoints = "http://127.0.0.1:1");
-        Refused("DataDirectory", static source => source.Connection.DataDirectory = "data");
+        Refused("akka.etcd.endpoints", static source => (source.Store, source.Endpoints) = (null, "ftp://127.0.0.1:1"));
 
         void Refused(string name, Action<EtcdConfigurationSource> configure)
             => Assert.Contains(name, Assert.Throws<ConfigurationException>(() => Add(configure)).Message, StringComparison.Ordinal);

@@ -40,7 +40,7 @@ public sealed class HostingOptionsSpec
     [InlineData("WithEtcdLease")]
     [InlineData("WithEtcdDiscovery")]
     [InlineData("AddEtcd")]
-    public async Task Feature_without_a_store_says_what_to_call(string feature)
+    public async Task Feature_without_a_store_fails_the_start_and_names_the_settings(string feature)
     {
         var builder = TestHosts.NewBuilder();
         builder.Services.AddEtcd().AddAkka("shop", akka => _ = feature switch
@@ -50,7 +50,7 @@ public sealed class HostingOptionsSpec
             _ => akka.WithActors(static (_, _, resolver) => { resolver.GetService<IEtcd>(); }),
         });
 
-        Assert.StartsWith($"{feature} needs a store: call WithEtcd", (await Assert.ThrowsAsync<ConfigurationException>(() => builder.RunAsync())).Message, StringComparison.Ordinal);
+        Assert.Contains("akka.etcd.data-directory", (await Assert.ThrowsAsync<ConfigurationException>(() => builder.RunAsync())).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -70,7 +70,7 @@ public sealed class HostingOptionsSpec
     [Fact]
     public void Tls_options_become_the_flags_of_their_side()
     {
-        var tls = new EtcdListenerTlsOptions { CertificateFile = File, KeyFile = File, TrustedCaFile = File, RevocationListFile = File, AllowedHostnames = { "a", "b" } };
+        var tls = new EtcdListenerTlsOptions { CertFile = File, KeyFile = File, TrustedCaFile = File, RevocationListFile = File, AllowedHostnames = { "a", "b" } };
         var options = new EtcdOptions { InitialCluster = "a=https://a:2380", ClientUrls = "https://127.0.0.1:2379", PeerTls = tls, ClientListenerTls = tls };
 
         var security = ConfigurationFactory.ParseString(options.ToHocon()).GetConfig("akka.etcd.security");
@@ -105,7 +105,7 @@ public sealed class HostingOptionsSpec
 
     private static void RefusedTls(string named, Action<EtcdOptions> change) => Refused(named, akka => akka.WithEtcd(etcd =>
     {
-        (etcd.DataDirectory, etcd.InitialCluster, etcd.PeerTls) = ("data", "a=https://a:2380", new() { CertificateFile = File, KeyFile = File });
+        (etcd.DataDirectory, etcd.InitialCluster, etcd.PeerTls) = ("data", "a=https://a:2380", new() { CertFile = File, KeyFile = File });
         change(etcd);
     }));
 }

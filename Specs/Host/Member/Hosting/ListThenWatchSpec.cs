@@ -65,9 +65,9 @@ public sealed class ListThenWatchSpec : IAsyncLifetime, IDisposable
             await (compacts ? Etcd.CompactAllAsync() : Task.CompletedTask);
         });
 
-        await using var updates = new ListThenWatch(store, Keys, default) { PageSize = 1 }.RunAsync(default).GetAsyncEnumerator();
+        var listing = await new PagedListing(store, Keys, default) { PageSize = 1 }.ReadAsync(default).WaitAsync(Application.Patience);
 
-        Assert.Equal(expected, await NextAsync(updates));
+        Assert.Equal(expected, Describe(listing));
     }
 
     [Theory]
@@ -76,9 +76,9 @@ public sealed class ListThenWatchSpec : IAsyncLifetime, IDisposable
     public async Task Failed_listing_is_retried_only_if_the_store_was_unavailable(EtcdError error, bool isRetried)
     {
         var store = new BeforeSecondPage(Etcd, () => throw new EtcdException(error));
-        await using var updates = new ListThenWatch(store, Keys, default) { PageSize = 2 }.RunAsync(default).GetAsyncEnumerator();
+        var listing = new PagedListing(store, Keys, default) { PageSize = 2 }.ReadAsync(default).WaitAsync(Application.Patience);
 
-        var failure = await Record.ExceptionAsync(async () => Assert.Equal("listing 2: k/a = 1, k/b = 1, k/c = 1", await NextAsync(updates)));
+        var failure = await Record.ExceptionAsync(async () => Assert.Equal("listing 2: k/a = 1, k/b = 1, k/c = 1", Describe(await listing)));
 
         Assert.Equal(isRetried ? null : new EtcdException(error).Message, failure?.Message);
     }
