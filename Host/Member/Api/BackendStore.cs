@@ -19,6 +19,10 @@ internal sealed class BackendStore(IEtcdBackend backend, StoreTelemetry telemetr
     public static bool IsOutage(EtcdError error) => error is EtcdError.NoLeader or EtcdError.LeaderChanged or EtcdError.TooManyRequests
         or EtcdError.Timeout or EtcdError.TimeoutDueToLeaderFail or EtcdError.TimeoutDueToConnectionLost or EtcdError.TimeoutWaitAppliedIndex;
 
+    /// <summary>Whether an idempotent request may succeed later: after an outage, or after a restart of the node.</summary>
+    public static bool IsTransient(Exception failure)
+        => failure is NodeFailedException || (failure is EtcdException { Error: var error } && (error == EtcdError.Stopped || IsOutage(error)));
+
     /// <summary>A store for idempotent requests. They have no spans, because a held lock repeats them for as long as it lives.</summary>
     public BackendStore Retrying(Func<CancellationToken, Task> pause) => new(backend, telemetry, pause);
 
@@ -83,9 +87,6 @@ internal sealed class BackendStore(IEtcdBackend backend, StoreTelemetry telemetr
             // The caller reads again.
         }
     }
-
-    private static bool IsTransient(Exception failure)
-        => failure is NodeFailedException || (failure is EtcdException { Error: var error } && (error == EtcdError.Stopped || IsOutage(error)));
 
     private ValueTask<OpResult> ObservedAsync(RequestOp request, CancellationToken cancellationToken) => telemetry.RunAsync(
         request switch { RangeRequest => "range", PutRequest => "put", DeleteRangeRequest => "delete", _ => "txn" },

@@ -213,6 +213,29 @@ public abstract class EtcdContract(ContractStore store) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task List_then_watch_reads_all_pages_lists_again_after_a_compaction_and_keeps_revisions_whole()
+    {
+        foreach (var keys in Enumerable.Range(0, 600).Chunk(100))
+        {
+            await keys.Aggregate(Etcd.Transaction(), static (txn, number) => txn.ThenPut($"k/{number:000}", "1")).CommitAsync();
+        }
+
+        await using var updates = Etcd.ListAndWatchAsync(EtcdRange.Prefix("k/")).GetAsyncEnumerator();
+        Assert.Equal((true, 600), await NextAsync());
+        await Etcd.DeleteAsync("k/000");
+        await store.CompactAsync(await Etcd.PutAsync("other", "1"));
+        Assert.Equal((true, 599), await NextAsync());
+        await Etcd.DeleteRangeAsync(EtcdRange.Prefix("k/"));
+        Assert.Equal((false, 599), await NextAsync());
+
+        async Task<(bool, int)> NextAsync()
+        {
+            Assert.True(await updates.MoveNextAsync().AsTask().WaitAsync(Application.Patience));
+            return (updates.Current.IsListing, updates.Current.Events.Length);
+        }
+    }
+
+    [Fact]
     public async Task Watch_includes_the_previous_value_on_request()
     {
         await Etcd.PutAsync("a", "1");

@@ -102,6 +102,16 @@ public sealed class EtcdConfigurationSpec : IDisposable
     }
 
     [Fact]
+    public void Required_source_whose_cluster_is_down_names_the_endpoints()
+    {
+        var url = $"http://127.0.0.1:{FreePorts.Next()}";
+
+        var failure = Assert.Throws<ConfigurationException>(() => Add(source => (source.Store, source.Endpoints, source.LoadTimeout) = (null, url, TimeSpan.Zero)));
+
+        Assert.Contains($"Endpoints {url}", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Required_source_that_is_refused_fails_with_the_reason()
     {
         _store.Updates.Writer.Complete(new EtcdException(EtcdError.PermissionDenied));
@@ -147,8 +157,8 @@ public sealed class EtcdConfigurationSpec : IDisposable
     {
         Refused("LoadTimeout", static source => source.LoadTimeout = TimeSpan.FromSeconds(-1));
         Refused("Endpoints is empty", static source => source.Endpoints = " ");
-        Refused("Store and Endpoints", static source => source.Endpoints = "http://127.0.0.1:1");
-        Refused("akka.etcd.endpoints", static source => (source.Store, source.Endpoints) = (null, "ftp://127.0.0.1:1"));
+        Refused("Store and Endpoints", static source => source.Endpoints = $"http://127.0.0.1:{FreePorts.Next()}");
+        Refused("akka.etcd.endpoints", static source => (source.Store, source.Endpoints) = (null, $"ftp://127.0.0.1:{FreePorts.Next()}"));
 
         void Refused(string name, Action<EtcdConfigurationSource> configure)
             => Assert.Contains(name, Assert.Throws<ConfigurationException>(() => Add(configure)).Message, StringComparison.Ordinal);
