@@ -1,3 +1,4 @@
+using ActorEtcd.Client;
 using ActorEtcd.Messages;
 using Akka.Coordination;
 using Xunit;
@@ -18,6 +19,8 @@ public sealed class EtcdLeaseSpec : NodeSpecBase
     public EtcdLeaseSpec()
         : base(Times)
     {
+        // Some specs ask for a lease before they start the node. A system that expects no node would refuse.
+        Etcd.HostedIn(Sys);
     }
 
     [Fact]
