@@ -11,6 +11,8 @@ namespace ActorEtcd.Client;
 /// </summary>
 public sealed class EtcdExtension : ExtensionIdProvider<Etcd>
 {
+    private const string ExtensionsKey = "akka.extensions";
+
     public override Etcd CreateExtension(ExtendedActorSystem system)
     {
         var config = EmbeddedSettings.SectionOf(system.Settings.Config);
@@ -29,9 +31,17 @@ public sealed class EtcdExtension : ExtensionIdProvider<Etcd>
                 ? CustomNode(system, name)
                 : new EmbeddedNode(system, backend.Expect, backend.Serve));
         }
+        else if (IsListed(system.Settings.Config))
+        {
+            throw new ConfigurationException(RemoteSettings.NeitherIsSet);
+        }
 
         return etcd;
     }
+
+    // A server creates the extension without either setting, and hosts the node itself.
+    private static bool IsListed(Config config)
+        => config.GetStringList(ExtensionsKey, []).Any(static name => name.Split(',')[0].Trim() == typeof(EtcdExtension).FullName);
 
     private static IEmbeddedNode CustomNode(ExtendedActorSystem system, string name)
     {

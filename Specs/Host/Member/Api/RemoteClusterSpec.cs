@@ -16,7 +16,8 @@ public sealed class RemoteClusterSpec
     private static readonly TimeSpan Timeout = Application.Patience;
 
     [Theory]
-    [InlineData(ServerKind.ActorEtcd)]
+    [Trait("Speed", "Slow")]
+    [LongInlineData(ServerKind.ActorEtcd)]
     [InlineData(ServerKind.Etcd)]
     public async Task Client_leaves_a_dead_member_and_one_without_a_quorum_and_its_watch_misses_nothing(ServerKind kind)
     {

@@ -100,6 +100,10 @@ public sealed class RemoteSettingsSpec
     }
 
     [Fact]
+    public void Actor_system_that_lists_the_extension_with_neither_does_not_start() => AssertNamesBoth(Assert.ThrowsAny<Exception>(
+        static () => ActorSystem.Create("shop", """akka.extensions = ["ActorEtcd.Client.EtcdExtension, ActorEtcd.Member"]""")).ToString());
+
+    [Fact]
     public async Task Actor_system_with_both_fails_before_it_creates_a_data_directory()
     {
         using var data = new TempDir();
