@@ -39,7 +39,7 @@ internal sealed class Ledger : ReceivePersistentActor
 
     private string State => string.Join(' ', _events);
 
-    public static IActorRef Start(ActorSystem system, string id) => system.ActorOf(Props.Create(() => new Ledger(id, null)));
+    public static IActorRef Start(IActorRefFactory parent, string id) => parent.ActorOf(Props.Create(() => new Ledger(id, null)));
 
     public static Task<string> AskAsync(IActorRef ledger, object command) => ledger.Ask<string>(command, PluginFixture.Patience);
 

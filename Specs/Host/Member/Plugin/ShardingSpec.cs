@@ -80,6 +80,6 @@ public sealed class ShardingSpec
                 "ledger",
                 id => Props.Create(() => new Ledger(id, recovered)),
                 ClusterShardingSettings.Create(system),
-                HashCodeMessageExtractor.Create(maxNumberOfShards: 3, static message => (message as ShardingEnvelope)?.EntityId));
+                HashCodeMessageExtractor.Create(maxNumberOfShards: 3, static _ => null));
         });
 }
