@@ -1,6 +1,9 @@
 namespace ActorEtcd.TestKit;
 
-/// <summary>Faults of the links between members.</summary>
+/// <summary>
+/// Faults of the links between instances: among the members, from client-only instances to the members, and with
+/// <see cref="EtcdClusterOptions.IncludeRemoting"/> those of the application's own remoting.
+/// </summary>
 public sealed partial class EtcdCluster
 {
     /// <summary>
@@ -72,8 +75,8 @@ public sealed partial class EtcdCluster
 
     /// <summary>The outgoing or incoming links of a set of members; all links for an empty set.</summary>
     private IEnumerable<(MemberId From, MemberId To)> LinksOf(EtcdMember[] side, bool isSaid, bool isHeard) =>
-        from one in Members
-        from other in Members
+        from one in Instances
+        from other in Instances
         where one != other
         let isOut = side.Contains(one) && !side.Contains(other)
         let isIn = !side.Contains(one) && side.Contains(other)

@@ -32,7 +32,7 @@ public sealed partial class EtcdCluster
             var seeds = string.Join(',', Enumerable.Repeat(NameAndUrlOf(leader.Number), AttemptsMax));
             var member = NewMember(number, $"{seeds},{NameAndUrlOf(number)}", joins: true);
             Members = [.. Members, member];
-            await member.StartAsync(cancellationToken).ConfigureAwait(false);
+            await member.RestartAsync(cancellationToken).ConfigureAwait(false);
             return member;
         }
         finally
@@ -48,8 +48,14 @@ public sealed partial class EtcdCluster
     /// <exception cref="TimeoutException">
     /// The removal is not accepted within <see cref="OperationTimeout"/>, for example because it would lose the quorum.
     /// </exception>
+    /// <exception cref="ArgumentException">The instance is client-only.</exception>
     public async Task RemoveMemberAsync(EtcdMember member, CancellationToken cancellationToken = default)
     {
+        if (member.IsClientOnly)
+        {
+            throw new ArgumentException($"{member} is not a member; stop it with {nameof(member.KillAsync)}", nameof(member));
+        }
+
         await _changing.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
@@ -108,6 +114,7 @@ public sealed partial class EtcdCluster
     private MemberId IdOf(int number) => ClusterIdentity.MemberId([UrlOf(number)], Token);
 
     private EtcdMember NewMember(int number, string initialCluster, bool joins) => new(
+        NameOf(number),
         new EtcdOptions
         {
             Name = NameOf(number),
@@ -115,10 +122,11 @@ public sealed partial class EtcdCluster
             InitialCluster = initialCluster,
             JoinsExistingCluster = joins,
             InitialClusterToken = Token,
+            ClientUrls = _options.HasClientListeners ? $"unix://{ClientSocketOf(number)}" : null,
         },
         number,
         IdOf(number),
         Random.Next(),
         _links,
-        _configure);
+        _options);
 }

@@ -1,7 +1,9 @@
 using System.ComponentModel;
 using ActorEtcd.Client;
 using ActorEtcd.Members;
+using ActorEtcd.Persistence.Embedding;
 using ActorEtcd.Raft;
+using Akka.Configuration;
 using Akka.Hosting;
 
 namespace ActorEtcd.TestKit;
@@ -32,15 +34,15 @@ public sealed partial class EtcdCluster : IAsyncDisposable
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
 
     private readonly DirectoryInfo _data = Directory.CreateTempSubdirectory("etcd-cluster-");
-    private readonly Action<AkkaConfigurationBuilder> _configure;
+    private readonly EtcdClusterOptions _options;
     private readonly MemberLinks _links;
 
-    private EtcdCluster(int members, int seed, Action<AkkaConfigurationBuilder> configure)
+    private EtcdCluster(EtcdClusterOptions options)
     {
-        _configure = configure;
-        _links = new MemberLinks(seed);
-        Random = new Random(seed);
-        int[] numbers = [.. Enumerable.Range(1, members)];
+        _options = options;
+        _links = new MemberLinks(options.Seed);
+        Random = new Random(options.Seed);
+        int[] numbers = [.. Enumerable.Range(1, options.Members)];
         var initialCluster = string.Join(',', numbers.Select(NameAndUrlOf));
         Members = [.. numbers.Select(number => NewMember(number, initialCluster, joins: false))];
     }
@@ -63,14 +65,28 @@ public sealed partial class EtcdCluster : IAsyncDisposable
     /// </param>
     /// <param name="cancellationToken">Cancels the wait and stops the members that have started.</param>
     /// <exception cref="TimeoutException">The members do not serve within <see cref="OperationTimeout"/>.</exception>
-    public static async Task<EtcdCluster> StartAsync(
+    public static Task<EtcdCluster> StartAsync(
         int members = 3, int seed = 1, Action<AkkaConfigurationBuilder>? configure = null, CancellationToken cancellationToken = default)
+        => StartAsync(new EtcdClusterOptions { Members = members, Seed = seed, ConfigureAkka = (akka, _) => configure?.Invoke(akka) }, cancellationToken);
+
+    /// <summary>Starts the members and the client-only instances, and waits until all of them serve.</summary>
+    /// <exception cref="InvalidOperationException">The options need client listeners, and the package ActorEtcd.Server is missing.</exception>
+    /// <exception cref="TimeoutException">The instances do not serve within <see cref="OperationTimeout"/>.</exception>
+    public static async Task<EtcdCluster> StartAsync(EtcdClusterOptions options, CancellationToken cancellationToken = default)
     {
-        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(members);
-        var cluster = new EtcdCluster(members, seed, configure ?? (static _ => { }));
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(options.Members);
+        ArgumentOutOfRangeException.ThrowIfNegative(options.Clients);
+        if (options.HasClientListeners && Type.GetType(EmbeddedSettings.SectionOf(Config.Empty).GetString("server-plugin-class")) is null)
+        {
+            throw new InvalidOperationException("client-only instances need members with client listeners; add the package ActorEtcd.Server");
+        }
+
+        var cluster = new EtcdCluster(options);
         try
         {
             await Task.WhenAll(cluster.Members.Select(member => member.StartAsync(cancellationToken))).ConfigureAwait(false);
+            await Task.WhenAll(Enumerable.Range(0, options.Clients).Select(_ => cluster.NewClient().StartAsync(cancellationToken))).ConfigureAwait(false);
+            await Task.WhenAll(cluster.Instances.Select(instance => instance.WaitUntilServingAsync(cancellationToken))).ConfigureAwait(false);
             return cluster;
         }
         catch
@@ -104,10 +120,10 @@ public sealed partial class EtcdCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>Stops all members and deletes their data.</summary>
+    /// <summary>Stops all instances and deletes their data.</summary>
     public async ValueTask DisposeAsync()
     {
-        await Task.WhenAll(Members.Concat(_removed).Select(static member => member.KillAsync())).ConfigureAwait(false);
+        await Task.WhenAll(Instances.Concat(_removed).Select(static member => member.KillAsync())).ConfigureAwait(false);
         _changing.Dispose();
         await DeleteDataAsync().ConfigureAwait(false);
     }

@@ -30,7 +30,7 @@ internal sealed class LinkAdapter : ITransportAdapterProvider
             try
             {
                 var other = MemberAt(remote);
-                if (setup.Links.DelayOf(setup.Self, other) is null || setup.Links.DelayOf(other, setup.Self) is null)
+                if (!setup.Links.CanConnect(setup.Self, other))
                 {
                     throw new InvalidAssociationException($"the test has cut the link between {setup.Self} and {other}");
                 }
@@ -49,7 +49,8 @@ internal sealed class LinkAdapter : ITransportAdapterProvider
             SchemeAugmenter.AugmentScheme(connection.RemoteAddress),
             setup.Links,
             setup.Self,
-            MemberAt(connection.RemoteAddress));
+            MemberAt(connection.RemoteAddress),
+            isOnlyHandle: false);
 
         private sealed class Callers(Task<IAssociationEventListener> listener, FaultyTransport owner) : IAssociationEventListener
         {

@@ -1,8 +1,9 @@
+using System.Collections.Concurrent;
 using Akka.Actor.Setup;
 
 namespace ActorEtcd.TestKit;
 
-/// <summary>The injected faults of the links between members. Thread-safe.</summary>
+/// <summary>The injected faults of the links between instances. Thread-safe.</summary>
 /// <param name="seed">Seeds message loss.</param>
 internal sealed class MemberLinks(int seed)
 {
@@ -10,8 +11,11 @@ internal sealed class MemberLinks(int seed)
     private readonly Random _random = new(seed);
     private readonly Dictionary<(MemberId From, MemberId To), MemberLink> _links = [];
     private readonly HashSet<MemberId> _silent = [];
-    private readonly HashSet<LinkHandle> _connections = new(ReferenceEqualityComparer.Instance);
+    private readonly HashSet<ILinkConnection> _connections = new(ReferenceEqualityComparer.Instance);
     private TaskCompletionSource _changed = NewSource();
+
+    /// <summary>The instance behind each address of the application's own remoting.</summary>
+    public ConcurrentDictionary<(string? Host, int? Port), MemberId> Listeners { get; } = new();
 
     /// <summary>Completes when any link changes.</summary>
     public Task Changed
@@ -32,6 +36,18 @@ internal sealed class MemberLinks(int seed)
         {
             var link = _links.GetValueOrDefault((from, to));
             return link.IsCut || _silent.Contains(from) || _silent.Contains(to) ? null : link.Delay;
+        }
+    }
+
+    /// <summary>Whether a handshake can pass in both directions.</summary>
+    public bool CanConnect(MemberId one, MemberId other) => DelayOf(one, other) is not null && DelayOf(other, one) is not null;
+
+    /// <summary>Whether the instance is killed.</summary>
+    public bool IsSilent(MemberId member)
+    {
+        lock (_gate)
+        {
+            return _silent.Contains(member);
         }
     }
 
@@ -71,7 +87,7 @@ internal sealed class MemberLinks(int seed)
 
     public void Heal() => Change(_links.Clear);
 
-    public void Opened(LinkHandle connection)
+    public void Opened(ILinkConnection connection)
     {
         lock (_gate)
         {
@@ -79,7 +95,7 @@ internal sealed class MemberLinks(int seed)
         }
     }
 
-    public void Closed(LinkHandle connection)
+    public void Closed(ILinkConnection connection)
     {
         lock (_gate)
         {
@@ -90,10 +106,10 @@ internal sealed class MemberLinks(int seed)
     /// <summary>Closes the connections between two members; they may reconnect.</summary>
     public void Disconnect(MemberId one, MemberId other)
     {
-        LinkHandle[] ended;
+        ILinkConnection[] ended;
         lock (_gate)
         {
-            ended = [.. _connections.Where(connection => connection.IsBetween(one, other))];
+            ended = [.. _connections.Where(connection => connection.Ends == (one, other) || connection.Ends == (other, one))];
         }
 
         Array.ForEach(ended, static connection => connection.End());
