@@ -125,11 +125,6 @@ public sealed partial class EmbeddingPageSpec
         etcd.InitialCluster = string.Join(',', etcd.InitialCluster.Split(',').Zip(ports, static (member, port) => $"{member.Split("//")[0]}//127.0.0.1:{port}"));
     }
 
-    [LongFact]
-    [Trait("Speed", "Slow")]
-    public Task Test_of_the_test_kit_page_passes()
-        => TwiceAsync(new Samples.ChaosTest.BoxOfficeTest().Each_seat_is_sold_to_one_customer_whatever_happens_to_the_nodes);
-
     [Fact]
     public void No_other_page_has_code_that_is_not_run() => Assert.Equal(
         ["embedding.md", "hosting.md", "persistence.md", "remote.md", "testkit.md"],

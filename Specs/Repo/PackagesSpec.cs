@@ -1,5 +1,8 @@
 using System.Diagnostics;
 using System.IO.Compression;
+using System.Text.Json;
+using System.Xml.Linq;
+using ActorEtcd.Samples.BoxOffice;
 using ActorEtcd.Specs.Host.Server;
 using ActorEtcd.Specs.TestKit;
 using Xunit;
@@ -15,6 +18,9 @@ namespace ActorEtcd.Specs.Repo;
 public sealed class PackagesSpec(PackagesSpec.Feed feed) : IClassFixture<PackagesSpec.Feed>
 {
     private const string Version = "0.2.0-spec";
+    private const string InstallPage = "docs/embedding/embedding.md";
+
+    private static readonly TimeSpan SampleTimeout = TimeSpan.FromMinutes(4);
 
     [Fact]
     public void No_assembly_is_in_two_libraries_and_each_has_its_documentation()
@@ -46,45 +52,94 @@ public sealed class PackagesSpec(PackagesSpec.Feed feed) : IClassFixture<Package
         => Assert.Contains($"id=\"ActorEtcd\" version=\"[{Version}]\"", feed.DescriptionOf(package), StringComparison.Ordinal);
 
     [Fact]
-    public async Task New_project_with_the_package_works_follows_its_configuration_and_finds_its_data_again()
+    public void Minimum_versions_on_the_page_are_those_of_the_packages()
     {
-        var project = Path.Combine(feed.Path, "worker");
-        await feed.DotnetAsync("new", "console", "-o", project, "--no-restore");
-        await feed.DotnetAsync("add", project, "package", "ActorEtcd.Server", "--version", Version, "--no-restore");
-        CopySample("Worker", project);
-        await CompileSampleOfKitWithAsync(project);
-        await feed.DotnetAsync("build", project, "-o", Path.Combine(project, "out"), "--nologo");
+        var dependencies = new[] { "ActorEtcd", "ActorEtcd.Server", "ActorEtcd.TestKit" }
+            .SelectMany(package => XDocument.Parse(feed.DescriptionOf(package)).Descendants()).ToArray();
+        var framework = Assert.Single(dependencies.Select(static element => element.Attribute("targetFramework")?.Value).OfType<string>().Distinct());
+        var akka = dependencies
+            .Where(static element => element.Attribute("id")?.Value.StartsWith("Akka", StringComparison.Ordinal) == true)
+            .Max(static element => System.Version.Parse(element.Attribute("version")!.Value));
+        Assert.Contains(
+            $".NET {System.Version.Parse(framework["net".Length..]).Major} and Akka.NET {akka} or newer",
+            Repository.Read(InstallPage).ReplaceLineEndings(" "),
+            StringComparison.Ordinal);
+    }
 
-        var client = $"http://127.0.0.1:{FreePorts.Next()}";
-        int done;
-        await using (var first = StartWorker(project, client))
+    [LongFact]
+    [Trait("Speed", "Slow")]
+    public async Task Install_commands_of_the_pages_with_an_empty_package_cache_build()
+    {
+        // A home of its own, because the commands change the user's NuGet settings. It starts with this machine's package sources.
+        using var home = new TempDir();
+        var settings = Path.Combine(".nuget", "NuGet", "NuGet.Config");
+        var own = Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), settings);
+        Directory.CreateDirectory(Path.Combine(home.Path, Path.GetDirectoryName(settings)!));
+        if (File.Exists(own))
         {
-            await SaysAsync(first, "one: piece 1");
-            Assert.Equal("OK", (await Etcdctl.RunAsync(client, "put", "config/pace", "20")).Output.Trim());
-            await SaysAsync(first, "one: a piece every 20 ms");
-            await SaysAsync(first, "one: piece 5");
-            Assert.Equal(0, await first.EndAsync());
-            done = PiecesOf(first).Max();
+            File.Copy(own, Path.Combine(home.Path, settings));
         }
 
-        await using var second = StartWorker(project, client);
-        await SaysAsync(second, "one: a piece every 20 ms");
-        await Poll.UntilAsync("a piece", TimeSpan.FromSeconds(60), () => Task.FromResult(PiecesOf(second).Any()));
+        // Another spec packs a fresh clone; this one packs what is already built.
+        var clone = Directory.CreateDirectory(Path.Combine(home.Path, "clone")).FullName;
+        await feed.DotnetAsync("pack", Repository.Root, "-c", Feed.Configuration, "--no-build", "-o", Path.Combine(clone, "packages"));
+        var commands = CommandsOf(InstallPage, "dotnet pack");
+        Assert.Equal("dotnet pack -c Release -o packages", commands[0]);
+        string[] script = [.. commands.Skip(1), .. CommandsOf("docs/embedding/testkit.md", "dotnet new"), "dotnet build ../Shop", "dotnet build ../ChaosTests"];
+        var environment = new Dictionary<string, string>
+        {
+            ["HOME"] = home.Path,
+            ["DOTNET_CLI_HOME"] = home.Path,
+            ["NUGET_PACKAGES"] = Path.Combine(home.Path, "cache"),
+            ["NUGET_HTTP_CACHE_PATH"] = Path.Combine(home.Path, "http-cache"),
+            ["NUGET_FALLBACK_PACKAGES"] = string.Empty,
+            ["MSBUILDDISABLENODEREUSE"] = "1",
+        };
+        await using var run = ServerRun.Start(new ProcessStartInfo("sh"), ["-exc", string.Join('\n', script)], environment, clone);
+        Assert.True(await run.ExitCodeAsync(TimeSpan.FromMinutes(20)) == 0, run.Story());
+        Assert.All(["actoretcd", "actoretcd.testkit", "akka"], package => Assert.True(Directory.Exists(Path.Combine(home.Path, "cache", package)), package));
+    }
 
-        // The first process may have written one more and exited before reporting it.
-        Assert.InRange(PiecesOf(second).First(), done + 1, done + 2);
-        Assert.Equal(0, await second.EndAsync());
+    [Fact]
+    public async Task New_project_with_the_sample_works_follows_its_configuration_and_finds_its_data_again()
+    {
+        // One project holds the program and its test, which is only compiled here.
+        var project = Path.Combine(feed.Path, "sample");
+        await feed.DotnetAsync("new", "console", "-o", project, "--no-restore");
+        await AddSampleAsync(project, $"""<PackageReference Include="xunit" Version="{PinnedVersionOf("xunit")}" />""");
+        await feed.DotnetAsync("build", project, "-o", Path.Combine(project, "out"), "--nologo");
+
+        var port = ConsecutivePorts(4);
+        var client = $"http://127.0.0.1:{port}";
+        int sold;
+        await using (var first = StartSample(project, port))
+        {
+            await SoldAsync(first, "member-1", price: 20);
+            await Poll.UntilAsync("the new price", SampleTimeout, async () => (await Etcdctl.RunAsync(client, "put", "box-office/config/Price", "35")).Output.Trim() == "OK");
+            await SoldAsync(first, "client-1", price: 35);
+            await first.EndAsync();
+            sold = first.Output.Count(static line => line.Contains(": seat ", StringComparison.Ordinal));
+        }
+
+        await using var second = StartSample(project, port);
+        await SoldAsync(second, "member-1", price: 35);
+
+        // Each instance may have sold a ticket without printing it. Beyond those, the report is from the second run, and
+        // only the first has sold any at the old price.
+        var report = await ReportAsync(client, ticketsMin: sold + 3);
+        Assert.True(report.Revenue < 35 * report.Tickets, $"{report}");
+        await second.EndAsync();
     }
 
     [LongFact]
     [Trait("Speed", "Slow")]
     public async Task New_test_project_with_the_kit_injects_faults_into_an_application()
     {
-        var project = Path.Combine(feed.Path, "torment");
+        var project = Path.Combine(feed.Path, "chaos");
         await feed.DotnetAsync("new", "xunit", "-o", project, "--no-restore");
-        await feed.DotnetAsync("add", project, "package", "ActorEtcd.TestKit", "--version", Version, "--no-restore");
+        await AddSampleAsync(project, string.Empty);
         File.Delete(Path.Combine(project, "UnitTest1.cs"));
-        CopySample("ChaosTest", project);
+        File.Delete(Path.Combine(project, "Program.cs"));
         Assert.Contains("Passed!", await feed.DotnetAsync("test", project, "--nologo"), StringComparison.Ordinal);
     }
 
@@ -105,41 +160,65 @@ public sealed class PackagesSpec(PackagesSpec.Feed feed) : IClassFixture<Package
         await InstallAndServeAsync("tools-of-clone", $"{Version}.clone");
     }
 
-    /// <summary>The short form of <see cref="New_test_project_with_the_kit_injects_faults_into_an_application"/>, without a project of its own.</summary>
-    private static async Task CompileSampleOfKitWithAsync(string project)
+    /// <summary>The lines of the page's shell block that begins with the given command.</summary>
+    private static string[] CommandsOf(string page, string first) => [.. Repository.Lines(page)
+        .SkipWhile(line => !line.StartsWith(first, StringComparison.Ordinal))
+        .TakeWhile(static line => line != "```")];
+
+    private static string PinnedVersionOf(string package)
     {
-        CopySample("ChaosTest", project);
-        var file = Path.Combine(project, "worker.csproj");
-        var xunit = typeof(FactAttribute).Assembly.GetName().Version!.ToString(fieldCount: 3);
-        await File.WriteAllTextAsync(file, (await File.ReadAllTextAsync(file)).Replace(
+        var versions = XDocument.Parse(Repository.Read("Directory.Packages.props"));
+        return versions.Descendants("PackageVersion").Single(item => item.Attribute("Include")!.Value == package).Attribute("Version")!.Value
+            .Replace("$(AkkaVersion)", versions.Descendants("AkkaVersion").Single().Value, StringComparison.Ordinal);
+    }
+
+    private static async Task AddSampleAsync(string project, string references)
+    {
+        foreach (var file in Repository.Files("Host/Samples", ".cs"))
+        {
+            File.Copy(Path.Combine(Repository.Root, file), Path.Combine(project, Path.GetFileName(file)), overwrite: true);
+        }
+
+        var path = Directory.GetFiles(project, "*.csproj").Single();
+        await File.WriteAllTextAsync(path, (await File.ReadAllTextAsync(path)).Replace(
             "</Project>",
             $"""
             <ItemGroup>
+                <PackageReference Include="ActorEtcd.Server" Version="{Version}" />
                 <PackageReference Include="ActorEtcd.TestKit" Version="{Version}" />
-                <PackageReference Include="xunit" Version="{xunit}" />
+                <PackageReference Include="Akka.Cluster.Hosting" Version="{PinnedVersionOf("Akka.Cluster.Hosting")}" />
+                <PackageReference Include="Akka.Management" Version="{PinnedVersionOf("Akka.Management")}" />
+                {references}
               </ItemGroup>
             </Project>
             """,
             StringComparison.Ordinal));
     }
 
-    private static void CopySample(string name, string project)
+    /// <returns>The first of them.</returns>
+    private static int ConsecutivePorts(int count)
     {
-        foreach (var file in Repository.Files($"Host/Samples/{name}", ".cs"))
+        while (true)
         {
-            File.Copy(Path.Combine(Repository.Root, file), Path.Combine(project, Path.GetFileName(file)), overwrite: true);
+            int[] ports = [.. Enumerable.Range(0, count).Select(static _ => FreePorts.Next())];
+            if (ports.SequenceEqual(Enumerable.Range(ports[0], count)))
+            {
+                return ports[0];
+            }
         }
     }
 
-    private static ServerRun StartWorker(string project, string client) => ServerRun.Start(
-        new ProcessStartInfo("dotnet", [Path.Combine(project, "out", "worker.dll")]), [$"--clients={client}"], workingDirectory: project);
+    private static ServerRun StartSample(string project, int port) => ServerRun.Start(
+        new ProcessStartInfo("dotnet", [Path.Combine(project, "out", "sample.dll")]), ["--members=1", "--clients=1", $"--port={port}"], workingDirectory: project);
 
-    private static Task SaysAsync(ServerRun run, string line) => Poll.UntilAsync(
-        $"\"{line}\" of\n{run.Story()}", TimeSpan.FromSeconds(60), () => Task.FromResult(run.Output.Contains(line)));
+    private static Task SoldAsync(ServerRun run, string instance, int price) => Poll.UntilAsync($"a sale by {instance} for {price}", SampleTimeout, () =>
+        run.Output.Any(line => line.StartsWith($"{instance}: seat ", StringComparison.Ordinal) && line.EndsWith($" for {price}", StringComparison.Ordinal))
+            ? Task.FromResult(true)
+            : throw new InvalidOperationException(run.Story()));
 
-    private static IEnumerable<int> PiecesOf(ServerRun run) => run.Output
-        .Where(static line => line.StartsWith("one: piece ", StringComparison.Ordinal))
-        .Select(static line => int.Parse(line.Split(' ')[^1], System.Globalization.CultureInfo.InvariantCulture));
+    private static Task<Report> ReportAsync(string client, int ticketsMin) => Poll.UntilAsync("a report", SampleTimeout, async () =>
+        JsonSerializer.Deserialize<Report>((await Etcdctl.RunAsync(client, "get", Reporter.Key, "--print-value-only")).Output) is { } report
+            && report.Tickets >= ticketsMin ? report : null);
 
     private async Task InstallAndServeAsync(string folder, string version)
     {
@@ -156,13 +235,14 @@ public sealed class PackagesSpec(PackagesSpec.Feed feed) : IClassFixture<Package
     {
         private readonly TempDir _dir = new();
 
+        public static string Configuration => AppContext.BaseDirectory.TrimEnd('/').Split('/')[^2];
+
         public string Path => _dir.Path;
 
         public async Task InitializeAsync()
         {
-            var configuration = AppContext.BaseDirectory.TrimEnd('/').Split('/')[^2];
             var packages = System.IO.Path.Combine(Path, "feed");
-            await DotnetAsync("pack", Repository.Root, "-c", configuration, "--no-build", "-o", packages, $"-p:Version={Version}");
+            await DotnetAsync("pack", Repository.Root, "-c", Configuration, "--no-build", "-o", packages, $"-p:Version={Version}");
             await File.WriteAllTextAsync(
                 System.IO.Path.Combine(Path, "nuget.config"),
                 """<configuration><packageSources><add key="packed" value="feed" /></packageSources></configuration>""");

@@ -1,72 +1,110 @@
-// The test: customers buy while nodes are killed, cut off and slowed down. docs/embedding/testkit.md explains how to run it.
+// Customers buy tickets while instances are partitioned, killed and wiped. docs/embedding/sample.md explains how to run it.
+using System.Net;
+using System.Net.Sockets;
+using ActorEtcd.Samples.BoxOffice;
 using ActorEtcd.TestKit;
-using Akka.Actor;
-using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 using Xunit;
 
-namespace ActorEtcd.Specs.Samples.ChaosTest;
+namespace ActorEtcd.Samples.ChaosTest;
 
 public class BoxOfficeTest
 {
-    private const int Seats = 100;
-
-    private static readonly TimeSpan AskTimeout = TimeSpan.FromSeconds(2);
+    private const int NewPrice = 35;
 
     [Fact]
-    public async Task Each_seat_is_sold_to_one_customer_whatever_happens_to_the_nodes()
-    {
-        await using var cluster = await EtcdCluster.StartAsync(members: 3, seed: 42, akka => akka.WithBoxOffice());
-        var ann = BuyAllAsync(cluster, "Ann");
-        var ben = BuyAllAsync(cluster, "Ben");
+    public Task No_acknowledged_ticket_is_lost_and_there_are_never_two_reporters() => RunAsync(seed: 42, randomFaults: 2, FreePort);
 
-        while (!ann.IsCompleted || !ben.IsCompleted)
+    public static async Task RunAsync(int seed, int randomFaults, Func<int> freePort)
+    {
+        await using var cluster = await EtcdCluster.StartAsync(new EtcdClusterOptions
         {
-            var victim = cluster.Members[cluster.Random.Next(cluster.Members.Count)];
+            Members = 3,
+            Clients = 2,
+            IncludeRemoting = true,
+            Seed = seed,
+            ConfigureHost = (host, _) => host.AddBoxOffice(),
+            ConfigureAkka = (akka, instance) => akka.WithBoxOffice(instance.Name, freePort(), instances: 5),
+        });
+        var office = new Supervisor(cluster);
+        using var customers = new Customers(cluster);
+        var first = await office.NextReportAsync();
+
+        // The singleton's instance is cut off and keeps running, while an instance of the other kind is killed.
+        var reporter = cluster.Instances.Single(instance => instance.Name == first.Instance);
+        var killed = Pick(reporter.IsClientOnly ? cluster.Members : cluster.Clients);
+        cluster.Partition(reporter);
+        await killed.KillAsync();
+        await office.FailOverAsync(reporter, killed);
+
+        // The member among them returns with an empty disk.
+        await (reporter.IsClientOnly ? killed : reporter).WipeAsync();
+        await office.HealAsync();
+
+        await office.UntilAsync("the new price", async () =>
+            await cluster.Members[0].Etcd.PutAsync($"{BoxOfficeOptions.Prefix}Price", $"{NewPrice}") > 0);
+        await office.UntilAsync("every instance to see it", () => cluster.Instances.All(static instance =>
+            instance.Services.GetRequiredService<IOptionsMonitor<BoxOfficeOptions>>().CurrentValue.Price == NewPrice));
+
+        for (var round = 0; round < randomFaults; round++)
+        {
+            await InjectRandomFaultAsync();
+        }
+
+        await office.UntilAsync("a sale at the new price", () => customers.Tickets.Any(static ticket => ticket.Price == NewPrice));
+        var tickets = customers.FinishAsync();
+        await office.UntilAsync("the last orders", () => tickets.IsCompleted);
+
+        // Afterwards every show knows only what the store has kept.
+        await Task.WhenAll(cluster.Instances.Select(static instance => instance.KillAsync()));
+        foreach (var instance in cluster.Instances)
+        {
+            await instance.StartAsync();
+        }
+
+        var last = await office.NextReportAsync();
+        AssertNothingIsLost(await tickets, last);
+        AssertReportersTookTurns(await office.ReportsUntilAsync(last));
+
+        EtcdMember Pick(IReadOnlyList<EtcdMember> instances) => instances[cluster.Random.Next(instances.Count)];
+
+        async Task InjectRandomFaultAsync()
+        {
+            EtcdMember[] victims = cluster.Random.Next(2) == 0 ? [Pick(cluster.Instances)] : [Pick(cluster.Members), Pick(cluster.Clients)];
             switch (cluster.Random.Next(3))
             {
-                case 0: await victim.KillAsync(); break;
-                case 1: cluster.Partition(victim); break;
-                default: victim.SlowDisk(TimeSpan.FromMilliseconds(200)); break;
+                case 0: cluster.Partition(victims); break;
+                case 1: await Task.WhenAll(victims.Select(static victim => victim.KillAsync())); break;
+                default: await Task.WhenAll(victims.Select(static victim => victim.IsClientOnly ? victim.KillAsync() : victim.WipeAsync())); break;
             }
 
-            // The others elect a new leader, and then the killed member restarts.
-            await cluster.LeaderAsync();
-            cluster.Heal();
-            if (!victim.IsRunning)
-            {
-                await victim.RestartAsync();
-            }
+            await office.FailOverAsync(victims);
+            await office.HealAsync();
         }
-
-        Assert.Equal(await ann, await ben);
     }
 
-    // Returns the owner of each seat, as reported to this customer.
-    private static async Task<string[]> BuyAllAsync(EtcdCluster cluster, string customer)
+    private static void AssertNothingIsLost(Ticket[] acknowledged, Report report)
     {
-        var owners = new string[Seats];
-        for (var seat = 0; seat < Seats; seat++)
-        {
-            owners[seat] = await BuyAsync(cluster, new Buy(seat, customer));
-        }
-
-        return owners;
+        Assert.Equal((acknowledged.Length, acknowledged.Sum(static ticket => ticket.Price)), (report.Tickets, report.Revenue));
+        Assert.All(
+            acknowledged.GroupBy(static ticket => ticket.Show),
+            static show => Assert.Equal(Enumerable.Range(1, show.Count()), show.Select(static ticket => ticket.Seat).Order()));
     }
 
-    private static async Task<string> BuyAsync(EtcdCluster cluster, Buy buy)
+    // No reporter wrote after its successor had, and no two shared a lease.
+    private static void AssertReportersTookTurns(List<Report> reports)
     {
-        for (var node = buy.Seat; ; node++)
-        {
-            try
-            {
-                var office = cluster.Members[node % cluster.Members.Count].Services.GetRequiredService<IActorRegistry>().Get<BoxOffice>();
-                return await office.Ask<string>(buy, AskTimeout);
-            }
-            catch (Exception)
-            {
-                // That node is down, so try the next.
-            }
-        }
+        var tokens = reports.ConvertAll(static report => report.Token);
+        Assert.Equal(tokens.Order(), tokens);
+        Assert.True(tokens.Distinct().Count() >= 2, "the history spans a change of the reporter");
+        Assert.All(reports.GroupBy(static report => report.Token), static term => Assert.Single(term.DistinctBy(static report => report.Instance)));
+    }
+
+    private static int FreePort()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        return ((IPEndPoint)listener.LocalEndpoint).Port;
     }
 }

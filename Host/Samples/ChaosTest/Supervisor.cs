@@ -1,0 +1,138 @@
+using System.Diagnostics;
+using System.Text.Json;
+using ActorEtcd.Client;
+using ActorEtcd.Samples.BoxOffice;
+using ActorEtcd.TestKit;
+using Akka.Cluster;
+using Xunit;
+
+namespace ActorEtcd.Samples.ChaosTest;
+
+/// <summary>
+/// Waits for the application. Meanwhile it checks that at most one instance holds the singleton's lease, and restarts downed instances as
+/// an orchestrator would: on a busy machine the failure detector may down a healthy one.
+/// </summary>
+internal sealed class Supervisor(EtcdCluster cluster)
+{
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan AttemptTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(4);
+
+    /// <summary>The instances that the current fault has hit; they are left alone.</summary>
+    private EtcdMember[] _victims = [];
+
+    private IEnumerable<EtcdMember> Others => cluster.Instances.Except(_victims);
+
+    /// <summary>Waits until the other instances have taken over the singleton and all shows.</summary>
+    public async Task FailOverAsync(params EtcdMember[] victims)
+    {
+        _victims = victims;
+
+        // If the failure detector has downed the others too, they form a new Akka cluster only together with the victims.
+        await NextReportAsync(giveUp: () => !Others.Any(static instance => CountUp(instance) > 0));
+    }
+
+    /// <summary>Ends the fault, and waits until the victims are back in the Akka cluster and in the store.</summary>
+    public async Task HealAsync()
+    {
+        _victims = [];
+        cluster.Heal();
+        await UntilAsync("all instances to be up", () => cluster.Instances.All(instance => CountUp(instance) == cluster.Instances.Count));
+        await UntilAsync("all instances to read", async () => (await Task.WhenAll(cluster.Instances.Select(ReadReportAsync))).All(static report => report is not null));
+    }
+
+    /// <summary>Waits for a report that was begun after this call, which takes a singleton and a response from every show.</summary>
+    public async Task<Report> NextReportAsync() => Parse((await NextReportAsync(giveUp: static () => false))!);
+
+    /// <summary>All reports in the order in which they were stored, up to the first that equals the given one.</summary>
+    public async Task<List<Report>> ReportsUntilAsync(Report last)
+    {
+        List<Report> reports = [];
+        await UntilAsync("the history of the reports", async () =>
+        {
+            using var deadline = new CancellationTokenSource(AttemptTimeout);
+            List<Report> read = [];
+            await foreach (var change in cluster.Members[0].Etcd.WatchAsync(Reporter.Key, new EtcdWatchOptions { FromRevision = 1 }, deadline.Token))
+            {
+                read.Add(Parse(change.Entry));
+                if (read[^1] == last)
+                {
+                    reports = read;
+                    return true;
+                }
+            }
+
+            return false;
+        });
+        return reports;
+    }
+
+    public Task UntilAsync(string what, Func<bool> condition) => UntilAsync(what, () => Task.FromResult(condition()));
+
+    public async Task UntilAsync(string what, Func<Task<bool>> condition)
+    {
+        var waited = Stopwatch.StartNew();
+        Exception? failure = null;
+        while (waited.Elapsed < Timeout)
+        {
+            AssertAtMostOneLeaseHolder();
+            foreach (var instance in Others)
+            {
+                await instance.StartAsync();
+            }
+
+            try
+            {
+                if (await condition().WaitAsync(AttemptTimeout))
+                {
+                    return;
+                }
+            }
+            catch (Exception unavailable)
+            {
+                failure = unavailable;
+            }
+
+            await Task.Delay(Pause);
+        }
+
+        var views = cluster.Instances.Select(static instance => $"{instance} sees {CountUp(instance)} up");
+        throw new TimeoutException($"waited {Timeout} for {what}; {string.Join(", ", views)}", failure);
+    }
+
+    private static Report Parse(EtcdEntry entry) => JsonSerializer.Deserialize<Report>(entry.ToString())!;
+
+    private static Task<EtcdEntry?> ReadReportAsync(EtcdMember instance) => instance.Etcd.GetAsync(Reporter.Key);
+
+    private static int CountUp(EtcdMember instance) => instance.IsRunning && Cluster.Get(instance.System).State is var state
+        ? state.Members.Except(state.Unreachable).Count(static member => member.Status == MemberStatus.Up)
+        : 0;
+
+    private async Task<EtcdEntry?> NextReportAsync(Func<bool> giveUp)
+    {
+        EtcdEntry? report = null;
+        long? before = null;
+        await UntilAsync("a new report", async () =>
+        {
+            if (giveUp())
+            {
+                return true;
+            }
+
+            // The next report may have been begun already.
+            var read = await ReadReportAsync(Others.First());
+            before ??= read?.Version ?? 0;
+            return read?.Version >= before + 2 && (report = read) is not null;
+        });
+        return report;
+    }
+
+    // A token that is seen in both passes was held at the moment between them, however long this thread is paused.
+    private void AssertAtMostOneLeaseHolder()
+    {
+        EtcdLease[] leases = [.. cluster.Instances.Where(static instance => CountUp(instance) > 0).Select(static instance => Reporter.LeaseOf(instance.System))];
+        var first = Array.ConvertAll(leases, static lease => lease.FencingRevision);
+        var held = leases.Where((lease, index) => first[index] is { } token && lease.FencingRevision == token).ToArray();
+        Assert.True(held.Length <= 1, $"two reporters: {string.Join(", ", held.Select(static lease => lease.Settings.OwnerName))}");
+    }
+}
