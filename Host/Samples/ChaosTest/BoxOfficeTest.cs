@@ -16,7 +16,7 @@ public class BoxOfficeTest
     [Fact]
     public Task No_acknowledged_ticket_is_lost_and_there_are_never_two_reporters() => RunAsync(seed: 42, randomFaults: 2, FreePort);
 
-    public static async Task RunAsync(int seed, int randomFaults, Func<int> freePort)
+    internal static async Task RunAsync(int seed, int randomFaults, Func<int> freePort)
     {
         await using var cluster = await EtcdCluster.StartAsync(new EtcdClusterOptions
         {
