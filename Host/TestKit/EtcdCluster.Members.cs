@@ -107,7 +107,7 @@ public sealed partial class EtcdCluster
 
     private static string NameOf(int number) => $"member-{number}";
 
-    private string UrlOf(int number) => $"unix://{_data.FullName}/{number}.sock";
+    private string UrlOf(int number) => _urls.Of(Path.Combine(_data.FullName, $"{number}.sock"));
 
     private string NameAndUrlOf(int number) => $"{NameOf(number)}={UrlOf(number)}";
 

@@ -35,6 +35,7 @@ public sealed partial class EtcdCluster : IAsyncDisposable
 
     private readonly DirectoryInfo _data = Directory.CreateTempSubdirectory("etcd-cluster-");
     private readonly EtcdClusterOptions _options;
+    private readonly MemberUrls _urls = new();
     private readonly MemberLinks _links;
 
     private EtcdCluster(EtcdClusterOptions options)

@@ -26,7 +26,7 @@ run_under_wine() {
     DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends wine wine64 >/dev/null
   fi
 
-  local program=$root/.cache/win-x64 specs
+  local program=$root/.cache/win-x64 excluded group failed=
   rm -rf "$program"
   dotnet build Specs -c Release --nologo -v quiet -p:RunAnalyzers=false
   dotnet publish Host -c Release -r win-x64 --nologo -v quiet -p:RunAnalyzers=false -o "$program"
@@ -41,9 +41,18 @@ run_under_wine() {
 
   # Wine needs its mscoree to load managed assemblies. Its debugger would keep a crashed program waiting.
   export WINEDLLOVERRIDES='mshtml,winemenubuilder.exe,winedbg.exe=' DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=1
-  mapfile -t specs < <(patterns Specs/Portable/specs.txt Specs/Portable/not-under-wine.txt)
-  DOTNET_STARTUP_HOOKS=$(winepath --windows Specs/bin/Release/net10.0/ActorEtcd.Specs.dll) \
-    timeout 1800 wine "$program/actor-etcd.exe" "${specs[@]}" </dev/null 2>&1 | cat
+  DOTNET_STARTUP_HOOKS=$(winepath --windows Specs/bin/Release/net10.0/ActorEtcd.Specs.dll)
+  export DOTNET_STARTUP_HOOKS
+
+  # One process for each group: Wine can lose a thread to a stack overflow after a spec has failed, and the run then hangs.
+  mapfile -t excluded < <(patterns Specs/Portable/specs.txt Specs/Portable/not-under-wine.txt | grep '^!')
+  for group in $(patterns Specs/Portable/specs.txt | grep -v '^!'); do
+    timeout 350 wine "$program/actor-etcd.exe" "$group" "${excluded[@]}" </dev/null 2>&1 | cat || failed+=" $group"
+  done
+  if [ -n "$failed" ]; then
+    echo "run.sh: failed under Wine:$failed" >&2
+    exit 1
+  fi
 }
 
 case "${1:-both}" in
