@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using ActorEtcd.Persistence.Transport;
 
 namespace ActorEtcd.TestKit;
 
@@ -11,11 +12,11 @@ internal sealed class ClientRelay : IDisposable
     private readonly MemberLinks _links;
     private readonly MemberId _client;
     private readonly MemberId _member;
-    private readonly UnixDomainSocketEndPoint _target;
+    private readonly EndPoint _target;
 
-    public ClientRelay(MemberLinks links, MemberId client, MemberId member, string socketPath)
+    public ClientRelay(MemberLinks links, MemberId client, MemberId member, string memberUrl)
     {
-        (_links, _client, _member, _target) = (links, client, member, new UnixDomainSocketEndPoint(socketPath));
+        (_links, _client, _member, _target) = (links, client, member, PeerUrl.Parse(memberUrl)!.Value.Resolve().Single());
         _listener.Start();
         Url = $"http://{_listener.LocalEndpoint}";
         _ = AcceptAsync(_stopping.Token);
@@ -49,7 +50,7 @@ internal sealed class ClientRelay : IDisposable
     private async Task ServeAsync(Socket accepted, CancellationToken stopping)
     {
         using var client = accepted;
-        using var member = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        using var member = new Socket(_target.AddressFamily, SocketType.Stream, ProtocolType.Unspecified);
         var connection = new Connection((_client, _member));
         using var stop = stopping.Register(connection.End);
         using var ended = new CancellationTokenSource();

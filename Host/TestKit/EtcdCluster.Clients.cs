@@ -32,7 +32,7 @@ public sealed partial class EtcdCluster
         return client;
     }
 
-    private string ClientSocketOf(int number) => Path.Combine(_data.FullName, $"{number}-clients.sock");
+    private string ClientUrlOf(int number) => _urls.Of(Path.Combine(_data.FullName, $"{number}-clients.sock"));
 
     private EtcdMember NewClient()
     {
@@ -43,7 +43,7 @@ public sealed partial class EtcdCluster
             var id = ClusterIdentity.MemberId([name], Token);
             var client = new EtcdMember(name, node: null, number, id, _options.Seed, _links, _options)
             {
-                OpenRelays = () => [.. Members.Select(member => new ClientRelay(_links, id, member.Id, ClientSocketOf(member.Number)))],
+                OpenRelays = () => [.. Members.Select(member => new ClientRelay(_links, id, member.Id, ClientUrlOf(member.Number)))],
             };
             Clients = [.. Clients, client];
             return client;

@@ -122,7 +122,7 @@ public sealed partial class EtcdCluster
             InitialCluster = initialCluster,
             JoinsExistingCluster = joins,
             InitialClusterToken = Token,
-            ClientUrls = _options.HasClientListeners ? $"unix://{ClientSocketOf(number)}" : null,
+            ClientUrls = _options.HasClientListeners ? ClientUrlOf(number) : null,
         },
         number,
         IdOf(number),

@@ -44,7 +44,7 @@ run_under_wine() {
   DOTNET_STARTUP_HOOKS=$(winepath --windows Specs/bin/Release/net10.0/ActorEtcd.Specs.dll)
   export DOTNET_STARTUP_HOOKS
 
-  # One process for each group: Wine can lose a thread to a stack overflow after a spec has failed, and the run then hangs.
+  # One process for each group: Wine can lose a thread to a stack overflow after an exception in a spec, and the run then hangs.
   mapfile -t excluded < <(patterns Specs/Portable/specs.txt Specs/Portable/not-under-wine.txt | grep '^!')
   for group in $(patterns Specs/Portable/specs.txt | grep -v '^!'); do
     timeout 350 wine "$program/actor-etcd.exe" "$group" "${excluded[@]}" </dev/null 2>&1 | cat || failed+=" $group"
