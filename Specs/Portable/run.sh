@@ -47,6 +47,7 @@ run_under_wine() {
   # One process for each group: Wine can lose a thread to a stack overflow after an exception in a spec, and the run then hangs.
   mapfile -t excluded < <(patterns Specs/Portable/specs.txt Specs/Portable/not-under-wine.txt | grep '^!')
   for group in $(patterns Specs/Portable/specs.txt | grep -v '^!'); do
+    [[ " ${excluded[*]} " != *" !$group "* ]] || continue
     timeout 350 wine "$program/actor-etcd.exe" "$group" "${excluded[@]}" </dev/null 2>&1 | cat || failed+=" $group"
   done
   if [ -n "$failed" ]; then
