@@ -42,7 +42,7 @@ internal static class SpecRunner
         $"{spec.TestMethod.TestClass.Class.Name}.{spec.TestMethod.Method.Name}".Contains(pattern.TrimStart('!'), StringComparison.Ordinal);
 
     /// <summary>xunit delivers messages one at a time.</summary>
-    private sealed class Sink : LongLivedMarshalByRefObject, IMessageSink, IDisposable
+    private sealed class Sink : Xunit.LongLivedMarshalByRefObject, IMessageSink, IDisposable
     {
         public SemaphoreSlim Finished { get; } = new(0);
 
