@@ -100,7 +100,7 @@ public sealed partial class EtcdNode
         var requester = await IdentifyAsync(credentials).ConfigureAwait(false);
         Refuse(AuthGuard.CheckRead(Auth, requester, request));
         var allowed = read(this, request);
-        Refuse(IsStale(requester) ? EtcdError.AuthOldRevision : EtcdError.None);
+        Refuse(!IsStale(requester) ? EtcdError.None : requester is { Revision: > 0 } ? EtcdError.AuthOldRevision : EtcdError.UserEmpty);
         return allowed;
     }
 

@@ -33,7 +33,7 @@ public sealed class EtcdServer : IAsyncDisposable
 
     /// <summary>
     /// Completes when the member stops on its own, with the exit code of a standalone server: 0 after its removal from the cluster, 1
-    /// after a failure. The log has the reason. Dispose the server then.
+    /// after a failure. The log has the reason. Dispose the server then. Disposal itself completes it with 0.
     /// </summary>
     public Task<int> ExitCode => _exit.Code;
 
@@ -88,6 +88,10 @@ public sealed class EtcdServer : IAsyncDisposable
         _isDisposed = true;
         await (_system?.Terminate() ?? Task.CompletedTask);
         await _member.DisposeAsync();
+        if (!_ownsProcess)
+        {
+            _exit.TrySet(0);
+        }
     }
 
     private static async Task<EtcdServer> StartAsync(ServerOptions options, LogWriter log, ServerExit exit, bool ownsProcess)

@@ -262,6 +262,8 @@ public sealed class HostingPageSpec : IDisposable
         Assert.Equal(1, await other.ExitCode.WaitAsync(Application.Patience));
         Assert.Contains(otherLog.Lines, static line => line.Level == LogLevel.Critical);
         await server.StopAsync();
+        await server.DisposeAsync();
+        Assert.Equal(0, await server.ExitCode.WaitAsync(Application.Patience));
     }
 
     [Theory]

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.GrpcClient;
 using Google.Protobuf;
@@ -15,6 +16,7 @@ internal sealed partial class ClusterClient
 
     /// <summary>Calls in progress that cannot be repeated. Their connection stays open for them after a failover.</summary>
     private readonly ConcurrentDictionary<Task, GrpcChannel> _writes = new();
+    private readonly ConditionalWeakTable<GrpcChannel, CancellationTokenSource> _abandoned = [];
     private Task _authenticating = Task.CompletedTask;
     private volatile bool _needsToken;
     private volatile bool _isUnreachable;
@@ -94,6 +96,9 @@ internal sealed partial class ClusterClient
         && (error.EndsWith(InvalidToken, StringComparison.Ordinal)
             || error.EndsWith("etcdserver: revision of auth store is old", StringComparison.Ordinal)
             || error.EndsWith("etcdserver: user name is empty", StringComparison.Ordinal));
+
+    /// <summary>Cancelled when the client has failed over, and keeps the connection only for its writes. Streams should leave it.</summary>
+    public CancellationToken AbandonmentOf(GrpcChannel channel) => _abandoned.GetOrAdd(channel, static _ => new()).Token;
 
     private static bool IsRejectedForNow(string error)
         => error is "etcdserver: no leader" or "etcdserver: too many requests" or "etcdserver: rpc not supported for learner"
@@ -178,6 +183,7 @@ internal sealed partial class ClusterClient
     {
         if (!_writes.IsEmpty)
         {
+            await _abandoned.GetOrAdd(channel, static _ => new()).CancelAsync().ConfigureAwait(false);
             await Task.WhenAll(_writes.Where(write => write.Value == channel).Select(static write => write.Key))
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }

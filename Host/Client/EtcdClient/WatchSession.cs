@@ -91,12 +91,17 @@ internal sealed class WatchSession : IDisposable
 
         async Task<bool> StreamAsync(GrpcChannel channel, IReadOnlyList<KeyValuePair<string, string>>? metadata)
         {
-            await using var call = channel.Duplex(EtcdMethods.Watch, cancellationToken: cancel, metadata: metadata);
+            using var leave = CancellationTokenSource.CreateLinkedTokenSource(cancel, _client.AbandonmentOf(channel));
+            await using var call = channel.Duplex(EtcdMethods.Watch, cancellationToken: leave.Token, metadata: metadata);
             try
             {
                 await BeginAsync(call).ConfigureAwait(false);
-                await ReadAsync(call, cancel).ConfigureAwait(false);
+                await ReadAsync(call, leave.Token).ConfigureAwait(false);
                 return true;
+            }
+            catch (OperationCanceledException) when (leave.IsCancellationRequested && !cancel.IsCancellationRequested)
+            {
+                throw new GrpcCallException(StatusCode.Unavailable, "the client has moved to another endpoint");
             }
             finally
             {

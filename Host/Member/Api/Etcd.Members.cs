@@ -20,7 +20,7 @@ public sealed partial class Etcd
         => DirectStore.Telemetry.RunAsync<ImmutableArray<Member>>("member_list", () => new(Backend.MembersAsync(cancellationToken))).AsTask();
 
     /// <summary>Adds a member to the cluster. Repeating the call for the same member changes nothing.</summary>
-    /// <remarks>A voter counts towards the quorum at once: a cluster of one is unavailable until the second has started.</remarks>
+    /// <remarks>A voter counts towards the quorum at once, so it is refused in a cluster of one, and while another voter has never started.</remarks>
     /// <param name="name">The name that the member will start with.</param>
     /// <param name="peerUrl">Where the other members reach it, such as <c>http://10.0.0.4:2380</c>.</param>
     /// <param name="asLearner">Adds it without a vote, to be promoted later; see <see cref="EtcdOptions.AutoPromoteLearners"/>.</param>
@@ -53,6 +53,7 @@ public sealed partial class Etcd
             return added is { Name.Length: > 0 } && added.Name != name ? throw new EtcdException(EtcdError.PeerURLExist)
                 : members.Any(member => member.Name == name && member.Id != added?.Id) ? throw new EtcdException(EtcdError.MemberExist)
                 : added is not null ? members
+                : !asLearner && RiskOfVoter(members) is { } risk ? throw new EtcdException(EtcdError.MemberNotEnoughStarted, risk)
                 : await Backend.AddMemberAsync(url, asLearner, cancellationToken).ConfigureAwait(false);
         }
 
@@ -64,7 +65,9 @@ public sealed partial class Etcd
     /// <param name="member">Its name, its peer URL, or its ID in hexadecimal.</param>
     /// <param name="cancellationToken">Cancels the wait. The member may still be removed.</param>
     /// <returns>True if it was removed; false if the cluster has no such member.</returns>
-    /// <exception cref="ArgumentException">The argument is empty, or matches several members.</exception>
+    /// <exception cref="ArgumentException">
+    /// The argument is empty, matches several members, or is a name that may belong to a member that has never started.
+    /// </exception>
     /// <exception cref="EtcdException">
     /// <see cref="EtcdError.MemberNotEnoughStarted"/> or <see cref="EtcdError.Unhealthy"/>: the change would endanger the quorum.
     /// After a timeout the outcome is unknown; call again.
@@ -94,6 +97,12 @@ public sealed partial class Etcd
                 throw new ArgumentException("Several members have this name; pass the peer URL.", nameof(member));
             }
 
+            if (matches is [] && found is null && PeerUrl.Parse(member) is null && members.FirstOrDefault(static one => one.Name.Length == 0) is { } unnamed)
+            {
+                throw new ArgumentException(
+                    $"No member has this name. The one at {unnamed.PeerUrls[0]} has never started and has none yet; pass its peer URL.", nameof(member));
+            }
+
             if (matches is [var match])
             {
                 found = match.Id;
@@ -103,6 +112,15 @@ public sealed partial class Etcd
             return found is not null;
         }
     }
+
+    // The servers allow both cases, in which a wrong URL costs the quorum now or at the next failure.
+    private static string? RiskOfVoter(ImmutableArray<Member> members) => members.Where(static member => !member.IsLearner).ToArray() switch
+    {
+        [_] => "a cluster of one would be unavailable until the new voter runs; add it as a learner, and promote it when it has caught up",
+        var voters when Array.Find(voters, static voter => voter.Name.Length == 0) is { } unstarted
+            => $"the voter at {unstarted.PeerUrls[0]} has never started; start it or remove it first",
+        _ => null,
+    };
 
     // Each attempt starts from the member list, so it is safe after an unknown outcome.
     private ValueTask<T> ReconfigureAsync<T>(string operation, Func<ImmutableArray<Member>, Task<T>> change, CancellationToken cancellationToken)

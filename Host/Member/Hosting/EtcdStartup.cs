@@ -20,7 +20,8 @@ internal static class EtcdStartup
 
     private static async Task StartAsync(ActorSystem system, IActorRegistry registry, IDependencyResolver services)
     {
-        CheckKeys(system.Settings.Config);
+        CheckKeys(system.Settings.Config, "akka.etcd");
+        CheckKeys(system.Settings.Config, "akka.etcd.remote");
         CheckNode(system);
         CheckLease(system.Settings.Config);
         foreach (var provider in ProvidersOf(services.GetService<IConfiguration>()))
@@ -30,14 +31,14 @@ internal static class EtcdStartup
     }
 
     // A misspelled key would leave its setting at the default. Sections are not checked: applications define their own for leases.
-    private static void CheckKeys(Config config)
+    private static void CheckKeys(Config config, string section)
     {
-        var known = EtcdConfig.Default().GetConfig("akka.etcd");
-        foreach (var (key, value) in config.GetConfig("akka.etcd").AsEnumerable())
+        var known = EtcdConfig.Default().GetConfig(section);
+        foreach (var (key, value) in config.GetConfig(section).AsEnumerable())
         {
             if (!value.IsObject() && known.Root.GetChildObject(key) is null && !FormerKeys.Contains(key))
             {
-                throw new ConfigurationException($"akka.etcd.{key} is not a setting; reference.conf lists them");
+                throw new ConfigurationException($"{section}.{key} is not a setting; reference.conf lists them");
             }
         }
     }

@@ -69,6 +69,15 @@ public sealed class EtcdNodeAuthSpec : LongTimeoutTestKit
     }
 
     [Fact]
+    public async Task Anonymous_transaction_without_operations_is_refused_for_its_missing_user()
+    {
+        Enable();
+        var txn = _edge.Node.TxnAsync(new TxnRequest([], [], []));
+        ExpectMsg<AwaitRead>().Read.TryComplete(true);
+        await RefusedAsync(EtcdError.UserEmpty, txn);
+    }
+
+    [Fact]
     public async Task Common_name_of_a_verified_client_is_its_user()
     {
         Enable();

@@ -288,6 +288,7 @@ public abstract class EtcdContract(ContractStore store) : IAsyncLifetime
         var self = Assert.Single(await Etcd.MembersAsync());
         var url = $"http://127.0.0.1:{FreePorts.Next()}";
 
+        await RefusedAsync(EtcdError.MemberNotEnoughStarted, () => Etcd.AddMemberAsync("new", url));
         var cluster = await Etcd.AddMemberAsync("new", url, asLearner: true);
 
         Assert.Equal([$"default={self.PeerUrls[0]}", $"new={url}"], cluster.Split(',').Order(StringComparer.Ordinal));
@@ -297,6 +298,7 @@ public abstract class EtcdContract(ContractStore store) : IAsyncLifetime
         await RefusedAsync(EtcdError.MemberExist, () => Etcd.AddMemberAsync(self.Name, url));
         await Assert.ThrowsAsync<ArgumentException>(() => Etcd.AddMemberAsync("other", "127.0.0.1:2380"));
         await Assert.ThrowsAsync<ArgumentException>(() => Etcd.AddMemberAsync("a=b", url));
+        Assert.Contains(url, (await Assert.ThrowsAsync<ArgumentException>(() => Etcd.RemoveMemberAsync("new"))).Message, StringComparison.Ordinal);
         Assert.True(await Etcd.RemoveMemberAsync(url));
         Assert.False(await Etcd.RemoveMemberAsync(url));
         await RefusedAsync(EtcdError.MemberNotEnoughStarted, () => Etcd.RemoveMemberAsync(self.Name));

@@ -1,3 +1,4 @@
+using System.Threading.Channels;
 using ActorEtcd.Client;
 using ActorEtcd.Host.EtcdClient;
 using ActorEtcd.Host.GrpcClient;
@@ -143,6 +144,37 @@ public abstract class RemoteOutage(ContractStore.Remote store) : IAsyncLifetime
         proxy.Heal();
 
         Assert.True((await write).Header.Revision > first.Header.Revision);
+    }
+
+    [Fact]
+    public async Task Watch_leaves_a_silent_member_while_a_write_still_waits_for_it()
+    {
+        using var proxy = NewProxy();
+        await using var client = ClusterClient.Create(new ClusterClientOptions
+        {
+            Endpoints = [ClientEndpoint.Parse(UrlOf(proxy)), ClientEndpoint.Parse(Direct)],
+            DialTimeout = Timeout,
+            KeepAliveTimeout = Timeout,
+        });
+        var events = Channel.CreateUnbounded<Rpc.WatchResponse>();
+        using var stop = new CancellationTokenSource(Timeout);
+        using var session = new WatchSession(client);
+        var create = new Rpc.WatchCreateRequest { Key = ByteString.CopyFromUtf8("a"), StartRevision = await Other.PutAsync("a", "1") };
+        await session.AddAsync(create, response => events.Writer.WriteAsync(response).AsTask());
+        var watching = session.RunAsync(stop.Token);
+        await events.Reader.ReadAsync(stop.Token);
+        proxy.Freeze();
+        var write = client.RetryWithinAsync(EtcdMethods.Put, new Rpc.PutRequest { Key = ByteString.CopyFromUtf8("b") }, isIdempotent: false, Timeout, stop.Token);
+
+        await Assert.ThrowsAsync<ClientRpcException>(() => new RemoteStore(client).RenewAsync(new LeaseId(1), TimeSpan.FromMilliseconds(20), stop.Token));
+        var revision = await Other.PutAsync("a", "2");
+
+        Assert.Equal(revision, Assert.Single((await events.Reader.ReadAsync(stop.Token)).Events).Kv.ModRevision);
+        Assert.False(write.IsCompleted);
+        proxy.Heal();
+        await write;
+        await stop.CancelAsync();
+        await watching;
     }
 
     [Fact]

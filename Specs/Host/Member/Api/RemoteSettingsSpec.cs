@@ -119,7 +119,7 @@ public sealed class RemoteSettingsSpec
         using var data = new TempDir();
         await using var application = Application.Start(data);
 
-        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => application.Etcd.AddMemberAsync("b", $"http://127.0.0.1:{FreePorts.Next()}"));
+        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => application.Etcd.AddMemberAsync("b", $"http://127.0.0.1:{FreePorts.Next()}", asLearner: true));
 
         Assert.Contains("akka.etcd.initial-cluster", refusal.Message, StringComparison.Ordinal);
         Assert.Single(await application.Etcd.MembersAsync());

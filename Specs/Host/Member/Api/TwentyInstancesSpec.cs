@@ -39,6 +39,7 @@ public sealed class TwentyInstancesSpec : IAsyncLifetime, IDisposable
             cluster = await etcd.AddMemberAsync("d", peerUrl);
             return true;
         });
+        await EtcdContract.RefusedAsync(EtcdError.MemberNotEnoughStarted, () => etcd.AddMemberAsync("e", $"http://127.0.0.1:{FreePorts.Next()}"));
         _instances.Add(await StartAsync("d", cluster, joins: true));
         await _instances[^1].Etcd.Node.WaitAsync(Timeout);
 

@@ -14,6 +14,7 @@ public sealed class HostingOptionsSpec
     [Theory]
     [InlineData("akka.etcd.election-timeout = 200ms", "election-timeout")]
     [InlineData("akka.etcd.initial-clustr = x", "akka.etcd.initial-clustr is not a setting")]
+    [InlineData("akka.etcd.remote.cafile = x", "akka.etcd.remote.cafile is not a setting")]
     [InlineData("akka.etcd.quota-bytes = plenty", "akka.etcd.quota-bytes")]
     [InlineData("akka.etcd.security.cert-fiel = x", "cert-fiel")]
     [InlineData("akka.etcd.coordination.heartbeat-timeout = 10s", "akka.etcd.coordination.heartbeat-interval")]
