@@ -99,6 +99,13 @@ internal sealed class EventWriter
 
     private async Task CommitAsync(List<Append> group)
     {
+        var hasTags = group.Exists(static append => append.HasTags);
+        if (hasTags && TagOffsets.BucketAfter(_store.Revision) > _bucket + 1)
+        {
+            // After a restore has bumped the revision, offsets in the old bucket would lie below those that readers have saved.
+            _bucket = TagOffsets.BucketAfter((await SendAsync(_store.Transaction().ThenPut(_store.Keys.TagClock, Bytes.Empty)).ConfigureAwait(false)).Revision);
+        }
+
         var position = 0L;
         var transaction = _store.Transaction();
         foreach (var append in group)
@@ -106,9 +113,8 @@ internal sealed class EventWriter
             transaction = transaction.Then(append.ToRequest(_bucket, ref position));
         }
 
-        var hasTags = group.Exists(static append => append.HasTags);
-        var timeout = TimeSpan.FromMilliseconds(Math.Max(1, group[0].Deadline - Environment.TickCount64));
-        var result = await _store.CommitAsync(hasTags ? InBucket(transaction) : transaction, timeout, CancellationToken.None).ConfigureAwait(false);
+        // etcd's quota ignores nested transactions. It counts this put, which never runs.
+        var result = await SendAsync(hasTags ? InBucket(transaction) : transaction.ElsePut(_store.Keys.TagClock, Bytes.Empty)).ConfigureAwait(false);
         if (hasTags)
         {
             _bucket = TagOffsets.BucketAfter(result.Succeeded ? result.Revision : result.Entries.FirstOrDefault()?.ModRevision ?? 0);
@@ -125,6 +131,9 @@ internal sealed class EventWriter
                 group[index].Fail(corrupt);
             }
         }
+
+        Task<EtcdTransactionResult> SendAsync(EtcdTransaction request)
+            => _store.CommitAsync(request, TimeSpan.FromMilliseconds(Math.Max(1, group[0].Deadline - Environment.TickCount64)), CancellationToken.None);
     }
 
     private EtcdTransaction InBucket(EtcdTransaction transaction)

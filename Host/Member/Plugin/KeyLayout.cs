@@ -40,7 +40,7 @@ internal sealed class KeyLayout(string prefix)
     /// <summary>Escapes UTF-16 code units, because UTF-8 would map all lone surrogates to one character.</summary>
     public static string Escape(string text)
     {
-        var escaped = new StringBuilder(text.Length);
+        var escaped = new StringBuilder(text?.Length ?? throw new ArgumentNullException(nameof(text), "A tag or persistence id is null."));
         foreach (var unit in text)
         {
             _ = char.IsAsciiLetterOrDigit(unit) || unit is '-' or '_' or '.'

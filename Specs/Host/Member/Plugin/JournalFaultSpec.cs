@@ -194,6 +194,27 @@ public sealed class JournalFaultSpec : IClassFixture<EmbeddedFixture>
     }
 
     [Fact]
+    public async Task Offset_that_was_saved_before_a_restore_lies_below_the_events_after_it()
+    {
+        // Another prefix stands for the history that the restore loses, and other traffic for the bump of the revision.
+        var lost = new FaultyStore(_fixture.System, FaultyStore.NewSettings());
+        await _here.WriteAsync(Atomic("p", 1, Tag("restored", "t")));
+        await BumpAsync();
+        await lost.RecoverAsync("p");
+        await lost.WriteAsync(Atomic("p", 1, Tag("lost", "t")));
+        await lost.WriteAsync(Atomic("p", 2, Tag("lost", "t")));
+        var saved = await new EventQueries(lost, isLive: false).ByTagAsync("t", after: 0).LastAsync();
+        await BumpAsync();
+
+        await _here.RecoverAsync("p");
+        await _here.WriteAsync(Atomic("p", 2, Tag("new", "t")));
+
+        Assert.Equal(["new"], (await TaggedAsync("t", saved.Offset)).Select(_there.Text));
+
+        Task BumpAsync() => Task.WhenAll(Enumerable.Range(0, 3 * (int)TagOffsets.BucketRevisions).Select(_ => Etcd.Get(_fixture.System).PutAsync("other", "")));
+    }
+
+    [Fact]
     public async Task Tag_query_beside_concurrent_writers_sees_every_event_in_one_order()
     {
         var live = new EventQueries(_here, isLive: true).ByTagAsync("t", after: 0).Take(600).ToArrayAsync().AsTask();

@@ -1,5 +1,7 @@
+using ActorEtcd.Host.GrpcClient;
 using ActorEtcd.Specs.TestKit;
 using Xunit;
+using Rpc = ActorEtcd.Host.Protos.Etcdserverpb;
 
 namespace ActorEtcd.Specs.Plugin;
 
@@ -9,19 +11,37 @@ public sealed class RemotePluginSpec(RemoteFixture fixture) : PluginContract(fix
 [Trait("Category", "Processes")]
 public sealed class RemoteEtcdPluginSpec(RemoteEtcdFixture fixture) : PluginContract(fixture), IClassFixture<RemoteEtcdFixture>;
 
+[Trait("Category", "Processes")]
+public sealed class FullEtcdPluginSpec(RemoteEtcdFixture fixture) : IClassFixture<RemoteEtcdFixture>
+{
+    [Fact]
+    public async Task Write_without_tags_fails_under_the_space_alarm()
+    {
+        var channel = fixture.Server!.Channel;
+        var member = (await channel.UntilDoneAsync(EtcdMethods.Status, new Rpc.StatusRequest())).Header.MemberId;
+        await channel.UntilDoneAsync(
+            EtcdMethods.Alarm, new Rpc.AlarmRequest { Action = Rpc.AlarmRequest.Types.AlarmAction.Activate, MemberID = member, Alarm = Rpc.AlarmType.Nospace });
+        var store = new FaultyStore(fixture.System, FaultyStore.NewSettings());
+
+        var failure = await Assert.ThrowsAsync<EtcdException>(() => store.WriteAsync(PluginClient.Atomic("p", 1, "a")));
+
+        Assert.Equal((EtcdError.NoSpace, string.Empty), (failure.Error, await store.EventsAsync("p")));
+    }
+}
+
 public class RemoteFixture : PluginFixture
 {
-    private SingleServer? _server;
+    internal SingleServer? Server { get; private set; }
 
     protected virtual ServerKind Kind => ServerKind.ActorEtcd;
 
     protected override async Task<string> StartStoreAsync()
     {
-        _server = await SingleServer.StartAsync(Kind);
-        return $"akka.etcd.endpoints = \"{_server.Process.Settings.ClientUrl}\"";
+        Server = await SingleServer.StartAsync(Kind);
+        return $"akka.etcd.endpoints = \"{Server.Process.Settings.ClientUrl}\"";
     }
 
-    protected override Task StopStoreAsync() => _server?.DisposeAsync().AsTask() ?? Task.CompletedTask;
+    protected override Task StopStoreAsync() => Server?.DisposeAsync().AsTask() ?? Task.CompletedTask;
 }
 
 public sealed class RemoteEtcdFixture : RemoteFixture
