@@ -21,6 +21,7 @@ public sealed partial class EtcdCluster
     /// <exception cref="TimeoutException">It does not reach the store within <see cref="OperationTimeout"/>.</exception>
     public async Task<EtcdMember> AddClientAsync(CancellationToken cancellationToken = default)
     {
+        ObjectDisposedException.ThrowIf(_isDisposed, this);
         if (!_options.HasClientListeners)
         {
             throw new InvalidOperationException(

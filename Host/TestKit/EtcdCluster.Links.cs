@@ -24,7 +24,11 @@ public sealed partial class EtcdCluster
     public void Reconnect(params EtcdMember[] side) => Change(side, static link => link with { IsCut = false });
 
     /// <summary>Adds latency in both directions between these members and the others, or on all links if none is given.</summary>
-    public void Delay(TimeSpan delay, params EtcdMember[] side) => Change(side, link => link with { Delay = delay });
+    public void Delay(TimeSpan delay, params EtcdMember[] side)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(delay, TimeSpan.Zero);
+        Change(side, link => link with { Delay = delay });
+    }
 
     /// <summary>Limits the bandwidth in each direction between these members and the others, or on all links if none is given.</summary>
     public void Throttle(long bytesPerSecond, params EtcdMember[] side)

@@ -37,6 +37,7 @@ public sealed partial class EtcdCluster : IAsyncDisposable
     private readonly EtcdClusterOptions _options;
     private readonly MemberUrls _urls = new();
     private readonly MemberLinks _links;
+    private bool _isDisposed;
 
     private EtcdCluster(EtcdClusterOptions options)
     {
@@ -124,7 +125,12 @@ public sealed partial class EtcdCluster : IAsyncDisposable
     /// <summary>Stops all instances and deletes their data.</summary>
     public async ValueTask DisposeAsync()
     {
-        await Task.WhenAll(Instances.Concat(_removed).Select(static member => member.KillAsync())).ConfigureAwait(false);
+        if (Interlocked.Exchange(ref _isDisposed, true))
+        {
+            return;
+        }
+
+        await Task.WhenAll(Instances.Concat(_removed).Select(static member => member.EndAsync())).ConfigureAwait(false);
         _changing.Dispose();
         await DeleteDataAsync().ConfigureAwait(false);
     }

@@ -49,6 +49,7 @@ public sealed class EtcdMember
     private readonly EtcdClusterOptions _cluster;
     private MemberHost? _host;
     private int _copies;
+    private volatile bool _hasEnded;
 
     internal EtcdMember(string name, EtcdOptions? node, int number, MemberId id, int seed, MemberLinks links, EtcdClusterOptions cluster)
     {
@@ -134,6 +135,7 @@ public sealed class EtcdMember
     /// </summary>
     public async Task StartAsync(CancellationToken cancellationToken = default)
     {
+        ObjectDisposedException.ThrowIf(_hasEnded, typeof(EtcdCluster));
         if (IsRunning)
         {
             return;
@@ -225,10 +227,22 @@ public sealed class EtcdMember
     public void FillDisk() => Disk.IsFull = true;
 
     /// <summary>Adds this delay to each WAL fsync until <see cref="EtcdCluster.Heal"/>.</summary>
-    public void SlowDisk(TimeSpan flush) => Disk.FlushDelay = flush;
+    public void SlowDisk(TimeSpan flush)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(flush, TimeSpan.Zero);
+        Disk.FlushDelay = flush;
+    }
 
     /// <summary>The member's name.</summary>
     public override string ToString() => Name;
+
+    /// <summary>Kills the instance for good, without waiting for a slow disk.</summary>
+    internal Task EndAsync()
+    {
+        _hasEnded = true;
+        HealDisk();
+        return KillAsync();
+    }
 
     internal void HealDisk() => (_disk.IsFull, _disk.FlushDelay) = (false, TimeSpan.Zero);
 

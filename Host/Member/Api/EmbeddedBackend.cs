@@ -165,6 +165,12 @@ internal sealed class EmbeddedBackend : IEtcdBackend
         }
 
         var node = await NodeAsync(cancellationToken).ConfigureAwait(false);
+        if (node.Members is var table && EmbeddedSettings.HasRunAlone(table))
+        {
+            var own = EmbeddedSettings.Read(EmbeddedSettings.SectionOf(_system.Settings.Config)).Startup.PeerUrls;
+            await node.MemberUpdateAsync(table.Members.Keys.Single(), own).WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+
         var member = new Member(ClusterIdentity.AddedMemberId([peerUrl], TimeProvider.System.GetUtcNow()), string.Empty, [peerUrl], [], isLearner);
         return [.. (await node.MemberAddAsync(member).WaitAsync(cancellationToken).ConfigureAwait(false)).Members.Members.Values];
     }

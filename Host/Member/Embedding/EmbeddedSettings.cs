@@ -91,6 +91,9 @@ internal static class EmbeddedSettings
         }
     }
 
+    /// <summary>Whether the only member is still listed with the URL of a node without peers, which the configured one replaces.</summary>
+    public static bool HasRunAlone(Members.MemberTable table) => table.Members.Values.ToArray() is [{ PeerUrls: [AloneUrl] }];
+
     public static TimeSpan Interval(Config etcd, string key)
         => Value(key, key => Duration(etcd, key), static time => time > TimeSpan.Zero, "a duration above zero");
 

@@ -1,4 +1,5 @@
 using ActorEtcd.Client;
+using ActorEtcd.Persistence.Embedding;
 using ActorEtcd.Persistence.Transport;
 using Akka.Configuration;
 
@@ -13,7 +14,8 @@ internal static class MemberTransport
     public static PeerTransportSetup SetupOf(MemberRuntime member)
     {
         var (settings, start) = (member.Settings, member.Start);
-        var listeners = settings.PeerListeners.IsEmpty ? [.. member.Peers.UrlsOf(start.Self).Select(ListenerAt)] : settings.PeerListeners;
+        var urls = settings.IsEmbedded && EmbeddedSettings.HasRunAlone(start.Known) ? settings.Startup.PeerUrls : member.Peers.UrlsOf(start.Self);
+        var listeners = settings.PeerListeners.IsEmpty ? [.. urls.Select(ListenerAt)] : settings.PeerListeners;
         if (settings.PeerTls is null && listeners.Any(static listener => listener.IsTls))
         {
             throw new ConfigurationException("an https peer URL needs a certificate; set peer-cert-file and peer-key-file in akka.etcd.security");

@@ -125,6 +125,31 @@ public sealed class RemoteSettingsSpec
         Assert.Single(await application.Etcd.MembersAsync());
     }
 
+    [Fact]
+    public async Task Node_that_first_ran_alone_grows_under_its_configured_peer_url()
+    {
+        using var data = new TempDir();
+        var (a, b) = ($"http://127.0.0.1:{FreePorts.Next()}", $"http://127.0.0.1:{FreePorts.Next()}");
+        await using (var alone = await StartAsync("a", cluster: null))
+        {
+            await Poll.UntilAsync("a write", Application.Patience, async () => await alone.Etcd.PutAsync("k", "1") > 0);
+        }
+
+        await using var first = await StartAsync("a", $"a={a}");
+        var cluster = await first.Etcd.AddMemberAsync("b", b, asLearner: true);
+
+        Assert.Equal([$"a={a}", $"b={b}"], cluster.Split(',').Order(StringComparer.Ordinal));
+        await using var second = await StartAsync("b", cluster);
+        await Poll.UntilAsync("the promotion", Application.Patience, async () => (await first.Etcd.MembersAsync()).All(static member => !member.IsLearner));
+        await Poll.UntilAsync("the value", Application.Patience, async () => await second.Etcd.GetAsync("k") == "1");
+
+        Task<Instance> StartAsync(string name, string? cluster) => Instance.StartAsync(etcd =>
+        {
+            (etcd.Name, etcd.DataDirectory, etcd.InitialCluster) = (name, Path.Combine(data.Path, name), cluster);
+            (etcd.JoinsExistingCluster, etcd.AutoPromoteLearners) = (name == "b", true);
+        });
+    }
+
     private static void AssertNamesBoth(string message)
     {
         Assert.Contains("akka.etcd.data-directory", message, StringComparison.Ordinal);

@@ -99,6 +99,23 @@ public sealed class EtcdClusterInstancesSpec
     }
 
     [Fact]
+    public async Task Disposal_waits_for_no_slow_disk_and_ends_the_cluster_for_good()
+    {
+        await using var cluster = await EtcdCluster.StartAsync(members: 1);
+        var member = cluster.Members[0];
+        Assert.Throws<ArgumentOutOfRangeException>(() => member.SlowDisk(TimeSpan.FromSeconds(-1)));
+        Assert.Throws<ArgumentOutOfRangeException>(() => cluster.Delay(TimeSpan.FromSeconds(-1)));
+        member.SlowDisk(TimeSpan.FromHours(1));
+        await Assert.ThrowsAsync<TimeoutException>(() => member.Etcd.PutAsync("a", "1").WaitAsync(Soon));
+
+        await cluster.DisposeAsync().AsTask().WaitAsync(Timeout);
+
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => member.RestartAsync());
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => cluster.AddClientAsync());
+        Assert.False(Directory.Exists(member.DataDirectory));
+    }
+
+    [Fact]
     public async Task Client_only_instance_obeys_partitions_and_kills()
     {
         await using var cluster = await EtcdCluster.StartAsync(new EtcdClusterOptions { Clients = 1 });
