@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using ActorEtcd.Auth;
+using ActorEtcd.Host.Runtime;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
 using ActorEtcd.Persistence.Embedding;
@@ -165,7 +166,7 @@ internal sealed class EmbeddedBackend : IEtcdBackend
         }
 
         var node = await NodeAsync(cancellationToken).ConfigureAwait(false);
-        if (node.Members is var table && EmbeddedSettings.HasRunAlone(table))
+        if (node.Members is var table && MemberTransport.HasRunAlone(table))
         {
             var own = EmbeddedSettings.Read(EmbeddedSettings.SectionOf(_system.Settings.Config)).Startup.PeerUrls;
             await node.MemberUpdateAsync(table.Members.Keys.Single(), own).WaitAsync(cancellationToken).ConfigureAwait(false);

@@ -14,9 +14,6 @@ namespace ActorEtcd.Persistence.Embedding;
 /// <summary>Fills <see cref="MemberSettings"/> from <c>akka.etcd</c>; <c>hocon/reference.conf</c> explains each key.</summary>
 internal static class EmbeddedSettings
 {
-    /// <summary>The peer URL of a node without peers, as in etcd. Nothing listens there.</summary>
-    private const string AloneUrl = "http://localhost:2380";
-
     private const string OwnTransport = "akka.remote.etcd";
     private const string TransportsKey = "akka.remote.enabled-transports";
 
@@ -91,9 +88,6 @@ internal static class EmbeddedSettings
         }
     }
 
-    /// <summary>Whether the only member is still listed with the URL of a node without peers, which the configured one replaces.</summary>
-    public static bool HasRunAlone(Members.MemberTable table) => table.Members.Values.ToArray() is [{ PeerUrls: [AloneUrl] }];
-
     public static TimeSpan Interval(Config etcd, string key)
         => Value(key, key => Duration(etcd, key), static time => time > TimeSpan.Zero, "a duration above zero");
 
@@ -162,7 +156,7 @@ internal static class EmbeddedSettings
                 static member => member.Key,
                 static member => member.Select(static one => one.Url).Order(StringComparer.Ordinal).ToImmutableArray(),
                 StringComparer.Ordinal);
-        return members.IsEmpty ? members.Add(self, [AloneUrl])
+        return members.IsEmpty ? members.Add(self, [MemberTransport.AloneUrl])
             : members.ContainsKey(self) ? members
             : throw new ConfigurationException($"akka.etcd.initial-cluster does not have this member's name, \"{self}\"");
     }

@@ -1,5 +1,5 @@
 using ActorEtcd.Client;
-using ActorEtcd.Persistence.Embedding;
+using ActorEtcd.Members;
 using ActorEtcd.Persistence.Transport;
 using Akka.Configuration;
 
@@ -8,13 +8,19 @@ namespace ActorEtcd.Host.Runtime;
 /// <summary>Connects a member to the peer transport, which outlives restarts of the node.</summary>
 internal static class MemberTransport
 {
+    /// <summary>The peer URL of an embedded node without peers, as in etcd. Nothing listens there.</summary>
+    public const string AloneUrl = "http://localhost:2380";
+
     private static readonly Version StorageVersionSince = new(3, 6);
+
+    /// <summary>Whether the only member is still listed with <see cref="AloneUrl"/>, which the configured URL replaces.</summary>
+    public static bool HasRunAlone(MemberTable table) => table.Members.Values.ToArray() is [{ PeerUrls: [AloneUrl] }];
 
     /// <exception cref="ConfigurationException">A peer URL is invalid, or needs a certificate.</exception>
     public static PeerTransportSetup SetupOf(MemberRuntime member)
     {
         var (settings, start) = (member.Settings, member.Start);
-        var urls = settings.IsEmbedded && EmbeddedSettings.HasRunAlone(start.Known) ? settings.Startup.PeerUrls : member.Peers.UrlsOf(start.Self);
+        var urls = settings.IsEmbedded && HasRunAlone(start.Known) ? settings.Startup.PeerUrls : member.Peers.UrlsOf(start.Self);
         var listeners = settings.PeerListeners.IsEmpty ? [.. urls.Select(ListenerAt)] : settings.PeerListeners;
         if (settings.PeerTls is null && listeners.Any(static listener => listener.IsTls))
         {
