@@ -68,6 +68,22 @@ public sealed class DiskFaultsSpec : IDisposable
     }
 
     [DiskFaultsFact]
+    public void Record_that_a_kill_cut_off_does_not_hide_the_fsyncs_of_the_next_process()
+    {
+        Run("w \">$D/file\" kept; perl -e 'open(F, \">$ENV{D}/large\"); print F \"x\" x 100000'; "
+            + "perl -e 'open(F, \"+<$ENV{D}/large\"); syswrite F, \"y\" x 100000'");
+        using (FileStream log = File.OpenWrite(Path.Combine(_disk.Undo, "log")))
+        {
+            log.SetLength(log.Length - 50_000);
+        }
+
+        Run("sync $D/file; sync $D");
+        Lose();
+
+        Assert.Equal("kept", File.ReadAllText(Path.Combine(_data, "file")));
+    }
+
+    [DiskFaultsFact]
     public void Faked_fsyncs_keep_nothing()
     {
         _disk.FlushLies = true;

@@ -112,6 +112,22 @@ static void resolve(void)
     real_dlsym = found;
 }
 
+/* A kill can cut off the last record. Left in place, it would swallow the records of the next process. */
+static uint64_t drop_cut_record(void)
+{
+    uint64_t length = (uint64_t)lseek(log_fd, 0, SEEK_END), whole = 0;
+    struct record head;
+    while (pread(log_fd, &head, sizeof head, whole) == sizeof head) {
+        uint64_t end = whole + sizeof head + head.path_length + head.other_length + head.data_length;
+        if (end > length)
+            break;
+        whole = end;
+    }
+    if (whole < length && real_ftruncate(log_fd, whole) != 0)
+        abort();
+    return whole;
+}
+
 __attribute__((constructor)) static void begin(void)
 {
     resolve();
@@ -127,12 +143,12 @@ __attribute__((constructor)) static void begin(void)
     char name[PATH_MAX];
     snprintf(undo, sizeof undo, "%s", u);
     snprintf(name, sizeof name, "%s/log", undo);
-    log_fd = real_open(name, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+    log_fd = real_open(name, O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
     if (log_fd < 0) {
         fprintf(stderr, "disk_faults: cannot write %s\n", name);
         abort();
     }
-    log_length = (uint64_t)lseek(log_fd, 0, SEEK_END);
+    log_length = drop_cut_record();
     control = shared;
     snprintf(root, sizeof root, "%s", r);
     root_length = strlen(root);
