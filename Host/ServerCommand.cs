@@ -53,11 +53,6 @@ internal static class ServerCommand
             return Refuse(error.Message, error.ExitCode);
         }
 
-        if (options.TrustsOnlyCaFiles)
-        {
-            MachineAuthorities.Ignore();
-        }
-
         LogWriter log;
         try
         {

@@ -158,10 +158,6 @@ public sealed record ServerOptions
     /// <summary>Skip checking a peer certificate's SANs against its source address.</summary>
     public bool PeerSkipsAddresses { get; init; }
 
-    /// <summary>Whether TLS is in use and every connection is verified against a CA file, so the machine's CAs are never needed.</summary>
-    internal bool TrustsOnlyCaFiles => (ClientTls, PeerTls) is ({ TrustedAuthorities: not null }, { TrustedAuthorities: not null })
-        && (Backup, Standby, Discovery, Tracing) is (null, null, null, null);
-
     internal TlsProtocol TlsProtocol { get; init; } = TlsProtocol.Default;
 
     public int SelfSignedYears { get; init; } = 1;

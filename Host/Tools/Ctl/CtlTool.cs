@@ -2,7 +2,6 @@ using ActorEtcd.Host.Cli.CommandLine;
 using ActorEtcd.Host.Cli.Ctl.V2;
 using ActorEtcd.Host.Cli.Output;
 using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Persistence.Platform;
 
 namespace ActorEtcd.Host.Cli.Ctl;
 
@@ -122,13 +121,6 @@ internal static class CtlTool
         }
 
         TextArguments.Check(path.Length > 1 ? path[1].Name : "", positional);
-
-        // A mirror's destination has a CA file of its own, or none.
-        if (console.IsProcess && values.Text("cacert").Length > 0 && command.Name != "make-mirror")
-        {
-            MachineAuthorities.Ignore();
-        }
-
         var context = new CtlContext
         {
             Console = console,

@@ -25,17 +25,6 @@ public sealed class ServerOptionsSpec
         Assert.True(options.EnableGateway);
     }
 
-    [Theory]
-    [InlineData(true, "--trusted-ca-file=ca", "--peer-trusted-ca-file=ca")]
-    [InlineData(false, "--trusted-ca-file=ca")]
-    [InlineData(false, "--peer-trusted-ca-file=ca")]
-    [InlineData(false, "--trusted-ca-file=ca", "--peer-trusted-ca-file=ca", "--backup-url=s3://bucket/path")]
-    [InlineData(false, "--trusted-ca-file=ca", "--peer-trusted-ca-file=ca", "--standby-of=https://127.0.0.1:1")]
-    [InlineData(false, "--trusted-ca-file=ca", "--peer-trusted-ca-file=ca", "--discovery=https://127.0.0.1:1/token")]
-    [InlineData(false, "--trusted-ca-file=ca", "--peer-trusted-ca-file=ca", "--enable-distributed-tracing")]
-    public void Machine_authorities_are_skipped_only_if_no_connection_can_need_them(bool isSkipped, params string[] flags)
-        => Assert.Equal(isSkipped, Read(["--cert-file=c", "--key-file=k", "--peer-cert-file=c", "--peer-key-file=k", .. flags]).TrustsOnlyCaFiles);
-
     [Fact]
     public void Interval_of_nothing_means_that_the_server_never_pings()
         => Assert.Equal(Timeout.InfiniteTimeSpan, Read("--grpc-keepalive-interval=0").KeepAliveInterval);
