@@ -80,7 +80,7 @@ internal sealed partial class ApplyActor
 
         _upkeepRetries.Pass();
 
-        // The last slice of a compaction may leave segments that are worth merging.
+        // The last slice of a compaction may leave segments that are worth merging. On a full disk, the next slice is already scheduled.
         if (!_upkeepScheduled)
         {
             _upkeepScheduled = true;

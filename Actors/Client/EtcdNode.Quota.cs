@@ -79,7 +79,7 @@ public sealed partial class EtcdNode
 
     /// <summary>Joins the running compaction, or starts one.</summary>
     /// <param name="before">The view that was found too large. A compaction may have finished since, and must not be repeated.</param>
-    private Task<EtcdError> CompactOnceAsync(StoreView before)
+    internal Task<EtcdError> CompactOnceAsync(StoreView before)
     {
         lock (_compactionGate)
         {

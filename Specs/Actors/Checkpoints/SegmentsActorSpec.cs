@@ -141,6 +141,22 @@ public sealed class SegmentsActorSpec : LongTimeoutTestKit
         Assert.Empty(Directory.GetFiles(_followerDirectory));
     }
 
+    [Fact]
+    public void Next_segment_is_requested_before_the_last_is_verified_and_fsynced()
+    {
+        var manifest = Checkpoint(puts: 100);
+        var first = manifest.Store.Segments[0] with { Crc = 1 };
+        var counting = ActorOf(Relay.Props(Leader(), drop: static _ => false));
+        var segments = ActorOf(SegmentsActor.Props(_follower, Settings with { ReplyTimeout = TimeSpan.FromHours(1) }, new ViewSource(_store.View)));
+
+        segments.Tell(new FetchCheckpoint(
+            manifest with { Store = manifest.Store with { Segments = manifest.Store.Segments.SetItem(0, first) } }, counting));
+        ExpectMsg<CheckpointFetchFailed>();
+
+        counting.Tell(Relay.Count.Instance);
+        Assert.Equal(((first.Length + Settings.ChunkBytes - 1) / Settings.ChunkBytes) + Settings.Window, ExpectMsg<int>());
+    }
+
     [Theory]
     [InlineData(0, -1, 10)]
     [InlineData(0, 0, 0)]

@@ -39,6 +39,21 @@ public sealed class EmbeddedQuotaSpec : IDisposable
     }
 
     [Fact]
+    public async Task Writer_that_saw_the_size_before_a_compaction_ended_does_not_compact_again()
+    {
+        await using var application = Application.Start(_data, Quota);
+        var node = await application.Etcd.Node;
+        await OverwriteAsync(application.Etcd, 10);
+        var stale = node.View;
+        Assert.Equal(EtcdError.None, await node.CompactOnceAsync(stale));
+        Assert.Equal(6, node.View.CompactRevision);
+
+        Assert.Equal(EtcdError.None, await node.CompactOnceAsync(stale));
+
+        Assert.Equal(6, node.View.CompactRevision);
+    }
+
+    [Fact]
     public async Task Current_values_exhaust_the_quota_and_deleting_them_frees_it()
     {
         await using var application = Application.Start(_data, Quota);
