@@ -213,6 +213,7 @@ def objects(release):
     for directory in ('/tmp/b', '/var/lib/etcd/b', '/backups', '/backup/../tmp', '/more'):
         refuses('file:///backup', release.apply, backup={'url': f'file://{directory}', 'existingClaim': 'shared'})
     refuses('without backup.url', release.apply, backup={'keySecret': 'key'})
+    refuses('retention', release.apply, backup={'url': 's3://bucket/prefix', 'retention': '2 weeks'})
     refuses('fullnameOverride', release.apply, fullnameOverride='other')
     refuses('image.tag', release.apply, image={'repository': 'example.com:5000/etcd:1'})
     refuses("missing property 'tls'", release.apply, tls=None)
