@@ -212,12 +212,21 @@ def objects(release):
     refuses('backup.existingClaim', release.apply, backup={'url': 'file:///backup'})
     for directory in ('/tmp/b', '/var/lib/etcd/b', '/backups', '/backup/../tmp', '/more'):
         refuses('file:///backup', release.apply, backup={'url': f'file://{directory}', 'existingClaim': 'shared'})
+    for source in ({}, {'hostPath': {'path': '/b'}}, {'ephemeral': {'volumeClaimTemplate': {}}}, {'nfs': {'server': 'a', 'path': '/', 'readOnly': True}}):
+        refuses('all pods share', release.apply, backup={'url': 'file:///more/b'}, extraVolumes=[{'name': 'more', **source}])
+    refuses('controls --backup-url', release.apply, extraArgs=['--backup-url=file:///tmp/b'])
+    refuses('on the data volume', release.apply, extraVolumeMounts=[{'name': 'more', 'mountPath': '/var/lib/etcd/data'}])
+    refuses('size', release.apply, persistence={'size': '10GB'})
+    refuses('url', release.apply, backup={'url': 's3:///prefix'})
     refuses('without backup.url', release.apply, backup={'keySecret': 'key'})
+    refuses('without backup.url', release.apply, backup={'url': None, 'existingClaim': 'shared'})
     refuses('retention', release.apply, backup={'url': 's3://bucket/prefix', 'retention': '2 weeks'})
     refuses('fullnameOverride', release.apply, fullnameOverride='other')
     refuses('image.tag', release.apply, image={'repository': 'example.com:5000/etcd:1'})
     refuses("missing property 'tls'", release.apply, tls=None)
-    release.apply(backup={'url': 'file:///more/b'}, extraVolumes=[{'name': 'more', 'persistentVolumeClaim': {'claimName': 'shared'}}], affinity=None)
+    release.apply(
+        backup={'url': 'file:///more/b', 'retention': None}, extraVolumes=[{'name': 'more', 'persistentVolumeClaim': {'claimName': 'shared'}}], affinity=None)
+    assert '--backup-retention' not in json.dumps(release.api.call('GET', f'/apis/apps/v1/namespaces/objects/statefulsets/{NAME}')['spec'])
     refuses('replicaCount', release.apply, replicaCount=3)
     refuses('set image.repository', release.apply, image={'repository': ''})
     run(os.environ['HELM'], 'lint', '--strict', PACKAGING / 'chart', '--values', release.work / 'values.json', '--set', 'image.repository=a')

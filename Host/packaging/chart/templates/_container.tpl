@@ -88,7 +88,7 @@ volumeMounts:
 {{- with .Values.backup }}
 {{- if .url }}
 - {{ include "actor-etcd.literal" (print "--backup-url=" .url) }}
-{{- if toString .retention }}
+{{- if toString (get . "retention") }}
 - {{ include "actor-etcd.literal" (print "--backup-retention=" .retention) }}
 {{- end }}
 {{- if .keySecret }}

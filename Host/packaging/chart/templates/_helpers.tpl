@@ -38,7 +38,8 @@ labels:
 {{- $mounts := ternary (list "/backup") list (not (empty .Values.backup.existingClaim)) -}}
 {{- range $mount := .Values.extraVolumeMounts -}}
   {{- range $.Values.extraVolumes -}}
-    {{- if and (eq .name $mount.name) (not (hasKey . "emptyDir")) -}}
+    {{- $shared := pick . "persistentVolumeClaim" "nfs" "csi" "azureFile" | values | first -}}
+    {{- if and (eq .name $mount.name) $shared (not $shared.readOnly) (not $mount.readOnly) -}}
       {{- $mounts = append $mounts $mount.mountPath -}}
     {{- end -}}
   {{- end -}}
@@ -49,13 +50,13 @@ labels:
   {{- $isMounted = or $isMounted (hasPrefix (print (clean .) "/") $directory) -}}
 {{- end -}}
 {{- if not $isMounted -}}
-  {{- fail "a file: URL in backup.url must be on a volume that all pods share: set backup.existingClaim and use file:///backup" -}}
+  {{- fail "a file: URL in backup.url must be on a writable volume that all pods share: set backup.existingClaim and use file:///backup" -}}
 {{- end -}}
 {{- end -}}
 
 {{/* Rules that the values schema cannot explain. */}}
 {{- define "actor-etcd.validate" -}}
-{{- $owned := "name|data-dir|wal-dir|config-file|force-new-cluster|proxy|strict-reconfig-check|auto-promote-learners|advertise-client-urls|initial-advertise-peer-urls|initial-cluster.*|listen-.*|discovery.*" -}}
+{{- $owned := "name|data-dir|wal-dir|config-file|force-new-cluster|proxy|strict-reconfig-check|auto-promote-learners|advertise-client-urls|initial-advertise-peer-urls|initial-cluster.*|listen-.*|discovery.*|backup-url|backup-retention" -}}
 {{- $flags := list -}}
 {{- range .Values.extraArgs -}}
   {{- $flags = append $flags (splitList "=" . | first | trimPrefix "--") -}}
@@ -68,6 +69,11 @@ labels:
 {{- range $flags -}}
   {{- if regexMatch (printf "^(%s)$" $owned) . -}}
     {{- fail (printf "the chart controls --%s: remove it from extraArgs and extraEnv" .) -}}
+  {{- end -}}
+{{- end -}}
+{{- range .Values.extraVolumeMounts -}}
+  {{- if hasPrefix "/var/lib/etcd/" (print (clean .mountPath) "/") -}}
+    {{- fail (printf "%s is on the data volume, and a mount would hide or displace the data: choose another mountPath" .mountPath) -}}
   {{- end -}}
 {{- end -}}
 {{- if not .Values.image.repository -}}
@@ -87,9 +93,9 @@ labels:
     {{- end -}}
   {{- end -}}
 {{- end -}}
-{{- if hasPrefix "file:" .Values.backup.url -}}
+{{- if hasPrefix "file:" (.Values.backup.url | default "") -}}
   {{- include "actor-etcd.validateBackupDirectory" . -}}
-{{- else if and (not .Values.backup.url) (or .Values.backup.retention .Values.backup.keySecret .Values.backup.credentialsSecret) -}}
+{{- else if and (not .Values.backup.url) (or .Values.backup.retention .Values.backup.keySecret .Values.backup.credentialsSecret .Values.backup.existingClaim) -}}
   {{- fail "the backup is off without backup.url: set it, or remove the other backup values" -}}
 {{- end -}}
 {{- if and .Values.tls.clientSecret (not .Values.tls.serverSecret) -}}
