@@ -5,7 +5,9 @@ using ActorEtcd.Persistence.Snapshots;
 
 namespace ActorEtcd.Persistence.DataDir;
 
-/// <summary>Recognizes a member's data files by name. Start-up neither reads, moves nor deletes any other file.</summary>
+/// <summary>
+/// Recognizes a member's data files by name. Start-up neither reads, moves nor deletes any other file, except <see cref="EtcdRepairs"/>.
+/// </summary>
 internal static class DataFiles
 {
     public static bool IsWal(string path) => WalSegment.TryParse(path, out _);

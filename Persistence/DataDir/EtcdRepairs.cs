@@ -13,10 +13,18 @@ internal static class EtcdRepairs
     /// <summary>The files that etcd has set aside, and whose original names are unused or empty.</summary>
     public static string[] FilesIn(DataDirectory data) =>
     [
-        .. data.Files.ListIfExists(data.SnapPath).Concat(data.Files.ListIfExists(data.WalPath)).Where(path =>
-            path.EndsWith(Suffix, StringComparison.Ordinal) && path[..^Suffix.Length] is var original
-            && (DataFiles.IsCheckpoint(original) ? !data.Files.Exists(original) : DataFiles.IsWal(original) && IsEmpty(data.Files, original))),
+        .. Checkpoints(data).Where(path => !data.Files.Exists(OriginalOf(path))),
+        .. Wal(data).Where(path => IsEmpty(data.Files, OriginalOf(path))),
     ];
+
+    public static IEnumerable<string> Checkpoints(DataDirectory data) => SetAside(data, data.SnapPath, DataFiles.IsCheckpoint);
+
+    public static IEnumerable<string> Wal(DataDirectory data) => SetAside(data, data.WalPath, DataFiles.IsWal);
+
+    private static IEnumerable<string> SetAside(DataDirectory data, string directory, Func<string, bool> isOurs) =>
+        data.Files.ListIfExists(directory).Where(path => path.EndsWith(Suffix, StringComparison.Ordinal) && isOurs(OriginalOf(path)));
+
+    private static string OriginalOf(string path) => path[..^Suffix.Length];
 
     private static bool IsEmpty(IWalFileSystem files, string path)
     {

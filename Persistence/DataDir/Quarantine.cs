@@ -38,8 +38,10 @@ internal static class Quarantine
             WriteOnce(files, Path.Combine(target, identity), files.ReadAll(data.PathOf(identity)));
         }
 
-        Move(files, DataFiles.Wal(data), data.HasSeparateWal ? Path.Combine(data.WalPath, name) : Path.Combine(target, "wal"), name);
-        Move(files, DataFiles.Checkpoints(data), Path.Combine(target, "snap"), name);
+        // What etcd has set aside belongs to this log, and must not be renamed into the next one.
+        var walTarget = data.HasSeparateWal ? Path.Combine(data.WalPath, name) : Path.Combine(target, "wal");
+        Move(files, [.. DataFiles.Wal(data), .. EtcdRepairs.Wal(data)], walTarget, name);
+        Move(files, [.. DataFiles.Checkpoints(data), .. EtcdRepairs.Checkpoints(data)], Path.Combine(target, "snap"), name);
         Move(files, DataFiles.Segments(data), Path.Combine(target, "segments"), name);
         Move(files, [.. alsoMove.Select(data.PathOf).Where(files.Exists)], target, name);
 

@@ -43,4 +43,25 @@ public sealed class QuarantineSpec : IDisposable
         Assert.True(File.Exists(Path.Combine(data.WalPath, "._stray")));
         Assert.Equal(DirectoryCondition.Intact, DirectoryInspector.Inspect(data).Condition);
     }
+
+    /// <summary>Left behind, they would be offered for renaming after etcd's next start, and mix two logs.</summary>
+    [Fact]
+    public void Files_that_etcd_renamed_are_quarantined_with_the_rest()
+    {
+        using var data = DataDirectory.Lock(DiskFileSystem.Instance, Path.Combine(_dir.Path, "data"), null);
+        MemberStart start = StartActions.Apply(data, ExampleCluster.New, StartDecider.Decide(ExampleCluster.New, DirectoryInspector.Inspect(data), []));
+        MemoryMember.Write(start, records: 1);
+        string wal = Assert.Single(DataFiles.Wal(data));
+        string[] renamed = [wal + ".broken", Path.Combine(data.SnapPath, "raft-c1c21923e06b08da@000000000000005e-08df63522e479948.snap.broken")];
+        File.Move(wal, renamed[0]);
+        File.WriteAllBytes(wal, []);
+        File.WriteAllBytes(renamed[1], [1]);
+        Assert.Equal(renamed.Order(), EtcdRepairs.FilesIn(data).Order());
+
+        StartActions.Apply(data, ExampleCluster.New, new StartDecision.Recover(start.Self, start.Known, "corrupt"));
+
+        Assert.Equal(
+            renamed.Select(file => Path.Combine(data.PathOf("damaged-1"), Path.GetRelativePath(data.MemberPath, file))).Order(),
+            Directory.GetFiles(data.MemberPath, "*.broken", SearchOption.AllDirectories).Order());
+    }
 }
