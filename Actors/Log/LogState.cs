@@ -102,8 +102,18 @@ internal sealed class LogState
         ? new(manifest, manifest.Term, MemberId.None, CommitIndex)
         : new(manifest, Term, Vote, CommitIndex);
 
-    public LogRecovered ToRecovered() =>
-        new(Term, Vote, Manifest, ImmutableCollectionsMarshal.AsImmutableArray(_entries.ToArray()), CommitIndex);
+    /// <summary>
+    /// A checkpoint can become durable before the append that replaces a deposed leader's entries. Those that follow it with an older
+    /// term can never commit, so they are left out. The next append truncates them here too.
+    /// </summary>
+    public LogRecovered ToRecovered()
+    {
+        var isSuperseded = _entries is [var first, ..] && first.Term < Manifest?.Term;
+        return new(Term, Vote, Manifest, isSuperseded ? [] : ImmutableCollectionsMarshal.AsImmutableArray(_entries.ToArray()), CommitIndex);
+    }
+
+    /// <summary>The term of an entry after the checkpoint.</summary>
+    public long TermAt(long index) => _entries[(int)(index - BaseIndex - 1)].Term;
 
     private void Append(LogEvent.EntriesAppended e, long sequenceNr)
     {

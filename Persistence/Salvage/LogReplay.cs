@@ -68,5 +68,5 @@ internal sealed record LogReplay(LogRecovered Log, ImmutableArray<string> Losses
 
     // Raft's log matching: adjacent entries of one term come from one leader's log, so nothing before them was replaced.
     private static bool ContinuesTerm(LogState state, LogEvent.EntriesAppended append) => append.PrevIndex <= state.BaseIndex
-        || (append.Entries is [var first, ..] && state.ToRecovered().Entries[(int)(append.PrevIndex - state.BaseIndex - 1)].Term == first.Term);
+        || (append.Entries is [var first, ..] && state.TermAt(append.PrevIndex) == first.Term);
 }

@@ -26,6 +26,20 @@ public sealed class LogStateSpec
     }
 
     [Fact]
+    public void Entries_of_a_deposed_leader_after_a_checkpoint_that_overtook_their_replacement_are_not_recovered()
+    {
+        var state = new LogState();
+        state.Restore(new LogSnapshot(Manifest(2, 3), 3, MemberId.None, 1), 0);
+        state.Fold(Appended(0, Entry(1, 1), Entry(2, 2), Entry(3, 2)), 1);
+        state.Fold(Appended(3, Entry(4, 2)), 2);
+        Assert.Empty(state.ToRecovered().Entries);
+
+        state.Fold(Appended(2, Entry(3, 3)), 3);
+
+        Assert.Equal([(3L, 3L)], state.ToRecovered().Entries.Select(static entry => (entry.Index, entry.Term)));
+    }
+
+    [Fact]
     public void Gap_is_a_broken_promise()
     {
         var state = new LogState();

@@ -76,9 +76,17 @@ internal sealed class RaftSimWorld
             member.Start();
         }
 
-        RunUntil(Settings.FaultTime, Interfere);
-        Heal();
-        ProveProgress();
+        try
+        {
+            RunUntil(Settings.FaultTime, Interfere);
+            Heal();
+            ProveProgress();
+        }
+        catch (InvariantViolatedException violation)
+        {
+            // Adds the seed and the last faults.
+            Check(condition: false, violation.ToString());
+        }
     }
 
     public void Check(bool condition, string message)
