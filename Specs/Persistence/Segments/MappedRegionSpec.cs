@@ -1,4 +1,6 @@
+using System.Globalization;
 using ActorEtcd.Messages;
+using ActorEtcd.Persistence.Platform;
 using ActorEtcd.Persistence.Segments;
 using ActorEtcd.Specs.Store;
 using ActorEtcd.Specs.TestKit;
@@ -36,4 +38,37 @@ public sealed class MappedRegionSpec
         GC.KeepAlive(store);
         GC.KeepAlive(recovered);
     }
+
+    /// <summary>A plain read is the reference, because a file system in memory counts no reads at all.</summary>
+    [Fact]
+    public void Prefetch_of_an_evicted_segment_reads_from_the_disk()
+    {
+        using var dir = new TempDir();
+        var storage = new FileSegmentStorage(dir.Path);
+        var store = new MvccStore(storage, new AllLeases(), new StoreSettings { SegmentCapacity = 2_000_000 });
+        store.Put(new PutRequest(new byte[1], new byte[1_500_000]));
+        store.Put(new PutRequest(new byte[1], new byte[1_500_000]));
+        store.Publish(1, 1);
+        var info = storage.Flush(store.Capture()).Segments[0];
+        Assert.True(storage.TryGet(info.Id, out var segment));
+        using var file = File.OpenHandle(Path.Combine(dir.Path, $"{info.Id:x16}.seg"));
+        segment.ReleasePages();
+
+        var plain = DiskBytesOf(() => RandomAccess.Read(file, new byte[info.Length], 0));
+        var prefetched = DiskBytesOf(() => segment.Prefetch(100, info.Length - 100));
+
+        Assert.InRange(prefetched, plain / 2, long.MaxValue);
+
+        long DiskBytesOf(Action read)
+        {
+            SystemCalls.DropCache(file);
+            var before = DiskBytesOfThread();
+            read();
+            return DiskBytesOfThread() - before;
+        }
+    }
+
+    private static long DiskBytesOfThread() => long.Parse(
+        File.ReadLines("/proc/thread-self/io").Single(static line => line.StartsWith("read_bytes:", StringComparison.Ordinal)).Split(' ')[1],
+        CultureInfo.InvariantCulture);
 }
