@@ -21,7 +21,8 @@ public sealed class TestAuthority : IDisposable
     private byte _serial;
 
     /// <param name="issuer">The authority above; none for a root.</param>
-    public TestAuthority(string directory, string name, TestAuthority? issuer = null)
+    /// <param name="usage">The OID of the only extended key usage; none for no restriction.</param>
+    public TestAuthority(string directory, string name, TestAuthority? issuer = null, string? usage = null)
     {
         _directory = directory;
         Name = name;
@@ -30,6 +31,11 @@ public sealed class TestAuthority : IDisposable
         request.CertificateExtensions.Add(new X509KeyUsageExtension(
             X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign, critical: true));
         request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
+        if (usage is not null)
+        {
+            request.CertificateExtensions.Add(UsageOf(usage));
+        }
+
         _certificate = issuer is null
             ? request.CreateSelfSigned(Yesterday, Yesterday.AddYears(5))
             : request.Create(issuer._certificate, Yesterday, Yesterday.AddYears(4), [0x20, ++issuer._serial]).CopyWithPrivateKey(_key);
@@ -59,18 +65,22 @@ public sealed class TestAuthority : IDisposable
     /// <summary>Issues a certificate for 127.0.0.1 and localhost; the files are named after the file name.</summary>
     /// <param name="isServer">Whether it may be shown by one who is called.</param>
     /// <param name="isClient">Whether it may be shown by one who calls.</param>
+    /// <param name="subject">Replaces the subject that has the common name.</param>
+    /// <param name="usage">The OID of the only extended key usage, instead of those of a server and a client.</param>
     public IssuedCertificate Issue(
         string commonName,
         string? fileName = null,
         TimeSpan? validFor = null,
         string host = "localhost",
         bool isServer = true,
-        bool isClient = true)
+        bool isClient = true,
+        X500DistinguishedName? subject = null,
+        string? usage = null)
     {
         using ECDsa key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest($"O=specs, CN={commonName}", key, HashAlgorithmName.SHA256);
+        var request = new CertificateRequest(subject ?? new X500DistinguishedName($"O=specs, CN={commonName}"), key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(false, false, 0, critical: true));
-        request.CertificateExtensions.Add(UsageOf(isServer, isClient));
+        request.CertificateExtensions.Add(usage is null ? UsageOf(isServer, isClient) : UsageOf(usage));
         var names = new SubjectAlternativeNameBuilder();
         names.AddDnsName(host);
         names.AddIpAddress(IPAddress.Loopback);
@@ -82,6 +92,8 @@ public sealed class TestAuthority : IDisposable
         File.WriteAllText(path + ".pem", issued.ExportCertificatePem());
         return new IssuedCertificate(path + ".pem", path + "-key.pem", serial);
     }
+
+    private static X509EnhancedKeyUsageExtension UsageOf(string usage) => new(new OidCollection { new Oid(usage) }, critical: false);
 
     private static X509EnhancedKeyUsageExtension UsageOf(bool isServer, bool isClient)
     {

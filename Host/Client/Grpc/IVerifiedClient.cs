@@ -1,7 +1,7 @@
 namespace ActorEtcd.Host.Grpc;
 
 /// <summary>
-/// A feature of connections whose client was verified by its certificate: TLS with client certificates sets it. Calls
+/// A feature of connections whose client was verified by its certificate: TLS with <c>--client-cert-auth</c> sets it. Calls
 /// from the JSON gateway never have it, since their certificate would be the gateway's.
 /// </summary>
 internal interface IVerifiedClient

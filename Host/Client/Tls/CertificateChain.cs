@@ -11,8 +11,10 @@ namespace ActorEtcd.Host.Tls;
 /// </summary>
 internal static class CertificateChain
 {
-    private static readonly Oid ServerAuthentication = new("1.3.6.1.5.5.7.3.1");
-    private static readonly Oid ClientAuthentication = new("1.3.6.1.5.5.7.3.2");
+    private const string ServerAuthentication = "1.3.6.1.5.5.7.3.1";
+    private const string ClientAuthentication = "1.3.6.1.5.5.7.3.2";
+    private const string AnyUsage = "2.5.29.37.0";
+    private const string WrongUsage = "certificate specifies an incompatible key usage";
 
     // Errors that are ignored above the trust anchor. .NET reports them on the last element.
     private const X509ChainStatusFlags Untrusted = X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.PartialChain;
@@ -27,7 +29,6 @@ internal static class CertificateChain
         CheckTime(presented);
         using var chain = new X509Chain();
         chain.ChainPolicy = PolicyFor(authorities);
-        chain.ChainPolicy.ApplicationPolicy.Add(use == CertificateUse.Client ? ClientAuthentication : ServerAuthentication);
         chain.ChainPolicy.ExtraStore.AddRange(sent);
         var isComplete = chain.Build(presented);
         var all = chain.ChainElements.ToArray();
@@ -46,6 +47,11 @@ internal static class CertificateChain
             {
                 throw Refused(TextOf(faults));
             }
+
+            if (!Allows(element.Certificate, use))
+            {
+                throw Refused(WrongUsage);
+            }
         }
 
         return [.. used.Select(static element => element.Certificate)];
@@ -62,6 +68,21 @@ internal static class CertificateChain
         }
 
         return policy;
+    }
+
+    // X509Chain's own check refuses the usage "any", which Go accepts at every level of a chain.
+    private static bool Allows(X509Certificate2 certificate, CertificateUse use)
+    {
+        var wanted = use == CertificateUse.Client ? ClientAuthentication : ServerAuthentication;
+        try
+        {
+            return certificate.Extensions.OfType<X509EnhancedKeyUsageExtension>()
+                .All(extension => extension.EnhancedKeyUsages.Cast<Oid>().Any(usage => usage.Value == wanted || usage.Value == AnyUsage));
+        }
+        catch (CryptographicException)
+        {
+            return false;
+        }
     }
 
     // On Linux the machine's trusted certificates that are no roots stand in a store of their own.
@@ -94,7 +115,7 @@ internal static class CertificateChain
     }
 
     private static string TextOf(X509ChainStatus[] faults)
-        => faults.Any(static fault => fault.Status == X509ChainStatusFlags.NotValidForUsage) ? "certificate specifies an incompatible key usage"
+        => faults.Any(static fault => fault.Status == X509ChainStatusFlags.NotValidForUsage) ? WrongUsage
             : faults.Any(static fault => fault.Status == X509ChainStatusFlags.NotSignatureValid) ? "certificate signed by unknown authority (the signature does not match the issuer's key)"
             : string.Join("; ", faults.Select(static fault => fault.StatusInformation.Trim()));
 

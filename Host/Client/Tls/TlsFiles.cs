@@ -21,6 +21,9 @@ internal sealed record TlsFiles(
 {
     public required TlsProtocol Protocol { get; init; }
 
+    /// <summary>Whether a client certificate's common name is a user. Only <c>--client-cert-auth</c> says so; a CA file alone admits connections.</summary>
+    public bool CommonNameIsUser { get; init; }
+
     /// <summary>The files of the certificate and key that outgoing connections present.</summary>
     public (string Certificate, string Key) Outgoing => ClientCertificate ?? (Certificate, Key);
 
@@ -54,7 +57,7 @@ internal sealed record TlsFiles(
                 $"AllowedCNs and AllowedHostnames are mutually exclusive (cns=[{string.Join(' ', commonNames)}], hostnames=[{string.Join(' ', hostnames)}])");
         }
 
-        // As in etcd, setting a CA file implies client certificate authentication.
+        // As in etcd, setting a CA file makes client certificates mandatory.
         return new TlsFiles(
             certificate,
             key,
@@ -65,6 +68,7 @@ internal sealed record TlsFiles(
             commonNames)
         {
             Protocol = protocol,
+            CommonNameIsUser = requireCertificate,
         };
     }
 

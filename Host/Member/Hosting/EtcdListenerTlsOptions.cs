@@ -14,7 +14,10 @@ public sealed class EtcdListenerTlsOptions
     /// <summary>The certificate's private key. Required.</summary>
     public string? KeyFile { get; set; }
 
-    /// <summary>The trusted CAs. If set, every caller must present a certificate that one of them issued; otherwise anyone may connect.</summary>
+    /// <summary>
+    /// The trusted CAs. If set, every caller must present a certificate that one of them issued; otherwise anyone may connect. It implies
+    /// <c>client-cert-auth</c>: with auth enabled, a client's common name is its user.
+    /// </summary>
     public string? TrustedCaFile { get; set; }
 
     /// <summary>A certificate revocation list. Needs <see cref="TrustedCaFile"/>.</summary>

@@ -12,7 +12,7 @@ public static partial class ServerFlags
             new("key-file", FlagKind.Text, "", section, "PEM file with the key of that certificate."),
             new("client-cert-file", FlagKind.Text, "", section, "Certificate for calls of the dashboard and the v2 proxy to members' client URLs; defaults to --cert-file."),
             new("client-key-file", FlagKind.Text, "", section, "Key of that certificate."),
-            new("client-cert-auth", FlagKind.Switch, "false", section, "Require client certificates."),
+            new("client-cert-auth", FlagKind.Switch, "false", section, "Require client certificates, and take their common names as users."),
             new("trusted-ca-file", FlagKind.Text, "", section, "CA bundle (PEM) to verify client certificates."),
             new("client-crl-file", FlagKind.Text, "", section, "Certificate revocation list for client certificates."),
             new("client-cert-allowed-hostname", FlagKind.List, "", section, "Allowed host names or addresses in client certificates."),
@@ -34,7 +34,7 @@ public static partial class ServerFlags
             new("tls-min-version", FlagKind.Text, "TLS1.2", section, "Minimum TLS version: TLS1.2 or TLS1.3."),
             new("tls-max-version", FlagKind.Text, "", section, "Maximum TLS version: TLS1.2 or TLS1.3; defaults to the newest."),
             new("cors", FlagKind.Origins, "*", section, "Allowed origins of cross-origin requests (CORS); * allows all."),
-            new("host-whitelist", FlagKind.List, "*", section, "Allowed host names in requests without TLS; * allows all."),
+            new("host-whitelist", FlagKind.List, "*", section, "Allowed host names in requests to client URLs without TLS; * allows all."),
         ];
     }
 

@@ -31,7 +31,7 @@ internal static class TlsClients
         {
             TlsServer.EndHandshake();
             ConnectionAddress.Current = null;
-            if (tls.VerifiesClients
+            if (tls.AuthenticatesUsers
                 && connection.Features.Get<ITlsConnectionFeature>()?.ClientCertificate is { } certificate
                 && VerifiedClient.Of(certificate) is { } client)
             {

@@ -35,8 +35,8 @@ internal sealed class TlsServer
             : null;
     }
 
-    /// <summary>Whether clients must present a certificate, whose common name is then their user name.</summary>
-    public bool VerifiesClients => _clients is not null;
+    /// <summary>Whether clients must present a certificate, and its common name is their user name.</summary>
+    public bool AuthenticatesUsers => _clients is not null && _files.CommonNameIsUser;
 
     public X509Certificate2 Certificate => _certificate.Current.Certificate;
 

@@ -397,6 +397,7 @@ public sealed class ClientTlsSpec : IDisposable
     {
         Protocol = TlsProtocol.Default,
         RequireClientCertificate = requireClients,
+        CommonNameIsUser = requireClients,
         TrustedAuthorities = requireClients ? _authority.Path : null,
     };
 

@@ -19,6 +19,9 @@ public sealed class PeerTlsRulesSpec : IDisposable
 
     private const string ToldBad = "remote error: tls: bad certificate";
 
+    private const string AnyUsage = "2.5.29.37.0";
+    private const string CodeSigning = "1.3.6.1.5.5.7.3.3";
+
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     private readonly TempDir _dir = new();
@@ -41,6 +44,23 @@ public sealed class PeerTlsRulesSpec : IDisposable
     [Fact]
     public async Task Members_of_one_authority_shake_hands()
         => Assert.Equal((null, null), await ShakeHandsAsync(FilesOf(_root, "one"), FilesOf(_root, "two")));
+
+    [Theory]
+    [InlineData(null, AnyUsage, true)]
+    [InlineData(AnyUsage, null, true)]
+    [InlineData(null, CodeSigning, false)]
+    [InlineData(CodeSigning, AnyUsage, false)]
+    public async Task Every_certificate_of_a_chain_must_allow_its_role_or_any_usage(string? ofAuthority, string? ofMember, bool isAccepted)
+    {
+        using var authority = new TestAuthority(_dir.Path, "limited", _root, ofAuthority);
+        IssuedCertificate issued = authority.Issue("special", usage: ofMember);
+        TlsFiles special = FilesOf(_root, "unused") with { Certificate = issued.CertificatePath, Key = issued.KeyPath };
+        TlsFiles plain = FilesOf(_root, "plain") with { TrustedAuthorities = authority.Path };
+        string? problem = isAccepted ? null : "tls: failed to verify certificate: x509: certificate specifies an incompatible key usage";
+
+        Assert.Equal(problem, (await ShakeHandsAsync(plain, special)).Accepting);
+        Assert.Equal(problem, (await ShakeHandsAsync(special, plain)).Calling);
+    }
 
     [Fact]
     public async Task Issuing_authority_alone_is_trusted()
