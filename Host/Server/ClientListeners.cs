@@ -102,7 +102,9 @@ internal sealed class ClientListeners : IAsyncDisposable
                 EndPoints = ClientPorts.Of(options, urls, logger),
                 Grpc = grpc,
                 Budgets = budgets,
-                Access = options.HttpAccess,
+
+                // A kubelet and Prometheus call the metrics port by its address.
+                Access = ReferenceEquals(urls, options.ListenMetricsUrls) ? options.HttpAccess with { Hosts = [] } : options.HttpAccess,
                 ReusePort = options.ReusePort,
                 MaxConcurrentStreams = options.ConcurrentStreamsMax,
                 KeepAliveMinTime = options.KeepAliveMinTime,

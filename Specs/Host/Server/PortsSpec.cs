@@ -121,6 +121,17 @@ public sealed class PortsSpec(PortsFixture fixture) : IClassFixture<PortsFixture
         Assert.Equal(HttpStatusCode.MisdirectedRequest, answer.StatusCode);
     }
 
+    [Theory]
+    [InlineData("/livez")]
+    [InlineData("/readyz")]
+    [InlineData("/metrics")]
+    public async Task Metrics_port_responds_to_any_host_name(string path)
+    {
+        using var http = new HttpClient { DefaultRequestHeaders = { Host = "pod.example:2381" } };
+        using HttpResponseMessage response = await http.GetAsync(new Uri($"http://127.0.0.1:{fixture.MetricsPort}{path}"));
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
+    }
+
     [Fact]
     public async Task Port_can_be_shared_when_both_say_so()
     {
