@@ -124,7 +124,7 @@ internal sealed partial class GrpcCall
         }
 
         _deflate = gzip && options.CompressResponses;
-        _reader.Begin(_requestBody.Reader, options.MaxReceiveBytes, gzip);
+        _reader.Begin(_requestBody.Reader, options.MaxReceiveBytes, gzip, _deadlineAt);
         return true;
     }
 

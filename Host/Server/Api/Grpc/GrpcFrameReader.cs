@@ -24,13 +24,16 @@ internal sealed class GrpcFrameReader(BufferCharge? charge = null)
     private bool _ended;
     private int _maxBytes;
     private bool _gzip;
+    private long _deadlineAt;
     private byte[]? _inflated;
     private volatile GrpcStatus? _cancel;
 
     public ReadOnlySequence<byte> Payload { get; private set; }
 
-    public void Begin(PipeReader pipe, int maxBytes, bool gzip)
+    /// <param name="deadlineAt">The <see cref="Environment.TickCount64"/> at which waiting for the client ends; 0 for never.</param>
+    public void Begin(PipeReader pipe, int maxBytes, bool gzip, long deadlineAt = 0)
     {
+        _deadlineAt = deadlineAt;
         _pipe = pipe;
         _maxBytes = maxBytes;
         _gzip = gzip;
@@ -111,6 +114,7 @@ internal sealed class GrpcFrameReader(BufferCharge? charge = null)
 
     private async ValueTask DrainSlowAsync()
     {
+        await using Timer? deadline = CancelAtDeadline();
         ReadResult result = await _pipe.ReadAsync();
         _pipe.AdvanceTo(result.Buffer.Start);
     }
@@ -118,6 +122,7 @@ internal sealed class GrpcFrameReader(BufferCharge? charge = null)
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<bool> ReadSlowAsync()
     {
+        await using Timer? deadline = CancelAtDeadline();
         while (true)
         {
             if (TryAccept(await _pipe.ReadAsync()) is { } response)
@@ -126,6 +131,11 @@ internal sealed class GrpcFrameReader(BufferCharge? charge = null)
             }
         }
     }
+
+    // Only a read that has to wait pays for a timer. Its asynchronous disposal keeps the callback from reaching the next call.
+    private Timer? CancelAtDeadline() => _deadlineAt != 0 && _deadlineAt - Environment.TickCount64 is var left and < int.MaxValue
+        ? new Timer(static reader => ((GrpcFrameReader)reader!).Cancel(GrpcStatus.DeadlineExceeded), this, Math.Max(left, 0), Timeout.Infinite)
+        : null;
 
     // Null: more bytes are needed.
     private bool? TryAccept(in ReadResult result)

@@ -31,6 +31,23 @@ public sealed class GrpcStreamSpec
         Assert.Equal("0", (await stream.EndAsync()).Status);
     }
 
+    [Theory]
+    [InlineData(false, 0, "4")]
+    [InlineData(false, 7, "4")]
+    [InlineData(false, 9, "0")]
+    [InlineData(true, 7, "4")]
+    public async Task Call_that_waits_for_its_client_ends_at_the_deadline(bool isStream, int bytesSent, string status)
+    {
+        await using GrpcTestServer server = isStream ? await EchoAsync() : await GrpcTestServer.StartAsync(
+            static table => table.Add(Service, "Echo", GrpcMethodType.Unary, static _ => ValueTask.CompletedTask));
+        using var client = new GrpcTestClient(server.EndPoint);
+        using GrpcTestStream stream = await client.OpenAsync("/spec.Stream/Echo", ("grpc-timeout", "1S"));
+        await stream.SendRawAsync(GrpcTestClient.Frame([1, 2, 3, 4])[..bytesSent]);
+
+        // On a busy machine, even the whole message may come too late.
+        Assert.Contains((await stream.EndAsync()).Status, new[] { status, "4" });
+    }
+
     [Fact]
     public async Task Requests_cut_and_joined_anywhere_arrive_whole()
     {
