@@ -94,7 +94,7 @@ internal sealed partial class ClusterClient
     /// <summary>Whether authenticating again fixes the error: the token expired, permissions changed, or auth has been enabled.</summary>
     public bool NeedsNewToken(string error) => _options.User != null
         && (error.EndsWith(InvalidToken, StringComparison.Ordinal)
-            || error.EndsWith("etcdserver: revision of auth store is old", StringComparison.Ordinal)
+            || error.EndsWith(AuthRevisionOld, StringComparison.Ordinal)
             || error.EndsWith("etcdserver: user name is empty", StringComparison.Ordinal));
 
     /// <summary>Cancelled when the client has failed over, and keeps the connection only for its writes. Streams should leave it.</summary>
@@ -109,6 +109,9 @@ internal sealed partial class ClusterClient
         => code is StatusCode.Unavailable or StatusCode.DeadlineExceeded or StatusCode.Canceled or StatusCode.Internal
             || error is "the server closed the stream" or "context canceled" or ClientRpcException.DeadlineText
             || error.StartsWith("etcdserver: request timed out", StringComparison.Ordinal);
+
+    // The request had no effect, and the next one gets the new revision, from a certificate or a login. A given token keeps its own.
+    private bool LostToAuthChange(string error) => _options.Token == null && error.EndsWith(AuthRevisionOld, StringComparison.Ordinal);
 
     private async Task<T> AttemptOnAsync<T>(
         GrpcChannel channel,
@@ -140,6 +143,11 @@ internal sealed partial class ClusterClient
             {
                 isRejected = true;
                 ExpireToken(token, failure.Detail);
+            }
+            else if (LostToAuthChange(failure.Detail))
+            {
+                isRejected = true;
+                _lastFailure = failure.Detail;
             }
             else if (isRejected || isInterrupted)
             {

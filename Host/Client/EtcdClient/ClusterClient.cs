@@ -15,12 +15,14 @@ internal sealed partial class ClusterClient : IAsyncDisposable
 {
     // Repeated from the server's error table, which is too slow to build for one command.
     private const string InvalidToken = "etcdserver: invalid auth token";
+    private const string AuthRevisionOld = "etcdserver: revision of auth store is old";
     private const string AuthIsOff = "etcdserver: authentication is not enabled";
 
     private const int AttemptsMax = 100;
 
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(25);
     private static readonly TimeSpan ReconnectPause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan FailoverStep = TimeSpan.FromSeconds(2);
 
     // The minimum that grpc-go applies too. Servers disconnect clients that ping more often than every five seconds.
     private static readonly TimeSpan KeepAliveTimeMin = TimeSpan.FromSeconds(10);
@@ -43,6 +45,8 @@ internal sealed partial class ClusterClient : IAsyncDisposable
     }
 
     public IReadOnlyList<ClientEndpoint> Endpoints => _options.Endpoints;
+
+    private TimeSpan? DialTimeout => _options.DialTimeout > TimeSpan.Zero ? _options.DialTimeout : null;
 
     /// <summary>Authenticates when there is a user; connects at the first call otherwise.</summary>
     /// <exception cref="CtlException">The user is refused or no endpoint can be reached.</exception>
@@ -108,14 +112,20 @@ internal sealed partial class ClusterClient : IAsyncDisposable
                     throw new ClientRpcException(StatusCode.DeadlineExceeded, ClientRpcException.DeadlineText);
                 }
 
-                if (failure.Detail == InvalidToken && _options.User != null && !hasNewToken)
+                if (LostToAuthChange(failure.Detail) && attempt < AttemptsMax)
+                {
+                    await AuthenticateAsync().ConfigureAwait(false);
+                    continue;
+                }
+
+                if (NeedsNewToken(failure.Detail) && !hasNewToken)
                 {
                     hasNewToken = true;
                     await AuthenticateAsync().ConfigureAwait(false);
                     continue;
                 }
 
-                if (failure.Code != StatusCode.Unavailable || !(isRead || failure.IsUnprocessed) || attempt == AttemptsMax)
+                if (failure.Code != StatusCode.Unavailable || !(isRead || failure.IsUnprocessed) || attempt >= AttemptsMax)
                 {
                     throw new ClientRpcException(failure.Code, failure.Detail);
                 }
@@ -191,7 +201,7 @@ internal sealed partial class ClusterClient : IAsyncDisposable
             return;
         }
 
-        var deadline = Deadline.After(_options.DialTimeout);
+        var deadline = Deadline.After(DialTimeout);
         var request = new AuthenticateRequest { Name = _options.User, Password = _options.Password };
         while (true)
         {
@@ -199,7 +209,7 @@ internal sealed partial class ClusterClient : IAsyncDisposable
             try
             {
                 // Hashing a password may take a server longer than reaching it.
-                var timeout = _options.DialTimeout + _options.DialTimeout;
+                var timeout = DialTimeout + DialTimeout;
                 var response = channel.IsBlocking
                     ? channel.Unary(AdminMethods.Authenticate, request, timeout)
                     : await channel.UnaryAsync(AdminMethods.Authenticate, request, timeout).ConfigureAwait(false);
@@ -269,11 +279,14 @@ internal sealed partial class ClusterClient : IAsyncDisposable
     private async Task<GrpcChannel> ConnectAsync(Deadline deadline, CancellationToken cancellationToken)
     {
         // A call without a deadline waits for the dial timeout.
-        var until = deadline.IsSet ? deadline : Deadline.After(_options.DialTimeout);
+        var until = deadline.IsSet ? deadline : Deadline.After(DialTimeout);
         for (int attempt = 0; ; attempt++)
         {
             var endpoint = Endpoints[_next % Endpoints.Count];
-            var timeout = until.Left < _options.DialTimeout ? until.Left!.Value : _options.DialTimeout;
+
+            // Without a dial timeout, a silent endpoint must still not hide the others: each round allows more time.
+            var limit = DialTimeout ?? (Endpoints.Count > 1 ? FailoverStep * (1 + (attempt / Endpoints.Count)) : until.Left);
+            var timeout = (until.Left < limit ? until.Left : limit) ?? Timeout.InfiniteTimeSpan;
             try
             {
                 return await DialAsync(endpoint, timeout, cancellationToken).ConfigureAwait(false);
@@ -315,7 +328,8 @@ internal sealed partial class ClusterClient : IAsyncDisposable
             IsBlocking = blocks,
             ResponseBytesMax = _options.ResponseBytesMax,
             Tls = tls?.OptionsFor(endpoint.Host),
-            KeepAliveTime = _options.KeepAliveTime > KeepAliveTimeMin ? _options.KeepAliveTime : KeepAliveTimeMin,
+            KeepAliveTime = _options.KeepAliveTime <= TimeSpan.Zero ? Timeout.InfiniteTimeSpan
+                : _options.KeepAliveTime > KeepAliveTimeMin ? _options.KeepAliveTime : KeepAliveTimeMin,
             KeepAliveTimeout = _options.KeepAliveTimeout,
         };
         return blocks

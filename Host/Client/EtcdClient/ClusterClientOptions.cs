@@ -5,8 +5,10 @@ internal sealed record ClusterClientOptions
 {
     public required IReadOnlyList<ClientEndpoint> Endpoints { get; init; }
 
+    /// <summary>Zero for no limit.</summary>
     public TimeSpan DialTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
+    /// <summary>Zero for no pings.</summary>
     public TimeSpan KeepAliveTime { get; init; } = TimeSpan.FromSeconds(2);
 
     public TimeSpan KeepAliveTimeout { get; init; } = TimeSpan.FromSeconds(6);

@@ -31,8 +31,8 @@ internal sealed record GrpcChannelOptions
     /// <summary>Idle time with open calls after which the server is pinged. Ignored on a blocking channel.</summary>
     public TimeSpan KeepAliveTime { get; init; } = Timeout.InfiniteTimeSpan;
 
-    /// <summary>How long to wait for any data after that ping before the connection counts as lost.</summary>
-    public TimeSpan KeepAliveTimeout { get; init; } = TimeSpan.FromSeconds(20);
+    /// <summary>How long to wait for any data after that ping before the connection counts as lost. As in grpc-go, zero selects the default.</summary>
+    public TimeSpan KeepAliveTimeout { get => field > TimeSpan.Zero ? field : TimeSpan.FromSeconds(20); init; }
 
     /// <summary>Whether to send keepalive pings while no call is open.</summary>
     public bool KeepAliveWithoutCalls { get; init; }

@@ -14,9 +14,9 @@ internal static class CtlFlags
         CtlFlag.Text("write-out", "simple", "The output format: fields, json, protobuf, simple or table.", 'w')
             with { Choices = ["fields", "json", "protobuf", "simple", "table"] },
         CtlFlag.Switch("hex", "Show bytes, and ids where the format has them, in hexadecimal."),
-        new("dial-timeout", CtlFlagKind.Duration, "2s", "Timeout for connecting to an endpoint."),
+        new("dial-timeout", CtlFlagKind.Duration, "2s", "Timeout for connecting to an endpoint; 0 disables it."),
         new("command-timeout", CtlFlagKind.Duration, "5s", "Timeout for short-running commands, excluding connection time."),
-        new("keepalive-time", CtlFlagKind.Duration, "2s", "Idle time before a keepalive ping is sent."),
+        new("keepalive-time", CtlFlagKind.Duration, "2s", "Idle time before a keepalive ping is sent; 0 disables pings."),
         new("keepalive-timeout", CtlFlagKind.Duration, "6s", "Timeout for a keepalive ping."),
         CtlFlag.Number("max-request-bytes", "Maximum request size in bytes; 0 leaves the limit to the server."),
         CtlFlag.Number("max-recv-bytes", "Maximum response size in bytes; 0 for no limit."),

@@ -4,7 +4,7 @@ namespace ActorEtcd.Host.Http2;
 /// <param name="StreamsMax">The maximum number of concurrent streams.</param>
 /// <param name="PingMinTime">The shortest time between two pings of a client; zero for gRPC's own default.</param>
 /// <param name="PingInterval">Idle time after which the server pings the client; infinite disables it.</param>
-/// <param name="PingTimeout">The timeout for the ping's acknowledgement.</param>
+/// <param name="PingTimeout">The timeout for the ping's acknowledgement; zero or infinite disables pings.</param>
 internal sealed record ConnectionLimits(uint StreamsMax, TimeSpan PingMinTime, TimeSpan PingInterval, TimeSpan PingTimeout)
 {
     /// <summary>Whether <see cref="ClientPings"/> applies.</summary>

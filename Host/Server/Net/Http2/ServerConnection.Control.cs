@@ -42,7 +42,7 @@ internal sealed partial class ServerConnection
         }
 
         SendIf(mustSend);
-        if (_limits.PingInterval != Timeout.InfiniteTimeSpan)
+        if (_limits.PingInterval != Timeout.InfiniteTimeSpan && _limits.PingTimeout > TimeSpan.Zero)
         {
             _heardAt = _time.GetTimestamp();
             _aliveTimer = _time.CreateTimer(

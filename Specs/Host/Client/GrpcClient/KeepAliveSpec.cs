@@ -26,11 +26,13 @@ public sealed class KeepAliveSpec
         Assert.False(channel.IsOpen);
     }
 
-    [Fact]
-    public async Task Server_that_acknowledges_pings_may_be_silent()
+    [Theory]
+    [InlineData(90)]
+    [InlineData(0)]
+    public async Task Server_that_acknowledges_pings_may_be_silent(int timeoutSeconds)
     {
         await using var server = new BareServer(answersPings: true);
-        await using GrpcChannel channel = await ConnectAsync(server, timeout: Within);
+        await using GrpcChannel channel = await ConnectAsync(server, TimeSpan.FromSeconds(timeoutSeconds));
         await using DuplexCall<ReadOnlyMemory<byte>, byte[]> watch = channel.Duplex(Watch);
 
         await Poll.UntilAsync("several pings", Within, () => Task.FromResult(server.Pings >= 3));

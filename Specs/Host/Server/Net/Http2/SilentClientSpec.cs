@@ -29,6 +29,26 @@ public sealed class SilentClientSpec
         await run;
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(Timeout.Infinite)]
+    public async Task Connection_stays_open_without_a_ping_timeout(int milliseconds)
+    {
+        var time = new FakeTimeProvider();
+        var client = new GoneClient();
+        var limits = new ConnectionLimits(StreamsMax: 100, PingMinTime: Grace, Grace, TimeSpan.FromMilliseconds(milliseconds));
+        Task run = new ServerConnection(client, new FeatureCollection(), new Nothing(), limits, time).RunAsync();
+
+        for (int i = 0; i < 10; i++)
+        {
+            time.Advance(Grace);
+        }
+
+        Assert.False(client.IsAborted);
+        client.Abort();
+        await run;
+    }
+
     private sealed class GoneClient : IByteStream
     {
         private readonly TaskCompletionSource<int> _end = new();
