@@ -38,6 +38,7 @@ internal sealed class MembersActor : UntypedActor, IWithTimers
     private readonly HashSet<ulong> _foreign = [];
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private long _number;
+    private (TimeSpan Previous, TimeSpan Last) _probedAt = (Now, Now);
 
     public MembersActor(MemberId self, Func<MemberTable> members, PeerReachability reachability, PeerBook known, TimeSpan electionTimeout)
     {
@@ -88,6 +89,7 @@ internal sealed class MembersActor : UntypedActor, IWithTimers
     {
         var members = _members();
         _number++;
+        _probedAt = (_probedAt.Last, Now);
         Publish();
 
         // A member that waits for the log has applied no member list, and must still learn of its removal.
@@ -102,7 +104,9 @@ internal sealed class MembersActor : UntypedActor, IWithTimers
 
     private void Heard(MemberId member)
     {
-        _activity.Heard(member, Now);
+        // etcd counts from the connection, so scripts wait five seconds from then. It was made at some time after the unanswered probe.
+        var unnoticedFor = Now - _probedAt.Previous;
+        _activity.Heard(member, Now, unnoticedFor < 2 * TickInterval ? unnoticedFor : 2 * TickInterval);
         _claims.Withdraw(member);
         if (_reachability.Current.GetValueOrDefault(member) is not { IsReachable: true })
         {

@@ -8,7 +8,11 @@ internal sealed class PeerActivity
 
     private readonly Dictionary<MemberId, (TimeSpan Since, TimeSpan Last)> _peers = [];
 
-    public void Heard(MemberId member, TimeSpan now) => _peers[member] = (now - (ActiveFor(member, now) ?? TimeSpan.Zero), now);
+    /// <param name="member">The peer that responded.</param>
+    /// <param name="now">The time of the response.</param>
+    /// <param name="unnoticedFor">How long a peer that was inactive may have been back already.</param>
+    public void Heard(MemberId member, TimeSpan now, TimeSpan unnoticedFor = default)
+        => _peers[member] = (now - (ActiveFor(member, now) ?? unnoticedFor), now);
 
     /// <summary>The peer is inactive until it responds again.</summary>
     public void Forget(MemberId member) => _peers.Remove(member);
