@@ -27,6 +27,8 @@ public sealed partial class EtcdNode
     /// <summary>The newest published view of the store.</summary>
     public StoreView View => _running.Views.Current;
 
+    internal ViewSource Views => _running.Views;
+
     public RaftStatus Status => _running.Status.Current;
 
     public MemberTable Members => _running.Replicated.Members;

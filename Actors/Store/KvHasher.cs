@@ -11,9 +11,9 @@ internal static class KvHasher
 {
     private const int RevisionKeySize = 17;
 
-    public static uint Hash(StoreView view, KeyTree keys, long revision)
+    public static uint Hash(StoreView view, KeyTree keys, long compactRevision, long revision)
     {
-        var kept = new KeptCollector { Compact = view.CompactRevision, Revision = revision, Kept = [], Survivors = [] };
+        var kept = new KeptCollector { Compact = compactRevision, Revision = revision, Kept = [], Survivors = [] };
         keys.Visit(KeyBounds.All, ref kept);
 
         // etcd skips compacted revisions only if the set of revisions to keep is not empty.
@@ -28,7 +28,7 @@ internal static class KvHasher
             crc = Append(crc, node.Revision, node.IsTombstone, node.Record().Span);
         }
 
-        foreach (var record in view.EventsUnchecked(view.CompactRevision + 1, revision))
+        foreach (var record in view.EventsUnchecked(compactRevision + 1, revision))
         {
             crc = Append(crc, record.Revision, record.IsTombstone, record.Record.Span);
         }

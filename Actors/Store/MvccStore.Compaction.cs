@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+
 namespace ActorEtcd.Store;
 
 // Physical compaction: removes superseded changes from the key index, a bounded number at a time.
@@ -9,6 +11,9 @@ internal sealed partial class MvccStore
 
     // A tombstone at the compact revision itself stays until the next compaction, since watchers may begin there.
     private readonly Queue<Garbage> _tombstonesAtCompaction = new();
+
+    // Unpublished compactions that have removed nothing yet.
+    private ImmutableArray<(long Previous, long Revision)> _newCompactions = [];
 
     /// <summary>Whether superseded changes remain to be removed.</summary>
     public bool IsCompacting =>
@@ -24,6 +29,7 @@ internal sealed partial class MvccStore
     public bool CompactSlice(int itemsMax)
     {
         _sizeOfOlder = null;
+        _newCompactions = [];
         var items = 0;
         while (items < itemsMax && IsCompacting)
         {

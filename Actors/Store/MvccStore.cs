@@ -126,6 +126,7 @@ internal sealed partial class MvccStore
             throw new EtcdException(EtcdError.FutureRev);
         }
 
+        _newCompactions = _newCompactions.Add((_compactRevision, revision));
         _compactRevision = revision;
         return _revision;
     }
@@ -135,6 +136,7 @@ internal sealed partial class MvccStore
     {
         Invariant.Check(_sub == 0, $"published in the middle of a request, after {_sub} changes");
         var view = NewView(appliedIndex, term);
+        _newCompactions = [];
         ImmutableArray<StoreChange> changes = [.. _changes];
         _changes.Clear();
         _changes.Capacity = Math.Min(_changes.Capacity, SpareItemsMax);
@@ -172,6 +174,7 @@ internal sealed partial class MvccStore
         _index.Freeze(), _revision, _compactRevision, _historyHash, appliedIndex, term, Size)
     {
         Standby = Standby,
+        NewCompactions = _newCompactions,
         UnreportedRevision = _unreportedRevision,
     };
 

@@ -57,6 +57,9 @@ public sealed class StoreView
     /// <summary>The newest revision that the store reached without reporting each change. Watchers must read up to it from the store.</summary>
     internal long UnreportedRevision { get; init; }
 
+    /// <summary>The compactions since the previous view, each with the compact revision before it. This view still has their records.</summary>
+    internal ImmutableArray<(long Previous, long Revision)> NewCompactions { get; init; } = [];
+
     /// <summary>The number of live keys.</summary>
     public int KeyCount => _keys.Live;
 
@@ -128,8 +131,12 @@ public sealed class StoreView
     {
         CheckReadable(revision);
         var at = revision <= 0 ? Revision : revision;
-        return new KvHash(KvHasher.Hash(this, _keys, at), CompactRevision, at);
+        return new KvHash(KvHasher.Hash(this, _keys, CompactRevision, at), CompactRevision, at);
     }
+
+    /// <summary>What <see cref="HashKv"/> gave at the revision of one of <see cref="NewCompactions"/>, just before it.</summary>
+    internal KvHash HashKvBefore((long Previous, long Revision) compaction)
+        => new(KvHasher.Hash(this, _keys, compaction.Previous, compaction.Revision), compaction.Previous, compaction.Revision);
 
     /// <summary>
     /// Reports the size of each key in the range, in order and including deleted ones, and returns the number of their records. The

@@ -8,9 +8,20 @@ internal sealed class ViewSource(StoreView initial)
 {
     private volatile StoreView _current = initial;
 
+    /// <summary>Receives a view with <see cref="StoreView.NewCompactions"/> before readers do, on the apply actor's thread. Must not block.</summary>
+    public Action<StoreView>? Compacted { get; set; }
+
     public StoreView Current
     {
         get => _current;
-        set => _current = value;
+        set
+        {
+            if (!value.NewCompactions.IsEmpty)
+            {
+                Compacted?.Invoke(value);
+            }
+
+            _current = value;
+        }
     }
 }

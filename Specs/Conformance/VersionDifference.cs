@@ -30,9 +30,9 @@ internal static class VersionDifference
             // 3.4 checks all puts of a transaction, then all ranges; later versions take them in their order.
             TxnRequest => (expectedError is KeyNotFound or LeaseNotFound) && (actualError is Compacted or FutureRevision),
 
-            // 3.4 refuses the compact revision itself, which can be hashed since 3.5.
+            // 3.4 refuses the compact revision itself, whose hash from before the compaction is remembered since 3.5.
             HashKVRequest hash when actual is HashKVResponse answer =>
-                expectedError == Compacted && answer.CompactRevision == hash.Revision,
+                expectedError == Compacted && answer.CompactRevision <= hash.Revision,
 
             // 3.4 returns the auth store's internal error; later versions map it to the client error.
             HashKVRequest => expectedError == Unmapped(actualError),

@@ -14,6 +14,8 @@ internal sealed class MaintenanceService(EtcdNode node, ResponseHeaders headers,
     /// <summary>etcd serves downgrades since this version.</summary>
     private static readonly Version DowngradeSince = new(3, 5);
 
+    private readonly CompactionHashes _compactionHashes = CompactionHashes.Of(node.Views);
+
     public void Register(GrpcMethodTable table)
     {
         RegisterBase(table);
@@ -97,18 +99,18 @@ internal sealed class MaintenanceService(EtcdNode node, ResponseHeaders headers,
         return new ValueTask<HashResponse>(new HashResponse { Header = headers.Message(view.Revision), Hash = metrics.MeasureHash(view.Hash) });
     }
 
-    private ValueTask<HashKVResponse> HashKvAsync(HashKVRequest request, GrpcCall call)
+    private async ValueTask<HashKVResponse> HashKvAsync(HashKVRequest request, GrpcCall call)
     {
         node.RefuseWhileLoading();
         var view = node.View;
-        var hash = metrics.MeasureHashKv(() => view.HashKv(request.Revision));
-        return new ValueTask<HashKVResponse>(new HashKVResponse
+        var hash = await call.WithinDeadline(_compactionHashes.FindAsync(request.Revision)) ?? metrics.MeasureHashKv(() => view.HashKv(request.Revision));
+        return new HashKVResponse
         {
             Header = headers.Message(view.Revision),
             Hash = hash.Hash,
             CompactRevision = hash.CompactRevision,
             HashRevision = hash.HashRevision,
-        });
+        };
     }
 
     private async ValueTask<DefragmentResponse> DefragmentAsync(DefragmentRequest request, GrpcCall call)

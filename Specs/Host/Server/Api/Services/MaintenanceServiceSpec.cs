@@ -97,6 +97,26 @@ public sealed class MaintenanceServiceSpec(ServerFixture fixture) : IClassFixtur
         Assert.Equal(newest.Hash, same.Hash);
     }
 
+    [Fact]
+    public async Task HashKv_at_a_revision_stays_the_same_after_compactions_at_it_and_later()
+    {
+        var noted = new List<HashKVResponse>();
+        for (int round = 0; round < 2; round++)
+        {
+            await PutAsync("compacted", 1);
+            await PutAsync("compacted", 2);
+            noted.Add(await _channel.UnaryAsync(EtcdMethods.HashKV, new HashKVRequest()));
+            await PutAsync("compacted", 3);
+            await _channel.UnaryAsync(EtcdMethods.Compact, new CompactionRequest { Revision = noted[^1].HashRevision, Physical = true });
+        }
+
+        foreach (HashKVResponse before in noted)
+        {
+            HashKVResponse after = await _channel.UnaryAsync(EtcdMethods.HashKV, new HashKVRequest { Revision = before.HashRevision });
+            Assert.Equal((before.Hash, before.CompactRevision, before.HashRevision), (after.Hash, after.CompactRevision, after.HashRevision));
+        }
+    }
+
     private async Task<DowngradeResponse> DowngradeAsync(DowngradeAction action, string version)
         => await _channel.UnaryAsync(EtcdMethods.Downgrade, new DowngradeRequest { Action = action, Version = version });
 

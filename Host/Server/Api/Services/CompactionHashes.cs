@@ -1,0 +1,60 @@
+using System.Collections.Immutable;
+using ActorEtcd.Store;
+
+namespace ActorEtcd.Host.Services;
+
+/// <summary>
+/// The hashes at the latest compact revisions, as they were before each compaction. etcd remembers them too, so that a hash that was
+/// noted earlier can still be compared. They are computed one at a time, in the background.
+/// </summary>
+internal sealed class CompactionHashes
+{
+    private const int CountMax = 10;
+
+    private volatile ImmutableList<(long Revision, Task<KvHash?> Hash)> _hashes = [];
+
+    /// <summary>A larger store is not hashed: that reads all of it, while a compaction costs only as much as it removes.</summary>
+    public long LiveBytesMax { get; init; } = 256L << 20;
+
+    public static CompactionHashes Of(ViewSource views)
+    {
+        var hashes = new CompactionHashes();
+        views.Compacted = hashes.Add;
+        return hashes;
+    }
+
+    /// <summary>For one thread at a time. Does not block.</summary>
+    public void Add(StoreView view)
+    {
+        foreach (var compaction in view.NewCompactions)
+        {
+            // A waiting hash keeps its view's memory and files, so the backlog is bounded.
+            var hashes = _hashes;
+            if (view.Size.LiveBytes > LiveBytesMax || (hashes.Count == CountMax && !hashes[0].Hash.IsCompleted))
+            {
+                return;
+            }
+
+            var hash = (hashes.IsEmpty ? Task.CompletedTask : hashes[^1].Hash).ContinueWith(
+                _ => TryHash(view, compaction), CancellationToken.None, TaskContinuationOptions.LongRunning, TaskScheduler.Default);
+            _hashes = (hashes.Count == CountMax ? hashes.RemoveAt(0) : hashes).Add((compaction.Revision, hash));
+        }
+    }
+
+    /// <summary>Null if no hash is remembered for the revision.</summary>
+    public ValueTask<KvHash?> FindAsync(long revision)
+        => revision > 0 && _hashes.Find(known => known.Revision == revision).Hash is { } hash ? new(hash) : default;
+
+    // Finding and repairing corruption is the scrubber's job.
+    private static KvHash? TryHash(StoreView view, (long Previous, long Revision) compaction)
+    {
+        try
+        {
+            return view.HashKvBefore(compaction);
+        }
+        catch (Exception unreadable) when (unreadable is CorruptedDataException or SegmentUnreadableException or IOException)
+        {
+            return null;
+        }
+    }
+}
