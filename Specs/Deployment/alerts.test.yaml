@@ -115,6 +115,43 @@ tests:
       - expr: sum without (alertname, alertstate) (ALERTS{alertname="ActorEtcdQuotaFull", alertstate="firing"})
         eval_time: 2m
         exp_samples: [{labels: '{job="etcd-bad", severity="critical"}', value: 1}]
+  - name: ActorEtcdQuotaNearlyFull with v2 keys
+    interval: 1m
+    input_series:
+      - {series: 'etcd_mvcc_db_total_size_in_use_in_bytes{job="etcd-bad", instance="a"}', values: '10x20'}
+      - {series: 'etcd_mvcc_db_total_size_in_use_in_bytes{job="etcd-good", instance="a"}', values: '10x20'}
+      - {series: 'actor_etcd_v2_store_bytes{job="etcd-bad", instance="a"}', values: '71x20'}
+      - {series: 'actor_etcd_v2_store_bytes{job="etcd-good", instance="a"}', values: '69x20'}
+      - {series: 'etcd_server_quota_backend_bytes{job="etcd-bad", instance="a"}', values: '100x20'}
+      - {series: 'etcd_server_quota_backend_bytes{job="etcd-good", instance="a"}', values: '100x20'}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="ActorEtcdQuotaNearlyFull", alertstate="firing"})
+        eval_time: 11m
+        exp_samples: [{labels: '{job="etcd-bad", severity="warning"}', value: 1}]
+  - name: ActorEtcdQuotaFull with v2 keys
+    interval: 1m
+    input_series:
+      - {series: 'etcd_mvcc_db_total_size_in_use_in_bytes{job="etcd-bad", instance="a"}', values: '10x20'}
+      - {series: 'etcd_mvcc_db_total_size_in_use_in_bytes{job="etcd-good", instance="a"}', values: '10x20'}
+      - {series: 'actor_etcd_v2_store_bytes{job="etcd-bad", instance="a"}', values: '86x20'}
+      - {series: 'actor_etcd_v2_store_bytes{job="etcd-good", instance="a"}', values: '84x20'}
+      - {series: 'etcd_server_quota_backend_bytes{job="etcd-bad", instance="a"}', values: '100x20'}
+      - {series: 'etcd_server_quota_backend_bytes{job="etcd-good", instance="a"}', values: '100x20'}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="ActorEtcdQuotaFull", alertstate="firing"})
+        eval_time: 2m
+        exp_samples: [{labels: '{job="etcd-bad", severity="critical"}', value: 1}]
+  - name: ActorEtcdAlarmActive
+    interval: 1m
+    input_series:
+      - {series: 'etcd_debugging_server_alarms{job="etcd-bad", instance="a", server_id="1", alarm_type="NOSPACE"}', values: '0 1 1'}
+      - {series: 'etcd_debugging_server_alarms{job="etcd-bad", instance="b", server_id="1", alarm_type="NOSPACE"}', values: '_ 1 1'}
+      - {series: 'etcd_debugging_server_alarms{job="etcd-bad", instance="a", server_id="1", alarm_type="CORRUPT"}', values: '0 0 0'}
+      - {series: 'etcd_debugging_server_alarms{job="etcd-good", instance="a", server_id="1", alarm_type="NOSPACE"}', values: '1 1 0'}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="ActorEtcdAlarmActive", alertstate="firing"})
+        eval_time: 2m
+        exp_samples: [{labels: '{alarm_type="NOSPACE", job="etcd-bad", severity="critical"}', value: 1}]
   - name: ActorEtcdDiskFull
     interval: 1m
     input_series:

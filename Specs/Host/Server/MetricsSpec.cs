@@ -163,6 +163,27 @@ public sealed partial class MetricsSpec
         AssertGrew(before, after, "etcd_mvcc_hash_rev_duration_seconds_count", 1);
     }
 
+    [Fact]
+    public async Task Alarm_of_any_member_shows_while_it_is_active()
+    {
+        const string Name = "etcd_debugging_server_alarms";
+        await using SingleServer server = await SingleServer.StartAsync(ServerKind.ActorEtcd);
+        ulong self = (await server.Channel.UnaryAsync(EtcdMethods.Status, new StatusRequest())).Header.MemberId;
+        var alarm = new AlarmRequest { Action = AlarmRequest.Types.AlarmAction.Activate, MemberID = 0xab, Alarm = AlarmType.Nospace };
+
+        await server.Channel.UntilDoneAsync(EtcdMethods.Alarm, alarm);
+        await AwaitActiveAsync(Name + "{server_id=\"ab\",alarm_type=\"NOSPACE\"}");
+        alarm.Action = AlarmRequest.Types.AlarmAction.Deactivate;
+        await server.Channel.UntilDoneAsync(EtcdMethods.Alarm, alarm);
+        await AwaitActiveAsync();
+        Assert.Equal(0, (await ScrapeAsync(server.Process))[$"{Name}{{server_id=\"{self:x}\",alarm_type=\"CORRUPT\"}}"]);
+
+        Task AwaitActiveAsync(params string[] series) => Poll.UntilAsync($"{series.Length} active alarms", TimeSpan.FromSeconds(60), async () =>
+            (await ScrapeAsync(server.Process))
+                .Where(static sample => sample.Value == 1 && sample.Key.StartsWith(Name, StringComparison.Ordinal))
+                .Select(static sample => sample.Key).SequenceEqual(series));
+    }
+
     private static async Task GrantRenewAndEndLeasesAsync(EtcdChannel channel)
     {
         await channel.UnaryAsync(EtcdMethods.LeaseGrant, new LeaseGrantRequest { ID = 1, TTL = 2 });

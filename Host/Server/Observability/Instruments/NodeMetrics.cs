@@ -31,6 +31,7 @@ internal static class NodeMetrics
         registry.GaugeOf("etcd_debugging_mvcc_slow_watcher_total", "Unsynced watchers.", () => node.Settings.Watch.Counters.Slow);
         RegisterOldNames(registry, node);
         PlaceholderMetrics.Register(registry);
+        AlarmMetrics.Register(registry, node);
         var compared = node.Settings.HashCheckCounters;
         registry.CounterOf("actor_etcd_hash_comparisons_total", "Hashes of other members compared with this member's.", () => compared.Comparisons);
         registry.CounterOf("actor_etcd_hash_differences_total", "Hash comparisons that found divergence.", () => compared.Differences);

@@ -37,6 +37,10 @@ internal sealed class MetricRegistry
     public void GaugeOf(string name, string help, Func<double> read) =>
         Family(name, help, MetricType.Gauge, [], () => new CallbackMetric(read)).With();
 
+    /// <summary>A gauge family whose series are read at every scrape.</summary>
+    public void GaugesOf(string name, string help, string[] labels, Func<IEnumerable<(string[] Labels, double Value)>> read) =>
+        Family(name, help, MetricType.Gauge, [], () => new CallbackSeries(labels, read)).With();
+
     /// <summary>A counter whose value is read at every scrape.</summary>
     public void CounterOf(string name, string help, Func<double> read) =>
         Family(name, help, MetricType.Counter, [], () => new CallbackMetric(read)).With();

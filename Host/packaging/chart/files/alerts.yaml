@@ -73,19 +73,30 @@ groups:
           summary: More than 1% of the fsyncs of {{ $labels.instance }} take over 250 ms.
           description: Give the member a faster or a dedicated disk.
       - alert: ActorEtcdQuotaNearlyFull
-        expr: max by (job) (etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd.*"} / etcd_server_quota_backend_bytes{job=~".*etcd.*"}) > 0.8
+        expr: >-
+          max by (job) ((etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd.*"} + actor_etcd_v2_store_bytes{job=~".*etcd.*"}
+          or etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd.*"}) / etcd_server_quota_backend_bytes{job=~".*etcd.*"}) > 0.8
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job }} uses more than 80% of its quota."
           description: Find the largest prefixes with 'etcdctl top'. Delete keys and compact, or raise --quota-backend-bytes.
       - alert: ActorEtcdQuotaFull
-        expr: max by (job) (etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd.*"} / etcd_server_quota_backend_bytes{job=~".*etcd.*"}) > 0.95
+        expr: >-
+          max by (job) ((etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd.*"} + actor_etcd_v2_store_bytes{job=~".*etcd.*"}
+          or etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd.*"}) / etcd_server_quota_backend_bytes{job=~".*etcd.*"}) > 0.95
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.job }} uses more than 95% of its quota."
           description: Puts are rejected at 100%. Delete keys and compact, or raise --quota-backend-bytes.
+      - alert: ActorEtcdAlarmActive
+        expr: max by (job, alarm_type) (etcd_debugging_server_alarms{job=~".*etcd.*"}) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: The {{ $labels.alarm_type }} alarm of {{ $labels.job }} rejects writes.
+          description: Run 'etcdctl alarm list'. For NOSPACE, delete keys and compact. For CORRUPT, replace the member that it names.
       - alert: ActorEtcdDiskFull
         expr: actor_etcd_disk_full{job=~".*etcd.*"} == 1
         labels: {severity: critical}
