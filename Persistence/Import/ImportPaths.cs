@@ -49,6 +49,9 @@ internal sealed class ImportPaths(string dataDirectory, string? walDirectory)
 
     public IEnumerable<string> EtcdWalFiles => WalFiles.Where(static file => !IsOurs(file));
 
+    /// <summary>Where a later conversion moves the files that an earlier one kept.</summary>
+    public static string Numbered(string kept, int number) => FormattableString.Invariant($"{kept}.{number}");
+
     /// <summary>Sorted by name; empty if the directory is missing.</summary>
     public static string[] FilesIn(string directory) =>
         Directory.Exists(directory) ? [.. Directory.GetFiles(directory).Order(StringComparer.Ordinal)] : [];

@@ -1,6 +1,7 @@
 using ActorEtcd.Members;
 using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Persistence.EtcdData;
+using ActorEtcd.Persistence.Files;
 using ActorEtcd.Persistence.Import;
 using ActorEtcd.V2;
 
@@ -8,7 +9,7 @@ namespace ActorEtcd.Host.Import;
 
 /// <summary>
 /// The start-up step that converts etcd's data directory, or a lone snapshot at <c>member/snap/db</c>, in place. etcd's files
-/// are kept. An interrupted conversion is rolled back and repeated.
+/// are kept, and so are those of earlier conversions. An interrupted conversion is rolled back and repeated.
 /// </summary>
 /// <param name="paths">The member's directories.</param>
 /// <param name="name">The member's name.</param>
@@ -74,22 +75,53 @@ internal sealed class EtcdConversion(ImportPaths paths, string name, Func<(Membe
         transaction.RemoveMarkers();
     }
 
-    private void CheckNothingIsKept()
+    private string[] KeptPaths() => [paths.KeptMember, paths.KeptWal, ImportTransaction.BackupIn(paths.Snap), ImportTransaction.BackupIn(paths.Wal)];
+
+    private void CheckNothingIsKept(string found = "etcd data")
     {
-        string[] reserved = [paths.KeptMember, paths.KeptWal, ImportTransaction.BackupIn(paths.Snap), ImportTransaction.BackupIn(paths.Wal)];
-        if (Array.Find(reserved, ImportPaths.HoldsFiles) is { } earlier)
+        if (Array.Find(KeptPaths(), ImportPaths.HoldsFiles) is { } earlier)
         {
             throw new EtcdDataException(
-                $"{paths.Data} holds etcd data, but {earlier} from an earlier conversion still exists; move {earlier} elsewhere and start again");
+                $"{paths.Data} holds {found}, but {earlier} from an earlier conversion still exists; move {earlier} elsewhere and start again");
+        }
+    }
+
+    // It may hold writes that etcd's data lacks, and a rollback would take it for its own and delete it.
+    private void CheckNoOwnWal()
+    {
+        if (paths.WalFiles.FirstOrDefault(ImportPaths.IsOurs) is { } own)
+        {
+            throw new EtcdDataException(
+                $"{paths.Member} holds etcd data, but {own} is a write-ahead log of ActorEtcd; check --wal-dir, or to continue with etcd's data, "
+                + $"move ActorEtcd's *.wal files out of {paths.Wal} and put etcd's there");
+        }
+    }
+
+    // Before the markers are written, because a rollback would move the earlier files back into use.
+    private void RenameEarlierOriginals(ImportTransaction transaction)
+    {
+        var number = Enumerable.Range(1, int.MaxValue).First(number => !KeptPaths().Any(kept => Path.Exists(ImportPaths.Numbered(kept, number))));
+        foreach (var kept in KeptPaths().Where(ImportPaths.HoldsFiles))
+        {
+            var renamed = ImportPaths.Numbered(kept, number);
+            transaction.Step(() => DurableFiles.Rename(kept, renamed));
+            report($"renamed {kept}, which holds etcd's files from an earlier conversion, to {renamed}");
         }
     }
 
     private void Convert(ImportTransaction transaction)
     {
-        CheckNothingIsKept();
+        CheckNoOwnWal();
         report($"converting a data directory of etcd: {paths.Data}");
         using var state = paths.WalFiles.Any() ? EtcdMemberDirectory.Read(paths.Data, paths.Wal) : null;
         using var snapshot = state is null ? OpenLoneSnapshot() : null;
+        if (state?.Database.Records().Any() == false)
+        {
+            // etcd creates such a store when it is started where the converted data is missing. That is no restore.
+            CheckNothingIsKept("an etcd database without keys");
+        }
+
+        RenameEarlierOriginals(transaction);
         var result = transaction.Run(paths.ConversionMarker, () => MemberImport.Write(
             transaction,
             import => state is null ? SeedOf(snapshot!, import) : EtcdMigration.SeedOf(state, name, import, report),

@@ -48,7 +48,7 @@ internal static class LayoutCheck
     }
 
     private static string? OnlyOriginals(ImportPaths paths) =>
-        Array.Find([paths.KeptMember, ImportTransaction.BackupIn(paths.Snap)], ImportPaths.HoldsFiles) is { } kept
+        Array.Find([paths.KeptMember, ImportTransaction.BackupIn(paths.Snap), ImportPaths.Numbered(paths.KeptMember, 1)], ImportPaths.HoldsFiles) is { } kept
             ? $"it holds only {kept}, etcd's files from before a conversion, and the converted data in {paths.Member} is gone. Put that data back, "
                 + "restore a backup with `etcdutl snapshot restore FILE --data-dir NEW_DIR`, or start with --initial-cluster-state=existing to get "
                 + $"the data from the other members. To lose every write since the conversion, move etcd's files back to {paths.Snap} and {paths.Wal}; "

@@ -160,12 +160,73 @@ public sealed class EtcdConversionSpec(StoppedEtcd etcd) : IClassFixture<Stopped
         AssertRefused(layout, "--wal-dir");
     }
 
+    [Theory]
+    [InlineData("default")]
+    [InlineData("wal outside")]
+    [InlineData("wal on a volume")]
+    public void Second_conversion_keeps_the_originals_of_both_even_after_a_crash_at_any_step(string kind)
+    {
+        for (var step = 1; ; step++)
+        {
+            using var layout = ConvertedAndRestored(kind);
+            var originals = Originals(layout);
+            var hasCrashed = Fails(() => Convert(layout, ImportLayout.FailAt(step, isCrash: true)));
+            Convert(layout);
+            Assert.Equal(1, KeysIn(layout));
+            Assert.Equal(originals, Originals(layout));
+            Assert.DoesNotContain(layout.Paths.WalFiles, static file => !ImportPaths.IsOurs(file));
+            if (!hasCrashed)
+            {
+                Assert.True(step > 10);
+                return;
+            }
+        }
+
+        // The checksums of etcd's files, with one entry for each copy.
+        static string[] Originals(ImportLayout layout) =>
+        [
+            .. layout.Contents().Select(static line => (File: line[..line.LastIndexOf(' ')], Line: Path.GetFileName(line)))
+                .Where(static one => (Path.GetFileName(one.File) == "db" || Path.GetExtension(one.File) == ".wal") && !ImportPaths.IsOurs(one.File))
+                .Select(static one => one.Line).Order(StringComparer.Ordinal),
+        ];
+    }
+
     [Fact]
-    public void Originals_of_an_earlier_conversion_are_not_overwritten()
+    public void Third_conversion_takes_the_next_number()
+    {
+        using var layout = ConvertedAndRestored("default");
+        Convert(layout);
+        Directory.Delete(layout.Paths.Member, recursive: true);
+        Convert(layout.Holding(etcd.Settings.DataDir));
+        Assert.Equal(
+            ["member", "member.etcd", "member.etcd.1", "member.etcd.2"],
+            Directory.GetDirectories(layout.Paths.Data).Select(static path => Path.GetFileName(path)).Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
+    public void Restored_member_directory_beside_our_own_wal_is_refused()
+    {
+        using var layout = EtcdIn("wal outside");
+        Convert(layout);
+        Directory.Delete(layout.Paths.Member, recursive: true);
+        File.Copy(etcd.Snapshot, Path.Combine(Directory.CreateDirectory(layout.Paths.Snap).FullName, "db"));
+        AssertRefused(layout, "is a write-ahead log of ActorEtcd");
+    }
+
+    [Fact]
+    public async Task Empty_store_that_etcd_created_in_place_of_the_converted_data_is_refused()
     {
         using var layout = EtcdIn("default");
-        File.WriteAllText(Path.Combine(Directory.CreateDirectory(layout.Paths.KeptMember).FullName, "db"), "original");
-        AssertRefused(layout, $"from an earlier conversion still exists; move {layout.Paths.KeptMember} elsewhere");
+        Convert(layout);
+        Directory.Delete(layout.Paths.Member, recursive: true);
+        await using (var mistaken = new EtcdProcess(layout.For(etcd.Settings)))
+        {
+            await mistaken.StartAndWaitAsync();
+            await mistaken.TerminateAsync();
+        }
+
+        ImportLayout.Shrink(layout.Paths.Data);
+        AssertRefused(layout, $"without keys, but {layout.Paths.KeptMember} from an earlier conversion still exists");
     }
 
     [Fact]
@@ -233,6 +294,16 @@ public sealed class EtcdConversionSpec(StoppedEtcd etcd) : IClassFixture<Stopped
         var layout = new ImportLayout(kind).Holding(etcd.Settings.DataDir);
         File.WriteAllText(Path.Combine(layout.Paths.Wal, "copy.wal"), "stray");
         return layout;
+    }
+
+    /// <summary>A converted member whose files a runbook has replaced with a backup of etcd's.</summary>
+    private ImportLayout ConvertedAndRestored(string kind)
+    {
+        var layout = new ImportLayout(kind).Holding(etcd.Settings.DataDir);
+        Convert(layout);
+        string[] own = [layout.Paths.Member, layout.Paths.Snap, layout.Paths.Segments, layout.Paths.Wal];
+        Array.ForEach([.. own.SelectMany(ImportPaths.FilesIn)], File.Delete);
+        return layout.Holding(etcd.Settings.DataDir);
     }
 
     private static void MoveFiles(string from, string to) =>
