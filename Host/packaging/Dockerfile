@@ -1,5 +1,5 @@
 # docker build -f Host/packaging/Dockerfile -t actor-etcd .
-# docker run -p 2379:2379 -p 2380:2380 -v etcd-data:/var/lib/etcd actor-etcd
+# docker run -p 2379:2379 -v etcd-data:/var/lib/etcd actor-etcd
 FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
 RUN apt-get update && apt-get install -y --no-install-recommends gcc libc6-dev
 WORKDIR /source

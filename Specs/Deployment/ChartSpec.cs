@@ -47,6 +47,18 @@ public sealed partial class ChartSpec
         Assert.Empty(used.Except(ServerFlags.All.Select(static flag => flag.Name)));
     }
 
+    /// <summary>An explicit <c>--enable-v2=true</c> leaves the v2 keys open under v3 auth, so not even a comment may suggest it.</summary>
+    [Theory]
+    [InlineData("Dockerfile")]
+    [InlineData("actor-etcd.service")]
+    [InlineData("entrypoint.sh")]
+    [InlineData("etcd.conf")]
+    [InlineData("chart/values.yaml")]
+    [InlineData("chart/files/member.sh")]
+    [InlineData("chart/templates/_container.tpl")]
+    public void Shipped_file_does_not_enable_v2_explicitly(string file)
+        => Assert.DoesNotMatch("(?i)enable.v2(?!=\"?(false|\"))", Repository.Read($"Host/packaging/{file}"));
+
     [Fact]
     public void Default_image_tag_is_the_version_of_the_program() => Assert.Contains(
         $"appVersion: {typeof(ServerFlags).Assembly.GetName().Version!.ToString(3)}", Repository.Lines($"{Chart}/Chart.yaml"));

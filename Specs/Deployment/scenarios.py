@@ -207,6 +207,17 @@ def objects(release):
         (release.work / 'rules.yaml').write_text(text)
         run(os.environ['PROMTOOL'], 'check', 'rules', release.work / 'rules.yaml')
 
+    def sources(port):
+        ingress = release.api.call('GET', f'/apis/networking.k8s.io/v1/namespaces/objects/networkpolicies/{NAME}')['spec']['ingress']
+        return [source for rule in ingress if port in [one['port'] for one in rule['ports']] for source in rule.get('from', ['all'])]
+
+    members = {'podSelector': release.api.call('GET', f'/apis/apps/v1/namespaces/objects/statefulsets/{NAME}')['spec']['selector']}
+    assert [sources(port) for port in (2379, 2380, 2381)] == [['all', members], [members], ['all', members]]
+    application, prometheus = {'podSelector': {'matchLabels': {'app': 'shop'}}}, {'namespaceSelector': {'matchLabels': {'team': 'monitoring'}}}
+    release.apply(allowedFrom={'clients': [application], 'metrics': [prometheus]})
+    assert [sources(port) for port in (2379, 2380, 2381)] == [[application, members], [members], [prometheus, members]]
+    refuses('without networkPolicy', release.apply, networkPolicy=False)
+
     refuses('controls --force-new-cluster', release.apply, extraArgs=['--force-new-cluster'])
     refuses('controls --initial-cluster-state', release.apply, extraEnv=[{'name': 'ETCD_INITIAL_CLUSTER_STATE', 'value': 'new'}])
     refuses('backup.existingClaim', release.apply, backup={'url': 'file:///backup'})

@@ -65,8 +65,14 @@ monitoring:
   # Labels for these three objects.
   labels: {}
 
-# Allows only members to reach the peer port. The client and metrics ports stay open.
+# Allows only members to reach the peer port. Without it or tls.peerSecret, every pod can read and write all data, even with auth
+# enabled. It needs a network plug-in that enforces policies.
 networkPolicy: true
+
+# With networkPolicy: who else may reach the client port and the metrics port, as "from" entries of a NetworkPolicy. Empty allows all.
+allowedFrom:
+  clients: []
+  metrics: []
 
 # How long a stopping pod waits for the other members to be able to do without it, or for its removal when you scale down.
 stopTimeoutSeconds: 120

@@ -10,6 +10,9 @@
 # comes from Kubernetes: it belongs to the one request that creates the ConfigMap STATEFULSET-bootstrapped.
 set -euo pipefail
 
+# This script may create the data directory before the server does.
+umask 077
+
 # Variables that would override the flags below.
 unset ETCD_CONFIG_FILE
 

@@ -101,6 +101,9 @@ labels:
 {{- if and .Values.tls.clientSecret (not .Values.tls.serverSecret) -}}
   {{- fail "tls.clientSecret needs tls.serverSecret" -}}
 {{- end -}}
+{{- if and (not .Values.networkPolicy) (.Values.allowedFrom | default dict | values | compact) -}}
+  {{- fail "allowedFrom has no effect without networkPolicy" -}}
+{{- end -}}
 {{- if and .Values.monitoring.alerts (not .Values.monitoring.podMonitor) -}}
   {{- fail "monitoring.alerts needs monitoring.podMonitor, because the rules select its job" -}}
 {{- end -}}

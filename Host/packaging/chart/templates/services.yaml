@@ -33,8 +33,14 @@ spec:
       {{- include "actor-etcd.selector" . | nindent 6 }}
   policyTypes: [Ingress]
   ingress:
-    - ports: [{port: 2379}, {port: 2381}]
-    - ports: [{port: 2380}]
+    {{- range $kind, $port := dict "clients" 2379 "metrics" 2381 }}
+    - ports: [{port: {{ $port }}}]
+      {{- with get ($.Values.allowedFrom | default dict) $kind }}
+      from:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+    {{- end }}
+    - ports: [{port: 2379}, {port: 2380}, {port: 2381}]
       from:
         - podSelector:
             matchLabels:
