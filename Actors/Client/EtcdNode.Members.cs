@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorEtcd.Auth;
 using ActorEtcd.Dispatch;
 using ActorEtcd.Log;
 using ActorEtcd.Members;
@@ -24,7 +25,10 @@ public sealed partial class EtcdNode
     public ValueTask<MembersResult> MemberPromoteAsync(MemberId id)
         => ReconfigureAsync(new MemberChange.Promote(id));
 
-    private async ValueTask<MembersResult> ReconfigureAsync(MemberChange change)
+    private ValueTask<MembersResult> ReconfigureAsync(MemberChange change) => ReconfigureAsync(change, Credentials.Internal);
+
+    /// <summary>Makes a change for a remote client, who must be root according to the current users.</summary>
+    internal async ValueTask<MembersResult> ReconfigureAsync(MemberChange change, Credentials credentials)
     {
         if (Settings.StrictReconfigurationCheck)
         {
@@ -35,6 +39,14 @@ public sealed partial class EtcdNode
             {
                 throw new EtcdException(error);
             }
+        }
+
+        // The change is not authorized when it is applied, and this member may not know yet that auth was enabled. Catching up comes
+        // after the check above, which refuses at once where a read would wait for a quorum.
+        if (!credentials.IsInternal)
+        {
+            await LinearizeAsync(isReserved: true).ConfigureAwait(false);
+            await RequireAdminAsync(credentials).ConfigureAwait(false);
         }
 
         var requestId = NextRequestId();

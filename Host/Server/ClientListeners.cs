@@ -28,7 +28,7 @@ internal sealed class ClientListeners : IAsyncDisposable
         GrpcOptions grpc,
         GrpcMethodTable methods,
         HttpRouter router,
-        Action<HttpRouter> mapProbes,
+        HttpRouter probes,
         MetricRegistry registry,
         ILoggerFactory loggers)
     {
@@ -60,8 +60,6 @@ internal sealed class ClientListeners : IAsyncDisposable
 
             if (options.ListenMetricsUrls.Count > 0)
             {
-                var probes = new HttpRouter();
-                mapProbes(probes);
                 var reserved = new ClientBudgets(limits.ForProbes(), new MetricRegistry(), logger, TimeProvider.System);
                 await listeners.OpenAsync(options, options.ListenMetricsUrls, grpc, NoMethods(), probes, reserved, loggers, logger);
             }

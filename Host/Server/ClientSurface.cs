@@ -1,5 +1,7 @@
 using System.Text.Json.Nodes;
 using ActorEtcd.Client;
+using ActorEtcd.Host.Access;
+using ActorEtcd.Host.Audit;
 using ActorEtcd.Host.Auth;
 using ActorEtcd.Host.Backup;
 using ActorEtcd.Host.Config;
@@ -41,6 +43,7 @@ internal sealed class ClientSurface : IClientSurface
     private LeaderRequirement? _leader;
     private ServerTelemetry? _telemetry;
     private ClientListeners? _listeners;
+    private AuditTrail? _audit;
 
     public ClientSurface(ActorSystem system, ServerOptions options, LogWriter log)
     {
@@ -50,6 +53,9 @@ internal sealed class ClientSurface : IClientSurface
         _peers = new PeerMetrics(_registry);
         _peerStats = new V2PeerStats(_peers);
     }
+
+    /// <summary>What the client and metrics listeners serve, once they listen.</summary>
+    public (GrpcMethodTable Methods, HttpRouter Client, HttpRouter Metrics) Registered { get; private set; }
 
     public EtcdSettings Instrument(EtcdSettings settings, WalServices wal, MemberTable known)
     {
@@ -88,7 +94,13 @@ internal sealed class ClientSurface : IClientSurface
     {
         _node = node;
         var bcrypt = new Bcrypt(_options.BcryptCost);
-        var methods = Services(node, bcrypt, standby);
+        _audit = await AuditTrail.OpenAsync(_options.Audit, _log, _registry, TimeProvider.System);
+        var gate = new MemberGate(node);
+        var login = new HttpLogin(node, bcrypt);
+        var v2Users = new V2AuthStore(node, bcrypt, TimeProvider.System);
+        var v2Access = new V2Access(node, v2Users, login, _options.LeavesV2KeysOpen);
+        var guard = new HttpGuard(gate, login, v2Access, _audit);
+        var methods = Services(node, new RpcGuard(node, gate, _audit), bcrypt, standby);
         NodeMetrics.Register(_registry, node, _options.CompatVersion);
         NodeMetrics.Register(_registry, _options.Features);
         BackupMetrics.Register(_registry, backup);
@@ -108,7 +120,7 @@ internal sealed class ClientSurface : IClientSurface
         var loggers = new HostLoggerFactory(_log);
         var info = new NodeInfo(node, _options.CompatVersion) { Ended = _system.WhenTerminated };
         var safeToStop = new SafeToStopEndpoint(survey, node.Settings.Raft.Id, _registry);
-        var router = safeToStop.Map(new HttpRouter().MapStandard(info, _registry));
+        var router = safeToStop.Map(new HttpRouter(guard).MapStandard(info, _registry));
         DebugEndpoints.MapVariables(router, () => RaftStatus(node), () => Peers(node));
         if (_options.EnablePprof)
         {
@@ -117,7 +129,15 @@ internal sealed class ClientSurface : IClientSurface
 
         if (_options.EnableV2)
         {
-            router.MapV2(node, _options.Name, bcrypt, _registry, _peerStats, _stopping.Token);
+            router.MapV2(node, _options.Name, v2Users, v2Access, _registry, _peerStats, _stopping.Token);
+        }
+
+        if (_options.LeavesV2KeysOpen)
+        {
+            _log.Write(
+                LogSeverity.Warn,
+                "config",
+                "--enable-v2=true leaves v2 keys open to anonymous clients even with auth enabled; remove the flag to require root, or enable v2 auth");
         }
 
         if (_options.EnableGateway)
@@ -130,8 +150,9 @@ internal sealed class ClientSurface : IClientSurface
             ServerDashboard.Map(router, node, methods, grpc, _registry, _options, loggers, _stopping.Token);
         }
 
-        _listeners = await ClientListeners.StartAsync(
-            _options, grpc, methods, router, probes => safeToStop.Map(probes.MapProbes(info, _registry)), _registry, loggers);
+        var probes = safeToStop.Map(new HttpRouter(guard).MapProbes(info, _registry));
+        Registered = (methods, router, probes);
+        _listeners = await ClientListeners.StartAsync(_options, grpc, methods, router, probes, _registry, loggers);
     }
 
     public async Task DrainAsync(TimeSpan timeout)
@@ -159,6 +180,7 @@ internal sealed class ClientSurface : IClientSurface
             _system.EventStream.Unsubscribe(_unsent);
         }
 
+        await (_audit?.DisposeAsync() ?? ValueTask.CompletedTask);
         _telemetry?.Dispose();
         _stopping.Dispose();
     }
@@ -180,11 +202,11 @@ internal sealed class ClientSurface : IClientSurface
             ["version"] = peer.Value.Version,
         })));
 
-    private GrpcMethodTable Services(EtcdNode node, Bcrypt bcrypt, MemberStandby standby)
+    private GrpcMethodTable Services(EtcdNode node, RpcGuard access, Bcrypt bcrypt, MemberStandby standby)
     {
         var version = Version.Parse(_options.CompatVersion);
         var headers = new ResponseHeaders(node);
-        var guard = new LearnerGuard(node, new MemberListGuard(version, new AccessGuard(node)));
+        var guard = new LearnerGuard(node, new MemberListGuard(version, access));
         var meter = new LoadMeter(call => CallUsers.Of(node, call), TimeProvider.System, Random.Shared);
         var sizes = new SizeCache(() => node.View, TimeProvider.System);
         _largestPrefixes = new LargestPrefixesLog(sizes, () => node.V2.State.Sum.Bytes, _log);

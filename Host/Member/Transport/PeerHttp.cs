@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using ActorEtcd.Host.Routes;
 using ActorEtcd.Members;
 
 namespace ActorEtcd.Persistence.Transport;
@@ -13,16 +14,24 @@ internal sealed class PeerHttp(
 {
     private const int HeadBytesMax = 16 * 1024;
 
+    private readonly Dictionary<string, Func<byte[]>> _routes = new (Route Route, Func<byte[]> Body)[]
+    {
+        (HttpRoutes.PeerMembers, () => MembersJson.Write(members())),
+        (HttpRoutes.PeerVersion, () => Encoding.UTF8.GetBytes(version())),
+        (HttpRoutes.PeerHealth, () => Encoding.UTF8.GetBytes(health())),
+        (HttpRoutes.PeerReadiness, () => readiness().ToJson()),
+    }.ToDictionary(static row => row.Route.Path, static row => row.Body);
+
+    /// <summary>The paths of the registered routes.</summary>
+    public IEnumerable<string> Paths => _routes.Keys;
+
     public void Serve(Stream stream, ReadOnlyMemory<byte> start)
     {
         var request = ReadHead(stream, start.Span)?.Split(' ', 3);
         var (status, type, body) = request switch
         {
             not ["GET" or "HEAD", _, _] => ("405 Method Not Allowed", "text/plain; charset=utf-8", "Method Not Allowed\n"u8.ToArray()),
-            [_, "/members", _] => ("200 OK", "application/json", MembersJson.Write(members())),
-            [_, "/version", _] => ("200 OK", "application/json", Encoding.UTF8.GetBytes(version())),
-            [_, "/health", _] => ("200 OK", "application/json", Encoding.UTF8.GetBytes(health())),
-            [_, MemberReadiness.Path, _] => ("200 OK", "application/json", readiness().ToJson()),
+            [_, var path, _] when _routes.TryGetValue(path, out var json) => ("200 OK", "application/json", json()),
             _ => ("404 Not Found", "text/plain; charset=utf-8", "404 page not found\n"u8.ToArray()),
         };
         var head = string.Create(

@@ -23,6 +23,7 @@ internal static class IneffectiveFlags
         Warn(options.ClientTls is not null, "--cert-file takes precedence.", "auto-tls");
         Warn(options.PeerTls is null, "it needs --peer-cert-file and --peer-key-file.", NeedPeerCertificate);
         Warn(options.PeerTls is not null, "--peer-cert-file takes precedence.", "peer-auto-tls");
+        Warn(options.EnableDashboard && flags.IsGiven("enable-dashboard") && !options.EnableGateway, "it needs --enable-grpc-gateway.", "enable-dashboard");
         if (options.Features.IsEnabled(FeatureGates.SetMemberLocalAddr) && options.PeerSourceAddress is null)
         {
             warnings.Add(

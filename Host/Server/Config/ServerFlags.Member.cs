@@ -61,7 +61,7 @@ public static partial class ServerFlags
             new("pre-vote", FlagKind.Switch, "true", section, "Run a pre-vote before each election, so that a member that returns does not disrupt the leader."),
             new("auto-compaction-mode", FlagKind.Text, "periodic", section, "Meaning of the retention: 'periodic' (time) or 'revision' (number of revisions)."),
             new("auto-compaction-retention", FlagKind.Text, "0", section, "History to keep: hours, a duration such as 10m, or a number of revisions; 0 disables auto compaction."),
-            new("enable-v2", FlagKind.Switch, "true", section, "Serve the v2 API at /v2/."),
+            new("enable-v2", FlagKind.Switch, "true", section, "Serve the v2 API at /v2/. Given explicitly, it also leaves v2 keys open to anonymous clients until v2 auth is enabled."),
             new("discovery", FlagKind.Text, "", section, "v2 discovery URL to bootstrap the cluster with."),
             new("discovery-fallback", FlagKind.Choice, "proxy", section, "Behavior when the discovered cluster is full: 'proxy' or 'exit'.") { Choices = ["proxy", "exit"] },
             new("discovery-proxy", FlagKind.Text, "", section, "HTTP proxy for requests to v2 discovery."),

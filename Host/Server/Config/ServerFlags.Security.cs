@@ -46,6 +46,8 @@ public static partial class ServerFlags
             new("auth-token", FlagKind.Text, "simple", section, "Token type: 'simple', or 'jwt,pub-key=<file>,priv-key=<file>,sign-method=<method>,ttl=<duration>'."),
             new("bcrypt-cost", FlagKind.Number, "10", section, "bcrypt cost of password hashes, from 4 to 31; each step doubles the time."),
             new("auth-token-ttl", FlagKind.Number, "300", section, "Lifetime of an unused simple token in seconds."),
+            new("audit-log", FlagKind.Text, "", section, "Record each write and each refused request as a JSON line: in this file, or in the member's log with 'log'."),
+            new("audit-log-rotation-config-json", FlagKind.Text, """{"maxsize": 100, "maxbackups": 10}""", section, "Rotation of the audit file, with the fields of --log-rotation-config-json."),
         ];
     }
 }

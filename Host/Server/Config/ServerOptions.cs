@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Net;
 using ActorEtcd.Auth;
+using ActorEtcd.Host.Audit;
 using ActorEtcd.Host.Auth;
 using ActorEtcd.Host.Backup;
 using ActorEtcd.Host.Logging;
@@ -109,6 +110,12 @@ public sealed record ServerOptions
 
     /// <summary>Whether the v2 API is served.</summary>
     public bool EnableV2 { get; init; } = true;
+
+    /// <summary>Whether v2 keys stay open while only v3 auth is enabled, as in etcd with an explicit <c>--enable-v2</c>.</summary>
+    internal bool LeavesV2KeysOpen { get; init; }
+
+    /// <summary>Where writes and refusals are recorded; null for nowhere.</summary>
+    internal AuditSettings? Audit { get; init; }
 
     /// <summary>Whether the runtime's profile is served.</summary>
     public bool EnablePprof { get; init; }

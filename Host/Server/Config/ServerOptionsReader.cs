@@ -1,5 +1,7 @@
 using System.Net;
+using ActorEtcd.Host.Audit;
 using ActorEtcd.Host.Auth;
+using ActorEtcd.Host.Logging;
 using ActorEtcd.Host.Tls;
 using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Persistence.Files;
@@ -93,6 +95,8 @@ public static class ServerOptionsReader
             EnableDashboard = flags.Switch("enable-dashboard"),
             HttpAccess = HttpAccess.Read(flags),
             EnableV2 = flags.Switch("enable-v2"),
+            LeavesV2KeysOpen = flags.IsGiven("enable-v2") && flags.Switch("enable-v2"),
+            Audit = flags.TextOrNull("audit-log") is { } audit ? new AuditSettings(audit, LogRotation.Parse(flags.Text("audit-log-rotation-config-json"))) : null,
             EnablePprof = flags.Switch("enable-pprof"),
             ExtensiveMetrics = flags.Text("metrics") == "extensive",
             WarningRequestDuration = flags.Duration("warning-unary-request-duration") is { Ticks: > 0 } slow ? slow : WarningRequestDefault,

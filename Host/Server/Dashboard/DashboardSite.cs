@@ -3,6 +3,8 @@ using System.Globalization;
 using ActorEtcd.Host.Gateway;
 using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.Http;
+using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Host.Routes;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 
@@ -25,7 +27,6 @@ internal sealed class DashboardSite : IAsyncDisposable
 
     private const string GatewayPrefix = "v3/";
     private const string MemberPrefix = "member/";
-    private const string ApiPrefix = "api/";
     private const string TicketPrefix = "api/snapshot/";
     private const string SignInPath = GatewayPrefix + "auth/authenticate";
 
@@ -36,20 +37,23 @@ internal sealed class DashboardSite : IAsyncDisposable
         "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'none'; "
         + "frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'";
 
+    private static readonly TimeSpan UserCheckTimeout = TimeSpan.FromSeconds(5);
+
     private readonly DashboardFiles _files = new();
+    private readonly ClusterCalls _calls;
     private readonly MemberConnections _links;
     private readonly MetricSampler _sampler;
     private readonly SnapshotDownload _snapshots;
     private readonly ViewerGuard _guard;
     private readonly ClusterUser? _user;
-    private readonly Dictionary<string, HttpHandler> _api;
+    private readonly Dictionary<Route, HttpHandler> _api;
     private readonly ConcurrentDictionary<GrpcMethodTable, JsonGateway> _gateways = new();
     private readonly Func<GrpcMethodTable, JsonGateway> _gatewayOf;
     private int _open;
 
     public DashboardSite(DashboardOptions options, GrpcOptions grpc, ILoggerFactory loggers)
     {
-        var calls = new ClusterCalls(grpc, loggers.CreateLogger("ActorEtcd.Dashboard"));
+        var calls = _calls = new ClusterCalls(grpc, loggers.CreateLogger("ActorEtcd.Dashboard"));
         _links = new MemberConnections(options);
         _sampler = new MetricSampler(_links, TimeProvider.System);
         _snapshots = new SnapshotDownload(_links, calls, TimeProvider.System);
@@ -59,23 +63,32 @@ internal sealed class DashboardSite : IAsyncDisposable
         var leader = new LeaderTracker(options.Local?.LeaderSince, TimeProvider.System);
         _api = new()
         {
-            ["api/cluster"] = new ClusterOverview(_links, calls, leader, _sampler).ServeAsync,
-            ["api/tree"] = new KeyBrowser(_links, calls).ServeAsync,
-            ["api/leases"] = new LeaseList(_links, calls).ServeAsync,
-            ["api/usage"] = new ClusterUsage(_links, calls).ServeAsync,
-            ["api/charts"] = _sampler.ServeAsync,
-            ["api/snapshot"] = _snapshots.IssueAsync,
-            ["api/yaml"] = YamlText.ServeAsync,
+            [HttpRoutes.DashboardCluster] = new ClusterOverview(_links, calls, leader, _sampler).ServeAsync,
+            [HttpRoutes.DashboardTree] = new KeyBrowser(_links, calls).ServeAsync,
+            [HttpRoutes.DashboardLeases] = new LeaseList(_links, calls).ServeAsync,
+            [HttpRoutes.DashboardUsage] = new ClusterUsage(_links, calls).ServeAsync,
+            [HttpRoutes.DashboardCharts] = _sampler.ServeAsync,
+            [HttpRoutes.DashboardSnapshot] = _snapshots.IssueAsync,
+            [HttpRoutes.DashboardYaml] = YamlText.ServeAsync,
         };
     }
 
-    public async ValueTask ServeAsync(HttpCall http)
+    /// <param name="site">Called for each request, so that it can create the site for the first.</param>
+    public static HttpRouter Map(HttpRouter router, Func<DashboardSite> site)
+    {
+        foreach (var route in HttpRoutes.Dashboard)
+        {
+            router.Map(route, http => site().ServeAsync(http, route));
+        }
+
+        return router;
+    }
+
+    private async ValueTask ServeAsync(HttpCall http, Route route)
     {
         var path = http.Path[Prefix.Length..];
         SetHeaders(http.ResponseHeaders);
-        if (!path.StartsWith(GatewayPrefix, StringComparison.Ordinal)
-            && !path.StartsWith(MemberPrefix, StringComparison.Ordinal)
-            && !path.StartsWith(ApiPrefix, StringComparison.Ordinal))
+        if (route == HttpRoutes.DashboardFiles)
         {
             await _files.ServeAsync(http, path);
             return;
@@ -91,7 +104,7 @@ internal sealed class DashboardSite : IAsyncDisposable
 
         try
         {
-            await CallAsync(http, path);
+            await CallAsync(http, route, path);
         }
         catch (GrpcStatusException rejection)
         {
@@ -131,9 +144,9 @@ internal sealed class DashboardSite : IAsyncDisposable
         headers.CacheControl = "no-cache";
     }
 
-    private async ValueTask CallAsync(HttpCall http, string path)
+    private async ValueTask CallAsync(HttpCall http, Route route, string path)
     {
-        if (path.StartsWith(TicketPrefix, StringComparison.Ordinal))
+        if (route == HttpRoutes.DashboardDownload)
         {
             await _snapshots.SendAsync(http, path[TicketPrefix.Length..]);
             return;
@@ -154,7 +167,12 @@ internal sealed class DashboardSite : IAsyncDisposable
             await _guard.CheckAsync(ClusterCalls.TokenOf(http), http.Aborted);
         }
 
-        if (_api.TryGetValue(path, out var handler))
+        if (route.Requires == Requirement.Viewer)
+        {
+            await RequireUserAsync(http);
+        }
+
+        if (_api.TryGetValue(route, out var handler))
         {
             await (HttpMethods.IsPost(http.Method) ? handler(http) : http.ErrorAsync(StatusCodes.Status405MethodNotAllowed, "Method Not Allowed"));
             return;
@@ -177,6 +195,23 @@ internal sealed class DashboardSite : IAsyncDisposable
         }
 
         await GatewayOf(methods).ServeAsync(http, path[GatewayPrefix.Length..]);
+    }
+
+    // Status needs a user but no quorum. Some versions of etcd reserve it for root, and so refuse other users in other words.
+    private async ValueTask RequireUserAsync(HttpCall http)
+    {
+        try
+        {
+            await _calls.CallAsync<StatusResponse>(_links.Any, "maintenance/status", new StatusRequest(), ClusterCalls.TokenOf(http), UserCheckTimeout, http.Aborted);
+        }
+        catch (GrpcStatusException refusal) when (refusal.Status.Message == EtcdErrors.UserEmpty.Message)
+        {
+            throw new GrpcStatusException(StatusCode.Unauthenticated, refusal.Status.Message);
+        }
+        catch (GrpcStatusException refusal) when (refusal.Status.Message == EtcdErrors.PermissionDenied.Message)
+        {
+            // The viewer is a user.
+        }
     }
 
     // Clearing the whole cache keeps the gateways of removed members from accumulating.

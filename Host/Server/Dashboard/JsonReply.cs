@@ -11,7 +11,7 @@ namespace ActorEtcd.Host.Dashboard;
 /// <summary>Reads requests and writes responses for the dashboard's <c>api/</c> endpoints, in the JSON gateway's format.</summary>
 internal static class JsonReply
 {
-    private const int BodyBytesMax = 16 * 1024 * 1024;
+    private const int BodyBytesMax = 4 * 1024 * 1024;
     internal static readonly GatewayErrors Errors = new(new Version(3, 6));
 
     public static ValueTask RespondAsync(HttpCall http, Action<Utf8JsonWriter> write)

@@ -3,6 +3,7 @@ using ActorEtcd.Host.Gateway;
 using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.GrpcProxy;
 using ActorEtcd.Host.Metrics;
+using ActorEtcd.Host.Routes;
 using ActorEtcd.Host.Services;
 
 namespace ActorEtcd.Host.Dashboard;
@@ -40,7 +41,7 @@ internal sealed class MemberConnection : IAsyncDisposable
         {
             var (service, name) = (method.Service.FullName, method.Name);
             var type = CallForwarder.TypeOf(method);
-            table.Add(service, name, type, passage.HandlerOf(service, name, type, name == "Range" || CallForwarder.IsRead(name)));
+            table.Add(Rpcs.Of(service, name), type, passage.HandlerOf(service, name, type, name == "Range" || CallForwarder.IsRead(name)));
         }
 
         table.Freeze();

@@ -4,6 +4,8 @@ using ActorEtcd.Host.EtcdClient;
 using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.Http;
 using ActorEtcd.Host.Metrics;
+using ActorEtcd.Host.Routes;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 
 namespace ActorEtcd.Host.Dashboard;
@@ -11,6 +13,9 @@ namespace ActorEtcd.Host.Dashboard;
 /// <summary>Serves the dashboard on a member's client URLs. The site is created on the first request.</summary>
 internal static class ServerDashboard
 {
+    private const string NeedsGateway =
+        "the dashboard needs the JSON gateway, which --enable-grpc-gateway=false disables; run 'actor-etcd dashboard' instead";
+
     /// <param name="stopping">Disposes the dashboard when cancelled.</param>
     public static void Map(
         HttpRouter router,
@@ -22,6 +27,12 @@ internal static class ServerDashboard
         ILoggerFactory loggers,
         CancellationToken stopping)
     {
+        if (!options.EnableGateway)
+        {
+            router.Map(HttpRoutes.DashboardFiles, static http => http.ErrorAsync(StatusCodes.Status404NotFound, NeedsGateway));
+            return;
+        }
+
         var site = new Lazy<DashboardSite>(() =>
         {
             var local = new LocalMember(
@@ -36,7 +47,7 @@ internal static class ServerDashboard
             stopping.Register(() => _ = made.DisposeAsync().AsTask());
             return made;
         });
-        router.Map(DashboardSite.Prefix, http => site.Value.ServeAsync(http));
+        DashboardSite.Map(router, () => site.Value);
     }
 
     // Calls to other members present --client-cert-file, or else the client listener's certificate.

@@ -9,6 +9,11 @@ namespace ActorEtcd.Host.Dashboard;
 /// <summary>Validates YAML and converts JSON to readable YAML. Aliases are never resolved.</summary>
 internal static partial class YamlText
 {
+    /// <summary>The parser's time for a token grows with the depth, and so does the indentation of each line.</summary>
+    private const int DepthMax = 100;
+
+    private const int OutputCharsMax = 4 * 1024 * 1024;
+
     public static async ValueTask ServeAsync(HttpCall http)
     {
         var request = await JsonReply.ReadAsync(http);
@@ -34,10 +39,16 @@ internal static partial class YamlText
         try
         {
             var parser = new Parser(new StringReader(text));
-            using var output = new StringWriter { NewLine = "\n" };
+            using var output = new BoundedWriter { NewLine = "\n" };
             var emitter = converts ? new Emitter(output, new EmitterSettings(bestIndent: 2, bestWidth: int.MaxValue, isCanonical: false, maxSimpleKeyLength: 1024)) : null;
+            var depth = 0;
             while (parser.MoveNext())
             {
+                if ((depth += parser.Current!.NestingIncrease) > DepthMax)
+                {
+                    return (null, $"the text is nested more than {DepthMax} levels deep");
+                }
+
                 emitter?.Emit(InBlocks(parser.Current!));
             }
 
@@ -46,6 +57,10 @@ internal static partial class YamlText
         catch (YamlException fault)
         {
             return (null, $"line {fault.Start.Line}, column {fault.Start.Column}: {fault.Message}");
+        }
+        catch (InternalBufferOverflowException)
+        {
+            return (null, "the value is too large to show as YAML");
         }
     }
 
@@ -64,4 +79,16 @@ internal static partial class YamlText
 
     [GeneratedRegex(@"^(?!(?:y|n|yes|no|on|off|true|false|null)$)[a-z_/][a-z0-9_./-]*$", RegexOptions.IgnoreCase)]
     private static partial Regex PlainWord();
+
+    // One scalar can hold a million indented lines, so the limit applies while it is written.
+    private sealed class BoundedWriter : TextWriter
+    {
+        private readonly StringBuilder _text = new();
+
+        public override Encoding Encoding => Encoding.Unicode;
+
+        public override void Write(char value) => _ = _text.Length < OutputCharsMax ? _text.Append(value) : throw new InternalBufferOverflowException();
+
+        public override string ToString() => _text.ToString();
+    }
 }

@@ -8,6 +8,7 @@ using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.Http;
 using ActorEtcd.Host.Logging;
 using ActorEtcd.Host.Metrics;
+using ActorEtcd.Host.Routes;
 using ActorEtcd.Host.Server;
 using ActorEtcd.Host.Startup;
 using ActorEtcd.Host.Tls;
@@ -68,7 +69,7 @@ internal static class DashboardCommand
         var grpc = new GrpcOptions { MaxRequestBytes = int.MaxValue };
         await using var site = new DashboardSite(options, grpc, loggers);
         using var keys = new V2KeysProxy(options.Endpoints, clusterTls, log);
-        var router = new HttpRouter().Map(DashboardSite.Prefix, site.ServeAsync).Map(V2KeysProxy.Prefix, keys.ServeAsync).Map("/", RedirectAsync);
+        var router = DashboardSite.Map(new HttpRouter(), () => site).Map(HttpRoutes.DashboardV2Keys, keys.ServeAsync).Map(HttpRoutes.DashboardRedirect, RedirectAsync);
         var exit = new ServerExit();
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, context => End(context, exit));
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, context => End(context, exit));

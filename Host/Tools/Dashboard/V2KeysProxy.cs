@@ -10,8 +10,6 @@ namespace ActorEtcd.Host.Dashboard;
 /// <summary>Forwards the dashboard's <c>/v2/keys</c> requests to the cluster.</summary>
 internal sealed class V2KeysProxy : IDisposable
 {
-    public const string Prefix = "/v2/keys/";
-
     private static readonly TimeSpan FailureWait = TimeSpan.FromSeconds(5);
 
     private readonly HttpRouter _router = new();

@@ -1,13 +1,14 @@
 using System.Diagnostics;
 using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.Logging;
+using ActorEtcd.Host.Routes;
 
 namespace ActorEtcd.Host.GrpcProxy;
 
 /// <summary>Logs one line per call. Message contents are omitted, because keys and values may be sensitive.</summary>
 internal sealed class CallLog(LogWriter log) : IGrpcGuard
 {
-    public GrpcHandler Wrap(string service, string method, GrpcHandler handler) => async call =>
+    public GrpcHandler Wrap(Route route, GrpcHandler handler) => async call =>
     {
         var begun = Stopwatch.GetTimestamp();
         var requestBytes = call.Request.Length;
@@ -27,8 +28,8 @@ internal sealed class CallLog(LogWriter log) : IGrpcGuard
                 LogSeverity.Info,
                 "grpc-proxy",
                 "finished call",
-                ("grpc.service", service),
-                ("grpc.method", method),
+                ("grpc.service", route.Service),
+                ("grpc.method", route.Method),
                 ("grpc.code", code.ToString()),
                 ("grpc.time_ms", (long)Stopwatch.GetElapsedTime(begun).TotalMilliseconds),
                 ("peer", call.RemoteEndPoint?.ToString()),

@@ -1,6 +1,7 @@
 using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Host.Routes;
 
 namespace ActorEtcd.Host.GrpcProxy;
 
@@ -8,7 +9,7 @@ namespace ActorEtcd.Host.GrpcProxy;
 internal sealed class ClusterProxy(GrpcProxyOptions options, ProxyRegistration? registration, GrpcHandler passOn)
 {
     public void Register(GrpcMethodTable table)
-        => table.Add(EtcdMethods.Cluster, "MemberList", GrpcMethodType.Unary, ListAsync);
+        => table.Add(Rpcs.MemberList, GrpcMethodType.Unary, ListAsync);
 
     private ValueTask ListAsync(GrpcCall call)
     {

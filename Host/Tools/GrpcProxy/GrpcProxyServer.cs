@@ -7,6 +7,7 @@ using ActorEtcd.Host.Http;
 using ActorEtcd.Host.Logging;
 using ActorEtcd.Host.Metrics;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Host.Routes;
 using ActorEtcd.Host.Services;
 using ActorEtcd.Host.Startup;
 using ActorEtcd.Host.Tls;
@@ -171,9 +172,9 @@ internal sealed class GrpcProxyServer : IAsyncDisposable
         foreach (var method in ServiceDescriptors.All.SelectMany(static file => file.Services).SelectMany(static service => service.Methods))
         {
             var (service, name, type) = (method.Service.FullName, method.Name, CallForwarder.TypeOf(method));
-            if (!table.Has(service, name))
+            if (!table.Has(Rpcs.Of(service, name)))
             {
-                table.Add(service, name, type, passage.HandlerOf(service, name, type, CallForwarder.IsRead(name)));
+                table.Add(Rpcs.Of(service, name), type, passage.HandlerOf(service, name, type, CallForwarder.IsRead(name)));
             }
         }
 

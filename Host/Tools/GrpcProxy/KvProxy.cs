@@ -1,6 +1,7 @@
 using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Host.Routes;
 using Google.Protobuf;
 
 namespace ActorEtcd.Host.GrpcProxy;
@@ -19,11 +20,11 @@ internal sealed class KvProxy(Upstream upstream, IClusterKv kv, RevisionsSeen se
     private readonly RangeCache _cache = new(EntriesMax, CacheBytesMax);
 
     public void Register(GrpcMethodTable table) => table
-        .Unary(EtcdMethods.Kv, "Range", RangeRequest.Parser, RangeAsync)
-        .Unary(EtcdMethods.Kv, "Put", PutRequest.Parser, PutAsync)
-        .Unary(EtcdMethods.Kv, "DeleteRange", DeleteRangeRequest.Parser, DeleteRangeAsync)
-        .Unary(EtcdMethods.Kv, "Txn", TxnRequest.Parser, TxnAsync)
-        .Unary(EtcdMethods.Kv, "Compact", CompactionRequest.Parser, CompactAsync);
+        .Unary(Rpcs.Range, RangeRequest.Parser, RangeAsync)
+        .Unary(Rpcs.Put, PutRequest.Parser, PutAsync)
+        .Unary(Rpcs.DeleteRange, DeleteRangeRequest.Parser, DeleteRangeAsync)
+        .Unary(Rpcs.Txn, TxnRequest.Parser, TxnAsync)
+        .Unary(Rpcs.Compact, CompactionRequest.Parser, CompactAsync);
 
     private async ValueTask RangeAsync(RangeRequest request, GrpcCall call)
     {

@@ -1,6 +1,7 @@
 using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Host.Routes;
 
 namespace ActorEtcd.Host.GrpcProxy;
 
@@ -11,7 +12,7 @@ internal sealed class LeaseProxy(Upstream upstream)
     private readonly Dictionary<string, LeaseRenewals> _renewals = [];
 
     public void Register(GrpcMethodTable table)
-        => table.BidiStream(EtcdMethods.LeaseService, "LeaseKeepAlive", LeaseKeepAliveRequest.Parser, KeepAliveAsync);
+        => table.BidiStream(Rpcs.LeaseKeepAlive, LeaseKeepAliveRequest.Parser, KeepAliveAsync);
 
     private async ValueTask KeepAliveAsync(GrpcRequestStream<LeaseKeepAliveRequest> requests, GrpcCall call)
     {

@@ -3,6 +3,7 @@ using ActorEtcd.Host.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Protos.V3electionpb;
 using ActorEtcd.Host.Protos.V3lockpb;
+using ActorEtcd.Host.Routes;
 using Google.Protobuf;
 
 namespace ActorEtcd.Host.GrpcProxy;
@@ -59,7 +60,7 @@ internal sealed class NamespacedMethods(Upstream upstream, KeyNamespace space)
         where TResponse : IMessage<TResponse>
     {
         var method = RawMethod.Of(service, name);
-        table.Unary(service, name, requests, async (TRequest request, GrpcCall call) =>
+        table.Unary(Rpcs.Of(service, name), requests, async (TRequest request, GrpcCall call) =>
         {
             takeIn(request);
             var reply = responses.ParseFrom(await upstream.UnaryAsync(method, request.ToByteArray(), CallContext.Of(call), mayRepeat));
@@ -80,7 +81,7 @@ internal sealed class NamespacedMethods(Upstream upstream, KeyNamespace space)
         where TResponse : IMessage<TResponse>
     {
         var method = RawMethod.Of(service, name);
-        table.ServerStream(service, name, requests, async (request, call) =>
+        table.ServerStream(Rpcs.Of(service, name), requests, async (request, call) =>
         {
             takeIn(request);
             var context = CallContext.Of(call);

@@ -4,6 +4,7 @@ using ActorEtcd.Host.GrpcClient;
 using ActorEtcd.Host.Http;
 using ActorEtcd.Host.Metrics;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Host.Routes;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 
@@ -39,10 +40,10 @@ internal sealed class ProxyHttp
     }
 
     public HttpRouter Map(HttpRouter router) => router
-        .MapGet("/health", async call => await RespondAsync(call, await AskClusterAsync(call.Aborted)))
-        .MapGet("/proxy/health", async call => await RespondAsync(call, await AskSelfAsync(call.Aborted)))
-        .MapGet("/metrics", ServeClusterMetricsAsync)
-        .MapGet("/proxy/metrics", call => StandardEndpoints.ServeMetrics(call, _registry));
+        .MapGet(HttpRoutes.Health, async call => await RespondAsync(call, await AskClusterAsync(call.Aborted)))
+        .MapGet(HttpRoutes.ProxyHealth, async call => await RespondAsync(call, await AskSelfAsync(call.Aborted)))
+        .MapGet(HttpRoutes.Metrics, ServeClusterMetricsAsync)
+        .MapGet(HttpRoutes.ProxyMetrics, call => StandardEndpoints.ServeMetrics(call, _registry));
 
     private static ValueTask RespondAsync(HttpCall call, string? reason) => reason is null
         ? call.RespondAsync(StatusCodes.Status200OK, PlainText, HealthEndpoint.BodyWithReason(isHealthy: true, string.Empty))

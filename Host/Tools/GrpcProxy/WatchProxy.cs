@@ -1,6 +1,7 @@
 using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Host.Routes;
 using Akka.Actor;
 
 namespace ActorEtcd.Host.GrpcProxy;
@@ -11,7 +12,7 @@ internal sealed class WatchProxy(Upstream upstream, KeyNamespace space, Revision
     private const long FlushBytes = 64 * 1024;
 
     public void Register(GrpcMethodTable table)
-        => table.BidiStream(EtcdMethods.WatchService, "Watch", WatchRequest.Parser, ServeAsync);
+        => table.BidiStream(Rpcs.Watch, WatchRequest.Parser, ServeAsync);
 
     private async ValueTask ServeAsync(GrpcRequestStream<WatchRequest> requests, GrpcCall call)
     {

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Http;
 using ActorEtcd.Host.Logging;
+using ActorEtcd.Host.Routes;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorEtcd.Host.Proxy;
@@ -33,8 +34,8 @@ internal sealed class HttpProxy : IDisposable
     }
 
     public HttpRouter Map(HttpRouter router) => router
-        .MapGet("/v2/config/local/proxy", ConfigAsync)
-        .Map("/", call => _options.IsReadOnly && !HttpMethods.IsGet(call.Method) ? Refuse(call) : PassAsync(call));
+        .MapGet(HttpRoutes.V2ProxyConfig, ConfigAsync)
+        .Map(HttpRoutes.V2Proxy, call => _options.IsReadOnly && !HttpMethods.IsGet(call.Method) ? Refuse(call) : PassAsync(call));
 
     public void Dispose() => _http.Dispose();
 

@@ -6,6 +6,7 @@ using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.Http;
 using ActorEtcd.Host.Logging;
 using ActorEtcd.Host.Metrics;
+using ActorEtcd.Host.Routes;
 using ActorEtcd.Host.Startup;
 using ActorEtcd.Host.Tls;
 using ActorEtcd.Persistence.Transport;
@@ -124,7 +125,7 @@ internal sealed class ProxyServer : IAsyncDisposable
                 ReusePort = _options.ReusePort,
             },
             new GrpcMethodTable(registry),
-            _handler.Map(new HttpRouter().MapGet("/metrics", call => StandardEndpoints.ServeMetrics(call, registry))),
+            _handler.Map(new HttpRouter().MapGet(HttpRoutes.Metrics, call => StandardEndpoints.ServeMetrics(call, registry))),
             loggers,
             cancellation);
         _refreshing = RefreshAsync();

@@ -1,6 +1,7 @@
 using ActorEtcd.Host.Budgets;
 using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.Http;
+using ActorEtcd.Host.Routes;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Microsoft.AspNetCore.Http;
@@ -58,7 +59,7 @@ internal sealed class JsonGateway
 
     public void Map(HttpRouter router)
     {
-        router.Map(Prefix, ServeAsync).Map(BetaPrefix, ServeAsync);
+        router.Map(HttpRoutes.Gateway, ServeAsync).Map(HttpRoutes.BetaGateway, ServeAsync);
         SwaggerEndpoint.Map(router, _errors.IsGatewayV2 ? SwaggerErrors.Status : SwaggerErrors.Runtime);
     }
 

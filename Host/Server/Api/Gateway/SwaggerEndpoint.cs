@@ -1,4 +1,5 @@
 using ActorEtcd.Host.Http;
+using ActorEtcd.Host.Routes;
 using ActorEtcd.Host.Services;
 using Google.Protobuf.Reflection;
 using Microsoft.AspNetCore.Http;
@@ -11,8 +12,6 @@ namespace ActorEtcd.Host.Gateway;
 /// </summary>
 internal static class SwaggerEndpoint
 {
-    private const string Prefix = "/swagger/";
-
     public static void Map(HttpRouter router, SwaggerErrors errors)
     {
         MapDocument("rpc.swagger.json", "api/etcdserverpb/rpc.proto", static () => ServiceDescriptors.Rpc);
@@ -27,7 +26,7 @@ internal static class SwaggerEndpoint
         {
             var document = new Lazy<ReadOnlyMemory<byte>>(
                 () => SwaggerDocument.Write(title, [.. files().SelectMany(static file => file.Services)], errors));
-            router.MapGet(Prefix + name, call => call.RespondAsync(StatusCodes.Status200OK, JsonGateway.JsonType, document.Value));
+            router.MapGet(HttpRoutes.Swagger.Below(name), call => call.RespondAsync(StatusCodes.Status200OK, JsonGateway.JsonType, document.Value));
         }
     }
 }

@@ -42,6 +42,7 @@ internal sealed partial class GrpcCall
     /// </summary>
     public void Respond(IMessage message)
     {
+        Audit?.Response ??= message;
         int size = message.CalculateSize();
         if (_deflate)
         {

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Net;
 using ActorEtcd.Client;
+using ActorEtcd.Host.Audit;
 using ActorEtcd.Host.Budgets;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
@@ -93,6 +94,9 @@ internal sealed partial class GrpcCall : IRemoteCaller
 
     /// <summary>Where the <see cref="IMessageObserver"/> caches the call's user. Not for access control.</summary>
     public string? ObservedUser { get; set; }
+
+    /// <summary>Set while a member's guard records the call.</summary>
+    public AuditRecord? Audit { get; set; }
 
     /// <summary>The client's certificate, on a TLS connection that asked for one.</summary>
     public ITlsConnectionFeature? Tls => _features.Get<ITlsConnectionFeature>();

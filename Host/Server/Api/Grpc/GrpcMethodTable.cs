@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using ActorEtcd.Host.Metrics;
+using ActorEtcd.Host.Routes;
 using Google.Protobuf;
 
 namespace ActorEtcd.Host.Grpc;
@@ -33,19 +34,22 @@ internal sealed class GrpcMethodTable
     /// <summary>The services with a method in the table, in alphabetical order.</summary>
     internal IEnumerable<string> ServiceNames => _methods.Values.Select(method => method.Service).Distinct().Order(StringComparer.Ordinal);
 
+    /// <summary>The paths of the registered methods.</summary>
+    internal IEnumerable<string> Paths => _methods.Keys;
+
     /// <summary>
     /// Any kind of method over raw payloads. With one request (<see cref="GrpcMethodType.Unary"/>,
     /// <see cref="GrpcMethodType.ServerStream"/>) the handler starts when <see cref="GrpcCall.Request"/> is there.
     /// </summary>
-    public GrpcMethodTable Add(string service, string method, GrpcMethodType type, GrpcHandler handler)
+    public GrpcMethodTable Add(Route route, GrpcMethodType type, GrpcHandler handler)
     {
         if (_frozen is not null)
         {
-            throw new InvalidOperationException($"Cannot register {service}.{method} after the server has started.");
+            throw new InvalidOperationException($"Cannot register {route.Path} after the server has started.");
         }
 
-        handler = _guard?.Wrap(service, method, handler) ?? handler;
-        var row = new ServerMethod(service, method, type, handler, _metrics);
+        handler = _guard?.Wrap(route, handler) ?? handler;
+        var row = new ServerMethod(route.Service, route.Method, type, handler, _metrics);
         _methods.Add(row.Path, row);
         return this;
     }
@@ -53,8 +57,8 @@ internal sealed class GrpcMethodTable
     /// <summary>Registers a bidirectional handler for all other paths, which are otherwise refused as unknown.</summary>
     public GrpcMethodTable AddOthers(GrpcHandler handler)
     {
-        handler = _guard?.Wrap("others", "others", handler) ?? handler;
-        _others = new ServerMethod("others", "others", GrpcMethodType.BidiStream, handler, _metrics);
+        handler = _guard?.Wrap(Rpcs.Others, handler) ?? handler;
+        _others = new ServerMethod(Rpcs.Others.Service, Rpcs.Others.Method, GrpcMethodType.BidiStream, handler, _metrics);
         return this;
     }
 
@@ -74,14 +78,13 @@ internal sealed class GrpcMethodTable
 
     /// <summary>Registers a unary method whose handler returns a message.</summary>
     public GrpcMethodTable Unary<TRequest, TResponse>(
-        string service,
-        string method,
+        Route route,
         MessageParser<TRequest> parser,
         Func<TRequest, GrpcCall, ValueTask<TResponse>> handler)
         where TRequest : IMessage<TRequest>
         where TResponse : IMessage<TResponse>
     {
-        return Add(service, method, GrpcMethodType.Unary, call =>
+        return Add(route, GrpcMethodType.Unary, call =>
         {
             ValueTask<TResponse> task = handler(call.ParseRequest(parser), call);
             if (task.IsCompletedSuccessfully)
@@ -98,33 +101,31 @@ internal sealed class GrpcMethodTable
 
     /// <summary>Registers a unary method whose handler responds through the call.</summary>
     public GrpcMethodTable Unary<TRequest>(
-        string service, string method, MessageParser<TRequest> parser, Func<TRequest, GrpcCall, ValueTask> handler)
+        Route route, MessageParser<TRequest> parser, Func<TRequest, GrpcCall, ValueTask> handler)
         where TRequest : IMessage<TRequest> =>
-        Add(service, method, GrpcMethodType.Unary, call => handler(call.ParseRequest(parser), call));
+        Add(route, GrpcMethodType.Unary, call => handler(call.ParseRequest(parser), call));
 
     /// <summary>One request, many responses, written through the call.</summary>
     public GrpcMethodTable ServerStream<TRequest>(
-        string service, string method, MessageParser<TRequest> parser, Func<TRequest, GrpcCall, ValueTask> handler)
+        Route route, MessageParser<TRequest> parser, Func<TRequest, GrpcCall, ValueTask> handler)
         where TRequest : IMessage<TRequest> =>
-        Add(service, method, GrpcMethodType.ServerStream, call => handler(call.ParseRequest(parser), call));
+        Add(route, GrpcMethodType.ServerStream, call => handler(call.ParseRequest(parser), call));
 
     /// <summary>Requests as they come, responses through the call.</summary>
     public GrpcMethodTable BidiStream<TRequest>(
-        string service,
-        string method,
+        Route route,
         MessageParser<TRequest> parser,
         Func<GrpcRequestStream<TRequest>, GrpcCall, ValueTask> handler)
         where TRequest : IMessage<TRequest> =>
-        Add(service, method, GrpcMethodType.BidiStream, call => handler(call.Requests(parser), call));
+        Add(route, GrpcMethodType.BidiStream, call => handler(call.Requests(parser), call));
 
     /// <summary>Many requests, one response.</summary>
     public GrpcMethodTable ClientStream<TRequest>(
-        string service,
-        string method,
+        Route route,
         MessageParser<TRequest> parser,
         Func<GrpcRequestStream<TRequest>, GrpcCall, ValueTask> handler)
         where TRequest : IMessage<TRequest> =>
-        Add(service, method, GrpcMethodType.ClientStream, call => handler(call.Requests(parser), call));
+        Add(route, GrpcMethodType.ClientStream, call => handler(call.Requests(parser), call));
 
     internal void Freeze()
     {
@@ -133,7 +134,7 @@ internal sealed class GrpcMethodTable
     }
 
     /// <summary>Whether the method is already registered.</summary>
-    internal bool Has(string service, string method) => _methods.ContainsKey($"/{service}/{method}");
+    internal bool Has(Route route) => _methods.ContainsKey(route.Path);
 
     internal ServerMethod? Find(string path) => _frozen!.TryGetValue(path, out ServerMethod? method) ? method : null;
 

@@ -1,8 +1,10 @@
+using ActorEtcd.Host.Routes;
+
 namespace ActorEtcd.Host.Grpc;
 
 /// <summary>Adds access checks to methods as they are registered.</summary>
 internal interface IGrpcGuard
 {
     /// <summary>Wraps a handler so that it serves only permitted calls.</summary>
-    GrpcHandler Wrap(string service, string method, GrpcHandler handler);
+    GrpcHandler Wrap(Route route, GrpcHandler handler);
 }

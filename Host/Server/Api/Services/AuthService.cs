@@ -3,6 +3,7 @@ using ActorEtcd.Client;
 using ActorEtcd.Host.Auth;
 using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Host.Routes;
 using ActorEtcd.Messages;
 using Google.Protobuf;
 
@@ -11,53 +12,51 @@ namespace ActorEtcd.Host.Services;
 /// <summary>etcd's <c>Auth</c> service. Passwords never reach the log, only their hashes or the fact that one was verified.</summary>
 internal sealed class AuthService(EtcdNode node, ResponseHeaders headers, Bcrypt bcrypt)
 {
-    private const string Name = "etcdserverpb.Auth";
-
     public void Register(GrpcMethodTable table)
     {
         table
-            .Unary(Name, "AuthEnable", AuthEnableRequest.Parser, async (_, call) => new AuthEnableResponse { Header = await DoAsync(new AuthRequest.Enable(), call) })
-            .Unary(Name, "AuthDisable", AuthDisableRequest.Parser, async (_, call) => new AuthDisableResponse { Header = await DoAsync(new AuthRequest.Disable(), call) })
-            .Unary(Name, "AuthStatus", AuthStatusRequest.Parser, StatusAsync)
-            .Unary(Name, "Authenticate", AuthenticateRequest.Parser, AuthenticateAsync);
+            .Unary(Rpcs.AuthEnable, AuthEnableRequest.Parser, async (_, call) => new AuthEnableResponse { Header = await DoAsync(new AuthRequest.Enable(), call) })
+            .Unary(Rpcs.AuthDisable, AuthDisableRequest.Parser, async (_, call) => new AuthDisableResponse { Header = await DoAsync(new AuthRequest.Disable(), call) })
+            .Unary(Rpcs.AuthStatus, AuthStatusRequest.Parser, StatusAsync)
+            .Unary(Rpcs.Authenticate, AuthenticateRequest.Parser, AuthenticateAsync);
         RegisterUsers(table);
         RegisterRoles(table);
     }
 
     private void RegisterUsers(GrpcMethodTable table) => table
-        .Unary(Name, "UserAdd", AuthUserAddRequest.Parser, AddUserAsync)
-        .Unary(Name, "UserGet", AuthUserGetRequest.Parser, GetUserAsync)
-        .Unary(Name, "UserList", AuthUserListRequest.Parser, ListUsersAsync)
-        .Unary(Name, "UserDelete", AuthUserDeleteRequest.Parser, async (request, call) => new AuthUserDeleteResponse
+        .Unary(Rpcs.UserAdd, AuthUserAddRequest.Parser, AddUserAsync)
+        .Unary(Rpcs.UserGet, AuthUserGetRequest.Parser, GetUserAsync)
+        .Unary(Rpcs.UserList, AuthUserListRequest.Parser, ListUsersAsync)
+        .Unary(Rpcs.UserDelete, AuthUserDeleteRequest.Parser, async (request, call) => new AuthUserDeleteResponse
         {
             Header = await DoAsync(new AuthRequest.UserDelete(request.Name), call),
         })
-        .Unary(Name, "UserChangePassword", AuthUserChangePasswordRequest.Parser, ChangePasswordAsync)
-        .Unary(Name, "UserGrantRole", AuthUserGrantRoleRequest.Parser, async (request, call) => new AuthUserGrantRoleResponse
+        .Unary(Rpcs.UserChangePassword, AuthUserChangePasswordRequest.Parser, ChangePasswordAsync)
+        .Unary(Rpcs.UserGrantRole, AuthUserGrantRoleRequest.Parser, async (request, call) => new AuthUserGrantRoleResponse
         {
             Header = await DoAsync(new AuthRequest.UserGrantRole(request.User, request.Role), call),
         })
-        .Unary(Name, "UserRevokeRole", AuthUserRevokeRoleRequest.Parser, async (request, call) => new AuthUserRevokeRoleResponse
+        .Unary(Rpcs.UserRevokeRole, AuthUserRevokeRoleRequest.Parser, async (request, call) => new AuthUserRevokeRoleResponse
         {
             Header = await DoAsync(new AuthRequest.UserRevokeRole(request.Name, request.Role), call),
         });
 
     private void RegisterRoles(GrpcMethodTable table) => table
-        .Unary(Name, "RoleAdd", AuthRoleAddRequest.Parser, async (request, call) => new AuthRoleAddResponse
+        .Unary(Rpcs.RoleAdd, AuthRoleAddRequest.Parser, async (request, call) => new AuthRoleAddResponse
         {
             Header = await DoAsync(new AuthRequest.RoleAdd(request.Name), call),
         })
-        .Unary(Name, "RoleGet", AuthRoleGetRequest.Parser, GetRoleAsync)
-        .Unary(Name, "RoleList", AuthRoleListRequest.Parser, ListRolesAsync)
-        .Unary(Name, "RoleDelete", AuthRoleDeleteRequest.Parser, async (request, call) => new AuthRoleDeleteResponse
+        .Unary(Rpcs.RoleGet, AuthRoleGetRequest.Parser, GetRoleAsync)
+        .Unary(Rpcs.RoleList, AuthRoleListRequest.Parser, ListRolesAsync)
+        .Unary(Rpcs.RoleDelete, AuthRoleDeleteRequest.Parser, async (request, call) => new AuthRoleDeleteResponse
         {
             Header = await DoAsync(new AuthRequest.RoleDelete(request.Role), call),
         })
-        .Unary(Name, "RoleGrantPermission", AuthRoleGrantPermissionRequest.Parser, async (request, call) => new AuthRoleGrantPermissionResponse
+        .Unary(Rpcs.RoleGrantPermission, AuthRoleGrantPermissionRequest.Parser, async (request, call) => new AuthRoleGrantPermissionResponse
         {
             Header = await DoAsync(new AuthRequest.RoleGrantPermission(request.Name, PermissionOf(request.Perm)), call),
         })
-        .Unary(Name, "RoleRevokePermission", AuthRoleRevokePermissionRequest.Parser, async (request, call) => new AuthRoleRevokePermissionResponse
+        .Unary(Rpcs.RoleRevokePermission, AuthRoleRevokePermissionRequest.Parser, async (request, call) => new AuthRoleRevokePermissionResponse
         {
             Header = await DoAsync(new AuthRequest.RoleRevokePermission(request.Role, request.Key.Memory, request.RangeEnd.Memory), call),
         });

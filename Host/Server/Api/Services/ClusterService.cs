@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
 using ActorEtcd.Client;
+using ActorEtcd.Host.Auth;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.Metrics;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Host.Routes;
 using ActorEtcd.Members;
 using Google.Protobuf.Collections;
 using Member = ActorEtcd.Members.Member;
@@ -13,17 +15,15 @@ namespace ActorEtcd.Host.Services;
 /// <summary>etcd's <c>Cluster</c> service: the member list and its changes.</summary>
 internal sealed class ClusterService(EtcdNode node, ResponseHeaders headers, MetricRegistry registry, TimeProvider time)
 {
-    private const string Name = "etcdserverpb.Cluster";
-
     private readonly MetricFamily<Counter> _refusedPromotions = registry.Counters(
         "etcd_server_learner_promote_failures", "Failed learner promotions while this member was the leader.", "Reason");
 
     public void Register(GrpcMethodTable table) => table
-        .Unary(Name, "MemberList", MemberListRequest.Parser, ListAsync)
-        .Unary(Name, "MemberAdd", MemberAddRequest.Parser, AddAsync)
-        .Unary(Name, "MemberRemove", MemberRemoveRequest.Parser, RemoveAsync)
-        .Unary(Name, "MemberUpdate", MemberUpdateRequest.Parser, UpdateAsync)
-        .Unary(Name, "MemberPromote", MemberPromoteRequest.Parser, PromoteAsync);
+        .Unary(Rpcs.MemberList, MemberListRequest.Parser, ListAsync)
+        .Unary(Rpcs.MemberAdd, MemberAddRequest.Parser, AddAsync)
+        .Unary(Rpcs.MemberRemove, MemberRemoveRequest.Parser, RemoveAsync)
+        .Unary(Rpcs.MemberUpdate, MemberUpdateRequest.Parser, UpdateAsync)
+        .Unary(Rpcs.MemberPromote, MemberPromoteRequest.Parser, PromoteAsync);
 
     private static void Fill(RepeatedField<Protos.Etcdserverpb.Member> list, MemberTable members)
         => list.Add(members.Members.Values.Select(ToMessage));
@@ -56,6 +56,9 @@ internal sealed class ClusterService(EtcdNode node, ResponseHeaders headers, Met
     // In etcd, the header of Cluster responses has cluster, member and term, but no revision.
     private ResponseHeader Header() => headers.Message(revision: 0);
 
+    private ValueTask<Messages.MembersResult> ChangeAsync(MemberChange change, GrpcCall call)
+        => call.WithinDeadline(node.ReconfigureAsync(change, CallCredentials.Of(call)));
+
     private async ValueTask<MemberListResponse> ListAsync(MemberListRequest request, GrpcCall call)
     {
         if (request.Linearizable)
@@ -73,7 +76,7 @@ internal sealed class ClusterService(EtcdNode node, ResponseHeaders headers, Met
         var urls = Urls(request.PeerURLs);
         var id = ClusterIdentity.AddedMemberId(urls, time.GetUtcNow());
         var member = new Member(id, Name: string.Empty, urls, ClientUrls: [], request.IsLearner);
-        var result = await call.WithinDeadline(node.MemberAddAsync(member));
+        var result = await ChangeAsync(new MemberChange.Add(member, node.Settings.LearnersMax), call);
         var response = new MemberAddResponse { Header = Header(), Member = ToMessage(member) };
         Fill(response.Members, result.Members);
         return response;
@@ -81,7 +84,7 @@ internal sealed class ClusterService(EtcdNode node, ResponseHeaders headers, Met
 
     private async ValueTask<MemberRemoveResponse> RemoveAsync(MemberRemoveRequest request, GrpcCall call)
     {
-        var result = await call.WithinDeadline(node.MemberRemoveAsync(new MemberId(request.ID)));
+        var result = await ChangeAsync(new MemberChange.Remove(new MemberId(request.ID)), call);
         var response = new MemberRemoveResponse { Header = Header() };
         Fill(response.Members, result.Members);
         return response;
@@ -89,7 +92,7 @@ internal sealed class ClusterService(EtcdNode node, ResponseHeaders headers, Met
 
     private async ValueTask<MemberUpdateResponse> UpdateAsync(MemberUpdateRequest request, GrpcCall call)
     {
-        var result = await call.WithinDeadline(node.MemberUpdateAsync(new MemberId(request.ID), Urls(request.PeerURLs)));
+        var result = await ChangeAsync(new MemberChange.Update(new MemberId(request.ID), Urls(request.PeerURLs)), call);
         var response = new MemberUpdateResponse { Header = Header() };
         Fill(response.Members, result.Members);
         return response;
@@ -99,7 +102,7 @@ internal sealed class ClusterService(EtcdNode node, ResponseHeaders headers, Met
     {
         try
         {
-            var result = await call.WithinDeadline(node.MemberPromoteAsync(new MemberId(request.ID)));
+            var result = await ChangeAsync(new MemberChange.Promote(new MemberId(request.ID)), call);
             var response = new MemberPromoteResponse { Header = Header() };
             Fill(response.Members, result.Members);
             return response;

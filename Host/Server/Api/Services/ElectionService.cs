@@ -3,6 +3,7 @@ using ActorEtcd.Concurrency;
 using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.Protos.Mvccpb;
 using ActorEtcd.Host.Protos.V3electionpb;
+using ActorEtcd.Host.Routes;
 using Google.Protobuf;
 
 namespace ActorEtcd.Host.Services;
@@ -10,17 +11,16 @@ namespace ActorEtcd.Host.Services;
 /// <summary>etcd's <c>v3election.Election</c> service: candidates queue up with a value; the first one leads.</summary>
 internal sealed class ElectionService(EtcdNode node, ResponseHeaders headers)
 {
-    private const string Name = "v3electionpb.Election";
     private const string LeaderMissing = "\"leader\" field must be provided";
     private const string NotLeader = "election: not leader";
     private const string NoLeader = "election: no leader";
 
     public void Register(GrpcMethodTable table) => table
-        .Unary(Name, "Campaign", CampaignRequest.Parser, CampaignAsync)
-        .Unary(Name, "Proclaim", ProclaimRequest.Parser, ProclaimAsync)
-        .Unary(Name, "Leader", LeaderRequest.Parser, LeaderAsync)
-        .ServerStream(Name, "Observe", LeaderRequest.Parser, ObserveAsync)
-        .Unary(Name, "Resign", ResignRequest.Parser, ResignAsync);
+        .Unary(Rpcs.Campaign, CampaignRequest.Parser, CampaignAsync)
+        .Unary(Rpcs.Proclaim, ProclaimRequest.Parser, ProclaimAsync)
+        .Unary(Rpcs.Leader, LeaderRequest.Parser, LeaderAsync)
+        .ServerStream(Rpcs.Observe, LeaderRequest.Parser, ObserveAsync)
+        .Unary(Rpcs.Resign, ResignRequest.Parser, ResignAsync);
 
     private ValueTask<CampaignResponse> CampaignAsync(CampaignRequest request, GrpcCall call) => QueueCalls.RunAsync(node, call, async store =>
     {

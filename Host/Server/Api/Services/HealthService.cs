@@ -1,13 +1,12 @@
 using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.Protos.Health;
+using ActorEtcd.Host.Routes;
 
 namespace ActorEtcd.Host.Services;
 
 /// <summary>The gRPC health service. As in etcd it has only the empty service name, which is always SERVING.</summary>
 internal static class HealthService
 {
-    private const string Name = "grpc.health.v1.Health";
-
     private static readonly HealthCheckResponse Serving =
         new() { Status = HealthCheckResponse.Types.ServingStatus.Serving };
 
@@ -15,9 +14,9 @@ internal static class HealthService
         new() { Status = HealthCheckResponse.Types.ServingStatus.ServiceUnknown };
 
     public static void Register(GrpcMethodTable table) => table
-        .Unary(Name, "Check", HealthCheckRequest.Parser, Check)
-        .Unary(Name, "List", HealthListRequest.Parser, List)
-        .ServerStream(Name, "Watch", HealthCheckRequest.Parser, WatchAsync);
+        .Unary(Rpcs.HealthCheck, HealthCheckRequest.Parser, Check)
+        .Unary(Rpcs.HealthList, HealthListRequest.Parser, List)
+        .ServerStream(Rpcs.HealthWatch, HealthCheckRequest.Parser, WatchAsync);
 
     private static ValueTask<HealthCheckResponse> Check(HealthCheckRequest request, GrpcCall call)
         => request.Service.Length == 0

@@ -4,6 +4,7 @@ using ActorEtcd.Host.Auth;
 using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.Grpc.Wire;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Host.Routes;
 using ActorEtcd.Messages;
 using ActorEtcd.Wire;
 
@@ -16,11 +17,11 @@ internal sealed class KvService(EtcdNode node, ResponseHeaders headers)
     private const int TxnItemBytes = 192;
 
     public void Register(GrpcMethodTable table) => table
-        .Add(Name, "Range", GrpcMethodType.Unary, Range)
-        .Add(Name, "Put", GrpcMethodType.Unary, Put)
-        .Add(Name, "DeleteRange", GrpcMethodType.Unary, DeleteRange)
-        .Add(Name, "Txn", GrpcMethodType.Unary, Txn)
-        .Unary(Name, "Compact", Protos.Etcdserverpb.CompactionRequest.Parser, CompactAsync)
+        .Add(Rpcs.Range, GrpcMethodType.Unary, Range)
+        .Add(Rpcs.Put, GrpcMethodType.Unary, Put)
+        .Add(Rpcs.DeleteRange, GrpcMethodType.Unary, DeleteRange)
+        .Add(Rpcs.Txn, GrpcMethodType.Unary, Txn)
+        .Unary(Rpcs.Compact, Protos.Etcdserverpb.CompactionRequest.Parser, CompactAsync)
         .Quick(Name);
 
     private ValueTask Range(GrpcCall call)
@@ -99,6 +100,7 @@ internal sealed class KvService(EtcdNode node, ResponseHeaders headers)
 
     private ValueTask RespondAsync(GrpcCall call, OpResult result)
     {
+        call.Audit?.Response = result;
         call.HoldResult(RecordsOf(result), isRefusable: IsRead(result));
         return call.RespondAsync(new OpResponse(headers.At(result.Revision), result));
     }

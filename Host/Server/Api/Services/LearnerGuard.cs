@@ -1,6 +1,7 @@
 using ActorEtcd.Client;
 using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Host.Routes;
 using Google.Protobuf;
 
 namespace ActorEtcd.Host.Services;
@@ -11,14 +12,14 @@ namespace ActorEtcd.Host.Services;
 /// </summary>
 internal sealed class LearnerGuard(EtcdNode node, IGrpcGuard next) : IGrpcGuard
 {
-    public GrpcHandler Wrap(string service, string method, GrpcHandler handler)
+    public GrpcHandler Wrap(Route route, GrpcHandler handler)
     {
-        var guarded = next.Wrap(service, method, handler);
-        return (service, method) switch
+        var guarded = next.Wrap(route, handler);
+        return (route.Service, route.Method) switch
         {
             ("etcdserverpb.Maintenance", "Status" or "Snapshot") or ("actoretcdpb.Usage", _) or ("actoretcdpb.Standby", "Status") => guarded,
             ("etcdserverpb.KV", "Range") => call => node.Status.IsLearner && !IsSerializable(call) ? throw Refusal() : guarded(call),
-            _ when service.StartsWith("grpc.", StringComparison.Ordinal) => guarded,
+            _ when route.Service.StartsWith("grpc.", StringComparison.Ordinal) => guarded,
             _ => call => node.Status.IsLearner ? throw Refusal() : guarded(call),
         };
     }

@@ -2,6 +2,7 @@ using ActorEtcd.Client;
 using ActorEtcd.Host.Auth;
 using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Host.Routes;
 using ActorEtcd.Messages;
 using Google.Protobuf;
 
@@ -14,11 +15,11 @@ internal sealed class LeaseService(EtcdNode node, ResponseHeaders headers)
     private const int PipelinedRenewalsMax = 1000;
 
     public void Register(GrpcMethodTable table) => table
-        .Unary(Name, "LeaseGrant", Protos.Etcdserverpb.LeaseGrantRequest.Parser, GrantAsync)
-        .Unary(Name, "LeaseRevoke", Protos.Etcdserverpb.LeaseRevokeRequest.Parser, RevokeAsync)
-        .BidiStream(Name, "LeaseKeepAlive", LeaseKeepAliveRequest.Parser, KeepAliveAsync)
-        .Unary(Name, "LeaseTimeToLive", LeaseTimeToLiveRequest.Parser, TimeToLiveAsync)
-        .Unary(Name, "LeaseLeases", LeaseLeasesRequest.Parser, LeasesAsync)
+        .Unary(Rpcs.LeaseGrant, Protos.Etcdserverpb.LeaseGrantRequest.Parser, GrantAsync)
+        .Unary(Rpcs.LeaseRevoke, Protos.Etcdserverpb.LeaseRevokeRequest.Parser, RevokeAsync)
+        .BidiStream(Rpcs.LeaseKeepAlive, LeaseKeepAliveRequest.Parser, KeepAliveAsync)
+        .Unary(Rpcs.LeaseTimeToLive, LeaseTimeToLiveRequest.Parser, TimeToLiveAsync)
+        .Unary(Rpcs.LeaseLeases, LeaseLeasesRequest.Parser, LeasesAsync)
         .Quick(Name);
 
     private async ValueTask<LeaseGrantResponse> GrantAsync(Protos.Etcdserverpb.LeaseGrantRequest request, GrpcCall call)

@@ -2,6 +2,7 @@ using ActorEtcd.Client;
 using ActorEtcd.Host.Auth;
 using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.Protos.V3lockpb;
+using ActorEtcd.Host.Routes;
 using ActorEtcd.Messages;
 using Google.Protobuf;
 
@@ -10,11 +11,9 @@ namespace ActorEtcd.Host.Services;
 /// <summary>etcd's <c>v3lock.Lock</c> service: locks that are keys, held while the key exists.</summary>
 internal sealed class LockService(EtcdNode node, ResponseHeaders headers)
 {
-    private const string Name = "v3lockpb.Lock";
-
     public void Register(GrpcMethodTable table) => table
-        .Unary(Name, "Lock", LockRequest.Parser, LockAsync)
-        .Unary(Name, "Unlock", UnlockRequest.Parser, UnlockAsync);
+        .Unary(Rpcs.Lock, LockRequest.Parser, LockAsync)
+        .Unary(Rpcs.Unlock, UnlockRequest.Parser, UnlockAsync);
 
     private ValueTask<LockResponse> LockAsync(LockRequest request, GrpcCall call) => QueueCalls.RunAsync(node, call, async store =>
     {

@@ -1,6 +1,7 @@
 using ActorEtcd.Client;
 using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Host.Routes;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
 
@@ -9,8 +10,6 @@ namespace ActorEtcd.Host.Services;
 /// <summary>etcd's <c>Maintenance</c> service but for the snapshot, which <see cref="SnapshotService"/> serves.</summary>
 internal sealed class MaintenanceService(EtcdNode node, ResponseHeaders headers, HashMetrics metrics, StorageMetrics storage, string version)
 {
-    private const string Name = "etcdserverpb.Maintenance";
-
     /// <summary>etcd serves downgrades since this version.</summary>
     private static readonly Version DowngradeSince = new(3, 5);
 
@@ -21,17 +20,17 @@ internal sealed class MaintenanceService(EtcdNode node, ResponseHeaders headers,
         RegisterBase(table);
         if (node.Settings.ServerVersion >= DowngradeSince)
         {
-            table.Unary(Name, "Downgrade", Protos.Etcdserverpb.DowngradeRequest.Parser, DowngradeAsync);
+            table.Unary(Rpcs.Downgrade, Protos.Etcdserverpb.DowngradeRequest.Parser, DowngradeAsync);
         }
     }
 
     private void RegisterBase(GrpcMethodTable table) => table
-        .Unary(Name, "Status", StatusRequest.Parser, StatusAsync)
-        .Unary(Name, "Alarm", Protos.Etcdserverpb.AlarmRequest.Parser, AlarmAsync)
-        .Unary(Name, "Hash", HashRequest.Parser, HashAsync)
-        .Unary(Name, "HashKV", HashKVRequest.Parser, HashKvAsync)
-        .Unary(Name, "Defragment", DefragmentRequest.Parser, DefragmentAsync)
-        .Unary(Name, "MoveLeader", MoveLeaderRequest.Parser, MoveLeaderAsync);
+        .Unary(Rpcs.Status, StatusRequest.Parser, StatusAsync)
+        .Unary(Rpcs.Alarm, Protos.Etcdserverpb.AlarmRequest.Parser, AlarmAsync)
+        .Unary(Rpcs.Hash, HashRequest.Parser, HashAsync)
+        .Unary(Rpcs.HashKv, HashKVRequest.Parser, HashKvAsync)
+        .Unary(Rpcs.Defragment, DefragmentRequest.Parser, DefragmentAsync)
+        .Unary(Rpcs.MoveLeader, MoveLeaderRequest.Parser, MoveLeaderAsync);
 
     private ValueTask<StatusResponse> StatusAsync(StatusRequest request, GrpcCall call)
     {

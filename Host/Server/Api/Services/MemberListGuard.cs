@@ -1,4 +1,5 @@
 using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Routes;
 
 namespace ActorEtcd.Host.Services;
 
@@ -14,6 +15,6 @@ internal sealed class MemberListGuard(Version version, IGrpcGuard next) : IGrpcG
     private readonly bool _isOpen = version < Guarded
         && !GuardedPatches.Any(patch => patch.Minor == version.Minor && version >= patch);
 
-    public GrpcHandler Wrap(string service, string method, GrpcHandler handler)
-        => _isOpen && (service, method) is ("etcdserverpb.Cluster", "MemberList") ? handler : next.Wrap(service, method, handler);
+    public GrpcHandler Wrap(Route route, GrpcHandler handler)
+        => next.Wrap(_isOpen && route == Rpcs.MemberList ? route with { Requires = Requirement.Nothing } : route, handler);
 }

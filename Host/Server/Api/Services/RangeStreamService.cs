@@ -3,6 +3,7 @@ using ActorEtcd.Client;
 using ActorEtcd.Host.Auth;
 using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.Grpc.Wire;
+using ActorEtcd.Host.Routes;
 using ActorEtcd.Messages;
 using ActorEtcd.Wire;
 
@@ -18,7 +19,7 @@ internal sealed class RangeStreamService(EtcdNode node, ResponseHeaders headers)
     private const long FirstLimit = 10;
 
     public void Register(GrpcMethodTable table)
-        => table.Add("etcdserverpb.KV", "RangeStream", GrpcMethodType.ServerStream, ServeAsync);
+        => table.Add(Rpcs.RangeStream, GrpcMethodType.ServerStream, ServeAsync);
 
     /// <summary>The next piece doubles below half the wanted size, halves above twice, and is never empty.</summary>
     internal static long NextLimit(long limit, long size, long wantedSize)

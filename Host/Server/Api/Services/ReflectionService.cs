@@ -1,5 +1,6 @@
 using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.Protos.ReflectionV1;
+using ActorEtcd.Host.Routes;
 using Google.Protobuf.Reflection;
 
 namespace ActorEtcd.Host.Services;
@@ -9,9 +10,6 @@ namespace ActorEtcd.Host.Services;
 /// </summary>
 internal sealed class ReflectionService
 {
-    private const string Method = "ServerReflectionInfo";
-    private static readonly string[] Names = ["grpc.reflection.v1.ServerReflection", "grpc.reflection.v1alpha.ServerReflection"];
-
     private readonly GrpcMethodTable _methods;
     private readonly Lazy<DescriptorIndex> _index = new(static () => new DescriptorIndex(ServiceDescriptors.All));
 
@@ -21,9 +19,9 @@ internal sealed class ReflectionService
     public static void Register(GrpcMethodTable table)
     {
         var service = new ReflectionService(table);
-        foreach (var name in Names)
+        foreach (var route in (Route[])[Rpcs.Reflection, Rpcs.ReflectionAlpha])
         {
-            table.BidiStream(name, Method, ServerReflectionRequest.Parser, service.RespondAsync);
+            table.BidiStream(route, ServerReflectionRequest.Parser, service.RespondAsync);
         }
     }
 

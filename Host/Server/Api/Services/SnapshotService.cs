@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using ActorEtcd.Client;
 using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Host.Routes;
 using ActorEtcd.Persistence.Bbolt;
 using Google.Protobuf;
 
@@ -31,7 +32,7 @@ internal sealed class SnapshotService(EtcdNode node, StorageMetrics storage, str
     private readonly Version _version = Version.Parse(version);
 
     public void Register(GrpcMethodTable table)
-        => table.ServerStream("etcdserverpb.Maintenance", "Snapshot", SnapshotRequest.Parser, ServeAsync);
+        => table.ServerStream(Rpcs.Snapshot, SnapshotRequest.Parser, ServeAsync);
 
     private ValueTask ServeAsync(SnapshotRequest request, GrpcCall call) => new(storage.MeasureSnapshotAsync(() => SendAsync(call)));
 

@@ -2,6 +2,7 @@ using ActorEtcd.Client;
 using ActorEtcd.Host.EtcdClient;
 using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.Protos.Actoretcdpb;
+using ActorEtcd.Host.Routes;
 using ActorEtcd.Host.Standby;
 using ActorEtcd.Host.Standby.Promotion;
 using ActorEtcd.Messages;
@@ -19,9 +20,9 @@ internal sealed class StandbyService(EtcdNode node, ResponseHeaders headers, Mem
     private static readonly TimeSpan LagMax = TimeSpan.FromSeconds(10);
 
     public void Register(GrpcMethodTable table) => table
-        .Unary<StandbyStatusRequest, StandbyStatusResponse>(StandbyMethods.Service, "Status", StandbyStatusRequest.Parser, StatusAsync)
-        .BidiStream(StandbyMethods.Service, "Promote", PromoteRequest.Parser, PromoteAsync)
-        .Unary<AbortPromotionRequest, AbortPromotionResponse>(StandbyMethods.Service, "Abort", AbortPromotionRequest.Parser, AbortAsync);
+        .Unary<StandbyStatusRequest, StandbyStatusResponse>(Rpcs.StandbyStatus, StandbyStatusRequest.Parser, StatusAsync)
+        .BidiStream(Rpcs.StandbyPromote, PromoteRequest.Parser, PromoteAsync)
+        .Unary<AbortPromotionRequest, AbortPromotionResponse>(Rpcs.StandbyAbort, AbortPromotionRequest.Parser, AbortAsync);
 
     private static TimeSpan TimeoutOf(long milliseconds) => milliseconds is > 0 and <= TimeoutMillisecondsMax
         ? TimeSpan.FromMilliseconds(milliseconds)

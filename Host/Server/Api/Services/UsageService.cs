@@ -3,6 +3,7 @@ using ActorEtcd.Client;
 using ActorEtcd.Host.EtcdClient;
 using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.Protos.Actoretcdpb;
+using ActorEtcd.Host.Routes;
 using ActorEtcd.Host.Usage;
 using Google.Protobuf;
 
@@ -15,7 +16,7 @@ internal sealed class UsageService(EtcdNode node, ResponseHeaders headers, SizeC
     private const long NoQuota = long.MaxValue / 2;
 
     public void Register(GrpcMethodTable table)
-        => table.Unary<UsageRequest, UsageResponse>(UsageReport.Service, UsageReport.MethodName, UsageRequest.Parser, TopAsync);
+        => table.Unary<UsageRequest, UsageResponse>(Rpcs.UsageTop, UsageRequest.Parser, TopAsync);
 
     private async ValueTask<UsageResponse> TopAsync(UsageRequest request, GrpcCall call)
     {

@@ -5,6 +5,7 @@ using ActorEtcd.Client;
 using ActorEtcd.Host.Auth;
 using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Host.Routes;
 using ActorEtcd.Host.Usage;
 using ActorEtcd.Watch;
 using Akka.Actor;
@@ -25,7 +26,7 @@ internal sealed class WatchService(EtcdNode node, ResponseHeaders headers, Watch
     /// <summary>The few reasons for a refusal. Unread responses share them, because they are charged at a fixed size.</summary>
     private static readonly ConcurrentDictionary<(StatusCode Code, string Message), string> Reasons = new();
 
-    public void Register(GrpcMethodTable table) => table.BidiStream(Name, "Watch", WatchRequest.Parser, ServeAsync).Quick(Name);
+    public void Register(GrpcMethodTable table) => table.BidiStream(Rpcs.Watch, WatchRequest.Parser, ServeAsync).Quick(Name);
 
     private async ValueTask ServeAsync(GrpcRequestStream<WatchRequest> requests, GrpcCall call)
     {

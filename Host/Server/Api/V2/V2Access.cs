@@ -1,17 +1,31 @@
-using System.Net.Http.Headers;
-using System.Text;
+using ActorEtcd.Auth;
+using ActorEtcd.Client;
+using ActorEtcd.Messages;
+using ActorEtcd.V2;
 
 namespace ActorEtcd.Host.Http.V2;
 
-/// <summary>Authorizes v2 requests (etcd: <c>v2http/client_auth.go</c>). Everything is allowed while v2 auth is disabled.</summary>
-internal sealed class V2Access(V2AuthStore users)
+/// <summary>
+/// Authorizes v2 requests (etcd: <c>v2http/client_auth.go</c>). Unlike in etcd, v3's root stands in while v2 auth is disabled, so that
+/// enabling v3 auth leaves no way in.
+/// </summary>
+/// <param name="leavesKeysOpen">Whether keys need no v3 root, as in etcd 3.5 with <c>--enable-v2</c>.</param>
+internal sealed class V2Access(EtcdNode node, V2AuthStore users, HttpLogin login, bool leavesKeysOpen)
 {
+    /// <summary>The users of both APIs. They are immutable, so a change shows in the references.</summary>
+    public (AuthState V3, V2Node? V2) Users => (node.Auth, node.V2.State.Root.Children!.GetValueOrDefault(V2Path.Auth[1..]));
+
+    private bool IsV2AuthEnabled => Users.V2?.Children?.GetValueOrDefault("enabled")?.Value == "true";
+
+    /// <summary>Whether the caller can have access to any key. This needs no request body.</summary>
+    public async ValueTask<bool> MayUseAnyKeyAsync(HttpCall call) => leavesKeysOpen || IsV2AuthEnabled || await login.IsRootAsync(call);
+
     /// <summary>Whether the user or guest may access the key.</summary>
     public async ValueTask<bool> MayUseKeyAsync(HttpCall call, string key, bool isRecursive)
     {
         if (!await users.IsEnabledAsync())
         {
-            return true;
+            return leavesKeysOpen || await login.IsRootAsync(call);
         }
 
         bool isWrite = call.Method is not ("GET" or "HEAD");
@@ -35,42 +49,34 @@ internal sealed class V2Access(V2AuthStore users)
         return false;
     }
 
-    /// <summary>Whether the user has the root role, or v2 auth is disabled.</summary>
+    /// <summary>Whether the caller may manage v2's users. v3's root always may, so that it can take over from a stranger who enabled v2 auth.</summary>
     public async ValueTask<bool> IsRootAsync(HttpCall call)
-        => !await users.IsEnabledAsync() || (await UserOfAsync(call))?.Roles?.Contains(V2Role.Root) == true;
+        => await users.IsEnabledAsync()
+            ? await IsV2RootAsync(call) || (node.Auth.IsEnabled && await login.IsRootAsync(call))
+            : await login.IsRootAsync(call);
+
+    /// <summary>Whether the caller may change the membership. v2's root may only while v3 auth is disabled.</summary>
+    public async ValueTask<bool> MayChangeMembersAsync(HttpCall call)
+        => !node.Auth.IsEnabled && await users.IsEnabledAsync() ? await IsV2RootAsync(call) : await login.IsRootAsync(call);
+
+    private async ValueTask<bool> IsV2RootAsync(HttpCall call) => (await UserOfAsync(call))?.Roles?.Contains(V2Role.Root) == true;
 
     private async ValueTask<V2User?> UserOfAsync(HttpCall call)
     {
-        string header = call.RequestHeaders.Authorization.ToString();
-        if (header.Length == 0)
+        if (call.RequestHeaders.Authorization.Count == 0)
         {
+            call.Audit?.User = call.VerifiedClientName ?? string.Empty;
             return call.VerifiedClientName is { } name ? await users.FindUserAsync(name) : null;
         }
 
-        if (CredentialsOf(header) is not var (user, password) || await users.FindUserAsync(user) is not { } known)
+        if (HttpLogin.PasswordOf(call) is not var (user, password))
         {
             return null;
         }
 
-        return await users.IsPasswordAsync(known, password, call) ? known : null;
-    }
-
-    private static (string User, string Password)? CredentialsOf(string header)
-    {
-        if (!AuthenticationHeaderValue.TryParse(header, out AuthenticationHeaderValue? value)
-            || !string.Equals(value.Scheme, "Basic", StringComparison.OrdinalIgnoreCase))
-        {
-            return null;
-        }
-
-        byte[] bytes = new byte[(value.Parameter?.Length ?? 0) + 1];
-        if (!Convert.TryFromBase64String(value.Parameter ?? string.Empty, bytes, out int length))
-        {
-            return null;
-        }
-
-        string text = Encoding.UTF8.GetString(bytes, 0, length);
-        int colon = text.IndexOf(':', StringComparison.Ordinal);
-        return colon < 0 ? null : (text[..colon], text[(colon + 1)..]);
+        V2User? known = await users.FindUserAsync(user);
+        bool isValid = known is not null && await users.IsPasswordAsync(known, password, call);
+        call.Audit?.LoggedIn(user, isValid);
+        return isValid ? known : null;
     }
 }

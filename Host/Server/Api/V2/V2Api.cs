@@ -1,6 +1,6 @@
 using ActorEtcd.Client;
-using ActorEtcd.Host.Auth;
 using ActorEtcd.Host.Metrics;
+using ActorEtcd.Host.Routes;
 
 namespace ActorEtcd.Host.Http.V2;
 
@@ -10,7 +10,8 @@ internal static class V2Api
     /// <param name="router">The router to add the v2 paths to.</param>
     /// <param name="node">The local node.</param>
     /// <param name="name">This member's name.</param>
-    /// <param name="bcrypt">The password hasher.</param>
+    /// <param name="users">The v2 users and roles.</param>
+    /// <param name="access">Authorizes requests for keys.</param>
     /// <param name="registry">The registry for v2 metrics.</param>
     /// <param name="peers">Peer traffic statistics.</param>
     /// <param name="stopping">Closes open watches when cancelled.</param>
@@ -18,19 +19,18 @@ internal static class V2Api
         this HttpRouter router,
         EtcdNode node,
         string name,
-        Bcrypt bcrypt,
+        V2AuthStore users,
+        V2Access access,
         MetricRegistry registry,
         V2PeerStats peers,
         CancellationToken stopping)
     {
         var time = TimeProvider.System;
-        var users = new V2AuthStore(node, bcrypt, time);
-        var access = new V2Access(users);
         var keys = new V2KeysEndpoint(node, access, new V2Metrics(registry, node), time, stopping);
-        router.Map(V2KeysEndpoint.Prefix, keys.ServeAsync).Map(V2KeysEndpoint.Prefix + "/", keys.ServeAsync);
-        new V2MembersEndpoint(node, access, time).Map(router);
+        router.Map(HttpRoutes.V2Keys, keys.ServeAsync).Map(HttpRoutes.V2Keys.Below(string.Empty), keys.ServeAsync);
+        new V2MembersEndpoint(node, time).Map(router);
         new V2StatsEndpoint(node, name, peers, time).Map(router);
-        new V2AuthEndpoint(node, users, access).Map(router);
+        new V2AuthEndpoint(node, users).Map(router);
         return router;
     }
 }

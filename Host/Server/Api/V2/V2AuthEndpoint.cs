@@ -2,23 +2,24 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using ActorEtcd.Client;
 using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Routes;
 using ActorEtcd.Messages;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorEtcd.Host.Http.V2;
 
-/// <summary>Serves <c>/v2/auth</c>: v2 users and roles. Managing them requires the root role once auth is enabled.</summary>
-internal sealed class V2AuthEndpoint(EtcdNode node, V2AuthStore store, V2Access access)
+/// <summary>Serves <c>/v2/auth</c>: v2 users and roles.</summary>
+internal sealed class V2AuthEndpoint(EtcdNode node, V2AuthStore store)
 {
     private const string Prefix = "/v2/auth";
     private const long BodyBytesMax = 1024 * 1024;
 
     public void Map(HttpRouter router) => router
-        .Map(Prefix + "/roles", call => GuardAsync(call, () => RolesAsync(call)))
-        .Map(Prefix + "/roles/", call => GuardAsync(call, () => BelowAsync(call, RolesAsync, RoleAsync)))
-        .Map(Prefix + "/users", call => GuardAsync(call, () => UsersAsync(call)))
-        .Map(Prefix + "/users/", call => GuardAsync(call, () => BelowAsync(call, UsersAsync, UserAsync)))
-        .Map(Prefix + "/enable", call => GuardAsync(call, () => EnableAsync(call)));
+        .Map(HttpRoutes.V2Auth.Below("roles"), call => GuardAsync(call, () => RolesAsync(call)))
+        .Map(HttpRoutes.V2Auth.Below("roles/"), call => GuardAsync(call, () => BelowAsync(call, RolesAsync, RoleAsync)))
+        .Map(HttpRoutes.V2Auth.Below("users"), call => GuardAsync(call, () => UsersAsync(call)))
+        .Map(HttpRoutes.V2Auth.Below("users/"), call => GuardAsync(call, () => BelowAsync(call, UsersAsync, UserAsync)))
+        .Map(HttpRoutes.V2AuthSwitch, call => GuardAsync(call, () => EnableAsync(call)));
 
     private static async ValueTask GuardAsync(HttpCall call, Func<ValueTask> serve)
     {
@@ -57,16 +58,10 @@ internal sealed class V2AuthEndpoint(EtcdNode node, V2AuthStore store, V2Access 
         await (names.Length == 2 ? one(call, names[1]) : all(call));
     }
 
-    private async ValueTask<bool> BeginAsync(HttpCall call, bool needsRoot, params string[] methods)
+    private async ValueTask<bool> BeginAsync(HttpCall call, params string[] methods)
     {
         if (!await V2Responses.AllowsAsync(call, methods))
         {
-            return false;
-        }
-
-        if (needsRoot && !await access.IsRootAsync(call))
-        {
-            await V2Responses.NoAccessAsync(call);
             return false;
         }
 
@@ -76,7 +71,7 @@ internal sealed class V2AuthEndpoint(EtcdNode node, V2AuthStore store, V2Access 
 
     private async ValueTask RolesAsync(HttpCall call)
     {
-        if (!await BeginAsync(call, needsRoot: true, "GET"))
+        if (!await BeginAsync(call, "GET"))
         {
             return;
         }
@@ -92,7 +87,7 @@ internal sealed class V2AuthEndpoint(EtcdNode node, V2AuthStore store, V2Access 
 
     private async ValueTask RoleAsync(HttpCall call, string name)
     {
-        if (!await BeginAsync(call, needsRoot: true, "GET", "PUT", "DELETE"))
+        if (!await BeginAsync(call, "GET", "PUT", "DELETE"))
         {
             return;
         }
@@ -132,7 +127,7 @@ internal sealed class V2AuthEndpoint(EtcdNode node, V2AuthStore store, V2Access 
 
     private async ValueTask UsersAsync(HttpCall call)
     {
-        if (!await BeginAsync(call, needsRoot: true, "GET"))
+        if (!await BeginAsync(call, "GET"))
         {
             return;
         }
@@ -148,7 +143,7 @@ internal sealed class V2AuthEndpoint(EtcdNode node, V2AuthStore store, V2Access 
 
     private async ValueTask UserAsync(HttpCall call, string name)
     {
-        if (!await BeginAsync(call, needsRoot: true, "GET", "PUT", "DELETE"))
+        if (!await BeginAsync(call, "GET", "PUT", "DELETE"))
         {
             return;
         }
@@ -206,7 +201,7 @@ internal sealed class V2AuthEndpoint(EtcdNode node, V2AuthStore store, V2Access 
 
     private async ValueTask EnableAsync(HttpCall call)
     {
-        if (!await BeginAsync(call, needsRoot: call.Method is not ("GET" or "HEAD"), "GET", "PUT", "DELETE"))
+        if (!await BeginAsync(call, "GET", "PUT", "DELETE"))
         {
             return;
         }

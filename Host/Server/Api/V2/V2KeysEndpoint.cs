@@ -11,12 +11,14 @@ namespace ActorEtcd.Host.Http.V2;
 internal sealed class V2KeysEndpoint(
     EtcdNode node, V2Access access, V2Metrics metrics, TimeProvider time, CancellationToken stopping)
 {
-    public const string Prefix = "/v2/keys";
+    private const string Prefix = "/v2/keys";
 
     /// <summary>Longer paths are refused, which bounds the depth of the tree.</summary>
     private const int PathCharsMax = 8 * 1024;
 
     private const int PieceBytes = 32 * 1024;
+
+    private static readonly TimeSpan IdleCheckInterval = TimeSpan.FromSeconds(1);
 
     private volatile EncodedEvent? _lastEncoded;
 
@@ -47,25 +49,34 @@ internal sealed class V2KeysEndpoint(
             return;
         }
 
-        if (!await access.MayUseKeyAsync(call, request.Key, request.Request.IsRecursive))
+        var grant = new V2Grant(access, call, request);
+        if (!await grant.HoldsAsync())
         {
-            await V2Responses.ErrorAsync(call, new V2Error(V2ErrorCode.Unauthorized, "Insufficient credentials", 0));
+            await V2Responses.NoKeyAccessAsync(call);
         }
         else if (request.IsWait && !request.IsQuorum)
         {
-            await WatchAsync(call, request);
+            await WatchAsync(call, request, grant);
         }
         else
         {
-            await DoAsync(call, request);
+            await DoAsync(call, request, grant);
         }
     }
 
-    private async ValueTask DoAsync(HttpCall call, V2KeyRequest request)
+    private async ValueTask DoAsync(HttpCall call, V2KeyRequest request, V2Grant grant)
     {
         string method = call.Method == "GET" && request.IsQuorum ? V2Request.QuorumGet : call.Method;
         using V2Metrics.Timing timing = metrics.Received(method);
         var (storeEvent, error) = await ExecuteAsync(request);
+
+        // A quorum read may have applied a change of the users, and data that came after it.
+        if (request.Request.Method is "GET" or "HEAD" && !await grant.HoldsAsync())
+        {
+            await V2Responses.NoKeyAccessAsync(call);
+            return;
+        }
+
         if (storeEvent is null)
         {
             timing.Fail(error!.Status);
@@ -98,7 +109,7 @@ internal sealed class V2KeysEndpoint(
         }
     }
 
-    private async ValueTask WatchAsync(HttpCall call, V2KeyRequest request)
+    private async ValueTask WatchAsync(HttpCall call, V2KeyRequest request, V2Grant grant)
     {
         var watcher = new V2Watcher();
         V2Request operation = request.Request;
@@ -118,7 +129,7 @@ internal sealed class V2KeysEndpoint(
             call.SetStatus(StatusCodes.Status200OK);
             await call.ResponseBody.FlushAsync(call.Aborted);
             using var ends = CancellationTokenSource.CreateLinkedTokenSource(call.Aborted, stopping);
-            await WriteEventsAsync(call, watcher, request.IsStream, ends.Token);
+            await WriteEventsAsync(call, watcher, grant, request.IsStream, ends.Token);
         }
         finally
         {
@@ -138,11 +149,11 @@ internal sealed class V2KeysEndpoint(
         return last!.Json;
     }
 
-    private async Task WriteEventsAsync(HttpCall call, V2Watcher watcher, bool isStream, CancellationToken ends)
+    private async Task WriteEventsAsync(HttpCall call, V2Watcher watcher, V2Grant grant, bool isStream, CancellationToken ends)
     {
         try
         {
-            await foreach (V2Event storeEvent in watcher.Events.ReadAllAsync(ends))
+            while (await NextAsync(watcher, grant, ends) is { } storeEvent)
             {
                 for (ReadOnlyMemory<byte> rest = Encode(storeEvent); !rest.IsEmpty; rest = rest[Math.Min(rest.Length, PieceBytes)..])
                 {
@@ -159,6 +170,19 @@ internal sealed class V2KeysEndpoint(
         {
             // The client disconnected or the server is stopping.
         }
+    }
+
+    /// <returns>Null if the watch has ended, or its user has lost the permission.</returns>
+    private async ValueTask<V2Event?> NextAsync(V2Watcher watcher, V2Grant grant, CancellationToken ends)
+    {
+        Task ready = watcher.Events.WaitToReadAsync(ends).AsTask();
+        while (!ready.IsCompleted && !ends.IsCancellationRequested && await grant.HoldsAsync())
+        {
+            await ready.WaitAsync(IdleCheckInterval, time, ends).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        // The users are published before the events of the same batch, so this check is at least as recent as the event.
+        return watcher.Events.TryRead(out V2Event? next) && await grant.HoldsAsync() ? next : null;
     }
 
     private sealed record EncodedEvent(V2Event Event, byte[] Json);

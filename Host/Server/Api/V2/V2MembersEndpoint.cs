@@ -1,22 +1,24 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using ActorEtcd.Client;
+using ActorEtcd.Host.Auth;
 using ActorEtcd.Host.Config;
+using ActorEtcd.Host.Routes;
 using ActorEtcd.Members;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorEtcd.Host.Http.V2;
 
 /// <summary><c>/v2/members</c>: the member list and its changes; <c>/v2/machines</c>: the client URLs of all members.</summary>
-internal sealed class V2MembersEndpoint(EtcdNode node, V2Access access, TimeProvider time)
+internal sealed class V2MembersEndpoint(EtcdNode node, TimeProvider time)
 {
     private const string Prefix = "/v2/members";
     private const long BodyBytesMax = 1024 * 1024;
 
     public void Map(HttpRouter router) => router
-        .Map(Prefix, ServeAsync)
-        .Map(Prefix + "/", ServeAsync)
-        .Map("/v2/machines", MachinesAsync);
+        .Map(HttpRoutes.V2Members, ServeAsync)
+        .Map(HttpRoutes.V2Members.Below(string.Empty), ServeAsync)
+        .Map(HttpRoutes.V2Machines, MachinesAsync);
 
     private async ValueTask MachinesAsync(HttpCall call)
     {
@@ -32,12 +34,6 @@ internal sealed class V2MembersEndpoint(EtcdNode node, V2Access access, TimeProv
     {
         if (!await V2Responses.AllowsAsync(call, "GET", "POST", "DELETE", "PUT"))
         {
-            return;
-        }
-
-        if (call.Method != "GET" && !await access.IsRootAsync(call))
-        {
-            await V2Responses.NoAccessAsync(call);
             return;
         }
 
@@ -65,6 +61,10 @@ internal sealed class V2MembersEndpoint(EtcdNode node, V2Access access, TimeProv
         catch (EtcdException rejection) when (rejection.Error == EtcdError.MemberExist)
         {
             await V2Responses.MessageAsync(call, StatusCodes.Status409Conflict, "membership: ID exists");
+        }
+        catch (EtcdException rejection) when (Refusals.Includes(rejection.Error))
+        {
+            await V2Responses.NoAccessAsync(call);
         }
         catch (EtcdException)
         {
@@ -100,7 +100,8 @@ internal sealed class V2MembersEndpoint(EtcdNode node, V2Access access, TimeProv
         }
 
         var member = new Member(ClusterIdentity.AddedMemberId(urls, time.GetUtcNow()), string.Empty, urls, ClientUrls: []);
-        await node.MemberAddAsync(member);
+        call.Audit?.Details.AddRange(("member_id", Hex(member.Id)), ("peer_urls", urls));
+        await node.ReconfigureAsync(new MemberChange.Add(member, node.Settings.LearnersMax), call.Credentials);
         await V2Responses.JsonAsync(call, Json(member) + "\n", StatusCodes.Status201Created);
     }
 
@@ -136,7 +137,7 @@ internal sealed class V2MembersEndpoint(EtcdNode node, V2Access access, TimeProv
             return;
         }
 
-        await node.MemberRemoveAsync(id);
+        await node.ReconfigureAsync(new MemberChange.Remove(id), call.Credentials);
         call.SetStatus(StatusCodes.Status204NoContent);
     }
 
@@ -144,7 +145,8 @@ internal sealed class V2MembersEndpoint(EtcdNode node, V2Access access, TimeProv
     {
         if (await PeerUrlsAsync(call) is { } urls)
         {
-            await node.MemberUpdateAsync(id, urls);
+            call.Audit?.Details.Add(("peer_urls", urls));
+            await node.ReconfigureAsync(new MemberChange.Update(id, urls), call.Credentials);
             call.SetStatus(StatusCodes.Status204NoContent);
         }
     }

@@ -80,6 +80,9 @@ internal static class V2Responses
     public static ValueTask NoAccessAsync(HttpCall call)
         => MessageAsync(call, StatusCodes.Status401Unauthorized, "Insufficient credentials");
 
+    public static ValueTask NoKeyAccessAsync(HttpCall call)
+        => ErrorAsync(call, new V2Error(V2ErrorCode.Unauthorized, "Insufficient credentials", 0));
+
     private static long CountOf(V2NodeView node) => 1 + node.Nodes.Sum(CountOf);
 
     private static async ValueTask ListAsync(HttpCall call, IEnumerable<string> pieces)

@@ -1,5 +1,6 @@
 using System.Globalization;
 using ActorEtcd.Client;
+using ActorEtcd.Host.Routes;
 using ActorEtcd.Raft;
 using ActorEtcd.V2;
 using Microsoft.AspNetCore.Http;
@@ -9,8 +10,6 @@ namespace ActorEtcd.Host.Http.V2;
 /// <summary>Serves <c>/v2/stats</c>: statistics for this member, its followers (on the leader) and the v2 store.</summary>
 internal sealed class V2StatsEndpoint(EtcdNode node, string name, V2PeerStats peers, TimeProvider time)
 {
-    private const string Prefix = "/v2/stats";
-
     private static readonly (string Name, V2Action Action)[] Counted =
     [
         ("gets", V2Action.Get),
@@ -25,9 +24,9 @@ internal sealed class V2StatsEndpoint(EtcdNode node, string name, V2PeerStats pe
     private readonly DateTimeOffset _started = time.GetUtcNow();
 
     public void Map(HttpRouter router) => router
-        .Map(Prefix + "/store", call => RespondAsync(call, Store))
-        .Map(Prefix + "/self", call => RespondAsync(call, Self))
-        .Map(Prefix + "/leader", LeaderAsync);
+        .Map(HttpRoutes.V2Stats.Below("store"), call => RespondAsync(call, Store))
+        .Map(HttpRoutes.V2Stats.Below("self"), call => RespondAsync(call, Self))
+        .Map(HttpRoutes.V2Stats.Below("leader"), LeaderAsync);
 
     private static async ValueTask RespondAsync(HttpCall call, Func<string> response)
     {

@@ -35,8 +35,10 @@ export async function signIn(name, password) {
   sessionStorage.setItem(stored, JSON.stringify(session));
 }
 
-/** Whether authentication is enabled. etcd 3.4 lacks AuthStatus, so sign in as a nonexistent user and inspect the error. */
-export const hasUsers = () => v3('auth/authenticate', { name: '\0', password: '\0' }).then(() => true, ({ message }) => !/not enabled/.test(message));
+/** Whether authentication is enabled. etcd 3.4 lacks AuthStatus, so there we sign in as a nonexistent user and inspect the error. */
+export const hasUsers = () => v3('auth/status').then(
+  ({ enabled }) => enabled === true,
+  () => v3('auth/authenticate', { name: '\0', password: '\0' }).then(() => true, ({ message }) => !/not enabled/.test(message)));
 
 async function request(path, body, signal) {
   const headers = session ? { ...ownHeader, Authorization: session.token } : ownHeader;
@@ -107,7 +109,7 @@ export async function v2(method, path, fields) {
   const query = fields && method !== 'PUT' && method !== 'POST' ? '?' + new URLSearchParams(fields) : '';
   const response = await fetch(`../v2/keys${path}${query}`, {
     method,
-    headers: { 'Dashboard-Request': '1' },
+    headers: { 'Dashboard-Request': '1', ...(session && { 'Etcd-Token': session.token }) },
     body: method === 'PUT' || method === 'POST' ? new URLSearchParams(fields) : undefined,
   });
   const text = await response.text();

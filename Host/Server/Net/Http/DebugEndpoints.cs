@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json.Nodes;
+using ActorEtcd.Host.Routes;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorEtcd.Host.Http;
@@ -16,19 +17,19 @@ internal static class DebugEndpoints
     private static readonly string[] GoProfiles = ["profile", "trace", "symbol", "block", "mutex"];
 
     public static void MapVariables(HttpRouter router, Func<JsonObject> raftStatus, Func<JsonObject> peers)
-        => router.MapGet("/debug/vars", call => ServeVariables(call, raftStatus(), peers()));
+        => router.MapGet(HttpRoutes.DebugVariables, call => ServeVariables(call, raftStatus(), peers()));
 
     public static void MapProfiles(HttpRouter router)
     {
-        router.MapGet("/debug/pprof/", ServeIndex);
-        router.MapGet("/debug/pprof/cmdline", call => call.RespondAsync(200, PlainText, string.Join('\0', Environment.GetCommandLineArgs())));
-        router.MapGet("/debug/pprof/heap", ServeHeap);
-        router.MapGet("/debug/pprof/allocs", ServeHeap);
-        router.MapGet("/debug/pprof/goroutine", ServeThreads);
-        router.MapGet("/debug/pprof/threadcreate", ServeThreads);
+        router.MapGet(HttpRoutes.Profiles, ServeIndex);
+        router.MapGet(HttpRoutes.Profiles.Below("cmdline"), call => call.RespondAsync(200, PlainText, string.Join('\0', Environment.GetCommandLineArgs())));
+        router.MapGet(HttpRoutes.Profiles.Below("heap"), ServeHeap);
+        router.MapGet(HttpRoutes.Profiles.Below("allocs"), ServeHeap);
+        router.MapGet(HttpRoutes.Profiles.Below("goroutine"), ServeThreads);
+        router.MapGet(HttpRoutes.Profiles.Below("threadcreate"), ServeThreads);
         foreach (string profile in GoProfiles)
         {
-            router.Map($"/debug/pprof/{profile}", call => call.ErrorAsync(
+            router.Map(HttpRoutes.Profiles.Below(profile), call => call.ErrorAsync(
                 StatusCodes.Status501NotImplemented,
                 $"{profile} is a Go runtime profile; use dotnet-trace or dotnet-counters for this process"));
         }

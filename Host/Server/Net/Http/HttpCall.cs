@@ -1,7 +1,9 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Text;
+using ActorEtcd.Auth;
 using ActorEtcd.Client;
+using ActorEtcd.Host.Audit;
 using ActorEtcd.Host.Budgets;
 using ActorEtcd.Host.Grpc;
 using Microsoft.AspNetCore.Http;
@@ -54,6 +56,17 @@ internal sealed class HttpCall : IRemoteCaller
 
     /// <summary>For responses that stream: set status and headers first.</summary>
     public PipeWriter ResponseBody => _body.Writer;
+
+    /// <summary>Set while a member's guard runs the call.</summary>
+    public AuditRecord? Audit { get; set; }
+
+    /// <summary>The v3 user that a member's guard has verified for the call; anonymous if it needed none.</summary>
+    public Credentials Credentials { get; set; }
+
+    /// <summary>The hash that the request's password was found to match.</summary>
+    public Bytes? VerifiedHash { get; set; }
+
+    public int Status => _response.StatusCode;
 
     internal bool HasStarted => _response.HasStarted;
 

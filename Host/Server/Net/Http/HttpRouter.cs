@@ -1,3 +1,4 @@
+using ActorEtcd.Host.Routes;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorEtcd.Host.Http;
@@ -6,13 +7,19 @@ namespace ActorEtcd.Host.Http;
 /// Paths of plain HTTP, matched as Go's ServeMux does: exactly, or, when the pattern ends in a slash, every path below
 /// it, the longest pattern first. Filled at start.
 /// </summary>
-internal sealed class HttpRouter
+/// <param name="guard">The access control; null in a process that only forwards requests.</param>
+internal sealed class HttpRouter(IHttpGuard? guard = null)
 {
     private readonly Dictionary<string, HttpHandler> _exact = [];
     private readonly List<(string Prefix, HttpHandler Handler)> _below = [];
 
-    public HttpRouter Map(string pattern, HttpHandler handler)
+    /// <summary>The patterns of the registered routes.</summary>
+    internal IEnumerable<string> Paths => _exact.Keys;
+
+    public HttpRouter Map(Route route, HttpHandler handler)
     {
+        string pattern = route.Path;
+        handler = guard?.Wrap(route, handler) ?? handler;
         _exact.Add(pattern, handler);
         if (pattern.EndsWith('/'))
         {
@@ -24,7 +31,7 @@ internal sealed class HttpRouter
     }
 
     /// <summary>Maps a GET-only path. Other methods get 405, as in etcd.</summary>
-    public HttpRouter MapGet(string pattern, HttpHandler handler) => Map(pattern, call =>
+    public HttpRouter MapGet(Route route, HttpHandler handler) => Map(route, call =>
     {
         if (HttpMethods.IsGet(call.Method))
         {

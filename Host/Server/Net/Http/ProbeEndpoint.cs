@@ -1,5 +1,6 @@
 using System.Text;
 using ActorEtcd.Host.Metrics;
+using ActorEtcd.Host.Routes;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Primitives;
 
@@ -11,17 +12,19 @@ namespace ActorEtcd.Host.Http;
 /// </summary>
 internal sealed class ProbeEndpoint
 {
+    private readonly Route _route;
     private readonly string _type;
     private readonly IReadOnlyList<(string Name, Func<CancellationToken, ValueTask<string?>> Run)> _checks;
     private readonly MetricFamily<Gauge> _last;
     private readonly MetricFamily<Counter> _total;
 
     private ProbeEndpoint(
-        string type,
+        Route route,
         MetricRegistry registry,
         params (string Name, Func<CancellationToken, ValueTask<string?>> Run)[] checks)
     {
-        _type = type;
+        _route = route;
+        _type = route.Path[1..];
         _checks = checks;
         _last = registry.Gauges(
             "etcd_server_healthcheck", "The result of each kind of healthcheck.", "type", "name");
@@ -30,10 +33,10 @@ internal sealed class ProbeEndpoint
     }
 
     public static ProbeEndpoint Live(IServerInfo info, MetricRegistry registry) => new(
-        "livez", registry, ("serializable_read", cancel => info.TryReadAsync(serializable: true, cancel)));
+        HttpRoutes.Live, registry, ("serializable_read", cancel => info.TryReadAsync(serializable: true, cancel)));
 
     public static ProbeEndpoint Ready(IServerInfo info, MetricRegistry registry) => new(
-        "readyz",
+        HttpRoutes.Ready,
         registry,
         ("data_corruption", _ => Check(!info.Alarms.Contains("CORRUPT"), "alarm activated: CORRUPT")),
         ("serializable_read", cancel => info.TryReadAsync(serializable: true, cancel)),
@@ -42,14 +45,14 @@ internal sealed class ProbeEndpoint
 
     public void Map(HttpRouter router)
     {
-        router.MapGet($"/{_type}", call =>
+        router.MapGet(_route, call =>
         {
             call.Query.TryGetValue("exclude", out StringValues excluded);
             return ServeAsync(call, name => !excluded.Contains(name));
         });
         foreach ((string name, _) in _checks)
         {
-            router.MapGet($"/{_type}/{name}", call => ServeAsync(call, other => other == name));
+            router.MapGet(_route.Below(name), call => ServeAsync(call, other => other == name));
         }
     }
 

@@ -1,5 +1,6 @@
 using ActorEtcd.Host.EtcdClient;
 using ActorEtcd.Host.Metrics;
+using ActorEtcd.Host.Routes;
 using ActorEtcd.Host.Runtime;
 using Microsoft.AspNetCore.Http;
 
@@ -23,7 +24,7 @@ internal sealed class SafeToStopEndpoint
         (_safe, _unsafe, _invalid) = (checks.With("safe"), checks.With("unsafe"), checks.With("invalid"));
     }
 
-    public HttpRouter Map(HttpRouter router) => router.MapGet(SafeToStopReport.Path, ServeAsync);
+    public HttpRouter Map(HttpRouter router) => router.MapGet(HttpRoutes.SafeToStop, ServeAsync);
 
     private async ValueTask ServeAsync(HttpCall call)
     {

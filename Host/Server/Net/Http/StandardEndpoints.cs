@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.IO.Compression;
 using ActorEtcd.Host.Metrics;
+using ActorEtcd.Host.Routes;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Net.Http.Headers;
 
@@ -11,15 +12,15 @@ internal static class StandardEndpoints
 {
     public static HttpRouter MapStandard(this HttpRouter router, IServerInfo info, MetricRegistry registry)
     {
-        router.MapGet("/version", call => VersionEndpoint.ServeAsync(call, info));
+        router.MapGet(HttpRoutes.Version, call => VersionEndpoint.ServeAsync(call, info));
         return router.MapProbes(info, registry);
     }
 
     /// <summary>Maps the metrics and health endpoints.</summary>
     public static HttpRouter MapProbes(this HttpRouter router, IServerInfo info, MetricRegistry registry)
     {
-        router.MapGet("/health", new HealthEndpoint(info, registry).ServeAsync);
-        router.Map("/metrics", call => ServeMetrics(call, registry));
+        router.MapGet(HttpRoutes.Health, new HealthEndpoint(info, registry).ServeAsync);
+        router.Map(HttpRoutes.Metrics, call => ServeMetrics(call, registry));
         ProbeEndpoint.Live(info, registry).Map(router);
         ProbeEndpoint.Ready(info, registry).Map(router);
         return router;

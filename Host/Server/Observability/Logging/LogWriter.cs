@@ -44,11 +44,15 @@ public sealed class LogWriter : IDisposable
     /// <param name="fields">Values that belong to the line, in this order.</param>
     public void Write(LogSeverity severity, string caller, string message, params ReadOnlySpan<(string Name, object? Value)> fields)
     {
-        if (!IsEnabled(severity))
+        if (IsEnabled(severity))
         {
-            return;
+            WriteAtAnyLevel(severity, caller, message, fields);
         }
+    }
 
+    /// <summary>Ignores the threshold, for lines that a flag of their own has asked for.</summary>
+    internal void WriteAtAnyLevel(LogSeverity severity, string caller, string message, params ReadOnlySpan<(string Name, object? Value)> fields)
+    {
         if (_application is not null)
         {
             _application.Write(severity, caller, message, fields);
@@ -117,12 +121,16 @@ public sealed class LogWriter : IDisposable
         return buffer.ToArray();
     }
 
-    private static void WriteField(Utf8JsonWriter writer, string name, object? value)
+    internal static void WriteField(Utf8JsonWriter writer, string name, object? value)
     {
         switch (value)
         {
             case long or int or uint: writer.WriteNumber(name, Convert.ToInt64(value, CultureInfo.InvariantCulture)); break;
             case bool flag: writer.WriteBoolean(name, flag); break;
+            case JsonLiteral json:
+                writer.WritePropertyName(name);
+                writer.WriteRawValue(json.Text, skipInputValidation: true);
+                break;
             case IEnumerable<string> texts:
                 writer.WriteStartArray(name);
                 foreach (var text in texts)
@@ -160,6 +168,7 @@ public sealed class LogWriter : IDisposable
     {
         long or int or uint => Convert.ToString(value, CultureInfo.InvariantCulture)!,
         bool flag => flag ? "true" : "false",
+        JsonLiteral json => json.Text,
         IEnumerable<string> texts => $"[{string.Join(", ", texts.Select(Quoted))}]",
         _ => Quoted(Convert.ToString(value, CultureInfo.InvariantCulture) ?? string.Empty),
     };

@@ -37,7 +37,7 @@ internal sealed class RotatingLogFile : LogOutput
             _file = Open();
         }
 
-        if (_file.Length + line.Length > _bytesMax && _file.Length > 0)
+        if (_file.CanSeek && _file.Length + line.Length > _bytesMax && _file.Length > 0)
         {
             Rotate();
         }
@@ -51,7 +51,9 @@ internal sealed class RotatingLogFile : LogOutput
     private FileStream Open()
     {
         Directory.CreateDirectory(Path.GetDirectoryName(_path)!);
-        return new FileStream(_path, FileMode.Append, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete);
+
+        // Without a buffer, which would keep what a full disk has refused and fail the next write with it.
+        return new FileStream(_path, FileMode.Append, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete, bufferSize: 0);
     }
 
     private void Rotate()

@@ -1,4 +1,5 @@
 using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Routes;
 using ActorEtcd.Host.Services;
 using Xunit;
 
@@ -21,12 +22,12 @@ public sealed class MemberListGuardSpec
     public void Member_list_is_open_where_it_was(string version, bool isOpen)
     {
         var guard = new MemberListGuard(Version.Parse(version), new GuardOfAll());
-        Assert.Same(isOpen ? Open : Guarded, guard.Wrap("etcdserverpb.Cluster", "MemberList", Open));
-        Assert.Same(Guarded, guard.Wrap("etcdserverpb.Cluster", "MemberAdd", Open));
+        Assert.Same(isOpen ? Open : Guarded, guard.Wrap(Rpcs.MemberList, Open));
+        Assert.Same(Guarded, guard.Wrap(Rpcs.MemberAdd, Open));
     }
 
     private sealed class GuardOfAll : IGrpcGuard
     {
-        public GrpcHandler Wrap(string service, string method, GrpcHandler handler) => Guarded;
+        public GrpcHandler Wrap(Route route, GrpcHandler handler) => route.Requires == Requirement.Nothing ? handler : Guarded;
     }
 }

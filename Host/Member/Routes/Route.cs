@@ -1,0 +1,27 @@
+namespace ActorEtcd.Host.Routes;
+
+/// <summary>An RPC or an HTTP path with its access rules. Nothing can be served without one; see <see cref="Rpcs"/> and <see cref="HttpRoutes"/>.</summary>
+/// <param name="Path">For an RPC, <c>/service/method</c>. An HTTP path that ends in a slash also matches everything below it.</param>
+internal sealed record Route(string Path, Requirement Requires, Auditing Auditing = Auditing.Refusals)
+{
+    /// <summary>What a request that only reads requires, if that is less: an HTTP GET, or a list of the alarms.</summary>
+    public Requirement? ReadRequires { get; init; }
+
+    /// <summary>Whether the route responds before the member serves clients. It must then reveal nothing that users protect.</summary>
+    public bool RespondsEarly { get; init; }
+
+    /// <summary>
+    /// Whether the member catches up with the leader before it checks a change. That is needed for commands that are not checked when
+    /// they are applied, because a lagging member may not know that auth was enabled or a role revoked.
+    /// </summary>
+    public bool NeedsCurrentUsers { get; init; }
+
+    /// <summary>The full name of an RPC's service.</summary>
+    public string Service => Path[1..Path.LastIndexOf('/')];
+
+    /// <summary>The name of an RPC.</summary>
+    public string Method => Path[(Path.LastIndexOf('/') + 1)..];
+
+    /// <summary>An HTTP path below this one, with the same rules.</summary>
+    public Route Below(string name) => this with { Path = $"{Path.TrimEnd('/')}/{name}" };
+}

@@ -1,0 +1,20 @@
+using ActorEtcd.Client;
+using ActorEtcd.Host.Routes;
+
+namespace ActorEtcd.Host.Access;
+
+/// <summary>What every route and RPC of a member waits for before its permission is checked: users that are recent enough to decide.</summary>
+internal sealed class MemberGate(EtcdNode node)
+{
+    /// <summary>Whether a call of the route needs no wait. This is on the hot path.</summary>
+    public bool IsOpen(Route route) => !route.NeedsCurrentUsers;
+
+    /// <exception cref="EtcdException">The member did not get there in time.</exception>
+    public async ValueTask EnterAsync(Route route, bool isRead, IRemoteCaller caller)
+    {
+        if (route.NeedsCurrentUsers && !isRead)
+        {
+            await node.LinearizeAsync(isReserved: true).AsTask().WaitAsync(caller.CancellationToken);
+        }
+    }
+}

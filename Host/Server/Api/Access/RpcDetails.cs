@@ -1,0 +1,200 @@
+using System.Buffers;
+using ActorEtcd.Host.Audit;
+using ActorEtcd.Host.Auth;
+using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Routes;
+using ActorEtcd.Messages;
+using ActorEtcd.Wire;
+using Google.Protobuf;
+using Election = ActorEtcd.Host.Protos.V3electionpb;
+using Etcd = ActorEtcd.Host.Protos.Etcdserverpb;
+using Locks = ActorEtcd.Host.Protos.V3lockpb;
+
+namespace ActorEtcd.Host.Access;
+
+/// <summary>Picks what an audit record says about an RPC. Fields are named one by one, so that no value or password can slip in.</summary>
+internal static class RpcDetails
+{
+    /// <summary>A transaction that failed may be invalid, so it is decoded only up to this size.</summary>
+    private const int FailedTxnItemsMax = 1024;
+
+    /// <summary>A list of empty URLs decodes to many times its size.</summary>
+    private const int UrlBytesMax = 4096;
+
+    /// <summary>For the requests that their handlers release. The others are decoded afterwards, and only if they are recorded.</summary>
+    public static void AddRequest(AuditRecord record, GrpcCall call)
+    {
+        try
+        {
+            if (call.Method.HasOneRequest && ParserOf(call) is { } parser)
+            {
+                Add(record, parser.ParseFrom(call.Request));
+            }
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            // The handler reports it.
+        }
+    }
+
+    public static void AddFailure(AuditRecord record, Exception failure)
+    {
+        var status = failure switch
+        {
+            GrpcStatusException known => known.Status,
+            EtcdException known => EtcdErrors.Of(known.Error),
+            OperationCanceledException or IOException => GrpcStatus.Canceled,
+            _ => new GrpcStatus(StatusCode.Internal, "internal error"),
+        };
+        record.Error = status.Message;
+        record.Outcome = record.Outcome == AuditOutcome.Refused || Refusals.Includes(status.Message) ? AuditOutcome.Refused
+            : status.Code is StatusCode.Unavailable or StatusCode.DeadlineExceeded or StatusCode.Canceled or StatusCode.Internal or StatusCode.Unknown ? AuditOutcome.Unknown
+            : AuditOutcome.Failed;
+    }
+
+    /// <returns>False for a transaction that is known to have written nothing.</returns>
+    public static bool AddResult(AuditRecord record, GrpcCall call)
+    {
+        if (record.Response is OpResult result)
+        {
+            record.Revision = result.Revision;
+        }
+        else if (record.Response is IMessage response)
+        {
+            record.Revision = (response.Descriptor.FindFieldByName("header")?.Accessor.GetValue(response) as Etcd.ResponseHeader)?.Revision ?? 0;
+            Add(record, response);
+        }
+
+        if (KvRequestOf(call, isValid: record.Response is not null) is not { } request)
+        {
+            return true;
+        }
+
+        Add(record, request, record.Response as OpResult);
+        return record.Keys.Count > 0;
+    }
+
+    private static RequestOp? KvRequestOf(GrpcCall call, bool isValid)
+    {
+        try
+        {
+            return call.Method.Name switch
+            {
+                nameof(Rpcs.Put) => KvCodec.ReadPut(call.Request.ToArray()),
+                nameof(Rpcs.DeleteRange) => KvCodec.ReadDeleteRange(call.Request.ToArray()),
+                nameof(Rpcs.Range) => KvCodec.ReadRange(call.Request.ToArray()),
+                nameof(Rpcs.Txn) when call.Request.ToArray() is var bytes && (isValid || KvCodec.CountTxnItems(bytes) <= FailedTxnItemsMax) => KvCodec.ReadTxn(bytes),
+                _ => null,
+            };
+        }
+        catch (MalformedMessageException)
+        {
+            return null;
+        }
+    }
+
+    // Of a transaction that ran, the writes that took place. Of one that did not, all its writes, and its reads too if it was refused.
+    private static void Add(AuditRecord record, RequestOp operation, OpResult? result)
+    {
+        var isRefused = record.Outcome == AuditOutcome.Refused;
+        switch (operation)
+        {
+            case PutRequest put: record.Keys.Add(new("put", put.Key, Lease: put.Lease.Value)); break;
+            case DeleteRangeRequest delete: record.Keys.Add(new("delete", delete.Key, delete.RangeEnd)); break;
+            case RangeRequest range when isRefused: record.Keys.Add(new("get", range.Key, range.RangeEnd)); break;
+            case TxnRequest txn when result is TxnResult ran:
+                var branch = ran.Succeeded ? txn.Success : txn.Failure;
+                for (var index = 0; index < branch.Length; index++)
+                {
+                    Add(record, branch[index], ran.Responses.ElementAtOrDefault(index));
+                }
+
+                break;
+            case TxnRequest txn:
+                record.Keys.AddRange(txn.Compares.Where(_ => isRefused).Select(static compare => new AuditKey("compare", compare.Key, compare.RangeEnd)));
+                foreach (var inner in txn.Success.Concat(txn.Failure))
+                {
+                    Add(record, inner, result: null);
+                }
+
+                break;
+            default: break;
+        }
+    }
+
+    private static MessageParser? ParserOf(GrpcCall call) => call.Method.Name switch
+    {
+        nameof(Rpcs.RangeStream) => Etcd.RangeRequest.Parser,
+        nameof(Rpcs.Compact) => Etcd.CompactionRequest.Parser,
+        nameof(Rpcs.LeaseGrant) => Etcd.LeaseGrantRequest.Parser,
+        nameof(Rpcs.LeaseRevoke) => Etcd.LeaseRevokeRequest.Parser,
+        nameof(Rpcs.MemberAdd) when call.Request.Length <= UrlBytesMax => Etcd.MemberAddRequest.Parser,
+        nameof(Rpcs.MemberUpdate) when call.Request.Length <= UrlBytesMax => Etcd.MemberUpdateRequest.Parser,
+        nameof(Rpcs.MemberRemove) => Etcd.MemberRemoveRequest.Parser,
+        nameof(Rpcs.MemberPromote) => Etcd.MemberPromoteRequest.Parser,
+        nameof(Rpcs.Alarm) => Etcd.AlarmRequest.Parser,
+        nameof(Rpcs.MoveLeader) => Etcd.MoveLeaderRequest.Parser,
+        nameof(Rpcs.Authenticate) => Etcd.AuthenticateRequest.Parser,
+        nameof(Rpcs.UserAdd) => Etcd.AuthUserAddRequest.Parser,
+        nameof(Rpcs.UserDelete) => Etcd.AuthUserDeleteRequest.Parser,
+        nameof(Rpcs.UserChangePassword) => Etcd.AuthUserChangePasswordRequest.Parser,
+        nameof(Rpcs.UserGrantRole) => Etcd.AuthUserGrantRoleRequest.Parser,
+        nameof(Rpcs.UserRevokeRole) => Etcd.AuthUserRevokeRoleRequest.Parser,
+        nameof(Rpcs.RoleAdd) => Etcd.AuthRoleAddRequest.Parser,
+        nameof(Rpcs.RoleDelete) => Etcd.AuthRoleDeleteRequest.Parser,
+        nameof(Rpcs.RoleGrantPermission) => Etcd.AuthRoleGrantPermissionRequest.Parser,
+        nameof(Rpcs.RoleRevokePermission) => Etcd.AuthRoleRevokePermissionRequest.Parser,
+        nameof(Rpcs.Lock) => Locks.LockRequest.Parser,
+        nameof(Rpcs.Unlock) => Locks.UnlockRequest.Parser,
+        nameof(Rpcs.Campaign) => Election.CampaignRequest.Parser,
+        nameof(Rpcs.Proclaim) => Election.ProclaimRequest.Parser,
+        nameof(Rpcs.Resign) => Election.ResignRequest.Parser,
+        nameof(Rpcs.Leader) or nameof(Rpcs.Observe) => Election.LeaderRequest.Parser,
+        _ => null,
+    };
+
+    private static void Add(AuditRecord record, IMessage message)
+    {
+        var (keys, details) = (record.Keys, record.Details);
+        switch (message)
+        {
+            case Etcd.RangeRequest range: keys.Add(new("get", range.Key.Memory, range.RangeEnd.Memory)); break;
+            case Etcd.CompactionRequest compaction: details.Add(("compact_revision", compaction.Revision)); break;
+            case Etcd.LeaseGrantRequest grant: details.Add(("ttl", grant.TTL)); break;
+            case Etcd.LeaseGrantResponse granted: details.Add(("lease", AuditRecord.Hex((ulong)granted.ID))); break;
+            case Etcd.LeaseRevokeRequest revoke: details.Add(("lease", AuditRecord.Hex((ulong)revoke.ID))); break;
+            case Etcd.MemberAddRequest add: details.AddRange(("peer_urls", add.PeerURLs), ("learner", add.IsLearner)); break;
+            case Etcd.MemberAddResponse added: details.Add(("member_id", AuditRecord.Hex(added.Member.ID))); break;
+            case Etcd.MemberUpdateRequest update: details.AddRange(("member_id", AuditRecord.Hex(update.ID)), ("peer_urls", update.PeerURLs)); break;
+            case Etcd.MemberRemoveRequest remove: details.Add(("member_id", AuditRecord.Hex(remove.ID))); break;
+            case Etcd.MemberPromoteRequest promote: details.Add(("member_id", AuditRecord.Hex(promote.ID))); break;
+            case Etcd.MoveLeaderRequest move: details.Add(("member_id", AuditRecord.Hex(move.TargetID))); break;
+            case Etcd.AlarmRequest alarm: details.AddRange(("action", alarm.Action.ToString()), ("alarm", alarm.Alarm.ToString())); break;
+            case Etcd.AuthenticateRequest login: record.User = login.Name; break;
+            case Etcd.AuthUserAddRequest add: details.Add(("target_user", add.Name)); break;
+            case Etcd.AuthUserDeleteRequest delete: details.Add(("target_user", delete.Name)); break;
+            case Etcd.AuthUserChangePasswordRequest change: details.Add(("target_user", change.Name)); break;
+            case Etcd.AuthUserGrantRoleRequest grant: details.AddRange(("target_user", grant.User), ("role", grant.Role)); break;
+            case Etcd.AuthUserRevokeRoleRequest revoke: details.AddRange(("target_user", revoke.Name), ("role", revoke.Role)); break;
+            case Etcd.AuthRoleAddRequest add: details.Add(("role", add.Name)); break;
+            case Etcd.AuthRoleDeleteRequest delete: details.Add(("role", delete.Role)); break;
+            case Etcd.AuthRoleGrantPermissionRequest { Perm: { } permission } grant:
+                details.Add(("role", grant.Name));
+                keys.Add(new(permission.PermType.ToString().ToLowerInvariant(), permission.Key.Memory, permission.RangeEnd.Memory));
+                break;
+            case Etcd.AuthRoleRevokePermissionRequest revoke:
+                details.Add(("role", revoke.Role));
+                keys.Add(new("revoke", revoke.Key.Memory, revoke.RangeEnd.Memory));
+                break;
+            case Locks.LockRequest request: keys.Add(new("queue", request.Name.Memory, Lease: request.Lease)); break;
+            case Locks.LockResponse held: keys.Add(new("put", held.Key.Memory)); break;
+            case Locks.UnlockRequest unlock: keys.Add(new("delete", unlock.Key.Memory)); break;
+            case Election.CampaignRequest campaign: keys.Add(new("queue", campaign.Name.Memory, Lease: campaign.Lease)); break;
+            case Election.CampaignResponse { Leader: { } leader }: keys.Add(new("put", leader.Key.Memory)); break;
+            case Election.ProclaimRequest { Leader: { } leader }: keys.Add(new("put", leader.Key.Memory)); break;
+            case Election.ResignRequest { Leader: { } leader }: keys.Add(new("delete", leader.Key.Memory)); break;
+            case Election.LeaderRequest election: keys.Add(new("get", election.Name.Memory)); break;
+            default: break;
+        }
+    }
+}

@@ -1,0 +1,118 @@
+using System.Diagnostics;
+using ActorEtcd.Auth;
+using ActorEtcd.Client;
+using ActorEtcd.Host.Audit;
+using ActorEtcd.Host.Auth;
+using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Host.Routes;
+using ActorEtcd.Host.Usage;
+using Google.Protobuf;
+
+namespace ActorEtcd.Host.Access;
+
+/// <summary>Enforces what each RPC of a member requires, and records it. With auth and the audit log off, that is a few field reads.</summary>
+internal sealed class RpcGuard(EtcdNode node, MemberGate gate, AuditTrail trail) : IGrpcGuard
+{
+    public GrpcHandler Wrap(Route route, GrpcHandler handler)
+    {
+        GrpcHandler guarded = call => gate.IsOpen(route) && NeedsNoCheck(route.Requires, call) ? handler(call) : CheckAndServeAsync(route, handler, call);
+        if (!trail.Covers(route.Auditing))
+        {
+            return guarded;
+        }
+
+        var operation = $"{route.Service[(route.Service.LastIndexOf('.') + 1)..]}.{route.Method}";
+        return call => RecordAsync(route, operation, guarded, call);
+    }
+
+    private static bool OnlyListsAlarms(Route route, GrpcCall call)
+    {
+        try
+        {
+            return route == Rpcs.Alarm && AlarmRequest.Parser.ParseFrom(call.Request).Action == AlarmRequest.Types.AlarmAction.Get;
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            // Treated as a change, so only root gets the handler's decoding error.
+            return false;
+        }
+    }
+
+    // A request with credentials is checked where its keys are read or written. One without never reaches the log.
+    private bool NeedsNoCheck(Requirement requirement, GrpcCall call)
+        => !node.Auth.IsEnabled
+            || requirement is Requirement.Nothing or Requirement.WatchPermission
+            || (requirement == Requirement.Permission && CallCredentials.Of(call) is not (null, null));
+
+    private async ValueTask CheckAndServeAsync(Route route, GrpcHandler handler, GrpcCall call)
+    {
+        var isRead = OnlyListsAlarms(route, call);
+        var requirement = isRead ? route.ReadRequires!.Value : route.Requires;
+        try
+        {
+            await gate.EnterAsync(route, isRead, call);
+            if (!NeedsNoCheck(requirement, call))
+            {
+                await CheckAsync(requirement, CallCredentials.Of(call));
+            }
+        }
+        catch (EtcdException refusal) when (Refusals.Includes(refusal.Error) || refusal.Error == EtcdError.UserNotFound)
+        {
+            call.Audit?.Outcome = AuditOutcome.Refused;
+
+            // etcd's lock and election services pass on only the text of an error.
+            var status = EtcdErrors.Of(refusal.Error);
+            throw new GrpcStatusException(route.Service is "v3lockpb.Lock" or "v3electionpb.Election" ? StatusCode.Unknown : status.Code, status.Message);
+        }
+
+        await handler(call);
+    }
+
+    private async ValueTask CheckAsync(Requirement requirement, Credentials credentials)
+    {
+        try
+        {
+            await RequireAsync(requirement, credentials);
+        }
+        catch (EtcdException refusal) when (refusal.Error != EtcdError.InvalidAuthToken && node.Status.HasLeader)
+        {
+            // The client may just have disabled auth, or received its role, at another member.
+            await ((Task)node.LinearizeAsync().AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await RequireAsync(requirement, credentials);
+        }
+    }
+
+    private ValueTask RequireAsync(Requirement requirement, Credentials credentials) => requirement switch
+    {
+        Requirement.User or Requirement.Permission => node.RequireUserAsync(credentials),
+        Requirement.Root => node.RequireAdminAsync(credentials),
+        _ => throw new UnreachableException($"an RPC of a member cannot require {requirement}"),
+    };
+
+    private async ValueTask RecordAsync(Route route, string operation, GrpcHandler handler, GrpcCall call)
+    {
+        // Both are taken first, because the call can delete the user and release the request.
+        var record = call.Audit = new AuditRecord(operation, call.RemoteEndPoint) { User = CallUsers.Of(node, call) };
+        var isRead = OnlyListsAlarms(route, call);
+        RpcDetails.AddRequest(record, call);
+        try
+        {
+            await handler(call);
+        }
+        catch (Exception failure) when (record.Response is null || call.Method.IsOpenEnded)
+        {
+            RpcDetails.AddFailure(record, failure);
+            throw;
+        }
+        finally
+        {
+            call.Audit = null;
+            if (route.Auditing != Auditing.Refusals || record.Outcome == AuditOutcome.Refused)
+            {
+                var writes = RpcDetails.AddResult(record, call);
+                trail.Add(record, writes && !isRead ? route.Auditing : Auditing.Refusals);
+            }
+        }
+    }
+}

@@ -1,0 +1,10 @@
+using ActorEtcd.Host.Routes;
+
+namespace ActorEtcd.Host.Http;
+
+/// <summary>Adds access checks to HTTP routes as they are registered.</summary>
+internal interface IHttpGuard
+{
+    /// <summary>Wraps a handler so that it serves only permitted calls.</summary>
+    HttpHandler Wrap(Route route, HttpHandler handler);
+}

@@ -1,0 +1,7 @@
+namespace ActorEtcd.Host.Logging;
+
+/// <summary>A field of a log line that is JSON already, on one line.</summary>
+internal sealed record JsonLiteral(string Text)
+{
+    public override string ToString() => Text;
+}
