@@ -2,6 +2,7 @@ using ActorEtcd.Host.Config;
 using ActorEtcd.Persistence;
 using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Persistence.Files;
+using ActorEtcd.Persistence.Platform;
 
 namespace ActorEtcd.Host.Server;
 
@@ -31,7 +32,7 @@ internal static class DataDirectoryCheck
             DurableFiles.CreateDirectory(path);
             step = "open";
             at = Path.Combine(path, Probe);
-            File.WriteAllBytes(at, []);
+            OwnerOnly.CreateFile(at).Dispose();
             File.Delete(at);
         }
         catch (IOException full) when (DiskErrors.IsNoSpace(full))

@@ -1,3 +1,5 @@
+using ActorEtcd.Persistence.Platform;
+
 namespace ActorEtcd.TestKit;
 
 /// <summary>A copy of a member's data directory. It can be restored any number of times, and is deleted with the cluster.</summary>
@@ -9,7 +11,8 @@ public sealed class EtcdDataCopy
     {
         Member = member;
         _path = path;
-        Copy(Directory.CreateDirectory(member.DataDirectory), path);
+        OwnerOnly.CreateDirectory(member.DataDirectory);
+        Copy(new DirectoryInfo(member.DataDirectory), path);
     }
 
     internal EtcdMember Member { get; }
@@ -18,7 +21,7 @@ public sealed class EtcdDataCopy
 
     private static void Copy(DirectoryInfo source, string target)
     {
-        Directory.CreateDirectory(target);
+        OwnerOnly.CreateDirectory(target);
         foreach (var file in source.EnumerateFiles())
         {
             file.CopyTo(Path.Combine(target, file.Name));

@@ -11,6 +11,8 @@ namespace ActorEtcd.Persistence.DataDir;
 /// </summary>
 internal static class Quarantine
 {
+    public const string Prefix = "damaged-";
+
     private const string InProgressName = "in-progress";
     private const string ReasonName = "reason";
 
@@ -97,5 +99,5 @@ internal static class Quarantine
 
     private static bool Has(DataDirectory data, int number, string entry) => data.Files.Exists(Path.Combine(data.PathOf(NameOf(number)), entry));
 
-    private static string NameOf(int number) => string.Create(CultureInfo.InvariantCulture, $"damaged-{number}");
+    private static string NameOf(int number) => string.Create(CultureInfo.InvariantCulture, $"{Prefix}{number}");
 }

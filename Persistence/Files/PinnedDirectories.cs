@@ -54,7 +54,7 @@ internal sealed class PinnedDirectories : IDisposable
     /// <param name="mode"><see cref="FileMode.Open"/> or <see cref="FileMode.Create"/>; on the portable path, any.</param>
     public SafeFileHandle Open(string path, FileMode mode) => ParentOf(path) is { } directory
         ? LinuxFiles.Open(directory, path, creates: mode == FileMode.Create)
-        : File.OpenHandle(path, mode, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
+        : OwnerOnly.OpenHandle(path, mode, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
 
     public void Rename(string from, string to)
     {

@@ -1,6 +1,7 @@
 using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Persistence.EtcdData;
 using ActorEtcd.Persistence.Files;
+using ActorEtcd.Persistence.Platform;
 using ActorEtcd.Persistence.Segments;
 
 namespace ActorEtcd.Persistence.Import;
@@ -206,7 +207,7 @@ internal sealed class ImportTransaction : IDisposable
 
     private void Mark(string marker) => Step(() =>
     {
-        using var file = File.OpenHandle(marker, FileMode.OpenOrCreate, FileAccess.Write);
+        using var file = OwnerOnly.OpenHandle(marker, FileMode.OpenOrCreate, FileAccess.Write);
         DurableFiles.Fsync(file);
         DurableFiles.FlushDirectory(Path.GetDirectoryName(marker)!);
     });

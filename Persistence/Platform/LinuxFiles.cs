@@ -10,7 +10,6 @@ internal static partial class LinuxFiles
     private const int CreateOrTruncate = 0x40 | 0x200;
     private const int CloseOnExec = 0x80000;
     private const int PathOnly = 0x200000;
-    private const int ReadWriteForAll = 0x1B6;
     private const int EmptyPath = 0x1000;
     private const int WantInode = 0x100;
     private const int NoSuchFile = 2;
@@ -64,7 +63,7 @@ internal static partial class LinuxFiles
     private static SafeFileHandle Open(SafeFileHandle directory, string name, int flags, string path)
     {
         int descriptor;
-        while ((descriptor = OpenAt(directory, name, flags | CloseOnExec, ReadWriteForAll)) < 0)
+        while ((descriptor = OpenAt(directory, name, flags | CloseOnExec, OwnerOnly.FileBits)) < 0)
         {
             var failure = SystemCalls.Failure("open", path);
             if (failure.HResult != Interrupted)

@@ -53,7 +53,13 @@ internal sealed class MemberLifecycle(StartupSettings settings)
                 settings.CheckInitialCluster?.Invoke();
             }
 
-            return await DecideAndActAsync(data, state, cancellation).ConfigureAwait(false);
+            var start = await DecideAndActAsync(data, state, cancellation).ConfigureAwait(false);
+            if (DataPermissions.Restrict(data) is { } warning)
+            {
+                Log(LogLevel.WarningLevel, warning);
+            }
+
+            return start;
         }
         catch
         {

@@ -2,6 +2,7 @@ using ActorEtcd.Host.Lifecycle;
 using ActorEtcd.Persistence;
 using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Persistence.Files;
+using ActorEtcd.Persistence.Platform;
 using ActorEtcd.Persistence.Segments;
 using Microsoft.Win32.SafeHandles;
 
@@ -137,7 +138,7 @@ internal sealed class RunningMemberCopy(string member, string wal)
     // From the end to the start: the WAL grows into preallocated zeros, so reading forwards could pass the writer and leave a gap.
     private void Copy(SafeFileHandle source, string path, long length)
     {
-        using var copy = File.OpenHandle(path, FileMode.Create, FileAccess.Write);
+        using var copy = OwnerOnly.OpenHandle(path, FileMode.Create, FileAccess.Write);
         RandomAccess.SetLength(copy, length);
         for (var offset = length / ChunkBytes * ChunkBytes; offset >= 0; offset -= ChunkBytes)
         {

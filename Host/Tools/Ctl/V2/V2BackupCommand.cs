@@ -144,8 +144,9 @@ internal static class V2BackupCommand
 
     private static void CopyFile(string from, string to)
     {
-        File.Copy(from, to);
-        using var copy = File.OpenHandle(to, FileMode.Open, FileAccess.ReadWrite);
+        using var source = File.OpenRead(from);
+        using var copy = OwnerOnly.Open(to, new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write });
+        source.CopyTo(copy);
         DurableFiles.Fsync(copy);
     }
 }
