@@ -1,5 +1,6 @@
 using ActorEtcd.Alarms;
 using ActorEtcd.Apply;
+using ActorEtcd.Auth;
 using ActorEtcd.Checkpoints;
 using ActorEtcd.Compaction;
 using ActorEtcd.Dispatch;
@@ -234,7 +235,8 @@ internal sealed class EtcdActor : UntypedActor
         };
         _settings.Peers.Follow(replicated.Members);
         _requests = Context.ActorOf(
-            RequestBatcherActor.Props(_settings.Requests, _counters, opened.Manifest.Index).WithDispatcher(Dispatcher), "requests");
+            RequestBatcherActor.Props(_settings.Requests, _counters, opened.Manifest.Index, _settings.AuthTokens as ICommitObserver).WithDispatcher(Dispatcher),
+            "requests");
         var watch = Context.ActorOf(WatchHubActor.Props(views, _settings.Watch).WithDispatcher(Dispatcher), "watch");
         _lease = Context.ActorOf(
             LeaseActor.Props(

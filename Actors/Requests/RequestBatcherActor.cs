@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorEtcd.Auth;
 using ActorEtcd.Client;
 using ActorEtcd.Dispatch;
 using ActorEtcd.Members;
@@ -21,11 +22,12 @@ namespace ActorEtcd.Requests;
 /// ReadIndexRefused    the round's reads join the next round after a delay
 /// LeadershipChanged   recorded, to choose the timeout error
 /// UseRaft             starts sending; requests are queued until then
+/// ReportDue           starts a read round, so that the token provider learns how far the cluster has committed
 /// Sweep               fails requests that have timed out
 /// </code>
 /// Invariant: a read completes only after the index of a round that began after its arrival is applied.
 /// </summary>
-internal sealed class RequestBatcherActor : UntypedActor, IWithTimers
+internal sealed partial class RequestBatcherActor : UntypedActor, IWithTimers
 {
     /// <summary>The maximum backoff, as a multiple of the retry interval.</summary>
     private const int RetryBackoffMax = 8;
@@ -57,8 +59,10 @@ internal sealed class RequestBatcherActor : UntypedActor, IWithTimers
     private TimeSpan? _leaderLostAt;
     private TimeSpan _leaderElectedAt;
 
-    public RequestBatcherActor(RequestSettings settings, RequestCounters counters, long appliedIndex)
+    public RequestBatcherActor(RequestSettings settings, RequestCounters counters, long appliedIndex, ICommitObserver? commits)
     {
+        _commits = commits;
+        _isReportDue = commits is not null;
         _counters = counters;
         _settings = settings;
         _appliedIndex = appliedIndex;
@@ -69,8 +73,8 @@ internal sealed class RequestBatcherActor : UntypedActor, IWithTimers
 
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
-    public static Props Props(RequestSettings settings, RequestCounters counters, long appliedIndex)
-        => Akka.Actor.Props.Create(() => new RequestBatcherActor(settings, counters, appliedIndex));
+    public static Props Props(RequestSettings settings, RequestCounters counters, long appliedIndex, ICommitObserver? commits = null)
+        => Akka.Actor.Props.Create(() => new RequestBatcherActor(settings, counters, appliedIndex, commits));
 
     protected override void PostStop()
     {
@@ -100,6 +104,7 @@ internal sealed class RequestBatcherActor : UntypedActor, IWithTimers
             case LeadershipChanged changed: Remember(changed); break;
             case UseRaft use: Begin(use.Raft); break;
             case RetryRefused: Retry(); break;
+            case ReportDue: AskForReport(); break;
             case Sweep: FailOverdue(); break;
             default: Unhandled(message); break;
         }
@@ -206,13 +211,14 @@ internal sealed class RequestBatcherActor : UntypedActor, IWithTimers
 
     private void StartRound()
     {
-        if (_raft is null || _roundUnderWay || _readsHeld || _nextRound.Count == 0)
+        if (_raft is null || _roundUnderWay || _readsHeld || (_nextRound.Count == 0 && !_isReportDue))
         {
             return;
         }
 
         (_round, _nextRound) = (_nextRound, _round);
         _roundUnderWay = true;
+        _roundStartedAt = Now;
         _raft.Tell(new ReadIndex(++_roundId));
     }
 
@@ -225,7 +231,8 @@ internal sealed class RequestBatcherActor : UntypedActor, IWithTimers
 
         _roundUnderWay = false;
         _retryDelay = _settings.RetryInterval;
-        if (ready.Index <= _appliedIndex)
+        Report(ready.Index, _roundStartedAt);
+        if (ready.Index <= _appliedIndex || _round.Count == 0)
         {
             CompleteReads(_round);
             _round.Clear();
@@ -246,7 +253,7 @@ internal sealed class RequestBatcherActor : UntypedActor, IWithTimers
             return;
         }
 
-        _counters.SlowReads++;
+        _counters.SlowReads += _round.Count > 0 ? 1 : 0;
         _roundUnderWay = false;
         _nextRound.InsertRange(0, _round);
         _round.Clear();
@@ -340,6 +347,7 @@ internal sealed class RequestBatcherActor : UntypedActor, IWithTimers
         {
             if (_commands.TryRemove(outcome.RequestId, out var waiting))
             {
+                Report(applied.AppliedIndex, waiting.SubmittedAt);
                 _ = outcome.Result is { } result
                     ? waiting.Command.TryComplete(result)
                     : waiting.Command.TryFail(outcome.Error);

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using ActorEtcd.Host.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Specs.TestKit;
@@ -11,6 +12,9 @@ namespace ActorEtcd.Specs.Cluster;
 public sealed class AuthClusterSpec
 {
     private const int Puts = 400;
+    private const int TokenSeconds = 4;
+
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     [Fact]
     public async Task Tokens_are_good_at_every_member_and_users_outlive_restarts()
@@ -68,6 +72,69 @@ public sealed class AuthClusterSpec
             await away.StartAndWaitAsync();
             await AssertUsersAsync(cluster);
         });
+    }
+
+    [Fact]
+    public async Task Token_that_expired_while_a_member_was_down_paused_or_wiped_stays_expired_there()
+    {
+        await using ThreeNodeCluster cluster = await ThreeNodeCluster.StartAsync(
+            SpecEnvironment.ServerUnderTest, GuardedServer.CheapHashes, $"--auth-token-ttl={TokenSeconds}");
+        await cluster.GuardAsync(async () =>
+        {
+            MemberProcess away = await cluster.FollowerAsync();
+            await using MemberProcess wiped = MemberProcess.Of(
+                SpecEnvironment.ServerUnderTest, away.Settings with { ExtraArguments = [.. away.Settings.ExtraArguments, "--initial-cluster-state=existing"] });
+            await using EtcdChannel present = await cluster.Members.First(member => member != away).ConnectAsync();
+            await GuardedServer.EnableWithUserAsync(present);
+            foreach (string absence in new[] { "down", "paused", "wiped" })
+            {
+                if (absence == "paused")
+                {
+                    away.Pause();
+                }
+                else
+                {
+                    await away.KillAsync();
+                }
+
+                IReadOnlyList<KeyValuePair<string, string>> expired = await GuardedServer.LoginAsync(present, "u", "pw");
+                long issued = Stopwatch.GetTimestamp();
+
+                // Asking whether the token has expired would renew it.
+                await Poll.UntilAsync("the token to expire", Patience, () => Task.FromResult(Stopwatch.GetElapsedTime(issued).TotalSeconds > TokenSeconds * 1.3));
+                if (absence == "wiped")
+                {
+                    Directory.Delete(away.Settings.DataDir, recursive: true);
+                    away = wiped;
+                }
+
+                if (absence == "paused")
+                {
+                    away.Resume();
+                }
+                else
+                {
+                    await away.StartAndWaitAsync();
+                }
+
+                await using EtcdChannel returned = await away.ConnectAsync();
+                await Poll.UntilAsync("a fresh token to work", Patience, async () => await AcceptsAsync(returned, await GuardedServer.LoginAsync(present, "u", "pw")));
+                Assert.False(await AcceptsAsync(returned, expired), $"the member that was {absence} accepts the expired token");
+            }
+        });
+    }
+
+    private static async Task<bool> AcceptsAsync(EtcdChannel channel, IReadOnlyList<KeyValuePair<string, string>> user)
+    {
+        try
+        {
+            await channel.UntilDoneAsync(EtcdMethods.Range, new RangeRequest { Key = Own }, user);
+            return true;
+        }
+        catch (GrpcCallException refusal) when (refusal.Detail == "etcdserver: invalid auth token")
+        {
+            return false;
+        }
     }
 
     private static ByteString Own => ByteString.CopyFromUtf8("own/a");
