@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorEtcd.Auth;
 using ActorEtcd.Dispatch;
 using ActorEtcd.Lease;
 using ActorEtcd.Log;
@@ -155,8 +156,10 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
         var clock = Context.System.Scheduler;
         var start = clock.HighResMonotonicClock;
         var configuration = _applier.Configuration;
+        var auth = _applier.Auth;
         var corruption = ApplyEntries(committed.Entries);
         Announce(_applier.Publish(_index, _term));
+        AnnounceAuthSince(auth);
         if (!ReferenceEquals(configuration, _applier.Configuration))
         {
             // Sent before AppliedTo, because Raft assumes that a change at an applied index is in effect.
@@ -225,6 +228,8 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
                 return corruption;
             }
 
+            // After each entry, so that no change is hidden by a later one of the batch. A standby's users change only as a whole.
+            _replicated.PublishAuth(_applier.Auth, skipsChanges: _applier.Standby is { IsActive: true });
             _retries.Pass();
             var ended = clock.HighResMonotonicClock;
             if (_applier.LastOp is { } last)
@@ -248,7 +253,6 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
 
     private void Announce(AppliedBatch batch, bool skipsEntries = false)
     {
-        _replicated.Auth = _applier.Auth;
         _views.Current = batch.View;
         var wereMembers = _replicated.Members;
         _replicated.Members = _applier.Members;
@@ -291,6 +295,14 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
         }
     }
 
+    private void AnnounceAuthSince(AuthState before)
+    {
+        if (!ReferenceEquals(before, _applier.Auth))
+        {
+            _listeners.Watch.Tell(AuthChanged.Instance);
+        }
+    }
+
     private ImmutableArray<WatchEvent> EventsOf(ImmutableArray<StoreChange> changes)
     {
         var events = ImmutableArray.CreateBuilder<WatchEvent>(changes.Length);
@@ -308,6 +320,7 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
     private void Replace(ReplaceState replace)
     {
         _applier.Store.Abandon(replace.Manifest.Store);
+        var auth = _applier.Auth;
         _applier = replace.Applier;
         _index = _checkpointIndex = replace.Manifest.Index;
         _term = replace.Manifest.Term;
@@ -317,10 +330,12 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
         _replicated.V2.Counters = _applier.V2.Counters;
         _replicated.Sums.Begin(_index, _applier.Store.WrittenSum, _applier.StateDigest);
         _settings.BackupFeed?.Begin(BackupPositions.Of(_applier, _index, _term));
+        _replicated.PublishAuth(_applier.Auth, skipsChanges: true);
         Announce(_applier.Publish(_index, _term), skipsEntries: true);
         _listeners.Checkpoint.Tell(new CheckpointReplaced(replace.Manifest));
         _listeners.V2Watch.Tell(new V2Replaced(_applier.V2.State));
         _listeners.Watch.Tell(new StoreReplaced(_views.Current));
+        AnnounceAuthSince(auth);
         _listeners.Lease.Tell(new LeasesRestored([.. _applier.Leases.Records]));
         Sender.Tell(new StateReplaced(replace.Manifest));
         EndCompaction();

@@ -19,7 +19,7 @@ internal sealed class ReplicatedSource(
 {
     private volatile MemberTable _members = members;
     private volatile ImmutableSortedSet<AlarmMember> _alarms = alarms;
-    private volatile AuthState _auth = auth ?? AuthState.Initial;
+    private volatile AuthVersion _auth = new(auth ?? AuthState.Initial);
     private volatile ClusterVersions _versions = ClusterVersions.Unknown;
     private long _appliedIndex = appliedIndex;
     private volatile int _leaseCount;
@@ -47,11 +47,9 @@ internal sealed class ReplicatedSource(
     /// <summary>
     /// Users and roles. If a reader sees the same object before and after reading a view, its permission check is valid for that view.
     /// </summary>
-    public AuthState Auth
-    {
-        get => _auth;
-        internal set => _auth = value;
-    }
+    public AuthState Auth => _auth.State;
+
+    public AuthVersion AuthVersion => _auth;
 
     public ClusterVersions Versions
     {
@@ -69,5 +67,14 @@ internal sealed class ReplicatedSource(
     {
         get => Volatile.Read(ref _appliedIndex);
         internal set => Volatile.Write(ref _appliedIndex, value);
+    }
+
+    /// <param name="skipsChanges">See <see cref="AuthVersion.SkipsChanges"/>.</param>
+    public void PublishAuth(AuthState next, bool skipsChanges)
+    {
+        if (!ReferenceEquals(next, Auth))
+        {
+            _auth = _auth.Append(next, skipsChanges);
+        }
     }
 }

@@ -15,7 +15,8 @@ public sealed class AuthState
         revision: 1,
         ImmutableSortedDictionary.Create<string, AuthUser>(NameOrder.Instance),
         ImmutableSortedDictionary.Create<string, AuthRole>(NameOrder.Instance),
-        sum: 0);
+        sum: 0,
+        ImmutableDictionary<string, ulong>.Empty);
 
     /// <summary>By user; null for one with the root role. Computed lazily. Concurrent computations give the same result.</summary>
     private readonly ConcurrentDictionary<string, RangePermissions?> _permissions = new();
@@ -23,18 +24,26 @@ public sealed class AuthState
     /// <summary>An order-independent hash of all users and roles, updated with every change.</summary>
     private readonly ulong _sum;
 
+    /// <summary>
+    /// By user, a revision since which the user has had this password. It is not stored, so members may differ, and applying a command
+    /// must not depend on it.
+    /// </summary>
+    private readonly ImmutableDictionary<string, ulong> _passwordRevisions;
+
     private AuthState(
         bool isEnabled,
         ulong revision,
         ImmutableSortedDictionary<string, AuthUser> users,
         ImmutableSortedDictionary<string, AuthRole> roles,
-        ulong sum)
+        ulong sum,
+        ImmutableDictionary<string, ulong> passwordRevisions)
     {
         IsEnabled = isEnabled;
         Revision = revision;
         Users = users;
         Roles = roles;
         _sum = sum;
+        _passwordRevisions = passwordRevisions;
     }
 
     public bool IsEnabled { get; }
@@ -55,16 +64,21 @@ public sealed class AuthState
 
     public AuthRole? FindRole(string name) => Roles.GetValueOrDefault(name);
 
-    public AuthState WithEnabled(bool isEnabled, ulong revision) => new(isEnabled, revision, Users, Roles, _sum);
+    public AuthState WithEnabled(bool isEnabled, ulong revision) => new(isEnabled, revision, Users, Roles, _sum, _passwordRevisions);
 
     public AuthState WithUser(AuthUser user) => new(
-        IsEnabled, Revision + 1, Users.SetItem(user.Name, user), Roles, _sum - SumOf(FindUser(user.Name)) + AuthDigest.Of(user));
+        IsEnabled,
+        Revision + 1,
+        Users.SetItem(user.Name, user),
+        Roles,
+        _sum - SumOf(FindUser(user.Name)) + AuthDigest.Of(user),
+        FindUser(user.Name) is { } known && known.PasswordHash == user.PasswordHash ? _passwordRevisions : _passwordRevisions.SetItem(user.Name, Revision + 1));
 
     public AuthState WithoutUser(string name) =>
-        new(IsEnabled, Revision + 1, Users.Remove(name), Roles, _sum - SumOf(FindUser(name)));
+        new(IsEnabled, Revision + 1, Users.Remove(name), Roles, _sum - SumOf(FindUser(name)), _passwordRevisions.Remove(name));
 
     public AuthState WithRole(AuthRole role) => new(
-        IsEnabled, Revision + 1, Users, Roles.SetItem(role.Name, role), _sum - SumOf(FindRole(role.Name)) + AuthDigest.Of(role));
+        IsEnabled, Revision + 1, Users, Roles.SetItem(role.Name, role), _sum - SumOf(FindRole(role.Name)) + AuthDigest.Of(role), _passwordRevisions);
 
     /// <summary>Deletes the role and revokes it from all users.</summary>
     public AuthState WithoutRole(string name)
@@ -78,7 +92,7 @@ public sealed class AuthState
             sum += AuthDigest.Of(left) - AuthDigest.Of(holder);
         }
 
-        return new(IsEnabled, Revision + 1, users.ToImmutable(), Roles.Remove(name), sum);
+        return new(IsEnabled, Revision + 1, users.ToImmutable(), Roles.Remove(name), sum, _passwordRevisions);
     }
 
     /// <summary>Users and roles from elsewhere, such as a checkpoint.</summary>
@@ -97,7 +111,7 @@ public sealed class AuthState
             sum += AuthDigest.Of(role);
         }
 
-        return new(isEnabled, revision, allUsers, allRoles, sum);
+        return new(isEnabled, revision, allUsers, allRoles, sum, allUsers.Keys.ToImmutableDictionary(static name => name, _ => revision));
     }
 
     /// <summary>Whether the requester has the root role.</summary>
@@ -126,6 +140,10 @@ public sealed class AuthState
 
     public EtcdError CheckWrite(AuthInfo? requester, Bytes key, Bytes rangeEnd)
         => Check(requester, key, rangeEnd, isWrite: true);
+
+    /// <summary>Whether the requester's user may have been deleted, or got another password, since it logged in.</summary>
+    internal bool IsSuperseded(AuthInfo requester)
+        => requester.Revision < Revision && requester.Revision < _passwordRevisions.GetValueOrDefault(requester.User, Revision);
 
     private static ulong SumOf(AuthUser? user) => user is null ? 0 : AuthDigest.Of(user);
 

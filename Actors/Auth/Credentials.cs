@@ -7,4 +7,7 @@ public readonly record struct Credentials(string? Token, string? CommonName = nu
     public static readonly Credentials Internal = new(null) { IsInternal = true };
 
     public bool IsInternal { get; private init; }
+
+    /// <summary>Identifies the client for as long as it lasts, in place of the token: for the requests within a long-lived call.</summary>
+    internal AccessGrant? Grant { get; init; }
 }

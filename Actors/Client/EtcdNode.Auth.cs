@@ -32,12 +32,18 @@ public sealed partial class EtcdNode
             return new(AuthInfo.Internal);
         }
 
+        if (credentials.Grant is { } grant)
+        {
+            return new(grant.Require());
+        }
+
         if (credentials.Token is not { } token)
         {
             return new(credentials.CommonName is { } name ? new AuthInfo(name, auth.Revision) : null);
         }
 
-        return Settings.AuthTokens.Find(token, auth.Revision) is { } known ? new(known) : IdentifyLaterAsync(token);
+        var known = Settings.AuthTokens.Find(token, auth.Revision);
+        return known is not null && known.Revision <= auth.Revision && !auth.IsSuperseded(known) ? new(known) : IdentifyLaterAsync(token);
     }
 
     /// <exception cref="EtcdException">The requester is anonymous.</exception>
@@ -78,20 +84,43 @@ public sealed partial class EtcdNode
         }
     }
 
+    /// <summary>The permission to keep reading a range.</summary>
+    /// <exception cref="EtcdException">The requester may not read it.</exception>
+    internal ValueTask<AccessGrant> GrantReadAsync(Bytes key, Bytes rangeEnd, Credentials credentials)
+        => GrantAsync(credentials, (auth, requester) => auth.CheckRead(requester, key, rangeEnd));
+
+    /// <summary>The permission to keep acting as root.</summary>
+    /// <exception cref="EtcdException">The requester does not have the root role.</exception>
+    internal ValueTask<AccessGrant> GrantAdminAsync(Credentials credentials)
+        => GrantAsync(credentials, static (auth, requester) => auth.CheckAdmin(requester));
+
+    private async ValueTask<AccessGrant> GrantAsync(Credentials credentials, AccessGrant.Rule rule)
+    {
+        while (true)
+        {
+            // A grant sees every change after its version, so that must be the version under which the requester was identified.
+            var version = _running.Replicated.AuthVersion;
+            var requester = await IdentifyAsync(credentials).ConfigureAwait(false);
+            if (version == _running.Replicated.AuthVersion)
+            {
+                var commonName = credentials.IsInternal ? AuthUser.Root : credentials.Token is null ? credentials.CommonName : null;
+                return AccessGrant.Of(version, requester, commonName, rule);
+            }
+        }
+    }
+
     private async ValueTask<AuthInfo?> IdentifyLaterAsync(string token)
     {
         var tokens = Settings.AuthTokens;
-        if (tokens.IndexOf(token) > AppliedIndex)
+        if (tokens.IndexOf(token) > AppliedIndex || tokens.Find(token, Auth.Revision)?.Revision > Auth.Revision)
         {
             // Another member may have just issued the token, so catch up with the commit index first.
             await LinearizeAsync().ConfigureAwait(false);
-            if (tokens.Find(token, Auth.Revision) is { } known)
-            {
-                return known;
-            }
         }
 
-        throw new EtcdException(EtcdError.InvalidAuthToken);
+        var auth = Auth;
+        var known = tokens.Find(token, auth.Revision) ?? throw new EtcdException(EtcdError.InvalidAuthToken);
+        return auth.IsSuperseded(known) ? throw new EtcdException(EtcdError.AuthOldRevision) : known;
     }
 
     private static void Refuse(EtcdError error)

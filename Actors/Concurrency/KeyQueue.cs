@@ -11,7 +11,9 @@ namespace ActorEtcd.Concurrency;
 /// </summary>
 internal sealed class KeyQueue(IKeyStore store, Bytes name)
 {
-    private readonly WatchRange _keys = new((byte[])[.. name.Span, (byte)'/'], (byte[])[.. name.Span, (byte)('/' + 1)]);
+    private readonly WatchRange _keys = KeysOf(name);
+
+    public static WatchRange KeysOf(Bytes name) => new((byte[])[.. name.Span, (byte)'/'], (byte[])[.. name.Span, (byte)('/' + 1)]);
 
     public Bytes KeyOf(LeaseId lease)
     {

@@ -10,6 +10,7 @@ namespace ActorEtcd.Watch;
 /// <code>
 /// EventsApplied     sends one LiveEvents per matching stream; as StoreReplaced if the batch does not list all its changes
 /// StoreReplaced     unsubscribes all watchers, which then catch up from the store
+/// AuthChanged       passed on to every stream
 /// OpenWatchStream   creates a WatchStreamActor
 /// JoinLive          subscribes a watcher; replies with the revision after which it receives every event
 /// LeaveLive         unsubscribes a watcher
@@ -56,6 +57,7 @@ internal sealed class WatchHubActor : UntypedActor
             case ProgressQuery query: ReportProgress(query); break;
             case OpenWatchStream open: Open(open); break;
             case StoreReplaced replaced: Replace(replaced.View); break;
+            case AuthChanged changed: Broadcast(changed); break;
             case Terminated terminated: Forget(terminated.ActorRef); break;
             default: Unhandled(message); break;
         }
@@ -66,17 +68,32 @@ internal sealed class WatchHubActor : UntypedActor
         var stream = Context.ActorOf(
             WatchStreamActor.Props(Self, _views, _settings, open.Sink),
             (++_lastStream).ToString(System.Globalization.CultureInfo.InvariantCulture));
+        Register(stream);
         open.Reply.TryComplete(stream);
+    }
+
+    private Stream Register(IActorRef actor)
+    {
+        if (!_streams.TryGetValue(actor, out var stream))
+        {
+            _streams[actor] = stream = new Stream(actor);
+            Context.Watch(actor);
+        }
+
+        return stream;
+    }
+
+    private void Broadcast(AuthChanged changed)
+    {
+        foreach (var stream in _streams.Keys)
+        {
+            stream.Tell(changed);
+        }
     }
 
     private void Join(JoinLive join)
     {
-        if (!_streams.TryGetValue(Sender, out var stream))
-        {
-            _streams[Sender] = stream = new Stream(Sender);
-            Context.Watch(Sender);
-        }
-
+        var stream = Register(Sender);
         if (_index.Get(join.Range) is not { } range)
         {
             range = new Range(join.Range);

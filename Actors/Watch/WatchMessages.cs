@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorEtcd.Auth;
 using ActorEtcd.Dispatch;
 using ActorEtcd.Store;
 using Akka.Actor;
@@ -10,6 +11,12 @@ internal sealed record EventsApplied(StoreView View, ImmutableArray<WatchEvent> 
 
 /// <summary>Apply actor to hub: a snapshot from the leader replaced the store. Missed events must be read from its history.</summary>
 internal sealed record StoreReplaced(StoreView View) : INodeMessage;
+
+/// <summary>Apply actor to hub, and hub to every stream: users or roles have changed.</summary>
+internal sealed record AuthChanged : INodeMessage
+{
+    public static readonly AuthChanged Instance = new();
+}
 
 /// <summary>API layer to hub: opens a watch stream that writes to the sink. The reply is the stream actor.</summary>
 internal sealed record OpenWatchStream(IWatchSink Sink, Pending<IActorRef> Reply) : IAwaitedRequest
@@ -95,6 +102,9 @@ internal sealed record CreateWatch(WatchRange Range) : INodeMessage
     public bool NoPut { get; init; }
 
     public bool NoDelete { get; init; }
+
+    /// <summary>The watcher is cancelled when this ends; null for the member's own watchers.</summary>
+    public AccessGrant? Grant { get; init; }
 }
 
 /// <summary>Sink to stream: the sink has capacity again.</summary>

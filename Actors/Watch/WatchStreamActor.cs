@@ -16,6 +16,7 @@ namespace ActorEtcd.Watch;
 /// JoinedLive        reads the remaining gap and makes the watcher live; if the gap is too large, resumes catching up
 /// LiveEvents        forwards events at or above the cursor; while paused, records only the first missed revision
 /// LeftLive          marks live watchers as behind, after a snapshot install or a pause
+/// AuthChanged       cancels the watchers that have lost their permission
 /// SinkDrained       resumes lagging watchers
 /// RequestProgress   queries the hub and responds once all watchers are live; ignored while a start revision lies in the future
 /// NotifyProgress    queries the hub and notifies idle watchers that requested progress
@@ -56,6 +57,9 @@ internal sealed partial class WatchStreamActor : UntypedActor, IWithTimers
     // True between sending PauseLive and receiving its LeftLive reply.
     private bool _isLeaving;
     private bool _isProgressWanted;
+
+    // Watchers are cancelled after the current message, because its handler may still be working on them.
+    private bool _mayHaveRefused;
     private long _progressToken = NotifyToken;
 
     public WatchStreamActor(IActorRef hub, ViewSource views, WatchSettings settings, IWatchSink sink)
@@ -97,7 +101,13 @@ internal sealed partial class WatchStreamActor : UntypedActor, IWithTimers
             case RequestProgress: WantProgress(); break;
             case NotifyProgress: _hub.Tell(new ProgressQuery(NotifyToken)); break;
             case ProgressAt at: SendProgress(at); break;
+            case AuthChanged: _mayHaveRefused = true; break;
             default: Unhandled(message); break;
+        }
+
+        if (_mayHaveRefused)
+        {
+            CancelRefused();
         }
     }
 
@@ -137,6 +147,7 @@ internal sealed partial class WatchStreamActor : UntypedActor, IWithTimers
         var start = create.StartRevision > 0 ? create.StartRevision : revision + 1;
         var watcher = new Watcher(create with { WatchId = id, StartRevision = start }) { RequestedStart = create.StartRevision };
         _watchers.Add(id, watcher);
+        _mayHaveRefused |= watcher.Refusal != EtcdError.None;
         _lastCreatedAt = revision;
         if (create.StartRevision > revision)
         {
@@ -174,6 +185,16 @@ internal sealed partial class WatchStreamActor : UntypedActor, IWithTimers
         }
     }
 
+    private void CancelRefused()
+    {
+        _mayHaveRefused = false;
+        foreach (var watcher in _watchers.Values.Where(static watcher => watcher.Refusal != EtcdError.None).ToArray())
+        {
+            Write(new WatchUpdate(watcher.Watch.WatchId, _views.Current.Revision) { Canceled = true, Refusal = watcher.Refusal });
+            End(watcher);
+        }
+    }
+
     private void CancelCompacted(Watcher watcher, StoreView view)
     {
         // As in etcd, this response has no header revision.
@@ -197,6 +218,13 @@ internal sealed partial class WatchStreamActor : UntypedActor, IWithTimers
 
     private void Send(Watcher watcher, StoreView view, ImmutableArray<WatchEvent> events)
     {
+        // AuthChanged may still be on its way. Users and roles are published before the view, so this check covers all its events.
+        if (watcher.Refusal != EtcdError.None)
+        {
+            _mayHaveRefused = true;
+            return;
+        }
+
         watcher.IsBusy = true;
         var watch = watcher.Watch;
         var update = new WatchUpdate(watch.WatchId, view.Revision) { Events = events, WithPrevKv = watch.PrevKv };

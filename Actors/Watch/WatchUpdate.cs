@@ -14,6 +14,9 @@ public sealed record WatchUpdate(long WatchId, long HeaderRevision)
 
     public string CancelReason { get; init; } = string.Empty;
 
+    /// <summary>Why the watcher was cancelled, if it has lost its permission.</summary>
+    internal EtcdError Refusal { get; init; }
+
     /// <summary>If non-zero, the watcher was cancelled because it needs history before this compact revision.</summary>
     public long CompactRevision { get; init; }
 

@@ -31,6 +31,9 @@ internal sealed class Watcher(CreateWatch watch)
     /// <summary>The retry budget for corrupt records; created when the watcher first hits one.</summary>
     public RepairRetryBudget? RetryBudget { get; set; }
 
+    /// <summary>Why the watcher has lost its permission, or <see cref="EtcdError.None"/>.</summary>
+    public EtcdError Refusal => Watch.Grant?.Check() ?? EtcdError.None;
+
     /// <summary>Whether a client that resumes after this revision gets nothing twice and nothing from before its start revision.</summary>
     public bool CanReportProgress(long revision) => revision >= RequestedStart && revision >= NextRevision - 1;
 

@@ -7,7 +7,7 @@ namespace ActorEtcd.Client;
 
 /// <summary>Runs sessions, locks and elections on a node in this process.</summary>
 /// <param name="node">The running node.</param>
-/// <param name="credentials">On whose behalf the requests are made.</param>
+/// <param name="credentials">On whose behalf the requests are made. Their grant, if any, must cover all watched keys.</param>
 internal sealed class NodeStore(EtcdNode node, Credentials credentials) : ILeaseStore, IKeyStore
 {
     public async Task<LeaseGrantResult> GrantAsync(long ttlSeconds, CancellationToken cancellationToken)
@@ -43,12 +43,8 @@ internal sealed class NodeStore(EtcdNode node, Credentials credentials) : ILease
         WatchRange range, long fromRevision, Func<WatchEvent, ValueTask<bool>> handler, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        if (await node.CheckReadAsync(range.Start, range.End, credentials).ConfigureAwait(false) is not EtcdError.None and var error)
-        {
-            throw new EtcdException(error);
-        }
-
-        using var updates = await WatchQueue.OpenAsync(node, new CreateWatch(range) { StartRevision = fromRevision }).ConfigureAwait(false);
+        var grant = credentials.Grant ?? await node.GrantReadAsync(range.Start, range.End, credentials).ConfigureAwait(false);
+        using var updates = await WatchQueue.OpenAsync(node, new CreateWatch(range) { StartRevision = fromRevision, Grant = grant }).ConfigureAwait(false);
         while (updates is not null && await updates.NextAsync(cancellationToken).ConfigureAwait(false) is { Canceled: false } update)
         {
             foreach (var change in update.Events)
@@ -59,11 +55,23 @@ internal sealed class NodeStore(EtcdNode node, Credentials credentials) : ILease
                 }
             }
         }
+
+        grant.Require();
     }
 
-    private static async Task<T> CallAsync<T>(Func<ValueTask<T>> call, CancellationToken cancellationToken)
+    private async Task<T> CallAsync<T>(Func<ValueTask<T>> call, CancellationToken cancellationToken)
     {
-        cancellationToken.ThrowIfCancellationRequested();
-        return await call().WaitAsync(cancellationToken).ConfigureAwait(false);
+        while (true)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            try
+            {
+                return await call().WaitAsync(cancellationToken).ConfigureAwait(false);
+            }
+            catch (EtcdException refusal) when (refusal.Error == EtcdError.AuthOldRevision && credentials.Grant is not null)
+            {
+                // Users or roles changed during the request, which had no effect. The grant follows them.
+            }
+        }
     }
 }

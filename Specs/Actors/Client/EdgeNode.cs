@@ -41,7 +41,7 @@ internal sealed class EdgeNode
     public void CatchUp()
     {
         var batch = Store.Applier.Publish(Store.Index, AppliedStore.Term);
-        _replicated.Auth = Store.Applier.Auth;
+        _replicated.PublishAuth(Store.Applier.Auth, skipsChanges: false);
         _views.Current = batch.View;
         _replicated.Alarms = Store.Applier.Alarms;
         _replicated.AppliedIndex = batch.Index;

@@ -58,6 +58,57 @@ public sealed class EtcdNodeAuthSpec : LongTimeoutTestKit
         await RefusedAsync(EtcdError.AuthOldRevision, _edge.Node.TxnAsync(txn, User));
     }
 
+    [Theory]
+    [InlineData("password")]
+    [InlineData("deleted")]
+    [InlineData("recreated")]
+    public async Task Signed_token_of_a_former_user_or_password_is_refused_by_every_check(string change)
+    {
+        Enable();
+        Apply(new AuthRequest.UserGrantRole("u", "root"));
+        _tokens.Revision = _edge.Store.Applier.Auth.Revision;
+        Apply(new AuthRequest.RoleAdd("unrelated"));
+        Apply(new AuthRequest.UserGrantRole("u", "unrelated"));
+        _edge.CatchUp();
+        var node = _edge.Node;
+        await node.RequireAdminAsync(User);
+
+        Apply(change == "password" ? new AuthRequest.UserChangePassword("u", "b3RoZXI=") : new AuthRequest.UserDelete("u"));
+        if (change == "recreated")
+        {
+            Apply(new AuthRequest.UserAdd("u", Hash));
+            Apply(new AuthRequest.UserGrantRole("u", "root"));
+        }
+
+        _edge.CatchUp();
+        Func<Task>[] calls =
+        [
+            () => node.RequireAdminAsync(User).AsTask(),
+            () => node.RequireUserAsync(User).AsTask(),
+            () => node.AuthAsync(new AuthRequest.UserList(), User).AsTask(),
+            () => node.LeaseGrantAsync(new LeaseGrantRequest(LeaseId.None, 60), User).AsTask(),
+            () => node.LeaseRenewAsync(new LeaseId(1), User).AsTask(),
+            () => node.GrantAdminAsync(User).AsTask(),
+        ];
+        foreach (var call in calls)
+        {
+            Assert.Equal(EtcdError.AuthOldRevision, (await Assert.ThrowsAsync<EtcdException>(call)).Error);
+        }
+    }
+
+    [Fact]
+    public async Task Signed_token_of_users_that_this_member_has_not_applied_is_waited_for()
+    {
+        Enable();
+        Apply(new AuthRequest.UserGrantRole("u", "root"));
+        _tokens.Revision = _edge.Store.Applier.Auth.Revision;
+        var check = _edge.Node.RequireAdminAsync(User);
+        var barrier = ExpectMsg<AwaitRead>().Read;
+        _edge.CatchUp();
+        barrier.TryComplete(true);
+        await check;
+    }
+
     [Fact]
     public async Task Read_only_transaction_is_checked_like_any()
     {

@@ -22,7 +22,7 @@ internal sealed class ElectionService(EtcdNode node, ResponseHeaders headers)
         .ServerStream(Rpcs.Observe, LeaderRequest.Parser, ObserveAsync)
         .Unary(Rpcs.Resign, ResignRequest.Parser, ResignAsync);
 
-    private ValueTask<CampaignResponse> CampaignAsync(CampaignRequest request, GrpcCall call) => QueueCalls.RunAsync(node, call, async store =>
+    private ValueTask<CampaignResponse> CampaignAsync(CampaignRequest request, GrpcCall call) => QueueCalls.WaitAsync(node, call, request.Name.Memory, async store =>
     {
         var (held, joinedAt) = await QueueCalls.AcquireAsync(
             store, request.Name.Memory, request.Lease, new Bytes(request.Value.Memory), call.CancellationToken);
@@ -62,7 +62,7 @@ internal sealed class ElectionService(EtcdNode node, ResponseHeaders headers)
         return first.Kvs.IsEmpty ? throw QueueCalls.Failure(NoLeader) : ResponseOf(first.Revision, first.Kvs[0]);
     });
 
-    private async ValueTask ObserveAsync(LeaderRequest request, GrpcCall call) => await QueueCalls.RunAsync(node, call, async store =>
+    private async ValueTask ObserveAsync(LeaderRequest request, GrpcCall call) => await QueueCalls.WaitAsync(node, call, request.Name.Memory, async store =>
     {
         await new KeyQueue(store, request.Name.Memory).ObserveAsync(
             async (revision, leader) =>

@@ -15,7 +15,7 @@ internal sealed class LockService(EtcdNode node, ResponseHeaders headers)
         .Unary(Rpcs.Lock, LockRequest.Parser, LockAsync)
         .Unary(Rpcs.Unlock, UnlockRequest.Parser, UnlockAsync);
 
-    private ValueTask<LockResponse> LockAsync(LockRequest request, GrpcCall call) => QueueCalls.RunAsync(node, call, async store =>
+    private ValueTask<LockResponse> LockAsync(LockRequest request, GrpcCall call) => QueueCalls.WaitAsync(node, call, request.Name.Memory, async store =>
     {
         var (held, _) = await QueueCalls.AcquireAsync(store, request.Name.Memory, request.Lease, value: null, call.CancellationToken);
         return held is null

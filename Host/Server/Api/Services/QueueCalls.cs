@@ -11,17 +11,17 @@ internal static class QueueCalls
     private const long DefaultTtlSeconds = 60;
 
     /// <summary>Runs a handler with the caller's permissions. As in etcd, store errors keep their text and get the code Unknown.</summary>
-    public static async ValueTask<T> RunAsync<T>(EtcdNode node, GrpcCall call, Func<NodeStore, Task<T>> handler)
+    public static ValueTask<T> RunAsync<T>(EtcdNode node, GrpcCall call, Func<NodeStore, Task<T>> handler)
+        => TranslateAsync(() => handler(new NodeStore(node, CallCredentials.Of(call))));
+
+    /// <summary>The same for a handler that waits on a queue: it goes on for as long as the caller's user may read that queue.</summary>
+    public static ValueTask<T> WaitAsync<T>(EtcdNode node, GrpcCall call, Bytes name, Func<NodeStore, Task<T>> handler) => TranslateAsync(async () =>
     {
-        try
-        {
-            return await handler(new NodeStore(node, CallCredentials.Of(call)));
-        }
-        catch (EtcdException failure)
-        {
-            throw Failure(EtcdErrors.Of(failure.Error).Message);
-        }
-    }
+        var credentials = CallCredentials.Of(call);
+        var keys = KeyQueue.KeysOf(name);
+        var grant = await node.GrantReadAsync(keys.Start, keys.End, credentials);
+        return await handler(new NodeStore(node, credentials with { Grant = grant }));
+    });
 
     /// <summary>The client's lease, or a new one if it gave none.</summary>
     public static async Task<LeaseId> LeaseAsync(NodeStore store, long lease)
@@ -50,4 +50,16 @@ internal static class QueueCalls
     }
 
     public static GrpcStatusException Failure(string message) => new(StatusCode.Unknown, message);
+
+    private static async ValueTask<T> TranslateAsync<T>(Func<Task<T>> handler)
+    {
+        try
+        {
+            return await handler();
+        }
+        catch (EtcdException failure)
+        {
+            throw Failure(EtcdErrors.Of(failure.Error).Message);
+        }
+    }
 }

@@ -49,6 +49,7 @@ internal sealed class RangeStreamService(EtcdNode node, ResponseHeaders headers)
             return;
         }
 
+        var grant = await node.GrantReadAsync(request.Key, request.RangeEnd, CallCredentials.Of(call));
         var left = request.Limit > 0 ? request.Limit : long.MaxValue;
         var limit = Math.Min(FirstLimit, left);
         long count = -1;
@@ -69,6 +70,7 @@ internal sealed class RangeStreamService(EtcdNode node, ResponseHeaders headers)
                 return;
             }
 
+            grant.Require();
             request = request with { Key = After(piece.Kvs[^1]) };
             limit = Math.Min(NextLimit(limit, part.ComputeSize(), node.Settings.RequestBytesMax), left);
         }

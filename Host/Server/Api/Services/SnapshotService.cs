@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 using ActorEtcd.Client;
+using ActorEtcd.Host.Auth;
 using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Routes;
@@ -40,6 +41,7 @@ internal sealed class SnapshotService(EtcdNode node, StorageMetrics storage, str
     {
         node.RefuseWhileLoading();
         var cancellation = call.CancellationToken;
+        var grant = await node.GrantAdminAsync(CallCredentials.Of(call));
         call.Reserve(ReservedBytes);
         var database = await _planning.RunInTurnAsync(call, async () =>
         {
@@ -55,6 +57,11 @@ internal sealed class SnapshotService(EtcdNode node, StorageMetrics storage, str
         using var sending = new Sending(call, database.Length, EtcdExport.StorageVersion(_version).ToString(3));
         foreach (var block in database.Blocks(cancellation))
         {
+            if (grant.Check() is not EtcdError.None and var refusal)
+            {
+                throw new EtcdException(refusal);
+            }
+
             if (!await sending.AddAsync(block))
             {
                 return;

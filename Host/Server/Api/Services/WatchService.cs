@@ -49,7 +49,7 @@ internal sealed class WatchService(EtcdNode node, ResponseHeaders headers, Watch
                     Pass(requests.Current, stream);
                     isMailboxDrained = false;
                 }
-                else if (CreateOf(request) is var create && await RefusalOfAsync(create, charges, credentials) is { } refusal)
+                else if (await AdmitAsync(CreateOf(request), charges, credentials) is var admission && admission.Refusal is { } refusal)
                 {
                     // Clients match responses to create requests by their order.
                     await (isMailboxDrained ? Task.CompletedTask : DrainMailboxAsync(stream, call));
@@ -59,7 +59,7 @@ internal sealed class WatchService(EtcdNode node, ResponseHeaders headers, Watch
                 }
                 else
                 {
-                    stream.Tell(create);
+                    stream.Tell(admission.Create);
                     isMailboxDrained = false;
                     if (node.Auth.IsEnabled)
                     {
@@ -93,25 +93,31 @@ internal sealed class WatchService(EtcdNode node, ResponseHeaders headers, Watch
     }
 
     // etcd: isWatchPermitted. Checked for each watcher, because permissions may have changed since the stream was opened.
-    private async ValueTask<GrpcStatus?> RefusalOfAsync(CreateWatch create, WatcherCharges charges, Credentials credentials)
+    private async ValueTask<(CreateWatch Create, GrpcStatus? Refusal)> AdmitAsync(CreateWatch create, WatcherCharges charges, Credentials credentials)
     {
-        // The actor rejects a negative start revision, which etcd does before it checks permissions.
-        var isGuarded = node.Auth.IsEnabled && create.StartRevision >= 0;
-        var error = isGuarded ? await node.CheckReadAsync(create.Range.Start, create.Range.End, credentials) : EtcdError.None;
-        if (error == EtcdError.None)
+        try
         {
-            return charges.TryAdmit(create.Range) ? null : EtcdErrors.TooManyRequests;
+            // The actor rejects a negative start revision, which etcd does before it checks permissions.
+            var grant = create.StartRevision < 0 ? null : await node.GrantReadAsync(create.Range.Start, create.Range.End, credentials);
+            return (create with { Grant = grant }, charges.TryAdmit(create.Range) ? null : EtcdErrors.TooManyRequests);
         }
-
-        var known = error is EtcdError.InvalidAuthToken or EtcdError.AuthOldRevision or EtcdError.UserEmpty;
-        return EtcdErrors.Of(known ? error : EtcdError.PermissionDenied);
+        catch (EtcdException refusal)
+        {
+            return (create, StatusOf(refusal.Error));
+        }
     }
+
+    private static GrpcStatus StatusOf(EtcdError refusal) => EtcdErrors.Of(
+        refusal is EtcdError.InvalidAuthToken or EtcdError.AuthOldRevision or EtcdError.UserEmpty ? refusal : EtcdError.PermissionDenied);
+
+    private static string ReasonOf(GrpcStatus status)
+        => Reasons.GetOrAdd((status.Code, status.Message), static status => $"rpc error: code = {status.Code} desc = {status.Message}");
 
     private WatchUpdate Refused(GrpcStatus status) => new(WatchUpdate.NoWatchId, node.View.Revision)
     {
         Created = true,
         Canceled = true,
-        CancelReason = Reasons.GetOrAdd((status.Code, status.Message), static status => $"rpc error: code = {status.Code} desc = {status.Message}"),
+        CancelReason = ReasonOf(status),
     };
 
     // Akka responds to Identify in mailbox order, and also for an actor that has stopped.
@@ -234,7 +240,7 @@ internal sealed class WatchService(EtcdNode node, ResponseHeaders headers, Watch
         Created = update.Created,
         Canceled = update.Canceled,
         CompactRevision = update.CompactRevision,
-        CancelReason = update.CancelReason,
+        CancelReason = update.Refusal == EtcdError.None ? update.CancelReason : ReasonOf(StatusOf(update.Refusal)),
         Fragment = update.Fragment,
         Events = update.Events.AsMemory(),
         OmitsPrevKv = !update.WithPrevKv,

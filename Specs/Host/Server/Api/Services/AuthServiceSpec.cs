@@ -86,6 +86,10 @@ public sealed class AuthServiceSpec
         await server.Process.StartAndWaitAsync();
         await using EtcdChannel again = await server.Process.ConnectAsync();
         await again.UnaryAsync(EtcdMethods.Range, All, metadata: root);
+
+        await again.UnaryAsync(AuthMethods.UserChangePassword, new AuthUserChangePasswordRequest { Name = "root", Password = "new" }, metadata: root);
+        var refusal = await Assert.ThrowsAsync<GrpcCallException>(() => again.UnaryAsync(AuthMethods.Disable, new AuthDisableRequest(), metadata: root));
+        Assert.Equal("etcdserver: revision of auth store is old", refusal.Detail);
     }
 
     [Theory]
