@@ -24,6 +24,7 @@ public sealed class EtcdServer : IAsyncDisposable
     private readonly ServerExit _exit;
     private readonly bool _ownsProcess;
     private ActorSystem? _system;
+    private ServerHost? _host;
     private volatile bool _isDisposed;
 
     private EtcdServer(MemberRuntime member, ServerExit exit, bool ownsProcess) => (_member, _exit, _ownsProcess) = (member, exit, ownsProcess);
@@ -39,6 +40,9 @@ public sealed class EtcdServer : IAsyncDisposable
 
     /// <summary>For specs that terminate it behind the server's back.</summary>
     internal ActorSystem ActorSystem => _system!;
+
+    /// <summary>For specs that enumerate its routes.</summary>
+    internal ClientSurface Surface => _host!.Surface!;
 
     /// <summary>
     /// Starts a server inside an application. It accepts requests when the task completes, and serves them once the cluster has a
@@ -130,7 +134,7 @@ public sealed class EtcdServer : IAsyncDisposable
         var system = new ActorSystemImpl(MemberAddresses.SystemName, config, ActorSystemSetup.Create(MemberTransport.SetupOf(_member), akkaLog), Option<Props>.None);
         system.Start();
         _system = system;
-        var host = new ServerHost(system, options, log, _exit, _ownsProcess);
+        var host = _host = new ServerHost(system, options, log, _exit, _ownsProcess);
         _ = FailWithSystemAsync(host);
         _member.Run(system, host);
 

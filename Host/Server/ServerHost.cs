@@ -23,9 +23,12 @@ internal sealed class ServerHost(ActorSystem system, ServerOptions options, LogW
 
     public IFatalHandler? FatalHandler { get; } = ownsProcess ? new LoggingFatalHandler(log) : null;
 
+    /// <summary>The listeners of the current run.</summary>
+    public ClientSurface? Surface { get; private set; }
+
     public static MemberLog LogTo(LogWriter log) => (level, message, fields) => log.Write(SeverityOf(level), Caller, message, fields);
 
-    public IClientSurface? CreateClientSurface() => new ClientSurface(system, options, log);
+    public IClientSurface? CreateClientSurface() => Surface = new ClientSurface(system, options, log);
 
     public void OnStarting()
     {

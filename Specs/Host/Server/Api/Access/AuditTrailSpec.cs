@@ -1,0 +1,164 @@
+using System.Text;
+using System.Text.Json.Nodes;
+using ActorEtcd.Host.Audit;
+using ActorEtcd.Host.Logging;
+using ActorEtcd.Host.Metrics;
+using ActorEtcd.Host.Routes;
+using ActorEtcd.Specs.TestKit;
+using Microsoft.Extensions.Time.Testing;
+using Xunit;
+
+namespace ActorEtcd.Specs.Host.Access;
+
+[Trait("Category", "Processes")]
+public sealed class AuditTrailSpec
+{
+    private static readonly TimeSpan Within = TimeSpan.FromSeconds(60);
+
+    [Fact]
+    public async Task Writes_and_refusals_are_recorded_without_values_or_passwords()
+    {
+        using var dir = new TempDir();
+        var file = Path.Combine(dir.Path, "audit.log");
+        await using var server = await SingleServer.StartAsync(ServerKind.ActorEtcd, GuardedServer.CheapHashes, $"--audit-log={file}");
+        await GuardedServer.EnableWithUserAsync(server.Channel);
+        var token = (await GuardedServer.LoginAsync(server.Channel, "u", "pw"))[0].Value;
+        using var http = new HttpClient();
+        async Task PostAsync(string path, string body)
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Post, $"http://{server.Process.Endpoint}{path}") { Content = new StringContent(body) };
+            request.Headers.TryAddWithoutValidation("Authorization", token);
+            using var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+            using var reader = new StreamReader(await response.Content.ReadAsStreamAsync());
+            await reader.ReadLineAsync();
+        }
+
+        string Text(string text) => $"\"{Convert.ToBase64String(Encoding.UTF8.GetBytes(text))}\"";
+        string Put(string key) => $"{{\"request_put\":{{\"key\":{Text(key)}}}}}";
+        await PostAsync("/v3/kv/put", $"{{\"key\":{Text("own/\"\n{")},\"value\":{Text("classified")}}}");
+        await PostAsync("/v3/kv/put", """{"key":"b3duL/8="}""");
+        await PostAsync("/v3/kv/txn", $"{{\"success\":[{Put("own/then")}],\"failure\":[{Put("own/else")}]}}");
+        await PostAsync("/v3/kv/range", $"{{\"key\":{Text("own/read")}}}");
+        await PostAsync("/v3/kv/range", $"{{\"key\":{Text("secret")}}}");
+        await PostAsync("/v3/watch", $"{{\"create_request\":{{\"key\":{Text("watched")}}}}}");
+        await PostAsync("/v3/auth/authenticate", """{"name":"root","password":"classified"}""");
+        await PostAsync("/v2/keys/k?value=classified", string.Empty);
+        await server.Process.TerminateAsync();
+
+        var text = await File.ReadAllTextAsync(file);
+        var records = text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(static line => JsonNode.Parse(line)!).ToArray();
+        Assert.Equal(
+            [
+                "u KV.Put own/\"\n{ 2 ok", "u KV.Put b3duL/8= 3 ok", "u KV.Txn own/then 4 ok", "u KV.Range secret  refused", "u Watch.Watch watched  refused",
+                "root Auth.Authenticate   refused", "u POST /v2/keys/k   refused", " audit.stop   ok",
+            ],
+            records[^8..].Select(static record =>
+                $"{record["user"]} {record["operation"]} {string.Join(',', (record["keys"]?.AsArray() ?? []).Select(static key => key!["key"] ?? key["key_base64"]))} {record["revision"]} {record["outcome"]}"));
+        Assert.All(records[^8..^1], static record => Assert.StartsWith("127.0.0.1:", (string)record["address"]!, StringComparison.Ordinal));
+        Assert.DoesNotContain("classified", text + server.Process.Log, StringComparison.Ordinal);
+        Assert.DoesNotContain(token, text + server.Process.Log, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Failed_logins_and_administration_are_logged_by_default()
+    {
+        await using var server = await SingleServer.StartAsync(ServerKind.ActorEtcd, GuardedServer.CheapHashes);
+        await GuardedServer.EnableWithUserAsync(server.Channel);
+        using var http = new HttpClient { BaseAddress = new Uri($"http://{server.Process.Endpoint}/v3/") };
+        http.DefaultRequestHeaders.TryAddWithoutValidation("Authorization", (await GuardedServer.LoginAsync(server.Channel, "root", "root"))[0].Value);
+        (await http.PostAsync(new Uri("auth/authenticate", UriKind.Relative), new StringContent("""{"name":"eve"}"""))).Dispose();
+        (await http.PostAsync(new Uri("cluster/member/add", UriKind.Relative), new StringContent($$"""{"isLearner":true,"peerURLs":["http://127.0.0.1:{{FreePorts.Next()}}"]}"""))).Dispose();
+
+        string[][] expected =
+        [
+            ["Auth.UserGrantRole", "\"target_user\":\"u\",\"role\":\"r\""], ["enabled authentication"], ["failed to log in", "\"user\":\"eve\""],
+            ["Cluster.MemberAdd", "\"user\":\"root\"", "member_id"],
+        ];
+        await Poll.UntilAsync("the log lines", Within, () => Task.FromResult(expected.All(parts => server.Process.Log.Split('\n')
+            .Any(line => parts.Append("\"address\":\"127.0.0.1:").All(part => line.Contains(part, StringComparison.Ordinal))))));
+    }
+
+    [Fact]
+    public void Flood_of_failed_logins_is_counted_instead_of_logged()
+    {
+        using var lines = new MemoryStream();
+        var time = new FakeTimeProvider();
+        using var log = new LogWriter(lines, LogSeverity.Info, json: true, time);
+        var trail = new AuditTrail(audit: null, log, time);
+        var failure = new AuditRecord("Auth.Authenticate", address: null) { User = new string('x', 100_000), Outcome = AuditOutcome.Refused };
+        for (var count = 0; count < 1000; count++)
+        {
+            trail.Add(failure, Auditing.Login);
+        }
+
+        time.Advance(TimeSpan.FromSeconds(1));
+        trail.Add(failure, Auditing.Login);
+
+        Assert.InRange(lines.Length, 1, 21 * 1024);
+        Assert.Contains("\"omitted-before\":980", Encoding.UTF8.GetString(lines.ToArray()), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Blocked_or_full_output_delays_nobody_and_the_gap_counts_every_lost_record(bool blocks)
+    {
+        const int count = 3000;
+        using var output = new FaultyOutput(blocks);
+        using var log = new LogWriter(Stream.Null, LogSeverity.Info, json: true, TimeProvider.System);
+        var audit = await AuditLog.StartAsync(() => output, log, new MetricRegistry(), TimeProvider.System);
+        await output.Failed.Task.WaitAsync(Within);
+        var record = new AuditRecord("KV.Put", address: null) { Keys = { new("put", new string('k', 4096)) } };
+        for (var index = 0; index < count; index++)
+        {
+            audit.Add(record);
+        }
+
+        output.Repaired.SetResult();
+
+        // One more for audit.start.
+        await Poll.UntilAsync("every record to be written or counted", Within, () => Task.FromResult(output.Written + output.Lost == count + 1));
+        await audit.CloseAsync();
+        Assert.InRange(output.Lost, 1, count + 1);
+    }
+
+    [Fact]
+    public async Task File_that_cannot_be_opened_stops_the_start()
+    {
+        using var dir = new TempDir();
+        using var log = new LogWriter(Stream.Null, LogSeverity.Info, json: true, TimeProvider.System);
+        var settings = new AuditSettings(dir.Path, LogRotation.Parse("{}"));
+        var failure = await Assert.ThrowsAsync<IOException>(() => AuditTrail.OpenAsync(settings, log, new MetricRegistry(), new FakeTimeProvider()));
+        Assert.Contains("--audit-log", failure.Message, StringComparison.Ordinal);
+    }
+
+    private sealed class FaultyOutput(bool blocks) : LogOutput
+    {
+        public TaskCompletionSource Failed { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public TaskCompletionSource Repaired { get; } = new();
+
+        public long Written { get; private set; }
+
+        public long Lost { get; private set; }
+
+        public override void Write(LogSeverity severity, ReadOnlySpan<byte> line)
+        {
+            var isRepaired = Repaired.Task.IsCompleted;
+            Failed.TrySetResult();
+            if (!isRepaired && !(blocks && Repaired.Task.Wait(Within)))
+            {
+                throw new IOException("No space left on device");
+            }
+
+            foreach (var lost in Encoding.UTF8.GetString(line).Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(static text => JsonNode.Parse(text)!["lost"]))
+            {
+                (Written, Lost) = lost is null ? (Written + 1, Lost) : (Written, Lost + (long)lost);
+            }
+        }
+
+        public override void Dispose()
+        {
+        }
+    }
+}

@@ -1,0 +1,204 @@
+using System.Text;
+using System.Text.RegularExpressions;
+using ActorEtcd.Host.Gateway;
+using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.GrpcProxy;
+using ActorEtcd.Host.Routes;
+using ActorEtcd.Host.Services;
+using ActorEtcd.Persistence.Transport;
+using ActorEtcd.Specs.Repo;
+using Google.Protobuf;
+using Xunit;
+
+namespace ActorEtcd.Specs.Host.Access;
+
+/// <summary>
+/// Calls everything that a member has registered as an anonymous client, a narrow user and root. What is expected does not come from the
+/// route table: a route is for root alone, unless the security page lists it as open or this spec names it.
+/// </summary>
+public sealed partial class RouteAccessSpec(GuardedMember member) : IClassFixture<GuardedMember>
+{
+    private const string Secret = "\"c2VjcmV0\"";
+
+    private static readonly string[] ForAnyUser =
+    [
+        "/etcdserverpb.Cluster/MemberList", "/etcdserverpb.Maintenance/Status", "/etcdserverpb.Maintenance/Alarm", "/etcdserverpb.Lease/LeaseGrant",
+        "/dashboard/api/cluster", "/dashboard/api/charts", "/dashboard/api/yaml",
+    ];
+
+    /// <summary>These report what the viewer may not read inside their response.</summary>
+    private static readonly string[] ForTheUsersOwnKeys = ["/dashboard/api/tree", "/dashboard/api/leases"];
+
+    private static readonly string[] Gateways = ["/v3/", "/v3beta/", "/dashboard/v3/", "/dashboard/member/"];
+
+    private static readonly string[] Open =
+    [
+        .. Repository.Read("docs/operating/security.md").Split("## Open to anonymous clients")[1].Split("\n## ")[0].Split('\n')
+            .Where(static line => line.StartsWith('|'))
+            .SelectMany(static line => Quoted().Matches(line.Split('|')[1]).Select(static path => path.Groups[1].Value)),
+    ];
+
+    [Fact]
+    public void Table_declares_exactly_the_methods_of_the_descriptors() => Assert.Equal(
+        ServiceDescriptors.All.SelectMany(static file => file.Services).SelectMany(static service => service.Methods)
+            .Select(static method => $"/{method.Service.FullName}/{method.Name}").Order(StringComparer.Ordinal),
+        Rpcs.All.Select(static route => route.Path).Order(StringComparer.Ordinal));
+
+    [Fact]
+    public async Task Every_registered_rpc_admits_only_its_callers()
+    {
+        var methods = ServiceDescriptors.All.SelectMany(static file => file.Services).SelectMany(static service => service.Methods)
+            .ToDictionary(static method => $"/{method.Service.FullName}/{method.Name}");
+        List<string> wrong = [];
+        Assert.Equal(methods.Count, member.Server.Surface.Registered.Methods.Paths.Count());
+        foreach (var path in member.Server.Surface.Registered.Methods.Paths)
+        {
+            var request = JsonParser.Default.Parse(RequestOf(methods[path].Name, path), methods[path].InputType).ToByteArray();
+            await CheckAsync(wrong, path, path, async token =>
+            {
+                await using var call = member.Channel.Duplex(
+                    RawMethod.Of(methods[path].Service.FullName, methods[path].Name), metadata: token is null ? [] : [new("token", token)]);
+                try
+                {
+                    await call.WriteAsync(request);
+                    await call.CompleteRequestsAsync();
+                    return Encoding.UTF8.GetString((await call.TryReadAsync()).Value ?? []);
+                }
+                catch (GrpcCallException failure)
+                {
+                    return failure.Detail;
+                }
+            });
+        }
+
+        Assert.True(wrong.Count == 0, string.Join('\n', wrong));
+    }
+
+    [Fact]
+    public async Task Every_gateway_path_admits_only_the_callers_of_its_rpc()
+    {
+        var id = System.Text.Json.Nodes.JsonNode.Parse((await member.SendAsync("POST", "/v3/auth/status", null, "{}")).Body)!["header"]!["member_id"];
+        List<string> wrong = [];
+        foreach (var prefix in Gateways.Select(prefix => prefix == "/dashboard/member/" ? $"{prefix}{id}/v3/" : prefix))
+        {
+            foreach (var (path, method) in GatewayRoutes.InOrder)
+            {
+                var rpc = $"/{method.Service.FullName}/{method.Name}";
+                await CheckAsync(wrong, prefix + path, rpc, async token => (await member.SendAsync("POST", prefix + path, token, RequestOf(method.Name, rpc))).Body);
+            }
+        }
+
+        Assert.True(wrong.Count == 0, string.Join('\n', wrong));
+    }
+
+    [Fact]
+    public async Task Every_registered_http_route_admits_only_its_callers()
+    {
+        var (_, client, metrics) = member.Server.Surface.Registered;
+        List<string> wrong = [];
+        foreach (var (path, port) in client.Paths.Except(Gateways).Select(path => (path, member.Port)).Concat(metrics.Paths.Select(path => (path, member.MetricsPort))))
+        {
+            foreach (var method in (string[])["GET", "POST", "PUT", "DELETE"])
+            {
+                // The page lists routes for reading. Root tells which methods a route has.
+                var (status, _) = await member.SendAsync(method, path, member.RootToken, method == "GET" ? null : "{}", port);
+                if (status != 405)
+                {
+                    var rule = method == "GET" || path is "/metrics" or "/dashboard/api/snapshot/" || !IsOpen(path) ? path : $"{method} {path}";
+                    await CheckAsync(wrong, $"{method} {path}", rule, async token =>
+                    {
+                        var (code, body) = await member.SendAsync(method, path, token, method == "GET" ? null : "{}", port);
+                        return code == 401 ? "permission denied" : path == "/metrics" || path == "/dashboard/" ? string.Empty : body;
+                    });
+                }
+            }
+        }
+
+        Assert.True(wrong.Count == 0, string.Join('\n', wrong));
+    }
+
+    [Fact]
+    public void Every_peer_route_is_on_the_security_page()
+    {
+        var page = Repository.Read("docs/operating/security.md").Split('\n').Single(static line => line.StartsWith("| Peer URLs", StringComparison.Ordinal));
+        Assert.All(new PeerHttp(1, null!, null!, null!, null!).Paths, path => Assert.Contains($"`{path}`", page, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Anonymous_write_never_reaches_the_log()
+    {
+        async Task<string> IndexAsync() => (string)System.Text.Json.Nodes.JsonNode.Parse((await member.SendAsync("POST", "/v3/maintenance/status", member.RootToken, "{}")).Body)!["raftIndex"]!;
+        var before = await IndexAsync();
+        Assert.Equal(400, (await member.SendAsync("POST", "/v3/kv/put", null, $$"""{"key":{{Secret}}}""")).Status);
+        Assert.Equal(400, (await member.SendAsync("POST", "/v3/auth/user/add", null, """{"name":"eve"}""")).Status);
+        Assert.Equal(before, await IndexAsync());
+    }
+
+    [Theory]
+    [InlineData("root:root", 200)]
+    [InlineData("root:wrong", 401)]
+    [InlineData("u:pw", 401)]
+    [InlineData("nobody:", 401)]
+    public async Task V2_keys_take_the_password_of_root(string credentials, int status)
+        => Assert.Equal(status, (await member.SendAsync("GET", "/v2/keys/", GuardedMember.Basic(credentials))).Status);
+
+    [Theory]
+    [InlineData("{\"a\":", "1", "}", 8000, "nested more than")]
+    [InlineData("[", "\"LINES\"", "]", 90, "too large")]
+    public async Task Yaml_that_would_grow_without_limit_is_refused(string open, string inner, string close, int depth, string fault)
+    {
+        var text = string.Concat(Enumerable.Repeat(open, depth)) + inner.Replace("LINES", string.Concat(Enumerable.Repeat("a\\n", 100_000)), StringComparison.Ordinal)
+            + string.Concat(Enumerable.Repeat(close, depth));
+        var request = $$"""{"convert":true,"value":"{{Convert.ToBase64String(Encoding.UTF8.GetBytes(text))}}"}""";
+        Assert.Contains(fault, (await member.SendAsync("POST", "/dashboard/api/yaml", member.UserToken, request)).Body, StringComparison.Ordinal);
+    }
+
+    private static bool IsOpen(string path)
+        => Open.Any(open => open == path || (open.EndsWith('*') && path.StartsWith(open[..^1], StringComparison.Ordinal)));
+
+    // Requests that name what the narrow user may not touch. For the other methods an empty request does.
+    private static string RequestOf(string method, string path) => method switch
+    {
+        "Range" or "RangeStream" or "Put" or "DeleteRange" or "Unlock" => $$"""{"key":{{Secret}}}""",
+        "Txn" => $$$"""{"success":[{"request_put":{"key":{{{Secret}}}}}]}""",
+        "Watch" when path.Contains("etcdserverpb", StringComparison.Ordinal) => $$$"""{"create_request":{"key":{{{Secret}}}}}""",
+        "LeaseRevoke" or "LeaseKeepAlive" => """{"ID":7}""",
+        "LeaseTimeToLive" => """{"ID":7,"keys":true}""",
+        "Lock" or "Campaign" => $$"""{"name":{{Secret}},"lease":7}""",
+        "Leader" or "Observe" => $$"""{"name":{{Secret}}}""",
+        "Proclaim" or "Resign" => $$$"""{"leader":{"name":{{{Secret}}},"key":{{{Secret}}},"rev":1,"lease":7}}""",
+        "Authenticate" => """{"name":"u","password":"pw"}""",
+        "UserGet" or "UserAdd" => """{"name":"root"}""",
+        _ => "{}",
+    };
+
+    private async Task CheckAsync(List<string> wrong, string name, string rule, Func<string?, Task<string>> call)
+    {
+        if (rule.EndsWith("/Observe", StringComparison.Ordinal))
+        {
+            // An observer gets no response until there is a leader.
+            await member.SendAsync("POST", "/v3/election/campaign", member.RootToken, RequestOf("Campaign", rule));
+        }
+
+        bool? forUser = IsOpen(rule) || ForAnyUser.Contains(rule) ? true : ForTheUsersOwnKeys.Contains(rule) ? null : false;
+        foreach (var (who, token, isAdmitted) in new[] { ("anonymous", null, IsOpen(rule)), ("a user", member.UserToken, forUser), ("root", (string?)member.RootToken, true) })
+        {
+            var response = await call(token).WaitAsync(TimeSpan.FromSeconds(60));
+            if (Refusal().IsMatch(response) == isAdmitted)
+            {
+                wrong.Add($"{name} as {who}: {response[..Math.Min(response.Length, 200)]}");
+            }
+        }
+
+        if (rule.Contains("pb.", StringComparison.Ordinal))
+        {
+            await member.ResetAsync();
+        }
+    }
+
+    [GeneratedRegex("permission denied|user name is empty")]
+    private static partial Regex Refusal();
+
+    [GeneratedRegex("`(/[^`]*)`")]
+    private static partial Regex Quoted();
+}

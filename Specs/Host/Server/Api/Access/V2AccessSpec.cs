@@ -1,0 +1,68 @@
+using System.Net;
+using ActorEtcd.Specs.TestKit;
+using Xunit;
+
+namespace ActorEtcd.Specs.Host.Access;
+
+/// <summary>The v2 API and the dashboard beside v3 auth and the flags that switch APIs on and off.</summary>
+[Trait("Category", "Processes")]
+public sealed class V2AccessSpec : IDisposable
+{
+    private readonly HttpClient _http = new() { Timeout = TimeSpan.FromSeconds(60) };
+
+    public void Dispose() => _http.Dispose();
+
+    [Fact]
+    public async Task Enabling_auth_ends_an_anonymous_watch_and_closes_the_keys_until_v2_auth_takes_over()
+    {
+        await using var server = await SingleServer.StartAsync(ServerKind.ActorEtcd, GuardedServer.CheapHashes);
+        var v2 = $"http://{server.Process.Endpoint}/v2";
+        using var idle = await _http.GetAsync(new Uri($"{v2}/keys/other?wait=true"), HttpCompletionOption.ResponseHeadersRead);
+        using var watch = await _http.GetAsync(new Uri($"{v2}/keys/k?wait=true&stream=true"), HttpCompletionOption.ResponseHeadersRead);
+
+        await GuardedServer.EnableAsync(server.Channel);
+
+        Assert.Equal(HttpStatusCode.Unauthorized, await SendAsync("PUT", $"{v2}/keys/k?value=v", null));
+        Assert.Equal(HttpStatusCode.Created, await SendAsync("PUT", $"{v2}/keys/k?value=v", "root:root"));
+        Assert.Empty(await watch.Content.ReadAsStringAsync().WaitAsync(_http.Timeout));
+        Assert.Empty(await idle.Content.ReadAsStringAsync().WaitAsync(_http.Timeout));
+
+        const string v2Root = """{"user":"root","password":"two"}""";
+        Assert.Equal(HttpStatusCode.Unauthorized, await SendAsync("PUT", $"{v2}/auth/users/root", null, v2Root));
+        Assert.Equal(HttpStatusCode.Created, await SendAsync("PUT", $"{v2}/auth/users/root", "root:root", v2Root));
+        Assert.Equal(HttpStatusCode.Unauthorized, await SendAsync("PUT", $"{v2}/auth/enable", "root:two"));
+        Assert.Equal(HttpStatusCode.OK, await SendAsync("PUT", $"{v2}/auth/enable", "root:root"));
+        Assert.Equal(HttpStatusCode.OK, await SendAsync("GET", $"{v2}/keys/k", "root:two"));
+        Assert.Equal(HttpStatusCode.Unauthorized, await SendAsync("DELETE", $"{v2}/members/1", "root:two"));
+        Assert.Equal(HttpStatusCode.NotFound, await SendAsync("DELETE", $"{v2}/members/1", "root:root"));
+        Assert.Equal(HttpStatusCode.OK, await SendAsync("DELETE", $"{v2}/auth/enable", "root:root"));
+    }
+
+    [Fact]
+    public async Task Explicit_flags_leave_only_the_v2_keys_open_and_take_the_dashboard_with_the_gateway()
+    {
+        await using var server = await SingleServer.StartAsync(ServerKind.ActorEtcd, GuardedServer.CheapHashes, "--enable-v2=true", "--enable-grpc-gateway=false");
+        var url = $"http://{server.Process.Endpoint}";
+        Assert.Equal(HttpStatusCode.NotFound, await SendAsync("POST", $"{url}/dashboard/v3/kv/put", null, """{"key":"aw=="}"""));
+        Assert.Equal(HttpStatusCode.NotFound, await SendAsync("POST", $"{url}/dashboard/api/tree", null, "{}"));
+
+        await GuardedServer.EnableAsync(server.Channel);
+
+        Assert.Equal(HttpStatusCode.Created, await SendAsync("PUT", $"{url}/v2/keys/k?value=v", null));
+        Assert.Equal(HttpStatusCode.Unauthorized, await SendAsync("DELETE", $"{url}/v2/members/1", null));
+        Assert.Contains("leaves v2 keys open", server.Process.Log, StringComparison.Ordinal);
+    }
+
+    private async Task<HttpStatusCode> SendAsync(string method, string url, string? credentials, string? body = null)
+    {
+        using var request = new HttpRequestMessage(new HttpMethod(method), url) { Content = body is null ? null : new StringContent(body) };
+        request.Headers.Add("Dashboard-Request", "1");
+        if (credentials is not null)
+        {
+            request.Headers.Add("Authorization", GuardedMember.Basic(credentials));
+        }
+
+        using var response = await _http.SendAsync(request);
+        return response.StatusCode;
+    }
+}
