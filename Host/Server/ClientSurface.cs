@@ -212,7 +212,7 @@ internal sealed class ClientSurface : IClientSurface
         _largestPrefixes = new LargestPrefixesLog(sizes, () => node.V2.State.Sum.Bytes, _log);
         var table = new GrpcMethodTable(_registry, guard, _options.ExtensiveMetrics) { Observer = meter };
         new KvService(node, headers).Register(table);
-        new WatchService(node, headers, new WatchMetrics(_registry), meter).Register(table);
+        new WatchService(node, headers, new WatchMetrics(_registry), meter) { OnRefused = access.WatchRefused }.Register(table);
         new LeaseService(node, headers).Register(table);
         new ClusterService(node, headers, _registry, TimeProvider.System).Register(table);
         new MaintenanceService(node, headers, new HashMetrics(_registry), new StorageMetrics(_registry), _options.CompatVersion).Register(table);

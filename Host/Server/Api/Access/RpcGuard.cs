@@ -7,6 +7,7 @@ using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Routes;
 using ActorEtcd.Host.Usage;
+using ActorEtcd.Watch;
 using Google.Protobuf;
 
 namespace ActorEtcd.Host.Access;
@@ -24,6 +25,16 @@ internal sealed class RpcGuard(EtcdNode node, MemberGate gate, AuditTrail trail)
 
         var operation = $"{route.Service[(route.Service.LastIndexOf('.') + 1)..]}.{route.Method}";
         return call => RecordAsync(route, operation, guarded, call);
+    }
+
+    public void WatchRefused(GrpcCall call, WatchRange range, GrpcStatus status)
+    {
+        if (call.Audit is { } stream)
+        {
+            var record = new AuditRecord(stream.Operation, stream.Address) { User = stream.User, Outcome = AuditOutcome.Refused, Error = status.Message };
+            record.Keys.Add(new("watch", range.Start, range.End));
+            trail.Add(record, Auditing.Refusals);
+        }
     }
 
     private static bool OnlyListsAlarms(Route route, GrpcCall call)

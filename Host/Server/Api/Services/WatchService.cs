@@ -26,6 +26,9 @@ internal sealed class WatchService(EtcdNode node, ResponseHeaders headers, Watch
     /// <summary>The few reasons for a refusal. Unread responses share them, because they are charged at a fixed size.</summary>
     private static readonly ConcurrentDictionary<(StatusCode Code, string Message), string> Reasons = new();
 
+    /// <summary>Called for a watch that is refused for lack of permission. Its stream stays open, so no guard sees that.</summary>
+    public Action<GrpcCall, WatchRange, GrpcStatus>? OnRefused { get; init; }
+
     public void Register(GrpcMethodTable table) => table.BidiStream(Rpcs.Watch, WatchRequest.Parser, ServeAsync).Quick(Name);
 
     private async ValueTask ServeAsync(GrpcRequestStream<WatchRequest> requests, GrpcCall call)
@@ -55,6 +58,11 @@ internal sealed class WatchService(EtcdNode node, ResponseHeaders headers, Watch
                     await (isMailboxDrained ? Task.CompletedTask : DrainMailboxAsync(stream, call));
                     isMailboxDrained = true;
                     charges.Skip();
+                    if (Refusals.Includes(refusal.Message))
+                    {
+                        OnRefused?.Invoke(call, admission.Create.Range, refusal);
+                    }
+
                     sink.Write(Refused(refusal));
                 }
                 else
