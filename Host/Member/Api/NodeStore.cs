@@ -10,6 +10,9 @@ namespace ActorEtcd.Client;
 /// <param name="credentials">On whose behalf the requests are made. Their grant, if any, must cover all watched keys.</param>
 internal sealed class NodeStore(EtcdNode node, Credentials credentials) : ILeaseStore, IKeyStore
 {
+    /// <summary>The same node with the member's own rights.</summary>
+    public NodeStore AsMember() => new(node, Credentials.Internal);
+
     public async Task<LeaseGrantResult> GrantAsync(long ttlSeconds, CancellationToken cancellationToken)
         => (LeaseGrantResult)await CallAsync(() => node.LeaseGrantAsync(new LeaseGrantRequest(LeaseId.None, ttlSeconds), credentials), cancellationToken)
             .ConfigureAwait(false);

@@ -167,7 +167,8 @@ internal sealed class DashboardSite : IAsyncDisposable
             await _guard.CheckAsync(ClusterCalls.TokenOf(http), http.Aborted);
         }
 
-        if (route.Requires == Requirement.Viewer)
+        // Streams stay open without a request, so anonymous ones could take every slot.
+        if (route.Requires == Requirement.Viewer || path.EndsWith("/watch", StringComparison.Ordinal) || path.EndsWith("/keepalive", StringComparison.Ordinal))
         {
             await RequireUserAsync(http);
         }

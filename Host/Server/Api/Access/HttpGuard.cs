@@ -55,6 +55,7 @@ internal sealed class HttpGuard(MemberGate gate, HttpLogin login, V2Access v2, A
             return;
         }
 
+        call.Audit?.Outcome = AuditOutcome.Unknown;
         await handler(call);
     }
 
@@ -71,7 +72,7 @@ internal sealed class HttpGuard(MemberGate gate, HttpLogin login, V2Access v2, A
     private async ValueTask RecordAsync(Route route, HttpHandler handler, HttpCall call)
     {
         var address = call.Connection is { RemoteIpAddress: { } remote } connection ? new IPEndPoint(remote, connection.RemotePort) : null;
-        var record = call.Audit = new AuditRecord($"{call.Method} {call.Path}", address) { Outcome = AuditOutcome.Unknown };
+        var record = call.Audit = new AuditRecord($"{call.Method} {call.Path}", address) { Outcome = AuditOutcome.Failed };
         try
         {
             await CheckAndServeAsync(route, handler, call);
@@ -79,9 +80,9 @@ internal sealed class HttpGuard(MemberGate gate, HttpLogin login, V2Access v2, A
             record.Outcome = call.Status switch
             {
                 < StatusCodes.Status400BadRequest => AuditOutcome.Ok,
-                StatusCodes.Status401Unauthorized => AuditOutcome.Refused,
+                StatusCodes.Status401Unauthorized or StatusCodes.Status403Forbidden => AuditOutcome.Refused,
                 < StatusCodes.Status500InternalServerError => AuditOutcome.Failed,
-                _ => AuditOutcome.Unknown,
+                _ => record.Outcome,
             };
         }
         finally

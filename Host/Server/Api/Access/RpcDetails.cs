@@ -28,7 +28,7 @@ internal static class RpcDetails
         {
             if (call.Method.HasOneRequest && ParserOf(call) is { } parser)
             {
-                Add(record, parser.ParseFrom(call.Request));
+                Add(record, parser.WithDiscardUnknownFields(true).ParseFrom(call.Request));
             }
         }
         catch (InvalidProtocolBufferException)
@@ -47,7 +47,8 @@ internal static class RpcDetails
             _ => new GrpcStatus(StatusCode.Internal, "internal error"),
         };
         record.Error = status.Message;
-        record.Outcome = record.Outcome == AuditOutcome.Refused || Refusals.Includes(status.Message) ? AuditOutcome.Refused
+        record.Outcome = record.Outcome != AuditOutcome.Ok ? record.Outcome
+            : Refusals.Includes(status.Message) ? AuditOutcome.Refused
             : status.Code is StatusCode.Unavailable or StatusCode.DeadlineExceeded or StatusCode.Canceled or StatusCode.Internal or StatusCode.Unknown ? AuditOutcome.Unknown
             : AuditOutcome.Failed;
     }
@@ -65,8 +66,9 @@ internal static class RpcDetails
             Add(record, response);
         }
 
-        if (KvRequestOf(call, isValid: record.Response is not null) is not { } request)
+        if (KvRequestOf(call, isValid: record.Outcome is AuditOutcome.Ok or AuditOutcome.Unknown) is not { } request)
         {
+            record.IsTruncated = call.Method.Name == nameof(Rpcs.Txn);
             return true;
         }
 

@@ -41,7 +41,7 @@ internal sealed class RpcGuard(EtcdNode node, MemberGate gate, AuditTrail trail)
     {
         try
         {
-            return route == Rpcs.Alarm && AlarmRequest.Parser.ParseFrom(call.Request).Action == AlarmRequest.Types.AlarmAction.Get;
+            return route == Rpcs.Alarm && AlarmRequest.Parser.WithDiscardUnknownFields(true).ParseFrom(call.Request).Action == AlarmRequest.Types.AlarmAction.Get;
         }
         catch (InvalidProtocolBufferException)
         {
@@ -60,6 +60,9 @@ internal sealed class RpcGuard(EtcdNode node, MemberGate gate, AuditTrail trail)
     {
         var isRead = OnlyListsAlarms(route, call);
         var requirement = isRead ? route.ReadRequires!.Value : route.Requires;
+
+        // Until the handler runs, nothing can have been applied.
+        call.Audit?.Outcome = AuditOutcome.Failed;
         try
         {
             await gate.EnterAsync(route, isRead, call);
@@ -77,6 +80,7 @@ internal sealed class RpcGuard(EtcdNode node, MemberGate gate, AuditTrail trail)
             throw new GrpcStatusException(route.Service is "v3lockpb.Lock" or "v3electionpb.Election" ? StatusCode.Unknown : status.Code, status.Message);
         }
 
+        call.Audit?.Outcome = AuditOutcome.Ok;
         await handler(call);
     }
 
@@ -106,6 +110,7 @@ internal sealed class RpcGuard(EtcdNode node, MemberGate gate, AuditTrail trail)
         // Both are taken first, because the call can delete the user and release the request.
         var record = call.Audit = new AuditRecord(operation, call.RemoteEndPoint) { User = CallUsers.Of(node, call) };
         var isRead = OnlyListsAlarms(route, call);
+        var neededUser = node.Auth.IsEnabled;
         RpcDetails.AddRequest(record, call);
         try
         {
@@ -119,6 +124,14 @@ internal sealed class RpcGuard(EtcdNode node, MemberGate gate, AuditTrail trail)
         finally
         {
             call.Audit = null;
+
+            // A token that another member has just issued is known only now. A caller that is still unknown has changed nothing.
+            record.User = record.User.Length > 0 ? record.User : CallUsers.Of(node, call);
+            if (record is { Outcome: AuditOutcome.Unknown, User.Length: 0 } && neededUser && node.Auth.IsEnabled)
+            {
+                record.Outcome = AuditOutcome.Refused;
+            }
+
             if (route.Auditing != Auditing.Refusals || record.Outcome == AuditOutcome.Refused)
             {
                 var writes = RpcDetails.AddResult(record, call);

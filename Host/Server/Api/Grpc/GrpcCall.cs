@@ -16,6 +16,8 @@ namespace ActorEtcd.Host.Grpc;
 /// </summary>
 internal sealed partial class GrpcCall : IRemoteCaller
 {
+    private const int UnknownBytesMax = 4096;
+
     private readonly IFeatureCollection _features;
     private readonly IHttpRequestFeature _request;
     private readonly IHttpResponseFeature _response;
@@ -182,6 +184,13 @@ internal sealed partial class GrpcCall : IRemoteCaller
     {
         try
         {
+            // A proxy passes unknown fields on, but decoded they can take 150 times their size. So only a few are kept.
+            if (payload.Length > UnknownBytesMax && parser.WithDiscardUnknownFields(true).ParseFrom(payload) is var known
+                && payload.Length - known.CalculateSize() is <= 0 or > UnknownBytesMax)
+            {
+                return known;
+            }
+
             return payload.IsSingleSegment ? parser.ParseFrom(payload.FirstSpan) : parser.ParseFrom(payload);
         }
         catch (InvalidProtocolBufferException error)

@@ -49,7 +49,7 @@ internal sealed class OperationSpan
         {
             try
             {
-                describe(parser.ParseFrom(bytes), span);
+                describe(parser.WithDiscardUnknownFields(true).ParseFrom(bytes), span);
             }
             catch (InvalidProtocolBufferException)
             {

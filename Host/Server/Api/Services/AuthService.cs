@@ -63,12 +63,14 @@ internal sealed class AuthService(EtcdNode node, ResponseHeaders headers, Bcrypt
 
     private async ValueTask<AuthStatusResponse> StatusAsync(AuthStatusRequest request, GrpcCall call)
     {
-        var status = await AskAsync<AuthResult.Status>(new AuthRequest.Status(), call);
+        // Anybody may ask, so this must not write to the log.
+        await call.WithinDeadline(node.LinearizeAsync());
+        var auth = node.Auth;
         return new AuthStatusResponse
         {
-            Header = headers.Message(status.Revision),
-            Enabled = status.IsEnabled,
-            AuthRevision = status.AuthRevision,
+            Header = headers.Message(),
+            Enabled = auth.IsEnabled,
+            AuthRevision = auth.Revision,
         };
     }
 

@@ -30,7 +30,7 @@ internal sealed class LearnerGuard(EtcdNode node, IGrpcGuard next) : IGrpcGuard
     {
         try
         {
-            return RangeRequest.Parser.ParseFrom(call.Request).Serializable;
+            return RangeRequest.Parser.WithDiscardUnknownFields(true).ParseFrom(call.Request).Serializable;
         }
         catch (InvalidProtocolBufferException)
         {

@@ -42,8 +42,8 @@ internal static class QueueCalls
         }
         catch
         {
-            // If this fails too, the key ends with its lease.
-            Task leaving = claim.ResignAsync(CancellationToken.None);
+            // The caller may have lost the right to delete its key, which would then block the queue. If this fails too, the key ends with its lease.
+            Task leaving = (claim with { Store = store.AsMember() }).ResignAsync(CancellationToken.None);
             await leaving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             throw;
         }

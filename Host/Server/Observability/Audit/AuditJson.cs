@@ -41,7 +41,7 @@ internal static class AuditJson
     private static void Write(Utf8JsonWriter json, AuditRecord record, DateTimeOffset time)
     {
         var textMax = record.Outcome is AuditOutcome.Refused or AuditOutcome.Failed ? TextMax : int.MaxValue;
-        var isCut = false;
+        var isCut = record.IsTruncated;
         json.WriteStartObject();
         json.WriteString("time"u8, time.UtcDateTime);
         json.WriteString("user"u8, Cut(record.User, TextMax));

@@ -10,7 +10,7 @@ namespace ActorEtcd.Host.Audit;
 /// </summary>
 internal sealed class AuditLog
 {
-    /// <summary>Refusals may fill only half of this, so that strangers cannot crowd out the records of writes.</summary>
+    /// <summary>Requests that changed nothing may fill only half of this, so that strangers cannot crowd out the records of writes.</summary>
     internal const int QueueBytesMax = 8 * 1024 * 1024;
 
     private const int RetainedBytesMax = 1024 * 1024;
@@ -61,7 +61,7 @@ internal sealed class AuditLog
     {
         var now = _time.GetUtcNow();
         var line = AuditJson.LineOf(record, now);
-        var limit = record.Outcome == AuditOutcome.Refused ? QueueBytesMax / 2 : QueueBytesMax;
+        var limit = record.Outcome is AuditOutcome.Refused or AuditOutcome.Failed ? QueueBytesMax / 2 : QueueBytesMax;
         lock (_gate)
         {
             if (_queue.WrittenCount < limit)

@@ -26,6 +26,9 @@ internal sealed class AuditRecord(string operation, EndPoint? address)
 
     public AuditOutcome Outcome { get; set; }
 
+    /// <summary>Whether the request names more than the record does.</summary>
+    public bool IsTruncated { get; set; }
+
     public string? Error { get; set; }
 
     /// <summary>The first response, to take the revision from. It is never written.</summary>

@@ -21,7 +21,7 @@ internal sealed class AuditTrail(AuditLog? audit, LogWriter log, TimeProvider ti
     /// <exception cref="IOException">The audit file cannot be opened.</exception>
     public static async Task<AuditTrail> OpenAsync(AuditSettings? settings, LogWriter log, MetricRegistry registry, TimeProvider time)
     {
-        LogOutput Open() => settings.IsMemberLog ? new MemberLogOutput(log) : new RotatingLogFile(settings.Output, settings.Rotation, time);
+        LogOutput Open() => settings.IsMemberLog ? new MemberLogOutput(log) : new RotatingLogFile(settings.Output, settings.Rotation, time, isPrivate: true);
         return new(settings is null ? null : await AuditLog.StartAsync(Open, log, registry, time), log, time);
     }
 

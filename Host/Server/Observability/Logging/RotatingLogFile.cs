@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.IO.Compression;
+using ActorEtcd.Persistence.Platform;
 
 namespace ActorEtcd.Host.Logging;
 
@@ -16,12 +17,15 @@ internal sealed class RotatingLogFile : LogOutput
     private readonly LogRotation _rotation;
     private readonly long _bytesMax;
     private readonly TimeProvider _time;
+    private readonly bool _isPrivate;
     private FileStream _file;
 
     /// <param name="bytesMax">Size at which the next file begins, when not that of the rotation.</param>
+    /// <param name="isPrivate">Whether only the owner may read the files.</param>
     /// <exception cref="IOException">The file cannot be written to.</exception>
-    public RotatingLogFile(string path, LogRotation rotation, TimeProvider time, long? bytesMax = null)
+    public RotatingLogFile(string path, LogRotation rotation, TimeProvider time, long? bytesMax = null, bool isPrivate = false)
     {
+        _isPrivate = isPrivate;
         _path = Path.GetFullPath(path);
         _rotation = rotation;
         _bytesMax = bytesMax ?? rotation.MegabytesMax * 1024L * 1024;
@@ -50,10 +54,21 @@ internal sealed class RotatingLogFile : LogOutput
 
     private FileStream Open()
     {
-        Directory.CreateDirectory(Path.GetDirectoryName(_path)!);
+        var directory = Path.GetDirectoryName(_path)!;
+        if (_isPrivate)
+        {
+            OwnerOnly.CreateDirectory(directory);
+        }
 
+        Directory.CreateDirectory(directory);
+        return Open(_path, FileMode.Append);
+    }
+
+    private FileStream Open(string path, FileMode mode)
+    {
         // Without a buffer, which would keep what a full disk has refused and fail the next write with it.
-        return new FileStream(_path, FileMode.Append, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete, bufferSize: 0);
+        var options = new FileStreamOptions { Mode = mode, Access = FileAccess.Write, Share = FileShare.ReadWrite | FileShare.Delete, BufferSize = 0 };
+        return _isPrivate ? OwnerOnly.Open(path, options) : new FileStream(path, options);
     }
 
     private void Rotate()
@@ -87,10 +102,10 @@ internal sealed class RotatingLogFile : LogOutput
 
     private DateTimeOffset Now() => _rotation.LocalTime ? _time.GetLocalNow() : _time.GetUtcNow();
 
-    private static void Pack(string path)
+    private void Pack(string path)
     {
         using (var from = File.OpenRead(path))
-        using (var to = new GZipStream(File.Create(path + Compressed), CompressionLevel.Fastest))
+        using (var to = new GZipStream(Open(path + Compressed, FileMode.Create), CompressionLevel.Fastest))
         {
             from.CopyTo(to);
         }

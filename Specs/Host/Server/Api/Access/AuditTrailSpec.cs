@@ -56,6 +56,7 @@ public sealed class AuditTrailSpec
                 $"{record["user"]} {record["operation"]} {string.Join(',', (record["keys"]?.AsArray() ?? []).Select(static key => key!["key"] ?? key["key_base64"]))} {record["revision"]} {record["outcome"]}"));
         Assert.All(records[^8..^1], static record => Assert.StartsWith("127.0.0.1:", (string)record["address"]!, StringComparison.Ordinal));
         Assert.DoesNotContain("classified", text + server.Process.Log, StringComparison.Ordinal);
+        Assert.True(OperatingSystem.IsWindows() || File.GetUnixFileMode(file) == (UnixFileMode.UserRead | UnixFileMode.UserWrite));
         Assert.DoesNotContain(token, text + server.Process.Log, StringComparison.Ordinal);
     }
 

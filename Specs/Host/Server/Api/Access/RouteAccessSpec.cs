@@ -9,6 +9,8 @@ using ActorEtcd.Persistence.Transport;
 using ActorEtcd.Specs.Repo;
 using Google.Protobuf;
 using Xunit;
+using Etcdserverpb = ActorEtcd.Host.Protos.Etcdserverpb;
+using GrpcCall = ActorEtcd.Host.Grpc.GrpcCall;
 
 namespace ActorEtcd.Specs.Host.Access;
 
@@ -60,8 +62,9 @@ public sealed partial class RouteAccessSpec(GuardedMember member) : IClassFixtur
                     RawMethod.Of(methods[path].Service.FullName, methods[path].Name), metadata: token is null ? [] : [new("token", token)]);
                 try
                 {
-                    await call.WriteAsync(request);
-                    await call.CompleteRequestsAsync();
+                    // A stream can be refused before its first request. The read reports why.
+                    await call.WriteAsync(request).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+                    await call.CompleteRequestsAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
                     return Encoding.UTF8.GetString((await call.TryReadAsync()).Value ?? []);
                 }
                 catch (GrpcCallException failure)
@@ -131,8 +134,25 @@ public sealed partial class RouteAccessSpec(GuardedMember member) : IClassFixtur
         var before = await IndexAsync();
         Assert.Equal(400, (await member.SendAsync("POST", "/v3/kv/put", null, $$"""{"key":{{Secret}}}""")).Status);
         Assert.Equal(400, (await member.SendAsync("POST", "/v3/auth/user/add", null, """{"name":"eve"}""")).Status);
+        Assert.Equal(200, (await member.SendAsync("POST", "/v3/auth/status", null, "{}")).Status);
         Assert.Equal(before, await IndexAsync());
     }
+
+    [Fact]
+    public void Flood_of_unknown_fields_is_not_kept_but_a_few_are()
+    {
+        byte[] group = [0x7b, 0x08, 0x00, 0x7c];
+        var known = new Etcdserverpb.AuthenticateRequest { Name = new string('n', 10_000) }.ToByteArray();
+        int SizeWith(int groups) => GrpcCall.Parse(
+            Etcdserverpb.AuthenticateRequest.Parser, new([.. known, .. Enumerable.Repeat(group, groups).SelectMany(static bytes => bytes)])).CalculateSize();
+
+        Assert.Equal(known.Length + 8, SizeWith(2));
+        Assert.Equal(known.Length, SizeWith(100_000));
+    }
+
+    [Fact]
+    public async Task Anonymous_stream_takes_no_slot_of_the_dashboard()
+        => Assert.Equal(401, (await member.SendAsync("POST", "/dashboard/v3/watch", null, """{"create_request":{}}""")).Status);
 
     [Theory]
     [InlineData("root:root", 200)]

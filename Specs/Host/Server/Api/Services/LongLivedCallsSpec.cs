@@ -93,6 +93,7 @@ public sealed class LongLivedCallsSpec(GuardedFixture fixture) : IClassFixture<G
         await RefusedAsync(observer.ReadAsync());
         await RefusedAsync(locking);
         await RefusedAsync(campaigning);
+        await QueuedAsync("own/lost", 1);
     }
 
     [Fact]
