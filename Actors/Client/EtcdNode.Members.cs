@@ -30,6 +30,7 @@ public sealed partial class EtcdNode
     /// <summary>Makes a change for a remote client, who must be root according to the current users.</summary>
     internal async ValueTask<MembersResult> ReconfigureAsync(MemberChange change, Credentials credentials)
     {
+        RefuseWithoutSourceUsers();
         if (Settings.StrictReconfigurationCheck)
         {
             var check = new Pending<EtcdError>();

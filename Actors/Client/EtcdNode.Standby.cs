@@ -22,6 +22,9 @@ public sealed partial class EtcdNode
         set => _expectsStandby = value;
     }
 
+    /// <summary>Whether this member has credentials for the source, which may therefore have auth enabled. Set before clients connect.</summary>
+    internal bool ExpectsSourceUsers { get; set; }
+
     /// <summary>The phase that decides what this member serves; null for an ordinary cluster.</summary>
     internal StandbyPhase? ServingPhase
     {
@@ -52,6 +55,10 @@ public sealed partial class EtcdNode
     /// <summary>Call it before reading the auth state: a complete copy is published after the users that protect it.</summary>
     /// <exception cref="EtcdException">The first copy is incomplete, so every key and lease would appear to be missing.</exception>
     internal void RefuseWhileLoading() => Refuse(ServingPhase == StandbyPhase.Loading ? EtcdError.StandbyLoading : EtcdError.None);
+
+    // The users are copied first. Until then any client would count as root, and a member that it added would receive the whole copy.
+    private void RefuseWithoutSourceUsers()
+        => Refuse(ExpectsSourceUsers && ServingPhase == StandbyPhase.Loading && !Auth.IsEnabled ? EtcdError.StandbyLoading : EtcdError.None);
 
     // A client may have been told of the promotion by a member that applies faster.
     private async ValueTask RequirePromotedAsync()

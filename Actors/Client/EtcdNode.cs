@@ -67,11 +67,13 @@ public sealed partial class EtcdNode
     public ValueTask<OpResult> AlarmAsync(AlarmRequest request) => SubmitAsync(request);
 
     /// <summary>Publishes this member's name, client URLs and version through the log.</summary>
-    public ValueTask<OpResult> PublishAsync(string name, ImmutableArray<string> clientUrls)
-        => SubmitAsync(new MemberAttributesRequest(Settings.Raft.Id, name, clientUrls)
-        {
-            ServerVersion = Settings.ServerVersion,
-        });
+    public async ValueTask<OpResult> PublishAsync(string name, ImmutableArray<string> clientUrls)
+    {
+        var request = new MemberAttributesRequest(Settings.Raft.Id, name, clientUrls) { ServerVersion = Settings.ServerVersion };
+        var result = await SubmitAsync(request).ConfigureAwait(false);
+        Serving.Published();
+        return result;
+    }
 
     /// <summary>Starts a downgrade to the target version; null cancels the current one.</summary>
     public ValueTask<OpResult> DowngradeAsync(Version? target) => SubmitAsync(new DowngradeRequest(target));

@@ -27,8 +27,8 @@ namespace ActorEtcd.Nodes;
 /// InstallCheckpoint   starts a CheckpointInstallActor
 /// MembersChanged      forwarded; the node stops if this member was removed
 /// MemberRemoved       a peer reports this member's removal; the node stops
-/// InitialHashCheck    the node serves, or stops if its data differs
-/// LogRecoveryCompleted         log recovery is complete, so the node may serve
+/// InitialHashCheck    the node is reported as started, or stops if its data differs
+/// LogRecoveryCompleted  reported to the host
 /// HistoryConflict     a peer knows this member with unrelated data; the node stops
 /// CheckpointNow       forwarded to the apply actor
 /// StopNode            stops the log after pending writes, then the other actors
@@ -73,8 +73,6 @@ internal sealed class EtcdActor : UntypedActor
     private OpenState? _opening;
     private LogRecovered? _recovered;
     private RunningNode? _node;
-    private bool _awaitsLog;
-    private bool _awaitsCheck;
     private bool _hasFailed;
     private bool _isRemoved;
     private bool _isStopping;
@@ -112,6 +110,8 @@ internal sealed class EtcdActor : UntypedActor
 
     // An application's guardian would restart this actor forever. The failure has already been reported.
     protected override void PostRestart(Exception reason) => Context.Stop(Self);
+
+    protected override void PostStop() => _status.Serving.Close();
 
     private void StartLog()
     {
@@ -167,12 +167,6 @@ internal sealed class EtcdActor : UntypedActor
                 break;
             case LogRecoveryCompleted:
                 _settings.OnLogRegained();
-                if (_awaitsLog)
-                {
-                    _awaitsLog = false;
-                    ServeWhenReady();
-                }
-
                 break;
             case HistoryConflict conflict:
                 Fail(conflict.Reason, cause: null);
@@ -181,8 +175,7 @@ internal sealed class EtcdActor : UntypedActor
                 Fail($"{_settings.Raft.Id} found data inconsistency with peers", cause: null);
                 break;
             case InitialHashCheck:
-                _awaitsCheck = false;
-                ServeWhenReady();
+                _starter.Started(_node!);
                 break;
             case CheckpointNow:
                 _apply.Tell(message);
@@ -266,6 +259,7 @@ internal sealed class EtcdActor : UntypedActor
             ApplyActor.Props(applier, opened.Manifest, listeners, views, replicated, _settings.Apply).WithDispatcher(Dispatcher),
             "apply");
         var segments = Context.ActorOf(SegmentsActor.Props(_settings.Segments, _settings.SegmentTransfer, views), "segments");
+        _status.Serving.IsNameApplied = () => replicated.Members.Find(_settings.Raft.Id) is { Name.Length: > 0 };
         _raft = Context.ActorOf(
             RaftActor.Props(
                 _settings.Raft,
@@ -306,9 +300,10 @@ internal sealed class EtcdActor : UntypedActor
             V2Watch = v2Watch,
         };
         _node = new RunningNode(_settings, views, replicated, _status, _counters, actors);
-        _awaitsLog = _settings.Raft.LostLogGroup is not null;
-        _awaitsCheck = _settings.HashCheck.CheckAtStart;
-        ServeWhenReady();
+        if (!_settings.HashCheck.CheckAtStart)
+        {
+            _starter.Started(_node);
+        }
     }
 
     // The bootstrap entries are queued before Raft starts, so they precede its writes in the log.
@@ -349,15 +344,6 @@ internal sealed class EtcdActor : UntypedActor
             ScrubActor.Props(_settings.Segments, _settings.ScrubBytesPerSecond, _settings.HashCheckCounters)
                 .WithDispatcher(CheckpointActor.Dispatcher),
             "scrub");
-    }
-
-    private void ServeWhenReady()
-    {
-        if (!_awaitsLog && !_awaitsCheck)
-        {
-            // Callers use the node immediately, so it is reported only once its data is complete and verified.
-            _starter.Started(_node!);
-        }
     }
 
     private void Follow(MembersChanged changed)

@@ -3,7 +3,7 @@ namespace ActorEtcd.Nodes;
 /// <summary>Receives the outcome of a node's start. Called on the root actor's thread; must not block.</summary>
 internal interface INodeStarter
 {
-    /// <summary>The node is ready to serve. Called once.</summary>
+    /// <summary>The node's actors run; it may not serve yet. Called once.</summary>
     void Started(RunningNode node);
 
     /// <summary>The node has failed.</summary>

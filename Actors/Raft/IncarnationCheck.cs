@@ -13,9 +13,6 @@ namespace ActorEtcd.Raft;
 /// </summary>
 internal static class IncarnationCheck
 {
-    /// <summary>The term of the entries that create a cluster. No leader writes in it.</summary>
-    private const long BootstrapTerm = 1;
-
     /// <summary>The message as it is sent.</summary>
     public static PeerMessage Stamp(RaftState s, PeerMessage message) => s.Incarnations is { } known
         ? message with
@@ -111,9 +108,8 @@ internal static class IncarnationCheck
     private static void OnContradicted(RaftState s, IncarnationState known, MemberId witness, Incarnation seen, List<RaftEffect> fx)
     {
         var isSameDirectory = seen.DirectoryId == known.Table.Own.DirectoryId;
-        var isEmpty = s.Log.BaseIndex == 0 && s.Log.LastTerm <= BootstrapTerm;
         var isForked = s.Configuration.IsSoleVoter(s.Id);
-        if (!isForked && (isSameDirectory || isEmpty))
+        if (!isForked && (isSameDirectory || s.Log.IsEmpty))
         {
             var cause = isSameDirectory ? "is an older copy" : "was emptied";
             LogRecovery.Begin(s, $"the data directory {cause}: member {witness} has seen this member run with newer data", fx);

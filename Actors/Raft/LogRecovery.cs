@@ -117,11 +117,10 @@ internal static class LogRecovery
 
         if (recovery.FinalWrite is null && HasCaughtUp(s, recovery))
         {
-            if (s.Vote.IsNone)
-            {
-                Terms.SetVote(s, s.Leader, fx);
-            }
-
+            // After a restart the member serves what it knows to be committed. The write of the vote makes this one durable too.
+            s.WrittenCommit = Math.Max(s.WrittenCommit, recovery.Target.Index);
+            fx.Add(new RaftEffect.WriteCommit(recovery.Target.Index));
+            Terms.SetVote(s, s.Vote.IsNone ? s.Leader : s.Vote, fx);
             recovery.FinalWrite = s.Persist.Requested;
         }
 

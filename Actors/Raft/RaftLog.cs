@@ -12,6 +12,9 @@ namespace ActorEtcd.Raft;
 /// </summary>
 internal sealed class RaftLog
 {
+    /// <summary>The term of the entries that create a cluster. No leader writes in it.</summary>
+    private const long BootstrapTerm = 1;
+
     private LogEntry[] _entries = new LogEntry[64];
     private int _head;
     private int _count;
@@ -34,6 +37,9 @@ internal sealed class RaftLog
     public long LastIndex => BaseIndex + _count;
 
     public long LastTerm => _count == 0 ? BaseTerm : _entries[_head + _count - 1].Term;
+
+    /// <summary>It has neither a checkpoint nor an entry of a leader.</summary>
+    public bool IsEmpty => BaseIndex == 0 && LastTerm <= BootstrapTerm;
 
     /// <summary>Everything up to here is durable on a quorum. Invariant: grows only.</summary>
     public long CommitIndex { get; private set; }

@@ -23,6 +23,8 @@ internal sealed class RaftState
         Invariant.Check(Term >= Log.LastTerm, $"the log ends in term {Log.LastTerm}, beyond the recovered term {Term}");
         Log.CommitTo(Math.Min(Math.Max(recovered.CommitIndex, recovered.BaseIndex), Log.LastIndex));
         WrittenCommit = Log.CommitIndex;
+        InitialLastIndex = Log.LastIndex;
+        StartedEmpty = Log.IsEmpty;
         _random = new Random(settings.RandomSeed);
         RunId = _random.NextInt64(1, long.MaxValue / 4);
         NextContext = RunId;
@@ -53,6 +55,12 @@ internal sealed class RaftState
     public MemberId Leader { get; internal set; }
 
     public RaftLog Log { get; }
+
+    /// <summary>Where the log ended when this run began.</summary>
+    public long InitialLastIndex { get; }
+
+    /// <summary>Whether <see cref="RaftLog.IsEmpty"/> held when this run began.</summary>
+    public bool StartedEmpty { get; }
 
     public PersistPipeline Persist { get; } = new();
 

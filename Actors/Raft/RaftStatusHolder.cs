@@ -23,6 +23,8 @@ internal sealed class RaftStatusHolder
         internal set => _expectsLeader = value;
     }
 
+    public ServingTracker Serving { get; } = new();
+
     /// <summary>How often this member as the leader sent its heartbeats late, since the start.</summary>
     public long LateHeartbeats => Volatile.Read(ref _lateHeartbeats);
 

@@ -222,7 +222,7 @@ internal sealed class ClientSurface : IClientSurface
         new AuthService(node, headers, bcrypt).Register(table);
         new UsageService(node, headers, sizes, meter).Register(table);
         new StandbyService(node, headers, standby).Register(table);
-        HealthService.Register(table);
+        new HealthService(node.Serving).Register(table);
         ReflectionService.Register(table);
         if (version >= RangeStreamSince)
         {

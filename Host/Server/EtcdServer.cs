@@ -138,13 +138,13 @@ public sealed class EtcdServer : IAsyncDisposable
         _ = FailWithSystemAsync(host);
         _member.Run(system, host);
 
-        // A recovering member can wait long for its peers, and must obey a signal meanwhile.
-        if (await Task.WhenAny(host.Serving, _exit.Code) != host.Serving)
+        // A large store takes long to load, and the member must obey a signal meanwhile.
+        if (await Task.WhenAny(host.Listening, _exit.Code) != host.Listening)
         {
             throw new OperationCanceledException("shutdown was requested before this member was ready to serve");
         }
 
-        await host.Serving;
+        await host.Listening;
         akkaLog.EndStart();
     }
 

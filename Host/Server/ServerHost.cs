@@ -16,10 +16,10 @@ internal sealed class ServerHost(ActorSystem system, ServerOptions options, LogW
 {
     private const string Caller = "server";
 
-    private readonly TaskCompletionSource _serving = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _listening = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Completes when the listeners first open, or fails with the reason why they never will.</summary>
-    public Task Serving => _serving.Task;
+    public Task Listening => _listening.Task;
 
     public IFatalHandler? FatalHandler { get; } = ownsProcess ? new LoggingFatalHandler(log) : null;
 
@@ -34,12 +34,15 @@ internal sealed class ServerHost(ActorSystem system, ServerOptions options, LogW
     {
     }
 
-    public void OnServing(EtcdNode node)
+    public void OnListening()
     {
-        Etcd.HostedIn(system).Serve(node);
+        // From now on the hosting application's requests wait for this node.
+        Etcd.HostedIn(system).Expect();
         StartLog.Serving(options, log);
-        _serving.TrySetResult();
+        _listening.TrySetResult();
     }
+
+    public void OnServing(EtcdNode node) => Etcd.HostedIn(system).Serve(node);
 
     // Scripts wait for these lines.
     public void OnReady()
@@ -59,7 +62,7 @@ internal sealed class ServerHost(ActorSystem system, ServerOptions options, LogW
             // As with etcd: a service manager would gain nothing by restarting it.
             exit.TrySet(0);
         }
-        else if (!_serving.TrySetException(failure))
+        else if (!_listening.TrySetException(failure))
         {
             log.Write(LogSeverity.Fatal, Caller, failure.Message);
             exit.TrySet(1);

@@ -37,6 +37,8 @@ public sealed class ClusterSimulationSpec(ITestOutputHelper output)
         [SimBug.AuthRevisionIgnored] = 7,
         [SimBug.V2ClockOfMember] = 5,
         [SimBug.RetriedEarly] = 5,
+        [SimBug.ServedAfterTimer] = 9,
+        [SimBug.ServedDuringRecovery] = 7,
     };
 
     [Fact]

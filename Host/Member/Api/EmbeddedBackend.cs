@@ -5,6 +5,7 @@ using ActorEtcd.Host.Runtime;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
 using ActorEtcd.Persistence.Embedding;
+using ActorEtcd.Raft;
 using ActorEtcd.Watch;
 using Akka.Actor;
 
@@ -123,6 +124,11 @@ internal sealed class EmbeddedBackend : IEtcdBackend
         while (true)
         {
             node = await NodeAfterAsync(node, cancellationToken).ConfigureAwait(false);
+            if (!await ServesAsync(node, cancellationToken).ConfigureAwait(false))
+            {
+                continue;
+            }
+
             from = from == 0 ? Volatile.Read(ref _firstRevision) + 1 : from;
             using var updates = await WatchQueue.OpenAsync(node, new CreateWatch(range) { StartRevision = from, PrevKv = withPrevious }).ConfigureAwait(false);
             while (updates is not null && await updates.NextAsync(cancellationToken).ConfigureAwait(false) is { } update)
@@ -181,6 +187,20 @@ internal sealed class EmbeddedBackend : IEtcdBackend
 
     private static TaskCompletionSource<EtcdNode> NewNode() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    /// <returns>False if the node stopped first.</returns>
+    private static async Task<bool> ServesAsync(EtcdNode node, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await node.Serving.WaitAsync(static state => state == ServingState.Serving, cancellationToken).ConfigureAwait(false);
+            return true;
+        }
+        catch (EtcdException)
+        {
+            return false;
+        }
+    }
+
     /// <summary>Fails all further requests with the reason, and publishes it on the event stream.</summary>
     private void Fail(NodeFailedException failure)
     {
@@ -230,6 +250,14 @@ internal sealed class EmbeddedBackend : IEtcdBackend
     // A terminated actor system never responds, not even with an error.
     private ValueTask<EtcdNode> NodeAsync(CancellationToken cancellationToken)
         => _terminated.IsCancellationRequested ? throw new EtcdException(EtcdError.Stopped)
-            : Node is { IsCompletedSuccessfully: true } running ? new(running.Result)
-            : new(Node.WaitAsync(cancellationToken));
+            : Node is { IsCompletedSuccessfully: true, Result.IsServing: true } running ? new(running.Result)
+            : ServingNodeAsync(cancellationToken);
+
+    // A node that has served stops doing so while it recovers its log.
+    private async ValueTask<EtcdNode> ServingNodeAsync(CancellationToken cancellationToken)
+    {
+        var node = await Node.WaitAsync(cancellationToken).ConfigureAwait(false);
+        await node.WaitUntilServingAsync(cancellationToken).ConfigureAwait(false);
+        return node;
+    }
 }

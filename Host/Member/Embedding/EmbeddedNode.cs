@@ -62,6 +62,10 @@ internal sealed class EmbeddedNode(ActorSystem system, Action starting, Action<E
 
     public void OnStarting() => starting();
 
+    public void OnListening()
+    {
+    }
+
     public void OnServing(EtcdNode node) => serving(node);
 
     public void OnReady()

@@ -15,6 +15,9 @@ internal interface IMemberHost
     /// <summary>The node is about to start or restart. <see cref="OnServing"/> or <see cref="OnFailed"/> follows.</summary>
     void OnStarting();
 
+    /// <summary>The listeners are open. Probes respond, and client requests wait until the node serves.</summary>
+    void OnListening();
+
     /// <summary>The node accepts requests.</summary>
     void OnServing(EtcdNode node);
 

@@ -48,6 +48,9 @@ internal sealed partial class MemberRun
     {
         await _stopping.CancelAsync().ConfigureAwait(false);
         await _running.ConfigureAwait(false);
+
+        // Requests that wait for the member to serve would hold up the drain.
+        _node?.Serving.Close();
     }
 
     private async Task StopOnceAsync(bool isGraceful)

@@ -8,6 +8,7 @@ using ActorEtcd.Log;
 using ActorEtcd.Members;
 using ActorEtcd.Nodes;
 using ActorEtcd.Persistence.Journal;
+using ActorEtcd.Raft;
 using Akka.Actor;
 using Akka.Event;
 
@@ -41,7 +42,7 @@ internal sealed partial class MemberRun(MemberRuntime member, ActorSystem system
     /// <summary>Whether corruption found at the start leads to recovery. False for a run that is itself a recovery, to avoid a loop.</summary>
     public required bool MayRecover { get; init; }
 
-    /// <summary>Null until the actors have loaded or recovered the data.</summary>
+    /// <summary>Null until the actors have loaded the last checkpoint. The node may not serve yet.</summary>
     public EtcdNode? Node => _node;
 
     /// <summary>Starts the node in the background, once the data directory has been prepared.</summary>
@@ -124,27 +125,15 @@ internal sealed partial class MemberRun(MemberRuntime member, ActorSystem system
 
     private async Task ServeAsync(EtcdNode node)
     {
-        // A member that has just joined would report existing keys as missing. One that has served before listens even without a leader.
-        if (member.Start.HasJoined && !IsPublishedIn(member.Start.Known))
-        {
-            member.Log(LogLevel.InfoLevel, "clients wait until this member has received the cluster's data");
-            await CatchUpAsync(node).ConfigureAwait(false);
-        }
-
-        // Clients should find this member's name in the list, but must also be able to learn that there is no leader.
         var published = PublishAsync(node);
-        if (!IsPublishedIn(node.Members))
-        {
-            await Task.WhenAny(published, Task.Delay(2 * member.Settings.ElectionTimeout, _stopping.Token)).ConfigureAwait(false);
-        }
-
-        _stopping.Token.ThrowIfCancellationRequested();
         await (surface?.ListenAsync(node, SurveyOf(node), _backup, _standby) ?? Task.CompletedTask).ConfigureAwait(false);
+        member.Notify(this, static host => host.OnListening());
+        await node.Serving.WaitAsync(static state => state == ServingState.Serving, _stopping.Token).ConfigureAwait(false);
         Volatile.Write(ref _servingSince, _time.GetTimestamp());
         if (member.Settings.IsEmbedded)
         {
             // An application has no other endpoint to try, so its first requests wait for a quorum instead of timing out.
-            await CatchUpAsync(node).ConfigureAwait(false);
+            await AwaitQuorumAsync(node).ConfigureAwait(false);
         }
 
         member.Notify(this, host => host.OnServing(node));
@@ -164,10 +153,7 @@ internal sealed partial class MemberRun(MemberRuntime member, ActorSystem system
         }
     }
 
-    private bool IsPublishedIn(MemberTable members)
-        => members.Find(member.Start.Self) is { Name.Length: > 0 } self && self.ClientUrls.IsEmpty == member.Settings.AdvertiseClientUrls.IsEmpty;
-
-    private async Task CatchUpAsync(EtcdNode node)
+    private async Task AwaitQuorumAsync(EtcdNode node)
     {
         while (true)
         {
@@ -186,6 +172,12 @@ internal sealed partial class MemberRun(MemberRuntime member, ActorSystem system
     // etcd: EtcdServer.publish.
     private async Task PublishAsync(EtcdNode node)
     {
+        await node.Serving.WaitAsync(static state => state is ServingState.CatchingUp or ServingState.Serving, _stopping.Token).ConfigureAwait(false);
+        if (!node.IsServing && member.Start.Known.Members.Count > 1)
+        {
+            member.Log(LogLevel.InfoLevel, "clients wait until this member has received the cluster's data");
+        }
+
         var (name, urls) = (member.Settings.Startup.Name, member.Settings.AdvertiseClientUrls);
         while (true)
         {

@@ -58,8 +58,8 @@ internal sealed class MemberRuntime : IFatalHandler, IAsyncDisposable
     /// <summary>Null while the node is starting or stopped.</summary>
     public EtcdNode? Node => _run is { IsStopping: false } run ? run.Node : null;
 
-    /// <summary>The latest known member list, also while the node is not running.</summary>
-    public MemberTable Members => _run?.Node?.Members ?? Start.Known;
+    /// <summary>The latest known member list, also while the node is not running or is still applying older lists.</summary>
+    public MemberTable Members => _run?.Node is { Serving.HasServed: true } node ? node.Members : Start.Known;
 
     public bool HasRestarted => _run is { Number: > 1 };
 

@@ -58,6 +58,7 @@ internal sealed class MemberStandby(StandbySettings? settings, ActorSystem syste
         if (settings is not null)
         {
             node.ExpectsStandby = true;
+            node.ExpectsSourceUsers = settings.User is not null || settings.HasCertificate;
             var follower = Follower = new StandbyFollower(node, settings, _lag, TimeProvider.System, log);
             _running = Task.Run(() => follower.RunAsync(_stopping.Token));
         }

@@ -59,7 +59,11 @@ public abstract class NodeSpecBase : LongTimeoutTestKit
 
         // A stopped node's actor name becomes free shortly after Terminated is delivered.
         AwaitAssert(() => Root = EtcdNode.Start(Sys, Settings, started), Patience);
-        return await started.Completion.AsTask().WaitAsync(Patience);
+        var node = await started.Completion.AsTask().WaitAsync(Patience);
+
+        // A real publication would take a log index and change the member list.
+        node.Serving.Published();
+        return node;
     }
 
     /// <summary>Stops the node. The next node recovers its durable state.</summary>

@@ -128,28 +128,21 @@ public sealed class EtcdActorSpec : NodeSpecBase
     }
 
     [Fact]
-    public async Task Node_that_has_lost_its_log_is_returned_by_the_extension_only_after_log_recovery()
+    public async Task Node_that_has_lost_its_log_holds_requests_of_the_application_until_it_stops()
     {
         var others = RaftConfiguration.OfVoters(Self, new MemberId(0xdef));
-        Settings = Settings with { Raft = Settings.Raft with { LostLogGroup = others } };
-        var starting = StartAsync();
+        Settings = Settings with
+        {
+            Raft = Settings.Raft with { LostLogGroup = others },
+            Requests = Settings.Requests with { RequestTimeout = Patience },
+        };
+        var node = await StartAsync();
+        await node.Serving.WaitAsync(static state => state == ServingState.Recovering, CancellationToken.None).WaitAsync(Patience);
 
-        // Raft is there when the root has wired all its actors, and the root responds after that turn.
-        AwaitAssert(() => ActorNamed("/user/etcd/raft"), Patience);
-        ActorNamed("/user/etcd");
-        var handedOut = Etcd.Get(Sys).Node;
-        Assert.False(handedOut.IsCompleted);
-        Assert.False(starting.IsCompleted);
+        var read = Etcd.HostedIn(Sys).ExecuteAsync(All with { Serializable = true }, CancellationToken.None).AsTask();
+        Stop();
 
-        Root.Tell(new LogRecoveryCompleted(Index: 0));
-
-        Assert.Same(await starting, await handedOut.WaitAsync(Patience));
-    }
-
-    private void ActorNamed(string path)
-    {
-        Sys.ActorSelection(path).Tell(new Identify(path), TestActor);
-        Assert.NotNull(ExpectMsg<ActorIdentity>(Patience, path).Subject);
+        Assert.Equal(EtcdError.Stopped, (await Assert.ThrowsAsync<EtcdException>(() => read)).Error);
     }
 
     private void TakeCheckpoint(EtcdNode node)

@@ -52,4 +52,16 @@ internal enum SimBug
 
     /// <summary>A pending proposal is retried as soon as its term ends, although it may still commit.</summary>
     RetriedEarly,
+
+    /// <summary>A restarted member serves while it still applies its log.</summary>
+    ServedDuringReplay,
+
+    /// <summary>A sole voter serves at its stored commit index, although it has acknowledged later entries.</summary>
+    ServedBeforeOwnTail,
+
+    /// <summary>A member with an empty directory serves after two election timeouts, even without a leader.</summary>
+    ServedAfterTimer,
+
+    /// <summary>A member serves during log recovery.</summary>
+    ServedDuringRecovery,
 }

@@ -44,7 +44,7 @@ internal sealed class SimLoad(SimWorld world)
     /// <summary>A member that takes calls now; null when there is none.</summary>
     public SimMember? AnyMember()
     {
-        SimMember[] up = [.. world.Members.Where(static member => member.Node is not null)];
+        SimMember[] up = [.. world.Members.Where(static member => member.IsServing)];
         return up.Length == 0 ? null : up[world.Random.Next(up.Length)];
     }
 

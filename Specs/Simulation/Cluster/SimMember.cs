@@ -95,8 +95,14 @@ internal sealed class SimMember
 
     public bool WasStarted => RunNumber > 0;
 
-    /// <summary>The member as its clients see it; null until it has recovered.</summary>
+    public TimeSpan StartedAt { get; private set; }
+
+    /// <summary>Null until its actors run.</summary>
     public EtcdNode? Node { get; private set; }
+
+    /// <summary>Whether it takes client requests, by the product's rule.</summary>
+    public bool IsServing => Node is { } node
+        && (World.Settings.Bug == SimBug.None ? node.IsServing : SimPlant.Serving(this, node.Serving.Facts).State == ServingState.Serving);
 
     /// <summary>It may lack data that it acknowledged.</summary>
     public bool HasLostLog => _isRecovering || World.Operator.Victim == this;
@@ -149,11 +155,14 @@ internal sealed class SimMember
         {
             World.Invariants.Lost(this);
         }
+
+        World.Serving.Emptied(this);
     }
 
     public void Start()
     {
         RunNumber++;
+        StartedAt = World.Now;
         CrashPoint = SimCrashPoint.None;
         CrashAtStep = long.MaxValue;
         GoOn();
@@ -279,6 +288,7 @@ internal sealed class SimMember
         else if (IsUp && Raft is { } state)
         {
             World.Invariants.Stepped(this, state);
+            World.Serving.Stepped(this, state);
         }
     }
 
@@ -300,7 +310,7 @@ internal sealed class SimMember
             {
                 Node = node;
                 Disk.Accept();
-                await node.PublishAsync(Name, []);
+                _ = PublishAsync(node, life);
             }
         }
         catch (NodeFailedException failed) when (failed.IsCorruption && (Disk.IsRotten || Disk.IsSuspect))
@@ -313,9 +323,17 @@ internal sealed class SimMember
         {
             Failed(failed.Message);
         }
+    }
+
+    private async Task PublishAsync(EtcdNode node, int life)
+    {
+        try
+        {
+            await node.PublishAsync(Name, []);
+        }
         catch (EtcdException)
         {
-            // Unlike the product it does not publish its name again, so that peers sometimes do not know that it ran.
+            After(life, Heartbeat, () => _ = PublishAsync(node, life));
         }
     }
 

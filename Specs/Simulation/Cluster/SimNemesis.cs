@@ -400,7 +400,7 @@ internal sealed class SimNemesis(SimWorld world)
         return world.Now >= world.StalledUntil
             && group.Count(static member => member.Raft?.Role == RaftRole.Leader) == 1
             && group.Single(static member => member.Raft?.Role == RaftRole.Leader) is var leader
-            && group.All(member => member.Node is not null && Follows(member.Raft!, leader.Raft!));
+            && group.All(member => member.IsServing && Follows(member.Raft!, leader.Raft!));
     }
 
     /// <summary>
@@ -430,8 +430,8 @@ internal sealed class SimNemesis(SimWorld world)
             while (!isAnswered && !world.IsOver && Group().Contains(member))
             {
                 Expect(world.Now < deadline, $"no write and read through member {member.Number + 1} is answered in a healed cluster");
-                world.RunUntil(deadline, () => member.Node is not null || !Group().Contains(member));
-                Task<bool> probe = member.Node is null ? Task.FromResult(false) : ProbeAsync(member);
+                world.RunUntil(deadline, () => member.IsServing || !Group().Contains(member));
+                Task<bool> probe = member.IsServing ? ProbeAsync(member) : Task.FromResult(false);
                 world.RunUntil(world.Now + QuietTime, () => probe.IsCompleted);
                 isAnswered = probe is { IsCompleted: true, Result: true };
             }

@@ -74,6 +74,7 @@ internal sealed class SimOperator(SimWorld world)
         if (mistake is SimFault.RolledBack or SimFault.FilesRolledBack)
         {
             world.Invariants.Lost(member);
+            world.Serving.RolledBack(member);
         }
 
         if (needsAllPeers)

@@ -30,6 +30,18 @@ internal static class SimPlant
             _ => null,
         };
 
+    /// <summary>The facts by which the member decides to serve.</summary>
+    public static ServingFacts Serving(SimMember member, ServingFacts facts) => member.World.Settings.Bug switch
+    {
+        SimBug.ServedDuringReplay when !facts.IsReplayed && member.Known.Find(member.Id) is { Name.Length: > 0 } =>
+            facts with { IsReplayed = true, WasPublished = true },
+        SimBug.ServedBeforeOwnTail when !facts.IsReplayed && member.Raft is { } s && s.Log.AppliedIndex >= s.Log.CommitIndex =>
+            facts with { IsReplayed = true, WasPublished = member.Node!.Serving.IsNameApplied() },
+        SimBug.ServedAfterTimer when member.World.Now - member.StartedAt > 2 * SimMember.ElectionTimeout => facts with { IsPublished = true },
+        SimBug.ServedDuringRecovery => facts with { HasLostData = false },
+        _ => facts,
+    };
+
     /// <summary>Called after each turn of the member with the role and term before it.</summary>
     public static void AfterStep(SimMember member, RaftState s, RaftRole before, long termBefore)
     {

@@ -68,7 +68,7 @@ internal sealed record SimSettings
     public bool HasUsers { get; init; }
 
     /// <summary>Whether the <see cref="SimOperator"/> takes part. The Raft simulator combines such mistakes with membership changes.</summary>
-    public bool HasOperator => Spares == 0 && Bug == SimBug.None && Seed % 3 != 0;
+    public bool HasOperator => Spares == 0 && Bug is SimBug.None or SimBug.ServedAfterTimer or SimBug.ServedDuringRecovery && Seed % 3 != 0;
 
     public SimBug Bug { get; init; }
 

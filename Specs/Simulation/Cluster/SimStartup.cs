@@ -95,7 +95,7 @@ internal sealed class SimStartup(SimWorld world, SimMember member)
         .Select(peer => new PeerMemberList(world.Initial.ClusterId, [.. peer.Known.Members.Values], "3.7.0")
         {
             Url = peer.PeerUrl,
-            HasLeader = peer.Node is { Status.HasLeader: true },
+            HasLeader = peer is { Node.Status.HasLeader: true, Raft.Recovery: null },
         });
 
     private StartupSettings Settings() => new()

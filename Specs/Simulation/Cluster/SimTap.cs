@@ -54,6 +54,7 @@ internal sealed class SimTap
         {
             case LogRecovered m when _actor == EtcdActor.Name:
                 _world.Invariants.Recovered(_member, m);
+                _world.Serving.Started(_member);
                 break;
             case PersistEntries m when _actor == "log":
                 _world.Invariants.Appended(_member, m);

@@ -39,6 +39,7 @@ internal sealed class SimWorld
         BootstrapEntries = InitialLog.EntriesOf(Initial.Members.Values);
         History = new SimHistory(this);
         Invariants = new SimInvariants(this);
+        Serving = new SimServing(this);
         Leases = new SimLeases(this);
         V2 = new SimV2(this);
         Admission = new SimAdmission(this);
@@ -62,6 +63,8 @@ internal sealed class SimWorld
     public SimHistory History { get; }
 
     public SimInvariants Invariants { get; }
+
+    public SimServing Serving { get; }
 
     public SimLeases Leases { get; }
 

@@ -7,11 +7,16 @@ namespace ActorEtcd.Host.Access;
 internal sealed class MemberGate(EtcdNode node)
 {
     /// <summary>Whether a call of the route needs no wait. This is on the hot path.</summary>
-    public bool IsOpen(Route route) => !route.NeedsCurrentUsers;
+    public bool IsOpen(Route route) => !route.NeedsCurrentUsers && (node.IsServing || route.RespondsEarly);
 
     /// <exception cref="EtcdException">The member did not get there in time.</exception>
     public async ValueTask EnterAsync(Route route, bool isRead, IRemoteCaller caller)
     {
+        if (!route.RespondsEarly)
+        {
+            await node.WaitUntilServingAsync(caller.CancellationToken);
+        }
+
         if (route.NeedsCurrentUsers && !isRead)
         {
             await node.LinearizeAsync(isReserved: true).AsTask().WaitAsync(caller.CancellationToken);

@@ -1,35 +1,50 @@
 using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.Protos.Health;
 using ActorEtcd.Host.Routes;
+using ActorEtcd.Raft;
 
 namespace ActorEtcd.Host.Services;
 
-/// <summary>The gRPC health service. As in etcd it has only the empty service name, which is always SERVING.</summary>
-internal static class HealthService
+/// <summary>The gRPC health service. As in etcd it has only the empty service name, which is SERVING while the member takes requests.</summary>
+internal sealed class HealthService(ServingTracker member)
 {
     private static readonly HealthCheckResponse Serving =
         new() { Status = HealthCheckResponse.Types.ServingStatus.Serving };
 
+    private static readonly HealthCheckResponse NotServing =
+        new() { Status = HealthCheckResponse.Types.ServingStatus.NotServing };
+
     private static readonly HealthCheckResponse Unknown =
         new() { Status = HealthCheckResponse.Types.ServingStatus.ServiceUnknown };
 
-    public static void Register(GrpcMethodTable table) => table
+    public void Register(GrpcMethodTable table) => table
         .Unary(Rpcs.HealthCheck, HealthCheckRequest.Parser, Check)
         .Unary(Rpcs.HealthList, HealthListRequest.Parser, List)
         .ServerStream(Rpcs.HealthWatch, HealthCheckRequest.Parser, WatchAsync);
 
-    private static ValueTask<HealthCheckResponse> Check(HealthCheckRequest request, GrpcCall call)
+    private static HealthCheckResponse ResponseFor(ServingState state) => state == ServingState.Serving ? Serving : NotServing;
+
+    private ValueTask<HealthCheckResponse> Check(HealthCheckRequest request, GrpcCall call)
         => request.Service.Length == 0
-            ? new ValueTask<HealthCheckResponse>(Serving)
+            ? new ValueTask<HealthCheckResponse>(ResponseFor(member.State))
             : throw new GrpcStatusException(StatusCode.NotFound, "unknown service");
 
-    private static ValueTask<HealthListResponse> List(HealthListRequest request, GrpcCall call)
-        => new(new HealthListResponse { Statuses = { [string.Empty] = Serving } });
+    private ValueTask<HealthListResponse> List(HealthListRequest request, GrpcCall call)
+        => new(new HealthListResponse { Statuses = { [string.Empty] = ResponseFor(member.State) } });
 
-    // The status never changes, so it is sent once and the stream stays open.
-    private static async ValueTask WatchAsync(HealthCheckRequest request, GrpcCall call)
+    private async ValueTask WatchAsync(HealthCheckRequest request, GrpcCall call)
     {
-        await call.RespondAndFlushAsync(request.Service.Length == 0 ? Serving : Unknown);
-        await Task.Delay(Timeout.Infinite, call.CancellationToken);
+        if (request.Service.Length > 0)
+        {
+            await call.RespondAndFlushAsync(Unknown);
+            await Task.Delay(Timeout.Infinite, call.CancellationToken);
+        }
+
+        while (true)
+        {
+            var sent = ResponseFor(member.State);
+            await call.RespondAndFlushAsync(sent);
+            await member.WaitAsync(state => ResponseFor(state).Status != sent.Status, call.CancellationToken);
+        }
     }
 }

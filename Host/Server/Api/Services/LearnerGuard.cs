@@ -18,10 +18,19 @@ internal sealed class LearnerGuard(EtcdNode node, IGrpcGuard next) : IGrpcGuard
         return (route.Service, route.Method) switch
         {
             ("etcdserverpb.Maintenance", "Status" or "Snapshot") or ("actoretcdpb.Usage", _) or ("actoretcdpb.Standby", "Status") => guarded,
-            ("etcdserverpb.KV", "Range") => call => node.Status.IsLearner && !IsSerializable(call) ? throw Refusal() : guarded(call),
+            ("etcdserverpb.KV", "Range") => OnceServing(call => node.Status.IsLearner && !IsSerializable(call) ? throw Refusal() : guarded(call)),
             _ when route.Service.StartsWith("grpc.", StringComparison.Ordinal) => guarded,
-            _ => call => node.Status.IsLearner ? throw Refusal() : guarded(call),
+            _ => OnceServing(call => node.Status.IsLearner ? throw Refusal() : guarded(call)),
         };
+    }
+
+    // A member that is catching up may not have applied its own addition or promotion yet.
+    private GrpcHandler OnceServing(GrpcHandler handler) => call => node.IsServing ? handler(call) : WaitAndServeAsync(handler, call);
+
+    private async ValueTask WaitAndServeAsync(GrpcHandler handler, GrpcCall call)
+    {
+        await node.WaitUntilServingAsync(call.CancellationToken);
+        await handler(call);
     }
 
     private static EtcdException Refusal() => new(EtcdError.NotSupportedForLearner);

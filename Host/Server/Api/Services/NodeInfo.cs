@@ -3,6 +3,7 @@ using ActorEtcd.Client;
 using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.Http;
 using ActorEtcd.Messages;
+using ActorEtcd.Raft;
 
 namespace ActorEtcd.Host.Services;
 
@@ -30,6 +31,14 @@ internal sealed class NodeInfo(EtcdNode node, string version) : IServerInfo
             .. node.Alarms.Select(static alarm => alarm.Alarm == AlarmType.NoSpace ? "NOSPACE" : "CORRUPT"),
             .. node.Settings.Apply.Space.IsFull ? ["NOSPACE"] : Array.Empty<string>(),
         ];
+
+    public string? NotServingReason => node.Serving.State switch
+    {
+        ServingState.Replaying => "this member is applying its log",
+        ServingState.Recovering => "this member is recovering its log",
+        ServingState.CatchingUp => "this member has not caught up with a leader yet",
+        _ => null,
+    };
 
     public async ValueTask<string?> TryReadAsync(bool serializable, CancellationToken cancellationToken)
     {

@@ -7,8 +7,8 @@ using Microsoft.Extensions.Primitives;
 namespace ActorEtcd.Host.Http;
 
 /// <summary>
-/// <c>/health</c>: alarms, then the leader, then a read. <c>exclude</c> names alarms to overlook;
-/// <c>serializable=true</c> asks about this member alone.
+/// <c>/health</c>: alarms, then the leader, then whether the member serves, then a read.
+/// <c>exclude</c> names alarms to overlook; <c>serializable=true</c> asks about this member alone.
 /// </summary>
 internal sealed class HealthEndpoint(IServerInfo info, MetricRegistry registry)
 {
@@ -59,6 +59,11 @@ internal sealed class HealthEndpoint(IServerInfo info, MetricRegistry registry)
         if (!serializable && !info.HasLeader)
         {
             return "RAFT NO LEADER";
+        }
+
+        if (info.NotServingReason is { } waiting)
+        {
+            return $"NOT SERVING:{waiting}";
         }
 
         return await info.TryReadAsync(serializable, cancel) is { } error ? $"RANGE ERROR:{error}" : null;

@@ -18,6 +18,9 @@ internal interface IServerInfo
     /// <summary>The names of the active alarms: NOSPACE, CORRUPT.</summary>
     IReadOnlyCollection<string> Alarms { get; }
 
-    /// <summary>Reads one key as a client would. Null when that works, otherwise the error's text.</summary>
+    /// <summary>Why the member takes no client requests yet; null if it does.</summary>
+    string? NotServingReason { get; }
+
+    /// <summary>Reads one key, whether or not the member serves. Null when that works, otherwise the error's text.</summary>
     ValueTask<string?> TryReadAsync(bool serializable, CancellationToken cancellationToken);
 }

@@ -32,6 +32,7 @@ internal sealed class ProbeEndpoint
             "etcd_server_healthchecks_total", "The total number of each kind of healthcheck.", "type", "name", "status");
     }
 
+    /// <summary>Passes while the member catches up, because a restart would only delay it.</summary>
     public static ProbeEndpoint Live(IServerInfo info, MetricRegistry registry) => new(
         HttpRoutes.Live, registry, ("serializable_read", cancel => info.TryReadAsync(serializable: true, cancel)));
 
@@ -39,8 +40,8 @@ internal sealed class ProbeEndpoint
         HttpRoutes.Ready,
         registry,
         ("data_corruption", _ => Check(!info.Alarms.Contains("CORRUPT"), "alarm activated: CORRUPT")),
-        ("serializable_read", cancel => info.TryReadAsync(serializable: true, cancel)),
-        ("linearizable_read", cancel => info.TryReadAsync(serializable: false, cancel)),
+        ("serializable_read", cancel => ReadAsClientAsync(info, serializable: true, cancel)),
+        ("linearizable_read", cancel => ReadAsClientAsync(info, serializable: false, cancel)),
         ("non_learner", _ => Check(!info.IsLearner, "not supported for learner")));
 
     public void Map(HttpRouter router)
@@ -57,6 +58,9 @@ internal sealed class ProbeEndpoint
     }
 
     private static ValueTask<string?> Check(bool holds, string reason) => new(holds ? null : reason);
+
+    private static ValueTask<string?> ReadAsClientAsync(IServerInfo info, bool serializable, CancellationToken cancel)
+        => info.NotServingReason is { } waiting ? new(waiting) : info.TryReadAsync(serializable, cancel);
 
     private async ValueTask ServeAsync(HttpCall call, Func<string, bool> wanted)
     {

@@ -37,6 +37,19 @@ public sealed class StandbyServerSpec : IDisposable
     public Task Standby_of_actor_etcd_copies_users_over_tls() => CopyUsersAsync(ServerKind.ActorEtcd);
 
     [Fact]
+    public async Task Standby_with_credentials_refuses_membership_changes_until_it_has_the_users()
+    {
+        var passwordFile = Path.Combine(_dir.Path, "password");
+        await File.WriteAllTextAsync(passwordFile, "root");
+        await using var source = Source(ServerKind.Etcd);
+        await using var standby = StandbyOf(_dir, source.Endpoint, "--standby-user", "root", "--standby-password-file", passwordFile);
+        standby.Start();
+
+        var learner = new MemberAddRequest { PeerURLs = { $"http://127.0.0.1:{FreePorts.Next()}" }, IsLearner = true };
+        await standby.AssertRefusedAsync("etcdserver: standby is still copying its source", channel => channel.UnaryAsync(ActorEtcd.Host.EtcdClient.AdminMethods.MemberAdd, learner));
+    }
+
+    [Fact]
     public async Task Standby_serves_nothing_before_its_first_copy_and_stops_when_the_source_is_replaced()
     {
         await using var source = Source(ServerKind.Etcd);

@@ -1,6 +1,8 @@
 using ActorEtcd.Host.Protos.Health;
 using ActorEtcd.Host.Services;
+using ActorEtcd.Raft;
 using ActorEtcd.Specs.Host.Grpc;
+using ActorEtcd.Specs.Raft;
 using Google.Protobuf;
 using Xunit;
 using ServingStatus = ActorEtcd.Host.Protos.Health.HealthCheckResponse.Types.ServingStatus;
@@ -14,7 +16,7 @@ public sealed class HealthServiceSpec
     [Fact]
     public async Task Check_knows_the_server_as_a_whole_only()
     {
-        await using GrpcTestServer server = await GrpcTestServer.StartAsync(HealthService.Register);
+        await using GrpcTestServer server = await GrpcTestServer.StartAsync(new HealthService(ServingTrackers.Serving()).Register);
         using var client = new GrpcTestClient(server.EndPoint);
 
         GrpcReply whole = await client.CallAsync(Service + "Check", GrpcTestClient.Frame([]));
@@ -32,13 +34,29 @@ public sealed class HealthServiceSpec
     [InlineData("etcdserverpb.KV", (int)ServingStatus.ServiceUnknown)]
     public async Task Watch_reports_the_status_and_stays_open(string name, int expected)
     {
-        await using GrpcTestServer server = await GrpcTestServer.StartAsync(HealthService.Register);
+        await using GrpcTestServer server = await GrpcTestServer.StartAsync(new HealthService(ServingTrackers.Serving()).Register);
         using var client = new GrpcTestClient(server.EndPoint);
         using GrpcTestStream stream = await client.OpenAsync(Service + "Watch");
 
         await stream.SendRawAsync(Named(name));
 
         Assert.Equal((ServingStatus)expected, StatusOf((await stream.ReceiveAsync())!));
+    }
+
+    [Fact]
+    public async Task Member_that_catches_up_is_not_serving_and_a_watch_reports_the_change()
+    {
+        ServingTracker member = new ServingTracker().CatchingUp();
+        await using GrpcTestServer server = await GrpcTestServer.StartAsync(new HealthService(member).Register);
+        using var client = new GrpcTestClient(server.EndPoint);
+        using GrpcTestStream stream = await client.OpenAsync(Service + "Watch");
+        await stream.SendRawAsync(Named(string.Empty));
+        Assert.Equal(ServingStatus.NotServing, StatusOf((await stream.ReceiveAsync())!));
+        Assert.Equal(ServingStatus.NotServing, StatusOf((await client.CallAsync(Service + "Check", GrpcTestClient.Frame([]))).Frames[0].Bytes));
+
+        member.Published();
+
+        Assert.Equal(ServingStatus.Serving, StatusOf((await stream.ReceiveAsync())!));
     }
 
     private static byte[] Named(string service)

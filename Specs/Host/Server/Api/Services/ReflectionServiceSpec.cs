@@ -80,7 +80,7 @@ public sealed class ReflectionServiceSpec
 
     private static Task<GrpcTestServer> StartAsync() => GrpcTestServer.StartAsync(table =>
     {
-        HealthService.Register(table);
+        new HealthService(new ActorEtcd.Raft.ServingTracker()).Register(table);
         ReflectionService.Register(table);
     });
 

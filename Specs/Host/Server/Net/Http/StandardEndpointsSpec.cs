@@ -70,6 +70,20 @@ public sealed class StandardEndpointsSpec
     }
 
     [Fact]
+    public async Task Member_that_does_not_serve_is_live_but_neither_ready_nor_healthy()
+    {
+        await using GrpcTestServer server = await StartAsync(new Info { NotServingReason = "it is catching up" });
+
+        Assert.Equal(200, (await GetAsync(server, "/livez")).Status);
+        foreach (string path in new[] { "/readyz", "/readyz/serializable_read", "/readyz/linearizable_read", "/health", "/health?serializable=true" })
+        {
+            (int status, _, string body) = await GetAsync(server, path);
+            Assert.Equal((path, 503), (path, status));
+            Assert.Contains("it is catching up", body, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
     public async Task Metrics_are_prometheus_text()
     {
         await using GrpcTestServer server = await StartAsync(new Info());
@@ -161,6 +175,8 @@ public sealed class StandardEndpointsSpec
         public bool IsLearner { get; set; }
 
         public IReadOnlyCollection<string> Alarms { get; set; } = [];
+
+        public string? NotServingReason { get; set; }
 
         public string? ReadError { get; set; }
 

@@ -1,0 +1,43 @@
+using ActorEtcd.Raft;
+
+namespace ActorEtcd.Client;
+
+/// <summary>
+/// The gate in front of client requests; see <see cref="ServingFacts"/>. The other methods of the node do not pass it, because the
+/// member uses them to catch up.
+/// </summary>
+public sealed partial class EtcdNode
+{
+    private int _waitingToServe;
+
+    /// <summary>Whether the member takes client requests. Its state, and with it the auth setting, means nothing to clients otherwise.</summary>
+    internal bool IsServing => Serving.State == ServingState.Serving;
+
+    internal ServingTracker Serving => _running.Status.Serving;
+
+    /// <summary>Call it before checking permissions.</summary>
+    /// <exception cref="EtcdException">The request timeout has passed, too many requests wait, or the node is stopping.</exception>
+    internal ValueTask WaitUntilServingAsync(CancellationToken cancellationToken) => IsServing ? default : WaitInLineAsync(cancellationToken);
+
+    private async ValueTask WaitInLineAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            Refuse(Interlocked.Increment(ref _waitingToServe) > Settings.Requests.PendingMax ? NotServingError() : EtcdError.None);
+            using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+            timeout.CancelAfter(Settings.Requests.RequestTimeout);
+            await Serving.WaitAsync(static state => state == ServingState.Serving, timeout.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw new EtcdException(NotServingError());
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _waitingToServe);
+        }
+    }
+
+    // etcd's clients try another member after either error.
+    private EtcdError NotServingError() => Status.HasLeader ? EtcdError.TimeoutWaitAppliedIndex : EtcdError.NoLeader;
+}

@@ -1,0 +1,153 @@
+using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Specs.TestKit;
+using Google.Protobuf;
+using Xunit;
+
+namespace ActorEtcd.Specs.Cluster;
+
+/// <summary>What clients get from a server between its start and the moment that it has its data.</summary>
+[Trait("Category", "Processes")]
+public sealed class ServingSpec
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+    private static readonly ByteString Everything = ByteString.CopyFrom(0);
+    private static readonly ByteString Key = ByteString.CopyFromUtf8("key");
+    private static readonly RangeRequest LocalRead = new() { Key = Key, Serializable = true };
+
+    [Fact]
+    public async Task Emptied_member_that_starts_before_its_peers_serves_no_anonymous_client()
+    {
+        await using ThreeNodeCluster cluster = await ThreeNodeCluster.StartAsync(ServerKind.ActorEtcd, GuardedServer.CheapHashes);
+        await cluster.GuardAsync(async () =>
+        {
+            MemberProcess emptied = cluster.Members[2];
+            await using (EtcdChannel before = await cluster.Members[0].ConnectAsync())
+            {
+                await before.UntilDoneAsync(EtcdMethods.Put, new PutRequest { Key = Key });
+                await GuardedServer.EnableAsync(before);
+            }
+
+            await Task.WhenAll(cluster.Members.Select(static member => member.KillAsync()));
+            Directory.Delete(emptied.Settings.DataDir, recursive: true);
+
+            // At the second start the directory exists, and still lacks the users.
+            await StartUntilLiveAsync(emptied);
+            await emptied.KillAsync();
+            await StartUntilLiveAsync(emptied);
+            await using EtcdChannel channel = await emptied.ConnectAsync();
+            Task<bool> listed = PassesAsync(emptied, "/v2/keys/");
+            var refusal = await Assert.ThrowsAsync<GrpcCallException>(() => channel.UnaryAsync(EtcdMethods.Range, LocalRead));
+            Assert.Equal((StatusCode.Unavailable, "etcdserver: no leader"), (refusal.Code, refusal.Detail));
+            Assert.False(await listed);
+            Assert.Equal((false, false), (await PassesAsync(emptied, "/readyz/serializable_read"), await PassesAsync(emptied, "/health?serializable=true")));
+
+            Task<WatchResponse> watched = Poll.UntilAsync<WatchResponse>("a response to the watch", Patience, async () => await WatchAsync(channel, from: 1));
+            await cluster.StartAllAsync();
+
+            Assert.True((await watched).Canceled);
+            Assert.Contains("user name is empty", (await watched).CancelReason, StringComparison.Ordinal);
+            Assert.True(await PassesAsync(emptied, "/health?serializable=true"));
+        });
+    }
+
+    [Fact]
+    public async Task Restarted_single_member_responds_first_with_its_newest_revision()
+    {
+        const int Restarts = 2;
+        using var dir = new TempDir();
+        await using var member = new ActorEtcdProcess(MemberSettings.Alone(dir.Path) with { ExtraArguments = ["--snapshot-count=100"] });
+        await member.StartAndWaitAsync();
+        long revision;
+        await using (EtcdChannel channel = await member.ConnectAsync())
+        {
+            foreach (int[] numbers in Enumerable.Range(0, 110).Chunk(10))
+            {
+                await Task.WhenAll(numbers.Select(number => channel.UntilDoneAsync(EtcdMethods.Txn, HundredPuts(number))));
+            }
+
+            // The entries after the checkpoint take much longer to apply than the listeners take to open.
+            for (int slow = 0; slow < 40; slow++)
+            {
+                await channel.UntilDoneAsync(EtcdMethods.Txn, ComparingAllKeys());
+            }
+
+            revision = (await channel.UntilDoneAsync(EtcdMethods.Put, new PutRequest { Key = Key })).Header.Revision;
+        }
+
+        for (int restart = 0; restart < Restarts; restart++)
+        {
+            await (restart == 0 ? member.KillAsync() : member.TerminateAsync());
+            member.Start();
+            var (read, watch) = await Poll.UntilAsync("the first responses", Patience, async () =>
+            {
+                await using EtcdChannel channel = await member.ConnectAsync();
+                return Tuple.Create(await channel.UnaryAsync(EtcdMethods.Range, LocalRead), await WatchAsync(channel, from: 0));
+            });
+            Assert.Equal((revision, 1, revision), (read.Header.Revision, read.Kvs.Count, watch.Header.Revision));
+        }
+    }
+
+    [Fact]
+    public async Task Intact_member_without_a_quorum_serves_serializable_reads_and_snapshots()
+    {
+        await using ThreeNodeCluster cluster = await ThreeNodeCluster.StartAsync(ServerKind.ActorEtcd);
+        await cluster.GuardAsync(async () =>
+        {
+            MemberProcess member = await cluster.LeaderAsync();
+            await using (EtcdChannel before = await member.ConnectAsync())
+            {
+                // Each write stores the commit index of the one before.
+                for (int write = 0; write < 3; write++)
+                {
+                    await before.UntilDoneAsync(EtcdMethods.Put, new PutRequest { Key = Key });
+                }
+            }
+
+            await member.TerminateAsync();
+            await Task.WhenAll(cluster.Members.Where(static other => other.IsRunning).Select(static other => other.KillAsync()));
+            await StartUntilLiveAsync(member);
+
+            await using EtcdChannel channel = await member.ConnectAsync();
+            Assert.Single((await channel.UntilDoneAsync(EtcdMethods.Range, LocalRead)).Kvs);
+            await using var snapshot = channel.ServerStreaming(EtcdMethods.Snapshot, new SnapshotRequest());
+            Assert.NotEmpty((await snapshot.ReadAsync()).Blob);
+            Assert.Equal((true, false), (await PassesAsync(member, "/health?serializable=true"), await PassesAsync(member, "/health")));
+        });
+    }
+
+    private static TxnRequest HundredPuts(int number) => new()
+    {
+        Success = { Enumerable.Range(0, 100).Select(each => new RequestOp { RequestPut = new PutRequest { Key = ByteString.CopyFromUtf8($"{each}/{number}") } }) },
+    };
+
+    private static TxnRequest ComparingAllKeys()
+    {
+        TxnRequest txn = HundredPuts(0);
+        txn.Compare.AddRange(Enumerable.Repeat(
+            new Compare { Key = Everything, RangeEnd = Everything, Target = Compare.Types.CompareTarget.Version, Result = Compare.Types.CompareResult.Greater, Version = 0 },
+            25));
+        return txn;
+    }
+
+    private static async Task<WatchResponse> WatchAsync(EtcdChannel channel, long from)
+    {
+        await using var watch = channel.Duplex(EtcdMethods.Watch);
+        await watch.WriteAsync(new WatchRequest { CreateRequest = new() { Key = Everything, RangeEnd = Everything, StartRevision = from } });
+        return await watch.ReadAsync();
+    }
+
+    private static Task StartUntilLiveAsync(MemberProcess member)
+    {
+        member.Start();
+        return Poll.UntilAsync("/livez to pass", Patience, () => PassesAsync(member, "/livez"));
+    }
+
+    private static async Task<bool> PassesAsync(MemberProcess member, string path)
+    {
+        using var http = new HttpClient();
+        using HttpResponseMessage response = await http.GetAsync(new Uri(member.Settings.ClientUrl + path));
+        return response.IsSuccessStatusCode;
+    }
+}
