@@ -1,5 +1,6 @@
 using System.Net.Http;
 using System.Net.Security;
+using System.Security.Cryptography.X509Certificates;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Tls;
 using ActorEtcd.Persistence;
@@ -21,6 +22,9 @@ internal sealed class ClientTls
 
     /// <summary>Whether endpoints without a scheme use TLS.</summary>
     public bool IsDefault { get; }
+
+    /// <inheritdoc cref="TlsClientContext.Certificate"/>
+    public X509Certificate2? Certificate => _caller.Certificate;
 
     /// <summary>Reads the files. An empty path means that the file is not configured.</summary>
     /// <exception cref="CtlException">A file is missing or invalid.</exception>

@@ -26,6 +26,9 @@ internal sealed class TlsClientContext
         _verifier = skipsVerification ? null : new CertificateVerifier(servers, static _ => { });
     }
 
+    /// <summary>The client certificate that the next handshake presents; null if there is none.</summary>
+    public X509Certificate2? Certificate => _certificate?.Current.Certificate;
+
     /// <summary>
     /// The options for one <see cref="ClientHandshake"/>. Call it in the same execution context, so that a rejected server gets an
     /// alert.

@@ -16,7 +16,4 @@ internal sealed record DashboardOptions
 
     /// <summary>Credentials for viewers who have not signed in; null leaves them anonymous.</summary>
     public (string Name, string Password)? User { get; init; }
-
-    /// <summary>Whether the client certificate presented to members has a common name.</summary>
-    public bool CertificateHasCommonName { get; init; }
 }

@@ -44,7 +44,6 @@ internal sealed class DashboardSite : IAsyncDisposable
     private readonly MemberConnections _links;
     private readonly MetricSampler _sampler;
     private readonly SnapshotDownload _snapshots;
-    private readonly ViewerGuard _guard;
     private readonly ClusterUser? _user;
     private readonly Dictionary<Route, HttpHandler> _api;
     private readonly ConcurrentDictionary<GrpcMethodTable, JsonGateway> _gateways = new();
@@ -57,7 +56,6 @@ internal sealed class DashboardSite : IAsyncDisposable
         _links = new MemberConnections(options);
         _sampler = new MetricSampler(_links, TimeProvider.System);
         _snapshots = new SnapshotDownload(_links, calls, TimeProvider.System);
-        _guard = new ViewerGuard(_links, calls, options.CertificateHasCommonName, TimeProvider.System);
         _user = options.User is var (name, password) ? new ClusterUser(name, password, _links, calls, TimeProvider.System) : null;
         _gatewayOf = methods => new JsonGateway(methods, grpc, "3.6.0", loggers);
         var leader = new LeaderTracker(options.Local?.LeaderSince, TimeProvider.System);
@@ -157,14 +155,9 @@ internal sealed class DashboardSite : IAsyncDisposable
             throw new GrpcStatusException(StatusCode.PermissionDenied, SameOriginRequired);
         }
 
-        if (path != SignInPath)
+        if (_user is not null && path != SignInPath && ClusterCalls.TokenOf(http).Length == 0)
         {
-            if (_user is not null && ClusterCalls.TokenOf(http).Length == 0)
-            {
-                http.RequestHeaders.Authorization = await _user.TokenAsync();
-            }
-
-            await _guard.CheckAsync(ClusterCalls.TokenOf(http), http.Aborted);
+            http.RequestHeaders.Authorization = await _user.TokenAsync();
         }
 
         // Streams stay open without a request, so anonymous ones could take every slot.

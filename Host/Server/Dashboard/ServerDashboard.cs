@@ -41,8 +41,7 @@ internal static class ServerDashboard
                 registry.WriteTo,
                 () => node.V2.LeaderSinceTicks is var ticks and > 0 ? new DateTimeOffset(ticks, TimeSpan.Zero) : null,
                 node.Settings.QuotaBytes);
-            var tls = TlsOf(options);
-            var shown = new DashboardOptions { Local = local, Tls = tls, CertificateHasCommonName = tls is not null && ViewerGuard.HasCommonName(options.ClientTls!.Outgoing.Certificate) };
+            var shown = new DashboardOptions { Local = local, Tls = TlsOf(options) };
             var made = new DashboardSite(shown, grpc, loggers);
             stopping.Register(() => _ = made.DisposeAsync().AsTask());
             return made;

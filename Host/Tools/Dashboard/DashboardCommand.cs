@@ -24,6 +24,9 @@ internal static class DashboardCommand
     /// <summary>A CORS origin that matches nothing, which disallows cross-origin requests.</summary>
     private const string NoOrigin = "none";
 
+    /// <summary>The largest <c>--max-request-bytes</c> that etcd recommends. The cluster applies its own limit too.</summary>
+    private const int RequestBytesMax = 10 << 20;
+
     private static readonly TimeSpan StopGrace = TimeSpan.FromSeconds(2);
 
     /// <summary>Runs with the arguments after "dashboard", until SIGTERM or SIGINT.</summary>
@@ -59,14 +62,24 @@ internal static class DashboardCommand
                 ? [.. given.Select(static endpoint => ClientEndpoint.Parse(endpoint.Trim()))]
                 : throw new ConfigException("no endpoints given: set --endpoints"),
             Tls = clusterTls,
-            CertificateHasCommonName = ViewerGuard.HasCommonName(flags.Text("cert")),
             User = UserOf(flags.Text("user"), flags.Text("password")),
         };
         var files = TlsFiles.Of(
             flags.Text("cert-file"), flags.Text("key-file"), flags.Text("trusted-ca-file"), "", requireCertificate: false, [], [], TlsProtocol.Default);
         var listen = EtcdUrl.Parse("http://" + flags.Text("listen-addr"));
+        var address = listen.ToBindEndPoint();
+        if (options.User is var (name, _) && !IPAddress.IsLoopback(address.Address))
+        {
+            log.Write(
+                LogSeverity.Warn,
+                Caller,
+                "every visitor acts as the user given with --user; listen on loopback, or remove --user so that visitors sign in",
+                ("user", name),
+                ("listen-addr", flags.Text("listen-addr")));
+        }
+
         var tls = files is null ? null : new TlsServer(files, loggers.CreateLogger(Caller));
-        var grpc = new GrpcOptions { MaxRequestBytes = int.MaxValue };
+        var grpc = new GrpcOptions { MaxRequestBytes = RequestBytesMax };
         await using var site = new DashboardSite(options, grpc, loggers);
         using var keys = new V2KeysProxy(options.Endpoints, clusterTls, log);
         var router = DashboardSite.Map(new HttpRouter(), () => site).Map(HttpRoutes.DashboardV2Keys, keys.ServeAsync).Map(HttpRoutes.DashboardRedirect, RedirectAsync);
@@ -75,7 +88,7 @@ internal static class DashboardCommand
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, context => End(context, exit));
         var front = new ClientListenerOptions
         {
-            EndPoints = [new ListenEndPoint(listen.ToBindEndPoint(), tls)],
+            EndPoints = [new ListenEndPoint(address, tls)],
             Grpc = grpc,
             Access = new HttpAccess([NoOrigin], HostsOf(flags, listen.Host)),
         };

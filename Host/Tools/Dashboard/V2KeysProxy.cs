@@ -21,7 +21,7 @@ internal sealed class V2KeysProxy : IDisposable
         known.Replace(endpoints.Select(endpoint => MemberHttp.UrlOf(endpoint, tls)));
         var options = new ProxyOptions(
             IsOn: true, IsReadOnly: false, FailureWait, TimeSpan.Zero, TimeSpan.Zero, TimeSpan.Zero, TimeSpan.Zero);
-        _proxy = new HttpProxy(options, known, MemberHttp.HandlerOf(tls), log);
+        _proxy = new HttpProxy(options, known, MemberHttp.HandlerOf(tls), () => tls?.Certificate, log);
         _proxy.Map(_router);
     }
 

@@ -1,3 +1,4 @@
+using System.Buffers;
 using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
@@ -6,16 +7,21 @@ using ActorEtcd.Host.Routes;
 namespace ActorEtcd.Host.GrpcProxy;
 
 /// <summary>Serves <c>MemberList</c> with proxy addresses instead of member addresses, so that clients keep using the proxies.</summary>
-internal sealed class ClusterProxy(GrpcProxyOptions options, ProxyRegistration? registration, GrpcHandler passOn)
+internal sealed class ClusterProxy(Upstream upstream, GrpcProxyOptions options, ProxyRegistration? registration)
 {
+    private static readonly GrpcMethod<ReadOnlyMemory<byte>, byte[]> MemberList = RawMethod.Of(EtcdMethods.Cluster, "MemberList");
+
     public void Register(GrpcMethodTable table)
         => table.Add(Rpcs.MemberList, GrpcMethodType.Unary, ListAsync);
 
-    private ValueTask ListAsync(GrpcCall call)
+    private async ValueTask ListAsync(GrpcCall call)
     {
+        // The cluster decides who may list members, also when its response is replaced.
+        var members = await upstream.UnaryAsync(MemberList, call.Request.ToArray(), CallContext.Of(call), mayRepeat: true);
         if (options.AdvertiseClientUrl.Length == 0)
         {
-            return passOn(call);
+            call.RespondEncoded(members);
+            return;
         }
 
         var known = registration?.Known ?? [];
@@ -26,6 +32,5 @@ internal sealed class ClusterProxy(GrpcProxyOptions options, ProxyRegistration? 
         }
 
         call.Respond(list);
-        return ValueTask.CompletedTask;
     }
 }

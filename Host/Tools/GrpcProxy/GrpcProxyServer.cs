@@ -50,6 +50,7 @@ internal sealed class GrpcProxyServer : IAsyncDisposable
     private readonly ProxyRegistration? _registration;
     private readonly Task _syncing;
     private LeasingSession? _leasing;
+    private ProxyHttp? _http;
 
     private GrpcProxyServer(GrpcProxyOptions options, LogWriter log)
     {
@@ -101,6 +102,7 @@ internal sealed class GrpcProxyServer : IAsyncDisposable
         await _syncing;
         await _system.Terminate();
         await _upstream.DisposeAsync();
+        _http?.Dispose();
         _stop.Dispose();
         _endStreams.Dispose();
     }
@@ -110,7 +112,7 @@ internal sealed class GrpcProxyServer : IAsyncDisposable
         var loggers = new HostLoggerFactory(_log);
         ProcessMetrics.Register(_registry);
         var tls = _options.ListenTls is { } files ? new TlsServer(files, loggers.CreateLogger(Caller)) : null;
-        var http = new ProxyHttp(_options, _upstream, _space, _registry, OwnTls());
+        var http = _http = new ProxyHttp(_options, _upstream, _space, _registry, OwnTls());
         var router = http.Map(new HttpRouter());
         if (_options.ServesProfiles)
         {
@@ -158,23 +160,29 @@ internal sealed class GrpcProxyServer : IAsyncDisposable
         var passage = new CallForwarder(_upstream);
         var hub = _system.ActorOf(
             ProxyWatchHubActor.Props(() => WatchRangeActor.Props(_upstream, _space, seen, metrics)), "watch");
-        new KvProxy(_upstream, KvOf(seen), seen, metrics, _options.OrdersSerializableReads).Register(table);
+        var access = new AnonymousAccess(_upstream, _space, TimeProvider.System);
+        var leases = _space.IsWhole ? null : new NamespacedLeases(_upstream, _space, TimeProvider.System);
+        new KvProxy(_upstream, KvOf(seen), access, leases, seen, metrics, _options.OrdersSerializableReads).Register(table, _space);
         new WatchProxy(_upstream, _space, seen, hub).Register(table);
-        new LeaseProxy(_upstream).Register(table);
-        new ClusterProxy(_options, _registration, passage.HandlerOf(EtcdMethods.Cluster, "MemberList", GrpcMethodType.Unary, mayRepeat: true))
-            .Register(table);
-        if (!_space.IsWhole)
+        new LeaseProxy(_upstream, leases).Register(table);
+        new ClusterProxy(_upstream, _options, _registration).Register(table);
+        if (leases is null)
         {
-            new NamespacedMethods(_upstream, _space).Register(table);
+            table.AddOthers(passage.UnknownAsync);
+        }
+        else
+        {
+            new NamespacedMethods(_upstream, _space, leases).Register(table);
         }
 
-        table.AddOthers(passage.UnknownAsync);
         foreach (var method in ServiceDescriptors.All.SelectMany(static file => file.Services).SelectMany(static service => service.Methods))
         {
             var (service, name, type) = (method.Service.FullName, method.Name, CallForwarder.TypeOf(method));
-            if (!table.Has(Rpcs.Of(service, name)))
+            var route = Rpcs.Of(service, name);
+            if (!table.Has(route))
             {
-                table.Add(Rpcs.Of(service, name), type, passage.HandlerOf(service, name, type, CallForwarder.IsRead(name)));
+                var forward = passage.HandlerOf(service, name, type, CallForwarder.IsRead(name));
+                table.Add(route, type, _space.IsWhole ? forward : NamespacedMethods.ForwardOrRefuse(route, forward));
             }
         }
 

@@ -20,6 +20,11 @@ internal sealed class KeyNamespace(string prefix)
     /// <summary>The namespace's range in the cluster's keyspace.</summary>
     public KeyInterval All => new(_prefix, _end);
 
+    /// <summary>The parser for requests. A field of a later version may hold a key, so a namespace drops unknown fields.</summary>
+    public MessageParser<T> ParserOf<T>(MessageParser<T> parser)
+        where T : IMessage<T>
+        => parser.WithDiscardUnknownFields(!IsWhole);
+
     public ByteString In(ByteString key) => IsWhole ? key : Concat(_prefix, key);
 
     public ByteString Out(ByteString key) => key.Span.StartsWith(_prefix.Span) ? ByteString.CopyFrom(key.Span[_prefix.Length..]) : key;

@@ -6,32 +6,47 @@ using Google.Protobuf;
 
 namespace ActorEtcd.Host.GrpcProxy;
 
-/// <summary>The proxy's <c>KV</c> service. Serializable reads are served from a response cache.</summary>
+/// <summary>The proxy's <c>KV</c> service. Serializable reads without credentials are served from a response cache.</summary>
 /// <param name="upstream">Handles compaction requests.</param>
 /// <param name="kv">Handles all other requests.</param>
+/// <param name="access">Decides whether the cache may be used.</param>
+/// <param name="leases">Null without a namespace.</param>
 /// <param name="seen">The highest revision that clients may have observed.</param>
 /// <param name="metrics">Cache metrics.</param>
 /// <param name="ordersReads">Whether response revisions must be monotonic.</param>
-internal sealed class KvProxy(Upstream upstream, IClusterKv kv, RevisionsSeen seen, ProxyMetrics metrics, bool ordersReads)
+internal sealed class KvProxy(
+    Upstream upstream, IClusterKv kv, AnonymousAccess access, NamespacedLeases? leases, RevisionsSeen seen, ProxyMetrics metrics, bool ordersReads)
 {
     private const int EntriesMax = 2048;
     private const long CacheBytesMax = 64 << 20;
 
     private readonly RangeCache _cache = new(EntriesMax, CacheBytesMax);
 
-    public void Register(GrpcMethodTable table) => table
-        .Unary(Rpcs.Range, RangeRequest.Parser, RangeAsync)
-        .Unary(Rpcs.Put, PutRequest.Parser, PutAsync)
-        .Unary(Rpcs.DeleteRange, DeleteRangeRequest.Parser, DeleteRangeAsync)
-        .Unary(Rpcs.Txn, TxnRequest.Parser, TxnAsync)
-        .Unary(Rpcs.Compact, CompactionRequest.Parser, CompactAsync);
+    public void Register(GrpcMethodTable table, KeyNamespace space)
+    {
+        table
+            .Unary(Rpcs.Range, space.ParserOf(RangeRequest.Parser), RangeAsync)
+            .Unary(Rpcs.Put, space.ParserOf(PutRequest.Parser), PutAsync)
+            .Unary(Rpcs.DeleteRange, space.ParserOf(DeleteRangeRequest.Parser), DeleteRangeAsync)
+            .Unary(Rpcs.Txn, space.ParserOf(TxnRequest.Parser), TxnAsync);
+        if (space.IsWhole)
+        {
+            table.Unary(Rpcs.Compact, CompactionRequest.Parser, CompactAsync);
+        }
+    }
 
     private async ValueTask RangeAsync(RangeRequest request, GrpcCall call)
     {
         var context = CallContext.Of(call);
+        if (!context.IsAnonymous)
+        {
+            call.RespondEncoded(await kv.RangeAsync(request, context));
+            return;
+        }
+
         var keys = new KeyInterval(request.Key, request.RangeEnd);
         var entry = AsSerializable(request);
-        if (request.Serializable && Cached(context, entry, request.Revision) is { } kept)
+        if (request.Serializable && await CachedAsync(context, entry, request.Revision) is { } kept)
         {
             call.RespondEncoded(kept);
             return;
@@ -40,7 +55,7 @@ internal sealed class KvProxy(Upstream upstream, IClusterKv kv, RevisionsSeen se
         var begun = _cache.Begin();
         var revision = request.Revision;
         var response = await kv.RangeAsync(request, context);
-        _cache.Add(context.Identity, entry, keys, revision, response, begun);
+        _cache.Add(entry, keys, revision, response, begun);
         metrics.CacheKeys.Set(_cache.Count);
         call.RespondEncoded(response);
     }
@@ -54,27 +69,30 @@ internal sealed class KvProxy(Upstream upstream, IClusterKv kv, RevisionsSeen se
         return encoded;
     }
 
-    private byte[]? Cached(CallContext context, ByteString entry, long revision)
+    private async ValueTask<byte[]?> CachedAsync(CallContext context, ByteString entry, long revision)
     {
         if (_cache.IsCompacted(revision))
         {
+            await access.RequireAsync(context);
             metrics.CacheHits.Increment();
             throw EtcdErrors.Compacted.ToException();
         }
 
-        var kept = _cache.Find(context.Identity, entry);
+        var kept = _cache.Find(entry);
         if (kept is not null && ordersReads && HeaderRevision.Of(kept) < seen.Newest)
         {
             // A client has already observed a later revision, so treat this entry as a miss.
             kept = null;
         }
 
+        await (kept is null ? Task.CompletedTask : access.RequireAsync(context));
         (kept is null ? metrics.CacheMisses : metrics.CacheHits).Increment();
         return kept;
     }
 
     private async ValueTask PutAsync(PutRequest request, GrpcCall call)
     {
+        await (leases?.RequireUsableAsync(request.Lease, call) ?? Task.CompletedTask);
         KeyInterval[] written = [new KeyInterval(request.Key, ByteString.Empty)];
         call.RespondEncoded(await WriteAsync(written, kv.PutAsync, request, call));
     }
@@ -87,6 +105,7 @@ internal sealed class KvProxy(Upstream upstream, IClusterKv kv, RevisionsSeen se
 
     private async ValueTask TxnAsync(TxnRequest request, GrpcCall call)
     {
+        await (leases?.RequireUsableAsync(request, call) ?? Task.CompletedTask);
         var written = TxnKeys.Written(request);
         KeyInterval[] compared = [.. request.Compare.Select(static compare => new KeyInterval(compare.Key, compare.RangeEnd))];
         var response = await WriteAsync(written, kv.TxnAsync, request, call);

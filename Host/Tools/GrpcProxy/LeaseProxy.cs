@@ -6,7 +6,8 @@ using ActorEtcd.Host.Routes;
 namespace ActorEtcd.Host.GrpcProxy;
 
 /// <summary>Coalesces <c>LeaseKeepAlive</c> streams. The other lease methods are forwarded.</summary>
-internal sealed class LeaseProxy(Upstream upstream)
+/// <param name="leases">Null without a namespace.</param>
+internal sealed class LeaseProxy(Upstream upstream, NamespacedLeases? leases)
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<string, LeaseRenewals> _renewals = [];
@@ -22,7 +23,10 @@ internal sealed class LeaseProxy(Upstream upstream)
         {
             while (await requests.MoveNextAsync())
             {
-                var response = await renewals.RenewAsync(requests.Current.ID, context.Cancellation);
+                var lease = requests.Current.ID;
+                var response = leases is not null && await leases.HeaderIfForeignAsync(lease, context) is { } header
+                    ? new LeaseKeepAliveResponse { Header = header, ID = lease }
+                    : await renewals.RenewAsync(lease, context.Cancellation);
                 if (!await call.RespondAndFlushAsync(response))
                 {
                     return;

@@ -6,8 +6,9 @@ using ActorEtcd.Host.Protos.Etcdserverpb;
 namespace ActorEtcd.Host.GrpcProxy;
 
 /// <summary>
-/// Multiplexes the keep-alives of one client identity over a single upstream stream. A request shares the response of an in-flight or
-/// very recent renewal of the same lease.
+/// Multiplexes the keep-alives of one client identity over a single upstream stream. A request without credentials shares the response of
+/// an in-flight or very recent renewal of the same lease. One with credentials needs a renewal that was sent after it arrived, because only
+/// the cluster knows whether they still suffice.
 /// </summary>
 internal sealed class LeaseRenewals(Upstream upstream, CallContext context) : IAsyncDisposable
 {
@@ -85,7 +86,7 @@ internal sealed class LeaseRenewals(Upstream upstream, CallContext context) : IA
     }
 
     // A client counts the TTL from its own request, so a renewal that was sent earlier is worth less to it. Null if it is too old.
-    private static LeaseKeepAliveResponse? Share(LeaseKeepAliveResponse response, long sentAt, long arrivedAt)
+    private LeaseKeepAliveResponse? Share(LeaseKeepAliveResponse response, long sentAt, long arrivedAt)
     {
         if (sentAt >= arrivedAt)
         {
@@ -93,7 +94,9 @@ internal sealed class LeaseRenewals(Upstream upstream, CallContext context) : IA
         }
 
         var age = Stopwatch.GetElapsedTime(sentAt, arrivedAt).TotalSeconds;
-        return response.TTL > 1 && age * 10 <= response.TTL && age < 1 ? new LeaseKeepAliveResponse(response) { TTL = response.TTL - 1 } : null;
+        return context.IsAnonymous && response.TTL > 1 && age * 10 <= response.TTL && age < AnonymousAccess.Window.TotalSeconds
+            ? new LeaseKeepAliveResponse(response) { TTL = response.TTL - 1 }
+            : null;
     }
 
     private async Task SendAsync(long lease, Renewal pending)

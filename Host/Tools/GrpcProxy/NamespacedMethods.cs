@@ -9,24 +9,50 @@ using Google.Protobuf;
 namespace ActorEtcd.Host.GrpcProxy;
 
 /// <summary>
-/// Applies the namespace to methods that are otherwise forwarded unchanged. Unlike etcd's proxy, this includes locks and elections.
+/// Applies the namespace to methods that are otherwise forwarded unchanged. Unlike etcd's proxy, this includes locks, elections and leases,
+/// and a method that is neither confined nor listed as harmless is refused.
 /// </summary>
-internal sealed class NamespacedMethods(Upstream upstream, KeyNamespace space)
+internal sealed class NamespacedMethods(Upstream upstream, KeyNamespace space, NamespacedLeases leases)
 {
     private const string Lock = "v3lockpb.Lock";
     private const string Election = "v3electionpb.Election";
 
+    /// <summary>What ordinary clients need, and neither reveals nor changes any key.</summary>
+    private static readonly Route[] Harmless =
+    [
+        Rpcs.Authenticate, Rpcs.AuthStatus, Rpcs.LeaseGrant, Rpcs.Status,
+        Rpcs.HealthCheck, Rpcs.HealthList, Rpcs.HealthWatch, Rpcs.Reflection, Rpcs.ReflectionAlpha,
+    ];
+
+    /// <summary>The handler for a method that nothing confines.</summary>
+    public static GrpcHandler ForwardOrRefuse(Route route, GrpcHandler forward)
+        => Harmless.Contains(route) ? forward : _ => throw Refusal(route.Method);
+
     public void Register(GrpcMethodTable table)
     {
-        Unary(table, EtcdMethods.LeaseService, "LeaseTimeToLive", LeaseTimeToLiveRequest.Parser, LeaseTimeToLiveResponse.Parser, static _ => { }, response => space.Out(response), mayRepeat: true);
-        Unary(table, Lock, "Lock", LockRequest.Parser, LockResponse.Parser, request => request.Name = space.In(request.Name), response => response.Key = space.Out(response.Key));
+        table.Unary(Rpcs.LeaseTimeToLive, LeaseTimeToLiveRequest.Parser, leases.TimeToLiveAsync);
+        table.Unary(Rpcs.LeaseRevoke, LeaseRevokeRequest.Parser, leases.RevokeAsync);
+        Unary(table, EtcdMethods.Maintenance, "Alarm", AlarmRequest.Parser, AlarmResponse.Parser, RequireListing, static _ => { }, mayRepeat: true);
+        Unary(table, Lock, "Lock", LockRequest.Parser, LockResponse.Parser, request => request.Name = space.In(request.Name), response => response.Key = space.Out(response.Key), static request => request.Lease);
         Unary(table, Lock, "Unlock", UnlockRequest.Parser, UnlockResponse.Parser, request => request.Key = space.In(request.Key), static _ => { });
-        Unary(table, Election, "Campaign", CampaignRequest.Parser, CampaignResponse.Parser, request => request.Name = space.In(request.Name), response => Out(response.Leader));
-        Unary(table, Election, "Proclaim", ProclaimRequest.Parser, ProclaimResponse.Parser, request => In(request.Leader), static _ => { });
+        Unary(table, Election, "Campaign", CampaignRequest.Parser, CampaignResponse.Parser, request => request.Name = space.In(request.Name), response => Out(response.Leader), static request => request.Lease);
+        Unary(table, Election, "Proclaim", ProclaimRequest.Parser, ProclaimResponse.Parser, request => In(request.Leader), static _ => { }, static request => request.Leader?.Lease ?? 0);
         Unary(table, Election, "Resign", ResignRequest.Parser, ResignResponse.Parser, request => In(request.Leader), static _ => { });
         Unary(table, Election, "Leader", LeaderRequest.Parser, LeaderResponse.Parser, request => request.Name = space.In(request.Name), response => space.Out(response.Kv), mayRepeat: true);
         Stream(table, Election, "Observe", LeaderRequest.Parser, LeaderResponse.Parser, request => request.Name = space.In(request.Name), response => space.Out(response.Kv));
         Stream(table, EtcdMethods.Kv, "RangeStream", RangeRequest.Parser, RangeStreamResponse.Parser, request => space.In(request), response => space.Out(response.RangeResponse));
+    }
+
+    private static GrpcStatusException Refusal(string what)
+        => new(StatusCode.PermissionDenied, $"grpc-proxy: {what} cannot be confined to a namespace; send it to a member");
+
+    // etcdctl's health check lists the alarms.
+    private static void RequireListing(AlarmRequest request)
+    {
+        if (request.Action != AlarmRequest.Types.AlarmAction.Get)
+        {
+            throw Refusal("changing an alarm");
+        }
     }
 
     private void In(LeaderKey? leader)
@@ -55,14 +81,16 @@ internal sealed class NamespacedMethods(Upstream upstream, KeyNamespace space)
         MessageParser<TResponse> responses,
         Action<TRequest> takeIn,
         Action<TResponse> takeOut,
+        Func<TRequest, long>? leaseOf = null,
         bool mayRepeat = false)
         where TRequest : IMessage<TRequest>
         where TResponse : IMessage<TResponse>
     {
         var method = RawMethod.Of(service, name);
-        table.Unary(Rpcs.Of(service, name), requests, async (TRequest request, GrpcCall call) =>
+        table.Unary(Rpcs.Of(service, name), space.ParserOf(requests), async (TRequest request, GrpcCall call) =>
         {
             takeIn(request);
+            await leases.RequireUsableAsync(leaseOf?.Invoke(request) ?? 0, call);
             var reply = responses.ParseFrom(await upstream.UnaryAsync(method, request.ToByteArray(), CallContext.Of(call), mayRepeat));
             takeOut(reply);
             return reply;
@@ -81,7 +109,7 @@ internal sealed class NamespacedMethods(Upstream upstream, KeyNamespace space)
         where TResponse : IMessage<TResponse>
     {
         var method = RawMethod.Of(service, name);
-        table.ServerStream(Rpcs.Of(service, name), requests, async (request, call) =>
+        table.ServerStream(Rpcs.Of(service, name), space.ParserOf(requests), async (request, call) =>
         {
             takeIn(request);
             var context = CallContext.Of(call);

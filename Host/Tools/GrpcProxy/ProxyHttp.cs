@@ -1,3 +1,4 @@
+using System.IO.Pipelines;
 using ActorEtcd.Host.EtcdClient;
 using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.GrpcClient;
@@ -14,10 +15,12 @@ namespace ActorEtcd.Host.GrpcProxy;
 /// The proxy's HTTP endpoints: <c>/health</c> and <c>/metrics</c> for the cluster, and the same paths under <c>/proxy</c> for the
 /// proxy.
 /// </summary>
-internal sealed class ProxyHttp
+internal sealed class ProxyHttp : IDisposable
 {
     private const string PlainText = "text/plain; charset=utf-8";
-    private const string PermissionDenied = "etcdserver: permission denied";
+
+    /// <summary>Anybody may request metrics and self-checks, and each opens a connection. This many of each run at a time.</summary>
+    private const int ConcurrentMax = 4;
 
     private static readonly TimeSpan HealthTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan SelfCheckTimeout = TimeSpan.FromSeconds(3);
@@ -28,6 +31,8 @@ internal sealed class ProxyHttp
     private readonly KeyNamespace _space;
     private readonly MetricRegistry _registry;
     private readonly ClientTls? _ownTls;
+    private readonly SemaphoreSlim _scrapes = new(ConcurrentMax);
+    private readonly SemaphoreSlim _selfChecks = new(ConcurrentMax);
 
     /// <param name="ownTls">TLS settings for the proxy's connection to itself; null for plaintext.</param>
     public ProxyHttp(GrpcProxyOptions options, Upstream upstream, KeyNamespace space, MetricRegistry registry, ClientTls? ownTls)
@@ -45,6 +50,12 @@ internal sealed class ProxyHttp
         .MapGet(HttpRoutes.Metrics, ServeClusterMetricsAsync)
         .MapGet(HttpRoutes.ProxyMetrics, call => StandardEndpoints.ServeMetrics(call, _registry));
 
+    public void Dispose()
+    {
+        _scrapes.Dispose();
+        _selfChecks.Dispose();
+    }
+
     private static ValueTask RespondAsync(HttpCall call, string? reason) => reason is null
         ? call.RespondAsync(StatusCodes.Status200OK, PlainText, HealthEndpoint.BodyWithReason(isHealthy: true, string.Empty))
         : call.ErrorAsync(StatusCodes.Status503ServiceUnavailable, HealthEndpoint.BodyWithReason(isHealthy: false, reason));
@@ -59,7 +70,7 @@ internal sealed class ProxyHttp
         }
         catch (GrpcStatusException failure)
         {
-            return failure.Status.Message == PermissionDenied ? null : "GET ERROR:" + failure.Status.Message;
+            return AnonymousAccess.IsRefusal(failure.Status) ? null : "GET ERROR:" + failure.Status.Message;
         }
     }
 
@@ -70,6 +81,23 @@ internal sealed class ProxyHttp
             return "no connection to proxy";
         }
 
+        if (!await _selfChecks.WaitAsync(SelfCheckTimeout, cancellation))
+        {
+            return "too many concurrent health checks";
+        }
+
+        try
+        {
+            return await CallSelfAsync(cancellation);
+        }
+        finally
+        {
+            _selfChecks.Release();
+        }
+    }
+
+    private async Task<string?> CallSelfAsync(CancellationToken cancellation)
+    {
         var endpoint = ClientEndpoint.Parse(_options.AdvertiseClientUrl);
         var options = new GrpcChannelOptions { ConnectTimeout = HealthTimeout, Tls = _ownTls?.OptionsFor(endpoint.Host) };
         var key = ByteString.CopyFromUtf8("a");
@@ -80,7 +108,7 @@ internal sealed class ProxyHttp
             {
                 await channel.UnaryAsync(EtcdMethods.Range, new RangeRequest { Key = key }, HealthTimeout, cancellation);
             }
-            catch (GrpcCallException failure) when (failure.Detail == PermissionDenied)
+            catch (GrpcCallException failure) when (AnonymousAccess.IsRefusal(Upstream.StatusOf(failure)))
             {
                 // A permission error still proves that the proxy is serving.
             }
@@ -110,6 +138,25 @@ internal sealed class ProxyHttp
 
     private async ValueTask ServeClusterMetricsAsync(HttpCall call)
     {
+        if (!await _scrapes.WaitAsync(MetricsTimeout, call.Aborted))
+        {
+            await call.ErrorAsync(StatusCodes.Status503ServiceUnavailable, "too many concurrent requests for metrics");
+            return;
+        }
+
+        try
+        {
+            await CopyClusterMetricsAsync(call);
+        }
+        finally
+        {
+            _scrapes.Release();
+        }
+    }
+
+    // The body is streamed, and the timeout includes the time that the client takes to read it.
+    private async Task CopyClusterMetricsAsync(HttpCall call)
+    {
         var endpoints = _upstream.Endpoints;
         var endpoint = endpoints[Random.Shared.Next(endpoints.Count)];
         var isSecure = endpoint.IsSecure ?? _options.Tls is not null;
@@ -119,15 +166,19 @@ internal sealed class ProxyHttp
             tls.ConnectFor(handler);
         }
 
-        using var http = new HttpClient(handler) { Timeout = MetricsTimeout };
+        using var http = new HttpClient(handler);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(call.Aborted);
+        timeout.CancelAfter(MetricsTimeout);
         try
         {
-            var text = await http.GetByteArrayAsync(new Uri($"{(isSecure ? "https" : "http")}://{endpoint.Authority}/metrics"), call.Aborted);
-            await call.RespondAsync(StatusCodes.Status200OK, "text/plain; version=0.0.4", text);
+            await using var text = await http.GetStreamAsync(new Uri($"{(isSecure ? "https" : "http")}://{endpoint.Authority}/metrics"), timeout.Token);
+            call.SetStatus(StatusCodes.Status200OK);
+            call.ResponseHeaders.ContentType = "text/plain; version=0.0.4";
+            await text.CopyToAsync(call.ResponseBody, timeout.Token);
         }
-        catch (Exception failure) when (failure is HttpRequestException or TaskCanceledException && !call.Aborted.IsCancellationRequested)
+        catch (Exception failure) when (failure is HttpRequestException or IOException or OperationCanceledException)
         {
-            await call.ErrorAsync(StatusCodes.Status500InternalServerError, "Internal server error");
+            await call.FailAsync(StatusCodes.Status500InternalServerError);
         }
     }
 }

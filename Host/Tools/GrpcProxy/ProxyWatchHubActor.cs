@@ -3,7 +3,8 @@ using Akka.Actor;
 namespace ActorEtcd.Host.GrpcProxy;
 
 /// <summary>
-/// Routes watches to one actor per key range, created for the first watch and stopped after the last.
+/// Routes watches to one actor per key range and credentials, created for the first watch and stopped after the last. Clients with
+/// different credentials share nothing, so the cluster checks each one's rights for as long as it watches.
 /// <code>
 /// JoinWatch, LeaveWatch      updates the reference count and forwards the message, in order
 /// RejoinWatch, AskProgress   forwarded; ignored if the range actor has stopped
@@ -13,7 +14,7 @@ namespace ActorEtcd.Host.GrpcProxy;
 internal sealed class ProxyWatchHubActor : UntypedActor
 {
     private readonly Func<Props> _range;
-    private readonly Dictionary<KeyInterval, Entry> _ranges = [];
+    private readonly Dictionary<(KeyInterval Keys, string Identity), Entry> _ranges = [];
 
     public ProxyWatchHubActor(Func<Props> range)
     {
@@ -37,7 +38,9 @@ internal sealed class ProxyWatchHubActor : UntypedActor
         }
     }
 
-    private Entry? Find(ProxyWatcher watcher) => _ranges.GetValueOrDefault(watcher.Keys);
+    private static (KeyInterval Keys, string Identity) KeyOf(ProxyWatcher watcher) => (watcher.Keys, watcher.Context.Identity);
+
+    private Entry? Find(ProxyWatcher watcher) => _ranges.GetValueOrDefault(KeyOf(watcher));
 
     private void Join(JoinWatch join)
     {
@@ -45,7 +48,7 @@ internal sealed class ProxyWatchHubActor : UntypedActor
         {
             entry = new Entry(Context.ActorOf(_range()));
             Context.Watch(entry.Actor);
-            _ranges.Add(join.Watcher.Keys, entry);
+            _ranges.Add(KeyOf(join.Watcher), entry);
         }
 
         entry.Watchers++;
@@ -62,7 +65,7 @@ internal sealed class ProxyWatchHubActor : UntypedActor
         entry.Actor.Tell(leave);
         if (--entry.Watchers == 0)
         {
-            _ranges.Remove(leave.Watcher.Keys);
+            _ranges.Remove(KeyOf(leave.Watcher));
             Context.Unwatch(entry.Actor);
             entry.Actor.Tell(PoisonPill.Instance);
         }

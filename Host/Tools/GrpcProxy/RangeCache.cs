@@ -13,7 +13,7 @@ internal sealed class RangeCache(int entriesMax, long bytesMax)
     private const int WritesRemembered = 1024;
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<(string Identity, ByteString Request), Entry> _entries = [];
+    private readonly Dictionary<ByteString, Entry> _entries = [];
     private readonly LinkedList<Entry> _byUse = [];
     private readonly Dictionary<ByteString, HashSet<Entry>> _points = [];
     private readonly HashSet<Entry> _ranges = [];
@@ -50,11 +50,11 @@ internal sealed class RangeCache(int entriesMax, long bytesMax)
         }
     }
 
-    public byte[]? Find(string identity, ByteString request)
+    public byte[]? Find(ByteString request)
     {
         lock (_gate)
         {
-            if (!_entries.TryGetValue((identity, request), out var entry))
+            if (!_entries.TryGetValue(request, out var entry))
             {
                 return null;
             }
@@ -65,7 +65,7 @@ internal sealed class RangeCache(int entriesMax, long bytesMax)
         }
     }
 
-    public void Add(string identity, ByteString request, KeyInterval keys, long revision, byte[] response, long begun)
+    public void Add(ByteString request, KeyInterval keys, long revision, byte[] response, long begun)
     {
         if (response.Length > EntryBytesMax)
         {
@@ -79,12 +79,12 @@ internal sealed class RangeCache(int entriesMax, long bytesMax)
                 return;
             }
 
-            if (_entries.TryGetValue((identity, request), out var former))
+            if (_entries.TryGetValue(request, out var former))
             {
                 Remove(former);
             }
 
-            var entry = new Entry((identity, request), keys, response);
+            var entry = new Entry(request, keys, response);
             _entries.Add(entry.Key, entry);
             entry.Use = _byUse.AddFirst(entry);
             _bytes += entry.Size;
@@ -189,15 +189,15 @@ internal sealed class RangeCache(int entriesMax, long bytesMax)
         }
     }
 
-    private sealed class Entry((string Identity, ByteString Request) key, KeyInterval keys, byte[] response)
+    private sealed class Entry(ByteString key, KeyInterval keys, byte[] response)
     {
-        public (string Identity, ByteString Request) Key => key;
+        public ByteString Key => key;
 
         public KeyInterval Keys => keys;
 
         public byte[] Response => response;
 
-        public long Size => response.Length + key.Request.Length + key.Identity.Length + 256;
+        public long Size => response.Length + key.Length + 256;
 
         public LinkedListNode<Entry> Use { get; set; } = null!;
     }

@@ -24,7 +24,7 @@ internal sealed class UpstreamWatch(Upstream upstream, KeyNamespace space, Revis
     private DuplexCall<WatchRequest, WatchResponse>? _call;
     private ProxyWatcher _source = source;
 
-    /// <summary>The watcher whose credentials are used for the next connection. Always one of the current receivers.</summary>
+    /// <summary>The watcher whose metadata is used for the next connection. Always one of the current receivers.</summary>
     public ProxyWatcher Source
     {
         get => Volatile.Read(ref _source);
@@ -51,10 +51,9 @@ internal sealed class UpstreamWatch(Upstream upstream, KeyNamespace space, Revis
         var pause = PauseMin;
         while (!_stop.IsCancellationRequested)
         {
-            var from = Source;
             try
             {
-                if (await ReceiveAsync(from))
+                if (await ReceiveAsync(Source))
                 {
                     return;
                 }
@@ -63,7 +62,7 @@ internal sealed class UpstreamWatch(Upstream upstream, KeyNamespace space, Revis
             }
             catch (GrpcStatusException rejection) when (IsFinal(rejection.Status.Code))
             {
-                owner.Tell(new UpstreamRejected(this, from, rejection.Status));
+                owner.Tell(new UpstreamRejected(this, rejection.Status));
                 return;
             }
             catch (GrpcStatusException)

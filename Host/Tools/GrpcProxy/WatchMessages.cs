@@ -23,5 +23,5 @@ internal sealed record UpstreamResponse(UpstreamWatch Watch, WatchResponse Respo
 /// <summary>An upstream watch lost its connection and is reconnecting.</summary>
 internal sealed record UpstreamLost(UpstreamWatch Watch);
 
-/// <summary>The cluster rejected an upstream watch that was opened on behalf of <paramref name="Source"/>.</summary>
-internal sealed record UpstreamRejected(UpstreamWatch Watch, ProxyWatcher Source, GrpcStatus Status);
+/// <summary>The cluster rejected an upstream watch.</summary>
+internal sealed record UpstreamRejected(UpstreamWatch Watch, GrpcStatus Status);

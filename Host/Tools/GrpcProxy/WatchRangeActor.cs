@@ -6,8 +6,8 @@ using Akka.Actor;
 namespace ActorEtcd.Host.GrpcProxy;
 
 /// <summary>
-/// Coalesces the client watches of one range. A live upstream watch serves every watcher that starts at or after its cursor. One that
-/// is catching up accepts only watchers at exactly its cursor. Upstream watches merge when their cursors meet.
+/// Coalesces the client watches that have the same range and credentials. A live upstream watch serves every watcher that starts at or
+/// after its cursor. One that is catching up accepts only watchers at exactly its cursor. Upstream watches merge when their cursors meet.
 /// <code>
 /// JoinWatch          shares an upstream watch or opens one
 /// RejoinWatch        the same for a paused watch; ignored if it has been cancelled
@@ -15,7 +15,7 @@ namespace ActorEtcd.Host.GrpcProxy;
 /// AskProgress        forwarded to the cluster; ignored for a paused watch
 /// UpstreamResponse   delivers each receiver's events; ignored if the upstream watch is closed
 /// UpstreamLost       marks the upstream watch as catching up
-/// UpstreamRejected   cancels the watcher whose credentials were used; the others reconnect with their own
+/// UpstreamRejected   cancels its receivers
 /// </code>
 /// If the actor stops, it fails the streams of its remaining watchers, so that their clients reconnect and resume.
 /// </summary>
@@ -154,7 +154,7 @@ internal sealed class WatchRangeActor : UntypedActor
             _header = result.Response.Header ?? _header;
             if (result.Response.Canceled)
             {
-                Cancel(shared, result.Response, shared.Upstream.Source);
+                Cancel(shared, result.Response);
             }
             else
             {
@@ -279,14 +279,13 @@ internal sealed class WatchRangeActor : UntypedActor
         return true;
     }
 
-    private void Cancel(SharedWatch shared, WatchResponse response, ProxyWatcher source)
+    private void Cancel(SharedWatch shared, WatchResponse response)
     {
         End(shared);
         foreach (var watcher in shared.Receivers)
         {
             _places.Remove(watcher);
-            var isMeant = response.CompactRevision > 0 ? watcher.Next < response.CompactRevision : watcher == source;
-            if (!isMeant)
+            if (response.CompactRevision > 0 && watcher.Next >= response.CompactRevision)
             {
                 Place(watcher);
                 continue;
@@ -317,7 +316,7 @@ internal sealed class WatchRangeActor : UntypedActor
         if (_shared.TryGetValue(refused.Watch, out var shared))
         {
             var reason = $"rpc error: code = {refused.Status.Code} desc = {refused.Status.Message}";
-            Cancel(shared, new WatchResponse { Canceled = true, CancelReason = reason }, refused.Source);
+            Cancel(shared, new WatchResponse { Canceled = true, CancelReason = reason });
         }
     }
 

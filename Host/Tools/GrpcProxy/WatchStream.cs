@@ -108,7 +108,7 @@ internal sealed class WatchStream(
     }
 
     /// <summary>
-    /// Checks that this client may read the keys, because it may share an upstream watch opened with other credentials. Returns a
+    /// Checks that this client may read the keys now, because it may share an upstream watch that was opened earlier. Returns a
     /// header with the current revision, raised to the highest seen by this proxy so that the watch does not replay earlier events.
     /// </summary>
     private async ValueTask<ResponseHeader?> HeaderIfAllowedAsync(KeyInterval keys)

@@ -1,6 +1,9 @@
 using System.Net.Http.Headers;
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
 using System.Text.Json.Nodes;
 using ActorEtcd.Host.Config;
+using ActorEtcd.Host.GrpcProxy;
 using ActorEtcd.Host.Http;
 using ActorEtcd.Host.Logging;
 using ActorEtcd.Host.Routes;
@@ -20,13 +23,24 @@ internal sealed class HttpProxy : IDisposable
         "Connection", "Keep-Alive", "Proxy-Authenticate", "Proxy-Authorization", "TE", "Trailer", "Transfer-Encoding", "Upgrade", "Host",
     };
 
+    // The JSON gateway never takes the certificate as the user, and older etcd releases reject an invalid token there.
+    private static readonly string[] GatewayPrefixes = ["/v3/", "/v3beta/"];
+
     private readonly ProxyEndpoints _endpoints;
     private readonly HttpMessageInvoker _http;
     private readonly ProxyOptions _options;
     private readonly LogWriter _log;
+    private readonly bool _certificateNamesUser;
 
-    public HttpProxy(ProxyOptions options, ProxyEndpoints endpoints, HttpMessageHandler handler, LogWriter log)
+    /// <param name="certificate">Returns the client certificate that the handler currently presents.</param>
+    public HttpProxy(ProxyOptions options, ProxyEndpoints endpoints, SocketsHttpHandler handler, Func<X509Certificate2?> certificate, LogWriter log)
     {
+        _certificateNamesUser = ForwarderCertificate.NamesUser(certificate());
+        handler.PlaintextStreamFilter = (context, _) =>
+        {
+            CheckRenewed(certificate());
+            return ValueTask.FromResult(context.PlaintextStream);
+        };
         _options = options;
         _endpoints = endpoints;
         _http = new HttpMessageInvoker(handler);
@@ -45,6 +59,17 @@ internal sealed class HttpProxy : IDisposable
         return ValueTask.CompletedTask;
     }
 
+    // A request gets its headers before it gets a connection, so the treatment of the certificate cannot change while the proxy runs.
+    private void CheckRenewed(X509Certificate2? certificate)
+    {
+        if (!_certificateNamesUser && ForwarderCertificate.NamesUser(certificate))
+        {
+            const string Reason = "the client certificate was replaced by one with a common name; restart to use it";
+            _log.Write(LogSeverity.Error, Caller, Reason);
+            throw new IOException(Reason);
+        }
+    }
+
     private ValueTask ConfigAsync(HttpCall call)
     {
         var endpoints = new JsonArray([.. _endpoints.Available.Select(static url => (JsonNode)url.GetLeftPart(UriPartial.Authority))]);
@@ -56,6 +81,13 @@ internal sealed class HttpProxy : IDisposable
         if (await call.ReadBodyAsync(BodyBytesMax) is not { } body)
         {
             await ErrorAsync(call, StatusCodes.Status413PayloadTooLarge, "request body too large");
+            return;
+        }
+
+        // The HTTP client refuses to send these, which would count as a failure of every endpoint.
+        if (call.RequestHeaders.Any(static header => !Ascii.IsValid(header.Value.ToString())))
+        {
+            await ErrorAsync(call, StatusCodes.Status400BadRequest, "request headers must be ASCII");
             return;
         }
 
@@ -97,7 +129,7 @@ internal sealed class HttpProxy : IDisposable
         }
     }
 
-    private static HttpRequestMessage RequestOf(HttpCall call, byte[] body, Uri endpoint)
+    private HttpRequestMessage RequestOf(HttpCall call, byte[] body, Uri endpoint)
     {
         var query = call.RawQuery.Length > 0 ? "?" + call.RawQuery : string.Empty;
         var request = new HttpRequestMessage(new HttpMethod(call.Method), new Uri(endpoint, GoUrl.EscapePath(call.GoPath) + query));
@@ -112,6 +144,14 @@ internal sealed class HttpProxy : IDisposable
             {
                 request.Content?.Headers.TryAddWithoutValidation(name, values.AsEnumerable());
             }
+        }
+
+        if (_certificateNamesUser
+            && string.IsNullOrWhiteSpace(call.RequestHeaders.Authorization.FirstOrDefault())
+            && !GatewayPrefixes.Any(prefix => request.RequestUri!.AbsolutePath.StartsWith(prefix, StringComparison.Ordinal)))
+        {
+            request.Headers.Remove("Authorization");
+            request.Headers.TryAddWithoutValidation("Authorization", ForwarderCertificate.NoCredentials);
         }
 
         if (call.Connection?.RemoteIpAddress is { } client)

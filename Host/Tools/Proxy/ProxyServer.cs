@@ -31,6 +31,7 @@ internal sealed class ProxyServer : IAsyncDisposable
     private readonly LogWriter _log;
     private readonly ProxyEndpoints _endpoints;
     private readonly ProxyFile _file;
+    private readonly TlsClientContext? _tls;
     private readonly HttpClient _http;
     private readonly CancellationTokenSource _stopping = new();
     private ClientListener? _listener;
@@ -44,6 +45,7 @@ internal sealed class ProxyServer : IAsyncDisposable
         _log = log;
         _endpoints = new ProxyEndpoints(_proxy.FailureWait, TimeProvider.System, Random.Shared);
         _file = new ProxyFile(options.DataDirectory);
+        _tls = MemberTls.Of(options);
         _http = new HttpClient(NewHandler()) { Timeout = RequestTimeout };
     }
 
@@ -116,7 +118,7 @@ internal sealed class ProxyServer : IAsyncDisposable
         _log.Write(LogSeverity.Info, Caller, "proxy using peer URLS", ("peer-urls", peerUrls));
         var registry = new MetricRegistry();
         ProcessMetrics.Register(registry);
-        _handler = new HttpProxy(_proxy, _endpoints, NewHandler(), _log);
+        _handler = new HttpProxy(_proxy, _endpoints, NewHandler(), () => _tls?.Certificate, _log);
         _listener = await ClientListener.StartAsync(
             new ClientListenerOptions
             {
@@ -142,7 +144,7 @@ internal sealed class ProxyServer : IAsyncDisposable
         }
 
         handler.ConnectCallback = DialAsync;
-        if (MemberTls.Of(_options) is { } tls)
+        if (_tls is { } tls)
         {
             HttpTls.Use(handler, host => tls.OptionsFor(host));
         }

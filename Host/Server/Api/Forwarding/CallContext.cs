@@ -23,10 +23,11 @@ internal sealed class CallContext
 
     public IReadOnlyList<KeyValuePair<string, string>>? Metadata { get; }
 
-    /// <summary>Identifies the client's credentials, so that responses are never shared between users.</summary>
-    public string Identity => Metadata is null
-        ? string.Empty
-        : string.Join('\n', Metadata.Where(static pair => pair.Key is TokenName or "authorization").Select(static pair => pair.Value));
+    /// <summary>The client's credentials as one text, for comparison; empty if it sent none.</summary>
+    public string Identity => field ??= string.Concat(
+        (Metadata ?? []).Where(IsCredential).Select(static pair => $"{pair.Key}:{pair.Value.Length}:{pair.Value}"));
+
+    public bool IsAnonymous => Metadata?.Any(IsCredential) != true;
 
     public CancellationToken Cancellation { get; }
 
@@ -43,6 +44,8 @@ internal sealed class CallContext
     /// <summary>For the proxy's own calls.</summary>
     public static CallContext Own(TimeSpan? timeout, CancellationToken cancellation, bool requiresLeader = false)
         => new(requiresLeader ? [new("hasleader", "true")] : null, timeout, cancellation);
+
+    private static bool IsCredential(KeyValuePair<string, string> pair) => pair.Key is TokenName or "authorization";
 
     private static List<KeyValuePair<string, string>>? MetadataOf(GrpcCall call)
     {

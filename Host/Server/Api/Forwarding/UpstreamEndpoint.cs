@@ -79,8 +79,14 @@ internal sealed class UpstreamEndpoint(ClientEndpoint endpoint, GrpcChannelOptio
     {
         try
         {
+            // The certificate is checked on both sides of loading it, because its file may be replaced at any time.
+            var namedUser = ForwarderCertificate.NamesUser(tls?.Certificate);
+            var secured = options with { Tls = tls?.OptionsFor(endpoint.Host) };
+            var channel = namedUser || ForwarderCertificate.NamesUser(tls?.Certificate)
+                ? await ForwarderCertificate.ConnectAsync(endpoint.Address, endpoint.Authority, secured)
+                : await GrpcChannel.ConnectAsync(endpoint.Address, endpoint.Authority, secured);
+
             // A draining connection stays open for the calls that still use it.
-            var channel = await GrpcChannel.ConnectAsync(endpoint.Address, endpoint.Authority, options with { Tls = tls?.OptionsFor(endpoint.Host) });
             Volatile.Write(ref _channel, channel);
             return channel;
         }

@@ -88,7 +88,7 @@ internal sealed class LeasingKv(
     // The proxy cannot check permissions, so an authenticated call suspends leasing to keep cached values from leaking between users.
     private bool IsAnonymous(CallContext context)
     {
-        if (context.Identity.Length == 0)
+        if (context.IsAnonymous)
         {
             return true;
         }
@@ -156,6 +156,12 @@ internal sealed class LeasingKv(
     /// <summary>Performs a write, first revoking other proxies' ownership of its keys and waiting for their release.</summary>
     private async Task<TxnResponse> WriteAsync(RequestOp operation, IReadOnlyList<KeyInterval> keys, CallContext context)
     {
+        if (!context.IsAnonymous)
+        {
+            // Otherwise the written value would replace an owned one, which anonymous clients read.
+            session.Suspend();
+        }
+
         var written = CoalesceGuards(keys);
         var intent = table.Announce(written);
         try

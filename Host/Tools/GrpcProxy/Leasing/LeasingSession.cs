@@ -10,7 +10,7 @@ namespace ActorEtcd.Host.GrpcProxy.Leasing;
 
 /// <summary>
 /// The session behind all key ownership: a kept-alive lease, and a watch on the leasing keys that delivers revocations.
-/// If either fails, all ownership is dropped and a new session starts.
+/// If either fails or auth is enabled, all ownership is dropped and a new session starts.
 /// Invariant: the table serves reads only until the deadline of the <see cref="Session"/>, which is before the lease can expire.
 /// </summary>
 internal sealed class LeasingSession : IAsyncDisposable
@@ -19,6 +19,7 @@ internal sealed class LeasingSession : IAsyncDisposable
     private const int LeasesRemembered = 16;
 
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan SuspendedFor = TimeSpan.FromMinutes(1);
 
     private readonly Upstream _upstream;
@@ -27,6 +28,7 @@ internal sealed class LeasingSession : IAsyncDisposable
     private readonly LeasingTable _table;
     private readonly OwnershipTransfer _transfer;
     private readonly UpstreamLease _lease;
+    private readonly AnonymousAccess _access;
     private readonly TimeSpan _timeToLive;
     private readonly LogWriter _log;
     private readonly CancellationTokenSource _stop = new();
@@ -44,6 +46,7 @@ internal sealed class LeasingSession : IAsyncDisposable
         _table = table;
         _transfer = transfer;
         _lease = new UpstreamLease(upstream);
+        _access = new AnonymousAccess(upstream, space, TimeProvider.System);
         _timeToLive = timeToLive;
         _log = log;
         _running = RunAsync();
@@ -114,9 +117,10 @@ internal sealed class LeasingSession : IAsyncDisposable
         _log.Write(LogSeverity.Info, Caller, "leasing session started", ("lease-ttl", (long)lease.Ttl.TotalSeconds));
         var renewing = lease.WhenEndedAsync();
         var watching = WatchAsync(lease.GrantRevision + 1, session.Token);
+        var checking = CheckAccessAsync(session.Token);
         try
         {
-            await await Task.WhenAny(renewing, watching);
+            await await Task.WhenAny(renewing, watching, checking);
             session.Token.ThrowIfCancellationRequested();
             _log.Write(LogSeverity.Warn, Caller, "leasing session expired; starting a new one");
         }
@@ -125,7 +129,29 @@ internal sealed class LeasingSession : IAsyncDisposable
             _table.Close();
             Volatile.Write(ref _current, null);
             await session.CancelAsync();
-            await Task.WhenAll(renewing, watching).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.WhenAll(renewing, watching, checking).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>Suspends leasing once auth is enabled. etcd would go on serving the session's watch and renewals.</summary>
+    private async Task CheckAccessAsync(CancellationToken cancellation)
+    {
+        using var timer = new PeriodicTimer(AnonymousAccess.Window);
+        while (await timer.WaitForNextTickAsync(cancellation))
+        {
+            try
+            {
+                await _access.AskAsync(CallContext.Own(RequestTimeout, cancellation));
+            }
+            catch (GrpcStatusException failure) when (AnonymousAccess.IsRefusal(failure.Status))
+            {
+                Suspend();
+                return;
+            }
+            catch (GrpcStatusException)
+            {
+                // The session's deadline limits how long an unreachable cluster's keys are served.
+            }
         }
     }
 

@@ -93,6 +93,16 @@ public sealed class DashboardCommandSpec(Browser browser) : IClassFixture<Browse
         }
     }
 
+    [Fact]
+    public async Task Request_larger_than_the_limit_is_refused_without_the_cluster()
+    {
+        await using DashboardProcess dashboard = await DashboardProcess.StartAsync($"127.0.0.1:{FreePorts.Next()}");
+        using var http = new HttpClient { DefaultRequestHeaders = { { "Dashboard-Request", "1" } } };
+        using var body = new StringContent($$"""{"key":"{{Convert.ToBase64String(new byte[11 << 20])}}"}""");
+        using HttpResponseMessage response = await http.PostAsync(new Uri($"http://{dashboard.Address}{Question}"), body);
+        Assert.Contains("larger than max", await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+    }
+
     private static async Task<HttpStatusCode> AskAsync(DashboardProcess dashboard, Action<HttpRequestHeaders> change)
     {
         using var http = new HttpClient();

@@ -1,3 +1,4 @@
+using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Protos.Mvccpb;
@@ -55,6 +56,10 @@ public sealed class NamespaceSpec(NamespaceSpec.Stage stage) : IClassFixture<Nam
         Assert.Equal("w", watch.Events[1].PrevKv.Key.ToStringUtf8());
         LeaseTimeToLiveResponse told = await inside.UnaryAsync(EtcdMethods.LeaseTimeToLive, new LeaseTimeToLiveRequest { ID = lease, Keys = true });
         Assert.Equal(["w"], told.Keys.Select(static key => key.ToStringUtf8()));
+        GrpcCallException shared = await Assert.ThrowsAsync<GrpcCallException>(
+            () => inside.UnaryAsync(EtcdMethods.LeaseRevoke, new LeaseRevokeRequest { ID = lease }));
+        Assert.Equal(StatusCode.PermissionDenied, shared.Code);
+        Assert.Equal(1, (await stage.Server.Channel.UnaryAsync(EtcdMethods.DeleteRange, new DeleteRangeRequest { Key = Key("w") })).Deleted);
         await inside.UnaryAsync(EtcdMethods.LeaseRevoke, new LeaseRevokeRequest { ID = lease });
         await watch.UntilAsync("the deletion", static seen => seen.Events.Count == 3);
         Assert.Equal(Event.Types.EventType.Delete, watch.Events[2].Type);

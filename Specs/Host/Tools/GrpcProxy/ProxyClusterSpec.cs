@@ -81,7 +81,7 @@ public sealed class ProxyClusterSpec(ITestOutputHelper output)
         Assert.True(users.Responses[0] is { Created: true, Canceled: true, WatchId: -1 }, users.Responses[0].ToString());
         Assert.Contains("permission denied", users.Responses[0].CancelReason, StringComparison.Ordinal);
 
-        // Two authorized users share a watch, which continues when one of them leaves.
+        // Two authorized users watch one key, and one's watch continues when the other leaves.
         await using ProxiedWatch stays = await ProxiedWatch.StartAsync(channel, new WatchCreateRequest { Key = Key("own/k") }, user);
         await using (ProxiedWatch leaves = await ProxiedWatch.StartAsync(channel, new WatchCreateRequest { Key = Key("own/k") }, root))
         {

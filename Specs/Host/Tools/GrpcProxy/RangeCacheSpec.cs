@@ -26,7 +26,7 @@ public sealed class RangeCacheSpec
     {
         Add("r", Keys(key, end));
         _cache.Invalidate(Keys(writtenKey, writtenEnd));
-        Assert.Equal(goes, _cache.Find("", Text("r")) is null);
+        Assert.Equal(goes, _cache.Find(Text("r")) is null);
         Assert.Equal(goes ? 0 : 1, _cache.Count);
     }
 
@@ -35,29 +35,28 @@ public sealed class RangeCacheSpec
     {
         long begun = _cache.Begin();
         _cache.Invalidate(Keys("other", ""));
-        _cache.Add("", Text("r"), Keys("k", ""), revision: 0, Answer, begun);
-        Assert.NotNull(_cache.Find("", Text("r")));
+        _cache.Add(Text("r"), Keys("k", ""), revision: 0, Answer, begun);
+        Assert.NotNull(_cache.Find(Text("r")));
         begun = _cache.Begin();
         _cache.Invalidate(Keys("k", ""));
-        _cache.Add("", Text("r"), Keys("k", ""), revision: 0, Answer, begun);
-        Assert.Null(_cache.Find("", Text("r")));
+        _cache.Add(Text("r"), Keys("k", ""), revision: 0, Answer, begun);
+        Assert.Null(_cache.Find(Text("r")));
         begun = _cache.Begin();
         for (int i = 0; i < 2000; i++)
         {
             _cache.Invalidate(Keys($"other{i}", ""));
         }
 
-        _cache.Add("", Text("r"), Keys("k", ""), revision: 0, Answer, begun);
-        Assert.Null(_cache.Find("", Text("r")));
+        _cache.Add(Text("r"), Keys("k", ""), revision: 0, Answer, begun);
+        Assert.Null(_cache.Find(Text("r")));
     }
 
     [Fact]
-    public void Entries_of_a_revision_stay_until_it_is_compacted_and_belong_to_who_asked()
+    public void Entries_of_a_revision_stay_until_it_is_compacted()
     {
-        _cache.Add("me", Text("r"), Keys("k", ""), revision: 5, Answer, _cache.Begin());
+        _cache.Add(Text("r"), Keys("k", ""), revision: 5, Answer, _cache.Begin());
         _cache.Invalidate(Keys("k", ""));
-        Assert.Same(Answer, _cache.Find("me", Text("r")));
-        Assert.Null(_cache.Find("you", Text("r")));
+        Assert.Same(Answer, _cache.Find(Text("r")));
         Assert.False(_cache.IsCompacted(5));
         _cache.Compact(6);
         Assert.True(_cache.IsCompacted(5));
@@ -73,19 +72,19 @@ public sealed class RangeCacheSpec
             Add(name, Keys(name, ""));
         }
 
-        Assert.NotNull(_cache.Find("", Text("a")));
+        Assert.NotNull(_cache.Find(Text("a")));
         Add("d", Keys("d", ""));
-        Assert.Null(_cache.Find("", Text("b")));
-        Assert.NotNull(_cache.Find("", Text("a")));
-        _cache.Add("", Text("big"), Keys("big", ""), revision: 0, new byte[3800], _cache.Begin());
+        Assert.Null(_cache.Find(Text("b")));
+        Assert.NotNull(_cache.Find(Text("a")));
+        _cache.Add(Text("big"), Keys("big", ""), revision: 0, new byte[3800], _cache.Begin());
         Assert.Equal(1, _cache.Count);
-        _cache.Add("", Text("huge"), Keys("huge", ""), revision: 0, new byte[2 << 20], _cache.Begin());
-        Assert.Null(_cache.Find("", Text("huge")));
+        _cache.Add(Text("huge"), Keys("huge", ""), revision: 0, new byte[2 << 20], _cache.Begin());
+        Assert.Null(_cache.Find(Text("huge")));
     }
 
     private static ByteString Text(string text) => ByteString.CopyFromUtf8(text);
 
     private static KeyInterval Keys(string key, string end) => new(Text(key), Text(end));
 
-    private void Add(string name, KeyInterval keys) => _cache.Add("", Text(name), keys, revision: 0, Answer, _cache.Begin());
+    private void Add(string name, KeyInterval keys) => _cache.Add(Text(name), keys, revision: 0, Answer, _cache.Begin());
 }

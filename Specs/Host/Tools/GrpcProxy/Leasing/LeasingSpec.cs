@@ -204,6 +204,14 @@ public sealed class LeasingSpec(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Value_written_by_a_user_is_not_owned()
+    {
+        await OwnAsync(_one, "a");
+        await _one.UnaryAsync(EtcdMethods.Put, new PutRequest { Key = Key("a"), Value = Key("secret") }, Within, metadata: [new("token", "somebody")]);
+        Assert.Equal(0, await LeasingKeysAsync("a"));
+    }
+
+    [Fact]
     public async Task Etcds_own_proxy_and_ours_own_keys_in_turn()
     {
         await using ProxyProcess etcds = await ProxyProcess.StartAsync(
