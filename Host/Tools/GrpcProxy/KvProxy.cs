@@ -1,3 +1,4 @@
+using System.Buffers;
 using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
@@ -24,11 +25,12 @@ internal sealed class KvProxy(
 
     public void Register(GrpcMethodTable table, KeyNamespace space)
     {
+        var txnParser = space.ParserOf(TxnRequest.Parser);
         table
             .Unary(Rpcs.Range, space.ParserOf(RangeRequest.Parser), RangeAsync)
             .Unary(Rpcs.Put, space.ParserOf(PutRequest.Parser), PutAsync)
             .Unary(Rpcs.DeleteRange, space.ParserOf(DeleteRangeRequest.Parser), DeleteRangeAsync)
-            .Unary(Rpcs.Txn, space.ParserOf(TxnRequest.Parser), TxnAsync);
+            .Add(Rpcs.Txn, GrpcMethodType.Unary, call => TxnAsync(ParseTxn(call, txnParser), call));
         if (space.IsWhole)
         {
             table.Unary(Rpcs.Compact, CompactionRequest.Parser, CompactAsync);
@@ -101,6 +103,12 @@ internal sealed class KvProxy(
     {
         KeyInterval[] written = [new KeyInterval(request.Key, request.RangeEnd)];
         call.RespondEncoded(await WriteAsync(written, kv.DeleteRangeAsync, request, call));
+    }
+
+    private static TxnRequest ParseTxn(GrpcCall call, Google.Protobuf.MessageParser<TxnRequest> parser)
+    {
+        Services.KvService.ReserveForTxn(call, call.Request.ToArray());
+        return call.ParseRequest(parser);
     }
 
     private async ValueTask TxnAsync(TxnRequest request, GrpcCall call)

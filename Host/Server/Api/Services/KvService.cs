@@ -24,6 +24,19 @@ internal sealed class KvService(EtcdNode node, ResponseHeaders headers)
         .Unary(Rpcs.Compact, Protos.Etcdserverpb.CompactionRequest.Parser, CompactAsync)
         .Quick(Name);
 
+    /// <summary>Charges a transaction before it is decoded: an operation of two bytes becomes an object a hundred times as large.</summary>
+    public static void ReserveForTxn(GrpcCall call, byte[] encoded)
+    {
+        try
+        {
+            call.Reserve(KvCodec.CountTxnItems(encoded) * TxnItemBytes);
+        }
+        catch (MalformedMessageException malformed)
+        {
+            throw Refused(malformed);
+        }
+    }
+
     private ValueTask Range(GrpcCall call)
     {
         var result = node.RangeAsync(Decode(call, KvCodec.ReadRange), Credentials(call), call);
@@ -78,9 +91,8 @@ internal sealed class KvService(EtcdNode node, ResponseHeaders headers)
     {
         try
         {
-            // An operation of two bytes decodes to an object a hundred times as large.
             var bytes = call.Request.ToArray();
-            call.Reserve(KvCodec.CountTxnItems(bytes) * TxnItemBytes);
+            ReserveForTxn(call, bytes);
             return KvCodec.ReadTxn(bytes);
         }
         catch (MalformedMessageException malformed)
