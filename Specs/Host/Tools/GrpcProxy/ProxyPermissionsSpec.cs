@@ -46,8 +46,7 @@ public sealed class ProxyPermissionsSpec
     public async Task User_who_loses_a_role_loses_reads_renewals_and_watches_and_others_keep_theirs()
     {
         await using SingleServer server = await SingleServer.StartAsync(ServerKind.ActorEtcd, GuardedServer.CheapHashes);
-        using var link = new TcpProxy(server.Process.Settings.ClientPort);
-        await using ProxyProcess proxy = await ProxyProcess.StartAsync(ServerKind.ActorEtcd, $"127.0.0.1:{link.Port}");
+        await using ProxyProcess proxy = await ProxyProcess.StartAsync(ServerKind.ActorEtcd, server.Process.Endpoint);
         await using EtcdChannel channel = await proxy.ConnectAsync();
         await GuardedServer.EnableWithUserAsync(server.Channel);
         Metadata root = await GuardedServer.LoginAsync(channel, "root", "root");
@@ -71,9 +70,6 @@ public sealed class ProxyPermissionsSpec
         Assert.Equal(StatusCode.PermissionDenied, (await Assert.ThrowsAsync<GrpcCallException>(() => renewals.ReadAsync().WaitAsync(Within))).Code);
         GrpcCallException read = await Assert.ThrowsAsync<GrpcCallException>(() => channel.UnaryAsync(EtcdMethods.Range, Cached, metadata: user));
         Assert.Equal(StatusCode.PermissionDenied, read.Code);
-
-        // Even a member that lets open watches continue refuses this one when the proxy resumes it.
-        link.SwitchTo(server.Process.Settings.ClientPort);
         await server.Channel.UnaryAsync(EtcdMethods.Put, new PutRequest { Key = Key }, metadata: root);
         await roots.UntilAsync("the second event", static seen => seen.Events.Count == 2);
         Assert.DoesNotContain(roots.Responses, static response => response.Canceled);

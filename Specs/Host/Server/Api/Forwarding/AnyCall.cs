@@ -1,5 +1,6 @@
 using ActorEtcd.Host.GrpcClient;
 using ActorEtcd.Host.GrpcProxy;
+using ActorEtcd.Host.Protos.Authpb;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Protos.V3electionpb;
 using ActorEtcd.Host.Services;
@@ -38,6 +39,9 @@ internal static class AnyCall
             MemberRemoveRequest => new MemberRemoveRequest { ID = UnknownMember },
             MemberUpdateRequest => new MemberUpdateRequest { ID = UnknownMember },
             MemberPromoteRequest => new MemberPromoteRequest { ID = UnknownMember },
+
+            // etcd 3.4 crashes if the permission is missing.
+            AuthRoleGrantPermissionRequest => new AuthRoleGrantPermissionRequest { Name = name, Perm = new Permission { Key = key } },
             _ => request,
         };
     }
