@@ -57,7 +57,7 @@ public sealed partial class EtcdNode
     internal void RefuseWhileLoading() => Refuse(ServingPhase == StandbyPhase.Loading ? EtcdError.StandbyLoading : EtcdError.None);
 
     // The users are copied first. Until then any client would count as root, and a member that it added would receive the whole copy.
-    private void RefuseWithoutSourceUsers()
+    internal void RefuseWithoutSourceUsers()
         => Refuse(ExpectsSourceUsers && ServingPhase == StandbyPhase.Loading && !Auth.IsEnabled ? EtcdError.StandbyLoading : EtcdError.None);
 
     // A client may have been told of the promotion by a member that applies faster.

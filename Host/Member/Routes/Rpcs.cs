@@ -18,7 +18,7 @@ internal static class Rpcs
 
     public static readonly Route Watch = Declare(new("/etcdserverpb.Watch/Watch", WatchPermission));
 
-    public static readonly Route LeaseGrant = Declare(new("/etcdserverpb.Lease/LeaseGrant", User, Writes));
+    public static readonly Route LeaseGrant = Declare(new("/etcdserverpb.Lease/LeaseGrant", User, Writes) { NeedsCurrentUsers = true });
     public static readonly Route LeaseRevoke = Declare(new("/etcdserverpb.Lease/LeaseRevoke", Permission, Writes));
     public static readonly Route LeaseKeepAlive = Declare(new("/etcdserverpb.Lease/LeaseKeepAlive", Permission));
     public static readonly Route LeaseTimeToLive = Declare(new("/etcdserverpb.Lease/LeaseTimeToLive", Permission));
@@ -57,10 +57,10 @@ internal static class Rpcs
     public static readonly Route RoleGrantPermission = Declare(new("/etcdserverpb.Auth/RoleGrantPermission", Root, Administration));
     public static readonly Route RoleRevokePermission = Declare(new("/etcdserverpb.Auth/RoleRevokePermission", Root, Administration));
 
-    public static readonly Route Lock = Declare(new("/v3lockpb.Lock/Lock", Permission, Writes));
+    public static readonly Route Lock = Declare(new("/v3lockpb.Lock/Lock", Permission, Writes) { NeedsCurrentUsers = true });
     public static readonly Route Unlock = Declare(new("/v3lockpb.Lock/Unlock", Permission, Writes));
 
-    public static readonly Route Campaign = Declare(new("/v3electionpb.Election/Campaign", Permission, Writes));
+    public static readonly Route Campaign = Declare(new("/v3electionpb.Election/Campaign", Permission, Writes) { NeedsCurrentUsers = true });
     public static readonly Route Proclaim = Declare(new("/v3electionpb.Election/Proclaim", Permission, Writes));
     public static readonly Route Resign = Declare(new("/v3electionpb.Election/Resign", Permission, Writes));
     public static readonly Route Leader = Declare(new("/v3electionpb.Election/Leader", Permission));

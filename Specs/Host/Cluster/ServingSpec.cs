@@ -53,6 +53,45 @@ public sealed class ServingSpec
     }
 
     [Fact]
+    public async Task Member_that_missed_auth_enable_admits_no_anonymous_change_when_its_peers_return()
+    {
+        await using ThreeNodeCluster cluster = await ThreeNodeCluster.StartAsync(ServerKind.ActorEtcd, GuardedServer.CheapHashes);
+        await cluster.GuardAsync(async () =>
+        {
+            MemberProcess stale = cluster.Members[2];
+            await stale.TerminateAsync();
+            await using EtcdChannel current = await cluster.Members[0].ConnectAsync();
+            await current.UntilDoneAsync(EtcdMethods.Put, new PutRequest { Key = Key });
+            await GuardedServer.EnableAsync(current);
+            cluster.Members[0].Pause();
+            cluster.Members[1].Pause();
+            await StartUntilLiveAsync(stale);
+            await using EtcdChannel channel = await stale.ConnectAsync();
+            await channel.UntilDoneAsync(EtcdMethods.Range, LocalRead);
+
+            Task[] changes =
+            [
+                channel.UnaryAsync(EtcdMethods.LeaseGrant, new LeaseGrantRequest { ID = 7, TTL = 600 }),
+                channel.UnaryAsync(EtcdMethods.Compact, new CompactionRequest { Revision = 2 }),
+            ];
+
+            // This response shows that the member has received the requests before it.
+            await channel.UntilDoneAsync(EtcdMethods.Range, LocalRead);
+            cluster.Members[0].Resume();
+            cluster.Members[1].Resume();
+
+            foreach (Task change in changes)
+            {
+                await Assert.ThrowsAsync<GrpcCallException>(() => change);
+            }
+
+            current.DefaultMetadata = await GuardedServer.LoginAsync(current, "root", "root");
+            await current.UntilDoneAsync(EtcdMethods.Range, new RangeRequest { Key = Key, Revision = 1 });
+            Assert.Equal(-1, (await current.UntilDoneAsync(EtcdMethods.LeaseTimeToLive, new LeaseTimeToLiveRequest { ID = 7 })).TTL);
+        });
+    }
+
+    [Fact]
     public async Task Restarted_single_member_responds_first_with_its_newest_revision()
     {
         const int Restarts = 2;

@@ -19,7 +19,8 @@ internal sealed class MemberGate(EtcdNode node)
 
         if (route.NeedsCurrentUsers && !isRead)
         {
-            await node.LinearizeAsync(isReserved: true).AsTask().WaitAsync(caller.CancellationToken);
+            await node.LinearizeAsync(isReserved: route.Requires == Requirement.Root).AsTask().WaitAsync(caller.CancellationToken);
+            node.RefuseWithoutSourceUsers();
         }
     }
 }

@@ -38,8 +38,10 @@ internal sealed class HttpLogin(EtcdNode node, Bcrypt bcrypt)
     }
 
     /// <summary>Whether auth is disabled or the caller has the root role. Sets <see cref="HttpCall.Credentials"/>.</summary>
+    /// <exception cref="EtcdException">The member cannot tell yet.</exception>
     public async ValueTask<bool> IsRootAsync(HttpCall call)
     {
+        node.RefuseWithoutSourceUsers();
         if (!node.Auth.IsEnabled)
         {
             return true;

@@ -37,7 +37,7 @@ public sealed class StandbyServerSpec : IDisposable
     public Task Standby_of_actor_etcd_copies_users_over_tls() => CopyUsersAsync(ServerKind.ActorEtcd);
 
     [Fact]
-    public async Task Standby_with_credentials_refuses_membership_changes_until_it_has_the_users()
+    public async Task Standby_with_credentials_refuses_administration_until_it_has_the_users()
     {
         var passwordFile = Path.Combine(_dir.Path, "password");
         await File.WriteAllTextAsync(passwordFile, "root");
@@ -47,6 +47,8 @@ public sealed class StandbyServerSpec : IDisposable
 
         var learner = new MemberAddRequest { PeerURLs = { $"http://127.0.0.1:{FreePorts.Next()}" }, IsLearner = true };
         await standby.AssertRefusedAsync("etcdserver: standby is still copying its source", channel => channel.UnaryAsync(ActorEtcd.Host.EtcdClient.AdminMethods.MemberAdd, learner));
+        await standby.AssertRefusedAsync("etcdserver: standby is still copying its source", static channel => channel.UnaryAsync(
+            ActorEtcd.Host.GrpcClient.EtcdMethods.Alarm, new AlarmRequest { Action = AlarmRequest.Types.AlarmAction.Activate, Alarm = AlarmType.Corrupt }));
     }
 
     [Fact]
