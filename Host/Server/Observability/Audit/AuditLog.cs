@@ -37,19 +37,19 @@ internal sealed class AuditLog
     private bool _isIdle;
     private bool _isClosing;
 
-    private AuditLog(Func<LogOutput> open, LogWriter log, MetricRegistry registry, TimeProvider time)
+    private AuditLog(Func<LogOutput> open, LogWriter log, Counter lostTotal, TimeProvider time)
     {
         _open = open;
         _log = log;
         _time = time;
-        _lostTotal = registry.Counter("actor_etcd_audit_records_lost_total", "Audit records that were dropped because the audit log was full or blocked.");
+        _lostTotal = lostTotal;
     }
 
     /// <param name="open">Opens the output. It may block, and is called again after a failure.</param>
     /// <exception cref="IOException">The output cannot be opened, for another reason than a full disk.</exception>
-    public static async Task<AuditLog> StartAsync(Func<LogOutput> open, LogWriter log, MetricRegistry registry, TimeProvider time)
+    public static async Task<AuditLog> StartAsync(Func<LogOutput> open, LogWriter log, Counter lostTotal, TimeProvider time)
     {
-        var audit = new AuditLog(open, log, registry, time);
+        var audit = new AuditLog(open, log, lostTotal, time);
         audit.Add(new AuditRecord("audit.start", address: null));
         new Thread(audit.Run) { Name = "etcd-audit", IsBackground = true }.Start();
         await await Task.WhenAny(audit._opened.Task, Task.Delay(BlockedTimeout, time));

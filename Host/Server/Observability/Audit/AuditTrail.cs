@@ -21,8 +21,9 @@ internal sealed class AuditTrail(AuditLog? audit, LogWriter log, TimeProvider ti
     /// <exception cref="IOException">The audit file cannot be opened.</exception>
     public static async Task<AuditTrail> OpenAsync(AuditSettings? settings, LogWriter log, MetricRegistry registry, TimeProvider time)
     {
+        var lost = registry.Counter("actor_etcd_audit_records_lost_total", "Audit records that were dropped because the audit log was full or blocked.");
         LogOutput Open() => settings.IsMemberLog ? new MemberLogOutput(log) : new RotatingLogFile(settings.Output, settings.Rotation, time, isPrivate: true);
-        return new(settings is null ? null : await AuditLog.StartAsync(Open, log, registry, time), log, time);
+        return new(settings is null ? null : await AuditLog.StartAsync(Open, log, lost, time), log, time);
     }
 
     /// <summary>Whether any call of such a route can be recorded.</summary>

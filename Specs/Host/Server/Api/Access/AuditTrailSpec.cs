@@ -107,7 +107,7 @@ public sealed class AuditTrailSpec
         const int count = 3000;
         using var output = new FaultyOutput(blocks);
         using var log = new LogWriter(Stream.Null, LogSeverity.Info, json: true, TimeProvider.System);
-        var audit = await AuditLog.StartAsync(() => output, log, new MetricRegistry(), TimeProvider.System);
+        var audit = await AuditLog.StartAsync(() => output, log, new MetricRegistry().Counter("lost", "Lost records."), TimeProvider.System);
         await output.Failed.Task.WaitAsync(Within);
         var record = new AuditRecord("KV.Put", address: null) { Keys = { new("put", new string('k', 4096)) } };
         for (var index = 0; index < count; index++)
