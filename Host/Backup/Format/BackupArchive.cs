@@ -34,7 +34,9 @@ internal sealed class BackupArchive(IBackupTarget target, BackupKey? key) : IDis
     }
 
     public static IBackupTarget TargetOf(BackupUrl url) =>
-        url.Bucket is null ? new FileTarget(url.Path) : new S3Target(url, Environment.GetEnvironmentVariable);
+        url.Bucket is null
+            ? new FileTarget(url.Path)
+            : new RetryingTarget(new S3Target(url, Environment.GetEnvironmentVariable), TimeProvider.System, Random.Shared.NextDouble);
 
     public string HashOf(ReadOnlySpan<byte> content) => Convert.ToHexStringLower(key?.Hash(content) ?? SHA256.HashData(content), 0, 20);
 
@@ -52,11 +54,25 @@ internal sealed class BackupArchive(IBackupTarget target, BackupKey? key) : IDis
         Status?.CountUpload(encoded.Length);
     }
 
-    /// <exception cref="BackupBrokenException">The object is missing or corrupt.</exception>
+    /// <exception cref="BackupBrokenException">The object is missing, corrupt or in cold storage.</exception>
     public async Task<byte[]> ReadAsync(string name, CancellationToken cancellation)
     {
-        var stored = await RequestAsync(token => target.GetAsync(name, token), ReadTimeout, cancellation).ConfigureAwait(false);
-        return ObjectCodec.Decode(name, stored ?? throw new BackupBrokenException(BackupProblem.Missing(name)), key);
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                var stored = await RequestAsync(token => target.GetAsync(name, token), ReadTimeout, cancellation).ConfigureAwait(false);
+                return ObjectCodec.Decode(name, stored ?? throw new BackupBrokenException(BackupProblem.Missing(name)), key);
+            }
+            catch (ColdObjectException)
+            {
+                throw new BackupBrokenException(BackupProblem.Cold(name));
+            }
+            catch (BackupBrokenException broken) when (broken.Problem.Kind == BackupProblemKind.Corrupt && !IsLocal && attempt < RetryingTarget.FewAttempts)
+            {
+                // A proxy can truncate or alter a download without an error.
+            }
+        }
     }
 
     /// <inheritdoc cref="ReadAsync(string, CancellationToken)"/>
@@ -86,7 +102,7 @@ internal sealed class BackupArchive(IBackupTarget target, BackupKey? key) : IDis
         RequestAsync(token => target.ExistsAsync(name, token), RequestTimeout, cancellation, isCounted: !IsLocal);
 
     /// <inheritdoc cref="IBackupTarget.ListAsync"/>
-    public Task<IReadOnlyDictionary<string, long>> ListAsync(string directory, CancellationToken cancellation) =>
+    public Task<IReadOnlyDictionary<string, ListedObject>> ListAsync(string directory, CancellationToken cancellation) =>
         RequestAsync(token => target.ListAsync(directory, token), ReadTimeout, cancellation);
 
     /// <summary>The directories that hold timelines.</summary>
@@ -103,7 +119,7 @@ internal sealed class BackupArchive(IBackupTarget target, BackupKey? key) : IDis
                let range = ObjectNames.RangeOf(listed.Key)
                where range is not null
                orderby range!.Value.First
-               select new LogFile(log + listed.Key, range!.Value.First, range.Value.Last, listed.Value),
+               select new LogFile(log + listed.Key, range!.Value.First, range.Value.Last, listed.Value.Bytes, listed.Value.IsCold),
         ];
     }
 

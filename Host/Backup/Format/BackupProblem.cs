@@ -16,6 +16,9 @@ internal enum BackupProblemKind
 
     /// <summary>The objects need another key or a newer release.</summary>
     Unreadable,
+
+    /// <summary>The object must be restored from cold storage first.</summary>
+    Cold,
 }
 
 /// <summary>Why a part of an archive cannot be restored.</summary>
@@ -28,6 +31,8 @@ internal sealed record BackupProblem(BackupProblemKind Kind, string Name, string
     public static BackupProblem Missing(string name) => new(BackupProblemKind.Missing, name, $"{name} is missing");
 
     public static BackupProblem Corrupt(string name, string reason) => new(BackupProblemKind.Corrupt, name, $"{name} is corrupt: {reason}");
+
+    public static BackupProblem Cold(string name) => new(BackupProblemKind.Cold, name, ColdObjectException.MessageFor(name));
 
     public override string ToString() => LastRestorable is { } last
         ? string.Create(CultureInfo.InvariantCulture, $"{Message}; the last restorable revision before it is {last.Revision}, of {last.Time.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss.fff'Z'}")

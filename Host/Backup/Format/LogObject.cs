@@ -50,4 +50,4 @@ internal sealed record LogObject(int FeatureLevel, bool FollowsBase, IReadOnlyLi
 }
 
 /// <summary>The name of a log object, with the indexes of its first and last entry.</summary>
-internal readonly record struct LogFile(string Name, long First, long Last, long StoredBytes);
+internal readonly record struct LogFile(string Name, long First, long Last, long StoredBytes, bool IsCold = false);

@@ -4,7 +4,7 @@ namespace ActorEtcd.Host.Backup;
 
 /// <summary>Looks for every object that a timeline needs.</summary>
 internal sealed class TimelineCheck(
-    BackupArchive archive, string directory, IReadOnlyDictionary<string, long> listedPieces, bool readsAll, Action<long>? bytesRead)
+    BackupArchive archive, string directory, IReadOnlyDictionary<string, ListedObject> listedPieces, bool readsAll, Action<long>? bytesRead)
 {
     private readonly ConcurrentDictionary<string, long> _usedPieces = new();
     private readonly ConcurrentDictionary<string, BackupProblem?> _checkedPieces = new();
@@ -29,7 +29,7 @@ internal sealed class TimelineCheck(
         try
         {
             var pieces = (await archive.ReadBaseAsync(directory, run, cancellation).ConfigureAwait(false)).AllPieces().ToArray();
-            Array.ForEach(pieces, piece => _usedPieces[piece] = listedPieces.GetValueOrDefault(piece));
+            Array.ForEach(pieces, piece => _usedPieces[piece] = listedPieces.GetValueOrDefault(piece).Bytes);
             return pieces.FirstOrDefault(piece => !listedPieces.ContainsKey(piece)) is { } absent ? BackupProblem.Missing(ObjectNames.Pieces(directory) + absent)
                 : !readsAll ? null
                 : (await ReadAhead.AllAsync(pieces, CheckPieceAsync, cancellation).ConfigureAwait(false)).FirstOrDefault(static problem => problem is not null);

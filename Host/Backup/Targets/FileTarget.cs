@@ -44,11 +44,11 @@ internal sealed class FileTarget(string root) : IBackupTarget
     public Task<bool> ExistsAsync(string name, CancellationToken cancellation) =>
         RunAsync(() => UnlessAbsent(() => (object)File.GetAttributes(PathOf(name))) is not null, cancellation);
 
-    public Task<IReadOnlyDictionary<string, long>> ListAsync(string directory, CancellationToken cancellation) => RunAsync<IReadOnlyDictionary<string, long>>(
+    public Task<IReadOnlyDictionary<string, ListedObject>> ListAsync(string directory, CancellationToken cancellation) => RunAsync<IReadOnlyDictionary<string, ListedObject>>(
         () => UnlessAbsent(() => new DirectoryInfo(PathOf(directory)).EnumerateFileSystemInfos()
             .Select(static entry => entry is FileInfo file ? (file.Name, Size: file.Exists ? file.Length : 0) : (Name: entry.Name + '/', Size: 0))
             .DistinctBy(static entry => entry.Name)
-            .ToDictionary()) ?? [],
+            .ToDictionary(static entry => entry.Name, static entry => new ListedObject(entry.Size))) ?? [],
         cancellation);
 
     public Task DeleteAsync(string name, CancellationToken cancellation) => RunAsync(

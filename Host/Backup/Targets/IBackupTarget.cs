@@ -16,14 +16,16 @@ internal interface IBackupTarget : IDisposable
     Task PutAsync(string name, byte[] content, CancellationToken cancellation);
 
     /// <returns>Null if there is no such object.</returns>
+    /// <exception cref="ColdObjectException">The object is in cold storage.</exception>
     Task<byte[]?> GetAsync(string name, CancellationToken cancellation);
 
     Task<bool> ExistsAsync(string name, CancellationToken cancellation);
 
-    /// <summary>The names and sizes of what is directly in a directory. The names of subdirectories end in a slash.</summary>
+    /// <summary>What is directly in a directory. The names of subdirectories end in a slash.</summary>
     /// <param name="directory">Empty, or ending in a slash.</param>
-    Task<IReadOnlyDictionary<string, long>> ListAsync(string directory, CancellationToken cancellation);
+    Task<IReadOnlyDictionary<string, ListedObject>> ListAsync(string directory, CancellationToken cancellation);
 
     /// <summary>Deletes the object, if it exists.</summary>
+    /// <exception cref="DeleteRefusedException">The object is locked, or the credentials may not delete.</exception>
     Task DeleteAsync(string name, CancellationToken cancellation);
 }

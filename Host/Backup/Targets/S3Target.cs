@@ -1,44 +1,63 @@
+using System.Buffers;
 using System.Net;
-using Amazon;
-using Amazon.Runtime;
+using System.Security.Cryptography;
 using Amazon.S3;
 using Amazon.S3.Model;
 
 namespace ActorEtcd.Host.Backup;
 
 /// <summary>Objects below a prefix in a bucket. It uses only the five requests that every S3-compatible service has.</summary>
-/// <param name="environment">Reads the AWS variables. The SDK searches for whatever they and the URL leave open.</param>
+/// <param name="environment">Reads the AWS variables.</param>
 internal sealed class S3Target(BackupUrl url, Func<string, string?> environment) : IBackupTarget
 {
-    private readonly Lock _gate = new();
-    private AmazonS3Client? _client;
+    /// <summary>A read fails when nothing arrives for this long, so that another connection can try in time.</summary>
+    public static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(20);
+
+    private readonly S3Clients _clients = new(url, environment);
 
     public string Location => url.ToString();
 
     public bool IsLocal => false;
 
+    public TimeProvider Clock { get; init; } = TimeProvider.System;
+
     public Task PutAsync(string name, byte[] content, CancellationToken cancellation) => CallAsync(
         async client =>
         {
             using var body = new MemoryStream(content, writable: false);
-            var request = new PutObjectRequest { BucketName = url.Bucket, Key = url.Path + name, InputStream = body, UseChunkEncoding = false };
-            return await client.PutObjectAsync(request, cancellation).ConfigureAwait(false);
+            var request = new PutObjectRequest { BucketName = url.Bucket, Key = url.Path + name, InputStream = body, UseChunkEncoding = false, MD5Digest = Md5Of(content) };
+            try
+            {
+                await client.PutObjectAsync(request, cancellation).ConfigureAwait(false);
+            }
+            catch (AmazonS3Exception refusal) when (S3Failures.IsRefusal(refusal))
+            {
+                // Some locks forbid replacing an object, and so the repetition of a write whose response was lost.
+                if (!await HoldsAsync(name, content, cancellation).ConfigureAwait(false))
+                {
+                    throw;
+                }
+            }
+
+            return true;
         },
         cancellation);
 
-    public Task<byte[]?> GetAsync(string name, CancellationToken cancellation) => CallAsync<byte[]?>(
-        async client =>
+    public Task<byte[]?> GetAsync(string name, CancellationToken cancellation) => ReadAsync<byte[]?>(
+        async (client, stall, token) =>
         {
             try
             {
-                using var response = await client.GetObjectAsync(url.Bucket, url.Path + name, cancellation).ConfigureAwait(false);
-                using var content = new MemoryStream((int)Math.Clamp(response.ContentLength, 0, 64 << 20));
-                await response.ResponseStream.CopyToAsync(content, cancellation).ConfigureAwait(false);
-                return content.Length == content.Capacity ? content.GetBuffer() : content.ToArray();
+                using var response = await client.GetObjectAsync(url.Bucket, url.Path + name, token).ConfigureAwait(false);
+                return await DownloadAsync(response, stall, token).ConfigureAwait(false);
             }
             catch (AmazonS3Exception absent) when (absent.ErrorCode == "NoSuchKey")
             {
                 return null;
+            }
+            catch (AmazonS3Exception cold) when (cold.ErrorCode == "InvalidObjectState")
+            {
+                throw new ColdObjectException(name, cold);
             }
         },
         cancellation);
@@ -58,98 +77,127 @@ internal sealed class S3Target(BackupUrl url, Func<string, string?> environment)
         },
         cancellation);
 
-    public Task<IReadOnlyDictionary<string, long>> ListAsync(string directory, CancellationToken cancellation) => CallAsync<IReadOnlyDictionary<string, long>>(
+    public async Task<IReadOnlyDictionary<string, ListedObject>> ListAsync(string directory, CancellationToken cancellation)
+    {
+        var prefix = url.Path + directory;
+        Dictionary<string, ListedObject> names = [];
+        string? continuation = null;
+        do
+        {
+            var request = new ListObjectsV2Request { BucketName = url.Bucket, Prefix = prefix, Delimiter = "/", ContinuationToken = continuation };
+            var page = await ReadAsync((client, _, token) => ListPageAsync(client, request, token), cancellation).ConfigureAwait(false);
+            var objects = (page.S3Objects ?? []).Select(static found => (found.Key, new ListedObject(found.Size ?? 0, IsCold(found))));
+            foreach (var (key, listed) in objects.Concat((page.CommonPrefixes ?? []).Select(static key => (key, default(ListedObject)))))
+            {
+                names[key[prefix.Length..]] = listed;
+            }
+
+            continuation = page.IsTruncated == true
+                ? page.NextContinuationToken ?? throw new BackupException($"{Location}: the server truncated a listing and does not support ListObjectsV2")
+                : null;
+        }
+        while (continuation is not null);
+        names.Remove("");
+        return names;
+    }
+
+    public Task DeleteAsync(string name, CancellationToken cancellation) => CallAsync(
         async client =>
         {
-            var prefix = url.Path + directory;
-            var request = new ListObjectsV2Request { BucketName = url.Bucket, Prefix = prefix, Delimiter = "/" };
-            Dictionary<string, long> names = [];
-            do
+            try
             {
-                var page = await client.ListObjectsV2Async(request, cancellation).ConfigureAwait(false);
-                var objects = (page.S3Objects ?? []).Select(static found => (found.Key, Size: found.Size ?? 0));
-                foreach (var (key, size) in objects.Concat((page.CommonPrefixes ?? []).Select(static key => (key, 0L))))
-                {
-                    names[key[prefix.Length..]] = size;
-                }
-
-                names.Remove("");
-                request.ContinuationToken = page.IsTruncated == true
-                    ? page.NextContinuationToken ?? throw new IOException("the server truncated a listing and does not support ListObjectsV2")
-                    : null;
+                return await client.DeleteObjectAsync(url.Bucket, url.Path + name, cancellation).ConfigureAwait(false);
             }
-            while (request.ContinuationToken is not null);
-            return names;
+            catch (AmazonS3Exception refusal) when (S3Failures.IsRefusal(refusal))
+            {
+                throw new DeleteRefusedException($"{Location} refuses to delete {name}: {S3Failures.TextOf(refusal)}", refusal);
+            }
         },
         cancellation);
 
-    public Task DeleteAsync(string name, CancellationToken cancellation) =>
-        CallAsync(client => client.DeleteObjectAsync(url.Bucket, url.Path + name, cancellation), cancellation);
+    public void Dispose() => _clients.Dispose();
 
-    public void Dispose()
+    // Object Lock requires a checksum, and Content-MD5 is the only one that all services accept.
+    private static string Md5Of(byte[] content) => Convert.ToBase64String(MD5.HashData(content));
+
+    private static bool IsCold(S3Object found) => found.StorageClass?.Value is "GLACIER" or "DEEP_ARCHIVE" && found.RestoreStatus?.RestoreExpiryDate is null;
+
+    private static async Task<ListObjectsV2Response> ListPageAsync(AmazonS3Client client, ListObjectsV2Request request, CancellationToken cancellation)
     {
-        lock (_gate)
+        var page = await client.ListObjectsV2Async(request, cancellation).ConfigureAwait(false);
+
+        // The SDK takes an empty body for an empty listing, and a reader would take that for the end of the log.
+        if (page is { IsTruncated: null, Name: null, S3Objects: null or [], CommonPrefixes: null or [] })
         {
-            _client?.Dispose();
+            throw new IOException("the response is not a listing");
+        }
+
+        if (request.OptionalObjectAttributes is [_, ..] || page.S3Objects?.Exists(IsCold) != true)
+        {
+            return page;
+        }
+
+        // Restored copies show only on request. Not every service knows that header, so it is sent only where it matters.
+        try
+        {
+            request.OptionalObjectAttributes = [OptionalObjectAttributes.RestoreStatus];
+            return await ListPageAsync(client, request, cancellation).ConfigureAwait(false);
+        }
+        catch (AmazonS3Exception unknown) when (unknown.StatusCode is HttpStatusCode.BadRequest or HttpStatusCode.NotImplemented)
+        {
+            return page;
         }
     }
 
-    private string? Variable(params string[] names) => names.Select(environment).FirstOrDefault(static value => !string.IsNullOrEmpty(value));
-
-    private AmazonS3Client CreateClient()
+    private static async Task<byte[]> DownloadAsync(GetObjectResponse response, CancellationTokenSource stall, CancellationToken cancellation)
     {
-        var endpoint = url.Endpoint ?? Variable("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL");
-        var region = url.Region ?? Variable("AWS_REGION", "AWS_DEFAULT_REGION");
-        var config = new AmazonS3Config
+        using var content = new MemoryStream((int)Math.Clamp(response.ContentLength, 0, 64 << 20));
+        using var buffer = MemoryPool<byte>.Shared.Rent(64 * 1024);
+        while (await response.ResponseStream.ReadAsync(buffer.Memory, cancellation).ConfigureAwait(false) is > 0 and var count)
         {
-            ForcePathStyle = url.IsPathStyle ?? endpoint is not null,
-            MaxErrorRetry = 2,
-
-            // Objects have their own checksum, and many compatible services reject the SDK's.
-            RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED,
-            ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED,
-        };
-        if (endpoint is not null)
-        {
-            config.ServiceURL = endpoint;
-            config.AuthenticationRegion = region ?? "us-east-1";
-        }
-        else if (region is not null)
-        {
-            config.RegionEndpoint = RegionEndpoint.GetBySystemName(region);
+            stall.CancelAfter(StallTimeout);
+            content.Write(buffer.Memory.Span[..count]);
         }
 
-        return (Variable("AWS_ACCESS_KEY_ID"), Variable("AWS_SECRET_ACCESS_KEY"), Variable("AWS_SESSION_TOKEN")) switch
+        return content.Length == content.Capacity ? content.GetBuffer() : content.ToArray();
+    }
+
+    private async Task<bool> HoldsAsync(string name, byte[] content, CancellationToken cancellation)
+    {
+        try
         {
-            ({ } id, { } secret, { } token) => new AmazonS3Client(new SessionAWSCredentials(id, secret, token), config),
-            ({ } id, { } secret, null) => new AmazonS3Client(new BasicAWSCredentials(id, secret), config),
-            _ => new AmazonS3Client(config),
-        };
+            return await GetAsync(name, cancellation).ConfigureAwait(false) is { } stored && stored.AsSpan().SequenceEqual(content);
+        }
+        catch (BackupException)
+        {
+            return false;
+        }
+    }
+
+    private async Task<T> ReadAsync<T>(Func<AmazonS3Client, CancellationTokenSource, CancellationToken, Task<T>> read, CancellationToken cancellation)
+    {
+        using var stall = new CancellationTokenSource(StallTimeout, Clock);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, stall.Token);
+        try
+        {
+            // The SDK does not watch the token while it parses a response.
+            return await CallAsync(client => read(client, stall, either.Token).WaitAsync(either.Token), either.Token).ConfigureAwait(false);
+        }
+        catch (Exception) when (stall.IsCancellationRequested && !cancellation.IsCancellationRequested)
+        {
+            throw new TransientBackupException($"{Location}: no data arrived for {(int)StallTimeout.TotalSeconds} s");
+        }
     }
 
     private async Task<T> CallAsync<T>(Func<AmazonS3Client, Task<T>> call, CancellationToken cancellation)
     {
         try
         {
-            // Created on first use: the search for a region can block or fail, and must not hold up the member's start.
-            AmazonS3Client client;
-            lock (_gate)
-            {
-                client = _client ??= CreateClient();
-            }
-
-            return await call(client).ConfigureAwait(false);
+            return await call(_clients.S3).ConfigureAwait(false);
         }
-        catch (Exception failure) when (!cancellation.IsCancellationRequested)
+        catch (Exception failure) when (failure is not BackupException && !cancellation.IsCancellationRequested)
         {
-            var advice = failure switch
-            {
-                AmazonS3Exception { ErrorCode: "NoSuchBucket" } => "; create the bucket",
-                AmazonS3Exception { StatusCode: HttpStatusCode.Forbidden } => "; check the credentials, and that they may list, get, put and delete objects",
-                AmazonClientException => "; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and give ?region= or ?endpoint= in the URL",
-                _ => "",
-            };
-            throw new BackupException($"{Location}: {failure.Message.Trim().TrimEnd('.').ReplaceLineEndings(" ")}{advice}", failure);
+            throw S3Failures.Explain(Location, failure, _clients.UsesWebIdentity);
         }
     }
 }

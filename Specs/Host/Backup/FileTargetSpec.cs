@@ -21,7 +21,7 @@ public sealed class FileTargetSpec : IDisposable
         Assert.Equal([1, 2, 3], await target.GetAsync("a/b/one", default));
         Assert.True(await target.ExistsAsync("a/b/one", default));
         Assert.Equal(["a/"], (await target.ListAsync("", default)).Keys);
-        Assert.Equal(["b/=0", "two=1"], (await target.ListAsync("a/", default)).Select(static pair => $"{pair.Key}={pair.Value}").Order(StringComparer.Ordinal));
+        Assert.Equal(["b/=0", "two=1"], (await target.ListAsync("a/", default)).Select(static pair => $"{pair.Key}={pair.Value.Bytes}").Order(StringComparer.Ordinal));
         await target.DeleteAsync("a/b/one", default);
         await target.DeleteAsync("a/b/one", default);
         Assert.Empty(await target.ListAsync("a/b/", default));

@@ -19,6 +19,9 @@ internal sealed class MemoryTarget : IBackupTarget
     /// <summary>Runs after a put or a delete has taken effect. It may throw, as when a response is lost.</summary>
     public Action<string, string>? After { get; set; }
 
+    /// <summary>The names of the objects in cold storage.</summary>
+    public ConcurrentDictionary<string, bool> Cold { get; } = new();
+
     public bool IsDown { get; set; }
 
     public string Location => "s3://memory";
@@ -44,13 +47,14 @@ internal sealed class MemoryTarget : IBackupTarget
         }
 
         Objects[name] = [.. content];
+        Cold.TryRemove(name, out _);
         After?.Invoke("PUT", name);
     }
 
     public async Task<byte[]?> GetAsync(string name, CancellationToken cancellation)
     {
         await BeginAsync("GET", name);
-        return Objects.TryGetValue(name, out var content) ? [.. content] : null;
+        return !Objects.TryGetValue(name, out var content) ? null : Cold.ContainsKey(name) ? throw new ColdObjectException(name) : [.. content];
     }
 
     public async Task<bool> ExistsAsync(string name, CancellationToken cancellation)
@@ -59,14 +63,14 @@ internal sealed class MemoryTarget : IBackupTarget
         return Objects.ContainsKey(name);
     }
 
-    public async Task<IReadOnlyDictionary<string, long>> ListAsync(string directory, CancellationToken cancellation)
+    public async Task<IReadOnlyDictionary<string, ListedObject>> ListAsync(string directory, CancellationToken cancellation)
     {
         await BeginAsync("LIST", directory);
-        Dictionary<string, long> listed = [];
+        Dictionary<string, ListedObject> listed = [];
         foreach (var (name, content) in Objects.Where(pair => pair.Key.StartsWith(directory, StringComparison.Ordinal)))
         {
             var slash = name.IndexOf('/', directory.Length);
-            listed[name[directory.Length..(slash < 0 ? name.Length : slash + 1)]] = slash < 0 ? content.Length : 0;
+            listed[name[directory.Length..(slash < 0 ? name.Length : slash + 1)]] = slash < 0 ? new(content.Length, Cold.ContainsKey(name)) : default;
         }
 
         return listed;
