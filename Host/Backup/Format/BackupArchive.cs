@@ -109,8 +109,12 @@ internal sealed class BackupArchive(IBackupTarget target, BackupKey? key) : IDis
     public async Task<string[]> ListDirectoriesAsync(CancellationToken cancellation) =>
         [.. (await ListAsync("", cancellation).ConfigureAwait(false)).Keys.Where(ObjectNames.IsDirectory).Select(static name => name[..^1]).Order(StringComparer.Ordinal)];
 
-    /// <summary>A run's log objects, in order.</summary>
-    public async Task<LogFile[]> ListLogAsync(string directory, string run, CancellationToken cancellation)
+    /// <summary>A run's log objects, in order, without those that a merged object contains.</summary>
+    public async Task<LogFile[]> ListLogAsync(string directory, string run, CancellationToken cancellation) =>
+        LogCover.Of(await ListStoredLogAsync(directory, run, cancellation).ConfigureAwait(false));
+
+    /// <summary>All of a run's log objects, in order.</summary>
+    public async Task<LogFile[]> ListStoredLogAsync(string directory, string run, CancellationToken cancellation)
     {
         var log = ObjectNames.Log(directory, run);
         return

@@ -11,9 +11,9 @@ namespace ActorEtcd.Host.Backup;
 /// <param name="Entries">Not empty. Their times never decrease, whatever the member's clock did.</param>
 internal sealed record LogObject(int FeatureLevel, bool FollowsBase, IReadOnlyList<BackupEntry> Entries)
 {
+    public const int HeaderSize = 13;
     private const int LevelOffset = 8;
     private const int FollowsBaseOffset = 12;
-    private const int HeaderSize = 13;
 
     public static void WriteHeader(IBufferWriter<byte> output, DateTimeOffset floor, int featureLevel, bool followsBase)
     {

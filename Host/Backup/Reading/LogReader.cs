@@ -31,71 +31,122 @@ internal static class LogReader
 
     /// <summary>The entries of one slice.</summary>
     /// <exception cref="BackupBrokenException">At a missing or corrupt object, with the last point before it.</exception>
-    public static async IAsyncEnumerable<IReadOnlyList<BackupEntry>> ReadAsync(
-        BackupArchive archive, string directory, RunSlice slice, [EnumeratorCancellation] CancellationToken cancellation)
+    public static IAsyncEnumerable<IReadOnlyList<BackupEntry>> ReadAsync(BackupArchive archive, string directory, RunSlice slice, CancellationToken cancellation) =>
+        ReadFromAsync(archive, directory, slice, slice.Run.Start.Index + 1, cancellation);
+
+    /// <summary>Whether the entry of a slice at a position's index can be read, and has that position.</summary>
+    public static async Task<bool> HoldsAsync(BackupArchive archive, string directory, RunSlice slice, BackupPosition position, CancellationToken cancellation)
     {
-        var (files, problem) = await ListAsync(archive, directory, slice, cancellation).ConfigureAwait(false);
+        try
+        {
+            var upTo = slice with { End = slice.End with { Position = position } };
+            return await ReadFromAsync(archive, directory, upTo, position.Index, cancellation).AnyAsync(cancellation).ConfigureAwait(false);
+        }
+        catch (BackupBrokenException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>The objects of a slice up to the first that is missing.</summary>
+    public static Task<(LogFile[] Files, BackupProblem? Problem)> ListAsync(BackupArchive archive, string directory, RunSlice slice, CancellationToken cancellation) =>
+        ListFromAsync(archive, directory, slice, slice.Run.Start.Index + 1, [], cancellation);
+
+    public static BackupProblem MissingEntries(string directory, string run, long first, long last) => new(
+        BackupProblemKind.Missing,
+        ObjectNames.OfLog(directory, run, first, last),
+        $"the log entries {first} to {last} are missing from {ObjectNames.Log(directory, run)}");
+
+    // After an unusable object it lists again: a merged object may have replaced it, or the parts of a merged one may still be there.
+    private static async IAsyncEnumerable<IReadOnlyList<BackupEntry>> ReadFromAsync(
+        BackupArchive archive, string directory, RunSlice slice, long next, [EnumeratorCancellation] CancellationToken cancellation)
+    {
         var last = slice.Run.Start;
+        Dictionary<LogFile, BackupProblem> unusable = [];
+        while (next <= slice.End.Index)
+        {
+            var (files, missing) = await ListFromAsync(archive, directory, slice, next, [.. unusable.Keys.Select(static file => file.Name)], cancellation).ConfigureAwait(false);
+            if (files.Length == 0)
+            {
+                throw new BackupBrokenException((unusable.LastOrDefault(pair => pair.Key.Last >= next).Value ?? missing!) with { LastRestorable = last });
+            }
+
+            await foreach (var (file, read, problem) in ReadObjectsAsync(archive, files, cancellation).ConfigureAwait(false))
+            {
+                if (read is null)
+                {
+                    unusable[file] = problem!;
+                    break;
+                }
+
+                var entries = file.First < next || file.Last > slice.End.Index
+                    ? read.Entries.Where(entry => next <= entry.Point.Index && entry.Point.Index <= slice.End.Index).ToArray()
+                    : read.Entries;
+                if (entries[^1].Point.Index == slice.End.Index && entries[^1].Point.Position != slice.End.Position)
+                {
+                    throw new BackupBrokenException(BackupProblem.Corrupt(file.Name, "the next run continues another history") with { LastRestorable = last });
+                }
+
+                last = entries[^1].Point;
+                next = last.Index + 1;
+                yield return entries;
+            }
+        }
+    }
+
+    private static async IAsyncEnumerable<(LogFile File, LogObject? Read, BackupProblem? Problem)> ReadObjectsAsync(
+        BackupArchive archive, LogFile[] files, [EnumeratorCancellation] CancellationToken cancellation)
+    {
         var window = LargeObjectsAhead;
         for (var done = 0; done < files.Length;)
         {
             // Small objects are bound by latency, so more of them are read at once.
             var batch = files[done..Math.Min(files.Length, done + (8 * window))];
             var largest = 0L;
-            await foreach (var (read, broken) in ReadAhead.SelectAsync(batch, window, TryReadAsync, cancellation).ConfigureAwait(false))
+            await foreach (var result in ReadAhead.SelectAsync(batch, window, TryReadAsync, cancellation).ConfigureAwait(false))
             {
-                var entries = read?.Entries ?? throw new BackupBrokenException(broken! with { LastRestorable = last });
-                largest = Math.Max(largest, entries.Sum(static entry => entry.Entry.SizeBytes));
-                entries = entries[^1].Point.Index > slice.End.Index ? [.. entries.Take((int)(slice.End.Index - last.Index))] : entries;
-                if (entries[^1].Point.Index == slice.End.Index && entries[^1].Point.Position != slice.End.Position)
-                {
-                    throw new BackupBrokenException(BackupProblem.Corrupt(files[done].Name, "the next run continues another history") with { LastRestorable = last });
-                }
-
-                last = entries[^1].Point;
+                largest = Math.Max(largest, result.Read?.Entries.Sum(static entry => entry.Entry.SizeBytes) ?? 0);
                 done++;
-                yield return entries;
+                yield return result;
             }
 
             window = largest < SmallObjectBytes ? BackupArchive.Parallelism : LargeObjectsAhead;
         }
 
-        if (problem is not null)
-        {
-            throw new BackupBrokenException(problem with { LastRestorable = last });
-        }
-
-        async Task<(LogObject? Read, BackupProblem? Problem)> TryReadAsync(LogFile file, CancellationToken token)
+        async Task<(LogFile File, LogObject? Read, BackupProblem? Problem)> TryReadAsync(LogFile file, CancellationToken token)
         {
             try
             {
-                return (await archive.ReadAsync(file, token).ConfigureAwait(false), null);
+                return (file, await archive.ReadAsync(file, token).ConfigureAwait(false), null);
             }
             catch (BackupBrokenException broken)
             {
-                return (null, broken.Problem);
+                return (file, null, broken.Problem);
             }
         }
     }
 
-    /// <summary>The objects of a slice up to the first that is missing.</summary>
-    public static async Task<(LogFile[] Files, BackupProblem? Problem)> ListAsync(
-        BackupArchive archive, string directory, RunSlice slice, CancellationToken cancellation)
+    // A listing is not atomic, and can miss both a merged object and its parts. So a hole counts only if the next listing has it too.
+    private static async Task<(LogFile[] Files, BackupProblem? Problem)> ListFromAsync(
+        BackupArchive archive, string directory, RunSlice slice, long first, HashSet<string> unusable, CancellationToken cancellation)
     {
-        var next = slice.Run.Start.Index + 1;
-        var files = next > slice.End.Index ? [] : await archive.ListLogAsync(directory, slice.Run.Run, cancellation).ConfigureAwait(false);
-        var count = 0;
-        for (; count < files.Length && next <= slice.End.Index && files[count].First == next; count++)
+        for (var hole = 0L; ;)
         {
-            next = files[count].Last + 1;
+            var stored = first > slice.End.Index ? [] : await archive.ListStoredLogAsync(directory, slice.Run.Run, cancellation).ConfigureAwait(false);
+            var files = LogCover.Of(stored.Where(file => file.Last >= first && !unusable.Contains(file.Name)));
+            var (count, next) = (0, first);
+            for (; count < files.Length && next <= slice.End.Index && files[count].First <= next; count++)
+            {
+                next = files[count].Last + 1;
+            }
+
+            if (next > slice.End.Index || next == hole)
+            {
+                var missingTo = count < files.Length ? Math.Min(files[count].First - 1, slice.End.Index) : slice.End.Index;
+                return (files[..count], next > slice.End.Index ? null : MissingEntries(directory, slice.Run.Run, next, missingTo));
+            }
+
+            hole = next;
         }
-
-        var missingTo = count < files.Length ? Math.Min(files[count].First - 1, slice.End.Index) : slice.End.Index;
-        return (files[..count], next > slice.End.Index ? null : MissingEntries(directory, slice.Run.Run, next, missingTo));
     }
-
-    public static BackupProblem MissingEntries(string directory, string run, long first, long last) => new(
-        BackupProblemKind.Missing,
-        ObjectNames.OfLog(directory, run, first, last),
-        $"the log entries {first} to {last} are missing from {ObjectNames.Log(directory, run)}");
 }

@@ -102,7 +102,7 @@ internal sealed class RunTree
             try
             {
                 var last = await _archive.ReadAsync(files[count - 1], cancellation).ConfigureAwait(false);
-                var hasHole = Enumerable.Range(0, count).Any(at => files[at].First != (at == 0 ? run.Start.Index : files[at - 1].Last) + 1);
+                var hasHole = Enumerable.Range(0, count).Any(at => files[at].First > (at == 0 ? run.Start.Index : files[at - 1].Last) + 1);
                 tail = tail with { End = last.Entries[^1].Point, FeatureLevel = last.FeatureLevel, FollowsBase = last.FollowsBase, HasHole = hasHole };
                 break;
             }

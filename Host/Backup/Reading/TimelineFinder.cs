@@ -115,15 +115,6 @@ internal sealed class TimelineFinder(BackupArchive archive, RunTree tree)
             return position == found.Run.Start.Position || position == found.End.Position;
         }
 
-        try
-        {
-            var files = await archive.ListLogAsync(tree.Directory, found.Run.Run, cancellation).ConfigureAwait(false);
-            return files.Where(file => file.First <= position.Index && position.Index <= file.Last).ToArray() is [var holder, ..]
-                && (await archive.ReadAsync(holder, cancellation).ConfigureAwait(false)).Entries[(int)(position.Index - holder.First)].Point.Position == position;
-        }
-        catch (BackupBrokenException)
-        {
-            return false;
-        }
+        return await LogReader.HoldsAsync(archive, tree.Directory, found, position, cancellation).ConfigureAwait(false);
     }
 }

@@ -35,6 +35,8 @@ internal sealed record BackupContext(BackupArchive Archive, IBackupSource Source
     /// <summary>A new base is due after this many log objects. That bounds each listing, and the requests of a restore.</summary>
     public int BaseObjects { get; init; } = 2000;
 
+    public MergePolicy Merging { get; init; } = new();
+
     /// <summary>A new base is due at this age, so that retention can delete in small steps.</summary>
     public TimeSpan BaseAge => Retention == TimeSpan.Zero || Retention > TimeSpan.FromHours(4) ? TimeSpan.FromHours(1) : Retention / 4;
 }

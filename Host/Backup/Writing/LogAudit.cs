@@ -11,7 +11,7 @@ internal static class LogAudit
         while (true)
         {
             var files = await archive.ListLogAsync(runs.Directory, run.Run, cancellation).ConfigureAwait(false);
-            var reached = files.Aggregate(run.Start.Index, static (last, file) => file.First == last + 1 ? file.Last : last);
+            var reached = files.Aggregate(run.Start.Index, static (last, file) => file.First <= last + 1 ? file.Last : last);
             if (reached < end)
             {
                 return $"entry {reached + 1} of {ObjectNames.Log(runs.Directory, run.Run)}";

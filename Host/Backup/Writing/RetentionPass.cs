@@ -10,6 +10,7 @@ internal sealed class RetentionPass(BackupContext context, string directory)
 {
     private readonly BackupArchive _archive = context.Archive;
     private readonly DateTimeOffset _now = context.UtcNow;
+    private readonly Deleter _deleter = new(context.Archive);
 
     /// <param name="head">The uploader's newest run.</param>
     /// <param name="newest">The base that its next base builds on.</param>
@@ -45,6 +46,12 @@ internal sealed class RetentionPass(BackupContext context, string directory)
 
         await DeleteRunsAsync(tree, pruned, cancellation).ConfigureAwait(false);
         await DeletePiecesAsync(tree, pruned, pieces.Keys, cancellation).ConfigureAwait(false);
+        if (_deleter.Refusal is { } refusal)
+        {
+            context.Status.CountFailure();
+            context.Log(LogLevel.WarningLevel, $"backup: {refusal}; retention will try again. Allow deletes, and keep the bucket's lock shorter than the retention");
+        }
+
         return own.Id;
     }
 
@@ -73,7 +80,10 @@ internal sealed class RetentionPass(BackupContext context, string directory)
         var redundant = own.Redundant.GroupBy(static slice => slice.Run.Run)
             .Where(run => run.All(slice => slice.End.Index <= kept.Start.Index))
             .Select(static run => run.Key);
-        var headerless = tree.Broken.Keys.Where(run => forks.Length == 0 && ObjectNames.SequenceOf(run) < ObjectNames.SequenceOf(kept.Run));
+
+        // A header in cold storage is not lost, and may be a fork's.
+        var headerless = tree.Broken.Keys.Where(run => tree.Broken[run].Kind != BackupProblemKind.Cold)
+            .Where(run => forks.Length == 0 && ObjectNames.SequenceOf(run) < ObjectNames.SequenceOf(kept.Run));
         return [.. redundant.Concat(headerless).Concat(older).Where(run => !needed.Contains(run))];
     }
 
@@ -90,15 +100,21 @@ internal sealed class RetentionPass(BackupContext context, string directory)
     {
         var parents = tree.Runs.Values.Where(run => !pruned.Contains(run.Run)).Select(static run => run.Parent?.Run).ToHashSet();
         var listed = tree.Listed.ToLookup(ObjectNames.RunOf);
+        List<string> deleted = [];
         foreach (var run in pruned.Order(StringComparer.Ordinal))
         {
             var log = ObjectNames.Log(directory, run);
-            await DeleteAsync(log, (await _archive.ListAsync(log, cancellation).ConfigureAwait(false)).Keys, cancellation).ConfigureAwait(false);
-            await DeleteAsync(ObjectNames.Runs(directory), listed[run].Except([run + ObjectNames.PrunedSuffix]), cancellation).ConfigureAwait(false);
+            if (!await DeleteAsync(log, (await _archive.ListAsync(log, cancellation).ConfigureAwait(false)).Keys, cancellation).ConfigureAwait(false)
+                || !await DeleteAsync(ObjectNames.Runs(directory), listed[run].Except([run + ObjectNames.PrunedSuffix]), cancellation).ConfigureAwait(false))
+            {
+                break;
+            }
+
+            deleted.Add(run);
         }
 
         // The marker of the oldest run's parent stays. It tells retention from loss.
-        var markers = pruned.Where(run => !parents.Contains(run)).Select(static run => run + ObjectNames.PrunedSuffix);
+        var markers = deleted.Where(run => !parents.Contains(run)).Select(static run => run + ObjectNames.PrunedSuffix);
         await DeleteAsync(ObjectNames.Runs(directory), markers, cancellation).ConfigureAwait(false);
     }
 
@@ -122,9 +138,6 @@ internal sealed class RetentionPass(BackupContext context, string directory)
         await DeleteAsync(ObjectNames.Pieces(directory), unused, cancellation).ConfigureAwait(false);
     }
 
-    // Few at a time, so that the log's uploads find a free connection or thread.
-    private Task DeleteAsync(string parent, IEnumerable<string> names, CancellationToken cancellation) => Parallel.ForEachAsync(
-        names,
-        new ParallelOptions { MaxDegreeOfParallelism = BackupArchive.Parallelism / 2, CancellationToken = cancellation },
-        (name, token) => new ValueTask(_archive.DeleteAsync(parent + name, token)));
+    private Task<bool> DeleteAsync(string parent, IEnumerable<string> names, CancellationToken cancellation) =>
+        _deleter.TryDeleteAsync(names.Order(StringComparer.Ordinal).Select(name => parent + name), cancellation);
 }

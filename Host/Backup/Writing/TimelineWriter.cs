@@ -5,8 +5,8 @@ using Akka.Event;
 namespace ActorEtcd.Host.Backup;
 
 /// <summary>
-/// Keeps one timeline up to date, for as long as this member uploads in one term. Its methods are called one at a time. A base and a
-/// retention pass run in the background, one of each at most, while the log keeps flowing.
+/// Keeps one timeline up to date, for as long as this member uploads in one term. Its methods are called one at a time. A base,
+/// retention and merging run in the background, one of each at most, while the log keeps flowing.
 /// </summary>
 internal sealed class TimelineWriter(BackupContext context, RunWriter runs) : IAsyncDisposable
 {
@@ -18,6 +18,7 @@ internal sealed class TimelineWriter(BackupContext context, RunWriter runs) : IA
     private readonly ConcurrentDictionary<long, HashedSegment> _hashed = new();
     private readonly FailureLog _baseFailures = new(context, "the upload of a backup base", TimeSpan.FromMinutes(1));
     private readonly FailureLog _pruneFailures = new(context, "backup retention", TimeSpan.Zero);
+    private readonly LogMerger _merger = new(context, runs.Directory);
     private Task<BaseManifest>? _base;
     private Task<string?>? _pruning;
     private TimeSpan _uploadAt = TimeSpan.MinValue;
@@ -41,7 +42,7 @@ internal sealed class TimelineWriter(BackupContext context, RunWriter runs) : IA
     public bool IsAbandoned { get; private set; }
 
     /// <summary>Completes when the background work has, and never fails.</summary>
-    public Task Settled => Task.WhenAll(_base ?? Task.CompletedTask, _pruning ?? Task.CompletedTask)
+    public Task Settled => Task.WhenAll(_base ?? Task.CompletedTask, _pruning ?? Task.CompletedTask, _merger.Settled)
         .ContinueWith(static done => _ = done.Exception, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
 
     private bool NeedsBase => _isBaseDue || _isCutOff || !runs.IsCovered;
@@ -74,6 +75,7 @@ internal sealed class TimelineWriter(BackupContext context, RunWriter runs) : IA
         else if (_isPruneDue)
         {
             PruneIfDue();
+            _merger.StartIfDue(runs.Base, _pruning, _disposed.Token);
         }
     }
 

@@ -64,12 +64,30 @@ public sealed class BucketProgramSpec : IDisposable
         Assert.True(count > 4);
     }
 
+    /// <summary>Also passes with release 0.2.0 as the program.</summary>
+    [Fact]
+    public async Task Verify_replays_a_merged_archive()
+    {
+        var rig = new BackupRig { BaseObjects = 20 }.Start();
+        await rig.RunAsync(100, puts: 1);
+        await rig.RunAsync(1, TimeSpan.FromHours(2), puts: 1);
+        await rig.RunAsync();
+        using var bucket = Filled(new FakeBucket(), rig);
+        Assert.InRange(rig.Target.Names("/log/").Length, 1, rig.Target.Count("DELETE", "/log/") / 2);
+        (await RunAsync(S3Server.Environment, "verify", bucket.Url, "--scratch-dir", _dir.Path)).Succeeded();
+    }
+
     public void Dispose() => _dir.Dispose();
 
     private static async Task<FakeBucket> FilledAsync(FakeBucket bucket)
     {
         var rig = new BackupRig().Start();
         await rig.RunAsync(puts: 2);
+        return Filled(bucket, rig);
+    }
+
+    private static FakeBucket Filled(FakeBucket bucket, BackupRig rig)
+    {
         foreach (var (name, content) in rig.Target.Objects)
         {
             bucket.Objects[name] = content;
