@@ -10,4 +10,11 @@ public readonly record struct Credentials(string? Token, string? CommonName = nu
 
     /// <summary>Identifies the client for as long as it lasts, in place of the token: for the requests within a long-lived call.</summary>
     internal AccessGrant? Grant { get; init; }
+
+    /// <summary>Who waits for the request; null if it is wanted until it times out.</summary>
+    internal Caller? Caller { get; init; }
+
+    /// <summary>The same client, for a request that ends with the token. A token that cannot be cancelled changes nothing.</summary>
+    internal Credentials Until(CancellationToken cancellationToken)
+        => cancellationToken.CanBeCanceled ? this with { Caller = new Caller(cancellationToken) } : this;
 }

@@ -89,6 +89,12 @@ public sealed partial class EtcdNode
     internal ValueTask<AccessGrant> GrantReadAsync(Bytes key, Bytes rangeEnd, Credentials credentials)
         => GrantAsync(credentials, (auth, requester) => auth.CheckRead(requester, key, rangeEnd));
 
+    /// <summary>The permission to keep reading a range and writing a key.</summary>
+    /// <exception cref="EtcdException">The requester may not do both.</exception>
+    internal ValueTask<AccessGrant> GrantReadAndWriteAsync(Bytes key, Bytes rangeEnd, Bytes written, Credentials credentials) => GrantAsync(
+        credentials,
+        (auth, requester) => auth.CheckRead(requester, key, rangeEnd) is not EtcdError.None and var refusal ? refusal : auth.CheckWrite(requester, written, default));
+
     /// <summary>The permission to keep acting as root.</summary>
     /// <exception cref="EtcdException">The requester does not have the root role.</exception>
     internal ValueTask<AccessGrant> GrantAdminAsync(Credentials credentials)

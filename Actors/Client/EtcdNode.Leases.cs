@@ -39,16 +39,16 @@ public sealed partial class EtcdNode
 
     /// <summary>Renews a lease on the leader; the remaining time is -1 when there is no such lease.</summary>
     public ValueTask<LeaseTtl> LeaseRenewAsync(LeaseId id, Credentials credentials = default)
-        => Auth.IsEnabled && !credentials.IsInternal ? RenewGuardedAsync(id, credentials) : RenewAsync(id);
+        => Auth.IsEnabled && !credentials.IsInternal ? RenewGuardedAsync(id, credentials) : RenewAsync(id, credentials.Caller);
 
-    private ValueTask<LeaseTtl> RenewAsync(LeaseId id)
+    private ValueTask<LeaseTtl> RenewAsync(LeaseId id, Caller? caller)
     {
         if (IsActiveStandby)
         {
-            return RenewIfPromotedAsync(id);
+            return RenewIfPromotedAsync(id, caller);
         }
 
-        var reply = new Pending<LeaseTtl>();
+        var reply = new Pending<LeaseTtl> { Caller = caller };
         _running.Actors.Lease.Tell(new RenewLease(id, reply));
         return reply.Completion;
     }
@@ -65,7 +65,7 @@ public sealed partial class EtcdNode
             Refuse(revision == Auth.Revision ? EtcdError.None : EtcdError.AuthOldRevision);
         }
 
-        return await RenewAsync(id).ConfigureAwait(false);
+        return await RenewAsync(id, credentials.Caller).ConfigureAwait(false);
     }
 
     public ValueTask<LeaseTtl> LeaseTimeToLiveAsync(LeaseId id)

@@ -36,9 +36,9 @@ public sealed partial class EtcdNode
         await LinearizeAsync().ConfigureAwait(false);
     }
 
-    private async ValueTask<OpResult> SubmitAtLevelAsync(int level, ulong requestId, RaftCommand command, ReadOnlyMemory<byte> payload)
+    private async ValueTask<OpResult> SubmitAtLevelAsync(int level, ulong requestId, RaftCommand command, ReadOnlyMemory<byte> payload, Caller? caller)
     {
         await UseLevelAsync(level).ConfigureAwait(false);
-        return await SubmitAsync(requestId, command, payload).ConfigureAwait(false);
+        return await SubmitAsync(requestId, command, payload, caller).ConfigureAwait(false);
     }
 }

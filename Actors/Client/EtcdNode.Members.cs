@@ -52,7 +52,7 @@ public sealed partial class EtcdNode
 
         var requestId = NextRequestId();
         var payload = ConfigurationChangeCodec.Encode(change.ToConfigurationChange(requestId));
-        var pending = new PendingCommand(requestId, payload, isChange: true);
+        var pending = new PendingCommand(requestId, payload, isChange: true) { Caller = credentials.Caller };
         _running.Actors.Requests.Tell(new Submit(pending));
         return (MembersResult)await pending.Completion.ConfigureAwait(false);
     }

@@ -49,7 +49,7 @@ public sealed partial class EtcdNode
 
     private bool ExceedsQuota(int size, StoreView view) => LiveBytesOf(view) + size + QuotaOverheadBytes > Settings.QuotaBytes;
 
-    private async ValueTask<OpResult> SubmitAfterCompactionAsync(ulong requestId, RaftCommand command, ReadOnlyMemory<byte> payload)
+    private async ValueTask<OpResult> SubmitAfterCompactionAsync(ulong requestId, RaftCommand command, ReadOnlyMemory<byte> payload, Caller? caller)
     {
         var cost = payload.Length + QuotaOverheadBytes;
         var waiting = Interlocked.Add(ref _bytesAwaitingSpace, cost);
@@ -74,7 +74,7 @@ public sealed partial class EtcdNode
             Interlocked.Add(ref _bytesAwaitingSpace, -cost);
         }
 
-        return await EnqueueAsync(requestId, command, payload).ConfigureAwait(false);
+        return await EnqueueAsync(requestId, command, payload, caller).ConfigureAwait(false);
     }
 
     /// <summary>Joins the running compaction, or starts one.</summary>

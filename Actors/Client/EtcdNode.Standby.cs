@@ -67,15 +67,15 @@ public sealed partial class EtcdNode
         Refuse(IsActiveStandby ? EtcdError.Standby : EtcdError.None);
     }
 
-    private async ValueTask<OpResult> SubmitIfPromotedAsync(ulong requestId, RaftCommand command, ReadOnlyMemory<byte> payload)
+    private async ValueTask<OpResult> SubmitIfPromotedAsync(ulong requestId, RaftCommand command, ReadOnlyMemory<byte> payload, Caller? caller)
     {
         await RequirePromotedAsync().ConfigureAwait(false);
-        return await SubmitAsync(requestId, command, payload).ConfigureAwait(false);
+        return await SubmitAsync(requestId, command, payload, caller).ConfigureAwait(false);
     }
 
-    private async ValueTask<LeaseTtl> RenewIfPromotedAsync(LeaseId id)
+    private async ValueTask<LeaseTtl> RenewIfPromotedAsync(LeaseId id, Caller? caller)
     {
         await RequirePromotedAsync().ConfigureAwait(false);
-        return await RenewAsync(id).ConfigureAwait(false);
+        return await RenewAsync(id, caller).ConfigureAwait(false);
     }
 }

@@ -11,8 +11,10 @@ public sealed partial class EtcdNode
     public V2Source V2 => _running.Replicated.V2;
 
     /// <summary>A change of the v2 store.</summary>
-    public async ValueTask<V2Result> V2Async(V2Request request)
-        => (V2Result)await SubmitAsync(request, requester: null).ConfigureAwait(false);
+    public ValueTask<V2Result> V2Async(V2Request request) => V2Async(request, caller: null);
+
+    internal async ValueTask<V2Result> V2Async(V2Request request, Caller? caller)
+        => (V2Result)await SubmitAsync(request, requester: null, caller).ConfigureAwait(false);
 
     /// <summary>Reads the v2 store.</summary>
     /// <param name="path">A normalized path.</param>

@@ -45,7 +45,7 @@ public sealed partial class EtcdNode
         encoded.CopyTo(body.Span);
         var request = KvCodec.ReadPut(body);
         RequestValidation.Check(request);
-        return SubmitAsync(requestId, request, payload);
+        return SubmitAsync(requestId, request, payload, credentials.Caller);
     }
 
     /// <summary>A put without a requester whose command is encoded already, with <paramref name="requestId"/> from <see cref="NextRequestId"/>.</summary>
@@ -60,7 +60,7 @@ public sealed partial class EtcdNode
         }
 
         RequestValidation.Check(request);
-        return SubmitAsync(requestId, request, payload);
+        return SubmitAsync(requestId, request, payload, caller: null);
     }
 
     public ulong NextRequestId() => Settings.RequestIds.Next();
@@ -92,9 +92,11 @@ public sealed partial class EtcdNode
     /// <summary>
     /// Compacts the history. A physical compaction waits, without a timeout, until this member's index has dropped the revisions.
     /// </summary>
-    public async ValueTask<OpResult> CompactAsync(CompactionRequest request)
+    public ValueTask<OpResult> CompactAsync(CompactionRequest request) => CompactAsync(request, caller: null);
+
+    internal async ValueTask<OpResult> CompactAsync(CompactionRequest request, Caller? caller)
     {
-        var result = await SubmitAsync(request).ConfigureAwait(false);
+        var result = await SubmitAsync(request, caller: caller).ConfigureAwait(false);
         if (request.Physical)
         {
             await AwaitCompactionAsync().ConfigureAwait(false);
@@ -112,25 +114,25 @@ public sealed partial class EtcdNode
 
     // An internal command names its requester even while auth is disabled: auth may be enabled before the command is applied.
     private ValueTask<OpResult> SubmitAsync(RaftCommand command, Credentials credentials)
-        => credentials.IsInternal && command is not AuthRequest.Authenticate ? SubmitAsync(command, AuthInfo.Internal)
+        => credentials.IsInternal && command is not AuthRequest.Authenticate ? SubmitAsync(command, AuthInfo.Internal, credentials.Caller)
             : Auth.IsEnabled ? SubmitGuardedAsync(command, credentials)
-            : SubmitAsync(command);
+            : SubmitAsync(command, caller: credentials.Caller);
 
     private async ValueTask<OpResult> SubmitGuardedAsync(RaftCommand command, Credentials credentials)
     {
         var requester = command is AuthRequest.Authenticate
             ? null
             : await IdentifyAsync(credentials).ConfigureAwait(false);
-        return await SubmitAsync(command, requester).ConfigureAwait(false);
+        return await SubmitAsync(command, requester, credentials.Caller).ConfigureAwait(false);
     }
 
-    private ValueTask<OpResult> SubmitAsync(RaftCommand command, AuthInfo? requester = null)
+    private ValueTask<OpResult> SubmitAsync(RaftCommand command, AuthInfo? requester = null, Caller? caller = null)
     {
         var requestId = NextRequestId();
-        return SubmitAsync(requestId, command, CommandCodec.Encode(requestId, command, requester));
+        return SubmitAsync(requestId, command, CommandCodec.Encode(requestId, command, requester), caller);
     }
 
-    private ValueTask<OpResult> SubmitAsync(ulong requestId, RaftCommand command, ReadOnlyMemory<byte> payload)
+    private ValueTask<OpResult> SubmitAsync(ulong requestId, RaftCommand command, ReadOnlyMemory<byte> payload, Caller? caller)
     {
         // The size limit applies to client requests, not to a member publishing its attributes.
         if (payload.Length > Settings.RequestBytesMax && command is not MemberAttributesRequest
@@ -141,7 +143,7 @@ public sealed partial class EtcdNode
 
         if (IsActiveStandby && StandbyGuard.IsWrite(command))
         {
-            return SubmitIfPromotedAsync(requestId, command, payload);
+            return SubmitIfPromotedAsync(requestId, command, payload, caller);
         }
 
         if (Status.CommitIndex > AppliedIndex + ReservedCapacity.Limit(Settings.UnappliedEntriesMax, IsReserved(command)))
@@ -158,20 +160,22 @@ public sealed partial class EtcdNode
 
         if (!AlarmGuard.TakesSpace(command))
         {
-            return EnqueueAsync(requestId, command, payload);
+            return EnqueueAsync(requestId, command, payload, caller);
         }
 
         if (!Settings.AutoCompaction.CompactsNearQuota || payload.Length + QuotaOverheadBytes > Settings.QuotaBytes)
         {
             CheckQuota(payload.Length);
-            return EnqueueAsync(requestId, command, payload);
+            return EnqueueAsync(requestId, command, payload, caller);
         }
 
         CompactIfNearQuota();
-        return ExceedsQuota(payload.Length) ? SubmitAfterCompactionAsync(requestId, command, payload) : EnqueueAsync(requestId, command, payload);
+        return ExceedsQuota(payload.Length)
+            ? SubmitAfterCompactionAsync(requestId, command, payload, caller)
+            : EnqueueAsync(requestId, command, payload, caller);
     }
 
-    private ValueTask<OpResult> EnqueueAsync(ulong requestId, RaftCommand command, ReadOnlyMemory<byte> payload)
+    private ValueTask<OpResult> EnqueueAsync(ulong requestId, RaftCommand command, ReadOnlyMemory<byte> payload, Caller? caller)
     {
         // The alarm refuses v3 writes when they are applied. etcd's quota does not count the v2 store, so its writes are refused here.
         if (command is V2Request && AlarmGuard.TakesSpace(command) && Alarms.Any(static alarm => alarm.Alarm == AlarmType.NoSpace))
@@ -182,10 +186,10 @@ public sealed partial class EtcdNode
         var level = Levels.Table.LevelOf(command);
         if (level > Levels.InUse)
         {
-            return SubmitAtLevelAsync(level, requestId, command, payload);
+            return SubmitAtLevelAsync(level, requestId, command, payload, caller);
         }
 
-        var pending = new PendingCommand(requestId, payload) { IsReserved = IsReserved(command) };
+        var pending = new PendingCommand(requestId, payload) { IsReserved = IsReserved(command), Caller = caller };
         _running.Actors.Requests.Tell(new Submit(pending));
         return pending.Completion;
     }

@@ -43,7 +43,7 @@ public sealed partial class EtcdNode
     /// <summary>The number of pending commands.</summary>
     public long PendingCommands => _running.Counters.Pending;
 
-    /// <summary>The number of commands that were refused under load or timed out, since the start.</summary>
+    /// <summary>The number of commands that were refused under load, abandoned or timed out, since the start.</summary>
     public long FailedCommands => _running.Counters.Failed;
 
     /// <summary>The number of linearizable reads that timed out, since the start.</summary>
@@ -64,7 +64,9 @@ public sealed partial class EtcdNode
     /// <summary>Operation counters since start.</summary>
     public ApplyCounters Applied => _running.Replicated.Counters;
 
-    public ValueTask<OpResult> AlarmAsync(AlarmRequest request) => SubmitAsync(request);
+    public ValueTask<OpResult> AlarmAsync(AlarmRequest request) => AlarmAsync(request, caller: null);
+
+    internal ValueTask<OpResult> AlarmAsync(AlarmRequest request, Caller? caller) => SubmitAsync(request, caller: caller);
 
     /// <summary>Publishes this member's name, client URLs and version through the log.</summary>
     public async ValueTask<OpResult> PublishAsync(string name, ImmutableArray<string> clientUrls)
@@ -76,7 +78,9 @@ public sealed partial class EtcdNode
     }
 
     /// <summary>Starts a downgrade to the target version; null cancels the current one.</summary>
-    public ValueTask<OpResult> DowngradeAsync(Version? target) => SubmitAsync(new DowngradeRequest(target));
+    public ValueTask<OpResult> DowngradeAsync(Version? target) => DowngradeAsync(target, caller: null);
+
+    internal ValueTask<OpResult> DowngradeAsync(Version? target, Caller? caller) => SubmitAsync(new DowngradeRequest(target), caller: caller);
 
     /// <summary>Reclaims the disk space of compacted revisions on this member, without blocking requests.</summary>
     public ValueTask<bool> DefragmentAsync()

@@ -15,11 +15,11 @@ internal sealed class KeyQueue(IKeyStore store, Bytes name)
 
     public static WatchRange KeysOf(Bytes name) => new((byte[])[.. name.Span, (byte)'/'], (byte[])[.. name.Span, (byte)('/' + 1)]);
 
-    public Bytes KeyOf(LeaseId lease)
+    public static Bytes KeyOf(Bytes name, LeaseId lease)
     {
         // Go prints a negative number in hex with a sign.
         var text = lease.Value < 0 ? "-" + unchecked((ulong)-lease.Value).ToString("x", CultureInfo.InvariantCulture) : lease.ToString();
-        return (byte[])[.. _keys.Start.Span, .. Bytes.FromUtf8(text).Span];
+        return (byte[])[.. name.Span, (byte)'/', .. Bytes.FromUtf8(text).Span];
     }
 
     /// <summary>Joins the queue and waits to be first. From then on, the session ends if the key is deleted.</summary>
@@ -30,7 +30,8 @@ internal sealed class KeyQueue(IKeyStore store, Bytes name)
         using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, session.Lost);
         try
         {
-            var (claim, isFirst) = await JoinAsync(session.Lease, value, waiting.Token).ConfigureAwait(false);
+            // The lease is the session's own, so an existing key comes from an earlier attempt of this request.
+            var (claim, isFirst) = await JoinAsync(new PutRequest(KeyOf(name, session.Lease), value, session.Lease), [], waiting.Token).ConfigureAwait(false);
             var held = isFirst ? claim : await WaitForTurnAsync(claim, waiting.Token).ConfigureAwait(false);
             held?.Monitor(session);
             return session.IsActive ? held : null;
@@ -41,25 +42,28 @@ internal sealed class KeyQueue(IKeyStore store, Bytes name)
         }
     }
 
-    /// <summary>Creates the lease's key. An existing key keeps its place and takes the value, unless that is null.</summary>
-    public async Task<(Claim Claim, bool IsFirst)> JoinAsync(LeaseId lease, Bytes? value, CancellationToken cancellationToken)
+    /// <summary>
+    /// Joins with a lease that other calls may use too. An existing key keeps its place, and its value if that is null. It is always
+    /// written, which stops the <see cref="LeaveAsync"/> of every earlier call, however late that arrives.
+    /// </summary>
+    /// <returns>A claim that is confirmed at the revision of this write.</returns>
+    public Task<(Claim Claim, bool IsFirst)> JoinAsync(LeaseId lease, Bytes? value, CancellationToken cancellationToken)
     {
-        var key = KeyOf(lease);
-        var first = One(SortOrder.Ascend);
-        var join = new TxnRequest(
-            [new Compare(CompareResult.Equal, CompareTarget.Create, key)],
-            [new PutRequest(key, value ?? Bytes.Empty, lease), first],
-            [new RangeRequest { Key = key }, first]);
-        var joined = await store.TxnAsync(join, cancellationToken).ConfigureAwait(false);
-        var created = joined.Succeeded ? joined.Revision : FirstOf(joined.Responses[0]).CreateRevision;
-        var claim = new Claim(store, key, lease, created) { ConfirmedAt = joined.Revision };
-        var isFirst = FirstOf(joined.Responses[1]).CreateRevision == created;
-        if (!joined.Succeeded && value is { } wanted && !FirstOf(joined.Responses[0]).Value.SequenceEqual(wanted.Span))
-        {
-            isFirst &= (await claim.ProclaimAsync(wanted, cancellationToken).ConfigureAwait(false)).Succeeded;
-        }
+        var put = new PutRequest(KeyOf(name, lease), value ?? Bytes.Empty, lease);
+        return JoinAsync(put, [put with { IgnoreValue = value is null }], cancellationToken);
+    }
 
-        return (claim, isFirst);
+    /// <summary>Undoes a join that was not granted, unless the key has been written since.</summary>
+    /// <param name="joined">The claim as joining returned it.</param>
+    /// <param name="evenIfFirst">
+    /// Only if it is certain that no other call was granted the lock by this key. Behind an older key, none can have been.
+    /// </param>
+    public Task LeaveAsync(Claim joined, bool evenIfFirst, CancellationToken cancellationToken)
+    {
+        var delete = new TxnRequest(
+            [new Compare(CompareResult.Equal, CompareTarget.Mod, joined.Key, joined.ConfirmedAt)], [new DeleteRangeRequest(joined.Key)], []);
+        var noneIsOlder = new Compare(CompareResult.Greater, CompareTarget.Create, _keys.Start, joined.FencingRevision - 1, RangeEnd: _keys.End);
+        return store.TxnAsync(evenIfFirst ? delete : new TxnRequest([noneIsOlder], [], [delete]), cancellationToken);
     }
 
     /// <summary>Waits until all older keys are gone.</summary>
@@ -120,6 +124,19 @@ internal sealed class KeyQueue(IKeyStore store, Bytes name)
     }
 
     private static KeyValue FirstOf(OpResult range) => KeyValue.Parse(((RangeResult)range).Kvs[0].Span);
+
+    private async Task<(Claim Claim, bool IsFirst)> JoinAsync(PutRequest create, RequestOp[] ifPresent, CancellationToken cancellationToken)
+    {
+        var first = One(SortOrder.Ascend);
+        var join = new TxnRequest(
+            [new Compare(CompareResult.Equal, CompareTarget.Create, create.Key)],
+            [create, first],
+            [.. ifPresent, new RangeRequest { Key = create.Key }, first]);
+        var joined = await store.TxnAsync(join, cancellationToken).ConfigureAwait(false);
+        var created = joined.Succeeded ? joined.Revision : FirstOf(joined.Responses[^2]).CreateRevision;
+        var claim = new Claim(store, create.Key, create.Lease, created) { ConfirmedAt = joined.Revision };
+        return (claim, FirstOf(joined.Responses[^1]).CreateRevision == created);
+    }
 
     private RangeRequest One(SortOrder order)
         => new() { Key = _keys.Start, RangeEnd = _keys.End, SortTarget = SortTarget.Create, SortOrder = order, Limit = 1 };

@@ -19,6 +19,13 @@ internal class Pending<T> : IValueTaskSource<T>, IThreadPoolWorkItem
 
     public bool IsCompleted => Volatile.Read(ref _completed) != 0;
 
+    /// <summary>Null if the result is wanted until the request times out.</summary>
+    public Caller? Caller { get; init; }
+
+    /// <summary>Cancels the request if its caller has left. Call it before each attempt.</summary>
+    /// <returns>Whether it did.</returns>
+    public bool CancelIfAbandoned() => Caller is { HasLeft: true } && TryFail(new OperationCanceledException("the caller has left"));
+
     public virtual bool TryComplete(T result)
     {
         if (Interlocked.Exchange(ref _completed, 1) != 0)

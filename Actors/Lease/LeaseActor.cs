@@ -237,6 +237,11 @@ internal sealed partial class LeaseActor : UntypedActor, IWithTimers
 
     private void Ask(LeaseCall call)
     {
+        if (call.Reply.CancelIfAbandoned())
+        {
+            return;
+        }
+
         if (_isPrimary)
         {
             Respond(call);
@@ -454,7 +459,11 @@ internal sealed partial class LeaseActor : UntypedActor, IWithTimers
 
         foreach (var (correlation, forwarded) in _forwarded)
         {
-            if (forwarded.AskAgainAt <= now)
+            if (forwarded.Call.Reply.CancelIfAbandoned())
+            {
+                _forwarded.Remove(correlation);
+            }
+            else if (forwarded.AskAgainAt <= now)
             {
                 forwarded.AskAgainAt = now + LeaseSettings.AskRetryInterval;
                 _leaderLease.Tell(new AskLeader(correlation, forwarded.Call.Id, forwarded.Call.IsRenewal), Self);

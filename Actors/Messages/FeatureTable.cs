@@ -8,8 +8,11 @@ internal sealed record FeatureTable(int Supported, Func<RaftCommand, int> LevelO
     /// <summary>The level of release 0.1.0, which does not publish one.</summary>
     public const int BaseLevel = 1;
 
+    /// <summary>The level from which a repeated Lock or Campaign call writes its key. It has no commands, so it is never put in use.</summary>
+    public const int RepeatedLockLevel = 3;
+
     /// <summary>The table of this build.</summary>
     public static FeatureTable Current { get; } = new(
-        Supported: StandbyRequest.Level,
+        Supported: RepeatedLockLevel,
         LevelOf: static command => command is StandbyRequest ? StandbyRequest.Level : BaseLevel);
 }

@@ -25,6 +25,9 @@ internal sealed record TermEnded(long Term, long LastProposal, bool IsFenced) : 
 /// <summary>These proposals were not appended; proposing them again cannot apply them twice.</summary>
 internal sealed record ProposalsRefused(ImmutableArray<ReadOnlyMemory<byte>> Payloads, ProposalRefusal Reason) : INodeMessage;
 
+/// <summary>Transport to Raft: no connection took these forwarded proposals, so they count as refused.</summary>
+internal sealed record ForwardNotSent(PeerMessage.ForwardedProposalsRefused Refusal) : INodeMessage;
+
 /// <summary>Why proposals were not appended; the numbers travel between members.</summary>
 internal enum ProposalRefusal
 {

@@ -25,6 +25,7 @@ namespace ActorEtcd.Raft;
 /// CheckpointFetched, CheckpointFetchFailed, CheckpointInstalled   advances a checkpoint install
 /// ConfigurationApplied                           adopts the configuration
 /// ForeignPeerMessage                             dropped, and logged once
+/// ForwardNotSent                                 returns the proposals to the request batcher
 /// LeaderSuspected                                ignored except by a follower
 /// PeerDown                                       starts a failover if the peer is the leader
 /// </code>
@@ -109,6 +110,7 @@ internal sealed partial class RaftActor : FSM<RaftRole, RaftState>, IWithTimers
     protected override void PreStart()
     {
         Context.System.EventStream.Subscribe(Self, typeof(PeerDown));
+        Context.System.EventStream.Subscribe(Self, typeof(ForwardNotSent));
         _logActor.Tell(AttachRaft.Instance);
         Self.Tell(StartTick.Instance);
     }
@@ -174,6 +176,9 @@ internal sealed partial class RaftActor : FSM<RaftRole, RaftState>, IWithTimers
                 return Stay();
             case PeerDown m:
                 RaftCore.PeerDown(Turn(), m.Member, _effects);
+                return Take();
+            case ForwardNotSent m:
+                Proposing.OnRefused(Turn(), m.Refusal, _effects);
                 return Take();
             case LeaderSuspected:
                 return Stay();

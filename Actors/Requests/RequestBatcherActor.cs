@@ -26,6 +26,7 @@ namespace ActorEtcd.Requests;
 /// Sweep               fails requests that have timed out
 /// </code>
 /// Invariant: a read completes only after the index of a round that began after its arrival is applied.
+/// Invariant: a command is not proposed, for the first time or again, once its caller has left or it has timed out.
 /// </summary>
 internal sealed partial class RequestBatcherActor : UntypedActor, IWithTimers
 {
@@ -43,6 +44,7 @@ internal sealed partial class RequestBatcherActor : UntypedActor, IWithTimers
     private readonly List<PendingCommands.Entry> _reservedBatch = [];
     private readonly Queue<PendingCommands.Entry> _changes = new();
     private readonly List<ulong> _refused = [];
+    private readonly Predicate<PendingCommands.Entry> _dropIfUnwanted;
     private List<Waiter> _nextRound = [];
     private List<Waiter> _round = [];
     private long _roundId;
@@ -62,6 +64,7 @@ internal sealed partial class RequestBatcherActor : UntypedActor, IWithTimers
     public RequestBatcherActor(RequestSettings settings, RequestCounters counters, long appliedIndex, ICommitObserver? commits)
     {
         _commits = commits;
+        _dropIfUnwanted = DropIfUnwanted;
         _isReportDue = commits is not null;
         _counters = counters;
         _settings = settings;
@@ -178,16 +181,34 @@ internal sealed partial class RequestBatcherActor : UntypedActor, IWithTimers
             return;
         }
 
+        _reservedBatch.RemoveAll(_dropIfUnwanted);
+        _batch.RemoveAll(_dropIfUnwanted);
         _counters.Pending = _commands.Count;
         Propose(_raft, _reservedBatch, isReserved: true);
         Propose(_raft, _batch, isReserved: false);
         while (_changes.TryDequeue(out var change))
         {
-            change.Proposal = ++_lastProposal;
-            _raft.Tell(new ProposeConfigurationChange(change.Command.Payload, change.Proposal));
+            if (!DropIfUnwanted(change))
+            {
+                change.Proposal = ++_lastProposal;
+                _raft.Tell(new ProposeConfigurationChange(change.Command.Payload, change.Proposal));
+            }
         }
 
         StartRound();
+    }
+
+    // A command in flight keeps its entry although its caller has left, so that cancelling does not get around the limits.
+    private bool DropIfUnwanted(PendingCommands.Entry entry)
+    {
+        _counters.Failed += entry.Command.CancelIfAbandoned() ? 1 : 0;
+        if (!entry.Command.IsCompleted)
+        {
+            return false;
+        }
+
+        _commands.TryRemove(entry.Command.RequestId, out _);
+        return true;
     }
 
     private void Propose(IActorRef raft, List<PendingCommands.Entry> batch, bool isReserved)
@@ -307,7 +328,6 @@ internal sealed partial class RequestBatcherActor : UntypedActor, IWithTimers
         _readsHeld = false;
         foreach (var requestId in _refused)
         {
-            // A command that has timed out is not proposed again.
             if (_commands.Find(requestId) is { } entry)
             {
                 Add(entry);

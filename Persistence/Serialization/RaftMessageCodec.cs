@@ -65,6 +65,9 @@ internal static class RaftMessageCodec
         || manifest.SequenceEqual("PV1"u8) || manifest.SequenceEqual("PR1"u8)
         || manifest.SequenceEqual("RV1"u8) || manifest.SequenceEqual("VR1"u8);
 
+    /// <summary>Whether the manifest is that of forwarded proposals, of either kind.</summary>
+    public static bool IsForward(ReadOnlySpan<byte> manifest) => manifest.SequenceEqual("FP1"u8) || manifest.SequenceEqual("FC1"u8);
+
     public static int Size(object value, ulong clusterId)
     {
         var message = (PeerMessage)value;

@@ -86,7 +86,7 @@ internal sealed class SessionHolders : IAsyncDisposable
         var queue = new KeyQueue(store, Lock);
         await using var session = await Session.OpenAsync(store, Ttl, new SessionOptions(_clock) { Stopping = _stop.Token }, _stop.Token);
         long askedAt = Stopwatch.GetTimestamp();
-        _log.Add(new Write(writer.Number, queue.KeyOf(session.Lease).ToString(), "queued", 0, null, askedAt, askedAt, 0));
+        _log.Add(new Write(writer.Number, KeyQueue.KeyOf(Lock, session.Lease).ToString(), "queued", 0, null, askedAt, askedAt, 0));
         Claim? claim = await queue.AcquireAsync(session, "queued", _stop.Token);
         long heldFrom = Stopwatch.GetTimestamp();
         _log.Count("session lock", claim == null ? Outcome.Failed : Outcome.Acknowledged);

@@ -107,11 +107,12 @@ internal sealed class EmbeddedBackend : IEtcdBackend
             return await node.RangeAsync(range, Credentials.Internal).WaitAsync(cancellationToken).ConfigureAwait(false);
         }
 
+        var credentials = Credentials.Internal.Until(cancellationToken);
         var result = request switch
         {
-            PutRequest put => node.PutAsync(put, Credentials.Internal),
-            DeleteRangeRequest delete => node.DeleteRangeAsync(delete, Credentials.Internal),
-            _ => node.TxnAsync((TxnRequest)request, Credentials.Internal),
+            PutRequest put => node.PutAsync(put, credentials),
+            DeleteRangeRequest delete => node.DeleteRangeAsync(delete, credentials),
+            _ => node.TxnAsync((TxnRequest)request, credentials),
         };
         return await result.WaitAsync(cancellationToken).ConfigureAwait(false);
     }
@@ -175,15 +176,19 @@ internal sealed class EmbeddedBackend : IEtcdBackend
         if (node.Members is var table && MemberTransport.HasRunAlone(table))
         {
             var own = EmbeddedSettings.Read(EmbeddedSettings.SectionOf(_system.Settings.Config)).Startup.PeerUrls;
-            await node.MemberUpdateAsync(table.Members.Keys.Single(), own).WaitAsync(cancellationToken).ConfigureAwait(false);
+            await ReconfigureAsync(node, new MemberChange.Update(table.Members.Keys.Single(), own), cancellationToken).ConfigureAwait(false);
         }
 
         var member = new Member(ClusterIdentity.AddedMemberId([peerUrl], TimeProvider.System.GetUtcNow()), string.Empty, [peerUrl], [], isLearner);
-        return [.. (await node.MemberAddAsync(member).WaitAsync(cancellationToken).ConfigureAwait(false)).Members.Members.Values];
+        var added = await ReconfigureAsync(node, new MemberChange.Add(member, node.Settings.LearnersMax), cancellationToken).ConfigureAwait(false);
+        return [.. added.Members.Members.Values];
     }
 
     public async Task RemoveMemberAsync(MemberId id, CancellationToken cancellationToken)
-        => await (await NodeAsync(cancellationToken).ConfigureAwait(false)).MemberRemoveAsync(id).WaitAsync(cancellationToken).ConfigureAwait(false);
+        => await ReconfigureAsync(await NodeAsync(cancellationToken).ConfigureAwait(false), new MemberChange.Remove(id), cancellationToken).ConfigureAwait(false);
+
+    private static ValueTask<MembersResult> ReconfigureAsync(EtcdNode node, MemberChange change, CancellationToken cancellationToken)
+        => node.ReconfigureAsync(change, Credentials.Internal.Until(cancellationToken)).WaitAsync(cancellationToken);
 
     private static TaskCompletionSource<EtcdNode> NewNode() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 

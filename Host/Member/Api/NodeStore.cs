@@ -10,17 +10,14 @@ namespace ActorEtcd.Client;
 /// <param name="credentials">On whose behalf the requests are made. Their grant, if any, must cover all watched keys.</param>
 internal sealed class NodeStore(EtcdNode node, Credentials credentials) : ILeaseStore, IKeyStore
 {
-    /// <summary>The same node with the member's own rights.</summary>
-    public NodeStore AsMember() => new(node, Credentials.Internal);
-
     public async Task<LeaseGrantResult> GrantAsync(long ttlSeconds, CancellationToken cancellationToken)
-        => (LeaseGrantResult)await CallAsync(() => node.LeaseGrantAsync(new LeaseGrantRequest(LeaseId.None, ttlSeconds), credentials), cancellationToken)
+        => (LeaseGrantResult)await CallAsync(client => node.LeaseGrantAsync(new LeaseGrantRequest(LeaseId.None, ttlSeconds), client), cancellationToken)
             .ConfigureAwait(false);
 
     public async Task<long> RenewAsync(LeaseId lease, TimeSpan timeout, CancellationToken cancellationToken)
     {
         // The node retries internally too, but a new attempt gets a later deadline.
-        var renewal = CallAsync(() => node.LeaseRenewAsync(lease, credentials), cancellationToken);
+        var renewal = CallAsync(client => node.LeaseRenewAsync(lease, client), cancellationToken);
         return (await renewal.WaitAsync(timeout, cancellationToken).ConfigureAwait(false)).RemainingSeconds;
     }
 
@@ -28,7 +25,7 @@ internal sealed class NodeStore(EtcdNode node, Credentials credentials) : ILease
     {
         try
         {
-            await CallAsync(() => node.LeaseRevokeAsync(lease, credentials), cancellationToken).ConfigureAwait(false);
+            await CallAsync(client => node.LeaseRevokeAsync(lease, client), cancellationToken).ConfigureAwait(false);
         }
         catch (EtcdException failure) when (failure.Error == EtcdError.LeaseNotFound)
         {
@@ -37,10 +34,10 @@ internal sealed class NodeStore(EtcdNode node, Credentials credentials) : ILease
     }
 
     public Task<RangeResult> RangeAsync(RangeRequest request, CancellationToken cancellationToken)
-        => CallAsync(() => node.RangeAsync(request, credentials), cancellationToken);
+        => CallAsync(client => node.RangeAsync(request, client), cancellationToken);
 
     public async Task<TxnResult> TxnAsync(TxnRequest request, CancellationToken cancellationToken)
-        => (TxnResult)await CallAsync(() => node.TxnAsync(request, credentials), cancellationToken).ConfigureAwait(false);
+        => (TxnResult)await CallAsync(client => node.TxnAsync(request, client), cancellationToken).ConfigureAwait(false);
 
     public async Task WatchUntilAsync(
         WatchRange range, long fromRevision, Func<WatchEvent, ValueTask<bool>> handler, CancellationToken cancellationToken)
@@ -62,14 +59,14 @@ internal sealed class NodeStore(EtcdNode node, Credentials credentials) : ILease
         grant.Require();
     }
 
-    private async Task<T> CallAsync<T>(Func<ValueTask<T>> call, CancellationToken cancellationToken)
+    private async Task<T> CallAsync<T>(Func<Credentials, ValueTask<T>> call, CancellationToken cancellationToken)
     {
         while (true)
         {
             cancellationToken.ThrowIfCancellationRequested();
             try
             {
-                return await call().WaitAsync(cancellationToken).ConfigureAwait(false);
+                return await call(credentials.Until(cancellationToken)).WaitAsync(cancellationToken).ConfigureAwait(false);
             }
             catch (EtcdException refusal) when (refusal.Error == EtcdError.AuthOldRevision && credentials.Grant is not null)
             {

@@ -51,6 +51,7 @@ internal sealed class PeerAssociations(MemberId member, PeerContext context, Pee
         var frame = new PeerFrame(MemoryMarshal.AsMemory(message), PeerBulk.TakeOffer(envelope.Content.Span))
         {
             IsRaft = envelope.Serializer == RaftMessageSerializer.Number,
+            IsForward = envelope.Serializer == RaftMessageSerializer.Number && RaftMessageCodec.IsForward(envelope.Manifest.Span),
         };
         session.Send(frame with { IsUrgent = frame.Length <= PeerFrames.ChunkBytesMax && PeerProtocol.IsUrgent(envelope) });
     }

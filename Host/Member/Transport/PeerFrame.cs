@@ -13,6 +13,9 @@ internal readonly record struct PeerFrame(Memory<byte> Head, ReadOnlyMemory<byte
     /// <summary>Whether it counts in the metric of failed sends.</summary>
     public bool IsRaft { get; init; }
 
+    /// <summary>Whether it holds forwarded proposals; see <see cref="UnsentForwards"/>.</summary>
+    public bool IsForward { get; init; }
+
     /// <summary>Fills the output with the frame's bytes, starting at the offset.</summary>
     public void CopyTo(int from, Span<byte> output)
     {

@@ -153,7 +153,7 @@ internal sealed class PeerSession
                 return current.TrySend(frame);
             }
 
-            if (_isStopped || _held.Count == HeldFramesMax)
+            if (_isStopped || frame.IsForward || _held.Count == HeldFramesMax)
             {
                 return false;
             }
@@ -173,6 +173,11 @@ internal sealed class PeerSession
         if (frame.IsRaft)
         {
             _context.System.EventStream.Publish(new RaftMessageDropped(_member));
+        }
+
+        if (frame.IsForward)
+        {
+            _context.System.EventStream.Publish(UnsentForwards.Read(frame));
         }
     }
 

@@ -224,6 +224,26 @@ public sealed partial class LeaseActorSpec : LongTimeoutTestKit
         Assert.Equal(new LeaseTtl(9, 10), query.Result);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Renewal_whose_caller_has_left_is_not_forwarded_again(bool leaderChanges)
+    {
+        using var cancel = new CancellationTokenSource();
+        var reply = new Pending<LeaseTtl> { Caller = new Caller(cancel.Token) };
+        Follow(Other, Term);
+        Tell(new RenewLease(Id, reply));
+        _leader.ExpectMsg<AskLeader>();
+
+        cancel.Cancel();
+        Follow(Other, leaderChanges ? Term + 1 : Term);
+        Pass(LeaseSettings.AskRetryInterval + LeaseSettings.TickInterval);
+
+        _ = Query();
+        Assert.False(_leader.ExpectMsg<AskLeader>().Renew);
+        Assert.True(reply.IsCompleted);
+    }
+
     [Fact]
     public void Request_to_one_who_does_not_lead_any_more_is_asked_again()
     {

@@ -131,6 +131,20 @@ public sealed class RaftActorSpec : LongTimeoutTestKit
     }
 
     [Fact]
+    public void Forward_that_the_transport_could_not_send_is_refused()
+    {
+        var raft = Start();
+        raft.Tell(new PeerMessage.Heartbeat(Second, Me, 1, 0, 0, 0));
+        _second.ExpectMsg<PeerMessage.HeartbeatReply>();
+        raft.Tell(Proposal("a"), TestActor);
+        var forward = _second.ExpectMsg<PeerMessage.ForwardProposals>();
+
+        Sys.EventStream.Publish(new ForwardNotSent(new(Second, Me, ProposalRefusal.NoLeader, forward.Origin, forward.Sequence, forward.Payloads)));
+
+        Assert.Equal(new ProposalsRefused(forward.Payloads, ProposalRefusal.NoLeader), ExpectMsg<ProposalsRefused>());
+    }
+
+    [Fact]
     public void Leader_sends_heartbeats_by_the_clock_and_steps_down_when_no_peer_responds()
     {
         var raft = Start();

@@ -53,6 +53,9 @@ internal enum SimBug
     /// <summary>A pending proposal is retried as soon as its term ends, although it may still commit.</summary>
     RetriedEarly,
 
+    /// <summary>A write is proposed again although its caller has left.</summary>
+    CallerForgotten,
+
     /// <summary>A restarted member serves while it still applies its log.</summary>
     ServedDuringReplay,
 

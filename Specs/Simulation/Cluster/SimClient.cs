@@ -51,6 +51,7 @@ internal sealed class SimClient(SimWorld world, int number)
 
     private Task UseAsync(SimMember member) => world.Random.Next(world.Settings.HasUsers ? 34 : 28) switch
     {
+        < 2 => PutImpatientlyAsync(member),
         < 7 => PutAsync(member, _kept),
         < 9 => DeleteAsync(member),
         < 12 => SwapAsync(member),
@@ -86,6 +87,30 @@ internal sealed class SimClient(SimWorld world, int number)
         }
 
         return outcome.IsSuccess;
+    }
+
+    /// <summary>Gives up after a time that ranges from before the first proposal to after a failover.</summary>
+    private async Task PutImpatientlyAsync(SimMember member)
+    {
+        (long told, string key, string value) = (world.History.Acknowledged, AnyKey(), world.Load.NewValue());
+        var put = new PutRequest(Bytes.FromUtf8(key), Bytes.FromUtf8(value));
+        var caller = new SimCaller();
+        Task<SimOutcome<OpResult>> call = world.Load.Call(member, node => node.PutAsync(put, SimUsers.Root with { Caller = caller }), caller);
+        world.After(3 * SimMember.ElectionTimeout * Math.Pow(world.Random.NextDouble(), 3), () =>
+        {
+            if (!call.IsCompleted)
+            {
+                world.Count(SimFault.RequestAbandoned);
+                world.History.PutAbandoned(value);
+                caller.Leave();
+            }
+        });
+        SimOutcome<OpResult> outcome = await call;
+        Trace(member, $"impatient put {key} {value}", outcome);
+        if (outcome.IsSuccess)
+        {
+            world.History.PutAnswered(told, outcome.Result!.Revision, key, value);
+        }
     }
 
     private async Task DeleteAsync(SimMember member)

@@ -44,6 +44,7 @@ internal enum SimFault
     CheckpointInstalled,
     Compaction,
     V2Change,
+    RequestAbandoned,
     SpaceAlarm,
     UsersChanged,
     FalseReport,

@@ -18,6 +18,7 @@ internal sealed class SimHistory(SimWorld world)
     private readonly List<SimChange[]> _revisions = [[], []];
     private readonly Dictionary<string, List<SimChange>> _ofKey = [];
     private readonly Dictionary<string, long> _values = [];
+    private readonly Dictionary<string, TimeSpan> _abandonedAt = [];
     private readonly Dictionary<SimMember, (int RunNumber, long Revision)> _members = [];
 
     /// <summary>The newest revision that any member has applied.</summary>
@@ -97,6 +98,21 @@ internal sealed class SimHistory(SimWorld world)
         world.Check(
             At(revision).Any(change => change.Key == key && change.Value == value),
             $"the put of {value} to {key} was answered with revision {revision}, which holds {Text(At(revision))}");
+    }
+
+    /// <summary>The client no longer waits for its put. A proposal that is under way may still take effect.</summary>
+    public void PutAbandoned(string value) => _abandonedAt[value] = world.Now;
+
+    /// <summary>The member's request batcher hands these commands to Raft now.</summary>
+    public void Proposed(SimMember member, ImmutableArray<ReadOnlyMemory<byte>> payloads)
+    {
+        foreach (PutRequest put in payloads.Select(static payload => CommandCodec.Decode(payload).Command).OfType<PutRequest>())
+        {
+            if (_abandonedAt.TryGetValue(put.Value.ToString(), out TimeSpan leftAt))
+            {
+                world.Fail($"member {member.Number + 1}: the put of {put.Value} is proposed {world.Now - leftAt} after its caller left");
+            }
+        }
     }
 
     public void DeleteAnswered(long toldBefore, DeleteRangeResult result, string key)

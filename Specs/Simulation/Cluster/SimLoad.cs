@@ -55,19 +55,20 @@ internal sealed class SimLoad(SimWorld world)
         return done.Task;
     }
 
-    /// <summary>Calls a member and waits until it answers or goes down.</summary>
-    public Task<SimOutcome<T>> Call<T>(SimMember member, Func<EtcdNode, ValueTask<T>> call)
+    /// <summary>Calls a member and waits until it answers or goes down, or until the caller leaves.</summary>
+    public Task<SimOutcome<T>> Call<T>(SimMember member, Func<EtcdNode, ValueTask<T>> call, SimCaller? caller = null)
         where T : notnull
     {
         Calls++;
         var done = new TaskCompletionSource<SimOutcome<T>>();
         member.WhenDown(() => done.TrySetResult(default));
+        caller?.WhenLeft = () => done.TrySetResult(default);
         SimMember.Completing = member;
-        _ = Follow(member.Node!, call, done);
+        _ = Follow(member.Node!, call, caller, done);
         return done.Task;
     }
 
-    private async Task Follow<T>(EtcdNode node, Func<EtcdNode, ValueTask<T>> call, TaskCompletionSource<SimOutcome<T>> done)
+    private async Task Follow<T>(EtcdNode node, Func<EtcdNode, ValueTask<T>> call, SimCaller? caller, TaskCompletionSource<SimOutcome<T>> done)
         where T : notnull
     {
         TimeSpan start = world.Now;
@@ -82,6 +83,10 @@ internal sealed class SimLoad(SimWorld world)
         {
             Responded(start);
             done.TrySetResult(new SimOutcome<T>(default, refused.Error, IsKnown: true));
+        }
+        catch (OperationCanceledException) when (caller is { HasLeft: true })
+        {
+            done.TrySetResult(default);
         }
         catch (Exception broken)
         {

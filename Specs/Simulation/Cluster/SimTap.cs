@@ -5,6 +5,7 @@ using ActorEtcd.Log;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
 using ActorEtcd.Nodes;
+using ActorEtcd.Raft;
 using ActorEtcd.V2;
 using ActorEtcd.Watch;
 using Akka.Actor;
@@ -77,6 +78,9 @@ internal sealed class SimTap
                 break;
             case Submit { Command.IsChange: false } m when _actor == "requests" && IsExpiry(m, out LeaseRevokeRequest? revoke):
                 _world.Leases.ExpiryProposed(m.Command.RequestId, revoke);
+                break;
+            case Propose m:
+                _world.History.Proposed(_member, m.Payloads);
                 break;
             case V2Applied m:
                 _world.V2.Applied(_member, m.State);

@@ -54,7 +54,7 @@ internal sealed class RpcGuard(EtcdNode node, MemberGate gate, AuditTrail trail)
     private bool NeedsNoCheck(Requirement requirement, GrpcCall call)
         => !node.Auth.IsEnabled
             || requirement is Requirement.Nothing or Requirement.WatchPermission
-            || (requirement == Requirement.Permission && CallCredentials.Of(call) is not (null, null));
+            || (requirement == Requirement.Permission && CallCredentials.IdentityOf(call) is not (null, null));
 
     private async ValueTask CheckAndServeAsync(Route route, GrpcHandler handler, GrpcCall call)
     {
@@ -68,7 +68,7 @@ internal sealed class RpcGuard(EtcdNode node, MemberGate gate, AuditTrail trail)
             await gate.EnterAsync(route, isRead, call);
             if (!NeedsNoCheck(requirement, call))
             {
-                await CheckAsync(requirement, CallCredentials.Of(call));
+                await CheckAsync(requirement, CallCredentials.IdentityOf(call));
             }
         }
         catch (EtcdException refusal) when (Refusals.Includes(refusal.Error) || refusal.Error == EtcdError.UserNotFound)

@@ -10,7 +10,10 @@ internal static class CallCredentials
     private const string TokenNameOfGateways = "authorization";
     private const string BearerPrefix = "Bearer ";
 
-    public static Credentials Of(GrpcCall call) => new(TokenOf(call), call.VerifiedClientName);
+    public static Credentials Of(GrpcCall call) => IdentityOf(call) with { Caller = call.Caller };
+
+    /// <summary>Without the <see cref="Caller"/>, which only writes and renewals need. It allocates nothing.</summary>
+    public static Credentials IdentityOf(GrpcCall call) => new(TokenOf(call), call.VerifiedClientName);
 
     private static string? TokenOf(GrpcCall call)
     {

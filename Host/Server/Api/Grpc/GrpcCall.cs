@@ -81,6 +81,9 @@ internal sealed partial class GrpcCall : IRemoteCaller
     /// </summary>
     public CancellationToken CancellationToken => _token ??= _deadlineAt == 0 ? _lifetime.RequestAborted : MakeToken(CreateSource());
 
+    /// <summary>The client of this call, also once the object serves the next. Cheaper than <see cref="CancellationToken"/>: it has no timer.</summary>
+    public Caller Caller => new CallerWithDeadline(_deadlineAt, _token ?? _lifetime.RequestAborted);
+
     /// <summary>The time left until the client's deadline; null when it set none.</summary>
     public TimeSpan? Remaining => _deadlineAt == 0
         ? null
@@ -108,7 +111,7 @@ internal sealed partial class GrpcCall : IRemoteCaller
 
     private bool DeadlinePassed => _deadlineAt != 0 && Environment.TickCount64 >= _deadlineAt;
 
-    /// <summary>Awaits a result until the client's deadline. The operation itself is not cancelled.</summary>
+    /// <summary>Awaits a result until the client's deadline. A write also needs the <see cref="Caller"/>, to end with it.</summary>
     public ValueTask<T> WithinDeadline<T>(ValueTask<T> response)
         => _deadlineAt == 0 || response.IsCompleted ? response : WaitForAsync(response);
 
@@ -239,5 +242,10 @@ internal sealed partial class GrpcCall : IRemoteCaller
         }
 
         return source.Token;
+    }
+
+    private sealed class CallerWithDeadline(long deadlineAt, CancellationToken cancellation) : Caller(cancellation)
+    {
+        public override bool HasLeft => base.HasLeft || (deadlineAt != 0 && Environment.TickCount64 >= deadlineAt);
     }
 }

@@ -84,7 +84,7 @@ internal sealed class AuthService(EtcdNode node, ResponseHeaders headers, Bcrypt
             await CheckPasswordAsync(auth, request, call);
             var tokens = node.Settings.AuthTokens;
             var given = (AuthResult.Token)await node.AuthAsync(
-                new AuthRequest.Authenticate(request.Name, tokens.NewPrefix()), Credentials.Internal);
+                new AuthRequest.Authenticate(request.Name, tokens.NewPrefix()), Credentials.Internal with { Caller = call.Caller });
             if (node.Auth.Revision == auth.Revision)
             {
                 var token = given.Value.Length > 0 ? given.Value : tokens.Sign(request.Name, given.AuthRevision);

@@ -15,6 +15,8 @@ internal sealed class ElectionService(EtcdNode node, ResponseHeaders headers)
     private const string NotLeader = "election: not leader";
     private const string NoLeader = "election: no leader";
 
+    private readonly QueueWaiters _waiters = new(node);
+
     public void Register(GrpcMethodTable table) => table
         .Unary(Rpcs.Campaign, CampaignRequest.Parser, CampaignAsync)
         .Unary(Rpcs.Proclaim, ProclaimRequest.Parser, ProclaimAsync)
@@ -22,10 +24,10 @@ internal sealed class ElectionService(EtcdNode node, ResponseHeaders headers)
         .ServerStream(Rpcs.Observe, LeaderRequest.Parser, ObserveAsync)
         .Unary(Rpcs.Resign, ResignRequest.Parser, ResignAsync);
 
-    private ValueTask<CampaignResponse> CampaignAsync(CampaignRequest request, GrpcCall call) => QueueCalls.WaitAsync(node, call, request.Name.Memory, async store =>
+    private ValueTask<CampaignResponse> CampaignAsync(CampaignRequest request, GrpcCall call) => QueueCalls.WaitAsync(node, call, request.Name.Memory, async credentials =>
     {
-        var (held, joinedAt) = await QueueCalls.AcquireAsync(
-            store, request.Name.Memory, request.Lease, new Bytes(request.Value.Memory), call.CancellationToken);
+        var (held, joinedAt) = await _waiters.AcquireAsync(
+            credentials, request.Name.Memory, request.Lease, new Bytes(request.Value.Memory), call.CancellationToken);
 
         // etcd reports success to a candidate whose key is gone, which makes two leaders.
         return held is null ? throw QueueCalls.Failure(NotLeader) : new CampaignResponse
@@ -62,9 +64,9 @@ internal sealed class ElectionService(EtcdNode node, ResponseHeaders headers)
         return first.Kvs.IsEmpty ? throw QueueCalls.Failure(NoLeader) : ResponseOf(first.Revision, first.Kvs[0]);
     });
 
-    private async ValueTask ObserveAsync(LeaderRequest request, GrpcCall call) => await QueueCalls.WaitAsync(node, call, request.Name.Memory, async store =>
+    private async ValueTask ObserveAsync(LeaderRequest request, GrpcCall call) => await QueueCalls.WaitAsync(node, call, request.Name.Memory, async credentials =>
     {
-        await new KeyQueue(store, request.Name.Memory).ObserveAsync(
+        await new KeyQueue(new NodeStore(node, credentials), request.Name.Memory).ObserveAsync(
             async (revision, leader) =>
             {
                 if (!leader.IsEmpty && !await call.RespondAndFlushAsync(ResponseOf(revision, leader.Memory)))

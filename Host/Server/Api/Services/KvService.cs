@@ -39,7 +39,7 @@ internal sealed class KvService(EtcdNode node, ResponseHeaders headers)
 
     private ValueTask Range(GrpcCall call)
     {
-        var result = node.RangeAsync(Decode(call, KvCodec.ReadRange), Credentials(call), call);
+        var result = node.RangeAsync(Decode(call, KvCodec.ReadRange), Identity(call), call);
         if (result.IsCompletedSuccessfully)
         {
             return RespondAsync(call, result.Result);
@@ -68,12 +68,14 @@ internal sealed class KvService(EtcdNode node, ResponseHeaders headers)
 
     private async ValueTask<CompactionResponse> CompactAsync(Protos.Etcdserverpb.CompactionRequest request, GrpcCall call)
     {
-        var result = await call.WithinDeadline(node.CompactAsync(new Messages.CompactionRequest(request.Revision, request.Physical)));
+        var result = await call.WithinDeadline(node.CompactAsync(new Messages.CompactionRequest(request.Revision, request.Physical), call.Caller));
         return new CompactionResponse { Header = headers.Message(result.Revision) };
     }
 
     // Credentials are not parsed while auth is disabled. If it is enabled concurrently, the request is anonymous.
-    private ActorEtcd.Auth.Credentials Credentials(GrpcCall call) => node.Auth.IsEnabled ? CallCredentials.Of(call) : default;
+    private ActorEtcd.Auth.Credentials Identity(GrpcCall call) => node.Auth.IsEnabled ? CallCredentials.IdentityOf(call) : default;
+
+    private ActorEtcd.Auth.Credentials Credentials(GrpcCall call) => Identity(call) with { Caller = call.Caller };
 
     private static T Decode<T>(GrpcCall call, Func<ReadOnlyMemory<byte>, T> read)
     {

@@ -11,13 +11,15 @@ namespace ActorEtcd.Host.Services;
 /// <summary>etcd's <c>v3lock.Lock</c> service: locks that are keys, held while the key exists.</summary>
 internal sealed class LockService(EtcdNode node, ResponseHeaders headers)
 {
+    private readonly QueueWaiters _waiters = new(node);
+
     public void Register(GrpcMethodTable table) => table
         .Unary(Rpcs.Lock, LockRequest.Parser, LockAsync)
         .Unary(Rpcs.Unlock, UnlockRequest.Parser, UnlockAsync);
 
-    private ValueTask<LockResponse> LockAsync(LockRequest request, GrpcCall call) => QueueCalls.WaitAsync(node, call, request.Name.Memory, async store =>
+    private ValueTask<LockResponse> LockAsync(LockRequest request, GrpcCall call) => QueueCalls.WaitAsync(node, call, request.Name.Memory, async credentials =>
     {
-        var (held, _) = await QueueCalls.AcquireAsync(store, request.Name.Memory, request.Lease, value: null, call.CancellationToken);
+        var (held, _) = await _waiters.AcquireAsync(credentials, request.Name.Memory, request.Lease, value: null, call.CancellationToken);
         return held is null
             ? throw QueueCalls.Failure("mutex: session is expired")
             : new LockResponse { Header = headers.Message(held.ConfirmedAt), Key = UnsafeByteOperations.UnsafeWrap(held.Key.Memory) };

@@ -78,7 +78,7 @@ internal sealed class MaintenanceService(EtcdNode node, ResponseHeaders headers,
         var result = (AlarmResult)await call.WithinDeadline(node.AlarmAsync(new Messages.AlarmRequest(
             (AlarmAction)request.Action,
             new MemberId(request.MemberID),
-            (Messages.AlarmType)request.Alarm)));
+            (Messages.AlarmType)request.Alarm), call.Caller));
         var response = new AlarmResponse { Header = headers.Message(result.Revision) };
         foreach (var alarm in result.Alarms)
         {
@@ -138,7 +138,7 @@ internal sealed class MaintenanceService(EtcdNode node, ResponseHeaders headers,
             case Protos.Etcdserverpb.DowngradeRequest.Types.DowngradeAction.Enable:
                 var target = VersionTexts.ParseTarget(request.Version);
                 response.Version = VersionTexts.DowngradedOf(node);
-                await call.WithinDeadline(node.DowngradeAsync(target));
+                await call.WithinDeadline(node.DowngradeAsync(target, call.Caller));
                 break;
             case Protos.Etcdserverpb.DowngradeRequest.Types.DowngradeAction.Cancel:
                 response.Version = VersionTexts.DowngradedOf(node);
@@ -156,7 +156,7 @@ internal sealed class MaintenanceService(EtcdNode node, ResponseHeaders headers,
     {
         try
         {
-            await call.WithinDeadline(node.DowngradeAsync(target: null));
+            await call.WithinDeadline(node.DowngradeAsync(target: null, call.Caller));
         }
         catch (EtcdException refusal) when (refusal.Error == EtcdError.NoInflightDowngrade)
         {

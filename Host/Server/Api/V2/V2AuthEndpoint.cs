@@ -101,7 +101,7 @@ internal sealed class V2AuthEndpoint(EtcdNode node, V2AuthStore store)
                 await PutRoleAsync(call, name);
                 break;
             default:
-                await store.DeleteRoleAsync(name);
+                await store.For(call).DeleteRoleAsync(name);
                 await V2Responses.JsonAsync(call, string.Empty);
                 break;
         }
@@ -114,12 +114,12 @@ internal sealed class V2AuthEndpoint(EtcdNode node, V2AuthStore store)
         bool isNew = V2Permissions.IsEmpty(role.Grant) && V2Permissions.IsEmpty(role.Revoke);
         if (isNew)
         {
-            await store.CreateRoleAsync(role);
+            await store.For(call).CreateRoleAsync(role);
         }
         else
         {
             RequireRequest(V2Permissions.IsEmpty(role.Permissions), "Role JSON contains both permissions and grant/revoke");
-            role = await store.UpdateRoleAsync(role);
+            role = await store.For(call).UpdateRoleAsync(role);
         }
 
         await V2Responses.JsonAsync(call, role.ToJson() + "\n", isNew ? StatusCodes.Status201Created : StatusCodes.Status200OK);
@@ -157,7 +157,7 @@ internal sealed class V2AuthEndpoint(EtcdNode node, V2AuthStore store)
                 await PutUserAsync(call, name);
                 break;
             default:
-                await store.DeleteUserAsync(name);
+                await store.For(call).DeleteUserAsync(name);
                 await V2Responses.JsonAsync(call, string.Empty);
                 break;
         }
@@ -171,12 +171,12 @@ internal sealed class V2AuthEndpoint(EtcdNode node, V2AuthStore store)
         bool hasRoles = user.Roles is { Count: > 0 };
         if (user.Grant is not { Count: > 0 } && user.Revoke is not { Count: > 0 })
         {
-            (user, isCreated) = hasRoles ? (await store.CreateUserAsync(user), false) : await store.CreateOrUpdateUserAsync(user);
+            (user, isCreated) = hasRoles ? (await store.For(call).CreateUserAsync(user), false) : await store.For(call).CreateOrUpdateUserAsync(user);
         }
         else
         {
             RequireRequest(!hasRoles, "User JSON contains both roles and grant/revoke");
-            user = await store.UpdateUserAsync(user);
+            user = await store.For(call).UpdateUserAsync(user);
         }
 
         string json = (user with { Password = null }).ToJson() + "\n";
@@ -213,10 +213,10 @@ internal sealed class V2AuthEndpoint(EtcdNode node, V2AuthStore store)
                 response = $"{{\"enabled\":{(await store.IsEnabledAsync() ? "true" : "false")}}}\n";
                 break;
             case "PUT":
-                await store.EnableAsync();
+                await store.For(call).EnableAsync();
                 break;
             default:
-                await store.DisableAsync();
+                await store.For(call).DisableAsync();
                 break;
         }
 

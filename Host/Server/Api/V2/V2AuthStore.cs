@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
@@ -18,7 +19,12 @@ internal sealed class V2AuthStore(EtcdNode node, Bcrypt bcrypt, TimeProvider tim
     private const string UsersPath = V2Path.Auth + "/users";
     private const string RolesPath = V2Path.Auth + "/roles";
 
-    private volatile bool _hasDirectories;
+    private StrongBox<bool> HasDirectories { get; init; } = new();
+
+    private Caller? Caller { get; init; }
+
+    /// <summary>The same store, for changes that end with the call.</summary>
+    public V2AuthStore For(HttpCall call) => new(node, bcrypt, time) { HasDirectories = HasDirectories, Caller = call.Caller };
 
     public async ValueTask<bool> IsEnabledAsync()
     {
@@ -206,7 +212,7 @@ internal sealed class V2AuthStore(EtcdNode node, Bcrypt bcrypt, TimeProvider tim
     // Performs the same writes as etcd, in the same order, so that the store index matches.
     private async ValueTask MakeDirectoriesAsync()
     {
-        if (_hasDirectories)
+        if (HasDirectories.Value)
         {
             return;
         }
@@ -217,10 +223,10 @@ internal sealed class V2AuthStore(EtcdNode node, Bcrypt bcrypt, TimeProvider tim
         }
 
         ThrowUnlessExists(await PutAsync(new V2Request(V2Request.Put, EnabledPath) { Value = "false", PrevExist = false }));
-        _hasDirectories = true;
+        HasDirectories.Value = true;
     }
 
-    private async ValueTask<V2Error?> PutAsync(V2Request request) => (await node.V2Async(request)).Error;
+    private async ValueTask<V2Error?> PutAsync(V2Request request) => (await node.V2Async(request, Caller)).Error;
 
     private static void ThrowUnlessExists(V2Error? error) => ThrowOn(error?.Code == V2ErrorCode.NodeExists ? null : error);
 

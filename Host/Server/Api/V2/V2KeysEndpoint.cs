@@ -68,7 +68,7 @@ internal sealed class V2KeysEndpoint(
     {
         string method = call.Method == "GET" && request.IsQuorum ? V2Request.QuorumGet : call.Method;
         using V2Metrics.Timing timing = metrics.Received(method);
-        var (storeEvent, error) = await ExecuteAsync(request);
+        var (storeEvent, error) = await ExecuteAsync(call, request);
 
         // A quorum read may have applied a change of the users, and data that came after it.
         if (request.Request.Method is "GET" or "HEAD" && !await grant.HoldsAsync())
@@ -89,7 +89,7 @@ internal sealed class V2KeysEndpoint(
         await V2Responses.EventAsync(call, storeEvent, request.WithoutNodes && isWrite);
     }
 
-    private async ValueTask<(V2Event? Event, V2Error? Error)> ExecuteAsync(V2KeyRequest request)
+    private async ValueTask<(V2Event? Event, V2Error? Error)> ExecuteAsync(HttpCall call, V2KeyRequest request)
     {
         V2Request operation = request.Request;
         try
@@ -100,7 +100,7 @@ internal sealed class V2KeysEndpoint(
                 return await node.V2GetAsync(operation.Path, operation.IsRecursive, isQuorum, operation.Time);
             }
 
-            V2Result result = await node.V2Async(operation);
+            V2Result result = await node.V2Async(operation, call.Caller);
             return (result.Event, result.Error);
         }
         catch (EtcdException rejection)

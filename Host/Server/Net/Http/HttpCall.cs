@@ -52,6 +52,8 @@ internal sealed class HttpCall : IRemoteCaller
     /// <summary>Cancelled when the client disconnects.</summary>
     public CancellationToken Aborted => _features.GetRequiredFeature<IHttpRequestLifetimeFeature>().RequestAborted;
 
+    public Caller Caller => new(Aborted);
+
     public PipeReader RequestBody => _features.GetRequiredFeature<IRequestBodyPipeFeature>().Reader;
 
     /// <summary>For responses that stream: set status and headers first.</summary>
@@ -61,7 +63,7 @@ internal sealed class HttpCall : IRemoteCaller
     public AuditRecord? Audit { get; set; }
 
     /// <summary>The v3 user that a member's guard has verified for the call; anonymous if it needed none.</summary>
-    public Credentials Credentials { get; set; }
+    public Credentials Credentials { get => field.Until(Aborted); set; }
 
     /// <summary>The hash that the request's password was found to match.</summary>
     public Bytes? VerifiedHash { get; set; }

@@ -16,7 +16,7 @@ internal static class CallUsers
             return string.Empty;
         }
 
-        var (token, commonName) = CallCredentials.Of(call);
+        var (token, commonName) = CallCredentials.IdentityOf(call);
         var tokens = node.Settings.AuthTokens;
         var user = token is null ? commonName
             : tokens is SimpleTokens simple ? simple.OwnerOf(token)

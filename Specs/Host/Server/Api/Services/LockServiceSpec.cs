@@ -3,6 +3,7 @@ using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Protos.V3lockpb;
+using ActorEtcd.Specs.Cluster;
 using ActorEtcd.Specs.TestKit;
 using Google.Protobuf;
 using Xunit;
@@ -61,6 +62,37 @@ public sealed class LockServiceSpec(ServerFixture fixture) : IClassFixture<Serve
         await Assert.ThrowsAnyAsync<Exception>(() => waiting);
         await UntilQueuedAsync("cancelled", 1);
         Assert.Equal(held.Key, (await KeysAsync("cancelled")).Kvs[0].Key);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task One_of_two_calls_with_a_lease_gives_up_and_the_other_gets_the_lock(int leaving)
+    {
+        string name = $"twice{leaving}";
+        LockResponse held = await LockAsync(name, 0);
+        long lease = await GrantAsync(0x90 + leaving);
+        using var cancel = new CancellationTokenSource();
+        Task<LockResponse>[] calls = await LockTwiceAsync(name, lease, leaving == 0 ? cancel.Token : default, leaving == 1 ? cancel.Token : default);
+        double ended = await CancelledLocksAsync();
+
+        await cancel.CancelAsync();
+        await Poll.UntilAsync("the call to end", Patience, async () => await CancelledLocksAsync() > ended);
+        await UnlockAsync(held.Key);
+
+        Assert.Equal((await calls[1 - leaving].WaitAsync(Patience)).Key, Assert.Single((await KeysAsync(name)).Kvs).Key);
+    }
+
+    [Fact]
+    public async Task Two_calls_with_a_lease_give_up_and_leave_the_queue()
+    {
+        await LockAsync("both", 0);
+        using var cancel = new CancellationTokenSource();
+        await LockTwiceAsync("both", await GrantAsync(0x92), cancel.Token, cancel.Token);
+
+        await cancel.CancelAsync();
+
+        await UntilQueuedAsync("both", 1);
     }
 
     [Fact]
@@ -135,6 +167,18 @@ public sealed class LockServiceSpec(ServerFixture fixture) : IClassFixture<Serve
         var request = new LockRequest { Name = ByteString.CopyFromUtf8(name), Lease = lease };
         return await Channel.UnaryAsync(ConcurrencyMethods.Lock, request, cancellationToken: cancellationToken);
     }
+
+    private async Task<Task<LockResponse>[]> LockTwiceAsync(string name, long lease, CancellationToken first, CancellationToken second)
+    {
+        Task<LockResponse> earlier = LockAsync(name, lease, first);
+        await UntilQueuedAsync(name, 2);
+        Task<LockResponse> later = LockAsync(name, lease, second);
+        await Poll.UntilAsync("the second call to join", Patience, async () => (await KeysAsync(name)).Kvs.Any(static key => key.Version == 2));
+        return [earlier, later];
+    }
+
+    private Task<double> CancelledLocksAsync() => SmallHeapCluster.MetricAsync(
+        fixture.Server.Process, "grpc_server_handled_total{grpc_code=\"Canceled\",grpc_method=\"Lock\",grpc_service=\"v3lockpb.Lock\",grpc_type=\"unary\"}");
 
     private async Task UnlockAsync(ByteString key)
         => await Channel.UnaryAsync(ConcurrencyMethods.Unlock, new UnlockRequest { Key = key });

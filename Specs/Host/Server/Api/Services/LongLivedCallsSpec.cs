@@ -1,6 +1,7 @@
 using System.Net.WebSockets;
 using System.Text;
 using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Protos.Authpb;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Protos.V3electionpb;
 using ActorEtcd.Host.Protos.V3lockpb;
@@ -94,6 +95,27 @@ public sealed class LongLivedCallsSpec(GuardedFixture fixture) : IClassFixture<G
         await RefusedAsync(locking);
         await RefusedAsync(campaigning);
         await QueuedAsync("own/lost", 1);
+    }
+
+    [Fact]
+    public async Task Waiters_end_when_they_may_only_read()
+    {
+        var permission = new Permission { Key = Key("demoted/"), RangeEnd = Key("demoted0"), PermType = Permission.Types.Type.Readwrite };
+        await AsRootAsync(AuthMethods.RoleAdd, new AuthRoleAddRequest { Name = "demoted" });
+        await AsRootAsync(AuthMethods.RoleGrantPermission, new AuthRoleGrantPermissionRequest { Name = "demoted", Perm = permission });
+        var user = await AddUserAsync("demoted", "demoted");
+        var held = await AsRootAsync(ConcurrencyMethods.Lock, new LockRequest { Name = Key("demoted") });
+        var locking = Channel.UnaryAsync(ConcurrencyMethods.Lock, new LockRequest { Name = Key("demoted") }, Patience, metadata: user);
+        var campaigning = Channel.UnaryAsync(ConcurrencyMethods.Campaign, new CampaignRequest { Name = Key("demoted") }, Patience, metadata: user);
+        await QueuedAsync("demoted", 3);
+
+        permission.PermType = Permission.Types.Type.Read;
+        await AsRootAsync(AuthMethods.RoleGrantPermission, new AuthRoleGrantPermissionRequest { Name = "demoted", Perm = permission });
+        await AsRootAsync(ConcurrencyMethods.Unlock, new UnlockRequest { Key = held.Key });
+
+        await RefusedAsync(locking);
+        await RefusedAsync(campaigning);
+        await QueuedAsync("demoted", 0);
     }
 
     [Fact]
