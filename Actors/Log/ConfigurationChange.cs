@@ -8,6 +8,16 @@ internal sealed record ConfigurationChange(ConfigurationChangeKind Kind, MemberI
 {
     /// <summary>The id of the client request; 0 if there is none.</summary>
     public ulong RequestId { get; init; }
+
+    /// <summary>
+    /// The <see cref="Fingerprint"/> of the voters that the change was checked against; 0 if it was not checked. A leader with other
+    /// voters refuses it. Applying an entry ignores it, as earlier releases do.
+    /// </summary>
+    public ulong CheckedVoters { get; init; }
+
+    /// <summary>Never 0, and the same on every member.</summary>
+    public static ulong Fingerprint(IEnumerable<MemberId> voters) =>
+        voters.Order().Aggregate(0UL, static (hash, voter) => (ulong.RotateLeft(hash, 23) ^ voter.Value) * 0x9E3779B97F4A7C15) | (1UL << 63);
 }
 
 /// <summary>The kind of change. The numbers are etcd's and are written to disk.</summary>

@@ -5,18 +5,20 @@ namespace ActorEtcd.Log;
 
 /// <summary>
 /// The protobuf encoding of <see cref="ConfigurationChange"/> in the log: 2 step {1 kind, 2 member}; 3 context; 100 header {1 request
-/// id}. The field numbers are those of etcd's ConfChangeV2, and the header is that of commands, so
+/// id}; 101 checked voters. The field numbers are those of etcd's ConfChangeV2, and the header is that of commands, so
 /// <see cref="CommandCodec.RequestIdOf"/> reads both. Field 1, etcd's joint consensus mode, is not used.
 /// </summary>
 internal static class ConfigurationChangeCodec
 {
     private const int HeaderField = 100;
+    private const int CheckedVotersField = 101;
 
     public static byte[] Encode(ConfigurationChange change)
     {
         var size = ProtoSize.Message(2, StepSize(change))
             + ProtoSize.Bytes(3, change.Context.Span)
-            + HeaderSize(change.RequestId);
+            + HeaderSize(change.RequestId)
+            + ProtoSize.UInt64(CheckedVotersField, change.CheckedVoters);
         var bytes = new byte[size];
         var writer = new ProtoWriter(bytes);
         writer.MessageHeader(2, StepSize(change));
@@ -29,6 +31,7 @@ internal static class ConfigurationChangeCodec
             writer.UInt64(1, change.RequestId);
         }
 
+        writer.UInt64(CheckedVotersField, change.CheckedVoters);
         return bytes;
     }
 
@@ -37,6 +40,7 @@ internal static class ConfigurationChangeCodec
     {
         (ConfigurationChangeKind Kind, MemberId Member)? step = null;
         var context = Bytes.Empty;
+        var checkedVoters = 0UL;
         var reader = new ProtoReader(bytes);
         while (reader.Next())
         {
@@ -50,6 +54,9 @@ internal static class ConfigurationChangeCodec
                 case 3:
                     context = reader.Bytes();
                     break;
+                case CheckedVotersField:
+                    checkedVoters = reader.UInt64();
+                    break;
                 default:
                     reader.Skip();
                     break;
@@ -57,7 +64,7 @@ internal static class ConfigurationChangeCodec
         }
 
         return step is (var kind, var member)
-            ? new ConfigurationChange(kind, member, context) { RequestId = CommandCodec.RequestIdOf(bytes) }
+            ? new ConfigurationChange(kind, member, context) { RequestId = CommandCodec.RequestIdOf(bytes), CheckedVoters = checkedVoters }
             : throw new MalformedMessageException("a configuration change names no member");
     }
 

@@ -10,10 +10,11 @@ internal abstract record MemberPeerMessage(ulong ClusterId) : INodeMessage;
 /// <param name="From">The sender.</param>
 /// <param name="To">The intended receiver.</param>
 /// <param name="Number">Echoed in the response.</param>
-internal sealed record ProbeMember(ulong ClusterId, MemberId From, MemberId To, long Number) : MemberPeerMessage(ClusterId);
+/// <param name="Committed">The sender's commit index of about a second ago.</param>
+internal sealed record ProbeMember(ulong ClusterId, MemberId From, MemberId To, long Number, long Committed = 0) : MemberPeerMessage(ClusterId);
 
-/// <summary>The response to a probe.</summary>
-internal sealed record MemberAlive(ulong ClusterId, MemberId From, long Number) : MemberPeerMessage(ClusterId);
+/// <summary>The response to a probe. <paramref name="IsUnready"/> is the sender's <see cref="QuorumStanding"/>; earlier releases never set it.</summary>
+internal sealed record MemberAlive(ulong ClusterId, MemberId From, long Number, bool IsUnready = false) : MemberPeerMessage(ClusterId);
 
 /// <summary>The probing member was removed from this cluster for good.</summary>
 internal sealed record MemberRemoved(ulong ClusterId, MemberId Member) : MemberPeerMessage(ClusterId);
@@ -32,6 +33,9 @@ internal sealed record PeerDisconnected(MemberId Member) : INodeMessage;
 
 /// <summary>Published by the transport, repeatedly: there is no connection to the peer, and dialing has failed at all of its addresses.</summary>
 internal sealed record PeerDown(MemberId Member) : INodeMessage;
+
+/// <summary>Published by the transport: a peer has refused this process, because another runs as this member at its registered peer URL.</summary>
+internal sealed record MemberIdInUse(MemberId Peer, string Reason) : INodeMessage;
 
 /// <summary>Apply actor to root: the member list has changed.</summary>
 internal sealed record MembersChanged(MemberTable Members) : INodeMessage;

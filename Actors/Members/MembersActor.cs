@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorEtcd.Dispatch;
+using ActorEtcd.Raft;
 using Akka.Actor;
 using Akka.Event;
 
@@ -15,7 +16,8 @@ namespace ActorEtcd.Members;
 /// PeerDisconnected       marks the peer inactive until it responds again
 /// MemberRemoved          forwarded to the root if it concerns this member and RemovalClaims believes it
 /// LeadershipChanged      recorded for that decision
-/// CheckReconfiguration   runs the strict reconfiguration check
+/// CheckReconfiguration   runs the strict reconfiguration check; before it refuses for a member that does not count, it probes once more
+/// MemberIdInUse          forwarded to the root
 /// MembersChanged         forgets removed members
 /// </code>
 /// Messages from another cluster, caused by a restored directory or a reused address, are dropped and logged.
@@ -27,7 +29,11 @@ internal sealed class MembersActor : UntypedActor, IWithTimers
 
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>How long a check waits for the responses to its own probes.</summary>
+    private static readonly TimeSpan RecheckDelay = TimeSpan.FromMilliseconds(200);
+
     private readonly MemberId _self;
+    private readonly RaftStatusHolder _status;
     private readonly Func<MemberTable> _members;
     private readonly RemotePeerDirectory _peers;
     private readonly PeerBook _known;
@@ -35,13 +41,19 @@ internal sealed class MembersActor : UntypedActor, IWithTimers
     private readonly PeerActivity _activity = new();
     private readonly PeerReachability _reachability;
     private readonly Dictionary<MemberId, string> _versions = [];
+    private readonly HashSet<MemberId> _unready = [];
     private readonly HashSet<ulong> _foreign = [];
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private long _number;
+
+    /// <summary>This member's commit index at the last three ticks.</summary>
+    private (long Oldest, long Previous, long Last) _committed;
     private (TimeSpan Previous, TimeSpan Last) _probedAt = (Now, Now);
 
-    public MembersActor(MemberId self, Func<MemberTable> members, PeerReachability reachability, PeerBook known, TimeSpan electionTimeout)
+    public MembersActor(
+        MemberId self, Func<MemberTable> members, PeerReachability reachability, PeerBook known, RaftStatusHolder status, TimeSpan electionTimeout)
     {
+        _status = status;
         _self = self;
         _reachability = reachability;
         _members = members;
@@ -57,53 +69,65 @@ internal sealed class MembersActor : UntypedActor, IWithTimers
 
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
-    public static Props Props(MemberId self, Func<MemberTable> members, PeerReachability reachability, PeerBook known, TimeSpan electionTimeout)
-        => Akka.Actor.Props.Create(() => new MembersActor(self, members, reachability, known, electionTimeout));
+    public static Props Props(
+        MemberId self, Func<MemberTable> members, PeerReachability reachability, PeerBook known, RaftStatusHolder status, TimeSpan electionTimeout)
+        => Akka.Actor.Props.Create(() => new MembersActor(self, members, reachability, known, status, electionTimeout));
 
     protected override void PreStart()
     {
         Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, TickInterval);
         Context.System.EventStream.Subscribe(Self, typeof(PeerDisconnected));
-        Probe();
+        Context.System.EventStream.Subscribe(Self, typeof(MemberIdInUse));
+        OnTick();
     }
 
     protected override void OnReceive(object message)
     {
         switch (message)
         {
-            case Tick: Probe(); break;
+            case Tick: OnTick(); break;
             case MemberPeerMessage foreign when foreign.ClusterId != _members().ClusterId: Refuse(foreign); break;
             case ProbeMember probe: Respond(probe); break;
-            case MemberAlive alive: Heard(alive.From); break;
+            case MemberAlive alive: Heard(alive.From, alive.IsUnready); break;
             case PeerDisconnected lost: Lose(lost.Member); break;
             case PeerVersion peer: _versions[peer.Member] = peer.Version; break;
             case MemberRemoved removed: Leave(removed); break;
             case LeadershipChanged changed: _claims.LeaderChanged(changed.Leader, Now); break;
-            case CheckReconfiguration check: Check(check); break;
+            case CheckReconfiguration check: Check(check, isFinal: false); break;
+            case Recheck again: Check(again.Check, isFinal: true); break;
+            case MemberIdInUse: Context.Parent.Tell(message); break;
             case MembersChanged changed: Follow(changed.Members); break;
             default: Unhandled(message); break;
         }
+    }
+
+    private void OnTick()
+    {
+        _probedAt = (_probedAt.Last, Now);
+        _committed = (_committed.Previous, _committed.Last, _status.Current.CommitIndex);
+        Publish();
+        Probe();
     }
 
     private void Probe()
     {
         var members = _members();
         _number++;
-        _probedAt = (_probedAt.Last, Now);
-        Publish();
 
         // A member that waits for the log has applied no member list, and must still learn of its removal.
         foreach (var member in members.Members.Keys.Union(_known.Members))
         {
             if (member != _self)
             {
-                _peers.Find(member, Name).Tell(new ProbeMember(members.ClusterId, _self, member, _number), Self);
+                _peers.Find(member, Name).Tell(new ProbeMember(members.ClusterId, _self, member, _number, _committed.Oldest), Self);
             }
         }
     }
 
-    private void Heard(MemberId member)
+    private void Heard(MemberId member, bool isUnready)
     {
+        _ = isUnready ? _unready.Add(member) : _unready.Remove(member);
+
         // etcd counts from the connection, so scripts wait five seconds from then. It was made at some time after the unanswered probe.
         var unnoticedFor = Now - _probedAt.Previous;
         _activity.Heard(member, Now, unnoticedFor < 2 * TickInterval ? unnoticedFor : 2 * TickInterval);
@@ -134,7 +158,7 @@ internal sealed class MembersActor : UntypedActor, IWithTimers
         }
         else if (probe.To == _self)
         {
-            Sender.Tell(new MemberAlive(members.ClusterId, _self, probe.Number));
+            Sender.Tell(new MemberAlive(members.ClusterId, _self, probe.Number, IsUnready: QuorumStanding.ProblemOf(_status, probe.Committed) is not null));
         }
     }
 
@@ -169,11 +193,19 @@ internal sealed class MembersActor : UntypedActor, IWithTimers
         }
     }
 
-    private void Check(CheckReconfiguration check)
+    private void Check(CheckReconfiguration check, bool isFinal)
     {
         var now = Now;
-        var rules = new ReconfigurationCheck(_members(), _self, member => _activity.ActiveFor(member, now));
-        var error = rules.Check(check.Change);
+        var error = new ReconfigurationCheck(_members(), _self, member => _activity.ActiveFor(member, now), _unready).Check(check.Change);
+
+        // A member that has only just caught up, as a script has seen at that member, says so at the next probe.
+        if (!isFinal && (error == EtcdError.LearnerNotReady || (error == EtcdError.Unhealthy && _unready.Count > 0)))
+        {
+            Probe();
+            Timers.StartSingleTimer(check, new Recheck(check), RecheckDelay);
+            return;
+        }
+
         if (error != EtcdError.None)
         {
             _log.Warning("rejecting member change of {0}: {1}", check.Change.Id, error);
@@ -188,7 +220,13 @@ internal sealed class MembersActor : UntypedActor, IWithTimers
         {
             _activity.Forget(gone);
             _versions.Remove(gone);
+            _unready.Remove(gone);
         }
+    }
+
+    private sealed record Recheck(CheckReconfiguration Check) : IAwaitedRequest
+    {
+        public void Fail(EtcdError error) => Check.Fail(error);
     }
 
     private sealed record Tick : INodeMessage

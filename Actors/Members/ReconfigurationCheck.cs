@@ -9,7 +9,8 @@ namespace ActorEtcd.Members;
 /// <param name="table">The current members.</param>
 /// <param name="self">The member that was asked.</param>
 /// <param name="activeFor">How long a peer has responded without interruption; null if it is inactive.</param>
-internal sealed class ReconfigurationCheck(MemberTable table, MemberId self, Func<MemberId, TimeSpan?> activeFor)
+/// <param name="unready">The peers that respond, but report that they have no <see cref="QuorumStanding"/>.</param>
+internal sealed class ReconfigurationCheck(MemberTable table, MemberId self, Func<MemberId, TimeSpan?> activeFor, IReadOnlySet<MemberId> unready)
 {
     /// <summary>How long a member must have been connected to count as healthy.</summary>
     public static readonly TimeSpan HealthInterval = TimeSpan.FromSeconds(5);
@@ -59,7 +60,7 @@ internal sealed class ReconfigurationCheck(MemberTable table, MemberId self, Fun
             return EtcdError.None;
         }
 
-        var healthy = left.Count(voter => IsHealthy(voter.Id)) + (IsHealthy(id) ? 1 : 0);
+        var healthy = left.Count(voter => IsHealthy(voter.Id)) + (IsHealthy(id) || unready.Contains(id) ? 1 : 0);
         return healthy - 1 < 1 + ((voters.Length - 1) / 2) ? EtcdError.Unhealthy : EtcdError.None;
     }
 
@@ -72,14 +73,16 @@ internal sealed class ReconfigurationCheck(MemberTable table, MemberId self, Fun
         }
 
         var voters = table.Voters.ToArray();
-        return voters.Count(IsStarted) + 1 < Majority(voters.Length + 1)
-            ? EtcdError.MemberNotEnoughStarted
-            : EtcdError.None;
+        return voters.Count(IsStarted) + 1 < Majority(voters.Length + 1) ? EtcdError.MemberNotEnoughStarted
+            : Counts(id) ? EtcdError.None
+            : EtcdError.LearnerNotReady;
     }
 
     private static bool IsStarted(Member member) => member.Name.Length > 0;
 
     private static int Majority(int voters) => RaftConfiguration.Majority(voters);
 
-    private bool IsHealthy(MemberId id) => id == self || activeFor(id) > HealthInterval;
+    private bool Counts(MemberId id) => id == self || (activeFor(id) is not null && !unready.Contains(id));
+
+    private bool IsHealthy(MemberId id) => Counts(id) && (id == self || activeFor(id) > HealthInterval);
 }

@@ -30,6 +30,7 @@ namespace ActorEtcd.Nodes;
 /// InitialHashCheck    the node is reported as started, or stops if its data differs
 /// LogRecoveryCompleted  reported to the host
 /// HistoryConflict     a peer knows this member with unrelated data; the node stops
+/// MemberIdInUse       another process runs as this member; the node stops
 /// CheckpointNow       forwarded to the apply actor
 /// StopNode            stops the log after pending writes, then the other actors
 /// StateCorrupted        starts a repair if a segment is corrupt; otherwise the node stops
@@ -171,6 +172,12 @@ internal sealed class EtcdActor : UntypedActor
             case HistoryConflict conflict:
                 Fail(conflict.Reason, cause: null);
                 break;
+            case MemberIdInUse refusal:
+                Fail(
+                    $"member {refusal.Peer} refuses this process: {refusal.Reason}. This data directory is a copy, or the member was moved "
+                    + "while it still runs. Stop one of the two; to run a copy as a cluster of its own, use `etcdutl snapshot restore`",
+                    cause: null);
+                break;
             case InitialHashCheck { Differs: true }:
                 Fail($"{_settings.Raft.Id} found data inconsistency with peers", cause: null);
                 break;
@@ -272,7 +279,7 @@ internal sealed class EtcdActor : UntypedActor
                 clock: null).WithDispatcher(ConsensusDispatcher),
             "raft");
         _members = Context.ActorOf(
-            MembersActor.Props(_settings.Raft.Id, () => replicated.Members, _settings.Reachability, _settings.Peers, _settings.Raft.ElectionTimeout),
+            MembersActor.Props(_settings.Raft.Id, () => replicated.Members, _settings.Reachability, _settings.Peers, _status, _settings.Raft.ElectionTimeout),
             MembersActor.Name);
         if (_settings.HasClusterOfMembers && PeersActor.IsPossibleIn(Context.System))
         {

@@ -20,7 +20,7 @@ internal static class Elections
 
     public static bool MayCampaign(RaftState s) =>
         s.Configuration.IsVoter(s.Id)
-        && s.Recovery is null
+        && LogRecovery.Allows(s, s.Term + 1, new LogEnd(s.Log.LastTerm, s.Log.LastIndex))
         && s.Install is not { IsInstalling: true }
         && s.Incarnations is not { ConflictWith.IsNone: false }
         && !Membership.HasUnappliedChange(s)
@@ -119,7 +119,7 @@ internal static class Elections
 
     public static void OnRequestPreVote(RaftState s, PeerMessage.RequestPreVote m, List<RaftEffect> fx)
     {
-        var granted = m.Term > s.Term && s.Recovery is null && IsEligible(s, m.LastIndex, m.LastTerm);
+        var granted = m.Term > s.Term && LogRecovery.Allows(s, m.Term, new LogEnd(m.LastTerm, m.LastIndex)) && IsEligible(s, m.LastIndex, m.LastTerm);
         if (granted && !Failover.TryYield(s, m, fx))
         {
             return;
@@ -139,8 +139,8 @@ internal static class Elections
 
     public static void OnRequestVote(RaftState s, PeerMessage.RequestVote m, List<RaftEffect> fx)
     {
-        var isFree = s.Recovery is null && (s.Vote == m.From || (s.Vote.IsNone && s.Leader.IsNone));
-        if (!isFree || !IsEligible(s, m.LastIndex, m.LastTerm))
+        var isFree = s.Vote == m.From || (s.Vote.IsNone && s.Leader.IsNone);
+        if (!isFree || !LogRecovery.Allows(s, m.Term, new LogEnd(m.LastTerm, m.LastIndex)) || !IsEligible(s, m.LastIndex, m.LastTerm))
         {
             fx.Add(new RaftEffect.Send(new PeerMessage.VoteReply(s.Id, m.From, s.Term, Granted: false)));
             SendCommitHint(s, m.From, m.LastIndex, fx);
@@ -256,6 +256,7 @@ internal static class Elections
         {
             TermStartIndex = s.Log.LastIndex + 1,
             PendingConfigurationIndex = s.Log.LastIndex,
+            PausedUntilApplied = Membership.PauseIndex(s),
         };
         s.Leading.Follow(s.Configuration, s.Id, s.Log.LastIndex, s.Now);
         s.Leading.Find(s.Id)!.Accepted(s.Log.DurableIndex);

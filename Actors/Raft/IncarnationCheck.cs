@@ -8,8 +8,10 @@ namespace ActorEtcd.Raft;
 /// the sender's does not follow the one remembered here     the message is dropped
 /// this member's does not follow the one remembered there   log recovery, if its log is empty or an older state of the same log;
 ///                                                          otherwise the member stops
+/// the one remembered there is this member's own            it takes a new one, once in each run
 /// </code>
-/// The check is made for each message and not for each connection, because a connection outlives a restart of an embedded node.
+/// An incarnation advances only after a peer has accepted it, so an older copy cannot count its way past the run that it lacks by
+/// restarting out of reach. The check is made for each message, because a connection outlives a restart of an embedded node.
 /// </summary>
 internal static class IncarnationCheck
 {
@@ -48,13 +50,18 @@ internal static class IncarnationCheck
         }
 
         known.SeenBy[message.From] = stamp.Receiver;
-        if (known.Table.IsUnconfirmed && stamp.Receiver == known.Table.Own)
+        if (s.Recovery is not null || stamp.Sender is null || stamp.Receiver is not { } seen)
         {
-            known.Update(known.Table with { IsUnconfirmed = false }, fx);
+            return true;
         }
 
-        if (s.Recovery is not null || stamp.Sender is null || stamp.Receiver is not { } seen || known.Table.Own.Follows(seen))
+        if (known.Table.Own.Follows(seen))
         {
+            if (!known.IsRenewed && seen == known.Table.Own)
+            {
+                known.Renew(seen.Recoveries, fx);
+            }
+
             return true;
         }
 
@@ -71,6 +78,7 @@ internal static class IncarnationCheck
     {
         var known = s.Incarnations!;
         var hasStatusChanged = known.Durable.Status != table.Status;
+        var isRenewed = known.Durable.Own != table.Own;
         known.Saved(table, fx);
         if (hasStatusChanged && table.Status == IncarnationStatus.Forked)
         {
@@ -80,14 +88,23 @@ internal static class IncarnationCheck
         {
             LogRecovery.Ask(s, fx);
         }
+        else if (isRenewed)
+        {
+            Probing.Send(s, fx);
+        }
     }
+
+    /// <summary>The peers that have seen a run of this member which its directory does not continue.</summary>
+    public static IEnumerable<MemberId> WitnessesOf(RaftState s) => s.Incarnations is { } known
+        ? known.SeenBy.Where(peer => peer.Value is { } seen && !known.Table.Own.Follows(seen)).Select(static peer => peer.Key)
+        : [];
 
     private static bool AdmitSender(RaftState s, IncarnationState known, PeerMessage message, Incarnation sender, List<RaftEffect> fx)
     {
         var isKnown = known.Table.Peers.TryGetValue(message.From, out var latest);
         if (isKnown && !sender.Follows(latest))
         {
-            // The sender probes until its incarnation is confirmed, and the stamp of the response shows it the mismatch.
+            // The sender probes until its incarnation is recorded, and the stamp of the response shows it the mismatch.
             if (message is PeerMessage.Probe { IsResponse: false })
             {
                 fx.Add(new RaftEffect.PeerRejected(message.From, sender));

@@ -1,7 +1,7 @@
 namespace ActorEtcd.Raft;
 
 /// <summary>The <see cref="IncarnationTable"/> of a running member, and the state of its writes. Single owner: the Raft state.</summary>
-internal sealed class IncarnationState(IncarnationTable initial)
+internal sealed class IncarnationState(IncarnationTable initial, uint nonce)
 {
     private bool _isSaving;
 
@@ -15,6 +15,17 @@ internal sealed class IncarnationState(IncarnationTable initial)
 
     /// <summary>The peer that knows this member with unrelated data; none unless the member is stopping for that reason.</summary>
     public MemberId ConflictWith { get; set; }
+
+    /// <summary>Whether this run has its own incarnation, so that no earlier copy of the directory presents the same.</summary>
+    public bool IsRenewed { get; set; }
+
+    /// <summary>Takes the next incarnation. Peers see it once it is durable, or the run after it would look like a rollback.</summary>
+    public void Renew(uint recoveries, List<RaftEffect> fx)
+    {
+        IsRenewed = true;
+        var own = Table.Own with { Recoveries = recoveries, Starts = Table.Own.Starts + 1, Nonce = nonce };
+        Update(Table with { Own = own, Status = IncarnationStatus.Current }, fx);
+    }
 
     /// <summary>Changes the table. One write is in flight at a time; changes made meanwhile share the next.</summary>
     public void Update(IncarnationTable table, List<RaftEffect> fx)

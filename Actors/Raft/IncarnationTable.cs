@@ -5,19 +5,9 @@ namespace ActorEtcd.Raft;
 /// <summary>A member's own incarnation and the latest that it has seen of each peer, as stored in its data directory.</summary>
 internal sealed record IncarnationTable(Incarnation Own, IncarnationStatus Status, ImmutableSortedDictionary<MemberId, Incarnation> Peers)
 {
-    /// <summary>
-    /// No peer has accepted <see cref="Own"/> yet, so a restart keeps it. Otherwise an older copy that restarts a few times without
-    /// reaching a peer would count its way past the run that it lacks.
-    /// </summary>
-    public bool IsUnconfirmed { get; init; }
-
     /// <summary>The table of a directory from which no member has started yet.</summary>
     public static IncarnationTable New(ulong directoryId) =>
         new(new Incarnation(directoryId, 0, 0, 0), IncarnationStatus.Current, ImmutableSortedDictionary<MemberId, Incarnation>.Empty);
-
-    /// <summary>The table for the next run. It must be durable before a peer sees it, or the run after it would look like a rollback.</summary>
-    public IncarnationTable Started(uint nonce) =>
-        IsUnconfirmed ? this : this with { Own = Own with { Starts = Own.Starts + 1, Nonce = nonce }, IsUnconfirmed = true };
 }
 
 /// <summary>What is known about a data directory. The numbers are stored on disk.</summary>
@@ -38,6 +28,9 @@ internal interface IIncarnationStore
 {
     /// <summary>The durable table that this run starts with.</summary>
     IncarnationTable Initial { get; }
+
+    /// <summary>Random for this run; see <see cref="Incarnation.Nonce"/>.</summary>
+    uint Nonce { get; }
 
     /// <summary>Replaces the table atomically. Blocks until it is durable.</summary>
     /// <exception cref="IOException">The write failed; it may be repeated.</exception>

@@ -20,6 +20,9 @@ internal sealed class Leadership
     /// </summary>
     public required long PendingConfigurationIndex { get; set; }
 
+    /// <summary>No command is appended until this index is applied; see <see cref="Membership.PauseIndex"/>.</summary>
+    public long PausedUntilApplied { get; set; }
+
     /// <summary>The earliest time for another leadership transfer because of a stalled disk.</summary>
     public TimeSpan NextStallTransferAt { get; set; }
 

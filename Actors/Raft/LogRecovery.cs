@@ -4,22 +4,14 @@ namespace ActorEtcd.Raft;
 
 /// <summary>
 /// Brings back a member under its old id whose log was quarantined, wiped or rolled back. It may have voted, and acknowledged
-/// entries, in terms that it does not remember. Four rules keep the cluster safe:
+/// entries, in terms that it does not remember. Three rules keep the cluster safe, which <c>Specs/Model</c> checks:
 /// <list type="number">
-/// <item>It neither votes nor campaigns. Any leader is therefore elected by a quorum of members that have their logs. That quorum
-/// intersects every quorum that committed an entry in a member other than this one, so the leader has the entry.</item>
-/// <item>It ignores leaders until a quorum of voters that have their logs has reported its terms. That quorum intersects the one
-/// that elected any leader this member has known, so the member is then in that leader's term or a later one. It cannot
-/// acknowledge the entries or heartbeats of a deposed leader.</item>
-/// <item>When asked, the leader resets the member's match index and replicates what is missing.</item>
-/// <item>It votes again when every other member has reported its term, and it has stored and applied the current leader's log up
-/// to the last index that the leader reported. That covers every entry it acknowledged to this leader and, by rule 1, every
-/// committed entry it acknowledged to earlier ones. No candidate that it voted for is in a later term, since all have reported
-/// theirs. Its vote in the current term goes to the leader.</item>
+/// <item>It takes no part until the <see cref="RecoverySurvey"/> suffices. It is then in the latest term that it can have been in.</item>
+/// <item>From there on it follows leaders, and votes in later terms as if it had the most up-to-date log that a voter reported.
+/// A leader that it asks forgets what it acknowledged before.</item>
+/// <item>It is done when it has stored and applied the current leader's log up to the last index that the leader reported. That covers
+/// every entry that it acknowledged to this leader, and every committed one that it acknowledged to earlier ones.</item>
 /// </list>
-/// The member's own configuration can be as old as its data, so rule 2 uses the newest one that a peer reports. That may still be
-/// one change behind, which is enough: quorums of consecutive configurations intersect.
-/// Without a quorum of members that have their logs, no recovery completes and the operator has to decide.
 /// </summary>
 internal static class LogRecovery
 {
@@ -28,7 +20,7 @@ internal static class LogRecovery
     /// <summary>Starts a recovery in a running member. It keeps its log, which is a valid earlier state of the one that it lost.</summary>
     public static void Begin(RaftState s, string reason, List<RaftEffect> fx)
     {
-        s.Recovery = new LogRecoveryState(s.Configuration, s.TakeContext());
+        s.Recovery = new LogRecoveryState(s.Id, s.Configuration, s.TakeContext());
         s.EarlierRunsTerm = long.MaxValue;
         s.CampaignIsDeferred = false;
         Elections.BecomeFollower(s, MemberId.None, fx);
@@ -46,18 +38,7 @@ internal static class LogRecovery
             return;
         }
 
-        var peers = recovery.Group.Members.Union(s.Configuration.Members).Union(s.Incarnations?.SeenBy.Keys ?? Enumerable.Empty<MemberId>());
-        foreach (var peer in peers)
-        {
-            var isNeeded = !recovery.KnowsTerm ? peer != s.Id
-                : peer == s.Leader ? MustAskLeader(s, recovery)
-                : peer != s.Id && !recovery.Responses.ContainsKey(peer);
-            if (isNeeded)
-            {
-                fx.Add(new RaftEffect.Send(new PeerMessage.RequestRecoveryStatus(s.Id, peer, recovery.Context)));
-            }
-        }
-
+        Request(s, recovery, recovery.Floor is null || s.Leader.IsNone ? PeersOf(s, recovery) : MustAskLeader(s, recovery) ? [s.Leader] : [], fx);
         if (++recovery.Rounds >= RoundsBeforeWarning && int.IsPow2(recovery.Rounds) && ObstacleOf(s, recovery) is { } obstacle)
         {
             fx.Add(new RaftEffect.RecoveryWaits(obstacle));
@@ -74,7 +55,7 @@ internal static class LogRecovery
             return;
         }
 
-        var reply = new PeerMessage.RecoveryStatusReply(s.Id, m.From, m.Context, s.Term, s.Log.LastIndex, status);
+        var reply = new PeerMessage.RecoveryStatusReply(s.Id, m.From, m.Context, s.Term, s.Log.LastIndex, status) { Details = RecoveryDetails.Of(s) };
         fx.Add(new RaftEffect.Send(s.Recovery is null && s.Configuration.Contains(m.From)
             ? reply with { Configuration = RaftConfiguration.OfVoters(s.Configuration.Voters), AppliedIndex = s.Log.AppliedIndex }
             : reply));
@@ -99,7 +80,25 @@ internal static class LogRecovery
             Elections.StepDown(s, m.MemberTerm, MemberId.None, fx);
         }
 
-        recovery.Record(m);
+        var asked = PeersOf(s, recovery);
+        if (recovery.Survey.Record(m))
+        {
+            recovery.Context = s.TakeContext();
+            asked = [];
+        }
+
+        Request(s, recovery, [.. PeersOf(s, recovery).Except(asked)], fx);
+        if (recovery.Survey.Floor(RecoveryDetails.Of(s)) is { } floor)
+        {
+            if (recovery.Floor is null && recovery.Survey.IsQuorumLost)
+            {
+                fx.Add(new RaftEffect.RecoveryFromCopies());
+            }
+
+            recovery.Floor = floor;
+            s.EarlierRunsTerm = Math.Min(s.EarlierRunsTerm, s.Term);
+        }
+
         if (m.Status == RecoveryStatus.Leading && m.MemberTerm == s.Term)
         {
             recovery.Target = (m.MemberTerm, m.LastIndex);
@@ -107,12 +106,21 @@ internal static class LogRecovery
         }
     }
 
-    /// <summary>Applies rule 4. The vote becomes durable first, then the new incarnation, and only then does the member vote.</summary>
+    /// <summary>Whether rule 2 lets this member support a candidate, itself included, whose log ends like this.</summary>
+    public static bool Allows(RaftState s, long term, LogEnd end) =>
+        s.Recovery is not { } recovery || (recovery.Floor is { } floor && term > s.EarlierRunsTerm && end.Reaches(floor));
+
+    /// <summary>Applies rule 3. A vote in the current term becomes durable first, and then the new incarnation.</summary>
     public static void CompleteIfCaughtUp(RaftState s, List<RaftEffect> fx)
     {
         if (s.Recovery is not { } recovery)
         {
             return;
+        }
+
+        if (s.Leading is { } leading && recovery.FinalWrite is null)
+        {
+            recovery.Target = (s.Term, leading.TermStartIndex);
         }
 
         if (recovery.FinalWrite is null && HasCaughtUp(s, recovery))
@@ -131,35 +139,41 @@ internal static class LogRecovery
 
         if (s.Incarnations is { Table.Status: IncarnationStatus.Recovering } known)
         {
-            var own = known.Table.Own;
-            var recoveries = known.SeenBy.Values.Append(own).Max(static seen => seen?.Recoveries ?? 0) + 1;
-            known.Update(known.Table with { Own = own with { Recoveries = recoveries }, Status = IncarnationStatus.Current }, fx);
+            known.Renew(known.SeenBy.Values.Append(known.Table.Own).Max(static seen => seen?.Recoveries ?? 0) + 1, fx);
         }
 
         if (s.Incarnations is null or { Durable.Status: IncarnationStatus.Current })
         {
             s.Recovery = null;
-            s.EarlierRunsTerm = s.Term;
             fx.Add(new RaftEffect.LogRecoveryCompleted(recovery.Target.Index));
             Probing.Send(s, fx);
         }
     }
 
-    private static bool HasCaughtUp(RaftState s, LogRecoveryState recovery) => recovery.KnowsTerm
+    private static bool HasCaughtUp(RaftState s, LogRecoveryState recovery) => recovery.Floor is not null
         && !s.Leader.IsNone
         && recovery.Target.Term == s.Term
-        && Math.Min(s.VerifiedIndex, Math.Min(s.Log.DurableIndex, s.Log.AppliedIndex)) >= recovery.Target.Index
-        && s.Configuration.Members.All(member => member == s.Id || recovery.Responses.ContainsKey(member));
+        && (s.Leading is not null || s.VerifiedIndex >= recovery.Target.Index)
+        && Math.Min(s.Log.DurableIndex, s.Log.AppliedIndex) >= recovery.Target.Index;
+
+    /// <summary>Any of them may know a newer configuration.</summary>
+    private static MemberId[] PeersOf(RaftState s, LogRecoveryState recovery) =>
+    [
+        .. recovery.Survey.Voters.Union(recovery.Survey.Group.Members).Union(s.Configuration.Members)
+            .Union(s.Incarnations?.SeenBy.Keys ?? Enumerable.Empty<MemberId>())
+            .Where(peer => peer != s.Id),
+    ];
+
+    private static void Request(RaftState s, LogRecoveryState recovery, MemberId[] peers, List<RaftEffect> fx) =>
+        fx.AddRange(peers.Select(peer => new RaftEffect.Send(new PeerMessage.RequestRecoveryStatus(s.Id, peer, recovery.Context))));
 
     /// <summary>What the recovery waits for, unless it is only receiving data.</summary>
     private static string? ObstacleOf(RaftState s, LogRecoveryState recovery)
     {
-        var members = recovery.Group.Members.Union(s.Configuration.Learners);
-        var silent = members.Where(member => member != s.Id && !recovery.Responses.ContainsKey(member)).ToArray();
-        return silent.Length > 0 ? $"a response from member {string.Join(", ", silent)}"
-            : !recovery.KnowsTerm ? "a quorum of other members that have their data"
-            : s.Leader.IsNone ? "a leader"
-            : null;
+        MemberId[] silent = [.. recovery.Survey.Silent];
+        return recovery.Floor is not null ? s.Leader.IsNone ? "a leader" : null
+            : silent.Length > 0 ? $"a response from member {string.Join(", ", silent)}"
+            : "a quorum of other members that have their data";
     }
 
     /// <summary>A delayed acknowledgement from before the loss can raise the match index again, which stalls replication.</summary>

@@ -4,25 +4,15 @@ using ActorEtcd.Log;
 namespace ActorEtcd.Raft;
 
 /// <summary>The progress of a <see cref="LogRecovery"/>. Single owner: the Raft state.</summary>
-/// <param name="group">The configuration as this member last knew it.</param>
-/// <param name="context">Identifies this recovery, so that responses to an earlier one are ignored.</param>
-internal sealed class LogRecoveryState(RaftConfiguration group, long context)
+internal sealed class LogRecoveryState(MemberId self, RaftConfiguration group, long context)
 {
-    private readonly Dictionary<MemberId, bool> _responses = [];
-    private long _groupIndex;
+    public RecoverySurvey Survey { get; } = new(self, group);
 
-    /// <summary>The newest configuration that is known.</summary>
-    public RaftConfiguration Group { get; private set; } = group;
+    /// <summary>Identifies the current requests, so that responses to earlier ones are ignored.</summary>
+    public long Context { get; set; } = context;
 
-    public long Context { get; } = context;
-
-    /// <summary>The members that have reported their terms; true for those that have their logs.</summary>
-    public IReadOnlyDictionary<MemberId, bool> Responses => _responses;
-
-    /// <summary>
-    /// Whether a quorum has reported its terms. Until then a leader may be one whose successor this member has elected and forgotten.
-    /// </summary>
-    public bool KnowsTerm { get; private set; }
+    /// <summary>The log that stands in for the lost one in elections; null until the survey has sufficed.</summary>
+    public LogEnd? Floor { get; set; }
 
     /// <summary>The last index that the leader of that term reported. Every entry that this member ever acknowledged is at or before it.</summary>
     public (long Term, long Index) Target { get; set; }
@@ -35,17 +25,6 @@ internal sealed class LogRecoveryState(RaftConfiguration group, long context)
 
     /// <summary>How often the peers were asked, for logging with backoff.</summary>
     public int Rounds { get; set; }
-
-    public void Record(PeerMessage.RecoveryStatusReply reply)
-    {
-        _responses[reply.From] = reply.Status != RecoveryStatus.LogLost;
-        if (reply.Configuration is { } configuration && reply.AppliedIndex > _groupIndex)
-        {
-            (Group, _groupIndex) = (configuration, reply.AppliedIndex);
-        }
-
-        KnowsTerm |= Quorum.Tally(Group, _responses) == Quorum.Outcome.Won;
-    }
 }
 
 /// <summary>Raft to root: log recovery is complete up to the index, and this member votes again.</summary>

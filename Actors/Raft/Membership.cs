@@ -22,6 +22,25 @@ internal static class Membership
         return false;
     }
 
+    /// <summary>The configuration after the changes that are in the log but not applied; null if they leave the voters as they are.</summary>
+    public static RaftConfiguration? PendingVoters(RaftState s)
+    {
+        var next = s.Configuration;
+        for (var index = s.Log.AppliedIndex + 1; index <= s.Log.LastIndex; index++)
+        {
+            next = s.Log[index].Kind == EntryKind.ConfigurationChange ? ConfigurationTransition.Apply(next, s.Log[index]) : next;
+        }
+
+        return next.Voters.SequenceEqual(s.Configuration.Voters) ? null : next;
+    }
+
+    /// <summary>
+    /// One of two voters recovers from the other alone, which must therefore have every acknowledged write. A write directly behind the
+    /// change to two voters could be committed by the old ones without it, so writes wait until that change is applied.
+    /// </summary>
+    /// <returns>The index to wait for, or 0.</returns>
+    public static long PauseIndex(RaftState s) => PendingVoters(s) is { Voters.Length: 2 } ? s.Log.LastIndex : 0;
+
     public static void Apply(RaftState s, RaftConfiguration configuration, List<RaftEffect> fx)
     {
         s.Configuration = configuration;

@@ -133,6 +133,8 @@ internal abstract record PeerMessage(MemberId From, MemberId To, long Term) : IN
         public RaftConfiguration? Configuration { get; init; }
 
         public long AppliedIndex { get; init; }
+
+        public RecoveryDetails? Details { get; init; }
     }
 
     public sealed record ReadIndexDenied(MemberId From, MemberId To, long Context, ReadRefusal Reason)

@@ -23,7 +23,17 @@ internal sealed record ProposeConfigurationChange(ReadOnlyMemory<byte> Change, l
 internal sealed record TermEnded(long Term, long LastProposal, bool IsFenced) : INodeMessage;
 
 /// <summary>These proposals were not appended; proposing them again cannot apply them twice.</summary>
-internal sealed record ProposalsRefused(ImmutableArray<ReadOnlyMemory<byte>> Payloads, ProposalRefusal Reason) : INodeMessage;
+internal sealed record ProposalsRefused(ImmutableArray<ReadOnlyMemory<byte>> Payloads, ProposalRefusal Reason) : INodeMessage
+{
+    /// <summary>What the requests fail with; none if they are proposed again.</summary>
+    public EtcdError Error => Reason switch
+    {
+        ProposalRefusal.Overloaded => EtcdError.TooManyRequests,
+        ProposalRefusal.LearnerNotReady => EtcdError.LearnerNotReady,
+        ProposalRefusal.VotersChanged => EtcdError.Unhealthy,
+        _ => EtcdError.None,
+    };
+}
 
 /// <summary>Transport to Raft: no connection took these forwarded proposals, so they count as refused.</summary>
 internal sealed record ForwardNotSent(PeerMessage.ForwardedProposalsRefused Refusal) : INodeMessage;
@@ -42,4 +52,7 @@ internal enum ProposalRefusal
 
     /// <summary>The learner to be promoted lags too far behind the leader.</summary>
     LearnerNotReady = 4,
+
+    /// <summary>See <see cref="ConfigurationChange.CheckedVoters"/>. Only a release that sets those gets this response.</summary>
+    VotersChanged = 5,
 }

@@ -146,6 +146,12 @@ internal static class Proposing
     {
         Append(s, leading, EntryKind.ConfigurationChange, [change], fx);
         leading.PendingConfigurationIndex = s.Log.LastIndex;
+        leading.PausedUntilApplied = Membership.PauseIndex(s);
+        if (s.Configuration.IsSoleVoter(s.Id) && s.Incarnations is { } known)
+        {
+            // A copy from when this member was alone would serve without its new peers, so they must be able to tell it from this run.
+            known.IsRenewed = false;
+        }
     }
 
     /// <summary>The entry that opens a leader's term: committing it commits everything before it.</summary>
@@ -170,7 +176,7 @@ internal static class Proposing
         return isNew;
     }
 
-    /// <summary>Allows one change at a time, and refuses to promote a lagging learner, which could stall commits.</summary>
+    /// <summary>Allows one change at a time, for the voters that it was checked against. A lagging learner could stall commits as a voter.</summary>
     private static ProposalRefusal? RefusalOfChange(RaftState s, ReadOnlyMemory<byte> change)
     {
         if (s.Leading is null)
@@ -183,33 +189,37 @@ internal static class Proposing
             return ProposalRefusal.ConfigurationChangePending;
         }
 
-        return PromotesLaggingLearner(s, s.Leading, change) ? ProposalRefusal.LearnerNotReady : RefusalOf(s, isReserved: true);
-    }
-
-    /// <summary>A learner is ready when it holds nine tenths of the leader's log (etcd: <c>readyPercentThreshold</c>).</summary>
-    private static bool PromotesLaggingLearner(RaftState s, Leadership leading, ReadOnlyMemory<byte> change)
-    {
         try
         {
-            var match = leading.Find(s.Id)!.Match;
             var decoded = ConfigurationChangeCodec.Decode(change);
-            return decoded.Kind == ConfigurationChangeKind.AddVoter
-                && s.Configuration.IsLearner(decoded.Member)
-                && leading.Find(decoded.Member) is { } learner
-                && learner.Match * 10 < match * 9;
+            return decoded.CheckedVoters != 0 && decoded.CheckedVoters != ConfigurationChange.Fingerprint(s.Configuration.Voters) ? ProposalRefusal.VotersChanged
+                : PromotesLaggingLearner(s, s.Leading, decoded) ? ProposalRefusal.LearnerNotReady
+                : RefusalOf(s, isReserved: true);
         }
         catch (MalformedMessageException)
         {
             // A malformed change is skipped by every member when it is applied.
-            return false;
+            return RefusalOf(s, isReserved: true);
         }
     }
+
+    /// <summary>A learner is ready when it holds nine tenths of the leader's log (etcd: <c>readyPercentThreshold</c>).</summary>
+    private static bool PromotesLaggingLearner(RaftState s, Leadership leading, ConfigurationChange change) =>
+        change.Kind == ConfigurationChangeKind.AddVoter
+        && s.Configuration.IsLearner(change.Member)
+        && leading.Find(change.Member) is { } learner
+        && learner.Match * 10 < leading.Find(s.Id)!.Match * 9;
 
     private static ProposalRefusal? RefusalOf(RaftState s, bool isReserved)
     {
         if (s.Transfer is not null)
         {
             return ProposalRefusal.LeadershipTransfer;
+        }
+
+        if (s.Leading!.PausedUntilApplied > s.Log.AppliedIndex)
+        {
+            return ProposalRefusal.ConfigurationChangePending;
         }
 
         var isOverloaded = s.Log.UncommittedBytes > ReservedCapacity.Limit(s.Settings.UncommittedBytesMax, isReserved)

@@ -40,6 +40,9 @@ internal sealed partial class RaftActor
                     + "`etcdctl member add`, or restore a snapshot",
                     e.For);
                 break;
+            case RaftEffect.RecoveryFromCopies:
+                _log.Warning("most voters run on older copies of their data directories; the cluster continues from the newest, without the writes after it");
+                break;
             case RaftEffect.LogRecoveryCompleted e:
                 _log.Info("recovered the log up to index {0}, this member votes again", e.Index);
                 Context.Parent.Tell(new LogRecoveryCompleted(e.Index));

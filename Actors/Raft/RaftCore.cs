@@ -218,7 +218,7 @@ internal static class RaftCore
 
     private static void Dispatch(RaftState s, PeerMessage message, List<RaftEffect> fx)
     {
-        if (s.Recovery is { KnowsTerm: false } && Terms.IsOfLeader(message))
+        if (s.Recovery is { Floor: null } && Terms.IsOfLeader(message))
         {
             fx.Add(new RaftEffect.Ignore(message, "a later term may have been forgotten with the log"));
             return;

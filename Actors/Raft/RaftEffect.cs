@@ -84,6 +84,9 @@ internal abstract record RaftEffect
     /// <summary>The peer's incarnation does not follow the one remembered here, so its messages are dropped.</summary>
     public sealed record PeerRejected(MemberId Peer, Incarnation Incarnation) : RaftEffect;
 
+    /// <summary>The recovery proceeds although a quorum has gone back to older copies.</summary>
+    public sealed record RecoveryFromCopies : RaftEffect;
+
     /// <summary>Stop the node; see <see cref="HistoryConflict"/>.</summary>
     public sealed record StopForConflict(MemberId Witness, bool IsForked) : RaftEffect;
 

@@ -13,7 +13,7 @@ namespace ActorEtcd.Raft;
 internal sealed class RaftLog
 {
     /// <summary>The term of the entries that create a cluster. No leader writes in it.</summary>
-    private const long BootstrapTerm = 1;
+    public const long BootstrapTerm = 1;
 
     private LogEntry[] _entries = new LogEntry[64];
     private int _head;

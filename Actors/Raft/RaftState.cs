@@ -28,8 +28,8 @@ internal sealed class RaftState
         _random = new Random(settings.RandomSeed);
         RunId = _random.NextInt64(1, long.MaxValue / 4);
         NextContext = RunId;
-        Incarnations = settings.Incarnations is { } store ? new IncarnationState(store.Initial) : null;
-        Recovery = settings.LostLogGroup is { } group ? new LogRecoveryState(group, TakeContext()) : null;
+        Incarnations = settings.Incarnations is { } store ? new IncarnationState(store.Initial, store.Nonce) : null;
+        Recovery = settings.LostLogGroup is { } group ? new LogRecoveryState(Id, group, TakeContext()) : null;
         Invariant.Check(
             Incarnations is null || Incarnations.Table.Status == (Recovery is null ? IncarnationStatus.Current : IncarnationStatus.Recovering),
             $"the incarnation status {Incarnations?.Table.Status} contradicts the log recovery setting");
@@ -109,7 +109,7 @@ internal sealed class RaftState
 
     public CheckpointInstall? Install { get; internal set; }
 
-    /// <summary>Not null while this member recovers its log and does not vote.</summary>
+    /// <summary>Not null while this member recovers its log.</summary>
     public LogRecoveryState? Recovery { get; internal set; }
 
     /// <summary>Null for a node without a data directory, which takes no part in <see cref="IncarnationCheck"/>.</summary>
@@ -132,7 +132,7 @@ internal sealed class RaftState
     /// <summary>Read index requests that were forwarded to the leader, with their send times.</summary>
     public Dictionary<long, TimeSpan> ForwardedReads { get; } = [];
 
-    /// <summary>The highest term in which an earlier run of this member can have led.</summary>
+    /// <summary>The highest term in which an earlier run of this member can have led or voted.</summary>
     public long EarlierRunsTerm { get; internal set; }
 
     /// <summary>Forwarded batches that this run has accepted.</summary>

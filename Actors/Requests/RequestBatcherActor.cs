@@ -285,9 +285,9 @@ internal sealed partial class RequestBatcherActor : UntypedActor, IWithTimers
     {
         foreach (var requestId in refused.Payloads.Select(CommandCodec.RequestIdOf))
         {
-            if (refused.Reason is ProposalRefusal.Overloaded or ProposalRefusal.LearnerNotReady)
+            if (refused.Error != EtcdError.None)
             {
-                Fail(requestId, refused.Reason == ProposalRefusal.Overloaded ? EtcdError.TooManyRequests : EtcdError.LearnerNotReady);
+                Fail(requestId, refused.Error);
             }
             else if (_commands.Find(requestId) is { } entry)
             {

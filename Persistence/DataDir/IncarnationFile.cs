@@ -6,26 +6,28 @@ using ActorEtcd.Raft;
 namespace ActorEtcd.Persistence.DataDir;
 
 /// <summary>
-/// <c>member/incarnations</c>: a CRC-32C of the rest, the status, the unconfirmed flag, the member's own incarnation, and then the id
+/// <c>member/incarnations</c>: a CRC-32C of the rest, the status, a byte that only 0.2.0 uses, the member's own incarnation, and then the id
 /// and incarnation of each peer. A missing or corrupt file counts as the oldest possible one, so peers that know a later one start
 /// a log recovery.
 /// </summary>
 internal sealed class IncarnationFile : IIncarnationStore
 {
     private const int StatusAt = sizeof(uint);
-    private const int UnconfirmedAt = StatusAt + 1;
-    private const int OwnAt = UnconfirmedAt + 1;
+    private const int OwnAt = StatusAt + 2;
     private const int PeersAt = OwnAt + Incarnation.Size;
     private const int PeerSize = sizeof(ulong) + Incarnation.Size;
 
     private readonly DataDirectory _data;
     private IncarnationStatus _status;
 
-    private IncarnationFile(DataDirectory data, IncarnationTable initial) => (_data, Initial, _status) = (data, initial, initial.Status);
+    private IncarnationFile(DataDirectory data, IncarnationTable initial, uint nonce)
+        => (_data, Initial, _status, Nonce) = (data, initial, initial.Status, nonce);
 
     public IncarnationTable Initial { get; }
 
-    /// <summary>Durably begins the next incarnation, and clears a <see cref="IncarnationStatus.Forked"/> mark that start-up let pass.</summary>
+    public uint Nonce { get; }
+
+    /// <summary>Reads the table for a run, and clears a <see cref="IncarnationStatus.Forked"/> mark that start-up let pass.</summary>
     public static IncarnationFile BeginRun(DataDirectory data, uint nonce)
     {
         var stored = Read(data);
@@ -43,19 +45,17 @@ internal sealed class IncarnationFile : IIncarnationStore
         table = table with { Status = data.HasLostLog ? IncarnationStatus.Recovering : IncarnationStatus.Current };
         try
         {
-            var next = table.Started(nonce);
-            if (next != stored)
+            if (table != stored)
             {
-                Write(data, next);
+                Write(data, table);
             }
-
-            return new IncarnationFile(data, next);
         }
         catch (IOException full) when (DiskErrors.IsNoSpace(full))
         {
-            // A member must start on a full disk so that space can be freed. Peers accept the previous incarnation again.
-            return new IncarnationFile(data, table);
+            // A member must start on a full disk so that space can be freed.
         }
+
+        return new IncarnationFile(data, table, nonce);
     }
 
     /// <returns>Null if the file is missing or corrupt.</returns>
@@ -78,10 +78,7 @@ internal sealed class IncarnationFile : IIncarnationStore
             peers[new MemberId(BinaryPrimitives.ReadUInt64LittleEndian(rest))] = Incarnation.Read(rest[sizeof(ulong)..]);
         }
 
-        return new IncarnationTable(Incarnation.Read(bytes[OwnAt..]), (IncarnationStatus)bytes[StatusAt], peers.ToImmutable())
-        {
-            IsUnconfirmed = bytes[UnconfirmedAt] != 0,
-        };
+        return new IncarnationTable(Incarnation.Read(bytes[OwnAt..]), (IncarnationStatus)bytes[StatusAt], peers.ToImmutable());
     }
 
     /// <summary>The recovery marker is set first and cleared last, so a crash in between repeats the recovery.</summary>
@@ -105,7 +102,6 @@ internal sealed class IncarnationFile : IIncarnationStore
     {
         var bytes = new byte[PeersAt + (table.Peers.Count * PeerSize)];
         bytes[StatusAt] = (byte)table.Status;
-        bytes[UnconfirmedAt] = table.IsUnconfirmed ? (byte)1 : (byte)0;
         table.Own.Write(bytes.AsSpan(OwnAt));
         var rest = bytes.AsSpan(PeersAt);
         foreach (var (peer, incarnation) in table.Peers)

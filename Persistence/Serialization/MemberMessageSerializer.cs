@@ -8,7 +8,7 @@ namespace ActorEtcd.Persistence.Serialization;
 
 /// <summary>
 /// Serializes membership messages as protobuf: 1 cluster id, 2 sender or member,
-/// 3 recipient, 4 number.
+/// 3 recipient, 4 number, 5 a probe's commit index, or 1 from a member that is not ready.
 /// </summary>
 internal sealed class MemberMessageSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
@@ -28,9 +28,9 @@ internal sealed class MemberMessageSerializer(ExtendedActorSystem system) : Seri
 
     public override byte[] ToBinary(object obj) => obj switch
     {
-        ProbeMember m => Write(m.ClusterId, m.From, m.To, m.Number),
-        MemberAlive m => Write(m.ClusterId, m.From, MemberId.None, m.Number),
-        MemberRemoved m => Write(m.ClusterId, m.Member, MemberId.None, number: 0),
+        ProbeMember m => Write(m.ClusterId, m.From, m.To, m.Number, m.Committed),
+        MemberAlive m => Write(m.ClusterId, m.From, MemberId.None, m.Number, m.IsUnready ? 1 : 0),
+        MemberRemoved m => Write(m.ClusterId, m.Member, MemberId.None, number: 0, standing: 0),
         _ => throw new ArgumentException($"{obj.GetType()} is not a membership message", nameof(obj)),
     };
 
@@ -47,18 +47,20 @@ internal sealed class MemberMessageSerializer(ExtendedActorSystem system) : Seri
         }
     }
 
-    private static byte[] Write(ulong clusterId, MemberId from, MemberId to, long number)
+    private static byte[] Write(ulong clusterId, MemberId from, MemberId to, long number, long standing)
     {
         var bytes = new byte[
             ProtoSize.UInt64(1, clusterId)
             + ProtoSize.UInt64(2, from.Value)
             + ProtoSize.UInt64(3, to.Value)
-            + ProtoSize.Int64(4, number)];
+            + ProtoSize.Int64(4, number)
+            + ProtoSize.Int64(5, standing)];
         var writer = new ProtoWriter(bytes);
         writer.UInt64(1, clusterId);
         writer.UInt64(2, from.Value);
         writer.UInt64(3, to.Value);
         writer.Int64(4, number);
+        writer.Int64(5, standing);
         return bytes;
     }
 
@@ -66,7 +68,7 @@ internal sealed class MemberMessageSerializer(ExtendedActorSystem system) : Seri
     {
         var reader = new ProtoReader(bytes);
         ulong clusterId = 0, from = 0, to = 0;
-        long number = 0;
+        long number = 0, standing = 0;
         while (reader.Next())
         {
             switch (reader.Field)
@@ -75,14 +77,15 @@ internal sealed class MemberMessageSerializer(ExtendedActorSystem system) : Seri
                 case 2: from = reader.UInt64(); break;
                 case 3: to = reader.UInt64(); break;
                 case 4: number = reader.Int64(); break;
+                case 5: standing = reader.Int64(); break;
                 default: reader.Skip(); break;
             }
         }
 
         return manifest switch
         {
-            ProbeManifest => new ProbeMember(clusterId, new MemberId(from), new MemberId(to), number),
-            AliveManifest => new MemberAlive(clusterId, new MemberId(from), number),
+            ProbeManifest => new ProbeMember(clusterId, new MemberId(from), new MemberId(to), number, standing),
+            AliveManifest => new MemberAlive(clusterId, new MemberId(from), number, standing != 0),
             RemovedManifest => new MemberRemoved(clusterId, new MemberId(from)),
             _ => throw new SerializationException($"unknown manifest '{manifest}' of a membership message"),
         };

@@ -8,7 +8,7 @@ namespace ActorEtcd.Persistence.Serialization;
 
 /// <summary>
 /// The wire form of <see cref="PeerMessage"/>. Every message: 1 from, 2 to, 3 term, then its own numbers in the
-/// order of the record from field 4 on; 11 and 12 are the incarnations of sender and receiver;
+/// order of the record from field 4 on; 10 has the details of a recovery status; 11 and 12 are the incarnations of sender and receiver;
 /// 14 is the cluster; 15 is the bulk: entries, proposals or a checkpoint manifest. The
 /// last field, 13, is a checksum over all earlier fields and the manifest's name, so that corruption which passes the network's
 /// own checksums never reaches the log.
@@ -18,6 +18,7 @@ internal static class RaftMessageCodec
 {
     private const int FirstNumber = 4;
     private const int NumbersMax = 5;
+    private const int DetailsField = 10;
     private const int SenderField = 11;
     private const int ReceiverField = 12;
     private const int ChecksumField = 13;
@@ -83,6 +84,11 @@ internal static class RaftMessageCodec
             size += ProtoSize.Int64(FirstNumber + i, numbers[i]);
         }
 
+        if (message is PeerMessage.RecoveryStatusReply { Details: { } details })
+        {
+            size += ProtoSize.Message(DetailsField, RecoveryDetailsCodec.Size(details));
+        }
+
         return size + ChecksumSize + message switch
         {
             PeerMessage.AppendEntries m => EntryCodec.Size(BulkField, m.Entries),
@@ -108,6 +114,12 @@ internal static class RaftMessageCodec
         for (var i = 0; i < count; i++)
         {
             writer.Int64(FirstNumber + i, numbers[i]);
+        }
+
+        if (message is PeerMessage.RecoveryStatusReply { Details: { } details })
+        {
+            writer.MessageHeader(DetailsField, RecoveryDetailsCodec.Size(details));
+            RecoveryDetailsCodec.Write(ref writer, details);
         }
 
         Write(ref writer, SenderField, message.Stamp?.Sender);
@@ -159,9 +171,9 @@ internal static class RaftMessageCodec
         bytes = bytes[..end];
         Span<long> n = stackalloc long[FirstNumber + NumbersMax];
         n.Clear();
-        var bulk = DecodeFields(bytes, n, out var sendingCluster, out var stamp);
+        var bulk = DecodeFields(bytes, n, out var sendingCluster, out var stamp, out var details);
         var isForeign = sendingCluster != 0 && clusterId != 0 && sendingCluster != clusterId;
-        return isForeign ? new ForeignPeerMessage(new MemberId((ulong)n[1]), sendingCluster) : Decode(manifest, n, bulk) with { Stamp = stamp };
+        return isForeign ? new ForeignPeerMessage(new MemberId((ulong)n[1]), sendingCluster) : Decode(manifest, n, bulk, details) with { Stamp = stamp };
     }
 
     private static uint ChecksumOf(ReadOnlySpan<byte> bytes, string manifest)
@@ -175,7 +187,7 @@ internal static class RaftMessageCodec
         return crc;
     }
 
-    private static PeerMessage Decode(string manifest, ReadOnlySpan<long> n, List<ReadOnlyMemory<byte>> bulk)
+    private static PeerMessage Decode(string manifest, ReadOnlySpan<long> n, List<ReadOnlyMemory<byte>> bulk, RecoveryDetails? details)
     {
         var (from, to, term) = (new MemberId((ulong)n[1]), new MemberId((ulong)n[2]), n[3]);
         return manifest switch
@@ -205,6 +217,7 @@ internal static class RaftMessageCodec
             "SR1" => new PeerMessage.RecoveryStatusReply(from, to, n[4], n[5], n[6], EnumOf<RecoveryStatus>(n[7]))
             {
                 AppliedIndex = n[8],
+                Details = details,
                 Configuration = bulk.Count == 0 ? null : RaftConfiguration.OfVoters(bulk.Select(VoterOf)),
             },
             _ => throw new MalformedMessageException($"unknown manifest '{manifest}' of a Raft message"),
@@ -244,8 +257,9 @@ internal static class RaftMessageCodec
     }
 
     private static List<ReadOnlyMemory<byte>> DecodeFields(
-        ReadOnlyMemory<byte> bytes, Span<long> numbers, out ulong clusterId, out IncarnationStamp? stamp)
+        ReadOnlyMemory<byte> bytes, Span<long> numbers, out ulong clusterId, out IncarnationStamp? stamp, out RecoveryDetails? details)
     {
+        details = null;
         Incarnation? sender = null, receiver = null;
         clusterId = 0;
         List<ReadOnlyMemory<byte>> bulk = [];
@@ -256,6 +270,10 @@ internal static class RaftMessageCodec
             {
                 var field = reader.Field;
                 numbers[field] = reader.Int64();
+            }
+            else if (reader.Field == DetailsField)
+            {
+                details = RecoveryDetailsCodec.Decode(reader.Bytes());
             }
             else if (reader.Field == SenderField)
             {

@@ -32,8 +32,8 @@ internal static class Refusals
             + "use the --initial-cluster that `etcdctl member add` prints");
     }
 
-    public static StartDecision TooFewVoters(MemberId id) => new StartDecision.Refuse(
-        $"member {id} has lost its data, and the other voters are too few for a quorum without it; restart a surviving member "
+    public static StartDecision NoOtherVoter(MemberId id) => new StartDecision.Refuse(
+        $"member {id} has lost its data, and there is no other voter to recover it from; restore a backup, or restart a learner "
         + "with --force-new-cluster, then add this one again with `etcdctl member add`");
 
     public static StartDecision NothingLeft(StartupSettings settings, DirectoryState state) => new StartDecision.Refuse(

@@ -115,8 +115,8 @@ internal sealed class StartDecider
         var id = listing.Member.Id;
         var needsRecovery = RanBefore(id) || (_state.HasLostLog && quarantine is null);
         return !needsRecovery ? new StartDecision.Join(id, listing.Table, quarantine)
-            : CanFormQuorumWithout(id, listing.Table) ? new StartDecision.Recover(id, listing.Table, quarantine)
-            : Refusals.TooFewVoters(id);
+            : listing.Table.Voters.Any(voter => voter.Id != id) ? new StartDecision.Recover(id, listing.Table, quarantine)
+            : Refusals.NoOtherVoter(id);
     }
 
     private StartDecision Restart()
@@ -202,9 +202,6 @@ internal sealed class StartDecider
             .Where(member => !_settings.InitialCluster.Values.Any(urls => PeerUrls.AreSame(urls, member.PeerUrls, _resolve)))
             .Select(static member => $"PeerURLs: no match found for existing member ({member.Id}, [{string.Join(' ', member.PeerUrls)}])")
             .FirstOrDefault();
-
-    private static bool CanFormQuorumWithout(MemberId id, MemberTable members) =>
-        members.Voters.Count(voter => voter.Id != id) >= RaftConfiguration.Majority(members.Voters.Count());
 
     private static IEnumerable<Listing> ListingsOf(IEnumerable<PeerMemberList> peers) =>
         peers.SelectMany(static peer => peer.Members.Select(member => new Listing(peer, member)));

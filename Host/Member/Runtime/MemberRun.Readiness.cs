@@ -39,8 +39,9 @@ internal sealed partial class MemberRun
     {
         var since = Volatile.Read(ref _servingSince);
         return _stopping.IsCancellationRequested ? "is stopping"
-            : member.Start.Directory.HasLostLog ? "is recovering its log"
-            : since == 0 || _node is not { } node ? "is starting"
+            : _node is not { } node ? member.Start.Directory.HasLostLog ? QuorumStanding.Recovering : QuorumStanding.Starting
+            : node.StandingProblem(committed: 0) is { } problem ? problem
+            : since == 0 ? QuorumStanding.Starting
             : _time.GetElapsedTime(since) < StableTimeouts * member.Settings.ElectionTimeout ? "has just started"
             : node.Settings.Apply.Space.IsFull ? "has a full disk"
             : node.Alarms.Any(alarm => alarm.Alarm == AlarmType.Corrupt && alarm.Member == member.Start.Self) ? "has a CORRUPT alarm"
@@ -63,7 +64,7 @@ internal sealed partial class MemberRun
 
             // A member can apply what the others have committed while its own disk is stalled.
             var applied = node.AppliedIndex;
-            while (node.Status.DurableIndex < applied)
+            while (node.StandingProblem(applied) == QuorumStanding.Lagging)
             {
                 await Task.Delay(DurabilityPollInterval, _time, limit.Token).ConfigureAwait(false);
             }
@@ -72,7 +73,7 @@ internal sealed partial class MemberRun
         }
         catch (Exception failure) when (failure is EtcdException or OperationCanceledException)
         {
-            return node.Status.HasLeader ? "has not caught up with a leader" : noLeader;
+            return node.Status.HasLeader ? QuorumStanding.Lagging : noLeader;
         }
     }
 

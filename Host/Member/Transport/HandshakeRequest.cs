@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Globalization;
 using System.Text;
 
 namespace ActorEtcd.Persistence.Transport;
@@ -6,17 +7,25 @@ namespace ActorEtcd.Persistence.Transport;
 /// <summary>
 /// The first bytes that a dialing member sends: its id, its cluster's and the intended peer's. The peer
 /// responds with a <see cref="HandshakeResponse"/>. Layout, little endian: magic, feature level in use, supported feature level, three
-/// reserved bytes, cluster id, caller, callee. Release 0.1.0 reads the level in use as a version and refuses any but 1; it sends 0
+/// bytes with the process number and the query flag, cluster id, caller, callee. Release 0.1.0 reads the level in use as a version and refuses any but 1; it sends 0
 /// as its supported level and ignores ours.
 /// </summary>
 internal readonly record struct HandshakeRequest(ulong ClusterId, MemberId From, MemberId To)
 {
     public const int Size = 32;
+    public const int ProcessMax = (1 << 23) - 1;
 
     private const int InUseOffset = 3;
     private const int SupportedOffset = 4;
+    private const int QueryFlag = ProcessMax + 1;
 
     public HandshakeLevels Levels { get; init; } = HandshakeLevels.Base;
+
+    /// <summary>The caller's number for <see cref="Members.ProcessClaim"/>.</summary>
+    public int Process { get; init; }
+
+    /// <summary>The caller only wants to know which process answers, and closes the connection.</summary>
+    public bool IsQuery { get; init; }
 
     /// <summary>These bytes cannot start an HTTP request, a TLS record or a frame of Akka.Remote's stock transport.</summary>
     private static ReadOnlySpan<byte> Magic => [0xAE, (byte)'P', (byte)'R'];
@@ -32,12 +41,15 @@ internal readonly record struct HandshakeRequest(ulong ClusterId, MemberId From,
             return null;
         }
 
+        var process = (int)(BinaryPrimitives.ReadUInt32LittleEndian(bytes[SupportedOffset..]) >> 8);
         return new HandshakeRequest(
             BinaryPrimitives.ReadUInt64LittleEndian(bytes[8..]),
             new MemberId(BinaryPrimitives.ReadUInt64LittleEndian(bytes[16..])),
             new MemberId(BinaryPrimitives.ReadUInt64LittleEndian(bytes[24..])))
         {
             Levels = levels,
+            Process = process & ProcessMax,
+            IsQuery = (process & QueryFlag) != 0,
         };
     }
 
@@ -46,6 +58,7 @@ internal readonly record struct HandshakeRequest(ulong ClusterId, MemberId From,
         var bytes = new byte[Size];
         Magic.CopyTo(bytes);
         bytes[InUseOffset] = checked((byte)Levels.InUse);
+        BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(SupportedOffset), (Process | (IsQuery ? QueryFlag : 0)) << 8);
         bytes[SupportedOffset] = checked((byte)Levels.Supported);
         BinaryPrimitives.WriteUInt64LittleEndian(bytes.AsSpan(8), ClusterId);
         BinaryPrimitives.WriteUInt64LittleEndian(bytes.AsSpan(16), From.Value);
@@ -54,12 +67,18 @@ internal readonly record struct HandshakeRequest(ulong ClusterId, MemberId From,
     }
 }
 
-/// <summary>The response to a <see cref="HandshakeRequest"/>: its kind, and up to 255 bytes of text with a refusal's reason or the <see cref="HandshakeLevels"/>.</summary>
+/// <summary>The response to a <see cref="HandshakeRequest"/>: its kind, and up to 255 bytes of text with a refusal's reason, or the <see cref="HandshakeLevels"/> and the process.</summary>
 internal readonly record struct HandshakeResponse(HandshakeResult Kind, string Reason)
 {
     public static readonly HandshakeResponse Taken = new(HandshakeResult.Taken, string.Empty);
 
     public static readonly HandshakeResponse Crossed = new(HandshakeResult.Crossed, string.Empty);
+
+    /// <summary>The process that accepts; 0 for earlier releases.</summary>
+    public int Process => Reason.Split(' ') is [_, _, var word, ..] && int.TryParse(word, CultureInfo.InvariantCulture, out var process) ? process : 0;
+
+    public static HandshakeResponse TakenBy(int process, HandshakeLevels levels)
+        => Taken with { Reason = string.Create(CultureInfo.InvariantCulture, $"{levels.ToText()} {process}") };
 
     public static HandshakeResponse Refused(string reason) => new(HandshakeResult.Refused, reason);
 

@@ -56,6 +56,8 @@ internal sealed class PeerConnection(MemberId member, PeerLink link, PeerContext
 
     public required bool IsOutgoing { get; init; }
 
+    public int Process => link.Process;
+
     /// <summary>Whether both ends have adopted the connection.</summary>
     public bool IsConfirmed => IsOutgoing || _hasReceived;
 

@@ -10,15 +10,38 @@ namespace ActorEtcd.Persistence.Transport;
 /// <summary>Dials all addresses of all of a member's peer URLs at once, each on its own thread, so that none can delay another.</summary>
 internal sealed class PeerDialer(PeerTransportSetup setup, PeerTransportSettings settings)
 {
+    /// <summary>How long a query waits. It is well within the handshake timeout of the peer that waits for its result.</summary>
+    private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(2);
+
+    /// <summary>This process's number for <see cref="Members.ProcessClaim"/>.</summary>
+    public int Process { get; } = System.Security.Cryptography.RandomNumberGenerator.GetInt32(1, HandshakeRequest.ProcessMax);
+
     /// <summary>Failures of the network, the peer, its certificate or a local certificate file.</summary>
     public static bool IsExpected(Exception failure) => failure is SocketException or IOException or AuthenticationException
         or InvalidAssociationException or ObjectDisposedException or UnauthorizedAccessException or InvalidOperationException
         or System.Security.Cryptography.CryptographicException or ArgumentException;
 
+    /// <summary>Asks which process answers at the member's peer URLs. Blocks the calling thread.</summary>
+    /// <returns>Null if none answers as that member in time.</returns>
+    public int? Query(MemberId member)
+    {
+        var answer = new TaskCompletionSource<int?>();
+        Start(member, isQuery: true, Answered, Ended);
+        return answer.Task.Wait(QueryTimeout) ? answer.Task.Result : null;
+
+        void Answered(PeerLink link)
+        {
+            answer.TrySetResult(link.Process);
+            link.Dispose();
+        }
+
+        void Ended(DialResult result) => _ = !result.HasConnected && answer.TrySetResult(null);
+    }
+
     /// <summary>Returns at once.</summary>
     /// <param name="serve">Called for each address that connects, on that attempt's thread.</param>
     /// <param name="done">Called once, when every attempt has connected or failed.</param>
-    public void Start(MemberId member, Action<PeerLink> serve, Action<DialResult> done)
+    public void Start(MemberId member, bool isQuery, Action<PeerLink> serve, Action<DialResult> done)
     {
         var attempts = new DialAttempts(done);
         attempts.Start(() =>
@@ -46,7 +69,7 @@ internal sealed class PeerDialer(PeerTransportSetup setup, PeerTransportSettings
             PeerLink? link;
             try
             {
-                link = Connect(member, url, address);
+                link = Connect(member, url, address, isQuery);
             }
             catch (Exception failure) when (IsExpected(failure))
             {
@@ -63,7 +86,7 @@ internal sealed class PeerDialer(PeerTransportSetup setup, PeerTransportSettings
     }
 
     /// <returns>Null if a peer of release 0.1.0 declines because it is dialing this member.</returns>
-    private PeerLink? Connect(MemberId member, PeerUrl url, EndPoint place)
+    private PeerLink? Connect(MemberId member, PeerUrl url, EndPoint place, bool isQuery)
     {
         var isTcp = place is IPEndPoint;
         var socket = new Socket(place.AddressFamily, SocketType.Stream, isTcp ? ProtocolType.Tcp : ProtocolType.Unspecified);
@@ -86,11 +109,16 @@ internal sealed class PeerDialer(PeerTransportSetup setup, PeerTransportSettings
             }
 
             var offered = HandshakeLevels.Of(setup.Peers.Levels);
-            stream.Write(new HandshakeRequest(setup.ClusterId, setup.Self, member) { Levels = offered }.ToBytes());
+            stream.Write(new HandshakeRequest(setup.ClusterId, setup.Self, member) { Levels = offered, Process = Process, IsQuery = isQuery }.ToBytes());
             var response = ReadResponse(stream);
             return response.Kind switch
             {
-                HandshakeResult.Taken => new PeerLink(socket, stream) { Levels = Negotiate(member, response), HasRareHeartbeats = response.Reason.Length == 0 },
+                HandshakeResult.Taken => new PeerLink(socket, stream)
+                {
+                    Levels = Negotiate(member, response),
+                    Process = response.Process,
+                    HasRareHeartbeats = response.Reason.Length == 0,
+                },
                 HandshakeResult.Crossed => Leave(socket),
                 _ => throw new InvalidAssociationException($"refused: {response.Reason}"),
             };

@@ -14,6 +14,9 @@ internal sealed record PeerLink(Socket Socket, Stream Stream) : IDisposable
     /// <summary>The level that the peer supports, and the level that the handshake put in use at both ends.</summary>
     public HandshakeLevels Levels { get; init; } = HandshakeLevels.Base;
 
+    /// <summary>The peer's number for <see cref="Members.ProcessClaim"/>.</summary>
+    public int Process { get; init; }
+
     /// <summary>Whether the dialed peer runs release 0.1.0, whose heartbeats are too rare to show that a connection is unresponsive.</summary>
     public bool HasRareHeartbeats { get; init; }
 

@@ -8,6 +8,17 @@ internal sealed class PeerLinkLog(ILoggingAdapter log, LogBackoff backoff, Actio
     /// <summary>How the refusal of a member of another cluster begins, in every release. It is also etcd's error text.</summary>
     public const string ClusterIdMismatch = "cluster ID mismatch";
 
+    /// <summary>How the refusal of a second process under one member id begins.</summary>
+    public const string MemberIdInUse = "member ID in use";
+
+    public void RefusedProcess(MemberId member, string reason)
+    {
+        if (backoff.IsDue($"{MemberIdInUse} {member}", reason))
+        {
+            log.Warning("rejected a second process that runs as remote peer {0}: {1}", member, reason);
+        }
+    }
+
     public void Opened(MemberId member)
     {
         backoff.Forget(member.ToString());

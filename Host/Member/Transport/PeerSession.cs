@@ -6,7 +6,7 @@ namespace ActorEtcd.Persistence.Transport;
 /// <summary>
 /// Keeps a peer connected. The rules depend only on the connections that are open now, so no earlier fault can keep two members apart:
 /// <code>
-/// accept   every incoming connection, whatever else is open or being dialed
+/// accept   every incoming connection of the process that holds the member's id, whatever else is open or being dialed
 /// receive  from every connection
 /// send     on the newest responsive connection
 /// dial     all addresses at once while no connection is healthy, without waiting for attempts that hang
@@ -45,6 +45,9 @@ internal sealed class PeerSession
     private TimeSpan _backoff;
     private TimeSpan _dialAt;
     private int _dials;
+
+    /// <summary>The process that is taken for the member; see <see cref="ProcessClaim"/>.</summary>
+    private volatile int _holder;
     private bool _isRunning;
     private bool _isStopped;
 
@@ -73,6 +76,33 @@ internal sealed class PeerSession
         }
     }
 
+    /// <summary>Checks a process that has dialed this member. It blocks the connection's thread if the process is new.</summary>
+    /// <returns>Why it is refused, or null.</returns>
+    public string? Admit(int process)
+    {
+        var registered = process == _holder ? process : _context.Dialer.Query(_member);
+        string reason;
+        lock (_gate)
+        {
+            switch (ProcessClaim.Judge(process, registered, _connections.Exists(other => other.Process != process && other.IsResponsive)))
+            {
+                case ProcessClaim.Verdict.Admitted:
+                    HandTo(process);
+                    return null;
+                case ProcessClaim.Verdict.Refused:
+                    HandTo(registered!.Value);
+                    reason = $"{PeerLinkLog.MemberIdInUse}: member {_member} runs at {string.Join(',', _context.Setup.Peers.UrlsOf(_member))}";
+                    break;
+                default:
+                    reason = $"another process is still connected as member {_member}";
+                    break;
+            }
+        }
+
+        _context.Links.RefusedProcess(_member, reason);
+        return reason;
+    }
+
     /// <summary>Adopts a connection after its handshake, and reads from it on the calling thread.</summary>
     public void Serve(PeerLink link, bool isOutgoing)
     {
@@ -82,12 +112,13 @@ internal sealed class PeerSession
         lock (_gate)
         {
             // Only the dialer discards a duplicate, and only of its own: if each side preferred the other's, neither would be left.
-            if (_isStopped || (isOutgoing && _connections.Exists(other => other.IsOutgoing && IsHealthy(other))))
+            if (_isStopped || (isOutgoing ? _connections.Exists(other => other.IsOutgoing && IsHealthy(other)) : link.Process != _holder))
             {
                 connection.Close("it is not needed");
             }
             else
             {
+                HandTo(link.Process);
                 connection.TrySend(new PeerFrame(_context.OwnAssociate, default) { IsUrgent = true });
                 _connections.Add(connection);
                 Select();
@@ -141,6 +172,15 @@ internal sealed class PeerSession
             _isStopped = true;
             _connections.ForEach(static connection => connection.Close("this member is stopping"));
             Monitor.Pulse(_gate);
+        }
+    }
+
+    private void HandTo(int process)
+    {
+        _holder = process;
+        foreach (var connection in _connections.Where(connection => connection.Process != process))
+        {
+            connection.Close("another process runs as that member now");
         }
     }
 
@@ -281,7 +321,7 @@ internal sealed class PeerSession
 
         _dials++;
         _dialAt = now + (DialTicks * TickInterval);
-        _context.Dialer.Start(_member, link => Serve(link, isOutgoing: true), Dialed);
+        _context.Dialer.Start(_member, isQuery: false, link => Serve(link, isOutgoing: true), Dialed);
     }
 
     private void Dialed(DialResult result)
@@ -299,7 +339,8 @@ internal sealed class PeerSession
             {
                 DropHeld();
                 _context.Links.Failed(_member, failure);
-                _context.System.EventStream.Publish(new PeerDown(_member));
+                var inUse = failure.IndexOf(PeerLinkLog.MemberIdInUse, StringComparison.Ordinal);
+                _context.System.EventStream.Publish(inUse < 0 ? new PeerDown(_member) : new MemberIdInUse(_member, failure[inUse..]));
             }
         }
     }

@@ -67,11 +67,24 @@ internal abstract class PeerTransportBase : Akka.Remote.Transport.Transport
     // Runs on the connection's thread.
     private void Accept(IncomingHandshake incoming)
     {
+        var request = incoming.Request;
+        if (!request.IsQuery && SessionOf(request.From).Admit(request.Process) is { } refusal)
+        {
+            incoming.Respond(HandshakeResponse.Refused(refusal));
+            return;
+        }
+
         // The level may have risen since the listener checked the request. The session closes a connection that is below it.
         var own = HandshakeLevels.Of(_context.Setup.Peers.Levels);
-        var agreed = incoming.Request.Levels with { InUse = Math.Min(own.InUse, incoming.Request.Levels.Supported) };
-        incoming.Respond(HandshakeResponse.Taken with { Reason = own.ToText() });
-        SessionOf(incoming.Request.From).Serve(incoming.Link with { Levels = agreed }, isOutgoing: false);
+        var agreed = request.Levels with { InUse = Math.Min(own.InUse, request.Levels.Supported) };
+        incoming.Respond(HandshakeResponse.TakenBy(_context.Dialer.Process, own));
+        if (request.IsQuery)
+        {
+            incoming.Link.Dispose();
+            return;
+        }
+
+        SessionOf(request.From).Serve(incoming.Link with { Levels = agreed, Process = request.Process }, isOutgoing: false);
     }
 
     private PeerSession SessionOf(MemberId member)

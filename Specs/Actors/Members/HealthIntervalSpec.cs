@@ -1,5 +1,6 @@
 using ActorEtcd.Dispatch;
 using ActorEtcd.Members;
+using ActorEtcd.Raft;
 using ActorEtcd.Specs.TestKit;
 using Akka.Actor;
 using Akka.TestKit;
@@ -23,7 +24,7 @@ public sealed class HealthIntervalSpec() : LongTimeoutTestKit(VirtualTimeSchedul
         const int ProbeInterval = 500;
         const int Step = 100;
         IActorRef members = ActorOfAsTestActorRef<MembersActor>(
-            MembersActor.Props(Self, static () => Table, new PeerReachability(), new PeerBook(Table), TimeSpan.FromMinutes(1)), TestActor);
+            MembersActor.Props(Self, static () => Table, new PeerReachability(), new PeerBook(Table), new RaftStatusHolder(), TimeSpan.FromMinutes(1)), TestActor);
         for (int now = Step; now <= ConnectedAt + connectedForMilliseconds; now += Step)
         {
             ((TestScheduler)Sys.Scheduler).Advance(TimeSpan.FromMilliseconds(Step));

@@ -1,5 +1,7 @@
 using ActorEtcd.Dispatch;
 using ActorEtcd.Members;
+using ActorEtcd.Raft;
+using ActorEtcd.Specs.Raft;
 using ActorEtcd.Specs.TestKit;
 using Akka.Actor;
 using Xunit;
@@ -23,20 +25,33 @@ public sealed class MembersActorSpec : LongTimeoutTestKit
     private static readonly MemberTable Table = MemberTable.Of(ClusterId, Members) with { Removed = [Gone] };
 
     private readonly PeerReachability _reachability = new();
+    private readonly RaftStatusHolder _status = new();
     private readonly IActorRef _members;
 
     public MembersActorSpec()
         : base("")
     {
         _members = ActorOfAsTestActorRef<MembersActor>(
-            MembersActor.Props(Self, static () => Table, _reachability, new PeerBook(Table), TimeSpan.FromMinutes(1)), TestActor);
+            MembersActor.Props(Self, static () => Table, _reachability, new PeerBook(Table), _status, TimeSpan.FromMinutes(1)), TestActor);
     }
 
     [Fact]
-    public void Member_is_notified_that_this_one_is_there()
+    public void Probe_of_a_member_that_does_not_serve_yet_is_answered_as_unready()
     {
         _members.Tell(new ProbeMember(ClusterId, Other, Self, 5), TestActor);
-        Assert.Equal(new MemberAlive(ClusterId, Self, 5), ExpectMsg<MemberAlive>());
+        Assert.Equal(new MemberAlive(ClusterId, Self, 5, IsUnready: true), ExpectMsg<MemberAlive>());
+    }
+
+    [Theory]
+    [InlineData(9, false)]
+    [InlineData(10, true)]
+    public void Probe_of_a_serving_member_is_answered_as_unready_only_if_it_lacks_committed_entries(long committed, bool isUnready)
+    {
+        _status.Serving.Observe(new CoreMember(3).State);
+        _status.Serving.Published();
+        _status.Current = RaftStatus.Unknown with { DurableIndex = 9 };
+        _members.Tell(new ProbeMember(ClusterId, Other, Self, 5, committed), TestActor);
+        Assert.Equal(new MemberAlive(ClusterId, Self, 5, isUnready), ExpectMsg<MemberAlive>());
     }
 
     [Fact]

@@ -59,6 +59,16 @@ public sealed class ReconfigurationCheckSpec
     }
 
     [Fact]
+    public void Member_that_responds_but_is_recovering_does_not_count_and_may_itself_be_removed()
+    {
+        var third = new MemberId(3);
+        Assert.Equal(EtcdError.Unhealthy, Check(3, 3, Always, new MemberChange.Remove(Self), third));
+        Assert.Equal(EtcdError.Unhealthy, Check(3, 3, Always, new MemberChange.Remove(new MemberId(2)), third));
+        Assert.Equal(EtcdError.Unhealthy, Check(3, 3, Always, Adding(isLearner: false), third));
+        Assert.Equal(EtcdError.None, Check(3, 3, Always, new MemberChange.Remove(third), third));
+    }
+
+    [Fact]
     public void Activity_counts_from_the_first_response_after_a_silence()
     {
         var activity = new PeerActivity();
@@ -80,10 +90,10 @@ public sealed class ReconfigurationCheckSpec
     private static MemberChange Adding(bool isLearner)
         => new MemberChange.Add(new Member(new MemberId(99), string.Empty, ["http://new:1"], [], isLearner), 1);
 
-    private static EtcdError Check(int voters, int started, Func<MemberId, TimeSpan?> activeFor, MemberChange change)
+    private static EtcdError Check(int voters, int started, Func<MemberId, TimeSpan?> activeFor, MemberChange change, params MemberId[] unready)
     {
         var members = Enumerable.Range(1, voters).Select(i => new Member(
             new MemberId((ulong)i), i <= started ? $"m{i}" : string.Empty, [$"http://m{i}:1"], []));
-        return new ReconfigurationCheck(MemberTable.Of(7, members), Self, activeFor).Check(change);
+        return new ReconfigurationCheck(MemberTable.Of(7, members), Self, activeFor, unready.ToHashSet()).Check(change);
     }
 }

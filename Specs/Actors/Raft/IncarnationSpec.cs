@@ -8,6 +8,8 @@ namespace ActorEtcd.Specs.Raft;
 /// <summary>Detection of wiped, rolled-back and restored members, on the pure core.</summary>
 public sealed class IncarnationSpec
 {
+    private const uint Nonce = 60;
+
     private static readonly Incarnation Own = new(DirectoryId: 1, Recoveries: 0, Starts: 5, Nonce: 50);
     private static readonly Incarnation Peer = new(DirectoryId: 2, Recoveries: 0, Starts: 7, Nonce: 70);
     private static readonly LogRecovered WithData = new(2, MemberId.None, null, [Entry(1, 2), Entry(2, 2)], 2);
@@ -23,10 +25,24 @@ public sealed class IncarnationSpec
         => Assert.Equal(follows, new Incarnation(directory, recoveries, starts, nonce).Follows(Own));
 
     [Fact]
-    public void Older_copy_restarted_many_times_out_of_reach_does_not_overtake_the_lost_run()
+    public void Incarnation_advances_once_in_a_run_and_only_after_a_peer_has_accepted_it()
     {
-        var copy = IncarnationTable.New(1) with { Own = Own };
-        Assert.False(copy.Started(61).Started(62).Started(63).Own.Follows(copy.Started(60).Own));
+        var member = Start(WithData).TimeOut().Receive(Probe(Second, Peer, Own with { Starts = 4 }));
+        Assert.Equal(Own, member.State.Incarnations!.Table.Own);
+
+        var next = Own with { Starts = 6, Nonce = Nonce };
+        Assert.Equal(next, member.Receive(Probe(Second, Peer, Own)).State.Incarnations!.Table.Own);
+        Assert.Equal(next, Save(member).Receive(Probe(Second, Peer, next)).State.Incarnations!.Table.Own);
+    }
+
+    [Fact]
+    public void Next_incarnation_is_presented_only_once_it_is_durable()
+    {
+        var member = Start(WithData).Receive(Probe(Second, Peer, Own));
+        Incarnation? Presented() => IncarnationCheck.Stamp(member.State, new PeerMessage.Probe(Me, Second, 2, 2, IsResponse: false)).Stamp!.Sender;
+        Assert.Equal(Own, Presented());
+        Save(member);
+        Assert.Equal(6u, Presented()!.Value.Starts);
     }
 
     [Fact]
@@ -95,7 +111,7 @@ public sealed class IncarnationSpec
     }
 
     private static CoreMember Start(LogRecovered log, int voters = 3) => new(
-        voters, log, static settings => settings with { Incarnations = new MemoryIncarnationStore(IncarnationTable.New(1) with { Own = Own }) });
+        voters, log, static settings => settings with { Incarnations = new MemoryIncarnationStore(IncarnationTable.New(1) with { Own = Own }) { Nonce = Nonce } });
 
     private static CoreMember Save(CoreMember member) => member.Do(static (s, fx) => RaftCore.IncarnationsSaved(s, s.Incarnations!.Table, fx));
 

@@ -7,5 +7,7 @@ internal sealed class MemoryIncarnationStore(IncarnationTable table) : IIncarnat
 {
     public IncarnationTable Initial { get; private set; } = table;
 
+    public uint Nonce { get; set; }
+
     public void Save(IncarnationTable table) => Initial = table;
 }

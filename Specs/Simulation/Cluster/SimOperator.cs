@@ -104,7 +104,7 @@ internal sealed class SimOperator(SimWorld world)
         IncarnationFile.Decode(member.Disk.Files.DurableFiles.FirstOrDefault(static file => file.Key == IncarnationsPath).Value?.Durable);
 
     private static bool IsFromEarlierRun(Backup backup, SimMember member) =>
-        !IncarnationFile.Decode(backup.Files[IncarnationsPath])!.Started(nonce: 0).Own.Follows(TableOf(member)!.Own);
+        !IncarnationFile.Decode(backup.Files[IncarnationsPath])!.Own.Follows(TableOf(member)!.Own);
 
     private IEnumerable<SimMember> Peers(SimMember member) => world.Members.Where(peer => peer != member);
 

@@ -57,7 +57,7 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
     public void Start()
     {
         var recovered = Disk.Recover();
-        Disk.Incarnations.Save(Disk.Incarnations.Initial.Started((uint)world.Random.Next()));
+        Disk.Incarnations.Nonce = (uint)world.Random.Next();
         var isRecovering = Disk.Incarnations.Initial.Status == IncarnationStatus.Recovering;
 
         // The oldest configuration that a member can know, so that recovery has to learn the current one from the peers.

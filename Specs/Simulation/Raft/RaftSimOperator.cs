@@ -42,7 +42,7 @@ internal sealed class RaftSimOperator(RaftSimWorld world)
         {
             Make("wipe", member, null);
         }
-        else if (!backup.Incarnations.Started(nonce: 0).Own.Follows(member.Disk.Incarnations.Initial.Own))
+        else if (!backup.Incarnations.Own.Follows(member.Disk.Incarnations.Initial.Own))
         {
             Make("rollback to an earlier run", member, backup);
         }

@@ -1,0 +1,28 @@
+namespace ActorEtcd.Members;
+
+/// <summary>
+/// Decides which process is a member when several claim its id, as copies of one data directory do. It is the one that answers at the
+/// registered peer URL. If none does, as after a move or behind a one-way firewall, the process that holds the id keeps it while it
+/// responds. A process is known by a random number, which is 0 for releases before 0.3.0.
+/// </summary>
+internal static class ProcessClaim
+{
+    public enum Verdict
+    {
+        /// <summary>The challenger is the member, and the connections of any other process are closed.</summary>
+        Admitted,
+
+        /// <summary>The holder still responds. It may have just died, so the challenger tries again.</summary>
+        Deferred,
+
+        /// <summary>Another process answers at the registered URL, so the challenger must stop.</summary>
+        Refused,
+    }
+
+    /// <param name="challenger">The process that has connected.</param>
+    /// <param name="registered">The process that answers at the member's registered peer URLs; null if none does.</param>
+    /// <param name="isOtherResponding">Whether another process is connected under the id, and responds.</param>
+    public static Verdict Judge(int challenger, int? registered, bool isOtherResponding) => registered is not null
+        ? registered == challenger ? Verdict.Admitted : Verdict.Refused
+        : isOtherResponding ? Verdict.Deferred : Verdict.Admitted;
+}

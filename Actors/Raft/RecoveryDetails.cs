@@ -1,0 +1,23 @@
+using System.Collections.Immutable;
+
+namespace ActorEtcd.Raft;
+
+/// <summary>The part of a <see cref="PeerMessage.RecoveryStatusReply"/> that releases before 0.3.0 neither send nor read.</summary>
+/// <param name="LastTerm">The term of the sender's last entry.</param>
+/// <param name="NextVoters">The voters after a membership change that is in the sender's log but not applied; otherwise empty.</param>
+/// <param name="Witnesses">The peers that have seen the sender run with newer data than it has.</param>
+internal sealed record RecoveryDetails(long LastTerm, ImmutableArray<MemberId> NextVoters, ImmutableArray<MemberId> Witnesses)
+{
+    public static RecoveryDetails Of(RaftState s) => new(
+        s.Log.LastTerm,
+        s.Recovery is null && Membership.PendingVoters(s) is { } pending ? pending.Voters : [],
+        [.. IncarnationCheck.WitnessesOf(s).Order()]);
+
+    /// <summary>Whether the sender has more than the entries that every founding member starts with.</summary>
+    public bool HasData => LastTerm > RaftLog.BootstrapTerm;
+
+    public bool Equals(RecoveryDetails? other) =>
+        other is not null && LastTerm == other.LastTerm && NextVoters.SequenceEqual(other.NextVoters) && Witnesses.SequenceEqual(other.Witnesses);
+
+    public override int GetHashCode() => HashCode.Combine(LastTerm, NextVoters.Length, Witnesses.Length);
+}

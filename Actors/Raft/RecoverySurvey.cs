@@ -1,0 +1,96 @@
+using System.Collections.Immutable;
+using ActorEtcd.Log;
+
+namespace ActorEtcd.Raft;
+
+/// <summary>
+/// The peers' reports to a member in <see cref="LogRecovery"/>, and whether they show all that it has forgotten. That needs a report
+/// from <b>every</b> other voter, because a candidate that it voted for may be the only one to know the term. The voters are those of
+/// the newest configuration that a voter reports, and those after a change that one of them has not applied yet, since this member may
+/// have committed it. In each of those lists, one of these must hold:
+/// <list type="bullet">
+/// <item>The voters that have their logs are a quorum.</item>
+/// <item>Only this member has lost data. Every quorum then has a voter that has not.</item>
+/// <item>The members that lost data are copies taken one after another: of any two, one has seen the other run later. They cannot have
+/// elected a leader among themselves, so all logs are states of one history, and the operator has gone back to the newest.</item>
+/// </list>
+/// Single owner: the Raft state.
+/// </summary>
+/// <param name="self">This member.</param>
+/// <param name="group">The configuration as this member last knew it.</param>
+internal sealed class RecoverySurvey(MemberId self, RaftConfiguration group)
+{
+    private readonly Dictionary<MemberId, PeerMessage.RecoveryStatusReply> _reports = [];
+    private long _groupIndex;
+
+    /// <summary>The newest configuration that is known.</summary>
+    public RaftConfiguration Group { get; private set; } = group;
+
+    /// <summary>The other members that may be voters.</summary>
+    public IEnumerable<MemberId> Voters => VoterLists.SelectMany(static voters => voters).Distinct().Where(voter => voter != self);
+
+    public IEnumerable<MemberId> Silent => Voters.Where(voter => !_reports.ContainsKey(voter));
+
+    /// <summary>Whether this member and the peers that have lost data too are a quorum.</summary>
+    public bool IsQuorumLost => Group.Voters.Count(HasLostData) >= RaftConfiguration.Majority(Group.Voters.Length);
+
+    private IEnumerable<ImmutableArray<MemberId>> VoterLists => Group.Voters
+        .Select(voter => _reports.GetValueOrDefault(voter)?.Details?.NextVoters ?? [])
+        .Where(static voters => !voters.IsEmpty)
+        .Prepend(Group.Voters);
+
+    /// <returns>Whether the earlier reports were discarded, and must be requested again.</returns>
+    public bool Record(PeerMessage.RecoveryStatusReply reply)
+    {
+        // The sender may have won an election with this member's forgotten vote after those were made, and has forgotten that too.
+        var isNewLoss = reply.Status == RecoveryStatus.LogLost && !HasLostData(reply.From);
+        if (isNewLoss)
+        {
+            _reports.Keys.Where(peer => !HasLostData(peer)).ToList().ForEach(peer => _reports.Remove(peer));
+        }
+
+        _reports[reply.From] = reply;
+        if (reply.Configuration is { } configuration && configuration.IsVoter(reply.From) && reply.AppliedIndex > _groupIndex)
+        {
+            (Group, _groupIndex) = (configuration, reply.AppliedIndex);
+        }
+
+        return isNewLoss;
+    }
+
+    /// <summary>The end of the most up-to-date log, which is at or after every entry that this member acknowledged.</summary>
+    /// <param name="own">What this member would report.</param>
+    /// <returns>Null while the reports do not suffice.</returns>
+    public LogEnd? Floor(RecoveryDetails own)
+    {
+        if (Silent.Any() || !VoterLists.All(voters => Suffices(voters, own)))
+        {
+            return null;
+        }
+
+        return Voters.Select(voter => _reports[voter])
+            .Select(static report => report.Details is { } details ? new LogEnd(details.LastTerm, report.LastIndex) : LogEnd.Unreachable)
+            .Aggregate(static (one, other) => one.Reaches(other) ? one : other);
+    }
+
+    private bool HasLostData(MemberId member) => member == self || _reports.GetValueOrDefault(member)?.Status == RecoveryStatus.LogLost;
+
+    private bool Suffices(ImmutableArray<MemberId> voters, RecoveryDetails own)
+    {
+        MemberId[] lost = [.. voters.Where(HasLostData)];
+        var intact = voters.Length - lost.Length;
+        if (intact >= RaftConfiguration.Majority(voters.Length))
+        {
+            return true;
+        }
+
+        return intact > 0
+            && voters.All(voter => DetailsOf(voter) is not null)
+            && lost.All(one => lost.All(other => one == other || AreSuccessiveCopies(one, other)));
+
+        RecoveryDetails? DetailsOf(MemberId voter) => voter == self ? own : _reports[voter].Details;
+
+        bool AreSuccessiveCopies(MemberId one, MemberId other) =>
+            DetailsOf(one)!.HasData && (DetailsOf(one)!.Witnesses.Contains(other) || DetailsOf(other)!.Witnesses.Contains(one));
+    }
+}

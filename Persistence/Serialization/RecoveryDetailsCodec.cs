@@ -1,0 +1,49 @@
+using System.Collections.Immutable;
+using ActorEtcd.Raft;
+using ActorEtcd.Wire;
+
+namespace ActorEtcd.Persistence.Serialization;
+
+/// <summary>The protobuf form of <see cref="RecoveryDetails"/>: 1 last term; 2 next voter, repeated; 3 witness, repeated.</summary>
+internal static class RecoveryDetailsCodec
+{
+    public static int Size(RecoveryDetails details) => ProtoSize.Int64(1, details.LastTerm)
+        + details.NextVoters.Sum(static id => ProtoSize.UInt64(2, id.Value))
+        + details.Witnesses.Sum(static id => ProtoSize.UInt64(3, id.Value));
+
+    public static void Write(ref ProtoWriter writer, RecoveryDetails details)
+    {
+        writer.Int64(1, details.LastTerm);
+        foreach (var voter in details.NextVoters)
+        {
+            writer.UInt64(2, voter.Value);
+        }
+
+        foreach (var witness in details.Witnesses)
+        {
+            writer.UInt64(3, witness.Value);
+        }
+    }
+
+    /// <exception cref="MalformedMessageException">The bytes are malformed.</exception>
+    public static RecoveryDetails Decode(ReadOnlyMemory<byte> bytes)
+    {
+        var lastTerm = 0L;
+        SortedSet<MemberId> voters = [], witnesses = [];
+        var reader = new ProtoReader(bytes);
+        while (reader.Next())
+        {
+            switch (reader.Field)
+            {
+                case 1: lastTerm = reader.Int64(); break;
+                case 2: voters.Add(new MemberId(reader.UInt64())); break;
+                case 3: witnesses.Add(new MemberId(reader.UInt64())); break;
+                default: reader.Skip(); break;
+            }
+        }
+
+        return new RecoveryDetails(lastTerm, Listed(voters), Listed(witnesses));
+    }
+
+    private static ImmutableArray<MemberId> Listed(SortedSet<MemberId> members) => [.. members.Where(static id => !id.IsNone)];
+}
