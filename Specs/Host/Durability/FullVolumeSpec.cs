@@ -1,6 +1,7 @@
 using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Persistence.Segments;
 using ActorEtcd.Specs.TestKit;
 using Xunit;
 using static ActorEtcd.Specs.Host.Durability.Workload;
@@ -43,7 +44,7 @@ public sealed class FullVolumeSpec : IAsyncLifetime, IDisposable
         var lease = await CallAsync(member, EtcdMethods.LeaseGrant, new LeaseGrantRequest { TTL = 3600 });
         await _client.PutAsync(member, "0/leased", ValueBytes, lease.ID);
         await PutUntilRefusedAsync(member, static i => $"{i % 3}/{i}");
-        _volumes.ForEach(static volume => volume.Fill());
+        await FillVolumesAsync();
         if (restarts)
         {
             await RestartAsync();
@@ -121,6 +122,33 @@ public sealed class FullVolumeSpec : IAsyncLifetime, IDisposable
     {
         _volumes.Add(new SmallVolume(mebibytes));
         return _volumes[^1].Path;
+    }
+
+    // A checkpoint that is still running may have released the reserve. No member survives losing that space to another program, so
+    // a filler that may have taken it tries again.
+    private async Task FillVolumesAsync()
+    {
+        const int twoSegments = WalFileBytes / 2;
+        foreach (var volume in _volumes)
+        {
+            string[] reserves =
+            [
+                .. _members.Select(static member => Path.Combine(member.Settings.DataDir, "member", DiskReserve.FileName))
+                    .Where(reserve => reserve.StartsWith(volume.Path, StringComparison.Ordinal)),
+            ];
+            bool IsReserveHeld() => reserves.All(static reserve => new FileInfo(reserve).Length >= twoSegments);
+            await Poll.UntilAsync("a full volume whose member holds its reserve", Patience, () =>
+            {
+                volume.Free();
+                if (!IsReserveHeld())
+                {
+                    return Task.FromResult(false);
+                }
+
+                volume.Fill();
+                return Task.FromResult(IsReserveHeld());
+            });
+        }
     }
 
     private async Task RestartAsync()

@@ -30,10 +30,12 @@ internal sealed class SmallVolume : IDisposable
 
     public string Path => $"/proc/{_holder.Id}/root{_mountPoint.Path}";
 
+    private string Filler => $"{Path}/filler";
+
     /// <summary>Takes every free block, as another program would.</summary>
     public void Fill()
     {
-        using var file = new FileStream($"{Path}/filler", FileMode.Append, FileAccess.Write, FileShare.None, bufferSize: 0);
+        using var file = new FileStream(Filler, FileMode.Append, FileAccess.Write, FileShare.None, bufferSize: 0);
         var block = new byte[4096];
         try
         {
@@ -47,6 +49,9 @@ internal sealed class SmallVolume : IDisposable
             // Full.
         }
     }
+
+    /// <summary>Gives back what <see cref="Fill"/> took.</summary>
+    public void Free() => File.Delete(Filler);
 
     public void Dispose()
     {
