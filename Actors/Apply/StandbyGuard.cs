@@ -10,6 +10,11 @@ internal static class StandbyGuard
     /// <summary>The index keeps 30 bits of a sub revision.</summary>
     private const long SubRevisionMax = (1 << 30) - 1;
 
+    /// <summary>The phase that decides what a member serves; null for an ordinary cluster.</summary>
+    /// <param name="hasSource">Whether the member was started to follow a source.</param>
+    public static StandbyPhase? ServingPhase(StoreView view, bool hasSource)
+        => view.Standby?.Phase ?? (hasSource && view.Revision == StoreManifest.Empty.Revision ? StandbyPhase.Loading : null);
+
     /// <summary>Whether the command would change what the source owns. Unknown commands count as such.</summary>
     public static bool IsWrite(RaftCommand command) => command switch
     {

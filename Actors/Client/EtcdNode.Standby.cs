@@ -1,6 +1,6 @@
+using ActorEtcd.Apply;
 using ActorEtcd.Lease;
 using ActorEtcd.Messages;
-using ActorEtcd.Store;
 
 namespace ActorEtcd.Client;
 
@@ -26,14 +26,7 @@ public sealed partial class EtcdNode
     internal bool ExpectsSourceUsers { get; set; }
 
     /// <summary>The phase that decides what this member serves; null for an ordinary cluster.</summary>
-    internal StandbyPhase? ServingPhase
-    {
-        get
-        {
-            var view = View;
-            return view.Standby?.Phase ?? (_expectsStandby && view.Revision == StoreManifest.Empty.Revision ? StandbyPhase.Loading : null);
-        }
-    }
+    internal StandbyPhase? ServingPhase => StandbyGuard.ServingPhase(View, _expectsStandby);
 
     internal bool IsActiveStandby => ServingPhase is not (null or StandbyPhase.Promoted);
 

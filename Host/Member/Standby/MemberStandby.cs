@@ -33,17 +33,7 @@ internal sealed class MemberStandby(StandbySettings? settings, ActorSystem syste
         get
         {
             var node = _node ?? throw new InvalidOperationException("the member has not started");
-            var (view, isActive, source) = (node.View, node.IsActiveStandby, _lag.SourceRevision);
-            return new StandbyStatus(
-                view.Standby,
-                isActive,
-                view.Revision,
-                source,
-                isActive ? Math.Max(0, source - view.Revision) : 0,
-                isActive ? _lag.LagAt(Follower?.FollowedRevision ?? 0) : TimeSpan.Zero,
-                Follower?.SourceError ?? (isActive ? "this member was started without --standby-of" : string.Empty),
-                Follower?.FollowerError ?? string.Empty,
-                Follower?.LastComparison);
+            return StandbyStatus.Of(node.View, node.IsActiveStandby, _lag, Follower);
         }
     }
 
@@ -59,7 +49,7 @@ internal sealed class MemberStandby(StandbySettings? settings, ActorSystem syste
         {
             node.ExpectsStandby = true;
             node.ExpectsSourceUsers = settings.User is not null || settings.HasCertificate;
-            var follower = Follower = new StandbyFollower(node, settings, _lag, TimeProvider.System, log);
+            var follower = Follower = new StandbyFollower(new StandbyNode(node), settings, static options => new SourceClient(options), _lag, TimeProvider.System, log);
             _running = Task.Run(() => follower.RunAsync(_stopping.Token));
         }
         else if (node.Levels.InUse >= StandbyRequest.Level)
@@ -75,10 +65,6 @@ internal sealed class MemberStandby(StandbySettings? settings, ActorSystem syste
         _ = isGraceful;
         await _stopping.CancelAsync().ConfigureAwait(false);
         await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (Follower is { } follower)
-        {
-            await follower.Client.DisposeAsync().ConfigureAwait(false);
-        }
     }
 
     private async Task WarnOfMissingFlagAsync(EtcdNode node)

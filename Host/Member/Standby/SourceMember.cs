@@ -1,4 +1,5 @@
 using ActorEtcd.Host.EtcdClient;
+using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using Google.Protobuf;
@@ -9,7 +10,7 @@ namespace ActorEtcd.Host.Standby;
 /// A connection to one member of the source that has just served a linearizable read. etcd serves lease lists, hashes and snapshots from
 /// the member's local state, which is only current after such a read. Calls fail with <see cref="GrpcCallException"/>.
 /// </summary>
-internal sealed class SourceMember(GrpcChannel channel, IReadOnlyList<KeyValuePair<string, string>>? metadata, CancellationToken cancellationToken)
+internal sealed class SourceMember(ISourceConnection connection)
 {
     public static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(5);
 
@@ -21,33 +22,33 @@ internal sealed class SourceMember(GrpcChannel channel, IReadOnlyList<KeyValuePa
 
     /// <summary>Runs the work once. After a transient failure, the client's next attempt uses another endpoint or token.</summary>
     /// <exception cref="ClientRpcException">The source failed.</exception>
-    public static Task<T> AttemptAsync<T>(ClusterClient client, Func<SourceMember, Task<T>> work, CancellationToken cancellationToken)
+    public static Task<T> AttemptAsync<T>(ISourceClient client, Func<SourceMember, Task<T>> work, CancellationToken cancellationToken)
         => client.AttemptAsync(
-            async (channel, metadata) =>
+            async connection =>
             {
-                var source = new SourceMember(channel, metadata, cancellationToken);
+                var source = new SourceMember(connection);
                 source.Header = (await source.CallAsync(EtcdMethods.Range, Probe()).ConfigureAwait(false)).Header ?? new();
                 return await work(source).ConfigureAwait(false);
             },
-            isIdempotent: true,
             cancellationToken);
 
     /// <summary>A read that costs the source next to nothing.</summary>
     public static RangeRequest Probe() => new() { Key = FirstKey, CountOnly = true };
 
+    /// <summary>The next response of a watch, which never ends in order.</summary>
+    public static async Task<WatchResponse> ReadAsync(ISourceStream<WatchResponse> watch)
+        => await watch.TryReadAsync().ConfigureAwait(false) is (true, var response)
+            ? response
+            : throw new GrpcCallException(StatusCode.Unknown, "the server closed the stream");
+
     public Task<TResponse> CallAsync<TRequest, TResponse>(GrpcMethod<TRequest, TResponse> method, TRequest request, TimeSpan? timeout = null)
-        => channel.UnaryAsync(method, request, timeout ?? CallTimeout, cancellationToken, metadata).AsTask();
+        => connection.CallAsync(method, request, timeout ?? CallTimeout);
 
     /// <summary>The same member, without the token.</summary>
-    public SourceMember Anonymous() => new(channel, metadata: null, cancellationToken) { Header = Header };
+    public SourceMember Anonymous() => new(connection.Anonymous()) { Header = Header };
 
-    public DuplexCall<SnapshotRequest, SnapshotResponse> Snapshot()
-        => channel.ServerStreaming(EtcdMethods.Snapshot, new SnapshotRequest(), deadline: null, cancellationToken, metadata);
+    public Task<ISourceStream<SnapshotResponse>> SnapshotAsync() => connection.OpenAsync(EtcdMethods.Snapshot, new SnapshotRequest(), isDuplex: false, timeout: null);
 
-    public async Task<DuplexCall<WatchRequest, WatchResponse>> WatchAsync(WatchCreateRequest request, TimeSpan? timeout = null)
-    {
-        var call = channel.Duplex(EtcdMethods.Watch, timeout, cancellationToken, metadata);
-        await call.WriteAsync(new WatchRequest { CreateRequest = request }).ConfigureAwait(false);
-        return call;
-    }
+    public Task<ISourceStream<WatchResponse>> WatchAsync(WatchCreateRequest request, TimeSpan? timeout = null)
+        => connection.OpenAsync(EtcdMethods.Watch, new WatchRequest { CreateRequest = request }, isDuplex: true, timeout);
 }

@@ -19,18 +19,17 @@ internal static class SourceSnapshot
 
     /// <returns>The length of the file.</returns>
     /// <exception cref="StandbyException">The disk has no space for it.</exception>
-    public static async Task<long> DownloadAsync(SourceMember source, string path, Action<string> progress, CancellationToken cancellationToken)
+    public static async Task<long> DownloadAsync(SourceMember source, string path, TimeProvider time, Action<string> progress, CancellationToken cancellationToken)
     {
-        var call = source.Snapshot();
+        var call = await source.SnapshotAsync().ConfigureAwait(false);
         await using var cancelling = call.ConfigureAwait(false);
 
         // It holds password hashes.
-        var file = OwnerOnly.CreateFile(path);
-        await using var closing = file.ConfigureAwait(false);
+        using var file = OwnerOnly.CreateFile(path);
         while (true)
         {
-            var reading = call.TryReadAsync(cancellationToken).AsTask();
-            await ((Task)reading.WaitAsync(SilenceMax, cancellationToken)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var reading = call.TryReadAsync();
+            await ((Task)reading.WaitAsync(SilenceMax, time, cancellationToken)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             cancellationToken.ThrowIfCancellationRequested();
             var (hasPart, part) = reading.IsCompleted
                 ? await reading.ConfigureAwait(false)
@@ -46,7 +45,7 @@ internal static class SourceSnapshot
                 CheckSpace(path, part.Blob.Length + (long)part.RemainingBytes);
             }
 
-            await file.WriteAsync(part.Blob.Memory, cancellationToken).ConfigureAwait(false);
+            file.Write(part.Blob.Span);
             if (before / ProgressBytes != file.Position / ProgressBytes)
             {
                 progress($"downloaded {file.Position >> 20} MiB of the source's snapshot, {part.RemainingBytes >> 20} MiB remain");

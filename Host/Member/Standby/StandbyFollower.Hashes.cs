@@ -67,7 +67,7 @@ internal sealed partial class StandbyFollower
             return new(HashOutcome.Inconclusive, revision, $"the compact revision is {view.CompactRevision} here and was {theirs.CompactRevision} in the source");
         }
 
-        var own = await OnOwnThreadAsync(() => view.HashKv(revision), cancellationToken).WaitAsync(cancellationToken).ConfigureAwait(false);
+        var own = await node.RunLongAsync(() => view.HashKv(revision), cancellationToken).WaitAsync(cancellationToken).ConfigureAwait(false);
         if (own.Hash == theirs.Hash)
         {
             return new(HashOutcome.Equal, revision, $"hash {own.Hash}");

@@ -38,12 +38,12 @@ internal sealed partial class StandbyFollower
             return;
         }
 
-        await node.LinearizeAsync().AsTask().WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        await node.LinearizeAsync(cancellationToken).ConfigureAwait(false);
         switch (node.Standby)
         {
             case null or { Phase: StandbyPhase.Loading }:
                 var header = await OnSourceAsync(_bulkClient, static source => Task.FromResult(source.Header), cancellationToken).ConfigureAwait(false);
-                await SubmitAsync(new StandbyRequest.Source(header.ClusterId, (long)header.RaftTerm, (long)NewId()), cancellationToken).ConfigureAwait(false);
+                await node.SubmitAsync(new StandbyRequest.Source(header.ClusterId, (long)header.RaftTerm, (long)NewId()), cancellationToken).ConfigureAwait(false);
                 await CopyAsync(cancellationToken).ConfigureAwait(false);
                 break;
             case { Phase: StandbyPhase.Diverged } diverged:
@@ -106,7 +106,7 @@ internal sealed partial class StandbyFollower
         while (node.Standby is { IsFollowing: true })
         {
             // What arrives while one command is applied forms the next. Meanwhile flow control holds the source back.
-            var reading = call.ReadAsync(cancellationToken).AsTask();
+            var reading = SourceMember.ReadAsync(call);
             if (!reading.IsCompletedSuccessfully)
             {
                 await writer.FlushAsync().ConfigureAwait(false);
@@ -181,13 +181,13 @@ internal sealed partial class StandbyFollower
             {
                 try
                 {
-                    await SubmitAsync(request, cancellationToken).ConfigureAwait(false);
+                    await node.SubmitAsync(request, cancellationToken).ConfigureAwait(false);
                     return;
                 }
                 catch (EtcdException refusal) when (refusal.Error is not (EtcdError.StandbyConflict or EtcdError.RequestTooLarge or EtcdError.Stopped))
                 {
                     Failed(Writing, refusal);
-                    await Task.Delay(RetryInterval, time, cancellationToken).ConfigureAwait(false);
+                    await time.PauseAsync(RetryInterval, cancellationToken).ConfigureAwait(false);
                 }
             }
         }
@@ -201,8 +201,8 @@ internal sealed partial class StandbyFollower
     {
         var known = node.View.CompactRevision;
         var (header, compacted) = await OnSourceAsync(
-            Client,
-            async source => (source.Header, await CompactRevisionAsync(source, known, cancellationToken).ConfigureAwait(false)),
+            _client,
+            async source => (source.Header, await CompactRevisionAsync(source, known).ConfigureAwait(false)),
             cancellationToken).ConfigureAwait(false);
         await RecordTermAsync(header, cancellationToken).ConfigureAwait(false);
         await CompactAsync(compacted, cancellationToken).ConfigureAwait(false);
@@ -210,11 +210,11 @@ internal sealed partial class StandbyFollower
 
     private Task CompactAsync(long revision, CancellationToken cancellationToken)
         => node.View is var view && revision > view.CompactRevision && revision <= view.Revision
-            ? SubmitAsync(new StandbyRequest.Compact(revision), cancellationToken)
+            ? node.SubmitAsync(new StandbyRequest.Compact(revision), cancellationToken)
             : Task.CompletedTask;
 
     // Only a refused watch names the compact revision. A read comes first, because an accepted watch would make etcd scan its history.
-    private static async Task<long> CompactRevisionAsync(SourceMember source, long known, CancellationToken cancellationToken)
+    private static async Task<long> CompactRevisionAsync(SourceMember source, long known)
     {
         var probe = SourceMember.Probe();
         (probe.Revision, probe.Serializable) = (Math.Max(known, 1), true);
@@ -230,7 +230,7 @@ internal sealed partial class StandbyFollower
             WatchResponse response;
             do
             {
-                response = await call.ReadAsync(cancellationToken).ConfigureAwait(false);
+                response = await SourceMember.ReadAsync(call).ConfigureAwait(false);
             }
             while (!response.Canceled && response.CompactRevision == 0);
             return response.CompactRevision > 0 ? response.CompactRevision : known;

@@ -21,16 +21,16 @@ internal sealed partial class StandbyFollower
     /// <summary>Gives the cluster the leases that the source has now.</summary>
     public async Task<LeaseSummary> SyncLeasesAsync(CancellationToken cancellationToken)
     {
-        await _syncingLeases.WaitAsync(cancellationToken).ConfigureAwait(false);
+        await _syncingLeases.EnterAsync(time, cancellationToken).ConfigureAwait(false);
         try
         {
             // Read first, so that a lease that the source does not list afterwards has really ended.
             var (revision, own) = await OwnLeasesAsync(cancellationToken).ConfigureAwait(false);
-            var (listed, isChanged) = await OnSourceAsync(Client, source => CopyNewLeasesAsync(source, own, cancellationToken), cancellationToken).ConfigureAwait(false);
+            var (listed, isChanged) = await OnSourceAsync(_client, source => CopyNewLeasesAsync(source, own, cancellationToken), cancellationToken).ConfigureAwait(false);
             HashSet<LeaseId> ended = [.. own.Keys.Where(id => !listed.Contains(id))];
             foreach (var part in ended.Where(id => revision != _ended.Revision || !_ended.Ids.Contains(id)).Chunk(LeasesPerCommand))
             {
-                await SubmitAsync(new StandbyRequest.Leases([], [.. part]), cancellationToken).ConfigureAwait(false);
+                await node.SubmitAsync(new StandbyRequest.Leases([], [.. part]), cancellationToken).ConfigureAwait(false);
                 isChanged = true;
             }
 
@@ -47,8 +47,8 @@ internal sealed partial class StandbyFollower
 
     private async Task<(long Revision, Dictionary<LeaseId, LeaseRecord> Leases)> OwnLeasesAsync(CancellationToken cancellationToken)
     {
-        await node.LinearizeAsync().AsTask().WaitAsync(cancellationToken).ConfigureAwait(false);
-        var own = await node.CaptureStateAsync().AsTask().WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        await node.LinearizeAsync(cancellationToken).ConfigureAwait(false);
+        var own = await node.CaptureStateAsync(cancellationToken).ConfigureAwait(false);
         return (own.View.Revision, own.State.Leases.ToDictionary(static lease => lease.Id));
     }
 
@@ -72,7 +72,7 @@ internal sealed partial class StandbyFollower
 
             if (granted.Count > 0)
             {
-                await SubmitAsync(new StandbyRequest.Leases(granted.DrainToImmutable(), []), cancellationToken).ConfigureAwait(false);
+                await node.SubmitAsync(new StandbyRequest.Leases(granted.DrainToImmutable(), []), cancellationToken).ConfigureAwait(false);
                 isChanged = true;
             }
         }

@@ -19,10 +19,7 @@ internal sealed partial class StandbyFollower
     /// <summary>The snapshots downloaded since the start.</summary>
     public long Snapshots => Volatile.Read(ref _snapshots);
 
-    private static Task<T> OnOwnThreadAsync<T>(Func<T> work, CancellationToken cancellationToken)
-        => Task.Factory.StartNew(work, cancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default);
-
-    private static Task<SnapshotComparison> CompareRecordsAsync(Snapshot snapshot, CancellationToken cancellationToken) => OnOwnThreadAsync(
+    private Task<SnapshotComparison> CompareRecordsAsync(Snapshot snapshot, CancellationToken cancellationToken) => node.RunLongAsync(
         () => new SnapshotComparison(snapshot.ViewBefore, snapshot.Database.Records(), snapshot.Database.CompactRevision, cancellationToken), cancellationToken);
 
     private static string DiffersAt(long revision) => $"the source's history differs from this cluster's at revision {revision}";
@@ -69,7 +66,7 @@ internal sealed partial class StandbyFollower
             cancellationToken).ConfigureAwait(false);
         if (revision > 0)
         {
-            await SubmitAsync(new StandbyRequest.Resume(revision), cancellationToken).ConfigureAwait(false);
+            await node.SubmitAsync(new StandbyRequest.Resume(revision), cancellationToken).ConfigureAwait(false);
             _loggedDivergence = string.Empty;
             log(LogLevel.InfoLevel, $"standby: the source has this cluster's history up to revision {revision}; following again");
         }
@@ -81,19 +78,19 @@ internal sealed partial class StandbyFollower
     private async Task<T> WithSnapshotAsync<T>(Func<Snapshot, Task<T>> work, CancellationToken cancellationToken)
     {
         var path = settings.SnapshotPath;
-        await _snapshotting.WaitAsync(cancellationToken).ConfigureAwait(false);
+        await _snapshotting.EnterAsync(time, cancellationToken).ConfigureAwait(false);
         try
         {
             var (view, users) = (node.View, node.Auth);
             var length = await OnSourceAsync(
                 _bulkClient,
                 source => source.Header.ClusterId == view.Standby?.SourceClusterId
-                    ? SourceSnapshot.DownloadAsync(source, path, text => log(LogLevel.InfoLevel, $"standby: {text}"), cancellationToken)
+                    ? SourceSnapshot.DownloadAsync(source, path, time, text => log(LogLevel.InfoLevel, $"standby: {text}"), cancellationToken)
                     : throw new StandbyException("the endpoints in --standby-of belong to different clusters"),
                 cancellationToken).ConfigureAwait(false);
             Interlocked.Increment(ref _snapshots);
             log(LogLevel.InfoLevel, $"standby: downloaded a snapshot of {length} bytes from the source");
-            using var database = await OnOwnThreadAsync(() => SourceSnapshot.Open(path), cancellationToken).ConfigureAwait(false);
+            using var database = await node.RunLongAsync(() => SourceSnapshot.Open(path), cancellationToken).ConfigureAwait(false);
             return await work(new Snapshot(database, view, users)).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is EtcdDataException or BboltCorruptedException or IOException or UnauthorizedAccessException)

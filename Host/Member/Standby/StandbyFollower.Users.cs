@@ -19,7 +19,7 @@ internal sealed partial class StandbyFollower
     /// <returns>Whether a snapshot was fetched.</returns>
     public async Task<bool> SyncUsersAsync(bool fromSnapshot, CancellationToken cancellationToken)
     {
-        await node.LinearizeAsync().AsTask().WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        await node.LinearizeAsync(cancellationToken).ConfigureAwait(false);
         if (AreUsersFrozen)
         {
             return false;
@@ -27,7 +27,7 @@ internal sealed partial class StandbyFollower
 
         if (!fromSnapshot)
         {
-            var theirs = await OnSourceAsync(Client, source => SourceUsers.ReadAsync(source, settings.HasCertificate), cancellationToken).ConfigureAwait(false);
+            var theirs = await OnSourceAsync(_client, source => SourceUsers.ReadAsync(source, settings.HasCertificate), cancellationToken).ConfigureAwait(false);
             _hidesPasswordChanges = theirs.Revision is null;
             if (theirs.Matches(node.Auth))
             {
@@ -53,7 +53,7 @@ internal sealed partial class StandbyFollower
             if (isChanged)
             {
                 var before = snapshot.UsersBefore;
-                await SubmitAsync(new StandbyRequest.Users(before.Revision, before.IsEnabled, theirs), cancellationToken).ConfigureAwait(false);
+                await node.SubmitAsync(new StandbyRequest.Users(before.Revision, before.IsEnabled, theirs), cancellationToken).ConfigureAwait(false);
             }
         }
         catch (EtcdException refusal) when (refusal.Error == EtcdError.StandbyConflict && IsInForce())

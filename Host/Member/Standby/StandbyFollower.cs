@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using ActorEtcd.Apply;
-using ActorEtcd.Client;
 using ActorEtcd.Host.EtcdClient;
 using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.GrpcClient;
@@ -15,7 +14,8 @@ namespace ActorEtcd.Host.Standby;
 /// hashes. No state here is needed for safety: each command names the replicated state that it continues.
 /// </summary>
 [SuppressMessage("Reliability", "CA1001", Justification = "A SemaphoreSlim whose wait handle is not used holds no resources.")]
-internal sealed partial class StandbyFollower(EtcdNode node, StandbySettings settings, LagTracker lag, TimeProvider time, Action<LogLevel, string> log)
+internal sealed partial class StandbyFollower(
+    IStandbyNode node, StandbySettings settings, Func<ClusterClientOptions, ISourceClient> connect, LagTracker lag, TimeProvider time, Action<LogLevel, string> log)
 {
     private const string OtherCluster = "the source has cluster id";
     private const string Polling = "polling the source";
@@ -39,11 +39,9 @@ internal sealed partial class StandbyFollower(EtcdNode node, StandbySettings set
     private readonly ConcurrentDictionary<string, string> _failures = new();
 
     // A client closes its connection when a call on it times out, so long calls have clients of their own.
-    private readonly ClusterClient _watchClient = ClusterClient.Create(settings.ClientOptions() with { ResponseBytesMax = WholeResponseBytesMax });
-    private readonly ClusterClient _bulkClient = ClusterClient.Create(settings.ClientOptions());
-
-    /// <summary>For short calls to the source.</summary>
-    public ClusterClient Client { get; } = ClusterClient.Create(settings.ClientOptions());
+    private readonly ISourceClient _client = connect(settings.ClientOptions());
+    private readonly ISourceClient _watchClient = connect(settings.ClientOptions() with { ResponseBytesMax = WholeResponseBytesMax });
+    private readonly ISourceClient _bulkClient = connect(settings.ClientOptions());
 
     public string SourceError => _failures.GetValueOrDefault(Polling, string.Empty);
 
@@ -51,8 +49,6 @@ internal sealed partial class StandbyFollower(EtcdNode node, StandbySettings set
 
     /// <summary>The revision up to which this member is known to have the source's history; 0 if it has none, or another.</summary>
     public long FollowedRevision => node.View is { Standby.Phase: StandbyPhase.Following or StandbyPhase.Promoting } view ? view.Revision : 0;
-
-    private bool IsLeader => node.Status.Leader == node.Settings.Raft.Id;
 
     /// <summary>Runs until the cluster is promoted or turns out to be an ordinary one.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
@@ -65,14 +61,15 @@ internal sealed partial class StandbyFollower(EtcdNode node, StandbySettings set
         {
             while (await IsStandbyAsync(cancellationToken).ConfigureAwait(false))
             {
-                await (IsLeader ? LeadAsync(cancellationToken) : Task.Delay(Tick, time, cancellationToken)).ConfigureAwait(false);
+                await (node.IsLeader ? LeadAsync(cancellationToken) : time.PauseAsync(Tick, cancellationToken)).ConfigureAwait(false);
             }
         }
         finally
         {
-            await following.CancelAsync().ConfigureAwait(false);
+            following.Cancel();
             await polling.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             _failures.Clear();
+            await _client.DisposeAsync().ConfigureAwait(false);
             await _watchClient.DisposeAsync().ConfigureAwait(false);
             await _bulkClient.DisposeAsync().ConfigureAwait(false);
         }
@@ -81,7 +78,7 @@ internal sealed partial class StandbyFollower(EtcdNode node, StandbySettings set
     /// <summary>Reads the source's revision linearizably, and records its term if that has risen.</summary>
     public async Task<long> ReadSourceRevisionAsync(CancellationToken cancellationToken)
     {
-        var header = await OnSourceAsync(Client, static source => Task.FromResult(source.Header), cancellationToken).ConfigureAwait(false);
+        var header = await OnSourceAsync(_client, static source => Task.FromResult(source.Header), cancellationToken).ConfigureAwait(false);
         await RecordTermAsync(header, cancellationToken).ConfigureAwait(false);
         return header.Revision;
     }
@@ -97,7 +94,7 @@ internal sealed partial class StandbyFollower(EtcdNode node, StandbySettings set
                 throw new StandbyException(state.IsActive ? $"the standby has diverged: {state.Divergence}" : "the standby has been promoted");
             }
 
-            await Task.Delay(Tick / 10, time, cancellationToken).ConfigureAwait(false);
+            await time.PauseAsync(Tick / 10, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -136,7 +133,7 @@ internal sealed partial class StandbyFollower(EtcdNode node, StandbySettings set
     // The first standby command precedes all data of the source, so this holds even while the log is still being replayed.
     private async Task<bool> HasOwnDataAsync(CancellationToken cancellationToken)
     {
-        var (view, state, _) = await node.CaptureStateAsync().AsTask().WaitAsync(cancellationToken).ConfigureAwait(false);
+        var (view, state, _) = await node.CaptureStateAsync(cancellationToken).ConfigureAwait(false);
         return state.Standby is null && !StandbyStore.IsBlank(view.Revision, state.Leases.Length, state.Auth, state.V2.Sum.Bytes);
     }
 
@@ -153,15 +150,15 @@ internal sealed partial class StandbyFollower(EtcdNode node, StandbySettings set
             settings.CheckInterval > TimeSpan.Zero ? RepeatWhileFollowingAsync("comparing hashes", CheckAsync, settings.CheckInterval, token) : Task.CompletedTask);
         try
         {
-            while (IsLeader && node.Standby is not { IsActive: false }
+            while (node.IsLeader && node.Standby is not { IsActive: false }
                 && (node.Standby is not null || !await HasOwnDataAsync(cancellationToken).ConfigureAwait(false)))
             {
-                await Task.Delay(Tick, time, cancellationToken).ConfigureAwait(false);
+                await time.PauseAsync(Tick, cancellationToken).ConfigureAwait(false);
             }
         }
         finally
         {
-            await leading.CancelAsync().ConfigureAwait(false);
+            leading.Cancel();
             await jobs.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
@@ -172,7 +169,6 @@ internal sealed partial class StandbyFollower(EtcdNode node, StandbySettings set
     /// <param name="isPaced">The job waits for the first copy, stops while diverged, and pauses longer if it runs long.</param>
     private async Task RepeatAsync(string job, Func<CancellationToken, Task> work, TimeSpan interval, bool isPaced, CancellationToken cancellationToken)
     {
-        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         try
         {
             while (true)
@@ -187,7 +183,7 @@ internal sealed partial class StandbyFollower(EtcdNode node, StandbySettings set
                     pause = await RunOnceAsync(job, work, interval, isPaced, cancellationToken).ConfigureAwait(false);
                 }
 
-                await Task.Delay(pause, time, cancellationToken).ConfigureAwait(false);
+                await time.PauseAsync(pause, cancellationToken).ConfigureAwait(false);
             }
         }
         finally
@@ -248,17 +244,17 @@ internal sealed partial class StandbyFollower(EtcdNode node, StandbySettings set
     private async Task PollAsync(CancellationToken cancellationToken)
     {
         var sentAt = time.GetTimestamp();
-        var header = await OnSourceAsync(Client, static source => Task.FromResult(source.Header), cancellationToken).ConfigureAwait(false);
+        var header = await OnSourceAsync(_client, static source => Task.FromResult(source.Header), cancellationToken).ConfigureAwait(false);
         lag.Polled(sentAt, header.Revision, FollowedRevision);
     }
 
     private Task RecordTermAsync(Protos.Etcdserverpb.ResponseHeader header, CancellationToken cancellationToken)
         => node.Standby is { IsFollowing: true } state && (long)header.RaftTerm > state.SourceTerm
-            ? SubmitAsync(new StandbyRequest.Source(header.ClusterId, (long)header.RaftTerm), cancellationToken)
+            ? node.SubmitAsync(new StandbyRequest.Source(header.ClusterId, (long)header.RaftTerm), cancellationToken)
             : Task.CompletedTask;
 
     /// <summary>Runs the work on a member of the source, after checking that it is the right cluster and has not lost revisions.</summary>
-    private Task<T> OnSourceAsync<T>(ClusterClient client, Func<SourceMember, Task<T>> work, CancellationToken cancellationToken)
+    private Task<T> OnSourceAsync<T>(ISourceClient client, Func<SourceMember, Task<T>> work, CancellationToken cancellationToken)
     {
         // Read first: the source has committed every revision that is here before the call.
         var view = node.View;
@@ -284,7 +280,7 @@ internal sealed partial class StandbyFollower(EtcdNode node, StandbySettings set
             }
 
             // A wrong flag on another member must not stop the cluster.
-            if (IsLeader)
+            if (node.IsLeader)
             {
                 await DivergeAsync(reason, cancellationToken).ConfigureAwait(false);
             }
@@ -298,12 +294,7 @@ internal sealed partial class StandbyFollower(EtcdNode node, StandbySettings set
         _mayResume = false;
         if (node.Standby is { IsFollowing: true })
         {
-            await SubmitAsync(new StandbyRequest.Diverge(reason), cancellationToken).ConfigureAwait(false);
+            await node.SubmitAsync(new StandbyRequest.Diverge(reason), cancellationToken).ConfigureAwait(false);
         }
     }
-
-    // An actor completes the command, and its thread must not continue with files or sockets.
-    private async Task SubmitAsync(StandbyRequest request, CancellationToken cancellationToken)
-        => await node.StandbyAsync(request).AsTask().WaitAsync(cancellationToken)
-            .ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
 }

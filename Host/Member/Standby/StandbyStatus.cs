@@ -1,4 +1,5 @@
 using ActorEtcd.Messages;
+using ActorEtcd.Store;
 
 namespace ActorEtcd.Host.Standby;
 
@@ -18,7 +19,24 @@ internal sealed record StandbyStatus(
     TimeSpan Lag,
     string SourceError,
     string FollowerError,
-    HashComparison? LastComparison);
+    HashComparison? LastComparison)
+{
+    /// <param name="follower">Null on a member without a source.</param>
+    public static StandbyStatus Of(StoreView view, bool isActive, LagTracker lag, StandbyFollower? follower)
+    {
+        var source = lag.SourceRevision;
+        return new StandbyStatus(
+            view.Standby,
+            isActive,
+            view.Revision,
+            source,
+            isActive ? Math.Max(0, source - view.Revision) : 0,
+            isActive ? lag.LagAt(follower?.FollowedRevision ?? 0) : TimeSpan.Zero,
+            follower?.SourceError ?? (isActive ? "this member was started without --standby-of" : string.Empty),
+            follower?.FollowerError ?? string.Empty,
+            follower?.LastComparison);
+    }
+}
 
 /// <summary>The result of comparing the store with the source's at a revision.</summary>
 internal sealed record HashComparison(HashOutcome Outcome, long Revision, string Detail);

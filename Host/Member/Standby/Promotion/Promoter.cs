@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using ActorEtcd.Host.Protos.Actoretcdpb;
 using ActorEtcd.Messages;
 using Kind = ActorEtcd.Host.Protos.Actoretcdpb.PromoteEvent.Types.Kind;
@@ -10,7 +9,7 @@ namespace ActorEtcd.Host.Standby.Promotion;
 /// because the standby's log orders the steps: an attempt is recorded before its fence is raised, the fence is lifted only after the
 /// attempt can no longer complete, and only a completed attempt makes the standby writable.
 /// </summary>
-internal sealed partial class Promoter(IPromotionStandby standby, IPromotionSource source, IPromotionOperator client, PromoteRequest options)
+internal sealed partial class Promoter(IPromotionStandby standby, IPromotionSource source, IPromotionOperator client, PromoteRequest options, TimeProvider time)
 {
     public const string AlreadyPromoted = "The standby is already promoted.";
 
@@ -45,10 +44,18 @@ internal sealed partial class Promoter(IPromotionStandby standby, IPromotionSour
         }
     }
 
-    private static async Task<T> WithinAsync<T>(TimeSpan timeout, string what, Func<CancellationToken, Task<T>> step, CancellationToken cancellationToken)
+    private static void Refuse(IEnumerable<string> obstacles)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(timeout);
+        if (string.Concat(obstacles.Select(static obstacle => $"\n  - {obstacle}")) is { Length: > 0 } list)
+        {
+            throw new PromotionException($"cannot promote:{list}");
+        }
+    }
+
+    private async Task<T> WithinAsync<T>(TimeSpan timeout, string what, Func<CancellationToken, Task<T>> step, CancellationToken cancellationToken)
+    {
+        using var timer = new CancellationTokenSource(timeout, time);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellationToken);
         try
         {
             return await step(limit.Token).ConfigureAwait(false);
@@ -56,14 +63,6 @@ internal sealed partial class Promoter(IPromotionStandby standby, IPromotionSour
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
             throw new PromotionException(what);
-        }
-    }
-
-    private static void Refuse(IEnumerable<string> obstacles)
-    {
-        if (string.Concat(obstacles.Select(static obstacle => $"\n  - {obstacle}")) is { Length: > 0 } list)
-        {
-            throw new PromotionException($"cannot promote:{list}");
         }
     }
 
@@ -100,9 +99,9 @@ internal sealed partial class Promoter(IPromotionStandby standby, IPromotionSour
 
         await CheckAsync(state, cancellationToken).ConfigureAwait(false);
         await client.ReportAsync(Kind.Progress, "Comparing the hashes of both sides.").ConfigureAwait(false);
-        long start = Stopwatch.GetTimestamp();
+        long start = time.GetTimestamp();
         long verified = await standby.VerifyAsync(cancellationToken).ConfigureAwait(false);
-        bool verifiesAgain = Stopwatch.GetElapsedTime(start).TotalMilliseconds < options.VerifyLimitMilliseconds;
+        bool verifiesAgain = time.GetElapsedTime(start).TotalMilliseconds < options.VerifyLimitMilliseconds;
         await client.ReportAsync(Kind.Progress, $"All checks passed. The hashes are equal at revision {verified}.").ConfigureAwait(false);
         if (!await ConfirmAsync().ConfigureAwait(false))
         {
@@ -215,7 +214,7 @@ internal sealed partial class Promoter(IPromotionStandby standby, IPromotionSour
         {
             await standby.BeginAsync(attempt, urls, cancellationToken).ConfigureAwait(false);
             await client.ReportAsync(Kind.Progress, "Fencing the source. Writes pause now.").ConfigureAwait(false);
-            _fencedAt = Stopwatch.GetTimestamp();
+            _fencedAt = time.GetTimestamp();
             long drained = await WithinAsync(
                 StepTimeout,
                 "the source was not fenced and drained in time; see 'etcdctl standby status', or raise --step-timeout",
@@ -283,7 +282,7 @@ internal sealed partial class Promoter(IPromotionStandby standby, IPromotionSour
             .ConfigureAwait(false);
         await AwaitStopAsync(state, cancellationToken).ConfigureAwait(false);
         await standby.CompleteAsync(state.Attempt, state.Drained, cancellationToken).ConfigureAwait(false);
-        string pause = _fencedAt == 0 ? "" : $", {(long)Stopwatch.GetElapsedTime(_fencedAt).TotalMilliseconds} ms after the fence";
+        string pause = _fencedAt == 0 ? "" : $", {(long)time.GetElapsedTime(_fencedAt).TotalMilliseconds} ms after the fence";
         await client.ReportAsync(Kind.Done, $"Promoted at revision {state.Drained}{pause}. The cluster accepts writes. Keep the source stopped.")
             .ConfigureAwait(false);
     }
@@ -294,7 +293,7 @@ internal sealed partial class Promoter(IPromotionStandby standby, IPromotionSour
         var stopped = options.ClientsCutOff ? client.AwaitAcknowledgementAsync() : source.AwaitStopAsync(state.SourceUrls, waiting.Token);
         var guard = GuardAsync(state, waiting.Token, cancellationToken);
         await Task.WhenAny(stopped, guard).ConfigureAwait(false);
-        await waiting.CancelAsync().ConfigureAwait(false);
+        waiting.Cancel();
         try
         {
             await guard.ConfigureAwait(false);
@@ -310,27 +309,27 @@ internal sealed partial class Promoter(IPromotionStandby standby, IPromotionSour
     /// <summary>Runs beside the wait for the source's stop, and throws if that must not go on.</summary>
     private async Task GuardAsync(PromotionState state, CancellationToken waiting, CancellationToken cancellationToken)
     {
-        long start = Stopwatch.GetTimestamp();
+        long start = time.GetTimestamp();
         long reminded = start;
         while (true)
         {
-            await Task.Delay(FenceCheckInterval, waiting).ConfigureAwait(false);
+            await time.PauseAsync(FenceCheckInterval, waiting).ConfigureAwait(false);
             if (await TryProbeAsync(ResumeProbeTimeout, waiting).ConfigureAwait(false) == false)
             {
                 await DiscardAsync(state.Attempt, cancellationToken).ConfigureAwait(false);
                 throw new PromotionException("the source accepts writes again, because its alarms were disarmed; do not stop it");
             }
 
-            if (Stopwatch.GetElapsedTime(start).TotalMilliseconds > options.StopTimeoutMilliseconds)
+            if (time.GetElapsedTime(start).TotalMilliseconds > options.StopTimeoutMilliseconds)
             {
                 throw new PromotionException(options.ClientsCutOff
                     ? "the stop command has not ended within --stop-timeout"
                     : $"the source has not stopped within --stop-timeout: {source.DescribeRunning()}");
             }
 
-            if (!options.ClientsCutOff && Stopwatch.GetElapsedTime(reminded) > ReminderInterval)
+            if (!options.ClientsCutOff && time.GetElapsedTime(reminded) > ReminderInterval)
             {
-                reminded = Stopwatch.GetTimestamp();
+                reminded = time.GetTimestamp();
                 await client.ReportAsync(Kind.Progress, $"Waiting for {source.DescribeRunning()}").ConfigureAwait(false);
             }
         }

@@ -1,7 +1,4 @@
-using System.Diagnostics;
 using System.Globalization;
-using ActorEtcd.Alarms;
-using ActorEtcd.Client;
 using ActorEtcd.Host.EtcdClient;
 using ActorEtcd.Host.Grpc;
 using ActorEtcd.Messages;
@@ -9,7 +6,7 @@ using ActorEtcd.Messages;
 namespace ActorEtcd.Host.Standby.Promotion;
 
 /// <summary>The standby cluster, reached through any of its members. Steps are repeated through leader changes on either side.</summary>
-internal sealed class StandbyCluster(EtcdNode node, StandbyFollower follower, TimeSpan timeout) : IPromotionStandby
+internal sealed class StandbyCluster(IStandbyNode node, StandbyFollower follower, TimeSpan timeout, TimeProvider time) : IPromotionStandby
 {
     private const int ComparisonsMax = 5;
 
@@ -40,26 +37,15 @@ internal sealed class StandbyCluster(EtcdNode node, StandbyFollower follower, Ti
                 break;
         }
 
-        foreach (var alarm in node.Alarms)
+        foreach (string obstacle in node.Obstacles())
         {
-            yield return $"the standby has an alarm ({Fence.Describe(alarm)}); remove its cause and disarm it";
-        }
-
-        long used = SpaceUse.LiveBytes(node.View, node.V2.State);
-        if (used >= node.Settings.QuotaBytes)
-        {
-            yield return $"the data ({used} bytes) fills the standby's quota; raise --quota-backend-bytes on its members";
-        }
-
-        if (node.Settings.Apply.Space.IsFull)
-        {
-            yield return "this member's disk is full; free some space";
+            yield return obstacle;
         }
     }
 
     public async Task<PromotionState> ReadAsync(CancellationToken cancellationToken)
     {
-        await RetryAsync(() => node.LinearizeAsync().AsTask().WaitAsync(cancellationToken), cancellationToken).ConfigureAwait(false);
+        await RetryAsync(() => node.LinearizeAsync(cancellationToken), cancellationToken).ConfigureAwait(false);
         return StateOf(node.Standby);
     }
 
@@ -108,7 +94,7 @@ internal sealed class StandbyCluster(EtcdNode node, StandbyFollower follower, Ti
                     $"the hashes {(comparison.Outcome == HashOutcome.Different ? "differ" : "could not be compared")} at revision {comparison.Revision}: {comparison.Detail}");
             }
 
-            await Task.Delay(RetryPause * attempt, cancellationToken).ConfigureAwait(false);
+            await time.PauseAsync(RetryPause * attempt, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -120,8 +106,18 @@ internal sealed class StandbyCluster(EtcdNode node, StandbyFollower follower, Ti
             or EtcdError.TimeoutDueToLeaderFail or EtcdError.TimeoutDueToConnectionLost or EtcdError.TimeoutWaitAppliedIndex,
     };
 
-    private Task<OpResult> SubmitAsync(StandbyRequest request, CancellationToken cancellationToken, bool isRepeatable = true)
-        => RetryAsync(() => node.StandbyAsync(request).AsTask(), cancellationToken, isRepeatable);
+    // Not cancelled once it is submitted, so that a rollback comes after it.
+    private Task SubmitAsync(StandbyRequest request, CancellationToken cancellationToken, bool isRepeatable = true)
+        => RetryAsync(() => node.SubmitAsync(request, CancellationToken.None), cancellationToken, isRepeatable);
+
+    private Task<bool> RetryAsync(Func<Task> step, CancellationToken cancellationToken, bool isRepeatable = true) => RetryAsync(
+        async () =>
+        {
+            await step().ConfigureAwait(false);
+            return true;
+        },
+        cancellationToken,
+        isRepeatable);
 
     // The timeout counts from the first failure, because a snapshot or a hash may take longer than it.
     private async Task<T> RetryAsync<T>(Func<Task<T>> step, CancellationToken cancellationToken, bool isRepeatable = true)
@@ -136,14 +132,14 @@ internal sealed class StandbyCluster(EtcdNode node, StandbyFollower follower, Ti
             }
             catch (Exception failure) when (failure is ClientRpcException or EtcdException or StandbyException)
             {
-                failedAt = failedAt == 0 ? Stopwatch.GetTimestamp() : failedAt;
-                if (!isRepeatable || !IsTransient(failure) || Stopwatch.GetElapsedTime(failedAt) > timeout)
+                failedAt = failedAt == 0 ? time.GetTimestamp() : failedAt;
+                if (!isRepeatable || !IsTransient(failure) || time.GetElapsedTime(failedAt) > timeout)
                 {
                     throw Explain(failure);
                 }
             }
 
-            await Task.Delay(RetryPause, cancellationToken).ConfigureAwait(false);
+            await time.PauseAsync(RetryPause, cancellationToken).ConfigureAwait(false);
         }
     }
 

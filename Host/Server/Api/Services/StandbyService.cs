@@ -17,7 +17,6 @@ internal sealed class StandbyService(EtcdNode node, ResponseHeaders headers, Mem
     private const long BumpRevisionMax = 1L << 56;
 
     private static readonly TimeSpan StatusTimeout = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan LagMax = TimeSpan.FromSeconds(10);
 
     public void Register(GrpcMethodTable table) => table
         .Unary<StandbyStatusRequest, StandbyStatusResponse>(Rpcs.StandbyStatus, StandbyStatusRequest.Parser, StatusAsync)
@@ -39,8 +38,9 @@ internal sealed class StandbyService(EtcdNode node, ResponseHeaders headers, Mem
     private StandbyFollower RequireFollower()
         => standby.Follower is { } follower && (node.Standby is not null || node.IsActiveStandby) ? follower : throw NotFollowing();
 
-    private SourceCluster SourceOf(StandbyFollower follower, TimeSpan timeout)
-        => new(follower.Client, standby.Settings!.ClientOptions(), node.Standby?.SourceClusterId ?? 0, node.Members, timeout);
+    private SourceCluster SourceOf(TimeSpan timeout) => new(standby.Settings!.ClientOptions(), node.Standby?.SourceClusterId ?? 0, node.Members, timeout);
+
+    private StandbyCluster ClusterOf(StandbyFollower follower, TimeSpan timeout) => new(new StandbyNode(node), follower, timeout, TimeProvider.System);
 
     private async ValueTask<StandbyStatusResponse> StatusAsync(StandbyStatusRequest request, GrpcCall call)
     {
@@ -87,55 +87,9 @@ internal sealed class StandbyService(EtcdNode node, ResponseHeaders headers, Mem
             response.LeaderUrls.AddRange(leader.ClientUrls);
         }
 
-        response.Problems.AddRange(new StandbyCluster(node, follower, StatusTimeout).Obstacles());
-        response.Problems.AddRange(await FollowingProblemsAsync(follower, status, state, call.CancellationToken));
+        await using var source = SourceOf(StatusTimeout);
+        response.Problems.AddRange(await StandbyProblems.ListAsync(status, ClusterOf(follower, StatusTimeout), source, call.CancellationToken));
         return response;
-    }
-
-    private async Task<List<string>> FollowingProblemsAsync(StandbyFollower follower, StandbyStatus status, PromotionState state, CancellationToken cancellationToken)
-    {
-        List<string> problems = state.Phase == StandbyPhase.Promoting ? [state.Advice] : [];
-        if (state.Drained > 0 && status.Revision > state.Drained)
-        {
-            problems = ["the source accepts writes again, because its alarms were disarmed; do not stop it, and run 'etcdctl standby promote' again or with --abort"];
-        }
-
-        if (status.SourceError.Length > 0)
-        {
-            problems.Add($"cannot use the source: {status.SourceError}; check it and the --standby flags");
-            return problems;
-        }
-
-        if (status.FollowerError.Length > 0)
-        {
-            problems.Add($"cannot follow the source: {status.FollowerError}");
-        }
-
-        if (state.Phase == StandbyPhase.Following && status.Lag > LagMax)
-        {
-            problems.Add($"the standby is {(long)status.Lag.TotalSeconds} s behind; check its disks and its network to the source");
-        }
-
-        if (state.Phase is StandbyPhase.Following or StandbyPhase.Diverged)
-        {
-            await using var source = SourceOf(follower, StatusTimeout);
-            var fence = new Fence(source, new StandbyCluster(node, follower, StatusTimeout).Id);
-            try
-            {
-                var alarms = await source.AlarmsAsync(cancellationToken);
-                problems.AddRange(fence.Obstacles(alarms));
-                if (alarms.Any(fence.IsOwn))
-                {
-                    problems.Add("the source rejects writes, because an attempt has left its fence; run 'etcdctl standby promote --abort'");
-                }
-            }
-            catch (PromotionException failure)
-            {
-                problems.Add($"cannot list the source's alarms: {failure.Message}");
-            }
-        }
-
-        return problems;
     }
 
     private async ValueTask PromoteAsync(GrpcRequestStream<PromoteRequest> requests, GrpcCall call)
@@ -160,10 +114,10 @@ internal sealed class StandbyService(EtcdNode node, ResponseHeaders headers, Mem
         }
 
         var follower = RequireFollower();
-        await using var source = SourceOf(follower, timeout);
+        await using var source = SourceOf(timeout);
         try
         {
-            await new Promoter(new StandbyCluster(node, follower, timeout), source, client, options).RunAsync(call.CancellationToken);
+            await new Promoter(ClusterOf(follower, timeout), source, client, options, TimeProvider.System).RunAsync(call.CancellationToken);
         }
         catch (PromotionException failure)
         {
@@ -178,10 +132,10 @@ internal sealed class StandbyService(EtcdNode node, ResponseHeaders headers, Mem
     {
         var timeout = TimeoutOf(request.StepTimeoutMilliseconds);
         var follower = RequireFollower();
-        await using var source = SourceOf(follower, timeout);
+        await using var source = SourceOf(timeout);
         try
         {
-            string outcome = await new PromotionAbort(new StandbyCluster(node, follower, timeout), source).RunAsync(only: null, call.CancellationToken);
+            string outcome = await new PromotionAbort(ClusterOf(follower, timeout), source).RunAsync(only: null, call.CancellationToken);
             standby.Log(LogLevel.InfoLevel, $"promotion: {outcome}");
             return new AbortPromotionResponse { Text = outcome };
         }

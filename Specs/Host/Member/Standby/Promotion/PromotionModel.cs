@@ -115,7 +115,7 @@ internal sealed class PromotionModel
         public bool IsAuthEnabled => true;
 
         /// <summary>Returns the error message; null after a success.</summary>
-        public Task<string?> PromoteAsync() => OutcomeAsync(() => new Promoter(this, this, this, Options).RunAsync(CancellationToken.None));
+        public Task<string?> PromoteAsync() => OutcomeAsync(() => new Promoter(this, this, this, Options, TimeProvider.System).RunAsync(CancellationToken.None));
 
         public Task<string?> AbortAsync() => OutcomeAsync(() => new PromotionAbort(this, this).RunAsync(only: null, CancellationToken.None));
 
