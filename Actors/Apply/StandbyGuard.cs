@@ -11,9 +11,9 @@ internal static class StandbyGuard
     private const long SubRevisionMax = (1 << 30) - 1;
 
     /// <summary>The phase that decides what a member serves; null for an ordinary cluster.</summary>
-    /// <param name="hasSource">Whether the member was started to follow a source.</param>
+    /// <param name="hasSource">Whether the member was started to follow a source. It then never serves as an ordinary one.</param>
     public static StandbyPhase? ServingPhase(StoreView view, bool hasSource)
-        => view.Standby?.Phase ?? (hasSource && view.Revision == StoreManifest.Empty.Revision ? StandbyPhase.Loading : null);
+        => view.Standby?.Phase ?? (hasSource ? StandbyPhase.Loading : null);
 
     /// <summary>Whether the command would change what the source owns. Unknown commands count as such.</summary>
     public static bool IsWrite(RaftCommand command) => command switch

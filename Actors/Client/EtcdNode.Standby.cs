@@ -15,7 +15,7 @@ public sealed partial class EtcdNode
     /// <summary>As applied by this member. Null unless the cluster is or was a standby.</summary>
     internal StandbyState? Standby => View.Standby;
 
-    /// <summary>While set, an empty cluster is treated as a loading standby, although no command has made it one yet.</summary>
+    /// <summary>Treats the cluster as a loading standby for as long as no command has made it one. Set before clients connect.</summary>
     internal bool ExpectsStandby
     {
         get => _expectsStandby;
@@ -30,8 +30,8 @@ public sealed partial class EtcdNode
 
     internal bool IsActiveStandby => ServingPhase is not (null or StandbyPhase.Promoted);
 
-    /// <summary>The cluster id that clients see. It stays the source's, because some clients treat a change as a loss of all data.</summary>
-    internal ulong ReportedClusterId => Standby?.SourceClusterId ?? Members.ClusterId;
+    /// <summary>The cluster id that clients see. A promotion keeps the source's, because some clients treat a change as a loss of all data.</summary>
+    internal ulong ReportedClusterId => Standby?.ReportedClusterId(Members.ClusterId) ?? Members.ClusterId;
 
     /// <summary>The term that clients see. It is never below the source's, because some clients ignore members of a lower term.</summary>
     internal long ReportedTerm => Standby is { } standby ? Math.Max(Status.Term + standby.TermOffset, standby.SourceTerm) : Status.Term;

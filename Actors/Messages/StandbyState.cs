@@ -20,6 +20,9 @@ internal enum StandbyPhase
 /// <summary>The replicated state of a cluster that follows another one, or did so until its promotion.</summary>
 internal sealed record StandbyState(StandbyPhase Phase, ulong SourceClusterId)
 {
+    /// <summary>The attempt of a forced promotion that detaches the standby instead of replacing its source. No other attempt is as large.</summary>
+    public const ulong DetachAttempt = ulong.MaxValue;
+
     /// <summary>Tells this standby from an earlier one with the same flags, and so with the same cluster id.</summary>
     public long Nonce { get; init; }
 
@@ -48,4 +51,9 @@ internal sealed record StandbyState(StandbyPhase Phase, ulong SourceClusterId)
 
     /// <summary>Whether the source's changes are accepted.</summary>
     public bool IsFollowing => Phase is StandbyPhase.Loading or StandbyPhase.Following or StandbyPhase.Promoting;
+
+    public bool IsDetached => Attempt == DetachAttempt;
+
+    /// <summary>The source's id, or after a detachment another: the cluster's own, unless equal flags have given both the same.</summary>
+    public ulong ReportedClusterId(ulong own) => !IsDetached ? SourceClusterId : own != SourceClusterId ? own : own ^ (ulong)Nonce;
 }

@@ -11,29 +11,43 @@ internal static class KvHasher
 {
     private const int RevisionKeySize = 17;
 
-    public static uint Hash(StoreView view, KeyTree keys, long compactRevision, long revision)
+    /// <param name="bumpedRevision">
+    /// If not 0, the revision of the empty record that etcd's restore with a bump writes. etcd takes it for a live key, and never compacts it.
+    /// </param>
+    public static uint Hash(StoreView view, KeyTree keys, long compactRevision, long revision, long bumpedRevision = 0)
     {
         var kept = new KeptCollector { Compact = compactRevision, Revision = revision, Kept = [], Survivors = [] };
         keys.Visit(KeyBounds.All, ref kept);
 
         // etcd skips compacted revisions only if the set of revisions to keep is not empty.
-        var old = kept.IsAnyLive ? kept.Kept : kept.Survivors;
+        var old = kept.IsAnyLive || bumpedRevision > 0 ? kept.Kept : kept.Survivors;
         old.Sort((left, right) => left.Revision.CompareTo(right.Revision));
         var crc = Crc32C.Compute("key"u8);
         var ahead = new ReadAhead();
         foreach (var node in old)
         {
+            AppendBump(before: node.Main);
             var (segment, offset) = node.Place();
             ahead.MoveTo(segment, offset);
             crc = Append(crc, node.Revision, node.IsTombstone, node.Record().Span);
         }
 
+        AppendBump(before: long.MaxValue);
         foreach (var record in view.EventsUnchecked(compactRevision + 1, revision))
         {
             crc = Append(crc, record.Revision, record.IsTombstone, record.Record.Span);
         }
 
         return crc;
+
+        void AppendBump(long before)
+        {
+            if (bumpedRevision > 0 && bumpedRevision < before)
+            {
+                crc = Append(crc, new Revision(bumpedRevision, 0), tombstone: false, []);
+                bumpedRevision = 0;
+            }
+        }
     }
 
     private static uint Append(uint crc, Revision revision, bool tombstone, ReadOnlySpan<byte> record)

@@ -134,6 +134,11 @@ public sealed class StoreView
         return new KvHash(KvHasher.Hash(this, _keys, CompactRevision, at), CompactRevision, at);
     }
 
+    /// <summary>The hash that an etcd with this history reports, if it is compacted at least as far as this view.</summary>
+    /// <inheritdoc cref="KvHasher.Hash"/>
+    internal uint HashKvOfSource(long revision, long compactRevision, long bumpedRevision)
+        => KvHasher.Hash(this, _keys, compactRevision, revision, bumpedRevision);
+
     /// <summary>What <see cref="HashKv"/> gave at the revision of one of <see cref="NewCompactions"/>, just before it.</summary>
     internal KvHash HashKvBefore((long Previous, long Revision) compaction)
         => new(KvHasher.Hash(this, _keys, compaction.Previous, compaction.Revision), compaction.Previous, compaction.Revision);

@@ -76,6 +76,9 @@ internal sealed class EtcdDatabase : IDisposable
     /// <summary>The newest main revision among the records; known once <see cref="Records"/> was read to its end.</summary>
     public long LastRevision { get; private set; }
 
+    /// <summary>The revision to which etcd's restore last bumped the store, or 0; known once <see cref="Records"/> was read to its end.</summary>
+    public long BumpedRevision { get; private set; }
+
     /// <summary>
     /// The store's revision; known once <see cref="Records"/> was read to its end. A compaction may have removed the
     /// newest records themselves, when they were deletions.
@@ -130,6 +133,7 @@ internal sealed class EtcdDatabase : IDisposable
             LastRevision = revision.Main;
             if (item.Value.IsEmpty && !isTombstone)
             {
+                BumpedRevision = revision.Main;
                 continue;
             }
 

@@ -15,4 +15,6 @@ internal static class StandbyMethods
 
     public static GrpcMethod<AbortPromotionRequest, AbortPromotionResponse> Abort
         => GrpcMethod.Protobuf<AbortPromotionRequest, AbortPromotionResponse>(Service, "Abort");
+
+    public static GrpcMethod<DetachRequest, DetachResponse> Detach => GrpcMethod.Protobuf<DetachRequest, DetachResponse>(Service, "Detach");
 }

@@ -71,6 +71,7 @@ internal static class Rpcs
     public static readonly Route StandbyStatus = Declare(new("/actoretcdpb.Standby/Status", Root) { RespondsEarly = true });
     public static readonly Route StandbyPromote = Declare(new("/actoretcdpb.Standby/Promote", Root, Administration) { NeedsCurrentUsers = true });
     public static readonly Route StandbyAbort = Declare(new("/actoretcdpb.Standby/Abort", Root, Administration) { NeedsCurrentUsers = true });
+    public static readonly Route StandbyDetach = Declare(new("/actoretcdpb.Standby/Detach", Root, Administration) { NeedsCurrentUsers = true });
 
     public static readonly Route HealthCheck = Declare(new("/grpc.health.v1.Health/Check", Nothing) { RespondsEarly = true });
     public static readonly Route HealthList = Declare(new("/grpc.health.v1.Health/List", Nothing) { RespondsEarly = true });

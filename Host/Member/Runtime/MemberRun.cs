@@ -54,7 +54,7 @@ internal sealed partial class MemberRun(MemberRuntime member, ActorSystem system
             _stopping.Token.ThrowIfCancellationRequested();
             _node = await StartActorsAsync().ConfigureAwait(false);
             _backup.Start(_node);
-            _standby.Start(_node);
+            _standby.Start(_node, failure => member.Fail(this, failure));
             await ServeAsync(_node).ConfigureAwait(false);
         }
         catch (EtcdException refusal) when (refusal.Error == EtcdError.Stopped)
@@ -129,6 +129,7 @@ internal sealed partial class MemberRun(MemberRuntime member, ActorSystem system
         await (surface?.ListenAsync(node, SurveyOf(node), _backup, _standby) ?? Task.CompletedTask).ConfigureAwait(false);
         member.Notify(this, static host => host.OnListening());
         await node.Serving.WaitAsync(static state => state == ServingState.Serving, _stopping.Token).ConfigureAwait(false);
+        await _standby.RefuseOwnDataAsync(_stopping.Token).ConfigureAwait(false);
         Volatile.Write(ref _servingSince, _time.GetTimestamp());
         if (member.Settings.IsEmbedded)
         {

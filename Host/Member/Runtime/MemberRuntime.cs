@@ -1,5 +1,6 @@
 using ActorEtcd.Client;
 using ActorEtcd.Host.Lifecycle;
+using ActorEtcd.Host.Standby;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
 using ActorEtcd.Persistence;
@@ -69,7 +70,10 @@ internal sealed class MemberRuntime : IFatalHandler, IAsyncDisposable
     /// <summary>Locks the data directory and decides how the member starts.</summary>
     /// <exception cref="StartRefusedException">Starting would be unsafe.</exception>
     public static async Task<MemberRuntime> OpenAsync(MemberSettings settings, MemberLog log, CancellationToken cancellationToken)
-        => new(settings, log, await LifecycleOf(settings, log).StartAsync(cancellationToken).ConfigureAwait(false));
+    {
+        MemberStandby.RefuseEtcdData(settings.Standby, settings.Startup.DataDirectory);
+        return new(settings, log, await LifecycleOf(settings, log).StartAsync(cancellationToken).ConfigureAwait(false));
+    }
 
     /// <summary>Starts the node in a system whose configuration includes <see cref="MemberHocon.Of"/>. Called once.</summary>
     public void Run(ActorSystem system, IMemberHost host)

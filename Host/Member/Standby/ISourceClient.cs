@@ -9,6 +9,9 @@ internal interface ISourceClient : IAsyncDisposable
     /// <summary>Runs the work once. After a transient failure, the next attempt uses another endpoint or token.</summary>
     /// <exception cref="ClientRpcException">The source failed.</exception>
     Task<T> AttemptAsync<T>(Func<ISourceConnection, Task<T>> work, CancellationToken cancellationToken);
+
+    /// <inheritdoc cref="ClusterClient.NeedsNewToken"/>
+    bool NeedsNewToken(string error);
 }
 
 /// <summary>A connection to one member of the source, for one attempt. Calls fail with <see cref="GrpcCallException"/>.</summary>

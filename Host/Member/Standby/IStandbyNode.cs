@@ -20,8 +20,6 @@ internal interface IStandbyNode
 
     bool IsLeader { get; }
 
-    bool ExpectsStandby { get; set; }
-
     /// <summary>Why this node could not accept writes once promoted: alarms, the quota and the disk.</summary>
     IEnumerable<string> Obstacles();
 

@@ -13,9 +13,13 @@ internal sealed class LagTracker(TimeProvider time)
     private readonly Queue<(long SentAt, long Revision)> _ahead = new();
     private long _levelAt = time.GetTimestamp();
     private long _sourceRevision;
+    private volatile bool _hasBeenLevel;
 
     /// <summary>The revision of the last poll; 0 before the first.</summary>
     public long SourceRevision => Volatile.Read(ref _sourceRevision);
+
+    /// <summary>Until then, the lag counts only from the member's start.</summary>
+    public bool HasBeenLevel => _hasBeenLevel;
 
     public void Polled(long sentAt, long sourceRevision, long ownRevision)
     {
@@ -44,6 +48,7 @@ internal sealed class LagTracker(TimeProvider time)
         while (_ahead.TryPeek(out var poll) && poll.Revision <= ownRevision)
         {
             _levelAt = _ahead.Dequeue().SentAt;
+            _hasBeenLevel = true;
         }
     }
 }

@@ -1,7 +1,11 @@
 using System.Diagnostics.CodeAnalysis;
 using ActorEtcd.Client;
+using ActorEtcd.Host.EtcdClient;
+using ActorEtcd.Host.Lifecycle;
 using ActorEtcd.Messages;
 using ActorEtcd.Nodes;
+using ActorEtcd.Persistence.DataDir;
+using ActorEtcd.Persistence.EtcdData;
 using Akka.Actor;
 using Akka.Event;
 
@@ -27,6 +31,9 @@ internal sealed class MemberStandby(StandbySettings? settings, ActorSystem syste
     /// <summary>Null before the start, and on a member without a source.</summary>
     public StandbyFollower? Follower { get; private set; }
 
+    /// <summary>For short calls to the source. The follower's polls keep its connection and token fresh. Null like <see cref="Follower"/>.</summary>
+    public ClusterClient? Client { get; private set; }
+
     /// <summary>Available from the start.</summary>
     public StandbyStatus Status
     {
@@ -37,26 +44,43 @@ internal sealed class MemberStandby(StandbySettings? settings, ActorSystem syste
         }
     }
 
+    /// <summary>Called before the data directory is opened, which would convert etcd's files.</summary>
+    /// <exception cref="StartRefusedException">The member has a source, and the directory is etcd's.</exception>
+    public static void RefuseEtcdData(StandbySettings? settings, string directory)
+    {
+        if (settings is not null && EtcdMemberDirectory.IsEtcd(directory) && !DataDirectory.HoldsOwnData(directory))
+        {
+            throw new StartRefusedException($"--standby-of needs an empty data directory, but {directory} holds the data of an etcd member; give another --data-dir");
+        }
+    }
+
     /// <summary>Called before the node starts. An exception fails the start.</summary>
     [SuppressMessage("Performance", "CA1822", Justification = "The runtime attaches all parts of a member alike.")]
     public EtcdSettings Attach(EtcdSettings node) => node;
 
     /// <summary>Called once the node has loaded its data, before the client listeners open.</summary>
-    public void Start(EtcdNode node)
+    /// <param name="fail">Stops the member. One that joins or recovers learns only later that its cluster has data of its own.</param>
+    public void Start(EtcdNode node, Action<Exception> fail)
     {
         _node = node;
         if (settings is not null)
         {
             node.ExpectsStandby = true;
             node.ExpectsSourceUsers = settings.User is not null || settings.HasCertificate;
-            var follower = Follower = new StandbyFollower(new StandbyNode(node), settings, static options => new SourceClient(options), _lag, TimeProvider.System, log);
-            _running = Task.Run(() => follower.RunAsync(_stopping.Token));
+            Client = ClusterClient.Create(settings.ClientOptions());
+            var follower = Follower = new StandbyFollower(
+                new StandbyNode(node), settings, new SourceClient(Client), static options => new SourceClient(ClusterClient.Create(options)), _lag, TimeProvider.System, log);
+            _running = Task.Run(() => FollowAsync(follower, fail));
         }
         else if (node.Levels.InUse >= StandbyRequest.Level)
         {
             _running = WarnOfMissingFlagAsync(node);
         }
     }
+
+    /// <summary>Called once the node has applied its log, so that a refused member never reports that it is ready.</summary>
+    /// <inheritdoc cref="StandbyFollower.RefuseOwnDataAsync"/>
+    public Task RefuseOwnDataAsync(CancellationToken cancellationToken) => Follower?.RefuseOwnDataAsync(cancellationToken) ?? Task.CompletedTask;
 
     /// <summary>Called once, even without a start: before the actors stop if the stop is graceful, otherwise after.</summary>
     public async Task StopAsync(bool isGraceful)
@@ -65,6 +89,22 @@ internal sealed class MemberStandby(StandbySettings? settings, ActorSystem syste
         _ = isGraceful;
         await _stopping.CancelAsync().ConfigureAwait(false);
         await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (Client is { } client)
+        {
+            await client.DisposeAsync().ConfigureAwait(false);
+        }
+    }
+
+    private async Task FollowAsync(StandbyFollower follower, Action<Exception> fail)
+    {
+        try
+        {
+            await follower.RunAsync(_stopping.Token).ConfigureAwait(false);
+        }
+        catch (StartRefusedException refusal)
+        {
+            fail(refusal);
+        }
     }
 
     private async Task WarnOfMissingFlagAsync(EtcdNode node)

@@ -33,6 +33,9 @@ internal sealed class RevisionWriter(StoreView start, Func<StandbyRequest, Task>
 
     public bool HasAdvanced => Revision > _firstRevision;
 
+    /// <summary>Whether the store's last revision has a put, and the source has yet to repeat one.</summary>
+    public bool AwaitsRepeatedPut { get; private set; } = EndsWithPut(start);
+
     /// <returns>False if the events do not continue the store's history. The writer must not be given more then.</returns>
     public async ValueTask<bool> AddAsync(WatchResponse response)
     {
@@ -46,6 +49,7 @@ internal sealed class RevisionWriter(StoreView start, Func<StandbyRequest, Task>
                     return false;
                 }
 
+                AwaitsRepeatedPut &= change.Type == Event.Types.EventType.Delete;
                 continue;
             }
 
@@ -55,7 +59,7 @@ internal sealed class RevisionWriter(StoreView start, Func<StandbyRequest, Task>
                 await EndRevisionAsync().ConfigureAwait(false);
             }
 
-            if (main != Revision + 1)
+            if (main != Revision + 1 || AwaitsRepeatedPut)
             {
                 return false;
             }
@@ -92,6 +96,9 @@ internal sealed class RevisionWriter(StoreView start, Func<StandbyRequest, Task>
                 IsTombstone: false,
                 KeyValueEncoding.Encode(kv.Key.Span, kv.CreateRevision, kv.ModRevision, kv.Version, kv.Value.Span, new LeaseId(kv.Lease)));
     }
+
+    private static bool EndsWithPut(StoreView view)
+        => view.Events(view.Revision, view.Revision).Any(record => !record.IsTombstone && view.TryGet(record.Key.ToArray(), revision: 0, out _));
 
     private static bool IsIn(StoreView view, Event change)
     {

@@ -18,6 +18,12 @@ internal sealed class SnapshotComparison
     /// <summary>Puts that only the source has. That is in order if the store has compacted them, so a later change must follow.</summary>
     private readonly Dictionary<Bytes, long> _unexplained = [];
 
+    /// <summary>Keys of which the source has an older put than the store. A compaction removes old records first, so it must have the later ones.</summary>
+    private readonly HashSet<Bytes> _outdated = [];
+
+    /// <summary>The superseded keys that the source has no later record of either, with their create revisions.</summary>
+    private readonly Dictionary<Bytes, long> _vanished = [];
+
     /// <param name="records">The snapshot's records, in order. They are read once, to the end or to the first difference.</param>
     /// <param name="compactRevision">The snapshot's compact revision.</param>
     public SnapshotComparison(StoreView view, IEnumerable<StoreRecord> records, long compactRevision, CancellationToken cancellationToken)
@@ -32,6 +38,12 @@ internal sealed class SnapshotComparison
 
     /// <summary>False if the source has compacted beyond the store, so that a missing key may have been deleted since.</summary>
     public bool IsConclusive => _sourceCompacted <= _view.Revision;
+
+    /// <summary>The newest revision of a put that both sides have. Up to there, they have the same history.</summary>
+    public long CommonRevision { get; private set; } = StoreManifest.Empty.Revision;
+
+    /// <summary>The keys that the source lacks and may never have had: it has either deleted them, or was restored to before their creation.</summary>
+    public int UnprovenDeletes => _vanished.Values.Count(created => created > CommonRevision);
 
     /// <summary>The snapshot's newer records, with a tombstone for each key that the source has superseded in the compacted part.</summary>
     public IEnumerable<SourceRecord> NewerOf(IEnumerable<StoreRecord> records)
@@ -109,27 +121,41 @@ internal sealed class SnapshotComparison
 
     private bool MayLack(StoreRecord own)
     {
-        if (own.Revision.Main > _sourceCompacted)
+        Bytes key = own.Key.ToArray();
+        if (own.Revision.Main > _sourceCompacted || _outdated.Contains(key))
         {
             return false;
         }
 
-        Bytes key = own.Key.ToArray();
-        if (own.IsTombstone || !_view.TryGet(key, revision: 0, out var newest) || !newest.Span.SequenceEqual(own.Record.Span))
+        if (!IsLive(own))
         {
             return true;
         }
 
         _superseded.Add(key);
+        _vanished[key] = KeyValue.Parse(own.Record.Span).CreateRevision;
         return !IsConclusive;
     }
+
+    private bool IsLive(StoreRecord record)
+        => !record.IsTombstone && _view.TryGet(record.Key.ToArray(), revision: 0, out var newest) && newest.Span.SequenceEqual(record.Record.Span);
 
     private bool Fits(StoreRecord theirs, StoreRecord? own)
     {
         var main = theirs.Revision.Main;
         if (main > _view.Revision)
         {
+            if (_vanished.Count > 0)
+            {
+                _vanished.Remove(theirs.Key.ToArray());
+            }
+
             return theirs.IsTombstone || Continues(theirs);
+        }
+
+        if (main <= _sourceCompacted && !theirs.IsTombstone && !IsLive(theirs))
+        {
+            _outdated.Add(theirs.Key.ToArray());
         }
 
         if (main <= _view.CompactRevision && _unexplained.Count > 0)
@@ -139,6 +165,7 @@ internal sealed class SnapshotComparison
 
         if (own is { } same)
         {
+            CommonRevision = same.IsTombstone ? CommonRevision : main;
             return same.IsTombstone == theirs.IsTombstone
                 && (same.IsTombstone ? same.Key.SequenceEqual(theirs.Key) : same.Record.Span.SequenceEqual(theirs.Record.Span));
         }

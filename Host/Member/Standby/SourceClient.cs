@@ -4,14 +4,14 @@ using ActorEtcd.Host.GrpcClient;
 namespace ActorEtcd.Host.Standby;
 
 /// <summary>Reaches the source over gRPC.</summary>
-internal sealed class SourceClient(ClusterClientOptions options) : ISourceClient
+internal sealed class SourceClient(ClusterClient client) : ISourceClient
 {
-    private readonly ClusterClient _client = ClusterClient.Create(options);
-
     public Task<T> AttemptAsync<T>(Func<ISourceConnection, Task<T>> work, CancellationToken cancellationToken)
-        => _client.AttemptAsync((channel, metadata) => work(new Connection(channel, metadata, cancellationToken)), isIdempotent: true, cancellationToken);
+        => client.AttemptAsync((channel, metadata) => work(new Connection(channel, metadata, cancellationToken)), isIdempotent: true, cancellationToken);
 
-    public ValueTask DisposeAsync() => _client.DisposeAsync();
+    public bool NeedsNewToken(string error) => client.NeedsNewToken(error);
+
+    public ValueTask DisposeAsync() => client.DisposeAsync();
 
     private sealed class Connection(GrpcChannel channel, IReadOnlyList<KeyValuePair<string, string>>? metadata, CancellationToken cancellationToken)
         : ISourceConnection

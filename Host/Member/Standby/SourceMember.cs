@@ -20,17 +20,26 @@ internal sealed class SourceMember(ISourceConnection connection)
     /// <summary>The header of the linearizable read.</summary>
     public ResponseHeader Header { get; private set; } = new();
 
-    /// <summary>Runs the work once. After a transient failure, the client's next attempt uses another endpoint or token.</summary>
+    /// <summary>Runs the work once, or again with a new token if its own has expired. After a transient failure, the client moves to another endpoint.</summary>
     /// <exception cref="ClientRpcException">The source failed.</exception>
-    public static Task<T> AttemptAsync<T>(ISourceClient client, Func<SourceMember, Task<T>> work, CancellationToken cancellationToken)
-        => client.AttemptAsync(
-            async connection =>
-            {
-                var source = new SourceMember(connection);
-                source.Header = (await source.CallAsync(EtcdMethods.Range, Probe()).ConfigureAwait(false)).Header ?? new();
-                return await work(source).ConfigureAwait(false);
-            },
-            cancellationToken);
+    public static async Task<T> AttemptAsync<T>(ISourceClient client, Func<SourceMember, Task<T>> work, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await client.AttemptAsync(ProbedAsync, cancellationToken).ConfigureAwait(false);
+        }
+        catch (ClientRpcException refusal) when (client.NeedsNewToken(refusal.Detail))
+        {
+            return await client.AttemptAsync(ProbedAsync, cancellationToken).ConfigureAwait(false);
+        }
+
+        async Task<T> ProbedAsync(ISourceConnection connection)
+        {
+            var source = new SourceMember(connection);
+            source.Header = (await source.CallAsync(EtcdMethods.Range, Probe()).ConfigureAwait(false)).Header ?? new();
+            return await work(source).ConfigureAwait(false);
+        }
+    }
 
     /// <summary>A read that costs the source next to nothing.</summary>
     public static RangeRequest Probe() => new() { Key = FirstKey, CountOnly = true };

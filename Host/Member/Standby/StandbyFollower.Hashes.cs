@@ -1,5 +1,7 @@
+using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Store;
 
 namespace ActorEtcd.Host.Standby;
 
@@ -11,9 +13,19 @@ internal sealed partial class StandbyFollower
     private static readonly TimeSpan HashTimeout = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(30);
 
+    /// <summary>How often the records are compared while hashes differ for no known reason.</summary>
+    private static readonly TimeSpan RecordsInterval = TimeSpan.FromHours(1);
+
     private volatile HashComparison? _lastComparison;
     private long _comparisons;
     private long _mismatches;
+
+    /// <summary>Of the source's last snapshot. etcd's hashes include it.</summary>
+    private long _bumpedRevision;
+
+    /// <summary>Set when the records were equal although the hashes were not, until a hash is equal or the source may have changed.</summary>
+    private volatile bool _areHashesUseless;
+    private long _recordsComparedAt;
 
     public HashComparison? LastComparison => _lastComparison;
 
@@ -24,72 +36,111 @@ internal sealed partial class StandbyFollower
     public long Mismatches => Volatile.Read(ref _mismatches);
 
     /// <summary>Compares the hashes at the source's current revision. If the data differs, the cluster is diverged afterwards.</summary>
-    public async Task<HashComparison> CompareAsync(CancellationToken cancellationToken)
-    {
-        // Older versions of etcd refuse to hash their compact revision by its number, and do not report which revision they hashed.
-        var theirs = await OnSourceAsync(_bulkClient, static source => source.CallAsync(EtcdMethods.HashKV, new HashKVRequest(), HashTimeout), cancellationToken)
-            .ConfigureAwait(false);
-        var comparison = await CompareAsync(theirs, theirs.HashRevision > 0 ? theirs.HashRevision : theirs.Header.Revision, cancellationToken).ConfigureAwait(false);
-        Interlocked.Add(ref _comparisons, comparison.Outcome == HashOutcome.Inconclusive ? 0 : 1);
-        return _lastComparison = comparison;
-    }
+    public Task<HashComparison> CompareAsync(CancellationToken cancellationToken) => CompareAsync(mayDownload: true, cancellationToken);
 
     private async Task CheckAsync(CancellationToken cancellationToken)
     {
-        for (var attempt = 0; attempt < CheckAttemptsMax; attempt++)
+        var mayDownload = !_areHashesUseless || time.GetElapsedTime(Volatile.Read(ref _recordsComparedAt)) > RecordsInterval;
+        for (var attempt = 0; attempt < (mayDownload ? CheckAttemptsMax : 1); attempt++)
         {
-            if ((await CompareAsync(cancellationToken).ConfigureAwait(false)).Outcome != HashOutcome.Inconclusive)
+            if ((await CompareAsync(mayDownload, cancellationToken).ConfigureAwait(false)).Outcome != HashOutcome.Inconclusive)
             {
                 return;
             }
         }
     }
 
-    private async Task<HashComparison> CompareAsync(HashKVResponse theirs, long revision, CancellationToken cancellationToken)
+    private async Task<HashComparison> CompareAsync(bool mayDownload, CancellationToken cancellationToken)
     {
-        using (var timeout = new CancellationTokenSource(CatchUpTimeout, time))
-        using (var waiting = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken))
-        {
-            try
-            {
-                await AwaitRevisionAsync(revision, waiting.Token).ConfigureAwait(false);
-            }
-            catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-            {
-                return new(HashOutcome.Inconclusive, revision, "this cluster has not reached the revision yet");
-            }
-        }
+        var compactedBefore = node.View.CompactRevision;
 
-        await CompactAsync(theirs.CompactRevision, cancellationToken).ConfigureAwait(false);
+        // Older versions of etcd refuse to hash their compact revision by its number, and do not report which revision they hashed.
+        var theirs = await OnSourceAsync(_bulkClient, static source => source.CallAsync(EtcdMethods.HashKV, new HashKVRequest(), HashTimeout), cancellationToken)
+            .ConfigureAwait(false);
+        var revision = theirs.HashRevision > 0 ? theirs.HashRevision : theirs.Header.Revision;
+        var hasReached = await ReachesAsync(revision, cancellationToken).ConfigureAwait(false);
         var view = node.View;
-        if (view.CompactRevision != theirs.CompactRevision)
+        var comparison = !hasReached ? Inconclusive("this cluster has not reached the revision yet")
+            : view.CompactRevision > Math.Max(theirs.CompactRevision, compactedBefore) ? Inconclusive("the source was compacted meanwhile")
+            : await MatchesAsync(view, theirs, revision, cancellationToken).ConfigureAwait(false) ? new(HashOutcome.Equal, revision, $"hash {theirs.Hash}")
+            : !mayDownload ? Inconclusive("the hashes differ, as they did when every record was equal")
+            : await WithSnapshotAsync(snapshot => ConfirmAsync(snapshot, view, theirs, revision, cancellationToken), cancellationToken).ConfigureAwait(false);
+        Interlocked.Add(ref _comparisons, comparison.Outcome == HashOutcome.Inconclusive ? 0 : 1);
+        return _lastComparison = comparison;
+
+        HashComparison Inconclusive(string why) => new(HashOutcome.Inconclusive, revision, why);
+    }
+
+    private async Task<bool> ReachesAsync(long revision, CancellationToken cancellationToken)
+    {
+        using var timeout = new CancellationTokenSource(CatchUpTimeout, time);
+        using var waiting = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        try
         {
-            return new(HashOutcome.Inconclusive, revision, $"the compact revision is {view.CompactRevision} here and was {theirs.CompactRevision} in the source");
+            await AwaitRevisionAsync(revision, waiting.Token).ConfigureAwait(false);
+            return true;
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Whether the source's hash shows that it has this cluster's history up to the revision.</summary>
+    private async Task<bool> HasSameHashAsync(SourceMember source, long revision, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return revision == StoreManifest.Empty.Revision || await MatchesAsync(
+                node.View,
+                await source.CallAsync(EtcdMethods.HashKV, new HashKVRequest { Revision = revision }, HashTimeout).ConfigureAwait(false),
+                revision,
+                cancellationToken).ConfigureAwait(false);
+        }
+        catch (GrpcCallException refusal) when (refusal.Detail == EtcdErrors.Compacted.Message)
+        {
+            return false;
+        }
+    }
+
+    // It does not follow the source's compaction first, which would delete history for a source that may turn out to be another.
+    private async Task<bool> MatchesAsync(StoreView view, HashKVResponse theirs, long revision, CancellationToken cancellationToken)
+    {
+        var bumped = Volatile.Read(ref _bumpedRevision);
+        var isEqual = view.CompactRevision <= theirs.CompactRevision && theirs.CompactRevision <= revision && theirs.Hash == await node
+            .RunLongAsync(() => view.HashKvOfSource(revision, theirs.CompactRevision, bumped), cancellationToken).WaitAsync(cancellationToken).ConfigureAwait(false);
+        if (isEqual)
+        {
+            _areHashesUseless = false;
         }
 
-        var own = await node.RunLongAsync(() => view.HashKv(revision), cancellationToken).WaitAsync(cancellationToken).ConfigureAwait(false);
-        if (own.Hash == theirs.Hash)
+        return isEqual;
+    }
+
+    // Hashes alone prove nothing: those of etcd depend on its version, on how far its compaction has got, and on earlier restores.
+    private async Task<HashComparison> ConfirmAsync(Snapshot snapshot, StoreView hashed, HashKVResponse theirs, long hashedRevision, CancellationToken cancellationToken)
+    {
+        var comparison = await CompareRecordsAsync(snapshot, cancellationToken).ConfigureAwait(false);
+        if (comparison.DifferentRevision is null && snapshot.Database.BumpedRevision > 0
+            && await MatchesAsync(hashed, theirs, hashedRevision, cancellationToken).ConfigureAwait(false))
         {
-            return new(HashOutcome.Equal, revision, $"hash {own.Hash}");
+            return new(HashOutcome.Equal, hashedRevision, $"hash {theirs.Hash}");
         }
 
         Interlocked.Increment(ref _mismatches);
-        return await WithSnapshotAsync(snapshot => ConfirmAsync(snapshot, cancellationToken), cancellationToken).ConfigureAwait(false);
-    }
-
-    // Hashes alone prove nothing: those of etcd depend on its version, and on how far its compaction has got.
-    private async Task<HashComparison> ConfirmAsync(Snapshot snapshot, CancellationToken cancellationToken)
-    {
-        var comparison = await CompareRecordsAsync(snapshot, cancellationToken).ConfigureAwait(false);
         var revision = snapshot.ViewBefore.Revision;
         if (comparison.DifferentRevision is { } different)
         {
-            await DivergeAsync(DiffersAt(different), cancellationToken).ConfigureAwait(false);
             return new(HashOutcome.Different, revision, DiffersAt(different));
         }
 
-        return comparison.IsConclusive
-            ? new(HashOutcome.Equal, revision, "the hashes differ, but every record is equal")
-            : new(HashOutcome.Inconclusive, revision, "the hashes differ, and the source was compacted before its records could be compared");
+        if (!comparison.IsConclusive)
+        {
+            return new(HashOutcome.Inconclusive, revision, "the hashes differ, and the source was compacted before its records could be compared");
+        }
+
+        Volatile.Write(ref _recordsComparedAt, time.GetTimestamp());
+        _areHashesUseless = true;
+        return new(HashOutcome.Equal, revision, "the hashes differ, but every record is equal");
     }
 }

@@ -26,9 +26,19 @@ internal sealed partial class StandbyFollower
     /// </summary>
     private bool _needsFragments;
 
+    /// <summary>Set while a watch is open that has shown the source to continue this cluster's history.</summary>
+    private volatile bool _isContinuous;
+
+    /// <summary>Set from a comparison with a snapshot until the next watch, which needs no other evidence.</summary>
+    private bool _isJustCompared;
+
     /// <summary>A new leader checks once whether an earlier divergence still holds.</summary>
     private volatile bool _mayResume;
     private string _loggedDivergence = string.Empty;
+
+    /// <summary>Whether the source has compacted beyond the revision.</summary>
+    public Task<bool> IsSourceCompactedAsync(long revision, CancellationToken cancellationToken)
+        => OnSourceAsync(client, async source => await CompactRevisionAsync(source, revision).ConfigureAwait(false) > revision, cancellationToken);
 
     private async Task FollowAsync(CancellationToken cancellationToken)
     {
@@ -52,21 +62,30 @@ internal sealed partial class StandbyFollower
                 break;
             case { IsFollowing: true }:
                 _mayResume = false;
-                if (await OnSourceAsync(_needsFragments ? _bulkClient : _watchClient, source => WatchAsync(source, cancellationToken), cancellationToken).ConfigureAwait(false) is { } gap)
-                {
-                    log(LogLevel.WarningLevel, $"standby: {gap}; catching up from a snapshot");
-                    var before = FollowedRevision;
-                    await CopyAsync(cancellationToken).ConfigureAwait(false);
-                    if (FollowedRevision == before)
-                    {
-                        // As a failure, so that the next download waits.
-                        throw new StandbyException($"{gap}, but its snapshot has nothing newer; connect to its members directly, not through a proxy");
-                    }
-                }
-
+                await ContinueAsync(cancellationToken).ConfigureAwait(false);
                 break;
             default:
                 break;
+        }
+    }
+
+    private async Task ContinueAsync(CancellationToken cancellationToken)
+    {
+        var isCompared = _isJustCompared;
+        _isJustCompared = false;
+        var through = _needsFragments ? _bulkClient : _watchClient;
+        if (await OnSourceAsync(through, source => WatchAsync(source, isCompared, cancellationToken), cancellationToken).ConfigureAwait(false) is not { } gap)
+        {
+            return;
+        }
+
+        log(LogLevel.WarningLevel, $"standby: {gap}; catching up from a snapshot");
+        var before = FollowedRevision;
+        await CopyAsync(cancellationToken).ConfigureAwait(false);
+        if (isCompared && FollowedRevision == before)
+        {
+            // As a failure, so that the next download waits.
+            throw new StandbyException($"{gap}, but its snapshot has nothing newer; connect to its members directly, not through a proxy");
         }
     }
 
@@ -77,17 +96,23 @@ internal sealed partial class StandbyFollower
             _loggedDivergence = reason;
             log(
                 LogLevel.ErrorLevel,
-                $"standby has diverged and stopped following: {reason}. Its data is unchanged. Correct --standby-of and restart the members, "
-                + "promote it with 'etcdctl standby promote --force', or start a new standby from empty data directories");
+                $"standby has diverged and stopped following: {reason}. It keeps its data at revision {node.View.Revision}. If --standby-of is wrong, "
+                + "correct it and restart the members. Otherwise save a snapshot of this cluster, which may have writes that the source has lost. "
+                + "Then promote it with 'etcdctl standby promote --force', or start a new standby from empty data directories");
         }
     }
 
     /// <returns>Why a watch cannot continue the store's history; null if it can, or if the cluster has stopped following.</returns>
-    private async Task<string?> WatchAsync(SourceMember source, CancellationToken cancellationToken)
+    private async Task<string?> WatchAsync(SourceMember source, bool isCompared, CancellationToken cancellationToken)
     {
         try
         {
-            return await ReadEventsAsync(source, cancellationToken).ConfigureAwait(false);
+            // The source may have been restored since the last watch. A repeated put shows that it was not; a delete is too easily the same.
+            var writer = new RevisionWriter(node.View, request => WriteAsync(request, cancellationToken), NewId);
+            _areHashesUseless = _areHashesUseless && isCompared;
+            return isCompared || writer.AwaitsRepeatedPut || await HasSameHashAsync(source, writer.Revision, cancellationToken).ConfigureAwait(false)
+                ? await ReadEventsAsync(source, writer, cancellationToken).ConfigureAwait(false)
+                : $"the source's hash does not confirm this cluster's history up to revision {writer.Revision}";
         }
         catch (GrpcCallException refusal) when (refusal.Code == StatusCode.ResourceExhausted && !_needsFragments)
         {
@@ -95,11 +120,14 @@ internal sealed partial class StandbyFollower
             _needsFragments = true;
             return null;
         }
+        finally
+        {
+            _isContinuous = false;
+        }
     }
 
-    private async Task<string?> ReadEventsAsync(SourceMember source, CancellationToken cancellationToken)
+    private async Task<string?> ReadEventsAsync(SourceMember source, RevisionWriter writer, CancellationToken cancellationToken)
     {
-        var writer = new RevisionWriter(node.View, request => WriteAsync(request, cancellationToken), NewId);
         var all = new WatchCreateRequest { Key = SourceMember.FirstKey, RangeEnd = SourceMember.FirstKey, StartRevision = writer.Revision, Fragment = _needsFragments };
         var call = await source.WatchAsync(all).ConfigureAwait(false);
         await using var cancelling = call.ConfigureAwait(false);
@@ -135,6 +163,7 @@ internal sealed partial class StandbyFollower
                     : $"the source's events do not continue revision {writer.Revision}";
             }
 
+            _isContinuous = !writer.AwaitsRepeatedPut;
             _stallTimeout = writer.HasAdvanced ? StallTimeoutMin : _stallTimeout;
             if (_needsFragments && !response.Fragment && writer.HasAdvanced && writer.Revision >= lag.SourceRevision)
             {
@@ -201,17 +230,15 @@ internal sealed partial class StandbyFollower
     {
         var known = node.View.CompactRevision;
         var (header, compacted) = await OnSourceAsync(
-            _client,
+            client,
             async source => (source.Header, await CompactRevisionAsync(source, known).ConfigureAwait(false)),
             cancellationToken).ConfigureAwait(false);
         await RecordTermAsync(header, cancellationToken).ConfigureAwait(false);
-        await CompactAsync(compacted, cancellationToken).ConfigureAwait(false);
+        if (node.View is var view && compacted > view.CompactRevision && compacted <= view.Revision)
+        {
+            await node.SubmitAsync(new StandbyRequest.Compact(compacted), cancellationToken).ConfigureAwait(false);
+        }
     }
-
-    private Task CompactAsync(long revision, CancellationToken cancellationToken)
-        => node.View is var view && revision > view.CompactRevision && revision <= view.Revision
-            ? node.SubmitAsync(new StandbyRequest.Compact(revision), cancellationToken)
-            : Task.CompletedTask;
 
     // Only a refused watch names the compact revision. A read comes first, because an accepted watch would make etcd scan its history.
     private static async Task<long> CompactRevisionAsync(SourceMember source, long known)

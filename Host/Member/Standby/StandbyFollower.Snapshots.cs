@@ -19,19 +19,51 @@ internal sealed partial class StandbyFollower
     /// <summary>The snapshots downloaded since the start.</summary>
     public long Snapshots => Volatile.Read(ref _snapshots);
 
-    private Task<SnapshotComparison> CompareRecordsAsync(Snapshot snapshot, CancellationToken cancellationToken) => node.RunLongAsync(
-        () => new SnapshotComparison(snapshot.ViewBefore, snapshot.Database.Records(), snapshot.Database.CompactRevision, cancellationToken), cancellationToken);
-
     private static string DiffersAt(long revision) => $"the source's history differs from this cluster's at revision {revision}";
+
+    /// <summary>Why a snapshot without a proven difference may still be of another history; null if copying it rests on no inference.</summary>
+    private static string? DoubtOf(Snapshot snapshot, SnapshotComparison comparison)
+    {
+        var (revision, database) = (snapshot.ViewBefore.Revision, snapshot.Database);
+        return comparison.CommonRevision == revision ? null
+            : database.BumpedRevision > revision
+                ? $"the source was restored and bumped to revision {database.BumpedRevision}, and may lack this cluster's writes after revision {comparison.CommonRevision}"
+            : comparison.UnprovenDeletes is > 0 and var keys
+                ? $"the source has compacted beyond revision {revision} and lacks {keys} of this cluster's newest keys; it has either deleted them or was restored"
+            : null;
+    }
+
+    /// <summary>Compares every record. If one differs, the cluster is diverged afterwards.</summary>
+    private async Task<SnapshotComparison> CompareRecordsAsync(Snapshot snapshot, CancellationToken cancellationToken)
+    {
+        var database = snapshot.Database;
+        var comparison = await node.RunLongAsync(
+            () => new SnapshotComparison(snapshot.ViewBefore, database.Records(), database.CompactRevision, cancellationToken), cancellationToken).ConfigureAwait(false);
+        if (comparison.DifferentRevision is { } different)
+        {
+            await DivergeAsync(DiffersAt(different), cancellationToken).ConfigureAwait(false);
+        }
+        else
+        {
+            Volatile.Write(ref _bumpedRevision, database.BumpedRevision);
+        }
+
+        return comparison;
+    }
 
     private Task<bool> CopyAsync(CancellationToken cancellationToken) => WithSnapshotAsync(
         async snapshot =>
         {
             var (database, view) = (snapshot.Database, snapshot.ViewBefore);
             var comparison = await CompareRecordsAsync(snapshot, cancellationToken).ConfigureAwait(false);
-            if (comparison.DifferentRevision is { } different)
+            if (comparison.DifferentRevision is not null)
             {
-                await DivergeAsync(DiffersAt(different), cancellationToken).ConfigureAwait(false);
+                return false;
+            }
+
+            if (DoubtOf(snapshot, comparison) is { } doubt)
+            {
+                await DivergeAsync(doubt, cancellationToken).ConfigureAwait(false);
                 return false;
             }
 
@@ -51,7 +83,7 @@ internal sealed partial class StandbyFollower
 
             await copy.CommitAsync(database.Revision, database.CompactRevision).ConfigureAwait(false);
             log(LogLevel.InfoLevel, $"standby: copied the source's snapshot at revision {database.Revision}");
-            return true;
+            return _isJustCompared = true;
         },
         cancellationToken);
 
@@ -60,7 +92,7 @@ internal sealed partial class StandbyFollower
     {
         var revision = await WithSnapshotAsync(
             async snapshot => await CompareRecordsAsync(snapshot, cancellationToken).ConfigureAwait(false) is { DifferentRevision: null } comparison
-                && (comparison.IsConclusive || diverged.Divergence.StartsWith(OtherCluster, StringComparison.Ordinal))
+                && (comparison.IsConclusive || (diverged.Divergence.StartsWith(OtherCluster, StringComparison.Ordinal) && DoubtOf(snapshot, comparison) is null))
                     ? snapshot.ViewBefore.Revision
                     : 0,
             cancellationToken).ConfigureAwait(false);
@@ -68,7 +100,7 @@ internal sealed partial class StandbyFollower
         {
             await node.SubmitAsync(new StandbyRequest.Resume(revision), cancellationToken).ConfigureAwait(false);
             _loggedDivergence = string.Empty;
-            log(LogLevel.InfoLevel, $"standby: the source has this cluster's history up to revision {revision}; following again");
+            log(LogLevel.InfoLevel, $"standby: the source continues this cluster's revision {revision}; following again");
         }
 
         _mayResume = false;

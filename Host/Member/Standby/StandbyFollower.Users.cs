@@ -27,7 +27,7 @@ internal sealed partial class StandbyFollower
 
         if (!fromSnapshot)
         {
-            var theirs = await OnSourceAsync(_client, source => SourceUsers.ReadAsync(source, settings.HasCertificate), cancellationToken).ConfigureAwait(false);
+            var theirs = await OnSourceAsync(client, source => SourceUsers.ReadAsync(source, settings.HasCertificate), cancellationToken).ConfigureAwait(false);
             _hidesPasswordChanges = theirs.Revision is null;
             if (theirs.Matches(node.Auth))
             {
@@ -35,7 +35,16 @@ internal sealed partial class StandbyFollower
             }
         }
 
-        await WithSnapshotAsync(snapshot => SetUsersAsync(snapshot, cancellationToken), cancellationToken).ConfigureAwait(false);
+        await WithSnapshotAsync(
+            async snapshot =>
+            {
+                // A restored source may have users again that were deleted since. A doubt is the watch's to settle: it may have the missing events.
+                var comparison = await CompareRecordsAsync(snapshot, cancellationToken).ConfigureAwait(false);
+                return (comparison.DifferentRevision is { } different ? DiffersAt(different) : DoubtOf(snapshot, comparison)) is { } reason
+                    ? throw new StandbyException($"its users are not copied, because {reason}")
+                    : await SetUsersAsync(snapshot, cancellationToken).ConfigureAwait(false);
+            },
+            cancellationToken).ConfigureAwait(false);
         return true;
     }
 

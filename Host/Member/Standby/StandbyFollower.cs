@@ -4,6 +4,7 @@ using ActorEtcd.Apply;
 using ActorEtcd.Host.EtcdClient;
 using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Lifecycle;
 using ActorEtcd.Messages;
 using Akka.Event;
 
@@ -13,9 +14,17 @@ namespace ActorEtcd.Host.Standby;
 /// Follows the source. Every member polls its revision; the leader also copies its history, leases and users through the log, and compares
 /// hashes. No state here is needed for safety: each command names the replicated state that it continues.
 /// </summary>
+/// <param name="client">For short calls. It stays the caller's.</param>
+/// <param name="connect">Makes the clients for long calls.</param>
 [SuppressMessage("Reliability", "CA1001", Justification = "A SemaphoreSlim whose wait handle is not used holds no resources.")]
 internal sealed partial class StandbyFollower(
-    IStandbyNode node, StandbySettings settings, Func<ClusterClientOptions, ISourceClient> connect, LagTracker lag, TimeProvider time, Action<LogLevel, string> log)
+    IStandbyNode node,
+    StandbySettings settings,
+    ISourceClient client,
+    Func<ClusterClientOptions, ISourceClient> connect,
+    LagTracker lag,
+    TimeProvider time,
+    Action<LogLevel, string> log)
 {
     private const string OtherCluster = "the source has cluster id";
     private const string Polling = "polling the source";
@@ -39,7 +48,6 @@ internal sealed partial class StandbyFollower(
     private readonly ConcurrentDictionary<string, string> _failures = new();
 
     // A client closes its connection when a call on it times out, so long calls have clients of their own.
-    private readonly ISourceClient _client = connect(settings.ClientOptions());
     private readonly ISourceClient _watchClient = connect(settings.ClientOptions() with { ResponseBytesMax = WholeResponseBytesMax });
     private readonly ISourceClient _bulkClient = connect(settings.ClientOptions());
 
@@ -50,13 +58,14 @@ internal sealed partial class StandbyFollower(
     /// <summary>The revision up to which this member is known to have the source's history; 0 if it has none, or another.</summary>
     public long FollowedRevision => node.View is { Standby.Phase: StandbyPhase.Following or StandbyPhase.Promoting } view ? view.Revision : 0;
 
-    /// <summary>Runs until the cluster is promoted or turns out to be an ordinary one.</summary>
+    /// <summary>Runs until the cluster is promoted.</summary>
+    /// <inheritdoc cref="RefuseOwnDataAsync"/>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         // Left behind by a crash.
         DeleteSnapshot();
         using var following = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var polling = RepeatAsync(Polling, PollAsync, PollInterval, isPaced: false, following.Token);
+        var polling = RepeatAsync(Polling, PollAsync, PollInterval, isDue: null, following.Token);
         try
         {
             while (await IsStandbyAsync(cancellationToken).ConfigureAwait(false))
@@ -69,16 +78,33 @@ internal sealed partial class StandbyFollower(
             following.Cancel();
             await polling.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             _failures.Clear();
-            await _client.DisposeAsync().ConfigureAwait(false);
             await _watchClient.DisposeAsync().ConfigureAwait(false);
             await _bulkClient.DisposeAsync().ConfigureAwait(false);
+        }
+    }
+
+    /// <exception cref="StartRefusedException">The cluster has data of its own, and so can never become a standby.</exception>
+    public async Task RefuseOwnDataAsync(CancellationToken cancellationToken)
+    {
+        if (node.Standby is not null)
+        {
+            return;
+        }
+
+        // The first standby command precedes all data of the source, so this holds even while the log is still being replayed.
+        var (view, state, _) = await node.CaptureStateAsync(cancellationToken).ConfigureAwait(false);
+        if (state.Standby is null && !StandbyStore.IsBlank(view.Revision, state.Leases.Length, state.Auth, state.V2.Sum.Bytes))
+        {
+            throw new StartRefusedException(
+                "--standby-of cannot take effect, because this cluster has data of its own. To make it a standby, start all its members with empty "
+                + "data directories. To serve its data and accept writes, remove the flag");
         }
     }
 
     /// <summary>Reads the source's revision linearizably, and records its term if that has risen.</summary>
     public async Task<long> ReadSourceRevisionAsync(CancellationToken cancellationToken)
     {
-        var header = await OnSourceAsync(_client, static source => Task.FromResult(source.Header), cancellationToken).ConfigureAwait(false);
+        var header = await OnSourceAsync(client, static source => Task.FromResult(source.Header), cancellationToken).ConfigureAwait(false);
         await RecordTermAsync(header, cancellationToken).ConfigureAwait(false);
         return header.Revision;
     }
@@ -91,7 +117,7 @@ internal sealed partial class StandbyFollower(
         {
             if (node.Standby is { IsFollowing: false } state)
             {
-                throw new StandbyException(state.IsActive ? $"the standby has diverged: {state.Divergence}" : "the standby has been promoted");
+                throw new StandbyException(state.IsActive ? $"the standby has diverged: {state.Divergence}" : "the standby has been promoted or detached");
             }
 
             await time.PauseAsync(Tick / 10, cancellationToken).ConfigureAwait(false);
@@ -114,27 +140,17 @@ internal sealed partial class StandbyFollower(
 
     private async Task<bool> IsStandbyAsync(CancellationToken cancellationToken)
     {
-        if (node.Standby is { IsActive: false })
+        if (node.Standby is { IsActive: false } ended)
         {
-            log(LogLevel.InfoLevel, "this cluster has been promoted and follows no source; --standby-of has no effect and can be removed");
+            log(
+                LogLevel.InfoLevel,
+                $"this cluster has been {(ended.IsDetached ? "detached" : "promoted")} and accepts writes; --standby-of has no effect and can be removed. "
+                + "To make it a standby again, start all its members with empty data directories");
             return false;
         }
 
-        if (node.Standby is null && await HasOwnDataAsync(cancellationToken).ConfigureAwait(false))
-        {
-            log(LogLevel.ErrorLevel, "--standby-of is ignored, because this cluster has data of its own; a standby must start from empty data directories");
-            node.ExpectsStandby = false;
-            return false;
-        }
-
+        await RefuseOwnDataAsync(cancellationToken).ConfigureAwait(false);
         return true;
-    }
-
-    // The first standby command precedes all data of the source, so this holds even while the log is still being replayed.
-    private async Task<bool> HasOwnDataAsync(CancellationToken cancellationToken)
-    {
-        var (view, state, _) = await node.CaptureStateAsync(cancellationToken).ConfigureAwait(false);
-        return state.Standby is null && !StandbyStore.IsBlank(view.Revision, state.Leases.Length, state.Auth, state.V2.Sum.Bytes);
     }
 
     private async Task LeadAsync(CancellationToken cancellationToken)
@@ -143,16 +159,18 @@ internal sealed partial class StandbyFollower(
         var token = leading.Token;
         _mayResume = true;
         var jobs = Task.WhenAll(
-            RepeatAsync(Following, FollowAsync, Tick, isPaced: false, token),
-            RepeatWhileFollowingAsync("following compactions", FollowCompactionAsync, SyncInterval, token),
-            RepeatWhileFollowingAsync("copying leases", SyncLeasesAsync, SyncInterval, token),
-            RepeatWhileFollowingAsync("copying users", FollowUsersAsync, UsersInterval, token),
-            settings.CheckInterval > TimeSpan.Zero ? RepeatWhileFollowingAsync("comparing hashes", CheckAsync, settings.CheckInterval, token) : Task.CompletedTask);
+            RepeatAsync(Following, FollowAsync, Tick, isDue: null, token),
+            RepeatAsync("following compactions", FollowCompactionAsync, SyncInterval, () => _isContinuous, token),
+            RepeatAsync("copying leases", FollowLeasesAsync, SyncInterval, () => _isContinuous && node.Standby is { Phase: StandbyPhase.Following }, token),
+            RepeatAsync("copying users", FollowUsersAsync, UsersInterval, () => FollowedRevision > 0, token),
+            settings.CheckInterval > TimeSpan.Zero
+                ? RepeatAsync("comparing hashes", CheckAsync, settings.CheckInterval, () => FollowedRevision > 0, token)
+                : Task.CompletedTask);
         try
         {
-            while (node.IsLeader && node.Standby is not { IsActive: false }
-                && (node.Standby is not null || !await HasOwnDataAsync(cancellationToken).ConfigureAwait(false)))
+            while (node.IsLeader && node.Standby is not { IsActive: false })
             {
+                await RefuseOwnDataAsync(cancellationToken).ConfigureAwait(false);
                 await time.PauseAsync(Tick, cancellationToken).ConfigureAwait(false);
             }
         }
@@ -163,24 +181,21 @@ internal sealed partial class StandbyFollower(
         }
     }
 
-    private Task RepeatWhileFollowingAsync(string job, Func<CancellationToken, Task> work, TimeSpan interval, CancellationToken cancellationToken)
-        => RepeatAsync(job, work, interval, isPaced: true, cancellationToken);
-
-    /// <param name="isPaced">The job waits for the first copy, stops while diverged, and pauses longer if it runs long.</param>
-    private async Task RepeatAsync(string job, Func<CancellationToken, Task> work, TimeSpan interval, bool isPaced, CancellationToken cancellationToken)
+    /// <param name="isDue">Whether a periodic job may run now. Such a job pauses longer if it runs long. Null for one that always runs.</param>
+    private async Task RepeatAsync(string job, Func<CancellationToken, Task> work, TimeSpan interval, Func<bool>? isDue, CancellationToken cancellationToken)
     {
         try
         {
             while (true)
             {
                 var pause = Tick;
-                if (isPaced && FollowedRevision == 0)
+                if (isDue?.Invoke() == false)
                 {
                     _failures.TryRemove(job, out _);
                 }
                 else
                 {
-                    pause = await RunOnceAsync(job, work, interval, isPaced, cancellationToken).ConfigureAwait(false);
+                    pause = await RunOnceAsync(job, work, interval, isPaced: isDue is not null, cancellationToken).ConfigureAwait(false);
                 }
 
                 await time.PauseAsync(pause, cancellationToken).ConfigureAwait(false);
@@ -244,7 +259,7 @@ internal sealed partial class StandbyFollower(
     private async Task PollAsync(CancellationToken cancellationToken)
     {
         var sentAt = time.GetTimestamp();
-        var header = await OnSourceAsync(_client, static source => Task.FromResult(source.Header), cancellationToken).ConfigureAwait(false);
+        var header = await OnSourceAsync(client, static source => Task.FromResult(source.Header), cancellationToken).ConfigureAwait(false);
         lag.Polled(sentAt, header.Revision, FollowedRevision);
     }
 
@@ -254,12 +269,12 @@ internal sealed partial class StandbyFollower(
             : Task.CompletedTask;
 
     /// <summary>Runs the work on a member of the source, after checking that it is the right cluster and has not lost revisions.</summary>
-    private Task<T> OnSourceAsync<T>(ISourceClient client, Func<SourceMember, Task<T>> work, CancellationToken cancellationToken)
+    private Task<T> OnSourceAsync<T>(ISourceClient through, Func<SourceMember, Task<T>> work, CancellationToken cancellationToken)
     {
         // Read first: the source has committed every revision that is here before the call.
         var view = node.View;
         var (state, revision) = (view.Standby, view.Revision);
-        return SourceMember.AttemptAsync(client, CheckedAsync, cancellationToken);
+        return SourceMember.AttemptAsync(through, CheckedAsync, cancellationToken);
 
         async Task<T> CheckedAsync(SourceMember source)
         {

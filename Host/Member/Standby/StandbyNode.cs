@@ -20,8 +20,6 @@ internal sealed class StandbyNode(EtcdNode node) : IStandbyNode
 
     public bool IsLeader => node.Status.Leader == node.Settings.Raft.Id;
 
-    public bool ExpectsStandby { get => node.ExpectsStandby; set => node.ExpectsStandby = value; }
-
     public IEnumerable<string> Obstacles()
     {
         foreach (var alarm in node.Alarms)

@@ -1,4 +1,5 @@
 using ActorEtcd.Host.EtcdClient;
+using Akka.Configuration;
 
 namespace ActorEtcd.Host.Standby;
 
@@ -24,7 +25,10 @@ internal sealed class StandbySettings
     public TimeSpan CheckInterval { get; init; } = TimeSpan.FromMinutes(1);
 
     /// <summary>Always null: only a server follows a source. An embedded member of a standby is read-only like any other.</summary>
-    public static StandbySettings? Read(Akka.Configuration.Config etcd) => null;
+    /// <exception cref="ConfigurationException">A source is given. Ignoring it would leave the node writable.</exception>
+    public static StandbySettings? Read(Akka.Configuration.Config etcd) => etcd.HasPath("standby-of")
+        ? throw new ConfigurationException("akka.etcd.standby-of: an embedded node cannot follow a source; run the standby as a server with --standby-of")
+        : null;
 
     public ClusterClientOptions ClientOptions() => new() { Endpoints = Endpoints, Tls = Tls, User = User, Password = Password };
 }

@@ -8,6 +8,7 @@ namespace ActorEtcd.Host.Standby;
 /// <param name="IsActive">Whether this member refuses writes as a standby.</param>
 /// <param name="SourceRevision">As last polled by this member; 0 if it never has.</param>
 /// <param name="Lag">The time since the source last had no revision that this member lacks now.</param>
+/// <param name="IsLagKnown">False until this member has caught up once. The lag may be larger until then.</param>
 /// <param name="SourceError">Why the last poll failed; otherwise empty.</param>
 /// <param name="FollowerError">On the leader, what currently fails; otherwise empty.</param>
 internal sealed record StandbyStatus(
@@ -17,6 +18,7 @@ internal sealed record StandbyStatus(
     long SourceRevision,
     long LagRevisions,
     TimeSpan Lag,
+    bool IsLagKnown,
     string SourceError,
     string FollowerError,
     HashComparison? LastComparison)
@@ -32,6 +34,7 @@ internal sealed record StandbyStatus(
             source,
             isActive ? Math.Max(0, source - view.Revision) : 0,
             isActive ? lag.LagAt(follower?.FollowedRevision ?? 0) : TimeSpan.Zero,
+            lag.HasBeenLevel,
             follower?.SourceError ?? (isActive ? "this member was started without --standby-of" : string.Empty),
             follower?.FollowerError ?? string.Empty,
             follower?.LastComparison);
@@ -49,7 +52,3 @@ internal enum HashOutcome
     /// <summary>A compaction or the lag prevented the comparison.</summary>
     Inconclusive,
 }
-
-/// <param name="Count">The leases of the standby.</param>
-/// <param name="Unknown">Those that keys name, but whose TTL the source has not given.</param>
-internal sealed record LeaseSummary(int Count, int Unknown);

@@ -115,6 +115,10 @@ internal static class CtlCommands
                 {
                     Description = StandbyPromoteCommand.Description,
                 },
+                new("detach", "Makes a standby an independent cluster, without touching its source.", StandbyDetachCommand.RunAsync, StandbyDetachCommand.Flags)
+                {
+                    Description = StandbyDetachCommand.Description,
+                },
             ],
         },
         CtlCommand.Group("downgrade", "Manages cluster downgrades.",

@@ -190,6 +190,18 @@ public sealed class StandbySpec
     }
 
     [Fact]
+    public void Detached_cluster_reports_another_id_than_its_source_even_if_its_own_is_the_same()
+    {
+        Succeed(new StandbyRequest.Source(SourceId, 1, Nonce: 6));
+        Follow();
+        Assert.Equal(SourceId, State.ReportedClusterId(own: 7));
+        Succeed(new StandbyRequest.ForcePromotion(StandbyState.DetachAttempt));
+        _store = Restarted();
+        Assert.Equal(7UL, State.ReportedClusterId(own: 7));
+        Assert.NotEqual(SourceId, State.ReportedClusterId(own: SourceId));
+    }
+
+    [Fact]
     public void Lease_of_a_key_exists_before_it_is_polled_and_until_its_keys_are_deleted()
     {
         Follow(Put(2, "a", lease: Lease));

@@ -22,12 +22,22 @@ internal sealed class Fence(IPromotionSource source, ulong standbyId)
 
     public bool IsOwn(AlarmMember alarm) => alarm.Member.Value / Attempts == _first / Attempts;
 
+    /// <summary>Whether the alarm is part of another standby's fence.</summary>
+    public bool IsRival(AlarmMember alarm) => !IsOwn(alarm) && alarm.Member.Value / Attempts / Standbys == Marker / Attempts / Standbys;
+
+    /// <summary>Whether the attempt's fence is among the alarms. An attempt raises it once, so it has then stood without a break.</summary>
+    public bool IsAmong(IEnumerable<AlarmMember> alarms, ulong attempt) => alarms.Contains(new AlarmMember(MemberOf(attempt), AlarmType.Corrupt));
+
+    /// <summary>Whether the source still refuses writes, and because of this attempt: another fence may have come after a disarm.</summary>
+    public async Task<bool> HoldsAsync(ulong attempt, CancellationToken cancellationToken)
+        => IsAmong(await source.AlarmsAsync(cancellationToken).ConfigureAwait(false), attempt) && await source.IsFencedAsync(cancellationToken).ConfigureAwait(false);
+
     /// <summary>Returns once the source has demonstrably refused a write.</summary>
     public async Task RaiseAsync(ulong attempt, CancellationToken cancellationToken)
     {
         // Only CORRUPT stops deletes and lease expiry. But in etcd 3.4 and 3.5, the first NOSPACE alarm replaces its effect, and a client
         // can trigger one with a large put. If NOSPACE is active before, further ones change nothing.
-        var member = new MemberId(_first + (attempt % Attempts));
+        var member = MemberOf(attempt);
         await source.SetAlarmAsync(new AlarmMember(member, AlarmType.NoSpace), isActive: true, cancellationToken).ConfigureAwait(false);
         await source.SetAlarmAsync(new AlarmMember(member, AlarmType.Corrupt), isActive: true, cancellationToken).ConfigureAwait(false);
         if (!await source.IsFencedAsync(cancellationToken).ConfigureAwait(false))
@@ -47,8 +57,10 @@ internal sealed class Fence(IPromotionSource source, ulong standbyId)
     }
 
     /// <summary>Why each alarm of another origin prevents a promotion.</summary>
-    public IEnumerable<string> Obstacles(IEnumerable<AlarmMember> alarms) => alarms.Where(alarm => !IsOwn(alarm)).Select(static alarm =>
-        alarm.Member.Value / Attempts / Standbys == Marker / Attempts / Standbys
+    public IEnumerable<string> Obstacles(IEnumerable<AlarmMember> alarms) => alarms.Where(alarm => !IsOwn(alarm)).Select(alarm =>
+        IsRival(alarm)
             ? $"another standby has fenced the source ({Describe(alarm)}); if that one was promoted, the source is outdated and must stay fenced; otherwise abort its promotion"
             : $"the source has an alarm ({Describe(alarm)}); remove its cause and disarm it");
+
+    private MemberId MemberOf(ulong attempt) => new(_first + (attempt % Attempts));
 }

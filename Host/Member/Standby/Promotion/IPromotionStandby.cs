@@ -28,15 +28,21 @@ internal interface IPromotionStandby
     /// <summary>Makes the standby writable if the attempt is current and the store is at exactly this revision.</summary>
     Task CompleteAsync(ulong attempt, long revision, CancellationToken cancellationToken);
 
-    Task ForceAsync(ulong attempt, long bumpRevision, CancellationToken cancellationToken);
+    /// <summary>Makes the standby writable as it is. Returns the leases whose TTL had not been copied.</summary>
+    Task<IReadOnlyList<LeaseId>> ForceAsync(ulong attempt, long bumpRevision, CancellationToken cancellationToken);
 
     /// <summary>Waits until the standby has the source's current revision, and returns it.</summary>
     Task<long> CatchUpAsync(CancellationToken cancellationToken);
 
-    /// <summary>Copies leases, and users unless an attempt is recorded. Returns the number of leases whose TTL the source did not reveal.</summary>
-    /// <param name="isThorough">Also detects changed passwords, which may need a whole snapshot.</param>
-    Task<int> SyncAsync(bool isThorough, CancellationToken cancellationToken);
+    /// <summary>Copies the users unless an attempt is recorded. Only a whole snapshot shows changed passwords.</summary>
+    Task CopyUsersAsync(CancellationToken cancellationToken);
+
+    /// <summary>Copies every lease from behind the attempt's fence. Returns those whose TTL the source did not reveal.</summary>
+    Task<IReadOnlyList<LeaseId>> CopyLeasesAsync(ulong attempt, CancellationToken cancellationToken);
 
     /// <summary>Returns the revision at which the hashes of both sides are equal, or fails.</summary>
     Task<long> VerifyAsync(CancellationToken cancellationToken);
+
+    /// <summary>Whether the source has compacted beyond the revision.</summary>
+    Task<bool> IsSourceCompactedAsync(long revision, CancellationToken cancellationToken);
 }

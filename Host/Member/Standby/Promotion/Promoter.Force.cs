@@ -18,57 +18,71 @@ internal sealed partial class Promoter
             return;
         }
 
-        ulong attempt = state.Phase == StandbyPhase.Promoting ? state.Attempt : Fence.NewAttempt();
-        if (state.Phase == StandbyPhase.Following)
+        // Always a new attempt: what an earlier run has recorded is no evidence, because the source may have been disarmed since.
+        ulong attempt = Fence.NewAttempt();
+        if (state.Phase != StandbyPhase.Diverged)
         {
             await standby.BeginAsync(attempt, [], cancellationToken).ConfigureAwait(false);
         }
 
         await client.ReportAsync(Kind.Progress, "Trying to fence and drain the source.").ConfigureAwait(false);
-        long drained = state.Drained;
-        bool isFenced = false;
-        try
-        {
-            await WithinAsync(
-                StepTimeout,
-                "it did not respond in time",
-                async limit =>
-                {
-                    await OwnFence.RaiseAsync(attempt, limit).ConfigureAwait(false);
-                    (isFenced, drained) = (true, 0);
-                    return drained = await DrainAsync(verifies: false, limit).ConfigureAwait(false);
-                },
-                cancellationToken).ConfigureAwait(false);
-        }
-        catch (PromotionException failure)
-        {
-            await client.ReportAsync(Kind.Warning, $"Could not {(isFenced ? "drain" : "fence")} the source: {failure.Message}").ConfigureAwait(false);
-        }
-
+        long? drained = await TryDrainAsync(attempt, cancellationToken).ConfigureAwait(false);
         await client.ReportAsync(Kind.StopSource, "Make sure that no client reaches the source.").ConfigureAwait(false);
         if (options.ClientsCutOff)
         {
             await client.AwaitAcknowledgementAsync().ConfigureAwait(false);
         }
 
-        bool isComplete = drained > 0 && drained == standby.Revision;
-        if (isComplete)
+        if (drained is { } revision && await TryProbeAsync(attempt, ResumeProbeTimeout, cancellationToken).ConfigureAwait(false) != false && revision == standby.Revision)
         {
             // Unlike a forced promotion, this fails if another operator has aborted the attempt and lifted its fence.
-            await standby.CompleteAsync(attempt, drained, cancellationToken).ConfigureAwait(false);
-        }
-        else
-        {
-            await standby.ForceAsync(attempt, options.BumpRevision, cancellationToken).ConfigureAwait(false);
+            await standby.CompleteAsync(attempt, revision, cancellationToken).ConfigureAwait(false);
+            await client.ReportAsync(
+                Kind.Done,
+                $"Promoted at revision {revision}. No write was lost. The source is fenced, but would still serve reads and renew leases. Keep it stopped.")
+                .ConfigureAwait(false);
+            return;
         }
 
-        string sourceState = isFenced || state.Drained > 0
-            ? "The source is fenced, but would still serve reads and renew leases. Keep it stopped."
-            : "The source is NOT fenced and would accept writes. Never let a client reach it again.";
+        if (await standby.ForceAsync(attempt, options.BumpRevision, cancellationToken).ConfigureAwait(false) is { Count: > 0 } unknown)
+        {
+            await client.ReportAsync(Kind.Warning, DescribeUnknownTtls(unknown)).ConfigureAwait(false);
+        }
+
         await client.ReportAsync(
             Kind.Done,
-            $"Promoted at revision {standby.Revision}. {(isComplete ? "No write was lost." : "The source's last writes may be lost.")} {sourceState}")
+            $"Promoted at revision {standby.Revision}. The source's last writes may be lost. Treat the source as NOT fenced, and never let a client reach it again.")
             .ConfigureAwait(false);
+    }
+
+    /// <summary>Returns the source's last revision if this run has shown that the standby has all its writes; otherwise says why not.</summary>
+    private async Task<long?> TryDrainAsync(ulong attempt, CancellationToken cancellationToken)
+    {
+        string step = "fence";
+        try
+        {
+            return await WithinAsync(
+                StepTimeout,
+                "it did not respond in time",
+                async limit =>
+                {
+                    await OwnFence.RaiseAsync(attempt, limit).ConfigureAwait(false);
+                    step = "drain";
+                    if ((await source.AlarmsAsync(limit).ConfigureAwait(false)).Any(OwnFence.IsRival))
+                    {
+                        throw new PromotionException("another standby has fenced it; if that one was promoted, it has the later writes, and both accept writes");
+                    }
+
+                    // Equal revisions are not enough, because the source may have been restored.
+                    return (await DrainAsync(attempt, trusted: null, limit).ConfigureAwait(false)).Revision;
+                },
+                cancellationToken).ConfigureAwait(false);
+        }
+        catch (PromotionException failure)
+        {
+            await client.ReportAsync(Kind.Warning, $"Could not {step} the source: {failure.Message}").ConfigureAwait(false);
+            return null;
+        }
     }
 
     private string DescribeLoss(PromotionState state)
@@ -78,11 +92,15 @@ internal sealed partial class Promoter
             "--force does not wait for the source. Unless it can be fenced and drained:",
             $"its writes after revision {standby.Revision} are lost, and so are its latest changes of leases and users",
             "a lock that was acquired in that time can get a second holder until its lease would have expired",
+            "a lease whose TTL has not been copied yet gets one hour, and is listed",
             "if the source returns, both sides accept writes",
             options.BumpRevision > 0
                 ? $"the revision rises by {options.BumpRevision} and the history is compacted, so that watchers reload and fencing tokens keep increasing"
                 : "the lost revisions are used again, so watchers can miss events and fencing tokens can repeat",
-            .. state.Phase == StandbyPhase.Diverged ? ["the standby has DIVERGED, so its data differs from the source's"] : Array.Empty<string>(),
+            .. state.Phase == StandbyPhase.Diverged ? ["the standby has DIVERGED, so its data may differ from the source's"] : Array.Empty<string>(),
+            .. state.Drained > 0 && state.Drained == standby.Revision
+                ? ["an earlier run drained the source; if its alarms were not disarmed since, promote without --force to keep the revisions"]
+                : Array.Empty<string>(),
         ];
         return string.Join("\n  - ", lines);
     }

@@ -13,6 +13,8 @@ internal sealed partial class Promoter(IPromotionStandby standby, IPromotionSour
 {
     public const string AlreadyPromoted = "The standby is already promoted.";
 
+    private const int ListedLeasesMax = 20;
+
     private static readonly TimeSpan ResumeProbeTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan FenceCheckInterval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan ReminderInterval = TimeSpan.FromSeconds(5);
@@ -24,10 +26,19 @@ internal sealed partial class Promoter(IPromotionStandby standby, IPromotionSour
 
     private TimeSpan StepTimeout => TimeSpan.FromMilliseconds(options.StepTimeoutMilliseconds);
 
+    public static string DescribeUnknownTtls(IReadOnlyList<LeaseId> leases)
+        => $"The TTL of {leases.Count} leases is unknown, so they get one hour: {string.Join(", ", leases.Take(ListedLeasesMax).Select(static id => $"{id.Value:x16}"))}"
+            + $"{(leases.Count > ListedLeasesMax ? " and more" : string.Empty)}. If a holder has gone, free its keys with 'etcdctl lease revoke'.";
+
     /// <exception cref="PromotionException">The promotion failed. The message says how to continue.</exception>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         var state = await standby.ReadAsync(cancellationToken).ConfigureAwait(false);
+        if (state.IsDetached)
+        {
+            throw new PromotionException(state.Advice);
+        }
+
         if (state.Phase == StandbyPhase.Promoted)
         {
             await client.ReportAsync(Kind.Done, AlreadyPromoted).ConfigureAwait(false);
@@ -101,25 +112,34 @@ internal sealed partial class Promoter(IPromotionStandby standby, IPromotionSour
         await client.ReportAsync(Kind.Progress, "Comparing the hashes of both sides.").ConfigureAwait(false);
         long start = time.GetTimestamp();
         long verified = await standby.VerifyAsync(cancellationToken).ConfigureAwait(false);
-        bool verifiesAgain = time.GetElapsedTime(start).TotalMilliseconds < options.VerifyLimitMilliseconds;
+        long? trusted = time.GetElapsedTime(start).TotalMilliseconds < options.VerifyLimitMilliseconds ? null : verified;
         await client.ReportAsync(Kind.Progress, $"All checks passed. The hashes are equal at revision {verified}.").ConfigureAwait(false);
         if (!await ConfirmAsync().ConfigureAwait(false))
         {
             return;
         }
 
-        await client.ReportAsync(Kind.Progress, "Copying leases and users.").ConfigureAwait(false);
-        await standby.SyncAsync(isThorough: true, cancellationToken).ConfigureAwait(false);
+        await client.ReportAsync(Kind.Progress, "Copying users.").ConfigureAwait(false);
+        await standby.CopyUsersAsync(cancellationToken).ConfigureAwait(false);
 
         // The confirmation and a snapshot may have taken long.
         var urls = await CheckAsync(state, cancellationToken).ConfigureAwait(false);
-        await FinishAsync(await FenceAndDrainAsync(urls, verifiesAgain, cancellationToken).ConfigureAwait(false), cancellationToken).ConfigureAwait(false);
+        await FinishAsync(await FenceAndDrainAsync(urls, trusted, cancellationToken).ConfigureAwait(false), cancellationToken).ConfigureAwait(false);
     }
 
     // The recorded drain counts unless the source shows that its fence has gone. The source may have been stopped since.
     private async Task<PromotionState> ResumeAsync(PromotionState state, CancellationToken cancellationToken)
     {
-        if (await TryProbeAsync(ResumeProbeTimeout, cancellationToken).ConfigureAwait(false) != false)
+        bool? holds = standby.Revision > state.Drained ? false : await TryProbeAsync(state.Attempt, ResumeProbeTimeout, cancellationToken).ConfigureAwait(false);
+        if (holds is null)
+        {
+            await client.ReportAsync(
+                Kind.Warning,
+                "The source does not respond, so this run could not check its fence. If its alarms were disarmed since the drain, its later writes are lost.")
+                .ConfigureAwait(false);
+        }
+
+        if (holds != false)
         {
             return state;
         }
@@ -140,12 +160,12 @@ internal sealed partial class Promoter(IPromotionStandby standby, IPromotionSour
         await RollBackAsync(attempt).ConfigureAwait(false);
     }
 
-    /// <summary>Whether the source is fenced; null if it does not respond.</summary>
-    private async Task<bool?> TryProbeAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    /// <summary>Whether the attempt's fence holds; null if the source does not respond.</summary>
+    private async Task<bool?> TryProbeAsync(ulong attempt, TimeSpan timeout, CancellationToken cancellationToken)
     {
         try
         {
-            return await WithinAsync(timeout, "no response", source.IsFencedAsync, cancellationToken).ConfigureAwait(false);
+            return await WithinAsync(timeout, "no response", limit => OwnFence.HoldsAsync(attempt, limit), cancellationToken).ConfigureAwait(false);
         }
         catch (PromotionException)
         {
@@ -207,7 +227,8 @@ internal sealed partial class Promoter(IPromotionStandby standby, IPromotionSour
         return true;
     }
 
-    private async Task<PromotionState> FenceAndDrainAsync(IReadOnlyList<string> urls, bool verifies, CancellationToken cancellationToken)
+    /// <param name="trusted">The revision of a comparison that is too slow to repeat while writes are paused; null to compare again.</param>
+    private async Task<PromotionState> FenceAndDrainAsync(IReadOnlyList<string> urls, long? trusted, CancellationToken cancellationToken)
     {
         ulong attempt = Fence.NewAttempt();
         try
@@ -215,20 +236,20 @@ internal sealed partial class Promoter(IPromotionStandby standby, IPromotionSour
             await standby.BeginAsync(attempt, urls, cancellationToken).ConfigureAwait(false);
             await client.ReportAsync(Kind.Progress, "Fencing the source. Writes pause now.").ConfigureAwait(false);
             _fencedAt = time.GetTimestamp();
-            long drained = await WithinAsync(
+            (long drained, bool isVerified) = await WithinAsync(
                 StepTimeout,
                 "the source was not fenced and drained in time; see 'etcdctl standby status', or raise --step-timeout",
                 async limit =>
                 {
                     await OwnFence.RaiseAsync(attempt, limit).ConfigureAwait(false);
-                    return await DrainAsync(verifies, limit).ConfigureAwait(false);
+                    return await DrainAsync(attempt, trusted, limit).ConfigureAwait(false);
                 },
                 cancellationToken).ConfigureAwait(false);
 
             // Of two standbys that fence one source, at least the second sees the other's alarms here.
             Refuse(OwnFence.Obstacles(await source.AlarmsAsync(cancellationToken).ConfigureAwait(false)));
             await standby.MarkDrainedAsync(attempt, drained, cancellationToken).ConfigureAwait(false);
-            await client.ReportAsync(Kind.Progress, $"Drained at revision {drained}{(verifies ? ", with equal hashes" : "")}.").ConfigureAwait(false);
+            await client.ReportAsync(Kind.Progress, $"Drained at revision {drained}{(isVerified ? ", with equal hashes" : "")}.").ConfigureAwait(false);
             return new PromotionState(StandbyPhase.Promoting, attempt, drained, [.. urls]);
         }
         catch (Exception failure) when (failure is PromotionException or OperationCanceledException)
@@ -239,20 +260,22 @@ internal sealed partial class Promoter(IPromotionStandby standby, IPromotionSour
         }
     }
 
-    private async Task<long> DrainAsync(bool verifies, CancellationToken cancellationToken)
+    private async Task<(long Revision, bool IsVerified)> DrainAsync(ulong attempt, long? trusted, CancellationToken cancellationToken)
     {
         long drained = await standby.CatchUpAsync(cancellationToken).ConfigureAwait(false);
-        if (await standby.SyncAsync(isThorough: false, cancellationToken).ConfigureAwait(false) is > 0 and var unknown)
+        if (await standby.CopyLeasesAsync(attempt, cancellationToken).ConfigureAwait(false) is { Count: > 0 } unknown)
         {
-            await client.ReportAsync(Kind.Warning, $"The source did not reveal the TTL of {unknown} leases. They get one hour.").ConfigureAwait(false);
+            await client.ReportAsync(Kind.Warning, DescribeUnknownTtls(unknown)).ConfigureAwait(false);
         }
 
+        // Older versions of etcd omit the deletes of their compact revision from a watch that lags, and report nothing.
+        bool verifies = trusted is not { } revision || await standby.IsSourceCompactedAsync(revision, cancellationToken).ConfigureAwait(false);
         if (verifies && await standby.VerifyAsync(cancellationToken).ConfigureAwait(false) != drained)
         {
             throw new PromotionException("the source's revision changed behind the fence; check whether something disarms its alarms");
         }
 
-        return drained;
+        return (drained, verifies);
     }
 
     private async Task RollBackAsync(ulong attempt)
@@ -304,6 +327,20 @@ internal sealed partial class Promoter(IPromotionStandby standby, IPromotionSour
         }
 
         await stopped.ConfigureAwait(false);
+        if (options.ClientsCutOff)
+        {
+            // The source may still be running. If it is not, this wait lengthens the write pause, so it is short.
+            await RequireFenceAsync(state.Attempt, FenceCheckInterval, cancellationToken, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private async Task RequireFenceAsync(ulong attempt, TimeSpan timeout, CancellationToken waiting, CancellationToken cancellationToken)
+    {
+        if (await TryProbeAsync(attempt, timeout, waiting).ConfigureAwait(false) == false)
+        {
+            await DiscardAsync(attempt, cancellationToken).ConfigureAwait(false);
+            throw new PromotionException("the source's fence was removed, so it may have accepted further writes; do not stop it");
+        }
     }
 
     /// <summary>Runs beside the wait for the source's stop, and throws if that must not go on.</summary>
@@ -314,12 +351,7 @@ internal sealed partial class Promoter(IPromotionStandby standby, IPromotionSour
         while (true)
         {
             await time.PauseAsync(FenceCheckInterval, waiting).ConfigureAwait(false);
-            if (await TryProbeAsync(ResumeProbeTimeout, waiting).ConfigureAwait(false) == false)
-            {
-                await DiscardAsync(state.Attempt, cancellationToken).ConfigureAwait(false);
-                throw new PromotionException("the source accepts writes again, because its alarms were disarmed; do not stop it");
-            }
-
+            await RequireFenceAsync(state.Attempt, ResumeProbeTimeout, waiting, cancellationToken).ConfigureAwait(false);
             if (time.GetElapsedTime(start).TotalMilliseconds > options.StopTimeoutMilliseconds)
             {
                 throw new PromotionException(options.ClientsCutOff

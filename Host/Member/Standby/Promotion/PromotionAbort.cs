@@ -30,13 +30,29 @@ internal sealed class PromotionAbort(IPromotionStandby standby, IPromotionSource
         string outcome = aborts ? "The promotion is aborted." : "No promotion is running.";
         return fence.Obstacles(alarms).FirstOrDefault() is { } other
             ? $"{outcome} This standby does not fence the source, but {other}."
-            : $"{outcome} The source accepts writes.";
+            : $"{outcome} {await DescribeSourceAsync(cancellationToken).ConfigureAwait(false)}";
+    }
+
+    private async Task<string> DescribeSourceAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await source.IsFencedAsync(cancellationToken).ConfigureAwait(false)
+                ? "But the source still rejects writes; run 'etcdctl standby status'."
+                : "The source accepts writes.";
+        }
+        catch (PromotionException failure)
+        {
+            return $"This standby's fence is lifted, but a write could not be tried: {failure.Message}";
+        }
     }
 
     private async Task<PromotionState> ReadUnpromotedAsync(CancellationToken cancellationToken)
     {
         var state = await standby.ReadAsync(cancellationToken).ConfigureAwait(false);
-        return state.Phase == StandbyPhase.Promoted
+
+        // A detached cluster has not replaced the source, which a promotion that raced with the detachment may have fenced.
+        return state is { Phase: StandbyPhase.Promoted, IsDetached: false }
             ? throw new PromotionException("the standby is promoted and may have accepted writes; to go back, restore a snapshot of it into etcd")
             : state;
     }

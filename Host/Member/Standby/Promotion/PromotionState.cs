@@ -8,12 +8,15 @@ namespace ActorEtcd.Host.Standby.Promotion;
 /// <param name="SourceUrls">The client URLs of the source's members, which a stopped source no longer reveals.</param>
 internal sealed record PromotionState(StandbyPhase Phase, ulong Attempt, long Drained, ImmutableArray<string> SourceUrls)
 {
+    public bool IsDetached => Attempt == StandbyState.DetachAttempt;
+
     /// <summary>Says how an operator continues from here.</summary>
     public string Advice => Phase switch
     {
+        _ when IsDetached => "The cluster is detached and cannot replace its source. If the source rejects writes, run 'etcdctl standby promote --abort'.",
         StandbyPhase.Promoted => "The standby is promoted and accepts writes. Keep the source stopped.",
         StandbyPhase.Promoting when Drained > 0 =>
-            $"A promotion is unfinished: the source is fenced and drained at revision {Drained}, and neither side accepts writes. "
+            $"A promotion is unfinished: it fenced the source and drained it at revision {Drained}, and the standby rejects writes. "
             + "To finish, run 'etcdctl standby promote' again. To undo, start the source if it is stopped, and run 'etcdctl standby promote --abort'.",
         StandbyPhase.Promoting =>
             "A promotion is unfinished: the standby rejects writes, and the source may be fenced. Start the source if it is stopped. "

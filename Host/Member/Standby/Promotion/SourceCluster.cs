@@ -9,14 +9,13 @@ namespace ActorEtcd.Host.Standby.Promotion;
 
 /// <summary>The source, reached through its client port with the standby's credentials.</summary>
 /// <param name="clusterId">The id of the cluster that the standby follows. Another cluster at these endpoints is never fenced.</param>
-internal sealed class SourceCluster(ClusterClientOptions options, ulong clusterId, MemberTable own, TimeSpan timeout)
+internal sealed class SourceCluster(ClusterClient client, ClusterClientOptions options, ulong clusterId, MemberTable own, TimeSpan timeout)
     : IPromotionSource, IAsyncDisposable
 {
     private const string Corrupt = "etcdserver: corrupt cluster";
 
     private static readonly ByteString AnyKey = ByteString.CopyFromUtf8("standby-fence");
 
-    private readonly ClusterClient _client = ClusterClient.Create(options);
     private readonly Dictionary<string, StopObserver> _observers = [];
     private bool _isIdentified;
 
@@ -43,7 +42,7 @@ internal sealed class SourceCluster(ClusterClientOptions options, ulong clusterI
         {
             // The range is empty, so this deletes nothing and takes no revision.
             var request = new Rpc.DeleteRangeRequest { Key = AnyKey, RangeEnd = AnyKey };
-            await _client.RetryWithinAsync(EtcdMethods.DeleteRange, request, isIdempotent: true, timeout, cancellationToken).ConfigureAwait(false);
+            await client.RetryWithinAsync(EtcdMethods.DeleteRange, request, isIdempotent: true, timeout, cancellationToken).ConfigureAwait(false);
             return false;
         }
         catch (ClientRpcException failure)
@@ -98,7 +97,6 @@ internal sealed class SourceCluster(ClusterClientOptions options, ulong clusterI
 
     public async ValueTask DisposeAsync()
     {
-        await _client.DisposeAsync().ConfigureAwait(false);
         foreach (var observer in _observers.Values)
         {
             await observer.DisposeAsync().ConfigureAwait(false);
@@ -143,7 +141,7 @@ internal sealed class SourceCluster(ClusterClientOptions options, ulong clusterI
     {
         try
         {
-            return await _client.RetryWithinAsync(method, request, isIdempotent: true, timeout, cancellationToken).ConfigureAwait(false);
+            return await client.RetryWithinAsync(method, request, isIdempotent: true, timeout, cancellationToken).ConfigureAwait(false);
         }
         catch (ClientRpcException failure)
         {

@@ -1,4 +1,5 @@
 using System.Globalization;
+using ActorEtcd.Apply;
 using ActorEtcd.Host.EtcdClient;
 using ActorEtcd.Host.Grpc;
 using ActorEtcd.Messages;
@@ -33,7 +34,7 @@ internal sealed class StandbyCluster(IStandbyNode node, StandbyFollower follower
                 yield return "the standby is still copying its source; wait, and see the leader's log for the progress";
                 break;
             case { Phase: StandbyPhase.Diverged } diverged:
-                yield return $"the standby has diverged from its source ({diverged.Divergence}); check --standby-of and restart it, or start it with empty data directories";
+                yield return $"the standby has diverged from its source ({diverged.Divergence}); check --standby-of and restart it, or save a snapshot of it and start it with empty data directories";
                 break;
         }
 
@@ -60,8 +61,19 @@ internal sealed class StandbyCluster(IStandbyNode node, StandbyFollower follower
     public Task CompleteAsync(ulong attempt, long revision, CancellationToken cancellationToken)
         => SubmitAsync(new StandbyRequest.CompletePromotion(attempt, revision), cancellationToken);
 
-    public Task ForceAsync(ulong attempt, long bumpRevision, CancellationToken cancellationToken)
-        => SubmitAsync(new StandbyRequest.ForcePromotion(attempt, bumpRevision), cancellationToken);
+    // Leases may arrive until the command is applied, and afterwards only its TTL tells a placeholder.
+    public async Task<IReadOnlyList<LeaseId>> ForceAsync(ulong attempt, long bumpRevision, CancellationToken cancellationToken)
+    {
+        var before = await RetryAsync(() => node.CaptureStateAsync(cancellationToken), cancellationToken).ConfigureAwait(false);
+        await SubmitAsync(new StandbyRequest.ForcePromotion(attempt, bumpRevision), cancellationToken).ConfigureAwait(false);
+        var after = await RetryAsync(() => node.CaptureStateAsync(cancellationToken), cancellationToken).ConfigureAwait(false);
+        var known = before.State.Leases.Where(static lease => !StandbyLeases.IsPlaceholder(lease)).Select(static lease => (lease.Id, lease.TtlSeconds)).ToHashSet();
+        return
+        [
+            .. after.State.Leases.Where(lease => lease.TtlSeconds == StandbyLeases.PlaceholderTtlSeconds && !known.Contains((lease.Id, lease.TtlSeconds)))
+                .Select(static lease => lease.Id),
+        ];
+    }
 
     public Task<long> CatchUpAsync(CancellationToken cancellationToken) => RetryAsync(
         async () =>
@@ -72,11 +84,11 @@ internal sealed class StandbyCluster(IStandbyNode node, StandbyFollower follower
         },
         cancellationToken);
 
-    public async Task<int> SyncAsync(bool isThorough, CancellationToken cancellationToken)
-    {
-        await RetryAsync(() => follower.SyncUsersAsync(isThorough && node.Auth.Users.Count > 0, cancellationToken), cancellationToken).ConfigureAwait(false);
-        return (await RetryAsync(() => follower.SyncLeasesAsync(cancellationToken), cancellationToken).ConfigureAwait(false)).Unknown;
-    }
+    public Task CopyUsersAsync(CancellationToken cancellationToken)
+        => RetryAsync(() => follower.SyncUsersAsync(fromSnapshot: node.Auth.Users.Count > 0, cancellationToken), cancellationToken);
+
+    public Task<IReadOnlyList<LeaseId>> CopyLeasesAsync(ulong attempt, CancellationToken cancellationToken)
+        => RetryAsync(() => follower.SyncLeasesAsync(attempt, cancellationToken), cancellationToken);
 
     public async Task<long> VerifyAsync(CancellationToken cancellationToken)
     {
@@ -97,6 +109,9 @@ internal sealed class StandbyCluster(IStandbyNode node, StandbyFollower follower
             await time.PauseAsync(RetryPause * attempt, cancellationToken).ConfigureAwait(false);
         }
     }
+
+    public Task<bool> IsSourceCompactedAsync(long revision, CancellationToken cancellationToken)
+        => RetryAsync(() => follower.IsSourceCompactedAsync(revision, cancellationToken), cancellationToken);
 
     private static string NoteOf(long drained, IEnumerable<string> urls) => string.Join('\n', urls.Prepend(drained.ToString(CultureInfo.InvariantCulture)));
 

@@ -5,6 +5,8 @@ namespace ActorEtcd.Host.Standby.Promotion;
 /// <summary>What <c>etcdctl standby status</c> reports of an unpromoted standby. Each problem says what to do.</summary>
 internal static class StandbyProblems
 {
+    private const string Disarmed = "the source's fence was removed after the drain; do not stop it, and run 'etcdctl standby promote' again or with --abort";
+
     private static readonly TimeSpan LagMax = TimeSpan.FromSeconds(10);
 
     public static async Task<List<string>> ListAsync(StandbyStatus status, IPromotionStandby standby, IPromotionSource source, CancellationToken cancellationToken)
@@ -13,9 +15,7 @@ internal static class StandbyProblems
         List<string> problems = [.. standby.Obstacles()];
         if (state.Phase == StandbyPhase.Promoting)
         {
-            problems.Add(state.Drained > 0 && status.Revision > state.Drained
-                ? "the source accepts writes again, because its alarms were disarmed; do not stop it, and run 'etcdctl standby promote' again or with --abort"
-                : state.Advice);
+            problems.Add(state.Drained > 0 && status.Revision > state.Drained ? Disarmed : state.Advice);
         }
 
         if (status.SourceError.Length > 0)
@@ -29,29 +29,37 @@ internal static class StandbyProblems
             problems.Add($"cannot follow the source: {status.FollowerError}");
         }
 
-        if (state.Phase == StandbyPhase.Following && status.Lag > LagMax)
+        if (state.Phase == StandbyPhase.Following && (status.Lag > LagMax || !status.IsLagKnown))
         {
-            problems.Add($"the standby is {(long)status.Lag.TotalSeconds} s behind; check its disks and its network to the source");
+            problems.Add(status.Lag > LagMax
+                ? $"the standby is {(status.IsLagKnown ? string.Empty : "at least ")}{(long)status.Lag.TotalSeconds} s behind; check its disks and its network to the source"
+                : "this member has not caught up with the source since its start; wait");
         }
 
-        if (state.Phase is StandbyPhase.Following or StandbyPhase.Diverged)
+        if (state.Phase is StandbyPhase.Following or StandbyPhase.Diverged || (state.Drained > 0 && state.Drained == status.Revision))
         {
-            var fence = new Fence(source, standby.Id);
-            try
-            {
-                var alarms = await source.AlarmsAsync(cancellationToken).ConfigureAwait(false);
-                problems.AddRange(fence.Obstacles(alarms));
-                if (alarms.Any(fence.IsOwn))
-                {
-                    problems.Add("the source rejects writes, because an attempt has left its fence; run 'etcdctl standby promote --abort'");
-                }
-            }
-            catch (PromotionException failure)
-            {
-                problems.Add($"cannot list the source's alarms: {failure.Message}");
-            }
+            problems.AddRange(await OfAlarmsAsync(state, new Fence(source, standby.Id), source, cancellationToken).ConfigureAwait(false));
         }
 
         return problems;
+    }
+
+    private static async Task<List<string>> OfAlarmsAsync(PromotionState state, Fence fence, IPromotionSource source, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var alarms = await source.AlarmsAsync(cancellationToken).ConfigureAwait(false);
+            List<string> problems = [.. fence.Obstacles(alarms)];
+            if (state.Drained > 0 ? !fence.IsAmong(alarms, state.Attempt) : alarms.Any(fence.IsOwn))
+            {
+                problems.Add(state.Drained > 0 ? Disarmed : "the source rejects writes, because an attempt has left its fence; run 'etcdctl standby promote --abort'");
+            }
+
+            return problems;
+        }
+        catch (PromotionException failure)
+        {
+            return [$"cannot list the source's alarms: {failure.Message}"];
+        }
     }
 }

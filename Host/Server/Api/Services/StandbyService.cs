@@ -17,11 +17,13 @@ internal sealed class StandbyService(EtcdNode node, ResponseHeaders headers, Mem
     private const long BumpRevisionMax = 1L << 56;
 
     private static readonly TimeSpan StatusTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan DetachTimeout = TimeSpan.FromSeconds(10);
 
     public void Register(GrpcMethodTable table) => table
         .Unary<StandbyStatusRequest, StandbyStatusResponse>(Rpcs.StandbyStatus, StandbyStatusRequest.Parser, StatusAsync)
         .BidiStream(Rpcs.StandbyPromote, PromoteRequest.Parser, PromoteAsync)
-        .Unary<AbortPromotionRequest, AbortPromotionResponse>(Rpcs.StandbyAbort, AbortPromotionRequest.Parser, AbortAsync);
+        .Unary<AbortPromotionRequest, AbortPromotionResponse>(Rpcs.StandbyAbort, AbortPromotionRequest.Parser, AbortAsync)
+        .Unary<DetachRequest, DetachResponse>(Rpcs.StandbyDetach, DetachRequest.Parser, DetachAsync);
 
     private static TimeSpan TimeoutOf(long milliseconds) => milliseconds is > 0 and <= TimeoutMillisecondsMax
         ? TimeSpan.FromMilliseconds(milliseconds)
@@ -29,16 +31,14 @@ internal sealed class StandbyService(EtcdNode node, ResponseHeaders headers, Mem
 
     private static GrpcStatusException Refusal(string message) => new(StatusCode.FailedPrecondition, message);
 
-    private GrpcStatusException NotFollowing() => Refusal(node.Standby is null
+    private GrpcStatusException NotFollowing() => Refusal(node.Standby is not { IsActive: true }
         ? "this cluster is not a standby; give the endpoints of the cluster that was started empty with --standby-of"
         : $"member {node.Members.Find(node.Settings.Raft.Id)?.Name} was started without --standby-of; restart it with that flag, "
             + "because the cluster does not follow while it leads");
 
-    // The flag is ignored in a cluster that has data of its own.
-    private StandbyFollower RequireFollower()
-        => standby.Follower is { } follower && (node.Standby is not null || node.IsActiveStandby) ? follower : throw NotFollowing();
+    private StandbyFollower RequireFollower() => standby.Follower ?? throw NotFollowing();
 
-    private SourceCluster SourceOf(TimeSpan timeout) => new(standby.Settings!.ClientOptions(), node.Standby?.SourceClusterId ?? 0, node.Members, timeout);
+    private SourceCluster SourceOf(TimeSpan timeout) => new(standby.Client!, standby.Settings!.ClientOptions(), node.Standby?.SourceClusterId ?? 0, node.Members, timeout);
 
     private StandbyCluster ClusterOf(StandbyFollower follower, TimeSpan timeout) => new(new StandbyNode(node), follower, timeout, TimeProvider.System);
 
@@ -62,7 +62,7 @@ internal sealed class StandbyService(EtcdNode node, ResponseHeaders headers, Mem
 
         var state = StandbyCluster.StateOf(node.Standby);
         response.Header = headers.Message();
-        response.Phase = state.Phase.ToString().ToLowerInvariant();
+        response.Phase = state.IsDetached ? "detached" : state.Phase.ToString().ToLowerInvariant();
         if (state.Phase == StandbyPhase.Promoted)
         {
             return response;
@@ -107,7 +107,7 @@ internal sealed class StandbyService(EtcdNode node, ResponseHeaders headers, Mem
         }
 
         var client = new Operator(requests, call, standby.Log);
-        if (node.Standby is { Phase: StandbyPhase.Promoted })
+        if (node.Standby is { Phase: StandbyPhase.Promoted, IsDetached: false })
         {
             await client.ReportAsync(PromoteEvent.Types.Kind.Done, Promoter.AlreadyPromoted);
             return;
@@ -138,6 +138,20 @@ internal sealed class StandbyService(EtcdNode node, ResponseHeaders headers, Mem
             string outcome = await new PromotionAbort(ClusterOf(follower, timeout), source).RunAsync(only: null, call.CancellationToken);
             standby.Log(LogLevel.InfoLevel, $"promotion: {outcome}");
             return new AbortPromotionResponse { Text = outcome };
+        }
+        catch (PromotionException failure)
+        {
+            throw Refusal(failure.Message);
+        }
+    }
+
+    private async ValueTask<DetachResponse> DetachAsync(DetachRequest request, GrpcCall call)
+    {
+        try
+        {
+            string outcome = await Detachment.RunAsync(ClusterOf(RequireFollower(), DetachTimeout), call.CancellationToken);
+            standby.Log(LogLevel.InfoLevel, $"standby: {outcome.ReplaceLineEndings(" ")}");
+            return new DetachResponse { Header = headers.Message(), Text = outcome };
         }
         catch (PromotionException failure)
         {

@@ -17,7 +17,7 @@ internal static class StandbyMetrics
         registry.GaugeOf("actor_etcd_standby_lag_revisions", "Revisions that this member lacked of the source's, as last polled.", () => standby.Status.LagRevisions);
         registry.GaugeOf(
             "actor_etcd_standby_diverged",
-            "Whether the standby has stopped following because the source has another history: 1 or 0.",
+            "Whether the standby has stopped following because the source has, or may have, another history: 1 or 0.",
             () => standby.Status.State?.Phase == StandbyPhase.Diverged ? 1 : 0);
         registry.CounterOf("actor_etcd_standby_hash_checks_total", "Conclusive comparisons of the store with the source's.", () => standby.Follower?.Comparisons ?? 0);
         registry.CounterOf(

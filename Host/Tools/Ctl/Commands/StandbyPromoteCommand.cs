@@ -28,7 +28,7 @@ internal static class StandbyPromoteCommand
         CtlFlag.Number("bump-revision", "With --force: added to the revision, so that no lost revision is used again.", "1000000000"),
         new("step-timeout", CtlFlagKind.Duration, "10s", "Limit of each wait for either cluster, and of the drain."),
         new("stop-timeout", CtlFlagKind.Duration, "5m0s", "How long to wait for the source to stop."),
-        new("verify-limit", CtlFlagKind.Duration, "500ms", "Compare the hashes again during the write pause if the first comparison took less than this."),
+        new("verify-limit", CtlFlagKind.Duration, "500ms", "Compare the hashes again during the write pause if the first comparison took less than this, or the source has compacted beyond it."),
     ];
 
     public static async Task RunAsync(CtlContext context)
@@ -60,6 +60,22 @@ internal static class StandbyPromoteCommand
         {
             context.Warn($"Interrupted. {Unknown}");
             throw;
+        }
+    }
+
+    public static async Task ConfirmAsync(CtlContext context, string question)
+    {
+        if (context.Flags.Switch("yes"))
+        {
+            return;
+        }
+
+        context.Out.Write($"{question} Type yes to continue: ");
+        context.Out.Flush();
+        string? answer = await Task.Run(context.Console.Lines.ReadLine).WaitAsync(context.Console.Interrupted).ConfigureAwait(false);
+        if (answer?.Trim().ToUpperInvariant() is not ("YES" or "Y"))
+        {
+            throw new CtlException(CtlExit.Error, "not confirmed, so nothing was changed; in a script, pass --yes");
         }
     }
 
@@ -135,22 +151,6 @@ internal static class StandbyPromoteCommand
         catch (GrpcCallException)
         {
             // The call has ended. Reading it yields its last events and its status.
-        }
-    }
-
-    private static async Task ConfirmAsync(CtlContext context, string question)
-    {
-        if (context.Flags.Switch("yes"))
-        {
-            return;
-        }
-
-        context.Out.Write($"{question} Type yes to continue: ");
-        context.Out.Flush();
-        string? answer = await Task.Run(context.Console.Lines.ReadLine).WaitAsync(context.Console.Interrupted).ConfigureAwait(false);
-        if (answer?.Trim().ToUpperInvariant() is not ("YES" or "Y"))
-        {
-            throw new CtlException(CtlExit.Error, "not confirmed, so nothing was changed; in a script, pass --yes");
         }
     }
 

@@ -115,9 +115,26 @@ public sealed class FollowingSpec
         var other = new AppliedStore();
         other.Apply([.. Parse(history), new CompactionRequest(compacted)]);
         Assert.Equal(differentRevision, Compare((other.Store.View.Records().ToList(), other.Store.CompactRevision)).DifferentRevision);
+    }
 
-        static RaftCommand[] Parse(string history)
-            => [.. history.Split(' ').Select(static step => step[0] == '-' ? (RaftCommand)AppliedStore.Delete(step[1..]) : AppliedStore.Put(step[..1], step[2..]))];
+    [Theory]
+    [InlineData("a=1 b=1 b=2", "a=1 b=1 x=1 x=2 x=3", 4, 0)]
+    [InlineData("a=1 b=1 -b", "a=1 b=1 x=1 x=2 x=3", 4, 0)]
+    [InlineData("a=1 b=1", "a=1 y=1 -y x=1", null, 1)]
+    [InlineData("a=1 b=1", "a=1 b=1 -b x=1", null, 1)]
+    [InlineData("a=1 b=1", "a=1 b=1 -a x=1", null, 0)]
+    [InlineData("a=1 b=1", "a=1 b=1 -b b=2", null, 0)]
+    public async Task Snapshot_that_is_compacted_beyond_the_store_proves_a_difference_or_leaves_deletes_unproven(string own, string history, int? different, int unproven)
+    {
+        _source.Apply(Parse(own));
+        await StartAsync();
+        var other = new AppliedStore();
+        other.Apply(Parse(history));
+        other.Apply(new CompactionRequest(other.Store.Revision));
+
+        var comparison = Compare((other.Store.View.Records().ToList(), other.Store.CompactRevision));
+
+        Assert.Equal(((long?)different, unproven), (comparison.DifferentRevision, comparison.UnprovenDeletes));
     }
 
     [Fact]
@@ -130,6 +147,9 @@ public sealed class FollowingSpec
         clock.Seconds = 100;
         Assert.Equal([100, 90, 80], new long[] { 4, 8, 9 }.Select(own => lag.LagAt(own).TotalSeconds));
     }
+
+    private static RaftCommand[] Parse(string history)
+        => [.. history.Split(' ').Select(static step => step[0] == '-' ? (RaftCommand)AppliedStore.Delete(step[1..]) : AppliedStore.Put(step[..1], step[2..]))];
 
     private static IEnumerable<string> Lines(IEnumerable<StoreRecord> records)
         => records.Select(static record => $"{record.Revision} {record.IsTombstone} {Convert.ToHexString(record.Record.Span)}");

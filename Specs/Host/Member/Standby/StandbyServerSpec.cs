@@ -136,7 +136,7 @@ public sealed class StandbyServerSpec : IDisposable
 
     [LongFact]
     [Trait("Speed", "Slow")]
-    public async Task Flag_neither_makes_a_standby_of_a_cluster_with_data_nor_is_needed_to_remain_one()
+    public async Task Flag_is_not_needed_to_remain_a_standby()
     {
         await using var source = Source(ServerKind.ActorEtcd);
         await source.StartAndWaitAsync();
@@ -146,13 +146,9 @@ public sealed class StandbyServerSpec : IDisposable
         await Task.WhenAll(standby.TerminateAsync(), source.TerminateAsync());
 
         await using var unflagged = new ActorEtcdProcess(standby.Settings with { ExtraArguments = [] });
-        await using var flagged = new ActorEtcdProcess(source.Settings with { ExtraArguments = ["--standby-of", unflagged.Endpoint] });
-        await Task.WhenAll(unflagged.StartAndWaitAsync(), flagged.StartAndWaitAsync());
+        await unflagged.StartAndWaitAsync();
         await unflagged.AssertRefusedAsync(ReadOnly, static channel => channel.UnaryAsync(EtcdMethods.Put, new PutRequest { Key = Text("b") }));
         await unflagged.UntilLoggedAsync("this member has no --standby-of");
-        await flagged.UntilLoggedAsync("--standby-of is ignored");
-        await flagged.PutAsync("b", "2");
-        Assert.Equal(2, (await flagged.AllAsync()).Count);
     }
 
     [LongFact]

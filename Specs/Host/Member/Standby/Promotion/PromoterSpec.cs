@@ -203,7 +203,7 @@ public sealed class PromoterSpec
 
     [Theory]
     [InlineData(true, "No write was lost. The source is fenced")]
-    [InlineData(false, "may be lost. The source is NOT fenced")]
+    [InlineData(false, "may be lost. Treat the source as NOT fenced")]
     public async Task Force_raises_the_revision_unless_the_source_can_be_drained(bool isRunning, string outcome)
     {
         var model = new PromotionModel { IsSourceRunning = isRunning };
@@ -215,6 +215,57 @@ public sealed class PromoterSpec
         Assert.Contains(outcome, model.Output[^1], StringComparison.Ordinal);
         Assert.Equal(isRunning ? model.SourceRevision : 1005, model.StandbyRevision);
         Assert.False(model.IsSourceWritable);
+    }
+
+    [Fact]
+    public async Task Force_after_a_drain_that_was_disarmed_claims_no_fence()
+    {
+        var model = await DrainedAsync();
+        Disarm(model);
+        model.IsSourceRunning = false;
+        var run = new Run(model);
+        run.Options.Force = true;
+
+        Assert.Null(await run.PromoteAsync());
+
+        Assert.Contains("may be lost. Treat the source as NOT fenced", model.Output[^1], StringComparison.Ordinal);
+        Assert.True(model.StandbyRevision > model.SourceRevision);
+    }
+
+    [Fact]
+    public async Task Fence_of_another_standby_does_not_stand_in_for_one_that_was_disarmed()
+    {
+        var model = await DrainedAsync();
+        Disarm(model);
+        await new ActorEtcd.Host.Standby.Promotion.Fence(new Run(model), standbyId: 43).RaiseAsync(attempt: 1, CancellationToken.None);
+
+        Assert.Contains("another standby has fenced", await new Run(model).PromoteAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Fence_that_is_disarmed_by_the_time_the_clients_are_cut_off_ends_the_attempt()
+    {
+        var model = new PromotionModel();
+        var run = new Run(model) { AtStopRequest = () => Disarm(model) };
+        run.Options.ClientsCutOff = true;
+
+        Assert.Contains("do not stop it", await run.PromoteAsync(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Comparison_above_the_verify_limit_is_repeated_only_if_the_source_was_compacted_since(bool compacts)
+    {
+        var model = new PromotionModel();
+        var run = new Run(model) { AtConfirmation = () => model.LacksDelete = compacts };
+        run.Options.VerifyLimitMilliseconds = 0;
+
+        string? error = await run.PromoteAsync();
+
+        Assert.Equal(compacts ? "the hashes differ" : null, error?.Split('\n')[0]);
+        Assert.Equal((compacts, !compacts), (model.IsSourceWritable, model.IsStandbyWritable));
+        Assert.DoesNotContain(model.Output, static line => line.Contains("with equal hashes", StringComparison.Ordinal));
     }
 
     private static void Disarm(PromotionModel model)

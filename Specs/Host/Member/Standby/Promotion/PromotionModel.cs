@@ -32,6 +32,9 @@ internal sealed class PromotionModel
     /// <summary>Whether the client's writes exceed the quota, which raises a NOSPACE alarm.</summary>
     public bool FillsQuota { get; init; }
 
+    /// <summary>Set once a compaction has hidden a delete from the standby's watch.</summary>
+    public bool LacksDelete { get; set; }
+
     public List<string> Output { get; } = [];
 
     public bool IsSourceWritable => IsSourceRunning && _applier != AlarmType.Corrupt;
@@ -106,6 +109,9 @@ internal sealed class PromotionModel
         /// <summary>What the operator does when told to stop the source.</summary>
         public Action? AtStopRequest { get; init; }
 
+        /// <summary>What happens while the operator is asked to confirm.</summary>
+        public Action? AtConfirmation { get; init; }
+
         public bool ReachedFault => _steps > faultyStep;
 
         public ulong Id { get; init; } = 42;
@@ -136,17 +142,26 @@ internal sealed class PromotionModel
         public Task CompleteAsync(ulong attempt, long revision, CancellationToken cancellationToken)
             => ChangeAsync(state => IsAt(state, attempt, revision), static state => state with { Phase = StandbyPhase.Promoted });
 
-        public Task ForceAsync(ulong attempt, long bumpRevision, CancellationToken cancellationToken) => ChangeAsync(static _ => true, state =>
+        public async Task<IReadOnlyList<LeaseId>> ForceAsync(ulong attempt, long bumpRevision, CancellationToken cancellationToken)
         {
-            (model.IsForced, model.StandbyRevision) = (true, model.StandbyRevision + bumpRevision);
-            return state with { Phase = StandbyPhase.Promoted };
-        });
+            await ChangeAsync(static _ => true, state =>
+            {
+                (model.IsForced, model.StandbyRevision) = (true, model.StandbyRevision + bumpRevision);
+                return state with { Phase = StandbyPhase.Promoted };
+            });
+            return [];
+        }
 
         public Task<long> CatchUpAsync(CancellationToken cancellationToken) => AtSourceAsync(() => model.StandbyRevision = model.SourceRevision);
 
-        public Task<int> SyncAsync(bool isThorough, CancellationToken cancellationToken) => AtSourceAsync(static () => 0);
+        public Task CopyUsersAsync(CancellationToken cancellationToken) => AtSourceAsync(static () => true);
 
-        public Task<long> VerifyAsync(CancellationToken cancellationToken) => CatchUpAsync(cancellationToken);
+        public Task<IReadOnlyList<LeaseId>> CopyLeasesAsync(ulong attempt, CancellationToken cancellationToken) => AtSourceAsync<IReadOnlyList<LeaseId>>(static () => []);
+
+        public Task<long> VerifyAsync(CancellationToken cancellationToken)
+            => model.LacksDelete ? throw new PromotionException("the hashes differ") : CatchUpAsync(cancellationToken);
+
+        public Task<bool> IsSourceCompactedAsync(long revision, CancellationToken cancellationToken) => AtSourceAsync(() => model.LacksDelete);
 
         public Task<IReadOnlyList<AlarmMember>> AlarmsAsync(CancellationToken cancellationToken) => AtSourceAsync<IReadOnlyList<AlarmMember>>(() => [.. model.Alarms]);
 
@@ -174,6 +189,11 @@ internal sealed class PromotionModel
         public Task ReportAsync(Kind kind, string text)
         {
             model.Output.Add(text);
+            if (kind == Kind.Confirm)
+            {
+                AtConfirmation?.Invoke();
+            }
+
             if (kind == Kind.StopSource)
             {
                 (AtStopRequest ?? (() => model.IsSourceRunning = false))();

@@ -184,6 +184,53 @@ public sealed class PromotionSpec(ITestOutputHelper output) : IAsyncLifetime, ID
     }
 
     [Fact]
+    public async Task Promotion_gives_a_lease_that_was_granted_again_its_new_ttl()
+    {
+        var (source, standby, ctl) = await StartPairAsync(ServerKind.Etcd);
+        await using var channel = await source.ConnectAsync();
+        long[] ids = [.. Enumerable.Range(1, 200).Select(static id => (long)id)];
+        await Task.WhenAll(ids.Select(id => GrantAsync(id, ttl: 500)));
+        await standby.AssertFollowsAsync(source);
+        await Task.WhenAll(ids.Select(async id =>
+        {
+            await channel.OnceAsync(EtcdMethods.LeaseRevoke, new LeaseRevokeRequest { ID = id }, "etcdserver: requested lease not found");
+            await GrantAsync(id, ttl: 900);
+        }));
+
+        await ctl.UntilPromotedAsync("--clients-cut-off");
+
+        await using var promoted = await standby.ConnectAsync();
+        var leases = await Task.WhenAll(ids.Select(id => promoted.UntilDoneAsync(EtcdMethods.LeaseTimeToLive, new LeaseTimeToLiveRequest { ID = id })));
+        Assert.Equal([900], leases.Select(static lease => lease.GrantedTTL).Distinct());
+
+        Task GrantAsync(long id, long ttl) => channel.OnceAsync(EtcdMethods.LeaseGrant, new LeaseGrantRequest { ID = id, TTL = ttl }, "etcdserver: lease already exists");
+    }
+
+    [Fact]
+    public async Task Detached_standby_has_its_own_id_and_writes_and_leaves_the_source_alone()
+    {
+        var (source, standby, ctl) = await StartPairAsync(ServerKind.Etcd);
+        Assert.Contains("not confirmed", (await ctl.RunAsync("standby", "detach")).Errors, StringComparison.Ordinal);
+        Assert.Contains(ReadOnly, await WriteErrorAsync(standby), StringComparison.Ordinal);
+
+        string said = (await ctl.RunAsync("standby", "detach", "--yes")).Succeeded();
+
+        await source.PutAsync("theirs", "v");
+        await standby.PutAsync("ours", "v");
+        await standby.KillAsync();
+        await standby.StartAndWaitAsync();
+        await standby.PutAsync("ours", "after a restart with the flag");
+        var (theirs, ours) = (await source.AllAsync(), await standby.AllAsync());
+        Assert.Equal(["probe", "theirs"], theirs.Kvs.Select(static kv => kv.Key.ToStringUtf8()));
+        Assert.Equal(["ours", "probe"], ours.Kvs.Select(static kv => kv.Key.ToStringUtf8()));
+        Assert.NotEqual(theirs.Header.ClusterId, ours.Header.ClusterId);
+        Assert.Contains($"Cluster id: {ours.Header.ClusterId:x}", said, StringComparison.Ordinal);
+        Assert.Contains("Phase: detached", await ctl.UntilHealthyAsync(), StringComparison.Ordinal);
+        Assert.Contains("cannot replace its source", (await ctl.PromoteAsync("--yes", "--force")).Errors, StringComparison.Ordinal);
+        Assert.Empty((await source.CallAsync(EtcdMethods.Alarm, new AlarmRequest())).Alarms);
+    }
+
+    [Fact]
     public async Task Force_after_the_loss_of_the_source_reuses_no_revision()
     {
         var (source, standby, ctl) = await StartPairAsync(ServerKind.Etcd);
