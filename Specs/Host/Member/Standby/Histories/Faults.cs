@@ -1,0 +1,26 @@
+namespace ActorEtcd.Specs.Host.Standby.Histories;
+
+/// <summary>What may happen in a history. Each seed enables about half, so that no kind hides the others.</summary>
+[Flags]
+internal enum Faults
+{
+    None = 0,
+    Outages = 1,
+    Restarts = 1 << 1,
+    LeaderChanges = 1 << 2,
+    ClockSteps = 1 << 3,
+    CutTransfers = 1 << 4,
+    SlowTransfers = 1 << 5,
+    Compactions = 1 << 6,
+    Restores = 1 << 7,
+    Disarms = 1 << 8,
+    ExpiredTokens = 1 << 9,
+    Promotions = 1 << 10,
+    ForcedPromotions = 1 << 11,
+    SecondStandby = 1 << 12,
+    StandbyOfStandby = 1 << 13,
+    OnceRestoredSource = 1 << 14,
+    FlagOnData = 1 << 15,
+    Detachments = 1 << 16,
+    All = (1 << 17) - 1,
+}

@@ -1,0 +1,196 @@
+using ActorEtcd.Host.EtcdClient;
+using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Standby;
+using ActorEtcd.Messages;
+using ActorEtcd.Store;
+using Google.Protobuf;
+using Mvcc = ActorEtcd.Host.Protos.Mvccpb;
+using Rpc = ActorEtcd.Host.Protos.Etcdserverpb;
+
+namespace ActorEtcd.Specs.Host.Standby.Histories;
+
+/// <summary>The network between a member of a standby and its source, and the source's client API.</summary>
+internal sealed class SimLink(StandbyHistory world, SimMember member) : ISourceClient
+{
+    public const string InvalidToken = "etcdserver: invalid auth token";
+
+    private int _token = member.Cluster.Source.Tokens;
+
+    private SimCluster Source => member.Cluster.Source;
+
+    public bool NeedsNewToken(string error) => error == InvalidToken;
+
+    public async Task<T> AttemptAsync<T>(Func<ISourceConnection, Task<T>> work, CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (_token != Source.Tokens)
+            {
+                _token = Source.Tokens;
+                throw new GrpcCallException(StatusCode.Unauthenticated, InvalidToken);
+            }
+
+            return await work(new Connection(world, member, cancellationToken));
+        }
+        catch (GrpcCallException failure)
+        {
+            throw new ClientRpcException(failure.Code, failure.Detail) { IsTransient = failure.Code is StatusCode.Unavailable or StatusCode.Unauthenticated };
+        }
+    }
+
+    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+
+    internal sealed class Connection(StandbyHistory world, SimMember member, CancellationToken cancellationToken) : ISourceConnection
+    {
+        private readonly int _number = member.Cluster.Source.Connections;
+
+        private SimCluster Source => member.Cluster.Source;
+
+        public ISourceConnection Anonymous() => this;
+
+        /// <summary>Either direction may be slow or lose its message.</summary>
+        public async Task<T> RoundTripAsync<T>(Func<T> effect)
+        {
+            await TravelAsync();
+            var result = Source.View.Standby is { Phase: StandbyPhase.Loading } || Source is SimStandby { View.Standby: null }
+                ? throw new GrpcCallException(StatusCode.Unavailable, EtcdErrors.StandbyLoading.Message)
+                : effect();
+            await TravelAsync();
+            return result;
+        }
+
+        public Task<TResponse> CallAsync<TRequest, TResponse>(GrpcMethod<TRequest, TResponse> method, TRequest request, TimeSpan timeout)
+            => RoundTripAsync(() => (TResponse)Serve(request!));
+
+        public Task<ISourceStream<TResponse>> OpenAsync<TRequest, TResponse>(GrpcMethod<TRequest, TResponse> method, TRequest request, bool isDuplex, TimeSpan? timeout)
+            => RoundTripAsync(() => (ISourceStream<TResponse>)(request is Rpc.WatchRequest watch ? (object)new Events(this, watch.CreateRequest.StartRevision) : Download()));
+
+        private static Mvcc.Event EventOf(StoreRecord record)
+        {
+            var kv = Mvcc.KeyValue.Parser.ParseFrom(record.Record.Span);
+            kv.ModRevision = record.Revision.Main;
+            return new Mvcc.Event { Kv = kv, Type = record.IsTombstone ? Mvcc.Event.Types.EventType.Delete : Mvcc.Event.Types.EventType.Put };
+        }
+
+        private async Task TravelAsync()
+        {
+            await world.Clock.PauseAsync(world.Latency(), cancellationToken);
+            if (!Source.IsUp || Source.Connections != _number || member.Cluster.IsCutOff || member.IsKilled || world.Happens(Faults.CutTransfers, 0.01))
+            {
+                throw new GrpcCallException(StatusCode.Unavailable, "connection lost");
+            }
+        }
+
+        private object Serve(object request)
+        {
+            var (view, state) = (Source.View, Source.Data.Applier);
+            var header = new Rpc.ResponseHeader { ClusterId = Source.ClusterId, MemberId = 99, Revision = view.Revision, RaftTerm = (ulong)Source.Term };
+            return request switch
+            {
+                Rpc.RangeRequest range when range.Revision > 0 && range.Revision < view.CompactRevision => throw Compacted(),
+                Rpc.RangeRequest => new Rpc.RangeResponse { Header = header },
+                Rpc.HashKVRequest hash when hash.Revision > 0 && hash.Revision < view.CompactRevision + (Source.IsOld ? 1 : 0) => throw Compacted(),
+                Rpc.HashKVRequest hash => new Rpc.HashKVResponse
+                {
+                    Header = header,
+                    Hash = Source.Hash(hash.Revision > 0 ? hash.Revision : view.Revision),
+                    CompactRevision = view.CompactRevision,
+                },
+                Rpc.LeaseLeasesRequest => new Rpc.LeaseLeasesResponse { Leases = { state.Leases.Records.Select(static lease => new Rpc.LeaseStatus { ID = lease.Id.Value }) } },
+                Rpc.LeaseTimeToLiveRequest lease => new Rpc.LeaseTimeToLiveResponse
+                {
+                    GrantedTTL = state.Leases.Records.FirstOrDefault(known => known.Id.Value == lease.ID)?.TtlSeconds ?? 0,
+                },
+                Rpc.AuthStatusRequest => new Rpc.AuthStatusResponse { Enabled = state.Auth.IsEnabled, AuthRevision = state.Auth.Revision },
+                _ => throw new NotSupportedException($"{request.GetType()}"),
+            };
+
+            static GrpcCallException Compacted() => new(StatusCode.OutOfRange, EtcdErrors.Compacted.Message);
+        }
+
+        private Parts Download()
+        {
+            member.Cluster.Downloading();
+            var file = Source.Snapshot();
+
+            // A proxy may end a stream in order before its end.
+            var length = world.Happens(Faults.CutTransfers, 0.1) ? world.Random.Next(file.Length) : file.Length;
+            return new Parts(this, new Queue<byte[]>(file.Take(length).Chunk(16384)));
+        }
+
+        private async Task<Rpc.WatchResponse> NextAsync(Events watch)
+        {
+            while (true)
+            {
+                await TravelAsync();
+                var view = Source.View;
+                watch.IsStalled = world.IsEnabled(Faults.Outages) && (watch.IsStalled || world.Happens(Faults.Outages, 0.003));
+                if (watch.IsDisposed)
+                {
+                    throw new GrpcCallException(StatusCode.Canceled, "cancelled by the client");
+                }
+
+                if (watch.IsStalled || watch.Next > view.Revision)
+                {
+                    await Source.Changed.WaitAsync(cancellationToken);
+                    continue;
+                }
+
+                if (watch.Next < view.CompactRevision)
+                {
+                    return new Rpc.WatchResponse { Canceled = true, CompactRevision = view.CompactRevision };
+                }
+
+                var last = Math.Min(view.Revision, watch.Next + world.Random.Next(6));
+                var response = new Rpc.WatchResponse { Events = { view.Events(watch.Next, last).Where(Source.Keeps).Select(EventOf) } };
+                if (watch.Next > member.Cluster.View.Revision && response.Events.Any(change => change.Kv.ModRevision == watch.Next)
+                    && !view.Events(watch.Next, watch.Next).All(Source.Keeps))
+                {
+                    member.Cluster.Mislead(watch.Next);
+                }
+
+                watch.Next = last + 1;
+                if (response.Events.Count > 0)
+                {
+                    return response;
+                }
+            }
+        }
+
+        private sealed class Parts(Connection connection, Queue<byte[]> parts) : ISourceStream<Rpc.SnapshotResponse>
+        {
+            public async Task<(bool HasValue, Rpc.SnapshotResponse Value)> TryReadAsync()
+            {
+                await connection.TravelAsync();
+                return parts.TryDequeue(out var part) ? (true, new Rpc.SnapshotResponse { Blob = ByteString.CopyFrom(part) }) : (false, new Rpc.SnapshotResponse());
+            }
+
+            public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+        }
+
+        private sealed class Events(Connection connection, long first) : ISourceStream<Rpc.WatchResponse>
+        {
+            private bool _isCreated;
+
+            public long Next { get; set; } = first;
+
+            public bool IsStalled { get; set; }
+
+            public bool IsDisposed { get; private set; }
+
+            public async Task<(bool HasValue, Rpc.WatchResponse Value)> TryReadAsync()
+            {
+                var response = _isCreated ? await connection.NextAsync(this) : new Rpc.WatchResponse { Created = true };
+                _isCreated = true;
+                return (true, response);
+            }
+
+            public ValueTask DisposeAsync()
+            {
+                IsDisposed = true;
+                return ValueTask.CompletedTask;
+            }
+        }
+    }
+}

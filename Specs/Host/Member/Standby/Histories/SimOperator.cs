@@ -1,0 +1,199 @@
+using System.Globalization;
+using ActorEtcd.Apply;
+using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Protos.Actoretcdpb;
+using ActorEtcd.Host.Standby;
+using ActorEtcd.Host.Standby.Promotion;
+using ActorEtcd.Messages;
+using ActorEtcd.Specs.Apply;
+using Kind = ActorEtcd.Host.Protos.Actoretcdpb.PromoteEvent.Types.Kind;
+
+namespace ActorEtcd.Specs.Host.Standby.Histories;
+
+/// <summary>One <c>etcdctl standby</c> command at a member, run by the real code. It checks each statement of the output.</summary>
+internal sealed class SimOperator(StandbyHistory world, SimMember member) : IPromotionOperator, IPromotionSource
+{
+    private static readonly TimeSpan StepTimeout = TimeSpan.FromSeconds(4);
+
+    private readonly List<string> _output = [];
+    private Task _stopping = Task.CompletedTask;
+    private bool _sawWritable;
+
+    /// <summary>What was true when this command made the standby writable.</summary>
+    private (string Loss, bool IsFenced, bool IsUnknowable, long[] Lengthened)? _atPromotion;
+
+    public PromoteRequest Options { get; } = new()
+    {
+        StepTimeoutMilliseconds = (long)StepTimeout.TotalMilliseconds,
+        StopTimeoutMilliseconds = 2000,
+        VerifyLimitMilliseconds = 500,
+        BumpRevision = 1_000_000,
+    };
+
+    public bool StopsSource { get; init; } = true;
+
+    public bool IsDetaching { get; private set; }
+
+    /// <summary>The source's <see cref="SimCluster.Disarms"/> when it last refused a write of this command; null if it never has.</summary>
+    public int? SawFenceAt { get; private set; }
+
+    private SimStandby Cluster => member.Cluster;
+
+    private SimCluster Source => member.Cluster.Source;
+
+    private StandbyCluster Own => new(member.NodeFor(this), member.Follower, StepTimeout, world.Clock);
+
+    /// <returns>The error; null after a success.</returns>
+    public Task<string?> PromoteAsync() => OutcomeAsync(() => new Promoter(Own, this, this, Options, world.Clock).RunAsync(member.Killed));
+
+    public Task<string?> AbortAsync() => OutcomeAsync(async () => Check(await new PromotionAbort(Own, this).RunAsync(only: null, member.Killed)));
+
+    public Task<string?> DetachAsync() => OutcomeAsync(async () =>
+    {
+        IsDetaching = true;
+        Check(await Detachment.RunAsync(Own, member.Killed));
+        world.Require(member.AcceptsWrites && Cluster.ClusterId != Cluster.View.Standby!.SourceClusterId, "detached cluster is not independent", _output[0]);
+    });
+
+    public Task<string?> StatusAsync() => OutcomeAsync(async () =>
+    {
+        var status = member.Status;
+        var (isComparable, staleness) = (Source == world.Source && world.Source.Restores == 0, world.Source.StalenessAt(status.Revision));
+        world.Require(status.IsActive == (Cluster.Phase != StandbyPhase.Promoted), "false metric", $"{status}");
+        if (!status.IsActive)
+        {
+            return;
+        }
+
+        var known = staleness < world.Clock.Now - member.StartedAt ? staleness : world.Clock.Now - member.StartedAt;
+        world.Require(!isComparable || status.Lag >= known, "false metric", $"{status} is {staleness} behind");
+        var wasFenced = Source.IsFenced;
+        var problems = await StandbyProblems.ListAsync(status, Own, this, member.Killed);
+        var isSound = status.State?.Phase == StandbyPhase.Following && (!isComparable || staleness <= TimeSpan.FromSeconds(10));
+        world.Require(problems.Count > 0 || isSound, "status hides a problem", $"{status} is {staleness} behind");
+        world.Require(wasFenced || !problems.Exists(ClaimsFence), "status calls a writable source fenced", string.Join('\n', problems));
+    });
+
+    /// <summary>Called as this command's entry makes the standby writable.</summary>
+    public void Promoted()
+    {
+        var loss = Cluster.KeysText != Source.KeysText ? $"keys {Cluster.KeysText} instead of {Source.KeysText}"
+            : Cluster.LeasesText != Source.LeasesText ? $"leases {Cluster.LeasesText} instead of {Source.LeasesText}"
+            : world.Standbys.Exists(other => other.Source == Source && other.PromotedAt == Source.Disarms) ? "another standby has taken over"
+            : string.Empty;
+
+        // Nothing reveals what happens to a source after its last response.
+        var isUnknowable = SawFenceAt is { } seen ? seen != Source.Disarms : Source.Disarms > 0 && Said("could not check");
+        long[] lengthened = [.. Cluster.Data.Applier.Leases.Records.Where(static lease => lease.TtlSeconds == StandbyLeases.PlaceholderTtlSeconds).Select(static lease => lease.Id.Value)];
+        _atPromotion = (loss, Source.IsFenced, isUnknowable, Source == world.Source ? lengthened : []);
+        if (!Options.Force && !IsDetaching && !isUnknowable)
+        {
+            world.Require(loss.Length == 0, loss.StartsWith("leases", StringComparison.Ordinal) ? "promotion changes a lease" : "promotion loses writes", loss);
+            world.Require(Source.IsFenced, "both sides accept writes", Cluster.Name);
+        }
+    }
+
+    public Task ReportAsync(Kind kind, string text)
+    {
+        Check(text);
+        if (kind == Kind.StopSource && StopsSource)
+        {
+            _stopping = StopAsync();
+        }
+
+        if (kind == Kind.Done && _atPromotion is var (loss, isFenced, isUnknowable, lengthened))
+        {
+            var hasEvidence = SawFenceAt is not null;
+            world.Require(!ClaimsFence(text) || (hasEvidence && (isFenced || isUnknowable)), "promotion calls a writable source fenced", text);
+            world.Require(!Said("No write was lost") || (hasEvidence && (loss.Length == 0 || isUnknowable)), "promotion denies a loss", $"{loss}: {text}");
+            world.Require(!Options.Force || Said("No write was lost") || Cluster.View.Revision > Options.BumpRevision, "revisions are used again", text);
+            world.Require(lengthened.All(id => Said(id.ToString("x16", CultureInfo.InvariantCulture))), "lease is lengthened without notice", Cluster.LeasesText);
+        }
+
+        return Task.CompletedTask;
+
+        async Task StopAsync()
+        {
+            await world.Clock.PauseAsync(TimeSpan.FromMilliseconds(world.Random.Next(1000)), CancellationToken.None);
+            world.Trace($"{Source.Name} is stopped");
+            Source.SetUp(false);
+        }
+    }
+
+    public async Task AwaitAcknowledgementAsync()
+    {
+        await _stopping;
+        await world.Clock.PauseAsync(TimeSpan.FromMilliseconds(world.Random.Next(600)), member.Killed);
+    }
+
+    public Task<IReadOnlyList<AlarmMember>> AlarmsAsync(CancellationToken cancellationToken)
+        => CallAsync<IReadOnlyList<AlarmMember>>(() => [.. Source.Data.Applier.Alarms], cancellationToken);
+
+    public Task SetAlarmAsync(AlarmMember alarm, bool isActive, CancellationToken cancellationToken)
+        => CallAsync(() => Source.Apply(new AlarmRequest(isActive ? AlarmAction.Activate : AlarmAction.Deactivate, alarm.Member, alarm.Alarm)), cancellationToken);
+
+    public async Task<bool> IsFencedAsync(CancellationToken cancellationToken)
+    {
+        var (error, disarms) = await CallAsync(() => (Source.Apply(AppliedStore.Delete("standby-fence")), Source.Disarms), cancellationToken);
+        _sawWritable = error == EtcdError.None;
+        SawFenceAt = error is EtcdError.Corrupt or EtcdError.None ? disarms : throw new PromotionException("the source is a read-only standby");
+        return !_sawWritable;
+    }
+
+    public Task<(IReadOnlyList<string> Urls, IReadOnlyList<string> Unobserved)> ObserveAsync(CancellationToken cancellationToken)
+        => CallAsync<(IReadOnlyList<string>, IReadOnlyList<string>)>(() => ([Source.Name], []), cancellationToken);
+
+    public async Task AwaitStopAsync(IReadOnlyList<string> urls, CancellationToken cancellationToken)
+    {
+        while (Source.IsUp || Cluster.IsCutOff)
+        {
+            await world.Clock.PauseAsync(TimeSpan.FromMilliseconds(50), cancellationToken);
+        }
+    }
+
+    public string DescribeRunning() => Source.Name;
+
+    private static bool ClaimsFence(string text)
+        => text.Contains("source is fenced", StringComparison.Ordinal) || text.Contains("neither side accepts", StringComparison.Ordinal);
+
+    private bool Said(string text) => _output.Exists(line => line.Contains(text, StringComparison.Ordinal));
+
+    private void Check(string text)
+    {
+        _output.Add(text);
+        world.Trace($"{Cluster.Name} says: {text.Split('\n')[0]}");
+        world.Require(_sawWritable || !text.Contains("The source accepts writes.", StringComparison.Ordinal), "abort claims what it has not seen", text);
+    }
+
+    private async Task<string?> OutcomeAsync(Func<Task> command)
+    {
+        try
+        {
+            await command();
+            return null;
+        }
+        catch (Exception failure) when (failure is PromotionException or OperationCanceledException)
+        {
+            world.Trace($"{Cluster.Name} fails: {failure.Message}");
+            return failure.Message;
+        }
+    }
+
+    private async Task<T> CallAsync<T>(Func<T> effect, CancellationToken cancellationToken)
+    {
+        for (var end = world.Clock.Now + StepTimeout; world.Clock.Now < end;)
+        {
+            try
+            {
+                return await new SimLink.Connection(world, member, cancellationToken)
+                    .RoundTripAsync(() => Source.ClusterId == Cluster.View.Standby?.SourceClusterId ? effect() : throw new PromotionException("the source is another cluster"));
+            }
+            catch (GrpcCallException)
+            {
+                await world.Clock.PauseAsync(TimeSpan.FromMilliseconds(200), cancellationToken);
+            }
+        }
+
+        throw new PromotionException("the source is unavailable");
+    }
+}

@@ -1,0 +1,147 @@
+using System.Collections.Immutable;
+using ActorEtcd.Messages;
+using ActorEtcd.Specs.Apply;
+
+namespace ActorEtcd.Specs.Host.Standby.Histories;
+
+/// <summary>A standby cluster. Every command that it applies is checked against the reference.</summary>
+internal sealed class SimStandby(StandbyHistory world, string name, SimCluster source) : SimCluster(name)
+{
+    private bool _sawAmbiguousGap;
+    private bool _wasMisled;
+
+    public SimCluster Source => source;
+
+    public List<SimMember> Members { get; } = [];
+
+    public SimMember? Leader { get; private set; }
+
+    public bool IsCutOff { get; set; }
+
+    public int Downloads { get; private set; }
+
+    /// <summary>The source's <see cref="SimCluster.Disarms"/> when this cluster was promoted behind a fence; otherwise null.</summary>
+    public int? PromotedAt { get; private set; }
+
+    public StandbyPhase Phase => View.Standby?.Phase ?? StandbyPhase.Loading;
+
+    public override ulong ClusterId => View.Standby?.ReportedClusterId(Data.Applier.Members.ClusterId) ?? 0;
+
+    public override long Term => View.Standby?.SourceTerm ?? 0;
+
+    private bool WasMisled => _wasMisled || source is SimStandby { WasMisled: true };
+
+    /// <summary>
+    /// Notes that an old etcd has sent the puts of a revision without its deletes, which no client can notice. The copy is wrong from
+    /// then on. It must still end up equal or diverged, and no promotion may claim otherwise.
+    /// </summary>
+    public void Mislead(long revision)
+    {
+        _wasMisled = true;
+        world.Trace($"{Name} is not sent the deletes of revision {revision}");
+    }
+
+    public void Start()
+    {
+        while (Members.Count < 2)
+        {
+            Members.Add(new SimMember(world, this));
+        }
+
+        Elect();
+    }
+
+    public void Elect() => Leader = world.Pick(Members);
+
+    public void Restart(bool isWhole)
+    {
+        foreach (var member in isWhole ? Members.ToArray() : [world.Pick(Members)])
+        {
+            world.Require(!member.Running.IsFaulted, "standby stops", $"{Name}: {member.Running.Exception}");
+            member.Kill();
+            Members.Remove(member);
+        }
+
+        if (isWhole)
+        {
+            Data = new AppliedStore(Data.Storage, Data.Checkpoint());
+            DropConnections();
+        }
+
+        Start();
+    }
+
+    /// <summary>
+    /// Notes whether a snapshot of the source leaves two explanations for a missing key: it was deleted, or the source was restored to before
+    /// its creation. That is so if the source has compacted the gap, and has no record left from the time since that creation.
+    /// </summary>
+    public void Downloading()
+    {
+        Downloads++;
+        if (Phase != StandbyPhase.Loading && source.View.CompactRevision > View.Revision)
+        {
+            var theirs = Truth.KeysOf(source.View, source.View.CompactRevision);
+            var common = theirs.Values.Select(static key => key.Modified).Where(revision => revision <= View.Revision).DefaultIfEmpty().Max();
+            _sawAmbiguousGap |= Truth.KeysOf(View).Any(key => key.Value.Created > common && !theirs.ContainsKey(key.Key));
+        }
+    }
+
+    public EtcdError Execute(StandbyRequest request, SimOperator? caller)
+    {
+        var (phase, revision) = (Phase, View.Revision);
+        var keys = request is StandbyRequest.Append or StandbyRequest.Commit or StandbyRequest.ForcePromotion ? Truth.KeysOf(View) : null;
+        var error = Apply(request);
+        Data.Store.CompactSlice(30);
+        world.Trace($"{Name}: {request.GetType().Name} {error} -> {Phase} @{View.Revision} [{LeasesText}] {View.Standby?.Divergence}");
+        if (Phase == StandbyPhase.Promoted && phase != StandbyPhase.Promoted)
+        {
+            Promoted(request, revision, caller!);
+        }
+        else if (keys is not null && View.Revision != revision && !WasMisled)
+        {
+            CheckCopy(phase == StandbyPhase.Loading ? Truth.Empty.Keys : keys, phase == StandbyPhase.Loading ? long.MaxValue : revision, request is StandbyRequest.Commit);
+        }
+
+        if (Phase == StandbyPhase.Diverged && phase != StandbyPhase.Diverged)
+        {
+            var hasCause = world.Source.Restores > 0 || _sawAmbiguousGap || WasMisled || source.ClusterId != ClusterId;
+            world.Require(hasCause, "diverged without a cause", $"{Name}: {View.Standby!.Divergence}");
+        }
+
+        return error;
+    }
+
+    private void Promoted(StandbyRequest request, long revision, SimOperator caller)
+    {
+        foreach (var state in View.Revision == revision ? [] : world.Find(revision, Truth.KeysOf(View)))
+        {
+            world.Remember(state with { Parent = state, Revision = View.Revision });
+        }
+
+        world.Require(WasMisled || world.Find(View.Revision, Truth.KeysOf(View)).Length > 0, "state that no source had", $"{Name}: promoted with {KeysText}");
+        caller.Promoted();
+        PromotedAt = request is StandbyRequest.CompletePromotion && caller.SawFenceAt == source.Disarms ? source.Disarms : null;
+    }
+
+    private void CheckCopy(ImmutableSortedDictionary<string, TrueKey> before, long revisionBefore, bool isFromSnapshot)
+    {
+        var keys = Truth.KeysOf(View);
+        var states = world.Find(View.Revision, keys);
+        var change = $"{Name}: from {Truth.Describe(revisionBefore, before)} to {KeysText}";
+        world.Require(states.Length > 0, "state that no source had", change);
+        var past = states.SelectMany(static state => state.Past).ToArray();
+        if (states.Length == 0 || revisionBefore == long.MaxValue || past.Any(state => state.Revision == revisionBefore && state.Keys.SequenceEqual(before)))
+        {
+            return;
+        }
+
+        // Another branch. Only a compacted gap can hide that, and only if the restore has left no marker.
+        var isHidden = isFromSnapshot && View.CompactRevision > revisionBefore && (source is SimStandby || states.Any(state => state.Marker <= revisionBefore));
+        world.Require(isHidden, "follows another history", change);
+        foreach (var (key, dropped) in before.Where(key => !keys.ContainsKey(key.Key)))
+        {
+            var wasDeleted = past.Any(state => state.Keys.TryGetValue(key, out var had) && (had.Created == dropped.Created || had.Modified > revisionBefore));
+            world.Require(wasDeleted, "key deleted on an inference", $"{key}; {change}");
+        }
+    }
+}

@@ -1,0 +1,332 @@
+using System.Collections.Immutable;
+using ActorEtcd.Host.Standby.Promotion;
+using ActorEtcd.Messages;
+using ActorEtcd.Specs.Apply;
+
+namespace ActorEtcd.Specs.Host.Standby.Histories;
+
+/// <summary>
+/// One generated history of a source, its standbys and their operators, on one thread and in virtual time. Faults happen for a while. Then
+/// all are healed, and each standby must equal its source or be diverged, stop downloading, and be promotable.
+/// </summary>
+internal sealed class StandbyHistory
+{
+    private const int Steps = 120;
+
+    private static readonly TimeSpan SettleTimeout = TimeSpan.FromMinutes(4);
+
+    private readonly string _directory;
+    private readonly int _thread = Environment.CurrentManagedThreadId;
+    private readonly Dictionary<string, List<Truth>> _states = [];
+    private readonly List<Task> _commands = [];
+    private Faults _faults;
+    private int _files;
+    private TimeSpan _tokensExpiredAt;
+
+    public StandbyHistory(int seed, string directory)
+    {
+        (Random, _directory) = (new Random(seed), directory);
+        _faults = (Faults)Random.Next() & Faults.All;
+        Source = new SimSource(this) { IsOld = Random.Next(3) == 0 };
+        Remember(Truth.Empty);
+    }
+
+    public Random Random { get; }
+
+    public EventClock Clock { get; } = new();
+
+    public SimSource Source { get; }
+
+    public List<SimStandby> Standbys { get; } = [];
+
+    public List<string> Log { get; } = [];
+
+    /// <summary>The first violation of each kind.</summary>
+    public Dictionary<string, string> Violations { get; } = [];
+
+    public void Run()
+    {
+        Trace($"faults: {_faults}; old etcd: {Source.IsOld}");
+        Write(Random.Next(12));
+        if (IsEnabled(Faults.OnceRestoredSource))
+        {
+            Source.Restore(Source.Now, bumps: true, keepsId: true);
+            Source.ForgetRestores();
+        }
+
+        Standbys.Add(new SimStandby(this, "first", Source));
+        Standbys.AddRange(IsEnabled(Faults.SecondStandby) ? [new SimStandby(this, "second", Source)] : []);
+        Standbys.AddRange(IsEnabled(Faults.StandbyOfStandby) ? [new SimStandby(this, "chained", Standbys[0])] : []);
+        Standbys.ForEach(static standby => standby.Start());
+        for (var step = 0; step < Steps; step++)
+        {
+            Write(Random.Next(3));
+            Disturb(Pick(Standbys), mayPromote: step > Steps / 3);
+            if (Standbys.Find(static standby => StandbyCluster.StateOf(standby.View.Standby).Drained > 0) is { } drained && Random.Next(6) == 0)
+            {
+                Abandon(drained);
+            }
+
+            Clock.Run(TimeSpan.FromMilliseconds(Random.Next(40) == 0 ? Random.Next(12_000) : Random.Next(250)));
+        }
+
+        if (IsEnabled(Faults.FlagOnData))
+        {
+            StartOnData();
+        }
+
+        Heal();
+        Settle();
+        foreach (var member in Standbys.SelectMany(static standby => standby.Members))
+        {
+            Require(!member.Running.IsFaulted, "standby stops", $"{member.Running.Exception}");
+            member.Kill();
+        }
+
+        _commands.ForEach(command => Require(command.IsCompletedSuccessfully, "command hangs or crashes", $"{command.Exception}"));
+    }
+
+    public bool IsEnabled(Faults fault) => _faults.HasFlag(fault);
+
+    public bool Happens(Faults fault, double probability) => IsEnabled(fault) && Random.NextDouble() < probability;
+
+    public TimeSpan Latency() => TimeSpan.FromMilliseconds(Happens(Faults.SlowTransfers, 0.02) ? Random.Next(1500) : Random.Next(1, 10));
+
+    public T Pick<T>(IReadOnlyList<T> items) => items[Random.Next(items.Count)];
+
+    public string NewPath() => Path.Combine(_directory, $"snapshot-{_files++}");
+
+    public Truth Remember(Truth state)
+    {
+        var text = state.ToString();
+        _states.TryAdd(text, []);
+        _states[text].Add(state);
+        return state;
+    }
+
+    /// <summary>The states of the reference with this revision and these keys.</summary>
+    public Truth[] Find(long revision, ImmutableSortedDictionary<string, TrueKey> keys) => [.. _states.GetValueOrDefault(Truth.Describe(revision, keys), [])];
+
+    public void Trace(string text)
+    {
+        Log.Add($"{Clock.Now.TotalSeconds:F3} {text}");
+        if (Environment.CurrentManagedThreadId != _thread)
+        {
+            Violations.TryAdd("left its thread", text);
+        }
+    }
+
+    public void Require(bool holds, string kind, string detail)
+    {
+        if (!holds && Violations.TryAdd(kind, detail))
+        {
+            Trace($"VIOLATION {kind}: {detail}");
+        }
+    }
+
+    private void Write(int count)
+    {
+        for (; count > 0; count--)
+        {
+            Source.WriteAny();
+        }
+    }
+
+    private void Disturb(SimStandby standby, bool mayPromote)
+    {
+        var member = Pick(standby.Members);
+        var isPromoting = Standbys.Exists(static other => other.Phase == StandbyPhase.Promoting);
+        switch (Random.Next(100))
+        {
+            case < 4 when IsEnabled(Faults.Outages):
+                standby.IsCutOff = true;
+                standby.Source.DropConnections();
+                Trace($"{standby.Name} is cut off");
+                break;
+            case >= 4 and < 6 when IsEnabled(Faults.Outages):
+                Source.SetUp(false);
+                Trace("source is down");
+                break;
+            case >= 6 and < 22:
+                standby.IsCutOff = false;
+                if (!standby.Source.IsUp)
+                {
+                    standby.Source.SetUp(true);
+                }
+
+                break;
+            case >= 22 and < 26 when IsEnabled(Faults.Restarts):
+                Trace($"{standby.Name} restarts");
+                standby.Restart(isWhole: Random.Next(2) == 0);
+                break;
+            case >= 26 and < 32 when IsEnabled(Faults.LeaderChanges):
+                standby.Elect();
+                Source.Elect();
+                break;
+            case >= 32 and < 34 when IsEnabled(Faults.ClockSteps):
+                Clock.Step = TimeSpan.FromHours(Random.Next(-48, 48));
+                break;
+            case >= 34 and < 42 when IsEnabled(Faults.Compactions):
+                Source.Compact();
+                break;
+            case >= 42 and < 44 when IsEnabled(Faults.Restores):
+                Restore();
+                break;
+            case >= 44 and < 52 when IsEnabled(Faults.Disarms) && Source.IsUp && Source.IsFenced:
+                Trace("source is disarmed");
+                Source.Disarm();
+                break;
+            case >= 52 and < 56 when IsEnabled(Faults.ExpiredTokens) && Clock.Now - _tokensExpiredAt > TimeSpan.FromSeconds(10):
+                (_tokensExpiredAt, Source.Tokens) = (Clock.Now, Source.Tokens + 1);
+                break;
+            case >= 56 and < 62 when mayPromote && IsEnabled(Faults.Promotions):
+                Promote(member, isForced: false);
+                break;
+            case >= 62 and < 68 and var roll when mayPromote && IsEnabled(Faults.ForcedPromotions) && (roll == 62 || isPromoting):
+                Promote(member, isForced: true);
+                break;
+            case >= 68 and < 71 when isPromoting:
+                Trace($"{standby.Name}: abort");
+                _commands.Add(new SimOperator(this, member).AbortAsync());
+                break;
+            case 71 when mayPromote && IsEnabled(Faults.Detachments):
+                Trace($"{standby.Name}: detach");
+                _commands.Add(new SimOperator(this, member).DetachAsync());
+                break;
+            case 72 when mayPromote && IsEnabled(Faults.ForcedPromotions):
+                Source.Lock();
+                Clock.Run(TimeSpan.FromMilliseconds(Random.Next(200)));
+                Source.SetUp(false);
+                Promote(member, isForced: true);
+                break;
+            case >= 85:
+                _commands.Add(new SimOperator(this, member).StatusAsync());
+                break;
+            default:
+                break;
+        }
+    }
+
+    // A promotion is left unfinished, and is taken up after the world has moved on. Independent faults would seldom line up like this.
+    private void Abandon(SimStandby standby)
+    {
+        Trace($"{standby.Name}: the promotion is abandoned");
+        standby.Restart(isWhole: true);
+        standby.IsCutOff = Happens(Faults.Outages, 0.3);
+        standby.Source.SetUp(true);
+        if (Happens(Faults.Disarms, 0.7))
+        {
+            Trace("source is disarmed");
+            Source.Disarm();
+        }
+
+        Write(Random.Next(3));
+        _commands.Add(new SimOperator(this, Pick(standby.Members)).StatusAsync());
+        if (Random.Next(3) == 0)
+        {
+            Promote(Pick(Pick(Standbys).Members), isForced: false);
+        }
+
+        Clock.Run(TimeSpan.FromMilliseconds(Random.Next(2000)));
+        standby.IsCutOff = false;
+        standby.Source.SetUp(Random.Next(2) == 0);
+        Promote(Pick(standby.Members), isForced: Happens(Faults.ForcedPromotions, 0.7));
+    }
+
+    private void Restore()
+    {
+        var past = Source.Now.Past.ToArray();
+        var (snapshot, bumps, keepsId) = (Random.Next(8) == 0 ? Truth.Empty : past[Random.Next(Math.Min(past.Length, 10))], Random.Next(2) == 0, Random.Next(5) > 0);
+        Trace($"source is restored to {snapshot}; bump: {bumps}; same id: {keepsId}");
+        Source.Restore(snapshot, bumps, keepsId);
+
+        // Before any standby has reconnected.
+        if (Random.Next(2) == 0)
+        {
+            Write(Random.Next(15));
+            if (Random.Next(2) == 0)
+            {
+                Source.Compact();
+            }
+        }
+    }
+
+    private void Promote(SimMember member, bool isForced)
+    {
+        var command = new SimOperator(this, member) { StopsSource = Random.Next(3) == 0 };
+        (command.Options.Force, command.Options.ClientsCutOff) = (isForced, Random.Next(4) == 0);
+        command.Options.VerifyLimitMilliseconds *= Random.Next(2);
+        Trace($"{member.Cluster.Name}: promote {command.Options}");
+        _commands.Add(command.PromoteAsync());
+    }
+
+    private void StartOnData()
+    {
+        var cluster = new SimStandby(this, "used", Source);
+        cluster.Apply(Pick<RaftCommand>([AppliedStore.Put("own", "v"), new LeaseGrantRequest(new LeaseId(1), 10), new AuthRequest.RoleAdd("own")]));
+        var before = (cluster.KeysText, cluster.LeasesText);
+        cluster.Start();
+        var isWritable = Clock.RunUntil(() => cluster.Members.Exists(static member => member.AcceptsWrites), TimeSpan.FromSeconds(1));
+        Require(!isWritable, "flag leaves existing data writable", cluster.KeysText);
+        Require(cluster.Members.TrueForAll(static member => member.Running.IsFaulted), "flag on existing data does not stop the member", cluster.KeysText);
+        Require(before == (cluster.KeysText, cluster.LeasesText), "flag changes existing data", cluster.KeysText);
+        cluster.Members.ForEach(static member => member.Kill());
+    }
+
+    private void Heal()
+    {
+        Trace("healing");
+        _faults = Faults.None;
+        Standbys.ForEach(static standby => standby.IsCutOff = false);
+        Clock.RunUntil(() => _commands.TrueForAll(static command => command.IsCompleted), SettleTimeout);
+
+        // The last stop commands.
+        Clock.Run(TimeSpan.FromSeconds(1));
+        foreach (var standby in Standbys)
+        {
+            standby.Source.SetUp(true);
+            if (standby.View.Standby is not { IsActive: false, IsDetached: false })
+            {
+                Await(new SimOperator(this, standby.Members[0]).AbortAsync());
+            }
+        }
+
+        // What a forced promotion has left, or what could not be aborted because the source is another cluster now.
+        Standbys.ForEach(static standby => standby.Disarm());
+        if (Source.Restores > 0)
+        {
+            Source.Disarm();
+        }
+    }
+
+    private void Settle()
+    {
+        var isSettled = Clock.RunUntil(() => Standbys.TrueForAll(IsSettled), SettleTimeout);
+        Require(isSettled, "standby neither follows nor diverges", string.Join("; ", Standbys.Select(static standby => $"{standby.Name} {standby.KeysText} [{standby.LeasesText}]")));
+
+        // The users and one hash check may each need a snapshot.
+        Clock.Run(TimeSpan.FromSeconds(6));
+        var downloads = Standbys.Select(static standby => standby.Downloads).ToArray();
+        Clock.Run(TimeSpan.FromSeconds(21));
+        Require(Standbys.Zip(downloads).All(static pair => pair.First.Downloads <= pair.Second + 2), "idle source is downloaded repeatedly", string.Empty);
+        var candidate = Standbys[0];
+        if (isSettled && candidate.Phase == StandbyPhase.Following && !Standbys.Exists(static standby => standby.View.Standby is { IsActive: false, IsDetached: false }))
+        {
+            Write(Random.Next(6));
+            var error = Await(new SimOperator(this, Pick(candidate.Members)).PromoteAsync());
+            Require(error is null && candidate.Phase == StandbyPhase.Promoted, "promotion is refused without a cause", $"{error}");
+            candidate.Restart(isWhole: true);
+            Clock.Run(TimeSpan.FromSeconds(1));
+            Require(error is not null || candidate.Members.TrueForAll(static member => member.AcceptsWrites), "promoted standby refuses writes", string.Empty);
+        }
+
+        static bool IsSettled(SimStandby standby) => standby.Phase is StandbyPhase.Promoted or StandbyPhase.Diverged
+            || (standby.Phase == StandbyPhase.Following && (standby.KeysText, standby.LeasesText) == (standby.Source.KeysText, standby.Source.LeasesText));
+    }
+
+    private string? Await(Task<string?> command)
+    {
+        _commands.Add(command);
+        return Clock.RunUntil(() => command.IsCompleted, SettleTimeout) && command.IsCompletedSuccessfully ? command.Result : "it hangs or has crashed";
+    }
+}
