@@ -96,7 +96,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: The {{ $labels.alarm_type }} alarm of {{ $labels.job }} rejects writes.
-          description: Run 'etcdctl alarm list'. For NOSPACE, delete keys and compact. For CORRUPT, replace the member that it names.
+          description: Run 'etcdctl alarm list'. A member id of 19 digits that starts with 777 is a standby's fence; do not disarm it. Otherwise, for NOSPACE, delete keys and compact. For CORRUPT, replace the member that it names.
       - alert: ActorEtcdDiskFull
         expr: actor_etcd_disk_full{job=~".*etcd.*"} == 1
         labels: {severity: critical}
@@ -177,5 +177,5 @@ groups:
         expr: max by (job) (actor_etcd_standby_diverged{job=~".*etcd.*"}) == 1
         labels: {severity: critical}
         annotations:
-          summary: The data of the standby {{ $labels.job }} differs from its source's.
-          description: Do not promote it. Run 'etcdctl standby status'.
+          summary: The standby {{ $labels.job }} has stopped following, because its source has or may have another history.
+          description: It may have the only copy of some writes, so save a snapshot of it. Then run 'etcdctl standby status'.
