@@ -29,15 +29,16 @@ internal static class Committing
     public static void Count(RaftState s, Leadership leading, List<RaftEffect> fx)
     {
         var reached = Quorum.Reached(s.Configuration, leading, static (l, id) => l.Find(id)?.Match ?? 0);
-        if (reached <= s.Log.CommitIndex || reached > s.Log.LastIndex || s.Log.TermAt(reached) != s.Term)
+        var index = leading.CommitLimit == 0 ? reached : Math.Min(reached, leading.CommitLimit);
+        if (index <= s.Log.CommitIndex || reached > s.Log.LastIndex || s.Log.TermAt(reached) != s.Term)
         {
             return;
         }
 
         var wasOpen = s.Log.CommitIndex >= leading.TermStartIndex;
-        CommitTo(s, reached, fx);
+        CommitTo(s, index, fx);
         leading.Pace.Committed(s.Now);
-        if (!wasOpen)
+        if (!wasOpen && index >= leading.TermStartIndex)
         {
             Reads.TermOpened(s, leading, fx);
         }
@@ -77,6 +78,12 @@ internal static class Committing
         {
             s.ApplyingBytes -= oldest.Bytes;
             s.Applying.Dequeue();
+        }
+
+        if (s.Leading is { CommitLimit: > 0 } leading && index >= leading.CommitLimit)
+        {
+            leading.CommitLimit = 0;
+            Count(s, leading, fx);
         }
 
         ApplyReady(s, fx);

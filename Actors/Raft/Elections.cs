@@ -256,7 +256,7 @@ internal static class Elections
         {
             TermStartIndex = s.Log.LastIndex + 1,
             PendingConfigurationIndex = s.Log.LastIndex,
-            PausedUntilApplied = Membership.PauseIndex(s),
+            CommitLimit = Membership.PendingIndex(s),
         };
         s.Leading.Follow(s.Configuration, s.Id, s.Log.LastIndex, s.Now);
         s.Leading.Find(s.Id)!.Accepted(s.Log.DurableIndex);

@@ -20,8 +20,11 @@ internal sealed class Leadership
     /// </summary>
     public required long PendingConfigurationIndex { get; set; }
 
-    /// <summary>No command is appended until this index is applied; see <see cref="Membership.PauseIndex"/>.</summary>
-    public long PausedUntilApplied { get; set; }
+    /// <summary>
+    /// The index of the change that is not applied yet, or 0. The entries behind it are committed by the new voters only, so that a
+    /// <see cref="LogRecovery"/> finds them there. With two voters it has no other source.
+    /// </summary>
+    public long CommitLimit { get; set; }
 
     /// <summary>The earliest time for another leadership transfer because of a stalled disk.</summary>
     public TimeSpan NextStallTransferAt { get; set; }

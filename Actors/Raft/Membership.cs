@@ -34,12 +34,19 @@ internal static class Membership
         return next.Voters.SequenceEqual(s.Configuration.Voters) ? null : next;
     }
 
-    /// <summary>
-    /// One of two voters recovers from the other alone, which must therefore have every acknowledged write. A write directly behind the
-    /// change to two voters could be committed by the old ones without it, so writes wait until that change is applied.
-    /// </summary>
-    /// <returns>The index to wait for, or 0.</returns>
-    public static long PauseIndex(RaftState s) => PendingVoters(s) is { Voters.Length: 2 } ? s.Log.LastIndex : 0;
+    /// <summary>The index of the last change that is in the log but not applied; 0 if there is none.</summary>
+    public static long PendingIndex(RaftState s)
+    {
+        for (var index = s.Log.LastIndex; index > s.Log.AppliedIndex; index--)
+        {
+            if (s.Log[index].Kind == EntryKind.ConfigurationChange)
+            {
+                return index;
+            }
+        }
+
+        return 0;
+    }
 
     public static void Apply(RaftState s, RaftConfiguration configuration, List<RaftEffect> fx)
     {

@@ -146,7 +146,7 @@ internal static class Proposing
     {
         Append(s, leading, EntryKind.ConfigurationChange, [change], fx);
         leading.PendingConfigurationIndex = s.Log.LastIndex;
-        leading.PausedUntilApplied = Membership.PauseIndex(s);
+        leading.CommitLimit = s.Log.LastIndex;
         if (s.Configuration.IsSoleVoter(s.Id) && s.Incarnations is { } known)
         {
             // A copy from when this member was alone would serve without its new peers, so they must be able to tell it from this run.
@@ -215,11 +215,6 @@ internal static class Proposing
         if (s.Transfer is not null)
         {
             return ProposalRefusal.LeadershipTransfer;
-        }
-
-        if (s.Leading!.PausedUntilApplied > s.Log.AppliedIndex)
-        {
-            return ProposalRefusal.ConfigurationChangePending;
         }
 
         var isOverloaded = s.Log.UncommittedBytes > ReservedCapacity.Limit(s.Settings.UncommittedBytesMax, isReserved)

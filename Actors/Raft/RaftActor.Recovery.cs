@@ -31,7 +31,7 @@ internal sealed partial class RaftActor
                 LogRejected(e);
                 break;
             case RaftEffect.RecoveryStarted e:
-                _log.Warning("{0}; this member recovers its log from the leader and does not vote until then", e.Reason);
+                _log.Warning("{0}; this member recovers its log from the leader and serves no clients until then", e.Reason);
                 break;
             case RaftEffect.RecoveryWaits e:
                 _log.Warning(

@@ -3,7 +3,7 @@ using ActorEtcd.Persistence.Files;
 
 namespace ActorEtcd.Persistence.DataDir;
 
-/// <summary>The marker of log recovery: while this file exists, whatever it contains, the member does not vote.</summary>
+/// <summary>The marker of log recovery: while this file exists, whatever it contains, the member is in that recovery.</summary>
 internal static class LostLogFile
 {
     public const string FileName = "lost-log";

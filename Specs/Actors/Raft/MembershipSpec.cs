@@ -34,6 +34,32 @@ public sealed class MembershipSpec
     }
 
     [Fact]
+    public void Change_that_was_checked_against_other_voters_is_refused()
+    {
+        var member = new CoreMember().LeadOpenly();
+        Applied(member);
+        CoreMember Propose(params MemberId[] voters) => member.Do((s, fx) => RaftCore.ProposeConfigurationChange(
+            s, ConfigurationChangeCodec.Encode(new(ConfigurationChangeKind.AddVoter, Fourth, Bytes.Empty) { CheckedVoters = ConfigurationChange.Fingerprint(voters) }), fx));
+
+        Assert.Equal(ProposalRefusal.VotersChanged, Refusal(Propose(Me, Second)));
+        Assert.Empty(Propose(Third, Second, Me).Effects.OfType<RaftEffect.RefuseProposals>());
+    }
+
+    [Fact]
+    public void Write_behind_a_change_is_committed_by_the_new_voters_only()
+    {
+        var member = new CoreMember(voters: 1).Flush().Flush();
+        Applied(member);
+        Change(member, ConfigurationChangeKind.AddVoter, Second);
+        var change = member.State.Log.LastIndex;
+        Assert.Equal(change, member.Propose("behind").Flush().State.Log.CommitIndex);
+
+        InForce(member, RaftConfiguration.OfVoters(Me, Second));
+        Assert.Equal(change, member.State.Log.CommitIndex);
+        Assert.Equal(change + 1, member.Accept(Second, change + 1).State.Log.CommitIndex);
+    }
+
+    [Fact]
     public void Follower_passes_a_change_to_its_leader_and_the_refusal_to_its_gateway()
     {
         var member = new CoreMember();

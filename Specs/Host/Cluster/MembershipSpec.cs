@@ -15,6 +15,23 @@ public sealed class MembershipSpec
     private static readonly int MembersMax = SpecEnvironment.Length(brief: 3, full: 5);
 
     [Fact]
+    public async Task Voters_added_at_once_are_refused_before_they_cost_the_quorum()
+    {
+        await using ThreeNodeCluster cluster = await ThreeNodeCluster.StartAsync(ServerKind.ActorEtcd);
+        await cluster.GuardAsync(async () =>
+        {
+            await Poll.UntilAsync("an addition to be accepted", Patience, async () =>
+            {
+                var results = await Task.WhenAll(Enumerable.Range(0, 8).Select(
+                    number => Etcdctl.RunAsync(cluster.Members[number % 3].Endpoint, "member", "add", $"new{number}", $"--peer-urls=http://127.0.0.1:{FreePorts.Next()}")));
+                return results.Any(static result => result.ExitCode == 0);
+            });
+
+            (await Etcdctl.UntilTakenAsync(cluster.Endpoints, "put", "still", "serving")).Succeeded();
+        });
+    }
+
+    [Fact]
     public async Task Cluster_of_one_grows_and_shrinks_to_one_under_load_and_loses_no_acknowledged_key()
     {
         await using var cluster = await GrowingCluster.StartAsync();

@@ -1,5 +1,5 @@
-using System.Diagnostics;
 using ActorEtcd.Persistence.DataDir;
+using ActorEtcd.Raft;
 using ActorEtcd.Specs.TestKit;
 using Xunit;
 
@@ -52,20 +52,19 @@ public sealed class ReplacedDirectorySpec
             if (isCopiedWhileRunning)
             {
                 member.Pause();
-                await CopyAsync(directory, $"{directory}.copy");
+                await CopyAsync(member);
                 member.Resume();
             }
             else
             {
                 await member.KillAsync();
-                await CopyAsync(directory, $"{directory}.copy");
+                await CopyAsync(member);
                 await member.StartAndWaitAsync();
             }
 
             await PutAsync(member);
             await member.KillAsync();
-            Directory.Delete(directory, recursive: true);
-            Directory.Move($"{directory}.copy", directory);
+            PutCopyBack(member);
             await member.StartAndWaitAsync();
             await ClusterChecks.EveryMemberHasAsync(cluster, Acknowledged);
 
@@ -96,6 +95,75 @@ public sealed class ReplacedDirectorySpec
         });
     }
 
+    [Fact]
+    public async Task Founder_put_back_to_a_copy_from_when_it_was_alone_stops_when_a_peer_connects()
+    {
+        await using GrowingCluster cluster = await GrowingCluster.StartAsync();
+        await cluster.GuardAsync(async () =>
+        {
+            MemberProcess founder = cluster.Members[0];
+            await founder.TerminateAsync();
+            await CopyAsync(founder);
+            await founder.StartAndWaitAsync();
+            MemberProcess second = await cluster.AddAsync();
+            await OutdatesCopyAsync(founder, cluster.Members);
+            await Task.WhenAll(founder.KillAsync(), second.KillAsync());
+
+            PutCopyBack(founder);
+            founder.Start();
+            second.Start();
+            Assert.Equal(1, await founder.WaitForExitAsync());
+            await LogsAsync(founder, "has run as a single-member cluster");
+        });
+    }
+
+    [Fact]
+    public async Task One_of_two_voters_recovers_from_a_wipe_beside_a_learner_that_never_started()
+    {
+        await using GrowingCluster cluster = await GrowingCluster.StartAsync("--strict-reconfig-check=false");
+        await cluster.GuardAsync(async () =>
+        {
+            MemberProcess wiped = await cluster.AddAsync();
+            (await Etcdctl.UntilTakenAsync(cluster.Members[0].Endpoint, "member", "add", "dead", "--learner", $"--peer-urls=http://127.0.0.1:{FreePorts.Next()}"))
+                .Succeeded();
+            await PutAsync(wiped);
+            await Task.WhenAll(cluster.Members.Select(static member => member.KillAsync()));
+            Directory.Delete(wiped.Settings.DataDir, recursive: true);
+
+            cluster.Members[0].Start();
+            await Poll.UntilAsync("the intact member to list its peers", Timeout, async () => (await Etcdctl.RunAsync(cluster.Members[0].Endpoint, "endpoint", "status")).ExitCode == 0);
+            wiped.Start();
+            await LogsAsync(wiped, Recovered);
+            await GrowingCluster.HasAsync(wiped, Acknowledged);
+            await PutAsync(wiped);
+        });
+    }
+
+    [Fact]
+    public async Task Cold_copies_taken_one_after_another_and_all_put_back_serve_the_newest()
+    {
+        await using ThreeNodeCluster cluster = await ThreeNodeCluster.StartAsync(ServerKind.ActorEtcd);
+        await cluster.GuardAsync(async () =>
+        {
+            Dictionary<string, string> written = [];
+            foreach (MemberProcess member in cluster.Members)
+            {
+                written[member.Settings.Name] = "before its copy";
+                (await Etcdctl.UntilTakenAsync(member.Endpoint, "put", member.Settings.Name, written[member.Settings.Name])).Succeeded();
+                await member.TerminateAsync();
+                await CopyAsync(member);
+                await member.StartAndWaitAsync();
+                await OutdatesCopyAsync(member, cluster.Members);
+            }
+
+            await Task.WhenAll(cluster.Members.Select(static member => member.KillAsync()));
+            cluster.Members.ToList().ForEach(PutCopyBack);
+            await cluster.StartAllAsync();
+            await ClusterChecks.EveryMemberHasAsync(cluster, written);
+            await PutAsync(cluster.Members[0]);
+        });
+    }
+
     private static async Task PutAsync(MemberProcess member) => (await Etcdctl.UntilTakenAsync(member.Endpoint, "put", "order", "paid")).Succeeded();
 
     private static Task LogsAsync(MemberProcess member, string text) =>
@@ -106,11 +174,23 @@ public sealed class ReplacedDirectorySpec
         Timeout,
         async () => IncarnationFile.Decode(await File.ReadAllBytesAsync($"{member.Settings.DataDir}/member/incarnations"))?.Peers.Count == peers);
 
-    // File.Copy respects the locks that the member holds.
-    private static async Task CopyAsync(string from, string to)
+    private static Task CopyAsync(MemberProcess member) => DirectoryCopy.MakeAsync(member.Settings.DataDir, $"{member.Settings.DataDir}.copy");
+
+    private static void PutCopyBack(MemberProcess member)
     {
-        using var copy = Process.Start("cp", ["-a", from, to]);
-        await copy.WaitForExitAsync();
-        Assert.Equal(0, copy.ExitCode);
+        Directory.Delete(member.Settings.DataDir, recursive: true);
+        Directory.Move($"{member.Settings.DataDir}.copy", member.Settings.DataDir);
     }
+
+    /// <summary>Waits until every peer has stored an incarnation of the member that is later than the one in its copy.</summary>
+    private static Task OutdatesCopyAsync(MemberProcess member, IEnumerable<MemberProcess> peers) => Poll.UntilAsync(
+        $"the peers of {member.Settings.Name} to record its next run",
+        Timeout,
+        () =>
+        {
+            static IncarnationTable Table(string directory) => IncarnationFile.Decode(File.ReadAllBytes($"{directory}/member/incarnations"))!;
+            Incarnation own = Table(member.Settings.DataDir).Own;
+            return Task.FromResult(
+                own != Table($"{member.Settings.DataDir}.copy").Own && peers.All(peer => peer == member || Table(peer.Settings.DataDir).Peers.ContainsValue(own)));
+        });
 }

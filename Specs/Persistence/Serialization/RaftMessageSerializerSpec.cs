@@ -121,6 +121,13 @@ public sealed class RaftMessageSerializerSpec : LongTimeoutTestKit
         Assert.All(Extended, message => Assert.Equal($"{message}", $"{_messages.FromBinary(_messages.ToBinary(message), _messages.Manifest(message))}"));
 
     [Fact]
+    public void Details_of_a_recovery_status_are_decoded()
+    {
+        var reply = new PeerMessage.RecoveryStatusReply(From, To, 4, 5, 6, RecoveryStatus.LogLost) { Details = new(3, [From], [To]) };
+        Assert.Equal(reply, _messages.FromBinary(_messages.ToBinary(reply), _messages.Manifest(reply)));
+    }
+
+    [Fact]
     public void Appended_entries_keep_index_term_kind_and_data()
     {
         var decoded = (PeerMessage.AppendEntries)_messages.FromBinary(_messages.ToBinary(Examples[4]), "AE1");

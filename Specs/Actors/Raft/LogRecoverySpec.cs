@@ -1,0 +1,90 @@
+using ActorEtcd.Log;
+using ActorEtcd.Raft;
+using Xunit;
+using static ActorEtcd.Specs.Raft.CoreMember;
+
+namespace ActorEtcd.Specs.Raft;
+
+/// <summary>When a member that has lost its log follows and votes again, on the pure core. Its peers report logs that end at 4 in term 2.</summary>
+public sealed class LogRecoverySpec
+{
+    private static readonly MemberId Fourth = new(4);
+    private static readonly MemberId Fifth = new(5);
+    private static readonly RecoveryDetails Details = new(LastTerm: 2, NextVoters: [], Witnesses: []);
+
+    [Theory]
+    [InlineData(3, 2, false)]
+    [InlineData(9, 1, false)]
+    [InlineData(4, 2, true)]
+    public void One_of_two_voters_votes_only_for_a_log_as_good_as_the_reported_one(long lastIndex, long lastTerm, bool isGranted)
+        => Assert.Equal(isGranted, Votes(Report(Recovering(2), Second), term: 3, lastIndex, lastTerm));
+
+    [Fact]
+    public void Member_does_not_vote_in_a_term_in_which_it_may_have_voted() => Assert.False(Votes(Report(Recovering(2), Second), term: 2));
+
+    [Fact]
+    public void Member_does_not_vote_on_the_report_of_an_earlier_release()
+        => Assert.False(Votes(Report(Recovering(2), Second, static reply => reply with { Details = null })));
+
+    [Fact]
+    public void One_of_five_acknowledges_nothing_until_every_voter_has_reported()
+    {
+        var member = Report(Report(Report(Recovering(5), Second), Third), Fourth);
+        Assert.False(Follows(member));
+        Assert.True(Follows(Report(member, Fifth)));
+    }
+
+    [Fact]
+    public void Learner_that_never_responds_does_not_hold_up_the_recovery()
+    {
+        var group = ConfigurationTransition.Apply(
+            RaftConfiguration.OfVoters(Me, Second, Third),
+            new LogEntry(1, 1, EntryKind.ConfigurationChange, ConfigurationChangeCodec.Encode(new(ConfigurationChangeKind.AddLearner, Fourth, Bytes.Empty))));
+        var member = new CoreMember(adjust: settings => settings with { InitialConfiguration = group, LostLogGroup = group });
+        Report(Report(member, Third), Second, static reply => reply with { Status = RecoveryStatus.Leading, LastIndex = 1 });
+        member.Receive(Append(2, 0, 0, commit: 1, Entry(1, 2))).Flush().Do(static (s, fx) => RaftCore.Applied(s, 1, fx)).Flush();
+        Assert.Null(member.State.Recovery);
+    }
+
+    [Fact]
+    public void Voter_of_a_change_that_a_peer_has_not_applied_must_report_too()
+    {
+        var member = Report(Recovering(2), Second, static reply => reply with { Details = Details with { NextVoters = [Me, Second, Third] } });
+        Assert.Equal(Third, member.SentOne<PeerMessage.RequestRecoveryStatus>().To);
+        Assert.False(Follows(member));
+        Assert.True(Follows(Report(member, Third)));
+    }
+
+    [Fact]
+    public void Two_of_three_that_lost_their_logs_wait_for_the_operator()
+    {
+        var member = Report(Report(Recovering(3), Third, Lost), Second);
+        Assert.False(Follows(member));
+        Assert.False(Votes(member));
+    }
+
+    [Fact]
+    public void Reports_from_before_another_loss_are_requested_again()
+    {
+        var member = Report(Report(Report(Report(Recovering(5), Second), Third), Fourth), Fifth, Lost);
+        Assert.Equal(4, member.Sent<PeerMessage.RequestRecoveryStatus>().Count());
+        Assert.False(Follows(member));
+        Assert.True(Follows(Report(Report(Report(member, Second), Third), Fourth)));
+    }
+
+    private static CoreMember Recovering(int voters) => new(voters, adjust: static settings => settings with { LostLogGroup = settings.InitialConfiguration });
+
+    private static PeerMessage.RecoveryStatusReply Lost(PeerMessage.RecoveryStatusReply reply)
+        => reply with { Status = RecoveryStatus.LogLost, LastIndex = 0, Details = Details with { LastTerm = 0 } };
+
+    private static CoreMember Report(CoreMember member, MemberId from, Func<PeerMessage.RecoveryStatusReply, PeerMessage.RecoveryStatusReply>? adjust = null)
+    {
+        var reply = new PeerMessage.RecoveryStatusReply(from, Me, member.State.Recovery!.Context, 2, 4, RecoveryStatus.Following) { Details = Details };
+        return member.Receive(adjust?.Invoke(reply) ?? reply);
+    }
+
+    private static bool Follows(CoreMember member) => member.Receive(Append(2, 0, 0, commit: 0, Entry(1, 2))).State.Log.LastIndex == 1;
+
+    private static bool Votes(CoreMember member, long term = 3, long lastIndex = 4, long lastTerm = 2)
+        => member.After(2500).Receive(new PeerMessage.RequestVote(Second, Me, term, lastIndex, lastTerm, Transfer: false)).State.Vote == Second;
+}
