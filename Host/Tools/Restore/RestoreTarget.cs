@@ -19,6 +19,10 @@ internal sealed record RestoreTarget(long? Revision = null, DateTimeOffset? Time
     /// <summary>Whether the entries after the point, if there are any, could belong to the target.</summary>
     public bool IsBeyond(BackupPoint point) => Includes(point) && !IsReachedAt(point);
 
+    /// <summary>Whether a running cluster can be put back to the target from a timeline that ends at a point.</summary>
+    /// <param name="differs">Whether the undo would write anything.</param>
+    public bool AllowsUndo(BackupPoint end, long clusterRevision, bool differs) => !IsBeyond(end) || end.Revision >= clusterRevision;
+
     /// <summary>Refuses a target that the catalog alone shows to be out of reach, before anything is downloaded.</summary>
     /// <exception cref="NotRestorableException">The target is before, between or after the restorable ranges.</exception>
     public void CheckIsIn(BackupTimeline timeline)

@@ -36,6 +36,10 @@ internal sealed class BackupRig
 
     public long Term { get; private set; }
 
+    public ulong ClusterId { get; set; } = 7;
+
+    public IReadOnlyList<LogEntry> Entries => _entries;
+
     /// <summary>The true position and commit time of each entry.</summary>
     public Dictionary<long, BackupPoint> History { get; } = [];
 
@@ -68,11 +72,23 @@ internal sealed class BackupRig
 
     public void Commit(RaftCommand command) => Commit(Leader.Store.EntryOf(command, Term));
 
-    public void Commit(LogEntry entry)
+    public void Commit(LogEntry entry) => Commit(entry, TimeSpan.Zero);
+
+    /// <param name="delay">How long after the commit the members apply the entry.</param>
+    public void Commit(LogEntry entry, TimeSpan delay)
     {
+        var committed = Clock.GetUtcNow();
+        Clock.Advance(delay);
         _entries.Add(entry);
-        Members.Where(static member => member.Belief is null).ToList().ForEach(member => member.Apply(entry));
-        History[entry.Index] = new BackupPoint(Leader.Position, Clock.GetUtcNow());
+        Members.Where(static member => member.Belief is null).ToList().ForEach(member => member.Apply(entry, member == Leader ? delay : null));
+        History[entry.Index] = new BackupPoint(Leader.Position, committed);
+    }
+
+    /// <summary>Replaces the stopped cluster by one that has only the entries up to an index, as a restore does.</summary>
+    public void Rewind(long index)
+    {
+        _entries.RemoveRange((int)index, _entries.Count - (int)index);
+        Members.ForEach(member => member.Restart(index));
     }
 
     /// <summary>Writes values that differ between clusters.</summary>

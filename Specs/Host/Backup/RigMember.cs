@@ -14,7 +14,7 @@ internal sealed class RigMember(BackupRig rig, int rank) : IBackupSource
 {
     private long _term;
 
-    public AppliedStore Store { get; } = new();
+    public AppliedStore Store { get; private set; } = new();
 
     public ConcurrentQueue<string> Log { get; } = new();
 
@@ -39,7 +39,7 @@ internal sealed class RigMember(BackupRig rig, int rank) : IBackupSource
 
     public bool IsForced { get; set; }
 
-    public ulong ClusterId => 7;
+    public ulong ClusterId => rig.ClusterId;
 
     public MemberId Self { get; } = new((ulong)rank + 1);
 
@@ -63,6 +63,28 @@ internal sealed class RigMember(BackupRig rig, int rank) : IBackupSource
         StartWithReplayedLog();
     }
 
+    /// <summary>Starts from a checkpoint at an index, and applies the rest of the log again, now.</summary>
+    public void Restart(long checkpoint)
+    {
+        (Store, _term) = (new AppliedStore(), 0);
+        foreach (var entry in rig.Entries.Take((int)checkpoint))
+        {
+            Store.Apply(entry);
+            _term = entry.Term;
+        }
+
+        Store.Applier.Publish(Store.Index, _term);
+        Start();
+        Reconnect();
+    }
+
+    /// <summary>Hears of the present leader, and applies the entries that it has missed.</summary>
+    public void Reconnect()
+    {
+        Belief = null;
+        rig.Entries.Skip((int)Store.Index).ToList().ForEach(entry => Apply(entry, sinceAppend: null));
+    }
+
     /// <summary>Starts as from an older checkpoint, so that the feed has the newest entries again.</summary>
     public void StartWithReplayedLog()
     {
@@ -82,7 +104,8 @@ internal sealed class RigMember(BackupRig rig, int rank) : IBackupSource
         Uploader = null;
     }
 
-    public void Apply(LogEntry entry)
+    /// <param name="sinceAppend">How long ago this member appended the entry as the leader; null if it did not.</param>
+    public void Apply(LogEntry entry, TimeSpan? sinceAppend)
     {
         var (revision, alarms) = (Store.Store.Revision, Store.Applier.Alarms);
         Store.Apply(entry);

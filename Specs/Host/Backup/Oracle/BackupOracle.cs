@@ -1,0 +1,227 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using ActorEtcd.Host.Backup;
+using ActorEtcd.Host.Restore;
+using Xunit;
+
+namespace ActorEtcd.Specs.Host.Backup;
+
+/// <summary>Compares restores, undos, listings and metrics with the reference. It never asks the archive what is right.</summary>
+internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<string> count)
+{
+    /// <summary>The revisions that a leader's metric has called restorable, each with the true time.</summary>
+    private readonly List<(long Revision, DateTimeOffset At)> _promised = [];
+
+    /// <summary>One for each cluster; the running one is last.</summary>
+    public List<TrueHistory> Histories { get; } = [new([])];
+
+    public TrueHistory Present => Histories[^1];
+
+    public TrueClocks Clocks { get; } = new();
+
+    /// <summary>Whether objects were ever lost, corrupted or moved to cold storage.</summary>
+    public bool WasDamaged { get; set; }
+
+    /// <summary>Whether objects were deleted, which for the newest ones cannot be told from a crash.</summary>
+    public bool WasDeleted { get; set; }
+
+    /// <summary>Whether a member has counted a gap, or may have died before it could.</summary>
+    public bool HadGap { get; set; }
+
+    /// <summary>The only clock step so far, if it happened while the backup worked. The archive must know of it.</summary>
+    public (DateTimeOffset At, TimeSpan By)? KnownStep { get; set; }
+
+    private DateTimeOffset Now => rig.Clock.GetUtcNow();
+
+    public void Promise(long revision) => _promised.AddRange(revision > 0 ? [(revision, Now)] : []);
+
+    public void ForgetPromises() => _promised.Clear();
+
+    /// <summary>The age may overlook only the time before this leader, which cannot know what its predecessor has uploaded.</summary>
+    public void CheckAge(BackupStatus status, DateTimeOffset leadsSince)
+    {
+        if (!WasDamaged && Present.States.Find(state => state.Revision > status.Revision) is { } waiting)
+        {
+            var waited = Now - (waiting.Applied > leadsSince ? waiting.Applied : leadsSince);
+            Assert.True(status.Age >= waited, $"revision {waiting.Revision} has waited for {waited}, and the age is {status.Age}");
+        }
+
+        Assert.True(status.Age <= Now - Present[1].Committed, $"the age of {status.Age} is more than that of the cluster");
+    }
+
+    /// <summary>Whether any timeline gives the running cluster's present keys and leases as its latest state.</summary>
+    public async Task<bool> IsPresentRestorableAsync() =>
+        (await AttemptsAsync(await TimelinesAsync(), RestoreTarget.Latest)).Any(attempt => attempt.State?.IsSameAs(Present.States[^1]) == true);
+
+    /// <summary>Tries a few targets of each kind on every timeline.</summary>
+    public async Task CheckAsync(int times)
+    {
+        var timelines = await TimelinesAsync();
+        foreach (var timeline in timelines)
+        {
+            await CheckListingAsync(timeline);
+            await CheckRevisionAsync(timeline, random.NextInt64(1, timeline.End.Revision + 2));
+            for (var round = 0; round < times; round++)
+            {
+                await CheckTimeAsync(timeline, SomeTime(HistoryOf(timeline)), isOnly: timelines.Length == 1);
+            }
+        }
+
+        await CheckLatestAsync(timelines);
+        await CheckPromiseAsync(timelines);
+    }
+
+    private async Task<BackupTimeline[]> TimelinesAsync() =>
+        [.. (await BackupCatalog.ReadAsync(rig.Archive, default)).Timelines.OrderBy(static timeline => (timeline.End.Index, timeline.End.Position.Term))];
+
+    private TrueHistory HistoryOf(BackupTimeline timeline) =>
+        Histories.FindLast(history => history.Has(timeline.End.Position)) ?? throw new InvalidOperationException($"no cluster was at {timeline.End}");
+
+    // Never the time of a commit itself, and often just beside one.
+    private DateTimeOffset SomeTime(TrueHistory history) => (random.Next(4) switch
+    {
+        0 when KnownStep is var (at, by) => at + (by * random.NextDouble()),
+        0 or 1 => history[1].Committed + ((Now - history[1].Committed) * random.NextDouble()),
+        _ => history[random.Next(history.States.Count) + 1].Committed.AddMilliseconds(random.Next(2) == 0 ? -1 : 1),
+    }).AddTicks(1);
+
+    private bool IsRetained(DateTimeOffset time) => rig.Retention == TimeSpan.Zero || Now - time + Clocks.Spread < rig.Retention;
+
+    private async Task<RestoreAttempt[]> AttemptsAsync(BackupTimeline[] timelines, RestoreTarget target)
+    {
+        List<RestoreAttempt> attempts = [];
+        foreach (var timeline in timelines)
+        {
+            attempts.Add(await AttemptAsync(timeline, target));
+        }
+
+        return [.. attempts];
+    }
+
+    // Whatever the target, the result is the state that the closing message names.
+    private async Task<RestoreAttempt> AttemptAsync(BackupTimeline timeline, RestoreTarget target)
+    {
+        var attempt = await RestoreAttempt.RunAsync(rig.Archive, timeline, target);
+        if (attempt.State is { } state)
+        {
+            var history = HistoryOf(timeline);
+            Assert.True(history.Has(state.Position) && state.IsSameAs(history[state.Index]), $"a restore to {target} {attempt}, a state that the cluster never had");
+            Assert.True(state.Committed + Clocks.Spread >= history[state.Index].Committed, $"a restore to {target} dates revision {state.Revision} before its commit");
+        }
+        else if (attempt.Offered is { } offered && !WasDamaged)
+        {
+            var second = await RestoreAttempt.RunAsync(rig.Archive, timeline, new RestoreTarget(Revision: offered));
+            Assert.True(second.State?.Revision == offered, $"a restore to {target} {attempt}; the offered one {second}");
+        }
+
+        return attempt;
+    }
+
+    private async Task CheckLatestAsync(BackupTimeline[] timelines)
+    {
+        var attempts = await AttemptsAsync(timelines, RestoreTarget.Latest);
+        Assert.All(timelines.Zip(attempts), static pair => Assert.Equal(pair.First.End.Index, pair.Second.State?.Index ?? pair.First.End.Index));
+        if (_promised is [.., var (revision, _)] && !WasDeleted && timelines is [_] && attempts[0].State is { } state
+            && (await BackupCatalog.ReadAsync(rig.Archive, default)).Problems.IsEmpty)
+        {
+            Assert.True(state.Revision >= revision, $"revision {revision} was archived, and a restore of the latest state {attempts[0]}");
+        }
+    }
+
+    private async Task CheckPromiseAsync(BackupTimeline[] timelines)
+    {
+        var kept = _promised.Where((promise, at) => at == _promised.Count - 1 || IsRetained(Present.States.FindLast(state => state.Revision == promise.Revision)!.Committed)).ToArray();
+        if (!WasDamaged && kept.Length > 0)
+        {
+            // Without a gap, the revisions between two promises are owed too.
+            var revision = HadGap || timelines.Length > 1 ? kept[random.Next(kept.Length)].Revision : random.NextInt64(kept[0].Revision, kept.Max(static promise => promise.Revision) + 1);
+            var attempts = await AttemptsAsync(timelines, new RestoreTarget(Revision: revision));
+            Assert.True(
+                attempts.Any(attempt => attempt.State is { } state && state.Revision == revision && Present.Has(state.Position)),
+                $"the metric has called revision {revision} restorable: {string.Join("; ", attempts.AsEnumerable())}");
+        }
+    }
+
+    // What verify calls restorable is.
+    private async Task CheckListingAsync(BackupTimeline timeline)
+    {
+        var verified = await TimelineCheck.RunAsync(rig.Archive, timeline, readsAll: true, null, default);
+        Assert.True(
+            WasDamaged || verified.Problems.All(static problem => problem.Kind is BackupProblemKind.Gap or BackupProblemKind.Unfinished),
+            $"nothing was lost, but: {string.Join("; ", verified.Problems)}");
+        if (!verified.Ranges.IsEmpty && verified.Ranges[random.Next(verified.Ranges.Length)] is var (first, last))
+        {
+            var revision = random.NextInt64(first.Revision, last.Revision + 1);
+            var attempt = await AttemptAsync(timeline, new RestoreTarget(Revision: revision));
+            Assert.True(attempt.State?.Revision == revision, $"revision {revision} is listed as restorable, and its restore {attempt}");
+        }
+    }
+
+    private async Task CheckRevisionAsync(BackupTimeline timeline, long revision)
+    {
+        var attempt = await AttemptAsync(timeline, new RestoreTarget(Revision: revision));
+        if (attempt.State is { } state)
+        {
+            var whole = HistoryOf(timeline).States.FindLast(one => one.Revision == revision && one.Index <= timeline.End.Index);
+            Assert.True(state.Revision == revision && (state.Index == whole?.Index || attempt.Says("the log before it reaches")), $"a restore to revision {revision} {attempt}");
+        }
+    }
+
+    private async Task CheckTimeAsync(BackupTimeline timeline, DateTimeOffset time, bool isOnly)
+    {
+        var (history, target) = (HistoryOf(timeline), new RestoreTarget(Time: time));
+        var moments = Clocks.MomentsOf(time, rig.Members.Count);
+        var isStepKnown = isOnly && !WasDamaged && KnownStep is var (at, by) && time - at is var into && (by > TimeSpan.Zero ? into > TimeSpan.Zero && into < by : into < TimeSpan.Zero && into > by);
+
+        // Nobody can tell whether the clock was right before the step or after it.
+        moments = isStepKnown ? [time, time - KnownStep!.Value.By] : moments;
+        var attempt = await AttemptAsync(timeline, target);
+        var story = $"at {target} the cluster had revision {string.Join(" or ", moments.Select(moment => history.At(moment).Revision).Distinct())}, and a restore {attempt}";
+        if (attempt.State is not { } state)
+        {
+            count(Interval().IsMatch(attempt.Said) ? "times refused as uncertain" : "times refused as not archived");
+            Assert.False(isOnly && IsOwed(time), $"nothing was wrong: {story}");
+            if (Interval().Match(attempt.Said) is { Success: true } ends && (isStepKnown || Clocks.Spread == TimeSpan.Zero))
+            {
+                long End(string name) => ends.Groups[name].Success ? long.Parse(ends.Groups[name].Value, CultureInfo.InvariantCulture) : name == "first" ? 0 : long.MaxValue;
+                Assert.True(moments.All(moment => history.At(moment).Revision is var truth && truth >= End("first") && truth <= End("last")), story);
+            }
+
+            return;
+        }
+
+        count(isOnly && IsOwed(time) ? "times restored as owed" : "times restored");
+        var endsBefore = attempt.Says("the backup ends before");
+        if (endsBefore)
+        {
+            Assert.True(state.Index == timeline.End.Index && state.Revision <= history.At(moments.Max()).Revision, story);
+        }
+        else
+        {
+            Assert.True(isStepKnown ? moments.All(moment => history.At(moment).IsSameAs(state) || history.At(moment).Index > timeline.End.Index) : history.WasIn(state, moments), story);
+        }
+
+        // A warning does not excuse an undo, which overwrites live keys.
+        var live = Present.States[^1];
+        if (endsBefore && timeline.ClusterId == rig.ClusterId && state.Keys != live.Keys && target.AllowsUndo(timeline.End, live.Revision, differs: true))
+        {
+            Assert.True(Histories.Last(one => one == Histories[0] || Histories[Histories.IndexOf(one) - 1].Ended <= time).WasIn(state, moments), $"an undo goes ahead: {story}");
+        }
+    }
+
+    // The time lies between two promised revisions, and all entries from it to the next revision took the normal way.
+    private bool IsOwed(DateTimeOffset time)
+    {
+        if (WasDamaged || HadGap || Histories.Count > 1 || Clocks.Spread > TimeSpan.Zero || _promised.Count == 0 || time < _promised[0].At || !IsRetained(time))
+        {
+            return false;
+        }
+
+        var then = Present.At(time);
+        var next = Present.States.Find(state => state.Revision > then.Revision);
+        return next?.Revision <= _promised[^1].Revision && then.Applied <= time && Present.States[(int)then.Index..(int)next.Index].All(static state => state.IsTimely);
+    }
+
+    [GeneratedRegex(@"the cluster was then at (a revision from (?<first>\d+) to (?<last>\d+)|revision (?<first>\d+) or a later one|revision (?<last>\d+) or an earlier one|an unknown)")]
+    private static partial Regex Interval();
+}

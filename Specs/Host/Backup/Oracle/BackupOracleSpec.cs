@@ -1,0 +1,44 @@
+using System.Collections.Concurrent;
+using ActorEtcd.Specs.TestKit;
+using Xunit;
+using Xunit.Abstractions;
+
+namespace ActorEtcd.Specs.Host.Backup;
+
+/// <summary>
+/// The invariants of <c>docs/internals/backup.md</c> on generated histories. ACTOR_ETCD_SPECS_SEED replays one, and
+/// BACKUP_ORACLE_RUNS sets their number.
+/// </summary>
+[Trait("Speed", "Slow")]
+public sealed class BackupOracleSpec(ITestOutputHelper output)
+{
+    private const int StoriesMax = 4;
+
+    [Fact]
+    public async Task Every_restore_equals_the_reference_or_refuses_with_cause_and_the_metrics_are_true()
+    {
+        var runs = int.TryParse(Environment.GetEnvironmentVariable("BACKUP_ORACLE_RUNS"), out var given) ? given
+            : SpecEnvironment.Seed is null ? SpecEnvironment.Length(brief: 40, full: 5000) : 1;
+        var first = SpecEnvironment.Seed ?? (SpecEnvironment.IsLong ? Random.Shared.Next(1 << 30) : 1);
+        output.WriteLine($"{runs} seeds from ACTOR_ETCD_SPECS_SEED={first}");
+        ConcurrentDictionary<string, int> outcomes = new();
+        List<string> failures = [];
+        List<string> stories = [];
+        for (var seed = first; seed < first + runs; seed++)
+        {
+            var history = new GeneratedHistory(seed, outcome => outcomes.AddOrUpdate(outcome, 1, static (_, count) => count + 1));
+            if (await Record.ExceptionAsync(history.RunAsync) is { } failure)
+            {
+                failures.Add($"ACTOR_ETCD_SPECS_SEED={seed} ({history.Story[0]}): {failure.Message.ReplaceLineEndings(" ")}");
+                stories.AddRange(failures.Count <= StoriesMax ? [$"seed {seed}:", .. history.Story, $"{failure}"] : []);
+            }
+        }
+
+        output.WriteLine(string.Join(", ", outcomes.Select(static outcome => $"{outcome.Value} {outcome.Key}")));
+        stories.ForEach(output.WriteLine);
+        Assert.True(failures.Count == 0, $"{failures.Count} of {runs} histories failed:\n{string.Join('\n', failures)}");
+
+        // A checker that owes nothing would accept a tool that always refuses.
+        Assert.True(runs < 20 || (outcomes.ContainsKey("times restored as owed") && outcomes.ContainsKey("times refused as uncertain")));
+    }
+}

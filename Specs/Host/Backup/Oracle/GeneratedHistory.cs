@@ -1,0 +1,388 @@
+using ActorEtcd.Host.Backup;
+using ActorEtcd.Messages;
+using ActorEtcd.Specs.Apply;
+using Xunit;
+
+namespace ActorEtcd.Specs.Host.Backup;
+
+/// <summary>Runs a cluster through random writes and faults, and has the oracle judge it on the way and at the end.</summary>
+internal sealed class GeneratedHistory
+{
+    private const int Rounds = 50;
+
+    private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
+
+    private readonly Random _random;
+    private readonly BackupFaults _faults;
+    private readonly BackupRig _rig;
+    private readonly BackupOracle _oracle;
+
+    /// <summary>The entries of the present leader that it has not yet reported as archived.</summary>
+    private readonly List<TrueState> _pending = [];
+    private (BackupStatus Status, long Term, DateTimeOffset Since)? _leading;
+    private Func<string, string, bool>? _fails;
+    private Func<string, string, bool>? _losesResponse;
+    private TimeSpan _uploadTime;
+    private int _steps;
+
+    /// <param name="count">Is told the outcome of each restore to a time.</param>
+    public GeneratedHistory(int seed, Action<string> count)
+    {
+        _random = new Random(seed);
+        var share = _random.Next(2, 8);
+        _faults = Enum.GetValues<BackupFaults>().Where(_ => _random.Next(share) == 0).Aggregate(BackupFaults.None, static (all, one) => all | one);
+        _rig = new BackupRig
+        {
+            Key = Has(BackupFaults.WrongKeys) ? new BackupKey("right"u8) : null,
+            FeedBytes = Has(BackupFaults.SmallFeed) ? 4096 : 1 << 20,
+            Retention = Has(BackupFaults.ShortRetention) ? _random.Next(1, 10) * Minute : TimeSpan.Zero,
+            BaseObjects = _random.Next(3, 20),
+        }.Start(_random.Next(3) == 0 ? 1 : 3);
+        _oracle = new BackupOracle(_rig, _random, count);
+        _rig.Target.Before = (verb, name) =>
+        {
+            _rig.Clock.Advance(verb == "PUT" && name.Contains("/log/", StringComparison.Ordinal) ? _uploadTime : TimeSpan.Zero);
+            return _fails?.Invoke(verb, name) == true ? throw MemoryTarget.Failure() : Task.CompletedTask;
+        };
+        _rig.Target.After = (verb, name) => _ = _losesResponse?.Invoke(verb, name) == true ? throw MemoryTarget.Failure() : 0;
+        Record();
+        Note($"{_rig.Members.Count} members, faults: {_faults}");
+    }
+
+    /// <summary>What has happened, for the message of a failure.</summary>
+    public List<string> Story { get; } = [];
+
+    private DateTimeOffset Now => _rig.Clock.GetUtcNow();
+
+    private RigMember AnyMember => _rig.Members[_random.Next(_rig.Members.Count)];
+
+    public async Task RunAsync()
+    {
+        BackupFaults[] enabled = [.. Enum.GetValues<BackupFaults>().Where(fault => fault != BackupFaults.None && Has(fault))];
+        for (var round = 0; round < Rounds; round++)
+        {
+            Write(_random.Next(3) == 0 ? 0 : _random.Next(1, 6));
+            if (enabled.Length > 0 && _random.Next(3) == 0)
+            {
+                await InjectAsync(enabled[_random.Next(enabled.Length)]);
+            }
+
+            await TickAsync(TimeSpan.FromMilliseconds(_random.Next(4) == 0 ? _random.Next(2000, 40_000) : _random.Next(250, 1000)));
+            if (_random.Next(12) == 0)
+            {
+                await CheckAsync(times: 2);
+            }
+        }
+
+        await (_oracle.WasDamaged ? RepairAsync() : SettleAsync());
+        await CheckAsync(times: 12);
+        Assert.True(await _oracle.IsPresentRestorableAsync(), "the faults are over, and the present state cannot be restored");
+        Assert.Equal((TimeSpan.Zero, _rig.Leader.Position.Revision), (_rig.Leader.Status.Age, _rig.Leader.Status.Revision));
+        Assert.Empty(_rig.Target.Overwritten);
+    }
+
+    private bool Has(BackupFaults fault) => _faults.HasFlag(fault);
+
+    private void Note(string what) => Story.Add($"{Now:HH:mm:ss.fff} entry {_rig.Entries.Count}, revision {_rig.Leader.Position.Revision}: {what}");
+
+    private void Write(int count)
+    {
+        for (var i = 0; i < count; i++)
+        {
+            var (key, lease) = ($"key/{_random.Next(8)}", new LeaseId(_random.Next(1, 4)));
+            Commit(_random.Next(20) switch
+            {
+                < 10 => AppliedStore.Put(key, $"{_random.Next()}{new string('v', _random.Next(60))}"),
+                10 => AppliedStore.Put(key, "held", lease.Value),
+                11 or 12 => AppliedStore.Delete(key),
+                13 or 14 => new LeaseGrantRequest(lease, _random.Next(5, 500)),
+                15 => new LeaseRevokeRequest(lease, _rig.Term),
+                16 => new LeaseCheckpointRequest([new LeaseCheckpoint(lease, 3)]),
+                17 => new AlarmRequest(AlarmAction.Get, MemberId.None, AlarmType.None),
+                18 => new AuthRequest.RoleAdd($"role{_random.Next(9)}"),
+                _ => new CompactionRequest(_rig.Leader.Position.Revision),
+            });
+            if (_random.Next(30) == 0)
+            {
+                AnyMember.Defragment();
+            }
+        }
+    }
+
+    private void Put() => Commit(AppliedStore.Put("key/0", $"{_random.Next()}"));
+
+    private void Commit(RaftCommand command, TimeSpan delay = default)
+    {
+        _rig.Clock.Advance(TimeSpan.FromMilliseconds(_random.Next(3, 50)));
+        _rig.Commit(_rig.Leader.Store.EntryOf(command, _rig.Term), delay);
+        Record();
+    }
+
+    private void Record()
+    {
+        var (position, committed) = _rig.History[_rig.Entries.Count];
+        _oracle.Present.States.Add(TrueState.Of(_rig.Leader.Store.Applier, position, committed, Now));
+        _pending.AddRange(committed == Now ? [_oracle.Present.States[^1]] : []);
+    }
+
+    private void Elect(RigMember member)
+    {
+        member.Reconnect();
+        _pending.Clear();
+        _rig.Clock.Advance(TimeSpan.FromMilliseconds(10));
+        _rig.Elect(member.Rank);
+        Record();
+        Note($"member {member.Rank} leads term {_rig.Term}");
+    }
+
+    private async Task TickAsync(TimeSpan time)
+    {
+        await _rig.RunAsync(1, time);
+        _oracle.HadGap |= _rig.Members.Any(static member => member.Status.Gaps > 0);
+        if (_rig.Leader is { Uploader: not null, Status: var status })
+        {
+            _leading = _leading is var (known, term, _) && known == status && term == _rig.Term ? _leading : (status, _rig.Term, Now);
+            _oracle.CheckAge(status, _leading.Value.Since);
+            _oracle.Promise(status.Revision);
+            _pending.RemoveAll(state => state.IsTimely = state.Revision < status.Revision || (state.Revision == status.Revision && IsPut(state)));
+        }
+        else
+        {
+            _pending.Clear();
+        }
+
+        bool IsPut(TrueState state) => state.Index > 1 && _oracle.Present[state.Index - 1].Revision < state.Revision;
+    }
+
+    // The operator's machine reaches the target even while the members do not.
+    private async Task CheckAsync(int times)
+    {
+        var (isDown, fails) = (_rig.Target.IsDown, _fails);
+        (_rig.Target.IsDown, _fails) = (false, null);
+        await _oracle.CheckAsync(times);
+        (_rig.Target.IsDown, _fails) = (isDown, fails);
+    }
+
+    private async Task InjectAsync(BackupFaults fault)
+    {
+        var member = AnyMember;
+        switch (fault)
+        {
+            case BackupFaults.Outages:
+                _rig.Target.IsDown = !_rig.Target.IsDown;
+                Note(_rig.Target.IsDown ? "the target is down" : "the target is up");
+                break;
+            case BackupFaults.BadTransfers: DisturbTransfers(); break;
+            case BackupFaults.Restarts: await RestartAsync(member); break;
+            case BackupFaults.Elections: Elect(member); break;
+            case BackupFaults.Partitions when _rig.Members.Count > 1: Partition(member); break;
+            case BackupFaults.SlowApplies:
+                Commit(AppliedStore.Put("key/1", $"{_random.Next()}"), TimeSpan.FromSeconds(_random.Next(4) == 0 ? 200 : _random.Next(1, 10)));
+                Note("that entry was applied late");
+                break;
+            case BackupFaults.ClockSteps when _steps == 0 || _random.Next(4) == 0: await StepClocksAsync(); break;
+            case BackupFaults.ClockSkews: Step([member]); break;
+            case BackupFaults.LostObjects when _random.Next(2) == 0: await DamageAsync(); break;
+            case BackupFaults.Restores when _random.Next(3) == 0: await RestoreAsync(keepsId: _random.Next(2) == 0); break;
+            case BackupFaults.WrongKeys when !_oracle.WasDamaged && _random.Next(3) == 0: await UseWrongKeyAsync(); break;
+            case BackupFaults.SmallFeed: Write(40); break;
+            case BackupFaults.MissingUrls when _rig.Members.Count > 1:
+                Note($"member {member.Rank} runs without a backup URL");
+                await StopAsync(member, isGraceful: false);
+                break;
+        }
+    }
+
+    private void DisturbTransfers()
+    {
+        string[] kinds = ["/log/", "/segments/", ".run", ".base", ".end", ".pruned"];
+        var (kind, how) = (kinds[_random.Next(kinds.Length)], _random.Next(6));
+        bool Matches(string verb, string name) => name.Contains(kind, StringComparison.Ordinal) && (how == 2 || verb == "PUT");
+        _fails = how is 0 or 2 ? Matches : null;
+        _losesResponse = how == 1 ? Matches : null;
+        _uploadTime = TimeSpan.FromSeconds(how == 3 ? _random.Next(1, 12) : 0);
+        Note(how switch
+        {
+            0 => $"uploads of {kind} are cut",
+            1 => $"uploads of {kind} lose their response",
+            2 => $"all requests for {kind} fail",
+            3 => $"log uploads take {_uploadTime}",
+            _ => "transfers work",
+        });
+    }
+
+    private void Partition(RigMember member)
+    {
+        var wasCutOff = member.Belief is not null;
+        _rig.Members.ForEach(static one => one.Reconnect());
+        Note(wasCutOff ? "all members are connected" : $"only member {member.Rank} is cut off");
+        if (!wasCutOff)
+        {
+            member.Belief = member.Leadership;
+            if (member == _rig.Leader)
+            {
+                Elect(_rig.Members[(member.Rank + 1) % _rig.Members.Count]);
+            }
+        }
+    }
+
+    private async Task StopAsync(RigMember member, bool isGraceful)
+    {
+        // A follower that stops uploads the waiting entries too, and does not know their times.
+        _pending.Clear();
+        var uploadTime = _uploadTime;
+        _uploadTime = TimeSpan.Zero;
+        await member.StopAsync(isGraceful);
+        _uploadTime = uploadTime;
+        _oracle.HadGap |= member.Status.Gaps > 0;
+    }
+
+    private async Task RestartAsync(RigMember member)
+    {
+        var (isGraceful, checkpoint) = (_random.Next(2) == 0, _random.Next(3) == 0 ? _random.NextInt64(member.Store.Index + 1) : 0);
+        Note($"member {member.Rank} {(isGraceful ? "stops" : "crashes")}, and restarts from entry {checkpoint}");
+        await StopAsync(member, isGraceful);
+        _rig.Clock.Advance(TimeSpan.FromSeconds(_random.Next(1, 20)));
+        member.Restart(checkpoint);
+        if (member == _rig.Leader)
+        {
+            Elect(AnyMember);
+        }
+    }
+
+    private async Task StepClocksAsync()
+    {
+        var isWatched = _steps == 0 && !_oracle.WasDamaged && _random.Next(3) > 0;
+        await (isWatched ? SettleAsync() : Task.CompletedTask);
+        var (at, by) = (Now, Step(_rig.Members));
+        if (isWatched && by.Duration() < BackupContext.ClockLeadMax)
+        {
+            Write(_random.Next(2));
+            await TickAsync(BackupRig.Tick);
+            await SettleAsync();
+            _oracle.KnownStep = (at, by);
+        }
+    }
+
+    private TimeSpan Step(List<RigMember> members)
+    {
+        var by = TimeSpan.FromSeconds(5 * (_random.Next(2) == 0 ? -1 : 1) * (_random.Next(12) == 0 ? 1500 : _random.Next(1, 60)));
+        members.ForEach(member => _oracle.Clocks.Step(member, Now, by));
+        (_oracle.KnownStep, _steps) = (null, _steps + 1);
+        Note($"the clock of {(members is [var one] ? $"member {one.Rank}" : "each member")} steps by {by}");
+        _rig.Clock.Advance(TimeSpan.FromMilliseconds(10));
+        return by;
+    }
+
+    private async Task DamageAsync()
+    {
+        string[] kinds = ["/log/", "/segments/", ".run", ".base", ".end", ""];
+        var (kind, how) = (kinds[_random.Next(kinds.Length)], _random.Next(3));
+
+        // Names hold random ids, so the order of the uploads makes the choice repeatable.
+        string[] names = [.. _rig.Target.Requests.Where(static request => request.Verb == "PUT").Select(static request => request.Name).Distinct().Intersect(_rig.Target.Names(kind))];
+        var at = _random.Next(names.Length);
+        foreach (var name in _random.Next(3) == 0 ? names.Take(at + 1) : names.Skip(at).Take(1))
+        {
+            Action<string> damage = how switch { 0 => _rig.Target.Remove, 1 => _rig.Target.FlipBit, _ => _rig.Target.FlipBit };
+            damage(name);
+            (_oracle.WasDamaged, _oracle.WasDeleted) = (true, _oracle.WasDeleted || how == 0);
+            Note($"{name} is {how switch { 0 => "deleted", 1 => "corrupt", _ => "cold" }}");
+        }
+
+        await (_random.Next(3) == 0 ? RepairAsync() : Task.CompletedTask);
+    }
+
+    // The audits find any loss within a few rounds, with or without writes. Until a base repairs it, the metrics must show it.
+    private async Task RepairAsync()
+    {
+        var isIdle = _random.Next(2) == 0;
+        await SettleAsync();
+        Note($"no base can be stored, and the cluster is {(isIdle ? "idle" : "busy")}");
+        _fails = static (verb, name) => verb == "PUT" && name.EndsWith(".base", StringComparison.Ordinal);
+        for (var round = 0; round < 8; round++)
+        {
+            if (!isIdle)
+            {
+                Put();
+            }
+
+            await TickAsync(isIdle ? 60 * Minute : Minute);
+            await TickAsync(BackupRig.Tick);
+        }
+
+        var status = _rig.Leader.Status;
+        Assert.True(
+            (status.Age > TimeSpan.Zero && status.Revision == 0) || await _oracle.IsPresentRestorableAsync() || status.Age >= Minute,
+            $"the present state cannot be restored, with an age of {status.Age} and revision {status.Revision} called restorable");
+        await SettleAsync();
+        Assert.True(await _oracle.IsPresentRestorableAsync(), "no new base has repaired the loss");
+    }
+
+    private async Task RestoreAsync(bool keepsId)
+    {
+        var index = _random.NextInt64(1, _rig.Entries.Count + 1);
+        Note($"the cluster is lost, and restored to entry {index} with {(keepsId ? "its" : "another")} id");
+        foreach (var member in _rig.Members)
+        {
+            await StopAsync(member, isGraceful: false);
+        }
+
+        _oracle.Present.Ended = Now;
+        _oracle.Histories.Add(new TrueHistory(_oracle.Present.States.Take((int)index)));
+        _oracle.ForgetPromises();
+        _oracle.KnownStep = null;
+        _rig.ClusterId += keepsId ? 0UL : 1;
+        _rig.Rewind(index);
+        Elect(AnyMember);
+    }
+
+    private async Task UseWrongKeyAsync()
+    {
+        await SettleAsync();
+        var (key, isRestored) = _random.Next(3) switch { 0 => (new BackupKey("wrong"u8), false), 1 => (null, false), _ => ((BackupKey?)null, true) };
+        Note(key is null ? "the key file is forgotten" : "the key file is changed");
+        await RestartAllAsync(key);
+        await (isRestored ? RestoreAsync(keepsId: false) : Task.CompletedTask);
+        var names = _rig.Target.Names("");
+        for (var round = 0; round < 4; round++)
+        {
+            Put();
+            await TickAsync(TimeSpan.FromSeconds(15));
+        }
+
+        await RestartAllAsync(_rig.Key);
+        Assert.True(!_rig.Target.Names("").Except(names).Any(), "the cluster has uploaded without the archive's key");
+    }
+
+    private async Task RestartAllAsync(BackupKey? key)
+    {
+        foreach (var member in _rig.Members)
+        {
+            await StopAsync(member, isGraceful: true);
+            member.Key = key;
+            member.Restart(0);
+        }
+
+        Elect(AnyMember);
+    }
+
+    /// <summary>Ends all passing faults, and outlasts every backoff.</summary>
+    private async Task SettleAsync()
+    {
+        Note("the faults pause");
+        (_rig.Target.IsDown, _fails, _losesResponse, _uploadTime) = (false, null, null, TimeSpan.Zero);
+        _rig.Members.ForEach(static member => member.Reconnect());
+        var stopped = _rig.Members.FindAll(static member => member.Uploader is null);
+        stopped.ForEach(static member => member.Restart(0));
+        if (stopped.Contains(_rig.Leader))
+        {
+            Elect(_rig.Leader);
+        }
+
+        foreach (var seconds in (int[])[5, 1, 61, 1, 1, 1, 1])
+        {
+            await TickAsync(TimeSpan.FromSeconds(seconds));
+        }
+    }
+}

@@ -1,0 +1,32 @@
+using ActorEtcd.Host.Backup;
+using ActorEtcd.Host.Import;
+using ActorEtcd.Host.Restore;
+using ActorEtcd.Store;
+
+namespace ActorEtcd.Specs.Host.Backup;
+
+/// <summary>The outcome of the tools' own restore, into memory.</summary>
+/// <param name="State">Null if it refused.</param>
+/// <param name="Said">Its warnings and its refusal.</param>
+/// <param name="Offered">The revision that the refusal offers instead.</param>
+internal sealed record RestoreAttempt(TrueState? State, string Said, long? Offered)
+{
+    public static async Task<RestoreAttempt> RunAsync(BackupArchive archive, BackupTimeline timeline, RestoreTarget target)
+    {
+        List<string> said = [];
+        var import = new StateImport(new MemorySegmentStorage(), static _ => { }) { Settings = new StoreSettings { SegmentCapacity = 4096 } };
+        try
+        {
+            var (applier, point) = await new BackupReplay(archive, timeline, import, new RestoreProgress(said.Add)).RestoreAsync(target, default);
+            return new RestoreAttempt(TrueState.Of(applier, point.Position, point.Time, point.Time), string.Join('\n', said), null);
+        }
+        catch (NotRestorableException refusal)
+        {
+            return new RestoreAttempt(null, refusal.Message, refusal.LastRestorable?.Revision);
+        }
+    }
+
+    public bool Says(string text) => Said.Contains(text, StringComparison.Ordinal);
+
+    public override string ToString() => State is null ? $"refused: {Said}" : $"gave revision {State.Revision} (entry {State.Index}) and said: {Said}";
+}
