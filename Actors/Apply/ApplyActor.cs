@@ -157,7 +157,7 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
         var start = clock.HighResMonotonicClock;
         var configuration = _applier.Configuration;
         var auth = _applier.Auth;
-        var corruption = ApplyEntries(committed.Entries);
+        var corruption = ApplyEntries(committed.Entries, committed.Appended);
         Announce(_applier.Publish(_index, _term));
         AnnounceAuthSince(auth);
         if (!ReferenceEquals(configuration, _applier.Configuration))
@@ -193,14 +193,15 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
         return corruption is null;
     }
 
-    private SegmentCorruptedException? ApplyEntries(ImmutableArray<LogEntry> entries)
+    private SegmentCorruptedException? ApplyEntries(ImmutableArray<LogEntry> entries, (long Index, TimeSpan At)? appended)
     {
         var clock = Context.System.Scheduler;
         var begun = clock.HighResMonotonicClock;
 
         // The whole batch is committed by now, so a restore to an earlier time includes none of it.
         var feed = _settings.BackupFeed;
-        var committedBy = feed?.Clock.GetUtcNow() ?? default;
+        var committedBy = feed?.Times.Stamp(_index) ?? default;
+        var sinceAppend = feed is null ? null : clock.HighResMonotonicClock - appended?.At;
         for (var at = 0; at < entries.Length; at++)
         {
             if (at % KeyLookahead.KeysMax == 0 && entries.Length > 1)
@@ -244,7 +245,8 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
             _bytesSinceCheckpoint += entry.Data.Length;
             if (feed is not null)
             {
-                BackupPositions.Feed(feed, _applier, entry, committedBy, hasChanged: revision != _applier.Store.Revision || !ReferenceEquals(alarms, _applier.Alarms));
+                var hasChanged = revision != _applier.Store.Revision || !ReferenceEquals(alarms, _applier.Alarms);
+                BackupPositions.Feed(feed, _applier, entry, committedBy, hasChanged, entry.Index >= appended?.Index ? sinceAppend : null);
             }
         }
 

@@ -51,7 +51,11 @@ internal sealed record ApplyListeners(IActorRef Requests, IActorRef Watch, IActo
 /// <summary>
 /// Raft to apply actor: committed entries, in order and once per run. The <see cref="AppliedTo"/> response provides backpressure.
 /// </summary>
-internal sealed record ApplyCommitted(ImmutableArray<LogEntry> Entries, long CommitIndex) : INodeMessage;
+internal sealed record ApplyCommitted(ImmutableArray<LogEntry> Entries, long CommitIndex) : INodeMessage
+{
+    /// <summary>The entries from the index on were committed after this time of the scheduler's clock. Only their leader knows it.</summary>
+    public (long Index, TimeSpan At)? Appended { get; init; }
+}
 
 /// <summary>Apply to raft: everything up to the index is applied.</summary>
 internal sealed record AppliedTo(long Index) : INodeMessage;

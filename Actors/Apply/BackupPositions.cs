@@ -11,12 +11,13 @@ internal static class BackupPositions
 
     /// <summary>Appends the entry that the applier has just applied.</summary>
     /// <param name="hasChanged">Whether the entry changed the revision or the alarms.</param>
-    public static void Feed(BackupFeed feed, Applier applier, LogEntry entry, DateTimeOffset time, bool hasChanged)
+    /// <param name="lag">How long before the time the entry can have been committed; null if that is unknown.</param>
+    public static void Feed(BackupFeed feed, Applier applier, LogEntry entry, DateTimeOffset time, bool hasChanged, TimeSpan? lag)
     {
         // An idle cluster logs these too: lease checkpoints, health checks and logins.
         var mayWait = applier.LastOp?.Op is AppliedOp.LeaseCheckpoint or AppliedOp.Alarm or AppliedOp.Range or AppliedOp.Txn
             or AppliedOp.DeleteRange or AppliedOp.V2QuorumGet or AppliedOp.Authenticate or AppliedOp.AuthStatus
             or AppliedOp.AuthUserGet or AppliedOp.AuthUserList or AppliedOp.AuthRoleGet or AppliedOp.AuthRoleList;
-        feed.Append(entry, new BackupPoint(Of(applier, entry.Index, entry.Term), time), isWrite: hasChanged || !mayWait);
+        feed.Append(entry, new BackupPoint(Of(applier, entry.Index, entry.Term), time), isWrite: hasChanged || !mayWait, lag);
     }
 }

@@ -24,8 +24,12 @@ internal sealed class BackupFeed(TimeProvider clock, long bytesMax)
     private long _bytes;
     private BackupPoint _last;
     private BackupPoint _lastWrite;
+    private long? _caughtUpTo;
 
     public TimeProvider Clock => clock;
+
+    /// <summary>The source of the entries' times.</summary>
+    public ClockWatch Times { get; } = new(clock);
 
     /// <summary>The newest applied position.</summary>
     public BackupPoint Last
@@ -74,20 +78,21 @@ internal sealed class BackupFeed(TimeProvider clock, long bytesMax)
             _chunks.Clear();
             _bytes = 0;
             _origin = position.Index;
-            _last = _lastWrite = new BackupPoint(position, clock.GetUtcNow());
+            _last = _lastWrite = new BackupPoint(position, Times.Stamp(position.Index - 1));
             _fingerprints[position.Index % Fingerprints] = FingerprintOf(position);
         }
     }
 
     /// <param name="isWrite">False for an entry that can wait for the next write, because nothing is lost with it.</param>
-    public void Append(LogEntry entry, in BackupPoint point, bool isWrite)
+    /// <param name="lag">How long before the point's time the entry can have been committed; null if that is unknown.</param>
+    public void Append(LogEntry entry, in BackupPoint point, bool isWrite, TimeSpan? lag)
     {
         var length = BackupRecord.HeaderSize + entry.Data.Length;
         lock (_gate)
         {
             Invariant.Check(entry.Index == _last.Index + 1, $"entry {entry.Index} does not follow entry {_last.Index} in the backup feed");
             var chunk = _chunks is [.., var open] && open.Content.Length - open.Length >= length ? open : AddChunk(entry.Index, length);
-            BackupRecord.Write(chunk.Content.AsSpan(chunk.Length), entry, point, isWrite);
+            BackupRecord.Write(chunk.Content.AsSpan(chunk.Length), entry, point, isWrite, lag ?? (_caughtUpTo is { } known ? clock.GetElapsedTime(known) : null));
             chunk.Length += length;
             (chunk.Last, _last) = (point, point);
             if (isWrite)
@@ -96,6 +101,44 @@ internal sealed class BackupFeed(TimeProvider clock, long bytesMax)
             }
 
             _fingerprints[entry.Index % Fingerprints] = FingerprintOf(point.Position);
+        }
+    }
+
+    /// <summary>Everything that was committed before this timestamp of the clock has been appended, which bounds the lag of later entries.</summary>
+    public void NoteCaughtUp(long timestamp)
+    {
+        lock (_gate)
+        {
+            _caughtUpTo = timestamp;
+        }
+    }
+
+    /// <summary>The time of an entry; null if it is not buffered.</summary>
+    public DateTimeOffset? TimeOf(long index)
+    {
+        lock (_gate)
+        {
+            return ChunkOf(index) is { } chunk ? BackupRecord.PointOf(chunk.From(index), index).Time : null;
+        }
+    }
+
+    /// <summary>The index before the first buffered entry of a later term; the newest index if there is none.</summary>
+    public long EndOf(long term)
+    {
+        lock (_gate)
+        {
+            if (_chunks.Find(chunk => chunk.Last.Position.Term > term) is not { } found)
+            {
+                return _last.Index;
+            }
+
+            var at = found.First;
+            for (var records = found.From(at); BackupRecord.PointOf(records, at).Position.Term <= term; at++)
+            {
+                records = records[BackupRecord.LengthOf(records)..];
+            }
+
+            return at - 1;
         }
     }
 
@@ -145,8 +188,8 @@ internal sealed class BackupFeed(TimeProvider clock, long bytesMax)
         return end.Index > after.Index ? end : null;
     }
 
-    /// <summary>The time of the oldest write after an index that is still buffered, else of the newest write; null if there is none.</summary>
-    public DateTimeOffset? FirstWriteAfter(long index)
+    /// <summary>The age of the oldest write after an index that is still buffered, else of the newest write; null if there is none.</summary>
+    public TimeSpan? WaitAfter(long index)
     {
         lock (_gate)
         {
@@ -157,16 +200,17 @@ internal sealed class BackupFeed(TimeProvider clock, long bytesMax)
 
             if (_chunks.Find(chunk => chunk.LastWriteIndex > index) is not { } found)
             {
-                return _lastWrite.Time;
+                return Times.Since(_lastWrite.Index, _lastWrite.Time);
             }
 
-            var records = found.From(Math.Max(index + 1, found.First));
-            while (!BackupRecord.IsWrite(records))
+            var at = Math.Max(index + 1, found.First);
+            var records = found.From(at);
+            for (; !BackupRecord.IsWrite(records); at++)
             {
                 records = records[BackupRecord.LengthOf(records)..];
             }
 
-            return BackupRecord.PointOf(records, 0).Time;
+            return Times.Since(at, BackupRecord.PointOf(records, at).Time);
         }
     }
 

@@ -18,4 +18,11 @@ internal readonly record struct BackupPoint(BackupPosition Position, DateTimeOff
 }
 
 /// <summary>An applied entry and the state after it.</summary>
-internal readonly record struct BackupEntry(LogEntry Entry, BackupPoint Point);
+internal readonly record struct BackupEntry(LogEntry Entry, BackupPoint Point)
+{
+    /// <summary>False if nothing is lost without the entry.</summary>
+    public bool IsWrite { get; init; }
+
+    /// <summary>The entry was committed between this time and that of its point. Null if release 0.2.0 archived it.</summary>
+    public DateTimeOffset? Earliest { get; init; }
+}

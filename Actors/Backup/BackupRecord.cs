@@ -6,6 +6,8 @@ namespace ActorEtcd.Backup;
 /// <summary>
 /// The layout of an applied entry in the feed and in the archive: data length (4 bytes), kind (1), flags (1), term (8), revision (8),
 /// store hash (8), state digest (8), UTC ticks (8), data. Little endian. The index follows from the record's place.
+/// The lowest flag marks a write. The others hold the lag, the whole seconds by which the commit may precede the time, plus one;
+/// 127 means that it is unknown, and release 0.2.0 wrote 0.
 /// </summary>
 internal static class BackupRecord
 {
@@ -18,12 +20,14 @@ internal static class BackupRecord
     private const int StateDigestOffset = 30;
     private const int TimeOffset = 38;
     private const byte WriteFlag = 1;
+    private const int UnknownLag = 127;
 
-    public static void Write(Span<byte> record, LogEntry entry, in BackupPoint point, bool isWrite)
+    public static void Write(Span<byte> record, LogEntry entry, in BackupPoint point, bool isWrite, TimeSpan? lag)
     {
+        var lagCode = lag is { } known ? (int)Math.Clamp((known.Ticks / TimeSpan.TicksPerSecond) + 1, 1, UnknownLag) : UnknownLag;
         BinaryPrimitives.WriteInt32LittleEndian(record, entry.Data.Length);
         record[KindOffset] = (byte)entry.Kind;
-        record[FlagsOffset] = isWrite ? WriteFlag : default;
+        record[FlagsOffset] = (byte)((lagCode << 1) | (isWrite ? WriteFlag : 0));
         BinaryPrimitives.WriteInt64LittleEndian(record[TermOffset..], entry.Term);
         BinaryPrimitives.WriteInt64LittleEndian(record[RevisionOffset..], point.Revision);
         BinaryPrimitives.WriteUInt64LittleEndian(record[StoreHashOffset..], point.Position.StoreHash);
@@ -42,6 +46,15 @@ internal static class BackupRecord
     public static int LengthOf(ReadOnlySpan<byte> record) => HeaderSize + BinaryPrimitives.ReadInt32LittleEndian(record);
 
     public static bool IsWrite(ReadOnlySpan<byte> record) => (record[FlagsOffset] & WriteFlag) != 0;
+
+    /// <inheritdoc cref="BackupEntry.Earliest"/>
+    public static DateTimeOffset? EarliestOf(ReadOnlySpan<byte> record) => (record[FlagsOffset] >> 1) switch
+    {
+        0 => null,
+        UnknownLag => DateTimeOffset.MinValue,
+        var code => new DateTimeOffset(
+            Math.Max(0, BinaryPrimitives.ReadInt64LittleEndian(record[TimeOffset..]) - ((code - 1) * TimeSpan.TicksPerSecond)), TimeSpan.Zero),
+    };
 
     public static BackupPoint PointOf(ReadOnlySpan<byte> record, long index) => new(
         new BackupPosition(

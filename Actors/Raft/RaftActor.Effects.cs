@@ -10,6 +10,8 @@ namespace ActorEtcd.Raft;
 /// <summary>Carries out the core's effects. Each is one message or one timer.</summary>
 internal sealed partial class RaftActor
 {
+    private readonly AppendTimes _appendTimes = new();
+
     private void CarryOut(RaftEffect effect)
     {
         switch (effect)
@@ -19,6 +21,11 @@ internal sealed partial class RaftActor
                 break;
             case RaftEffect.WriteEntries e:
                 _logActor.Tell(new PersistEntries(e.Sequence, e.PrevIndex, e.Entries, e.CommitIndex));
+                if (StateData.Role == RaftRole.Leader && e.Entries is [var first, ..] && first.Term == StateData.Term)
+                {
+                    _appendTimes.Note(e.Entries, StateData.Now);
+                }
+
                 break;
             case RaftEffect.WriteTermAndVote e:
                 _logActor.Tell(new PersistTermAndVote(e.Sequence, e.Term, e.Vote));
@@ -27,7 +34,7 @@ internal sealed partial class RaftActor
                 _logActor.Tell(new PersistCommit(e.Index));
                 break;
             case RaftEffect.Apply e:
-                _apply.Tell(new ApplyCommitted(e.Entries, e.CommitIndex));
+                _apply.Tell(new ApplyCommitted(e.Entries, e.CommitIndex) { Appended = _appendTimes.FirstOf(e.Entries) });
                 ScheduleFlush();
                 break;
             case RaftEffect.AwaitEntries:

@@ -12,6 +12,8 @@ namespace ActorEtcd.Host.Backup;
 [SuppressMessage("Reliability", "CA1001", Justification = "StopAsync disposes the archive.")]
 internal sealed class BackupPlugin : IBackupPlugin
 {
+    private static readonly TimeSpan KeyCheckTimeout = TimeSpan.FromSeconds(5);
+
     private readonly BackupSettings _settings;
     private readonly BackupStatus _status;
     private readonly ActorSystem _system;
@@ -32,6 +34,24 @@ internal sealed class BackupPlugin : IBackupPlugin
         catch (BackupException invalid)
         {
             throw new ConfigException(invalid.Message);
+        }
+    }
+
+    public async Task CheckKeyAsync(ulong clusterId, CancellationToken cancellation)
+    {
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        deadline.CancelAfter(KeyCheckTimeout);
+        try
+        {
+            await KeyCheck.RunAsync(_archive, clusterId, deadline.Token).ConfigureAwait(false);
+        }
+        catch (BackupKeyException mismatch)
+        {
+            throw new ConfigException($"cannot back up to {_archive.Location}: {FailureLog.ReasonOf(mismatch)}");
+        }
+        catch (Exception)
+        {
+            // The uploader reports what is wrong with the target, and checks the key before its first upload.
         }
     }
 

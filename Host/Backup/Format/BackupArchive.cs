@@ -20,6 +20,8 @@ internal sealed class BackupArchive(IBackupTarget target, BackupKey? key) : IDis
 
     public bool IsLocal => target.IsLocal;
 
+    public bool IsEncrypted => key is not null;
+
     public TimeProvider Clock { get; init; } = TimeProvider.System;
 
     /// <summary>Counts requests and bytes, when given.</summary>

@@ -14,7 +14,7 @@ internal enum BackupProblemKind
     Missing,
     Corrupt,
 
-    /// <summary>The objects need another key or a newer release.</summary>
+    /// <summary>The objects need another key or a newer release, or the target refuses to return them.</summary>
     Unreadable,
 
     /// <summary>The object must be restored from cold storage first.</summary>

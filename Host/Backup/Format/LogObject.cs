@@ -37,7 +37,11 @@ internal sealed record LogObject(int FeatureLevel, bool FollowsBase, IReadOnlyLi
         for (ReadOnlyMemory<byte> rest = content.AsMemory(HeaderSize); !rest.IsEmpty; rest = rest[BackupRecord.LengthOf(rest.Span)..])
         {
             var point = BackupRecord.IsWellFormed(rest.Span) ? BackupRecord.PointOf(rest.Span, file.First + entries.Count).NotBefore(time) : throw Invalid(file);
-            entries.Add(new BackupEntry(BackupRecord.EntryOf(rest, point.Position), point));
+            entries.Add(new BackupEntry(BackupRecord.EntryOf(rest, point.Position), point)
+            {
+                IsWrite = BackupRecord.IsWrite(rest.Span),
+                Earliest = BackupRecord.EarliestOf(rest.Span),
+            });
             time = point.Time;
         }
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json.Serialization;
 using ActorEtcd.Backup;
 
 namespace ActorEtcd.Host.Backup;
@@ -45,6 +46,10 @@ internal sealed record RunHeader
 
     /// <summary>The runs since that base whose own base is unfinished. The next base reuses their pieces.</summary>
     public required ImmutableArray<string> Unfinished { get; init; }
+
+    /// <summary>The steps of the clock that no earlier run has recorded; null if there are none. They can concern earlier runs too.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<ClockStep>? ClockSteps { get; init; }
 }
 
 /// <summary>A point in a run.</summary>

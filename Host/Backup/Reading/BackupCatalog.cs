@@ -20,7 +20,8 @@ internal sealed record BackupCatalog(ImmutableArray<BackupTimeline> Timelines, I
                 var tree = await RunTree.ReadAsync(archive, directory, int.MaxValue, cancellation).ConfigureAwait(false);
                 var found = await new TimelineFinder(archive, tree).FindAsync(cancellation).ConfigureAwait(false);
                 var lost = await LostRunsAsync(archive, tree, cancellation).ConfigureAwait(false);
-                timelines.AddRange(found.Select(timeline => WithLostTail(timeline, lost)));
+                var ends = await ReadAhead.AllAsync(lost, (run, token) => EndOfAsync(archive, directory, run.Key, run.Value, token), cancellation).ConfigureAwait(false);
+                timelines.AddRange(found.Select(timeline => WithLostTail(timeline, ends)));
                 var reported = timelines.SelectMany(static timeline => timeline.Problems).Select(static problem => problem.Name).ToHashSet();
                 problems.AddRange(lost.Values.Where(problem => !reported.Contains(problem.Name)));
             }
@@ -36,15 +37,20 @@ internal sealed record BackupCatalog(ImmutableArray<BackupTimeline> Timelines, I
             : new BackupCatalog([.. timelines.OrderByDescending(static timeline => timeline.End.Time)], [.. problems]);
     }
 
-    // Nothing says which timeline a run without a header continues, so it may be any that is older.
-    private static BackupTimeline WithLostTail(BackupTimeline timeline, Dictionary<string, BackupProblem> lost)
+    // Nothing says which timeline a run without a header continues, so it may be any that ends before it.
+    private static BackupTimeline WithLostTail(BackupTimeline timeline, LostRun[] lost)
     {
         var last = timeline.Slices[^1];
-        var newer = lost.Keys.Where(run => ObjectNames.SequenceOf(run) > ObjectNames.SequenceOf(last.Run.Run)).Min(StringComparer.Ordinal);
+        var newer = lost
+            .Where(run => run.End is { } end ? end > timeline.End.Index : ObjectNames.SequenceOf(run.Run) > ObjectNames.SequenceOf(last.Run.Run))
+            .MinBy(static run => run.Run, StringComparer.Ordinal);
         return newer is null || last.Break is not null
             ? timeline
-            : timeline.With(timeline.Id, timeline.Slices.SetItem(timeline.Slices.Length - 1, last with { Break = lost[newer] }), timeline.Redundant);
+            : timeline.With(timeline.Id, timeline.Slices.SetItem(timeline.Slices.Length - 1, last with { Break = newer.Problem }), timeline.Redundant);
     }
+
+    private static async Task<LostRun> EndOfAsync(BackupArchive archive, string directory, string run, BackupProblem problem, CancellationToken cancellation) =>
+        new(run, problem, await archive.ListLogAsync(directory, run, cancellation).ConfigureAwait(false) is [.., var file] ? file.Last : null);
 
     // The runs with a broken header, and the newest runs of which only the log is left.
     private static async Task<Dictionary<string, BackupProblem>> LostRunsAsync(BackupArchive archive, RunTree tree, CancellationToken cancellation)
@@ -66,4 +72,7 @@ internal sealed record BackupCatalog(ImmutableArray<BackupTimeline> Timelines, I
 
         return problems;
     }
+
+    /// <param name="End">The last index in its log; null if it has none.</param>
+    private sealed record LostRun(string Run, BackupProblem Problem, long? End);
 }

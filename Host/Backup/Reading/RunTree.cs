@@ -80,7 +80,7 @@ internal sealed class RunTree
         var name = ObjectNames.OfRun(Directory, run, ObjectNames.HeaderSuffix);
         try
         {
-            var header = await _archive.ReadAsync(name, ArchiveJson.Default.RunHeader, cancellation).ConfigureAwait(false);
+            var header = await ReadBack.HeaderAsync(_archive, name, cancellation).ConfigureAwait(false);
 
             // Each step to a parent must lower the sequence, or the links could form a cycle.
             var isLinked = header.Parent is not { Run: var parent }
@@ -101,7 +101,8 @@ internal sealed class RunTree
         {
             try
             {
-                var last = await _archive.ReadAsync(files[count - 1], cancellation).ConfigureAwait(false);
+                var file = files[count - 1];
+                var last = await ReadBack.RunAsync(_archive, file.Name, () => _archive.ReadAsync(file, cancellation), cancellation).ConfigureAwait(false);
                 var hasHole = Enumerable.Range(0, count).Any(at => files[at].First > (at == 0 ? run.Start.Index : files[at - 1].Last) + 1);
                 tail = tail with { End = last.Entries[^1].Point, FeatureLevel = last.FeatureLevel, FollowsBase = last.FollowsBase, HasHole = hasHole };
                 break;

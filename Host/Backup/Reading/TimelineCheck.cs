@@ -30,9 +30,10 @@ internal sealed class TimelineCheck(
         {
             var pieces = (await archive.ReadBaseAsync(directory, run, cancellation).ConfigureAwait(false)).AllPieces().ToArray();
             Array.ForEach(pieces, piece => _usedPieces[piece] = listedPieces.GetValueOrDefault(piece).Bytes);
-            return pieces.FirstOrDefault(piece => !listedPieces.ContainsKey(piece)) is { } absent ? BackupProblem.Missing(ObjectNames.Pieces(directory) + absent)
-                : !readsAll ? null
-                : (await ReadAhead.AllAsync(pieces, CheckPieceAsync, cancellation).ConfigureAwait(false)).FirstOrDefault(static problem => problem is not null);
+            var read = pieces.Where(piece => readsAll || listedPieces.GetValueOrDefault(piece).IsCold);
+            return pieces.FirstOrDefault(piece => !listedPieces.ContainsKey(piece)) is { } absent
+                ? BackupProblem.Missing(ObjectNames.Pieces(directory) + absent)
+                : (await ReadAhead.AllAsync(read, CheckPieceAsync, cancellation).ConfigureAwait(false)).FirstOrDefault(static problem => problem is not null);
         }
         catch (BackupBrokenException broken)
         {
@@ -49,7 +50,7 @@ internal sealed class TimelineCheck(
 
         var (files, missing) = await LogReader.ListAsync(archive, directory, slice, cancellation).ConfigureAwait(false);
         Interlocked.Add(ref _logBytes, files.Sum(static file => file.StoredBytes));
-        if (!readsAll && missing is null)
+        if (!readsAll && missing is null && !files.Any(static file => file.IsCold))
         {
             return slice;
         }

@@ -12,7 +12,9 @@ internal sealed class TimelineFinder(BackupArchive archive, RunTree tree)
     {
         var tips = await tree.ReadTipsAsync(cancellation).ConfigureAwait(false);
         List<BackupTimeline> found = [];
-        foreach (var tip in tips.OrderByDescending(static tip => tip.End.Index).ThenByDescending(static tip => tip.Run.Run, StringComparer.Ordinal))
+
+        // Of two equal branches, a leader's knows the commit times.
+        foreach (var tip in tips.OrderByDescending(static tip => (tip.End.Index, tip.Run.Term)).ThenByDescending(static tip => tip.Run.Run, StringComparer.Ordinal))
         {
             var path = PathTo(tip, tips);
             var isRedundant = false;
@@ -101,7 +103,7 @@ internal sealed class TimelineFinder(BackupArchive archive, RunTree tree)
         : new BackupProblem(
             BackupProblemKind.Gap,
             ObjectNames.OfRun(tree.Directory, run.Run, ObjectNames.HeaderSuffix),
-            $"the cluster recorded a gap between revisions {run.Parent.Point.Revision} and {run.Start.Revision}, because the target was unavailable or too slow");
+            $"the cluster recorded a gap between revisions {run.Parent.Point.Revision} and {run.Start.Revision}: it no longer had those log entries when it came to upload them");
 
     private async Task<bool> PassesAsync(BackupTimeline timeline, BackupPosition position, CancellationToken cancellation)
     {

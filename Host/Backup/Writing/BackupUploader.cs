@@ -34,7 +34,11 @@ internal sealed class BackupUploader(BackupContext context)
     private long _checkedIndex;
     private bool _isStandIn;
     private bool _mustBeginTimeline = context.Source.IsForced;
-    private (long Index, DateTimeOffset Since)? _waiting;
+
+    /// <summary>The restorable index, and the timestamp of the oldest write after it.</summary>
+    private (long Index, long Since)? _waiting;
+    private long _publishedAt = context.Archive.Clock.GetTimestamp();
+    private Task _catchUp = Task.CompletedTask;
     private volatile bool _isStopping;
 
     /// <summary>Completes when the background work has.</summary>
@@ -101,15 +105,19 @@ internal sealed class BackupUploader(BackupContext context)
 
     private async Task WorkAsync(CancellationToken cancellation)
     {
+        context.Feed.Times.FindStepBack(context.Feed.Last.Index);
         context.Feed.Trim(context.UtcNow - FollowerHistory, Uploads ? long.MaxValue : FollowerBytes);
         if (_source.Leadership is var current && current != _leadership)
         {
+            // The entries of later terms are left to their leaders, which know when they were committed.
+            var end = context.Feed.EndOf(_leadership.Term);
             (_leadership, _leaderSince, _isStandIn, _checkedIndex) = (current, context.Now, false, -1);
             _checkAt = current.Leader.IsNone || current.Leader == _source.Self ? null : context.Now + FirstCheckDelay;
-            await CloseAsync(startsBase: false, cancellation).ConfigureAwait(false);
+            await CloseAsync(end, startsBase: false, cancellation).ConfigureAwait(false);
         }
 
         Publish();
+        _catchUp = _isStandIn && _catchUp.IsCompleted ? BoundCommitTimesAsync(cancellation) : _catchUp;
 
         // An entry of the current term follows everything that an earlier leader can have uploaded.
         if (_failures.IsBackingOff || context.Feed.Last.Position.Term < _leadership.Term)
@@ -141,12 +149,26 @@ internal sealed class BackupUploader(BackupContext context)
         }
     }
 
+    // Only a leader sees a commit. A follower knows that it is later than its last linearizable read.
+    private async Task BoundCommitTimesAsync(CancellationToken cancellation)
+    {
+        var (asked, read) = (context.Feed.Clock.GetTimestamp(), CatchUpAsync());
+        await read.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (read.IsCompletedSuccessfully)
+        {
+            context.Feed.NoteCaughtUp(asked);
+        }
+
+        async Task CatchUpAsync() => await _source.CatchUpAsync(cancellation).ConfigureAwait(false);
+    }
+
     private async Task<TimelineWriter> AttachAsync(CancellationToken cancellation)
     {
         await ReplaceClosedAsync(null).ConfigureAwait(false);
 
         // The trees are read even for a new timeline, so that another key is refused.
         var trees = await _takeover.ReadTreesAsync(cancellation).ConfigureAwait(false);
+        await (trees.Length == 0 ? KeyCheck.RunAsync(context.Archive, _source.ClusterId, cancellation) : Task.CompletedTask).ConfigureAwait(false);
         var tip = _mustBeginTimeline ? null : await _takeover.FindAsync(trees, cancellation).ConfigureAwait(false);
         var runs = tip is null ? new RunWriter(context, _leadership.Term) : new RunWriter(context, _leadership.Term, tip.Tree, tip.Tail);
         _mustBeginTimeline = false;
@@ -159,13 +181,13 @@ internal sealed class BackupUploader(BackupContext context)
         return _writer = new TimelineWriter(context, runs);
     }
 
-    private async Task CloseAsync(bool startsBase, CancellationToken cancellation)
+    private async Task CloseAsync(long upTo, bool startsBase, CancellationToken cancellation)
     {
         if (_writer is { } writer)
         {
             _writer = null;
             await ReplaceClosedAsync(writer).ConfigureAwait(false);
-            await writer.CloseAsync(startsBase, cancellation).ConfigureAwait(false);
+            await writer.CloseAsync(upTo, startsBase, cancellation).ConfigureAwait(false);
         }
     }
 
@@ -188,7 +210,7 @@ internal sealed class BackupUploader(BackupContext context)
         if (trees.SelectMany(static tree => tree.Runs.Values).Any(run => run.Member == leader.Value && run.Term == term))
         {
             (_checkAt, _isStandIn) = (null, false);
-            await CloseAsync(startsBase: false, cancellation).ConfigureAwait(false);
+            await CloseAsync(context.Feed.Last.Index, startsBase: false, cancellation).ConfigureAwait(false);
             return;
         }
 
@@ -202,12 +224,12 @@ internal sealed class BackupUploader(BackupContext context)
 
         _checkAt = context.Now + (_isStandIn ? 3 * delay : delay);
         var tips = _isStandIn ? [] : await Takeover.TipsOfAsync(trees, cancellation).ConfigureAwait(false);
-        var unarchivedSince = _takeover.Passed(tips) is { } tip ? context.Feed.FirstWriteAfter(tip.End.Index) : DateTimeOffset.MinValue;
-        if (_isStandIn || unarchivedSince is null)
+        var unarchivedFor = _takeover.Passed(tips) is { } tip ? context.Feed.WaitAfter(tip.End.Index) : TimeSpan.MaxValue;
+        if (_isStandIn || unarchivedFor is null)
         {
             _checkedIndex = lastWrite;
         }
-        else if (context.UtcNow - unarchivedSince >= BackupContext.StandInDelay && !tips.Any(found => IsAhead(found, term)))
+        else if (unarchivedFor >= BackupContext.StandInDelay && !tips.Any(found => IsAhead(found, term)))
         {
             (_isStandIn, _checkedIndex) = (true, lastWrite);
             context.Status.CountFailure();
@@ -232,7 +254,7 @@ internal sealed class BackupUploader(BackupContext context)
 
         if (_writer is not null)
         {
-            await CloseAsync(startsBase: _isStandIn || _source.Leadership.Leader == _source.Self, cancellation).ConfigureAwait(false);
+            await CloseAsync(context.Feed.Last.Index, startsBase: _isStandIn || _source.Leadership.Leader == _source.Self, cancellation).ConfigureAwait(false);
         }
         else if (context.UtcNow - context.Feed.LastWrite.Time < FollowerHistory)
         {
@@ -254,18 +276,26 @@ internal sealed class BackupUploader(BackupContext context)
     private void Publish()
     {
         var restorable = _writer?.Restorable;
-        var index = restorable?.Index ?? -1;
+        var (index, clock) = (restorable?.Index ?? -1, context.Archive.Clock);
+        var now = clock.GetTimestamp();
         if (!Uploads)
         {
             _waiting = null;
         }
+        else if (restorable is null)
+        {
+            _waiting = (index, _waiting?.Since ?? now);
+        }
         else if (_waiting?.Index != index)
         {
-            // Remembered, because the feed may drop the oldest waiting write.
-            var since = restorable is null ? _waiting?.Since ?? context.UtcNow : context.Feed.FirstWriteAfter(index);
-            _waiting = since is { } time ? (index, time) : null;
+            // Remembered, because the feed may drop the oldest waiting write. If it already has, that write is no older than the last look.
+            var latest = context.Feed.TimeOf(index + 1) is null ? _waiting?.Since ?? _publishedAt : now;
+            _waiting = context.Feed.WaitAfter(index) is { } waited
+                ? (index, Math.Min(latest, now - (long)(waited.Ticks * ((double)clock.TimestampFrequency / TimeSpan.TicksPerSecond))))
+                : null;
         }
 
+        _publishedAt = now;
         context.Status.SetWaitingSince(_waiting?.Since);
         context.Status.Revision = restorable?.Revision ?? 0;
     }

@@ -29,6 +29,9 @@ internal sealed class BaseUpload(BackupContext context, string directory, Captur
     private readonly Dictionary<string, string> _stored = [];
     private byte[] _buffer = [];
 
+    /// <summary>Whether the previous base may have lost objects, so that none of its pieces is reused.</summary>
+    public bool AvoidsPrevious { get; init; }
+
     /// <param name="run">The run that begins at the captured position.</param>
     public async Task<BaseManifest> RunAsync(RunHeader run, CancellationToken cancellation)
     {
@@ -92,7 +95,7 @@ internal sealed class BaseUpload(BackupContext context, string directory, Captur
 
         var listed = await context.Archive.ListAsync(ObjectNames.Pieces(directory), cancellation).ConfigureAwait(false);
         var previous = await PreviousPiecesAsync(run, cancellation).ConfigureAwait(false);
-        foreach (var piece in listed.Keys.Where(piece => previous.Contains(piece) || run.Unfinished.Contains(ObjectNames.RunOf(piece)!)))
+        foreach (var piece in listed.Keys.Where(piece => !listed[piece].IsCold && (previous.Contains(piece) || run.Unfinished.Contains(ObjectNames.RunOf(piece)!))))
         {
             _stored[ObjectNames.HashOf(piece)] = piece;
         }
@@ -103,7 +106,7 @@ internal sealed class BaseUpload(BackupContext context, string directory, Captur
             var piece = _stored.Values.Order(StringComparer.Ordinal).ElementAt((int)(ObjectNames.SequenceOf(run.Run) % _stored.Count));
             try
             {
-                await context.Archive.ReadAsync(ObjectNames.Pieces(directory) + piece, cancellation).ConfigureAwait(false);
+                await ReadBack.ObjectAsync(context.Archive, ObjectNames.Pieces(directory) + piece, cancellation).ConfigureAwait(false);
             }
             catch (BackupBrokenException broken)
             {
@@ -117,7 +120,9 @@ internal sealed class BaseUpload(BackupContext context, string directory, Captur
     {
         try
         {
-            return run.Base is null ? [] : [.. (await context.Archive.ReadBaseAsync(directory, run.Base.Run, cancellation).ConfigureAwait(false)).AllPieces()];
+            return run.Base is null || AvoidsPrevious
+                ? []
+                : [.. (await ReadBack.ManifestAsync(context.Archive, directory, run.Base.Run, cancellation).ConfigureAwait(false)).AllPieces()];
         }
         catch (BackupBrokenException broken)
         {

@@ -18,7 +18,7 @@ internal sealed class FailureLog(BackupContext context, string operation, TimeSp
 
     public static string ReasonOf(Exception failure) => failure switch
     {
-        BackupKeyException => $"the cluster's archive has another encryption than this member: {failure.Message}, or use a new backup URL",
+        BackupKeyException => $"the archive has another encryption than this member: {failure.Message}, or use a new backup URL",
         BackupException or EtcdException => failure.Message,
         _ => failure.ToString(),
     };
@@ -26,13 +26,19 @@ internal sealed class FailureLog(BackupContext context, string operation, TimeSp
     public void Failed(Exception failure)
     {
         context.Status.CountFailure();
-        var backoff = BackoffMin * (1 << Math.Min(_failures++, 12));
-        _retryAt = context.Now + (backoff < backoffMax ? backoff : backoffMax);
+        BackOff();
         if (context.Now >= _logAt)
         {
             (_logAt, _isLogged) = (context.Now + RepeatInterval, true);
             context.Log(LogLevel.WarningLevel, $"{operation} failed and will be retried: {ReasonOf(failure)}");
         }
+    }
+
+    /// <summary>Delays the next attempt after a failure that the caller reports itself.</summary>
+    public void BackOff()
+    {
+        var backoff = BackoffMin * (1 << Math.Min(_failures++, 12));
+        _retryAt = context.Now + (backoff < backoffMax ? backoff : backoffMax);
     }
 
     public void Succeeded()

@@ -9,7 +9,7 @@ namespace ActorEtcd.Host.Backup;
 internal sealed class RetentionPass(BackupContext context, string directory)
 {
     private readonly BackupArchive _archive = context.Archive;
-    private readonly DateTimeOffset _now = context.UtcNow;
+    private readonly DateTimeOffset _now = context.Feed.Times.NowWithoutStepsOf(context.Retention);
     private readonly Deleter _deleter = new(context.Archive);
 
     /// <param name="head">The uploader's newest run.</param>
@@ -21,6 +21,14 @@ internal sealed class RetentionPass(BackupContext context, string directory)
         var pieces = await _archive.ListAsync(ObjectNames.Pieces(directory), cancellation).ConfigureAwait(false);
         var tree = await RunTree.ReadAsync(_archive, directory, int.MaxValue, cancellation).ConfigureAwait(false);
         var timelines = await new TimelineFinder(_archive, tree).FindAsync(cancellation).ConfigureAwait(false);
+
+        // What the target refuses to return may be a fork's.
+        var breaks = timelines.SelectMany(static timeline => timeline.Slices.Concat(timeline.Redundant)).Select(static slice => slice.Break);
+        if (breaks.Concat(tree.Broken.Values).FirstOrDefault(static problem => problem?.Kind == BackupProblemKind.Unreadable) is { } unreadable)
+        {
+            throw new BackupBrokenException(unreadable);
+        }
+
         if (timelines.FirstOrDefault(timeline => timeline.Slices[^1].Run.Writer == head.Writer) is not { } own)
         {
             return null;

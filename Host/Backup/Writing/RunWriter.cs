@@ -20,12 +20,20 @@ internal sealed class RunWriter
     private ArrayBufferWriter<byte> _buffer = new();
     private ImmutableArray<string> _unfinished = [];
     private (string Name, byte[] Content, Action Commit)? _pending;
+    private RunHeader? _baseRun;
+
+    /// <summary>How many of the clock's steps are recorded, or do not concern this timeline.</summary>
+    private long _stepCount;
+
+    /// <summary>The step from the previous uploader's clock back to this one's, until it is recorded.</summary>
+    private ClockStep[] _takeoverStep = [];
 
     /// <summary>Begins a new timeline.</summary>
     public RunWriter(BackupContext context, long term)
     {
         (_context, _term, Timeline) = (context, term, ObjectNames.NewId());
         Directory = ObjectNames.DirectoryPrefix(context.Source.ClusterId) + Timeline;
+        _stepCount = context.Feed.Times.Count;
     }
 
     /// <summary>Continues at a tip.</summary>
@@ -33,6 +41,10 @@ internal sealed class RunWriter
     {
         var run = tip.Run;
         (_context, _term, Timeline, Directory, Head, End) = (context, term, run.Timeline, tree.Directory, run, tip.End);
+        var (steps, count) = context.Feed.Times.StepsAfter(0);
+        _stepCount = count - steps.Count(step => step.Index >= End.Index);
+        var own = context.Feed.TimeOf(End.Index + 1) ?? context.UtcNow;
+        _takeoverStep = End.Time - own > ClockWatch.Resolution ? [new ClockStep(End.Index, own, End.Time, own - End.Time)] : [];
         if (tree.HasBase(run.Run))
         {
             (Base, IsCovered) = (new RunLink(run.Run, run.Start), !tip.HasHole);
@@ -66,13 +78,21 @@ internal sealed class RunWriter
     /// <summary>The uncompressed bytes and the number of log objects in the newest run.</summary>
     public (long Bytes, int Objects) Size { get; private set; }
 
-    public bool HasPending => _pending is not null;
+    /// <summary>Whether the newest base may have lost objects, so that the next must not share any with it.</summary>
+    public bool HasLoss { get; private set; }
+
+    /// <summary>Whether there is something to write even without new entries.</summary>
+    public bool HasPending => _pending is not null || (Head is not null && HasNewSteps);
+
+    private bool HasNewSteps => _context.Feed.Times.Count > _stepCount;
 
     /// <summary>Begins a run. A start after <see cref="End"/> records a gap.</summary>
     public async Task OpenAsync(BackupPoint start, bool plansBase, CancellationToken cancellation)
     {
         await FlushAsync(cancellation).ConfigureAwait(false);
         var source = _context.Source;
+        var (steps, stepCount) = _context.Feed.Times.StepsAfter(_stepCount);
+        steps = [.. _takeoverStep, .. steps];
         var header = new RunHeader
         {
             Run = ObjectNames.NewRun(Head?.Run),
@@ -89,6 +109,7 @@ internal sealed class RunWriter
             Base = Base,
             IsCovered = IsCovered && start.Index == End.Index,
             Unfinished = _unfinished,
+            ClockSteps = steps.Length > 0 ? steps : null,
         };
         var name = ObjectNames.OfRun(Directory, header.Run, ObjectNames.HeaderSuffix);
         _pending = (name, _context.Archive.Encode(name, header, ArchiveJson.Default.RunHeader), Commit);
@@ -97,6 +118,7 @@ internal sealed class RunWriter
         void Commit()
         {
             (Head, End, LastObject, Size) = (header, header.Start, null, default);
+            (_stepCount, _takeoverStep, _baseRun) = (stepCount, [], plansBase ? header : _baseRun);
             IsCovered &= header.IsCovered;
             _unfinished = plansBase ? [.. _unfinished.Add(header.Run).TakeLast(UnfinishedMax)] : _unfinished;
         }
@@ -116,7 +138,8 @@ internal sealed class RunWriter
                 return false;
             }
 
-            if (Head.Writer != _id)
+            // A reader must know of a clock step before it reaches the entries, so the step is in a header.
+            if (Head.Writer != _id || HasNewSteps)
             {
                 await OpenAsync(End, plansBase: false, cancellation).ConfigureAwait(false);
             }
@@ -126,6 +149,11 @@ internal sealed class RunWriter
             _pending = (name, _context.Archive.Encode(name, _buffer.WrittenSpan), () => (End, LastObject, Size) = (last, name, size));
             _buffer = _buffer.WrittenCount < SmallBufferBytes && _buffer.Capacity > 4 * SmallBufferBytes ? new() : _buffer;
             await FlushAsync(cancellation).ConfigureAwait(false);
+        }
+
+        if (HasNewSteps)
+        {
+            await OpenAsync(End, plansBase: false, cancellation).ConfigureAwait(false);
         }
 
         return true;
@@ -153,9 +181,9 @@ internal sealed class RunWriter
         }
     }
 
-    /// <summary>The base of the newest run is complete.</summary>
-    public void NoteBase() => (Base, IsCovered, _unfinished) = (new RunLink(Head!.Run, Head.Start), true, []);
+    /// <summary>The base that was planned last is complete.</summary>
+    public void NoteBase() => (Base, IsCovered, HasLoss, _unfinished) = (new RunLink(_baseRun!.Run, _baseRun.Start), true, false, []);
 
-    /// <summary>An object that the newest point needs has disappeared.</summary>
-    public void NoteLoss() => (IsCovered, LastObject) = (false, null);
+    /// <summary>An object that the newest point needs is lost or cannot be read.</summary>
+    public void NoteLoss() => (IsCovered, HasLoss, LastObject, _unfinished) = (false, true, null, []);
 }

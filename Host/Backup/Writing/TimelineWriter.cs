@@ -6,25 +6,36 @@ namespace ActorEtcd.Host.Backup;
 
 /// <summary>
 /// Keeps one timeline up to date, for as long as this member uploads in one term. Its methods are called one at a time. A base,
-/// retention and merging run in the background, one of each at most, while the log keeps flowing.
+/// an audit, retention and merging run in the background, one of each at most, while the log keeps flowing.
 /// </summary>
 internal sealed class TimelineWriter(BackupContext context, RunWriter runs) : IAsyncDisposable
 {
     private static readonly TimeSpan LocalAuditInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RemoteAuditInterval = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan IdleAuditInterval = TimeSpan.FromHours(1);
     private static readonly TimeSpan PruneIntervalMax = TimeSpan.FromMinutes(10);
 
     private readonly CancellationTokenSource _disposed = new();
     private readonly ConcurrentDictionary<long, HashedSegment> _hashed = new();
     private readonly FailureLog _baseFailures = new(context, "the upload of a backup base", TimeSpan.FromMinutes(1));
     private readonly FailureLog _pruneFailures = new(context, "backup retention", TimeSpan.Zero);
+    private readonly FailureLog _auditFailures = new(context, "the audit of the backup", TimeSpan.Zero);
+
+    /// <summary>Spaces the full bases for a target that keeps losing what it is given.</summary>
+    private readonly FailureLog _losses = new(context, "the audit of the backup", IdleAuditInterval);
+    private readonly ArchiveAudit _archiveAudit = new(context.Archive, runs.Directory);
     private readonly LogMerger _merger = new(context, runs.Directory);
     private Task<BaseManifest>? _base;
     private Task<string?>? _pruning;
+
+    /// <summary>The audit in progress, and the base that it checks.</summary>
+    private (Task<BackupProblem?> Result, RunLink Base)? _audit;
     private TimeSpan _uploadAt = TimeSpan.MinValue;
     private TimeSpan _pruneAt = TimeSpan.MinValue;
-    private TimeSpan _auditedAt = context.Now;
-    private TimeSpan _logAuditedAt = context.Now;
+    private TimeSpan _probedAt = context.Now;
+
+    /// <summary>Null while what another uploader has left is unchecked.</summary>
+    private TimeSpan? _auditedAt = runs.IsCovered ? null : context.Now;
     private string? _basePiece;
     private bool _isBaseDue;
     private bool _isPruneDue;
@@ -32,7 +43,7 @@ internal sealed class TimelineWriter(BackupContext context, RunWriter runs) : IA
     /// <summary>The feed has dropped entries that are not archived.</summary>
     private bool _isCutOff;
 
-    /// <summary>An object has disappeared since the newest run began, so a base that is already being uploaded does not help.</summary>
+    /// <summary>An object was lost since the newest run began, so a base that is already being uploaded does not help.</summary>
     private bool _hasLoss;
 
     /// <summary>The newest point that can be restored; it stays behind while the base after a gap is uploaded.</summary>
@@ -42,7 +53,7 @@ internal sealed class TimelineWriter(BackupContext context, RunWriter runs) : IA
     public bool IsAbandoned { get; private set; }
 
     /// <summary>Completes when the background work has, and never fails.</summary>
-    public Task Settled => Task.WhenAll(_base ?? Task.CompletedTask, _pruning ?? Task.CompletedTask, _merger.Settled)
+    public Task Settled => Task.WhenAll(_base ?? Task.CompletedTask, _pruning ?? Task.CompletedTask, _audit?.Result ?? Task.CompletedTask, _merger.Settled)
         .ContinueWith(static done => _ = done.Exception, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
 
     private bool NeedsBase => _isBaseDue || _isCutOff || !runs.IsCovered;
@@ -50,12 +61,12 @@ internal sealed class TimelineWriter(BackupContext context, RunWriter runs) : IA
     private bool HasUpload => runs.HasPending || (runs.Head is not null && !_isCutOff
         && (context.Feed.LastWrite.Index > runs.End.Index || context.Feed.BytesAfter(runs.End.Index) >= context.QuietBytes));
 
-    /// <summary>Does what is due. It sends no request unless there are new writes or something has failed.</summary>
+    /// <summary>Does what is due. Without new writes or a failure, that is only an hourly audit.</summary>
     public async Task StepAsync(CancellationToken cancellation)
     {
         CollectBackground();
         var uploads = context.Now >= _uploadAt && HasUpload;
-        await AuditAsync(uploads, cancellation).ConfigureAwait(false);
+        await ProbeAsync(uploads, cancellation).ConfigureAwait(false);
         if (IsAbandoned)
         {
             return;
@@ -68,7 +79,7 @@ internal sealed class TimelineWriter(BackupContext context, RunWriter runs) : IA
             _isBaseDue |= _base is null && IsBaseStale();
         }
 
-        if (NeedsBase && _base is null && !_baseFailures.IsBackingOff)
+        if (NeedsBase && _base is null && !_baseFailures.IsBackingOff && !_losses.IsBackingOff)
         {
             await StartBaseAsync(cancellation).ConfigureAwait(false);
         }
@@ -77,17 +88,19 @@ internal sealed class TimelineWriter(BackupContext context, RunWriter runs) : IA
             PruneIfDue();
             _merger.StartIfDue(runs.Base, _pruning, _disposed.Token);
         }
+
+        AuditIfDue(uploads);
     }
 
-    /// <summary>Uploads every applied entry and marks the end. A base continues in the background.</summary>
+    /// <summary>Uploads the applied entries up to an index and marks the end. A base continues in the background.</summary>
     /// <param name="startsBase">Whether to start a base if one is needed. It would compete with that of a successor.</param>
-    public async Task CloseAsync(bool startsBase, CancellationToken cancellation)
+    public async Task CloseAsync(long upTo, bool startsBase, CancellationToken cancellation)
     {
         CollectBackground();
         await runs.FlushAsync(cancellation).ConfigureAwait(false);
         if (runs.Head is not null && !_isCutOff)
         {
-            await AppendAsync(context.Feed.Last.Index, cancellation).ConfigureAwait(false);
+            await AppendAsync(upTo, cancellation).ConfigureAwait(false);
         }
 
         if (startsBase && (_isCutOff || !runs.IsCovered) && _base is null)
@@ -126,6 +139,24 @@ internal sealed class TimelineWriter(BackupContext context, RunWriter runs) : IA
 
     private void CollectBackground()
     {
+        if (_audit is ({ IsCompleted: true } audit, var audited))
+        {
+            _audit = null;
+
+            // After a newer base, retention and merging may have taken what the audit looked for.
+            if (Succeeded(audit, _auditFailures) && runs.IsCovered && audited == runs.Base)
+            {
+                if (audit.Result is { } loss)
+                {
+                    ReportLoss(loss.Kind == BackupProblemKind.Missing ? Disappeared(loss.Name) : loss.Message);
+                }
+                else
+                {
+                    _losses.Succeeded();
+                }
+            }
+        }
+
         if (_base is { IsCompleted: true } upload)
         {
             _base = null;
@@ -193,7 +224,7 @@ internal sealed class TimelineWriter(BackupContext context, RunWriter runs) : IA
     {
         await runs.FlushAsync(cancellation).ConfigureAwait(false);
         var captured = await context.Source.CaptureAsync(cancellation).ConfigureAwait(false);
-        var start = new BackupPoint(captured.Position, context.UtcNow);
+        var start = new BackupPoint(captured.Position, context.Feed.Times.Stamp(context.Feed.Last.Index));
         if (runs.Head is not null)
         {
             await AppendAsync(start.Index, cancellation).ConfigureAwait(false);
@@ -203,15 +234,25 @@ internal sealed class TimelineWriter(BackupContext context, RunWriter runs) : IA
         // Cleared first: if the header's write fails, it is repeated, and the run then lacks a base.
         (_isCutOff, _hasLoss, _isBaseDue) = (false, false, true);
         await runs.OpenAsync(start, plansBase: true, cancellation).ConfigureAwait(false);
-        var (upload, run) = (new BaseUpload(context, runs.Directory, captured, _hashed), runs.Head!);
+        var (upload, run) = (new BaseUpload(context, runs.Directory, captured, _hashed) { AvoidsPrevious = runs.HasLoss }, runs.Head!);
         _base = Task.Run(() => upload.RunAsync(run, _disposed.Token), CancellationToken.None);
     }
 
-    // Notices a bucket or a directory that was emptied, and a volume that was unmounted from under its mount point.
-    private async Task AuditAsync(bool uploads, CancellationToken cancellation)
+    private void AuditIfDue(bool uploads)
     {
-        var (archive, elapsed) = (context.Archive, context.Now - _auditedAt);
-        if (runs.Head is not { } head || !(archive.IsLocal ? uploads || elapsed >= LocalAuditInterval : uploads && elapsed >= RemoteAuditInterval))
+        if (_audit is null && runs is { IsCovered: true, Head: { } head, Base: { } newest, End.Index: var end }
+            && !(context.Now - _auditedAt < (uploads ? RemoteAuditInterval : IdleAuditInterval)))
+        {
+            _auditedAt = context.Now;
+            _audit = (Task.Run(() => _archiveAudit.FindLossAsync(head.Run, end, newest.Run, _disposed.Token)), newest);
+        }
+    }
+
+    // Notices a bucket or a directory that was emptied, and a volume that was unmounted from under its mount point.
+    private async Task ProbeAsync(bool uploads, CancellationToken cancellation)
+    {
+        var (archive, elapsed) = (context.Archive, context.Now - _probedAt);
+        if (runs.Head is not { } head || !(archive.IsLocal ? uploads || elapsed >= LocalAuditInterval : elapsed >= (uploads ? RemoteAuditInterval : IdleAuditInterval)))
         {
             return;
         }
@@ -224,23 +265,13 @@ internal sealed class TimelineWriter(BackupContext context, RunWriter runs) : IA
         {
             if (!await archive.ExistsAsync(name, cancellation).ConfigureAwait(false))
             {
-                ReportLoss(name);
+                ReportLoss(Disappeared(name));
                 IsAbandoned = name == header;
                 break;
             }
         }
 
-        if (uploads && runs.IsCovered && context.Now - _logAuditedAt >= RemoteAuditInterval)
-        {
-            if (await LogAudit.FindLossAsync(archive, runs, cancellation).ConfigureAwait(false) is { } lost)
-            {
-                ReportLoss(lost);
-            }
-
-            _logAuditedAt = context.Now;
-        }
-
-        _auditedAt = context.Now;
+        _probedAt = context.Now;
         if (runs.End.Time - context.UtcNow >= BackupContext.ClockLeadMax)
         {
             context.Log(LogLevel.WarningLevel, "backup: the clock was set back by more than an hour; starting a new timeline");
@@ -248,10 +279,13 @@ internal sealed class TimelineWriter(BackupContext context, RunWriter runs) : IA
         }
     }
 
+    private string Disappeared(string name) => $"{name} has disappeared from {context.Archive.Location}";
+
     private void ReportLoss(string what)
     {
         context.Status.CountGap();
-        context.Log(LogLevel.ErrorLevel, $"backup: {what} has disappeared from {context.Archive.Location}, so earlier revisions may be lost; starting a new base");
+        context.Log(LogLevel.ErrorLevel, $"backup: {what}; earlier revisions may be lost, so a new base is started");
+        _losses.BackOff();
         runs.NoteLoss();
         (Restorable, _hasLoss) = (null, true);
     }

@@ -3,7 +3,9 @@ namespace ActorEtcd.Host.Backup;
 /// <summary>What a member's uploader has done, for metrics. Thread-safe.</summary>
 internal sealed class BackupStatus(TimeProvider clock)
 {
-    private long _waitingSinceTicks;
+    private const long NotWaiting = long.MinValue;
+
+    private long _waitingSince = NotWaiting;
     private long _revision;
     private long _failures;
     private long _gaps;
@@ -11,9 +13,7 @@ internal sealed class BackupStatus(TimeProvider clock)
     private long _uploadedBytes;
 
     /// <summary>How long the oldest write that cannot be restored yet has waited. It keeps growing while a request hangs.</summary>
-    public TimeSpan Age => Volatile.Read(ref _waitingSinceTicks) is > 0 and var since
-        ? TimeSpan.FromTicks(Math.Max(0, clock.GetUtcNow().UtcTicks - since))
-        : TimeSpan.Zero;
+    public TimeSpan Age => Volatile.Read(ref _waitingSince) is not NotWaiting and var since ? clock.GetElapsedTime(since) : TimeSpan.Zero;
 
     /// <summary>The newest restorable revision; 0 unless this member uploads.</summary>
     public long Revision
@@ -30,7 +30,8 @@ internal sealed class BackupStatus(TimeProvider clock)
 
     public long UploadedBytes => Volatile.Read(ref _uploadedBytes);
 
-    public void SetWaitingSince(DateTimeOffset? since) => Volatile.Write(ref _waitingSinceTicks, since?.UtcTicks ?? 0);
+    /// <param name="timestamp">Monotonic, so that a step of the clock does not change the age.</param>
+    public void SetWaitingSince(long? timestamp) => Volatile.Write(ref _waitingSince, timestamp ?? NotWaiting);
 
     public void CountFailure() => Interlocked.Increment(ref _failures);
 

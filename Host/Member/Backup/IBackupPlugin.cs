@@ -9,6 +9,9 @@ namespace ActorEtcd.Host.Backup;
 /// </summary>
 internal interface IBackupPlugin
 {
+    /// <summary>Fails the start if the target shows that the key file is missing or wrong. An unreachable target does not.</summary>
+    Task CheckKeyAsync(ulong clusterId, CancellationToken cancellation);
+
     void Start(EtcdNode node, BackupFeed feed);
 
     /// <summary>A graceful stop first uploads what is missing. Never throws.</summary>

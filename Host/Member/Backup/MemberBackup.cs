@@ -21,11 +21,11 @@ internal sealed class MemberBackup(BackupSettings? settings, ActorSystem system,
     public BackupStatus Status { get; } = new(TimeProvider.System);
 
     /// <summary>Called before the node starts. An exception fails the start.</summary>
-    public EtcdSettings Attach(EtcdSettings node, string dataDirectory)
+    public Task PrepareAsync(ulong clusterId, string dataDirectory, CancellationToken cancellation)
     {
         if (settings is null)
         {
-            return node;
+            return Task.CompletedTask;
         }
 
         if (settings.Url.Bucket is null && Path.GetRelativePath(dataDirectory, settings.Url.Path) is var below
@@ -38,6 +38,17 @@ internal sealed class MemberBackup(BackupSettings? settings, ActorSystem system,
             $"continuous backup needs the class {settings.PluginClass}; add the package ActorEtcd.Backup");
         const BindingFlags Flags = BindingFlags.Public | BindingFlags.Instance | BindingFlags.DoNotWrapExceptions;
         _plugin = (IBackupPlugin)Activator.CreateInstance(type, Flags, binder: null, [settings, Status, system, log], culture: null)!;
+        return _plugin.CheckKeyAsync(clusterId, cancellation);
+    }
+
+    /// <summary>Adds the feed to the node's settings.</summary>
+    public EtcdSettings Attach(EtcdSettings node)
+    {
+        if (settings is null)
+        {
+            return node;
+        }
+
         var feed = new BackupFeed(TimeProvider.System, Math.Max(Math.Min(FeedBytesMax, HeapLimit.Bytes / 16), 4L * node.RequestBytesMax));
         return node with { Apply = node.Apply with { BackupFeed = feed } };
     }

@@ -51,6 +51,7 @@ internal sealed partial class MemberRun(MemberRuntime member, ActorSystem system
         try
         {
             await prepare(_stopping.Token).ConfigureAwait(false);
+            await _backup.PrepareAsync(member.Start.ClusterId, member.Settings.Startup.DataDirectory, _stopping.Token).ConfigureAwait(false);
             _stopping.Token.ThrowIfCancellationRequested();
             _node = await StartActorsAsync().ConfigureAwait(false);
             _backup.Start(_node);
@@ -120,7 +121,7 @@ internal sealed partial class MemberRun(MemberRuntime member, ActorSystem system
         wal.Observer = SilentWalObserver.Instance;
         settings = surface?.Instrument(settings, wal, start.Known) ?? settings;
         wal.Observer = new WalSpaceObserver(settings.Apply.Space, member.Log, wal.Observer);
-        return _standby.Attach(_backup.Attach(settings, member.Settings.Startup.DataDirectory));
+        return _standby.Attach(_backup.Attach(settings));
     }
 
     private async Task ServeAsync(EtcdNode node)

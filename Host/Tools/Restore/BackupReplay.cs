@@ -35,6 +35,11 @@ internal sealed class BackupReplay(BackupArchive archive, BackupTimeline timelin
     public async Task<RestoredState> RestoreAsync(RestoreTarget target, CancellationToken cancellation)
     {
         target.CheckIsIn(timeline);
+        if (target.Time is { } time && await TimeDoubt.FromClockStepsAsync(archive, timeline, time, cancellation) is { } doubt)
+        {
+            throw target.RefusalFor(doubt, timeline);
+        }
+
         var failures = new List<string>();
         foreach (var checkpoint in timeline.Bases.Where(checkpoint => target.Includes(checkpoint.Point)).Reverse())
         {
@@ -154,6 +159,7 @@ internal sealed class BackupReplay(BackupArchive archive, BackupTimeline timelin
                 {
                     if (!target.Includes(entry.Point))
                     {
+                        await CheckIsAfterAsync(entry, target, cancellation);
                         return state;
                     }
 
@@ -187,6 +193,15 @@ internal sealed class BackupReplay(BackupArchive archive, BackupTimeline timelin
         }
 
         return state;
+    }
+
+    // An entry's time is only the latest at which it can have been committed.
+    private async Task CheckIsAfterAsync(BackupEntry next, RestoreTarget target, CancellationToken cancellation)
+    {
+        if (target.Time is { } time && !(next.Earliest > time) && await TimeDoubt.FromCommitTimesAsync(archive, timeline, time, cancellation) is { } doubt)
+        {
+            throw target.RefusalFor(doubt, timeline);
+        }
     }
 
     private static void Apply(Applier applier, BackupEntry entry, BackupPoint? lastRestorable)

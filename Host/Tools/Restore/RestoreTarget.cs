@@ -19,9 +19,12 @@ internal sealed record RestoreTarget(long? Revision = null, DateTimeOffset? Time
     /// <summary>Whether the entries after the point, if there are any, could belong to the target.</summary>
     public bool IsBeyond(BackupPoint point) => Includes(point) && !IsReachedAt(point);
 
-    /// <summary>Whether a running cluster can be put back to the target from a timeline that ends at a point.</summary>
+    /// <summary>
+    /// Whether a running cluster can be put back to the target from its timeline, which ends at a point. Writes after that point may be
+    /// older than the target, so none of them may be undone.
+    /// </summary>
     /// <param name="differs">Whether the undo would write anything.</param>
-    public bool AllowsUndo(BackupPoint end, long clusterRevision, bool differs) => !IsBeyond(end) || end.Revision >= clusterRevision;
+    public bool AllowsUndo(BackupPoint end, long clusterRevision, bool differs) => !IsBeyond(end) || (end.Revision >= clusterRevision && !differs);
 
     /// <summary>Refuses a target that the catalog alone shows to be out of reach, before anything is downloaded.</summary>
     /// <exception cref="NotRestorableException">The target is before, between or after the restorable ranges.</exception>
@@ -60,6 +63,24 @@ internal sealed record RestoreTarget(long? Revision = null, DateTimeOffset? Time
         {
             throw new NotRestorableException($"{this} is not in the backup", last);
         }
+    }
+
+    /// <summary>The refusal of a time at which the cluster may have had several states.</summary>
+    public NotRestorableException RefusalFor(TimeDoubt doubt, BackupTimeline timeline)
+    {
+        var cause = doubt.Step is { By: var by }
+            ? $"the backup's clock went {(by < TimeSpan.Zero ? "back" : "forward")} by {(long)by.Duration().TotalSeconds} s around that time"
+            : "the member that uploaded the next writes did not know when they were committed, as after a restart or a leader change";
+        var states = (doubt.First?.Revision, doubt.Last?.Revision) switch
+        {
+            ({ } from, { } to) => $"a revision from {from} to {to}{(from == to ? ", but a change without a revision, such as of a lease or a user, is in doubt" : "")}",
+            ({ } from, null) => $"revision {from} or a later one",
+            (null, { } to) => $"revision {to} or an earlier one",
+            _ => "an unknown revision",
+        };
+        var isListed = timeline.Ranges.Any(range => range.First.Index <= doubt.First?.Index && doubt.First?.Index <= range.Last.Index);
+        return new NotRestorableException(
+            $"the state at {this} is uncertain: {cause}; the cluster was then at {states}. Choose a revision with --to-revision", isListed ? doubt.First : null);
     }
 
     public static string Describe(BackupPoint point) => $"revision {point.Revision} at {TimeText.Of(point.Time)}";

@@ -25,6 +25,9 @@ internal sealed class TimelineVerification(BackupArchive archive, string scratch
     /// <summary>Whether the replay came to the cluster's revision and compact revision.</summary>
     public bool HasMetCluster => _atCluster is not null;
 
+    /// <summary>Whether it had the cluster's hash there.</summary>
+    public bool HoldsCluster => HasMetCluster && _atCluster == cluster;
+
     public async Task RunAsync(BackupTimeline listed, CancellationToken cancellation)
     {
         progress.Say($"reading every object of timeline {listed.Id}");

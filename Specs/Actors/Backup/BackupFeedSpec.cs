@@ -50,13 +50,12 @@ public sealed class BackupFeedSpec
     public void Oldest_waiting_write_skips_the_entries_that_may_wait()
     {
         Append(30, isWrite: false);
-        Assert.Null(_feed.FirstWriteAfter(10));
+        Assert.Null(_feed.WaitAfter(10));
         _clock.Advance(TimeSpan.FromSeconds(1));
-        var written = _clock.GetUtcNow();
         Append(1);
         _clock.Advance(TimeSpan.FromSeconds(1));
         Append(30);
-        Assert.Equal(written, _feed.FirstWriteAfter(10));
+        Assert.Equal(TimeSpan.FromSeconds(1), _feed.WaitAfter(10));
     }
 
     [Fact]
@@ -77,7 +76,7 @@ public sealed class BackupFeedSpec
         for (var i = 0; i < count; i++)
         {
             var index = _feed.Last.Index + 1;
-            _feed.Append(new LogEntry(index, 1, EntryKind.Command, new byte[bytes]), new BackupPoint(PositionAt(index), _clock.GetUtcNow()), isWrite);
+            _feed.Append(new LogEntry(index, 1, EntryKind.Command, new byte[bytes]), new BackupPoint(PositionAt(index), _clock.GetUtcNow()), isWrite, lag: null);
         }
     }
 }

@@ -30,6 +30,8 @@ internal sealed class BackupRig
 
     public int BaseObjects { get; init; } = 2000;
 
+    public MergePolicy Merging { get; init; } = new();
+
     public List<RigMember> Members { get; } = [];
 
     public RigMember Leader { get; private set; } = null!;

@@ -32,6 +32,10 @@ internal sealed class MemoryTarget : IBackupTarget
 
     public string[] Names(string containing) => [.. Objects.Keys.Where(name => name.Contains(containing, StringComparison.Ordinal)).Order(StringComparer.Ordinal)];
 
+    /// <summary>Names hold random ids, so only this order makes a seeded choice repeatable.</summary>
+    public string[] NamesInUploadOrder(string containing) =>
+        [.. Requests.Where(static request => request.Verb == "PUT").Select(static request => request.Name).Intersect(Names(containing))];
+
     public int Count(string verb, string containing = "") => Requests.Count(request => request.Verb == verb && request.Name.Contains(containing, StringComparison.Ordinal));
 
     public void Remove(string name) => Objects.TryRemove(name, out _);

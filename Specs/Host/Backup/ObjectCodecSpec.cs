@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Text;
 using ActorEtcd.Host.Backup;
+using ActorEtcd.Host.Restore;
 using ActorEtcd.Specs.Repo;
 using ActorEtcd.Specs.TestKit;
 using Xunit;
@@ -59,16 +60,25 @@ public sealed class ObjectCodecSpec
     [Fact]
     public async Task Archive_of_format_1_stays_restorable()
     {
-        var target = new MemoryTarget();
-        foreach (var line in Repository.Lines("Specs/Host/Backup/format-1.txt"))
-        {
-            target.Objects[line.Split(' ')[0]] = Convert.FromBase64String(line.Split(' ')[1]);
-        }
-
-        using var archive = new BackupArchive(target, Key);
+        using var archive = new BackupArchive(Stored("format-1.txt"), Key);
         var timeline = Assert.Single(await Replay.TimelinesAsync(archive));
         var (store, points) = await Replay.NewestAsync(archive, timeline);
         Assert.Equal((0, 2L, 3L, 2), (timeline.Problems.Length, points[0].Revision, points[^1].Revision, store.Store.View.KeyCount));
+        Assert.Equal(2, (await RestoreAttempt.RunAsync(archive, timeline, new RestoreTarget(Time: points[^1].Time.AddTicks(-1)))).State?.Revision);
+    }
+
+    /// <summary>Revisions 4 and 5 were written while the target was down, and uploaded after a restart.</summary>
+    [Theory]
+    [InlineData(9, 2L)]
+    [InlineData(17, null)]
+    [InlineData(27, 6L)]
+    [InlineData(59, 7L)]
+    public async Task Archive_of_release_0_2_0_restores_to_every_time_that_it_knows(int second, long? revision)
+    {
+        using var archive = new BackupArchive(Stored("release-0.2.0.txt"), key: null);
+        var timeline = Assert.Single(await Replay.TimelinesAsync(archive));
+        var attempt = await RestoreAttempt.RunAsync(archive, timeline, new RestoreTarget(Time: new DateTimeOffset(2026, 12, 27, 4, 24, second, TimeSpan.Zero)));
+        Assert.Equal((0, revision, revision is null), (timeline.Problems.Length, attempt.State?.Revision, attempt.Says("a revision from 3 to 5")));
     }
 
     [Fact]
@@ -86,6 +96,17 @@ public sealed class ObjectCodecSpec
 
         File.WriteAllText(path, "hunter2\n");
         Assert.DoesNotContain("hunter2", Assert.Throws<BackupException>(() => BackupKey.Load(path)).Message, StringComparison.Ordinal);
+    }
+
+    private static MemoryTarget Stored(string file)
+    {
+        var target = new MemoryTarget();
+        foreach (var line in Repository.Lines($"Specs/Host/Backup/{file}"))
+        {
+            target.Objects[line.Split(' ')[0]] = Convert.FromBase64String(line.Split(' ')[1]);
+        }
+
+        return target;
     }
 
     private static byte[] WithChecksum(string name, byte[] stored)

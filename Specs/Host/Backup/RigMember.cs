@@ -95,6 +95,7 @@ internal sealed class RigMember(BackupRig rig, int rank) : IBackupSource
             ObjectBytes = 2048,
             BaseBytes = rig.BaseBytes,
             BaseObjects = rig.BaseObjects,
+            Merging = rig.Merging,
         });
     }
 
@@ -110,7 +111,8 @@ internal sealed class RigMember(BackupRig rig, int rank) : IBackupSource
         var (revision, alarms) = (Store.Store.Revision, Store.Applier.Alarms);
         Store.Apply(entry);
         _term = entry.Term;
-        BackupPositions.Feed(Feed, Store.Applier, entry, Feed.Clock.GetUtcNow(), revision != Store.Store.Revision || !ReferenceEquals(alarms, Store.Applier.Alarms));
+        var hasChanged = revision != Store.Store.Revision || !ReferenceEquals(alarms, Store.Applier.Alarms);
+        BackupPositions.Feed(Feed, Store.Applier, entry, Feed.Times.Stamp(entry.Index - 1), hasChanged, sinceAppend);
         Store.Applier.Publish(entry.Index, entry.Term);
     }
 

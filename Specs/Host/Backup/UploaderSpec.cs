@@ -29,7 +29,7 @@ public sealed class UploaderSpec
     }
 
     [Fact]
-    public async Task Idle_cluster_sends_no_request_despite_lease_checkpoints_and_health_checks()
+    public async Task Idle_cluster_only_audits_once_an_hour_despite_lease_checkpoints_and_health_checks()
     {
         var rig = new BackupRig { Retention = Hour }.Start(3);
         rig.Commit(new LeaseGrantRequest(new LeaseId(1), 1_000_000));
@@ -40,10 +40,14 @@ public sealed class UploaderSpec
         {
             rig.Commit(new LeaseCheckpointRequest([new LeaseCheckpoint(new LeaseId(1), 1_000_000 - (3600 * hour))]));
             rig.Commit(new AlarmRequest(AlarmAction.Get, MemberId.None, AlarmType.None));
-            await rig.RunAsync(1, Hour);
+            await rig.RunAsync(1, 0.9 * Hour);
+            Assert.Empty(rig.Target.Requests);
+            await rig.RunAsync(1, 0.11 * Hour);
+            Assert.InRange(rig.Target.Requests.Count, 1, 24);
+            Assert.Equal(0, rig.Target.Count("PUT") + rig.Target.Count("DELETE"));
+            rig.Target.Requests.Clear();
         }
 
-        Assert.Empty(rig.Target.Requests);
         Assert.All(rig.Members, static member => Assert.Equal(TimeSpan.Zero, member.Status.Age));
         rig.Put();
         await rig.RunAsync();
@@ -220,6 +224,29 @@ public sealed class UploaderSpec
         Assert.Equal(names, rig.Target.Names(""));
         Assert.True(rig.Leader.Status is { Failures: > 0, Age.Ticks: > 0 });
         Assert.True(rig.Leader.HasLogged("another encryption"));
+    }
+
+    [Theory]
+    [InlineData(null, false)]
+    [InlineData("another", true)]
+    public async Task Other_cluster_uploads_beside_an_encrypted_archive_only_with_a_key(string? own, bool uploads)
+    {
+        var first = new BackupRig { Key = new BackupKey("first"u8) }.Start();
+        await first.RunAsync(puts: 1);
+        var names = first.Target.Names("");
+        var other = new BackupRig { Target = first.Target, ClusterId = 8, Key = own is null ? null : new BackupKey(Encoding.UTF8.GetBytes(own)) }.Start();
+        await other.RunAsync(puts: 1);
+        Assert.Equal((uploads, !uploads), (first.Target.Names("").Length > names.Length, other.Leader.HasLogged("--backup-key-file")));
+    }
+
+    [Fact]
+    public async Task Plain_archive_that_an_encrypted_one_has_joined_is_continued()
+    {
+        var plain = new BackupRig().Start();
+        await plain.RunAsync(puts: 1);
+        await new BackupRig { Target = plain.Target, ClusterId = 8, Key = new BackupKey("other"u8) }.Start().RunAsync(puts: 1);
+        await KeyCheck.RunAsync(plain.Archive, plain.ClusterId, default);
+        await Assert.ThrowsAsync<BackupKeyException>(() => KeyCheck.RunAsync(plain.Archive, 9, default));
     }
 
     [Fact]

@@ -12,7 +12,7 @@ internal static class BackupMetrics
         registry.GaugeOf("actor_etcd_backup_enabled", "Whether this member has a backup URL.", () => backup.IsEnabled ? 1 : 0);
         registry.GaugeOf(
             "actor_etcd_backup_age_seconds",
-            "How long the oldest write that is not in the backup has waited; 0 unless this member uploads.",
+            "How long the newest state has not been restorable from the backup; 0 unless this member uploads.",
             () => status.Age.TotalSeconds);
         registry.GaugeOf("actor_etcd_backup_revision", "The newest revision that the backup can restore; 0 unless this member uploads.", () => status.Revision);
         registry.CounterOf("actor_etcd_backup_failures_total", "Backup operations that failed and are retried.", () => status.Failures);

@@ -69,7 +69,7 @@ internal sealed class BackupInvocation
             catch (NotRestorableException refusal)
             {
                 throw new CtlException(CtlExit.Error, refusal.LastRestorable is { } last
-                    ? $"{refusal.Message}. The last restorable state before it is {RestoreTarget.Describe(last)}; for that, run: {invocation.CommandFor(last.Revision)}"
+                    ? $"{refusal.Message}. The backup's last state before it is {RestoreTarget.Describe(last)}; for that, run: {invocation.CommandFor(last.Revision)}"
                     : refusal.Message);
             }
             finally

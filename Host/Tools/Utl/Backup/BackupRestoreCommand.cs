@@ -33,7 +33,7 @@ internal static class BackupRestoreCommand
                 $"an age is a different time on each member, and they would reject each other; give all members this time instead: {invocation.CommandFor("to-time", target.ToString())}");
         }
 
-        var timeline = TimelineChoice.Of(invocation, await invocation.ReadCatalogAsync(), target);
+        var timeline = TimelineChoice.Of(invocation, await invocation.ReadCatalogAsync());
         target.CheckIsIn(timeline);
         RestoredState? state = null;
         var result = await Task.Factory.StartNew(
@@ -70,7 +70,7 @@ internal static class BackupRestoreCommand
         }
 
         var version = UtlCommands.CompatVersionOf(invocation.Arguments);
-        var timeline = TimelineChoice.Of(invocation, await invocation.ReadCatalogAsync(), target);
+        var timeline = TimelineChoice.Of(invocation, await invocation.ReadCatalogAsync());
         using var scratch = new ScratchStore(invocation.ScratchParent(directory), invocation.Progress);
         var state = await RestoreAsync(invocation, timeline, scratch.Import, target);
         SnapshotExport.Write(state, file, version, invocation.Progress, invocation.Interrupted);

@@ -27,7 +27,7 @@ internal static class BackupUndoCommand
 
         var parent = invocation.ScratchParent();
         await using var client = await invocation.ConnectAsync();
-        var timeline = await TimelineAsync(invocation, client, prefix, target);
+        var (timeline, isOwn) = await TimelineAsync(invocation, client, prefix, target);
         using var scratch = new ScratchStore(parent, invocation.Progress);
         var state = await new BackupReplay(invocation.Archive, timeline, scratch.Import, invocation.Progress).RestoreAsync(target, invocation.Interrupted);
 
@@ -36,6 +36,11 @@ internal static class BackupUndoCommand
         var output = invocation.Console.Out;
         var difference = new PrefixDifference(prefix, invocation.Flags.Switch("keep-new"), output.WriteLine);
         await difference.CompareAsync(state.Publish(), client, invocation.CommandTimeout, invocation.Interrupted);
+        if (isOwn && difference.Changes.Count > 0 && !target.AllowsUndo(timeline.End, timeline.End.Revision, differs: true))
+        {
+            throw new NotRestorableException($"the backup ends before {target}, so the differences above may be older than that; nothing was changed", state.Point);
+        }
+
         output.WriteLine($"{GoText.Quote(prefix.Span)} back to {RestoreTarget.Describe(state.Point)}: {Summary(difference)}");
         if (difference.Changes.Count == 0 || invocation.Flags.Switch("dry-run"))
         {
@@ -52,24 +57,24 @@ internal static class BackupUndoCommand
         return CtlExit.Success;
     }
 
-    private static async Task<BackupTimeline> TimelineAsync(BackupInvocation invocation, ClusterClient client, ByteString prefix, RestoreTarget target)
+    private static async Task<(BackupTimeline Timeline, bool IsOwn)> TimelineAsync(
+        BackupInvocation invocation, ClusterClient client, ByteString prefix, RestoreTarget target)
     {
         // Also fails early for a user who may not read the prefix.
         var probe = new RangeRequest { Key = prefix, RangeEnd = KeyRange.PrefixEnd(prefix), CountOnly = true };
         var cluster = (await client.CallAsync(EtcdMethods.Range, probe, invocation.CommandTimeout, isRead: true)).Header;
         var owner = await TimelineOwner.OfAsync(client, invocation.CommandTimeout);
-        var timeline = TimelineChoice.Of(invocation, await invocation.ReadCatalogAsync(), target, owner);
+        var timeline = TimelineChoice.Of(invocation, await invocation.ReadCatalogAsync(), owner);
         if (!owner.Owns(timeline))
         {
             invocation.Progress.Warn($"timeline {timeline.Id} is the backup of cluster {timeline.ClusterId:x}, and the running cluster is {cluster.ClusterId:x}");
-            return timeline;
+            return (timeline, false);
         }
 
-        // Writes that are not archived yet may be older than the target, and must not be undone with the newer ones.
-        bool Suffices(BackupTimeline current) => current.End.Revision >= cluster.Revision || !target.IsBeyond(current.End);
+        bool Suffices(BackupTimeline current) => target.AllowsUndo(current.End, cluster.Revision, differs: false);
         timeline = await TimelineChoice.AwaitAsync(invocation, timeline, Suffices);
         return Suffices(timeline)
-            ? timeline
+            ? (timeline, true)
             : throw new NotRestorableException(
                 $"the backup ends before {target}, although the cluster has reached revision {cluster.Revision}", timeline.Ranges is [.., var last] ? last.Last : null);
     }

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using ActorEtcd.Host.Backup;
 using ActorEtcd.Host.Cli.Output;
 using ActorEtcd.Host.EtcdClient;
@@ -5,6 +6,7 @@ using ActorEtcd.Host.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Restore;
 using ActorEtcd.Store;
+using Google.Protobuf;
 
 namespace ActorEtcd.Host.Cli.Utl;
 
@@ -17,36 +19,96 @@ internal static class BackupVerifyCommand
     {
         UtlOutput.Check(invocation.Flags.Text("write-out"));
         var scratch = invocation.ScratchParent();
-        var cluster = invocation.Flags.IsGiven("endpoints") ? await AskClusterAsync(invocation) : null;
+        await using var client = invocation.Flags.IsGiven("endpoints") ? await invocation.ConnectAsync() : null;
+        var cluster = client is null ? null : await AskClusterAsync(invocation, client);
         var catalog = await invocation.ReadCatalogAsync();
-        var chosen = cluster is not null || invocation.Flags.IsGiven("timeline")
-            ? TimelineChoice.Of(invocation, catalog, target: null, cluster?.Owner)
-            : null;
-        List<string> failures = [.. catalog.Problems.Where(problem => chosen is null || TimelineChoice.Concerns(problem, chosen)).Select(static problem => problem.ToString())];
-        foreach (var timeline in chosen is null ? catalog.Timelines : [chosen])
+        var isNamed = invocation.Flags.IsGiven("timeline");
+        List<Verdict> verdicts = [];
+        if (cluster is not null && !isNamed && catalog.Timelines.Any(cluster.Owner.Owns))
         {
-            failures.AddRange(await VerifyAsync(invocation, timeline, scratch, cluster));
+            verdicts = await VerifyOwnAsync(invocation, scratch, cluster);
+        }
+        else
+        {
+            foreach (var listed in cluster is not null || isNamed ? [TimelineChoice.Of(invocation, catalog, cluster?.Owner)] : catalog.Timelines)
+            {
+                var timeline = cluster is null ? listed : await TimelineChoice.AwaitAsync(invocation, listed, cluster.IsReachedBy);
+                verdicts.Add(await VerifyAsync(invocation, timeline, scratch, cluster));
+            }
         }
 
+        string[] failures =
+        [
+            .. catalog.Problems
+                .Where(problem => (cluster is null && !isNamed) || verdicts.Any(verdict => TimelineChoice.Concerns(problem, verdict.Timeline)))
+                .Select(static problem => problem.ToString()),
+            .. verdicts.SelectMany(static verdict => verdict.Failures.Select(failure => $"timeline {verdict.Timeline.Id}: {failure}")),
+        ];
         failures.SkipLast(1).ToList().ForEach(failure => invocation.Progress.Say($"Error: {failure}"));
         return failures is [.., var last] ? throw new CtlException(CtlExit.Error, last) : CtlExit.Success;
     }
 
-    private static async Task<ClusterState> AskClusterAsync(BackupInvocation invocation)
+    private static async Task<ClusterState> AskClusterAsync(BackupInvocation invocation, ClusterClient client)
     {
-        await using var client = await invocation.ConnectAsync();
-
         // Hashing reads the whole store, so the timeout for short commands applies only when it is given.
         var hash = await client.CallAsync(
             EtcdMethods.HashKV, new HashKVRequest(), invocation.Flags.IsGiven("command-timeout") ? invocation.CommandTimeout : null, isRead: true);
-        return new ClusterState(await TimelineOwner.OfAsync(client, invocation.CommandTimeout), new KvHash(hash.Hash, hash.CompactRevision, hash.Header.Revision));
+        return new ClusterState(client, await TimelineOwner.OfAsync(client, invocation.CommandTimeout), new KvHash(hash.Hash, hash.CompactRevision, hash.Header.Revision));
     }
 
-    private static async Task<IEnumerable<string>> VerifyAsync(BackupInvocation invocation, BackupTimeline timeline, string scratch, ClusterState? cluster)
+    // Wiped, cloned and restored clusters share their id. The running one's timeline is not ahead of it, and holds its state.
+    private static async Task<List<Verdict>> VerifyOwnAsync(BackupInvocation invocation, string scratch, ClusterState cluster)
+    {
+        List<Verdict> verdicts = [];
+        for (var (start, isWaiting) = (Stopwatch.GetTimestamp(), true); ; isWaiting = await TimelineChoice.PauseAsync(invocation, start))
+        {
+            var catalog = await invocation.ReadCatalogAsync();
+            var revision = await PresentRevisionAsync(invocation, cluster.Client);
+            BackupTimeline[] possible =
+            [
+                .. catalog.Timelines.Where(timeline => cluster.Owner.Owns(timeline) && timeline.End.Revision <= revision)
+                    .ExceptBy(verdicts.Select(static verdict => verdict.Timeline.Id), static timeline => timeline.Id),
+            ];
+            BackupTimeline[] due = [.. possible.Where(timeline => isWaiting ? cluster.IsReachedBy(timeline) : timeline.End.Revision >= cluster.Hash.HashRevision)];
+
+            // If none catches up, the most recently written one shows how far the backup has come.
+            foreach (var timeline in isWaiting || due.Length > 0 ? due : possible.Take(1))
+            {
+                verdicts.Add(await VerifyAsync(invocation, timeline, scratch, cluster));
+            }
+
+            if (verdicts.FindAll(static verdict => verdict.HoldsCluster) is [_, ..] own)
+            {
+                return own;
+            }
+
+            if (!isWaiting)
+            {
+                return verdicts.Count > 0 ? verdicts : throw new CtlException(
+                    CtlExit.Error,
+                    $"every timeline with the running cluster's id is beyond its revision, {revision}, and so is that of another cluster; check this one's --backup-url and its log");
+            }
+        }
+    }
+
+    private static async Task<long> PresentRevisionAsync(BackupInvocation invocation, ClusterClient client)
+    {
+        try
+        {
+            var probe = new RangeRequest { Key = ByteString.CopyFromUtf8("/"), CountOnly = true };
+            return (await client.CallAsync(EtcdMethods.Range, probe, invocation.CommandTimeout, isRead: true)).Header.Revision;
+        }
+        catch (ClientRpcException)
+        {
+            // A member without a quorum may be behind its own backup.
+            return long.MaxValue;
+        }
+    }
+
+    private static async Task<Verdict> VerifyAsync(BackupInvocation invocation, BackupTimeline timeline, string scratch, ClusterState? cluster)
     {
         var id = timeline.Id;
         var revision = cluster?.Hash.HashRevision;
-        timeline = revision is null ? timeline : await TimelineChoice.AwaitAsync(invocation, timeline, current => current.Ranges.LastOrDefault()?.Last.Revision >= revision);
         for (var attempt = 1; ; attempt++)
         {
             var verification = new TimelineVerification(invocation.Archive, scratch, cluster?.Hash, invocation.Progress);
@@ -61,7 +123,7 @@ internal static class BackupVerifyCommand
                     .. KvHashOfFile.Fields(verification.Hash),
                 ];
                 invocation.Console.Out.Write(UtlOutput.Format(invocation.Flags.Text("write-out"), fields, drawsBoxes: true));
-                return [];
+                return new Verdict(timeline, [], verification.HoldsCluster);
             }
 
             // Neither is a fault of the backup: the cluster deletes expired objects while they are being read, and a compaction after
@@ -73,12 +135,17 @@ internal static class BackupVerifyCommand
             var hasExpired = timeline.Slices[0].Run.Start.Index > verified.Slices[0].Run.Start.Index;
             if (attempt == AttemptsMax || !(hasExpired || (lacksCompaction && timeline.End.Index > verified.End.Index)))
             {
-                return verification.Failures.Select(failure => $"timeline {id}: {failure}");
+                return new Verdict(verified, verification.Failures, verification.HoldsCluster);
             }
 
             invocation.Progress.Say("the cluster has changed the backup meanwhile; starting again");
         }
     }
 
-    private sealed record ClusterState(TimelineOwner Owner, KvHash Hash);
+    private sealed record ClusterState(ClusterClient Client, TimelineOwner Owner, KvHash Hash)
+    {
+        public bool IsReachedBy(BackupTimeline timeline) => timeline.Ranges.LastOrDefault()?.Last.Revision >= Hash.HashRevision;
+    }
+
+    private sealed record Verdict(BackupTimeline Timeline, IReadOnlyList<string> Failures, bool HoldsCluster);
 }

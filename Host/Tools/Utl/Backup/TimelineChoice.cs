@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using ActorEtcd.Host.Backup;
 using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Restore;
 using ActorEtcd.Host.Text;
 
 namespace ActorEtcd.Host.Cli.Utl;
@@ -15,11 +14,9 @@ internal static class TimelineChoice
     private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
 
-    /// <param name="target">What is to be restored from it, if anything.</param>
     /// <param name="owner">The running cluster that the command works with, if any.</param>
     /// <exception cref="CtlException">The operator has to choose.</exception>
-    /// <exception cref="NotRestorableException">The timeline's newest part, which the target may need, is unreadable.</exception>
-    public static BackupTimeline Of(BackupInvocation invocation, BackupCatalog catalog, RestoreTarget? target, TimelineOwner? owner = null)
+    public static BackupTimeline Of(BackupInvocation invocation, BackupCatalog catalog, TimelineOwner? owner = null)
     {
         var isNamed = invocation.Flags.IsGiven("timeline");
         var name = invocation.Flags.Text("timeline").Trim();
@@ -37,9 +34,7 @@ internal static class TimelineChoice
         // What cannot be read may be the timeline that the operator wants.
         if (matching is [var only] && (isNamed || catalog.Problems.All(problem => Concerns(problem, only))))
         {
-            return target?.IsBeyond(only.End) == true && catalog.Problems.FirstOrDefault(problem => Concerns(problem, only)) is { } lost
-                ? throw new NotRestorableException($"{target} cannot be restored: {lost.Message}", only.Ranges.LastOrDefault()?.Last)
-                : only;
+            return only;
         }
 
         invocation.Progress.Say(TimelineTable.Of(catalog.Timelines, withSizes: false).Draw(withBoxes: false).TrimEnd());
@@ -59,13 +54,24 @@ internal static class TimelineChoice
     public static async Task<BackupTimeline> AwaitAsync(BackupInvocation invocation, BackupTimeline timeline, Func<BackupTimeline, bool> hasCaughtUp)
     {
         var (id, start) = (timeline.Id, Stopwatch.GetTimestamp());
-        while (!hasCaughtUp(timeline) && Stopwatch.GetElapsedTime(start) < CatchUpTimeout)
+        while (!hasCaughtUp(timeline) && await PauseAsync(invocation, start))
         {
-            invocation.Progress.Report($"waiting for the backup, which is at revision {timeline.End.Revision}, to catch up with the cluster");
-            await Task.Delay(PollInterval, invocation.Interrupted);
             timeline = (await invocation.ReadCatalogAsync()).Timelines.FirstOrDefault(one => one.Id == id) ?? timeline;
         }
 
         return timeline;
+    }
+
+    /// <summary>Waits a moment for uploads; false if the time for that, counted from a timestamp, is over.</summary>
+    public static async Task<bool> PauseAsync(BackupInvocation invocation, long start)
+    {
+        if (Stopwatch.GetElapsedTime(start) >= CatchUpTimeout)
+        {
+            return false;
+        }
+
+        invocation.Progress.Report("waiting for the backup to catch up with the cluster");
+        await Task.Delay(PollInterval, invocation.Interrupted);
+        return true;
     }
 }

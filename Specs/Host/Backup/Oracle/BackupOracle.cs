@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text.RegularExpressions;
 using ActorEtcd.Host.Backup;
@@ -40,7 +41,8 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
     /// <summary>The age may overlook only the time before this leader, which cannot know what its predecessor has uploaded.</summary>
     public void CheckAge(BackupStatus status, DateTimeOffset leadsSince)
     {
-        if (!WasDamaged && Present.States.Find(state => state.Revision > status.Revision) is { } waiting)
+        var archived = _promised.Select(static promise => promise.Revision).Append(status.Revision).Max();
+        if (!WasDamaged && Present.States.Find(state => state.Revision > archived) is { } waiting)
         {
             var waited = Now - (waiting.Applied > leadsSince ? waiting.Applied : leadsSince);
             Assert.True(status.Age >= waited, $"revision {waiting.Revision} has waited for {waited}, and the age is {status.Age}");
@@ -69,6 +71,10 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
 
         await CheckLatestAsync(timelines);
         await CheckPromiseAsync(timelines);
+        if (timelines is [var only] && !WasDamaged)
+        {
+            await CheckBrokenDownloadsAsync(only, random.Next(2) == 0 ? RestoreTarget.Latest : new RestoreTarget(Time: SomeTime(HistoryOf(only))));
+        }
     }
 
     private async Task<BackupTimeline[]> TimelinesAsync() =>
@@ -139,6 +145,30 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
             Assert.True(
                 attempts.Any(attempt => attempt.State is { } state && state.Revision == revision && Present.Has(state.Position)),
                 $"the metric has called revision {revision} restorable: {string.Join("; ", attempts.AsEnumerable())}");
+        }
+    }
+
+    // Downloads that fail, for a while or for good, may turn a restore into a refusal, but never into another state.
+    private async Task CheckBrokenDownloadsAsync(BackupTimeline whole, RestoreTarget target)
+    {
+        var (expected, before, names) = ((await AttemptAsync(whole, target)).State, rig.Target.Before, rig.Target.NamesInUploadOrder(""));
+        var failures = new ConcurrentDictionary<string, int>(names.TakeLast(12).Where(_ => random.Next(4) == 0).Select(name => KeyValuePair.Create(name, random.Next(1, 8))));
+        rig.Target.Before = (verb, name) => verb == "GET" && failures.AddOrUpdate(name, -1, static (_, left) => left - 1) >= 0 ? throw MemoryTarget.Failure() : Task.CompletedTask;
+        try
+        {
+            if (expected is not null && await TimelinesAsync() is [var timeline] && await RestoreAttempt.RunAsync(rig.Archive, timeline, target) is { State: { } state } attempt)
+            {
+                count("restores despite broken downloads");
+                Assert.True(state.IsSameAs(expected), $"{target} is revision {expected.Revision}, and with broken downloads a restore {attempt}");
+            }
+        }
+        catch (BackupException)
+        {
+            count("restores ended by broken downloads");
+        }
+        finally
+        {
+            rig.Target.Before = before;
         }
     }
 
@@ -219,7 +249,7 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
 
         var then = Present.At(time);
         var next = Present.States.Find(state => state.Revision > then.Revision);
-        return next?.Revision <= _promised[^1].Revision && then.Applied <= time && Present.States[(int)then.Index..(int)next.Index].All(static state => state.IsTimely);
+        return next?.Revision <= _promised[^1].Revision && then.Applied <= time && Present.States[((int)then.Index - 1)..(int)next.Index].All(static state => state.IsTimely);
     }
 
     [GeneratedRegex(@"the cluster was then at (a revision from (?<first>\d+) to (?<last>\d+)|revision (?<first>\d+) or a later one|revision (?<last>\d+) or an earlier one|an unknown)")]

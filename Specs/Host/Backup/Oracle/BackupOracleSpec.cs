@@ -12,7 +12,7 @@ namespace ActorEtcd.Specs.Host.Backup;
 [Trait("Speed", "Slow")]
 public sealed class BackupOracleSpec(ITestOutputHelper output)
 {
-    private const int StoriesMax = 4;
+    private const int StoriesMax = 40;
 
     [Fact]
     public async Task Every_restore_equals_the_reference_or_refuses_with_cause_and_the_metrics_are_true()
@@ -39,6 +39,7 @@ public sealed class BackupOracleSpec(ITestOutputHelper output)
         Assert.True(failures.Count == 0, $"{failures.Count} of {runs} histories failed:\n{string.Join('\n', failures)}");
 
         // A checker that owes nothing would accept a tool that always refuses.
-        Assert.True(runs < 20 || (outcomes.ContainsKey("times restored as owed") && outcomes.ContainsKey("times refused as uncertain")));
+        string[] expected = runs < 20 ? [] : ["times restored as owed", "times refused as uncertain", "histories with retention", "histories with merging"];
+        Assert.Empty(expected.Except(outcomes.Keys));
     }
 }

@@ -16,6 +16,7 @@ internal sealed class GeneratedHistory
     private readonly BackupFaults _faults;
     private readonly BackupRig _rig;
     private readonly BackupOracle _oracle;
+    private readonly Action<string> _count;
 
     /// <summary>The entries of the present leader that it has not yet reported as archived.</summary>
     private readonly List<TrueState> _pending = [];
@@ -25,18 +26,21 @@ internal sealed class GeneratedHistory
     private TimeSpan _uploadTime;
     private int _steps;
 
-    /// <param name="count">Is told the outcome of each restore to a time.</param>
+    /// <param name="count">Is told the outcome of each restore to a time, and what else the history has exercised.</param>
     public GeneratedHistory(int seed, Action<string> count)
     {
-        _random = new Random(seed);
+        (_random, _count) = (new Random(seed), count);
         var share = _random.Next(2, 8);
         _faults = Enum.GetValues<BackupFaults>().Where(_ => _random.Next(share) == 0).Aggregate(BackupFaults.None, static (all, one) => all | one);
         _rig = new BackupRig
         {
             Key = Has(BackupFaults.WrongKeys) ? new BackupKey("right"u8) : null,
             FeedBytes = Has(BackupFaults.SmallFeed) ? 4096 : 1 << 20,
-            Retention = Has(BackupFaults.ShortRetention) ? _random.Next(1, 10) * Minute : TimeSpan.Zero,
+            Retention = Has(BackupFaults.ShortRetention) || _random.Next(5) == 0 ? _random.Next(1, 12) * Minute / 2 : TimeSpan.Zero,
             BaseObjects = _random.Next(3, 20),
+            Merging = _random.Next(3) == 0
+                ? new MergePolicy()
+                : new MergePolicy { Age = _random.Next(3) * Minute / 4, Interval = TimeSpan.Zero, ObjectsMin = 2, ObjectBytes = 1024 << _random.Next(4) },
         }.Start(_random.Next(3) == 0 ? 1 : 3);
         _oracle = new BackupOracle(_rig, _random, count);
         _rig.Target.Before = (verb, name) =>
@@ -79,6 +83,13 @@ internal sealed class GeneratedHistory
         Assert.True(await _oracle.IsPresentRestorableAsync(), "the faults are over, and the present state cannot be restored");
         Assert.Equal((TimeSpan.Zero, _rig.Leader.Position.Revision), (_rig.Leader.Status.Age, _rig.Leader.Status.Revision));
         Assert.Empty(_rig.Target.Overwritten);
+        _count(_rig.Target.Count("PUT", ObjectNames.PrunedSuffix) > 0 ? "histories with retention" : "histories without retention");
+        if (_rig.Target.Requests.Any(request => request.Verb == "DELETE" && IsLogOfKeptRun(request.Name)))
+        {
+            _count("histories with merging");
+        }
+
+        bool IsLogOfKeptRun(string name) => name.Split('/') is [_, "log", var run, _] && _rig.Target.Count("PUT", run + ObjectNames.PrunedSuffix) == 0;
     }
 
     private bool Has(BackupFaults fault) => _faults.HasFlag(fault);
@@ -137,7 +148,13 @@ internal sealed class GeneratedHistory
 
     private async Task TickAsync(TimeSpan time)
     {
+        var uploaded = UploadedByFollowers();
         await _rig.RunAsync(1, time);
+        if (UploadedByFollowers() > uploaded)
+        {
+            _pending.Clear();
+        }
+
         _oracle.HadGap |= _rig.Members.Any(static member => member.Status.Gaps > 0);
         if (_rig.Leader is { Uploader: not null, Status: var status })
         {
@@ -150,6 +167,8 @@ internal sealed class GeneratedHistory
         {
             _pending.Clear();
         }
+
+        long UploadedByFollowers() => _rig.Members.Where(member => member != _rig.Leader && member.Belief is null).Sum(static member => member.Status.UploadedBytes);
 
         bool IsPut(TrueState state) => state.Index > 1 && _oracle.Present[state.Index - 1].Revision < state.Revision;
     }
@@ -278,13 +297,11 @@ internal sealed class GeneratedHistory
     {
         string[] kinds = ["/log/", "/segments/", ".run", ".base", ".end", ""];
         var (kind, how) = (kinds[_random.Next(kinds.Length)], _random.Next(3));
-
-        // Names hold random ids, so the order of the uploads makes the choice repeatable.
-        string[] names = [.. _rig.Target.Requests.Where(static request => request.Verb == "PUT").Select(static request => request.Name).Distinct().Intersect(_rig.Target.Names(kind))];
+        var names = _rig.Target.NamesInUploadOrder(kind);
         var at = _random.Next(names.Length);
         foreach (var name in _random.Next(3) == 0 ? names.Take(at + 1) : names.Skip(at).Take(1))
         {
-            Action<string> damage = how switch { 0 => _rig.Target.Remove, 1 => _rig.Target.FlipBit, _ => _rig.Target.FlipBit };
+            Action<string> damage = how switch { 0 => _rig.Target.Remove, 1 => _rig.Target.FlipBit, _ => cold => _rig.Target.Cold[cold] = true };
             damage(name);
             (_oracle.WasDamaged, _oracle.WasDeleted) = (true, _oracle.WasDeleted || how == 0);
             Note($"{name} is {how switch { 0 => "deleted", 1 => "corrupt", _ => "cold" }}");

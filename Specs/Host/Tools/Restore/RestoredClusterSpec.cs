@@ -47,7 +47,7 @@ public sealed class RestoredClusterSpec : IDisposable
     public async Task Cluster_that_is_restored_twice_on_its_old_url_gets_a_timeline_each_time_and_overwrites_nothing()
     {
         var settings = MemberSettings.Alone(_dir.Path) with { ExtraArguments = ["--backup-url", Url] };
-        await LiveAndDieAsync(settings, "first");
+        List<string> verified = [await LiveAndDieAsync(settings, "first")];
         var first = Assert.Single(await BackupTool.TimelinesAsync(Url)).GetProperty("id").GetString()!;
         var archived = Directory.GetFiles(Path.Combine(_dir.Path, "back up"), "*", SearchOption.AllDirectories)
             .Where(static file => !file.EndsWith(".tmp", StringComparison.Ordinal)).ToDictionary(static file => file, File.ReadAllBytes);
@@ -55,14 +55,57 @@ public sealed class RestoredClusterSpec : IDisposable
         foreach (var value in (string[])["second", "third"])
         {
             ids.Add((await BackupTool.RunAsync(["restore", Url, "--timeline", first, .. BackupTool.FlagsOf(settings)])).RestoredClusterId());
-            await LiveAndDieAsync(settings, value);
+            verified.Add(await LiveAndDieAsync(settings, value));
         }
 
         Assert.Single(ids);
-        Assert.Equal(3, (await BackupTool.TimelinesAsync(Url)).Length);
+        Assert.Equal(verified, (await BackupTool.TimelinesAsync(Url)).Select(static timeline => timeline.GetProperty("id").GetString()!).Reverse());
         Assert.All(archived, static file => Assert.Equal(file.Value, File.ReadAllBytes(file.Key)));
         var hashes = (await BackupTool.RunAsync("verify", Url)).Succeeded().Split('\n').Select(static line => line.Split(", ")[2]);
         Assert.Equal(3, hashes.Distinct().Count());
+    }
+
+    [Fact]
+    public async Task Cluster_restored_from_an_encrypted_backup_does_not_start_on_its_url_without_the_key()
+    {
+        var key = Path.Combine(_dir.Path, "key");
+        await File.WriteAllTextAsync(key, new string('k', 64));
+        var archive = Directory.CreateDirectory(Path.Combine(_dir.Path, "back up")).FullName;
+        using var lost = new ScriptedBackup(archive, key);
+        await lost.CheckpointAsync();
+        var settings = MemberSettings.Alone(_dir.Path) with { ExtraArguments = ["--backup-url", Url] };
+        (await BackupTool.RunAsync(["restore", Url, "--backup-key-file", key, .. BackupTool.FlagsOf(settings)])).Succeeded();
+
+        await using var member = new ActorEtcdProcess(settings);
+        member.Start();
+        Assert.Equal(1, await member.WaitForExitAsync());
+        Assert.Contains("is encrypted; give its key with --backup-key-file", member.Log, StringComparison.Ordinal);
+        Assert.Single(Directory.GetDirectories(archive));
+    }
+
+    [Fact]
+    public async Task Undo_to_a_time_in_an_outage_that_a_restart_has_ended_is_refused_and_changes_nothing()
+    {
+        var (archive, away) = (Path.Combine(_dir.Path, "back up"), Path.Combine(_dir.Path, "away"));
+        await using var member = new ActorEtcdProcess(MemberSettings.Alone(_dir.Path) with { ExtraArguments = ["--backup-url", Url] });
+        await member.StartAndWaitAsync();
+        DateTimeOffset during;
+        await using (var channel = await member.ConnectAsync())
+        {
+            await BackupTool.UntilArchivedAsync(member, await PutAsync(channel, "archived"));
+            Directory.Move(archive, away);
+            await PutAsync(channel, "wanted");
+            during = DateTimeOffset.UtcNow;
+            await PutAsync(channel, "mistake");
+        }
+
+        await member.KillAsync();
+        Directory.Move(away, archive);
+        await member.StartAndWaitAsync();
+        await BackupTool.UntilArchivedAsync(member, 4);
+        string[] undo = ["undo", Url, "--endpoints", member.Endpoint, "--prefix=key", "--yes"];
+        (await BackupTool.RunAsync([.. undo, $"--to-time={during:O}"])).Failed("the cluster was then at a revision from 2 to 4");
+        Assert.Contains("\"mistake\" -> \"wanted\"", (await BackupTool.RunAsync([.. undo, "--to-revision=3"])).Succeeded(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -141,7 +184,8 @@ public sealed class RestoredClusterSpec : IDisposable
     private static async Task<long> PutAsync(EtcdChannel channel, string value)
         => (await channel.UntilDoneAsync(EtcdMethods.Put, new PutRequest { Key = ByteString.CopyFromUtf8("key"), Value = ByteString.CopyFromUtf8(value) })).Header.Revision;
 
-    private static async Task LiveAndDieAsync(MemberSettings settings, string value)
+    /// <returns>The timeline that <c>verify --endpoints</c> has chosen.</returns>
+    private async Task<string> LiveAndDieAsync(MemberSettings settings, string value)
     {
         await using var member = new ActorEtcdProcess(settings);
         await member.StartAndWaitAsync();
@@ -150,7 +194,9 @@ public sealed class RestoredClusterSpec : IDisposable
             await BackupTool.UntilArchivedAsync(member, await PutAsync(channel, value));
         }
 
+        var verified = (await BackupTool.RunAsync("verify", Url, "--endpoints", member.Endpoint)).Succeeded();
         await member.KillAsync();
         Directory.Delete(settings.DataDir, recursive: true);
+        return Assert.Single(verified.Split('\n')).Split(", ")[0];
     }
 }

@@ -60,7 +60,7 @@ internal sealed class ScriptedBackup : IBackupSource, IDisposable
         {
             var entry = Source.EntryOf(command);
             Source.Apply(entry);
-            BackupPositions.Feed(Feed, Source.Applier, entry, Start.AddSeconds(entry.Index), hasChanged: true);
+            BackupPositions.Feed(Feed, Source.Applier, entry, Start.AddSeconds(entry.Index), hasChanged: true, TimeSpan.Zero);
             var view = Source.Applier.Publish(entry.Index, entry.Term).View;
             Hashes[view.Revision] = view.HashKv(0);
         }
