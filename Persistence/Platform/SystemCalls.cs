@@ -12,6 +12,7 @@ internal static partial class SystemCalls
     private const int Interrupted = 4;
     private const int NotSupported = 95;
     private const int SetStatusFlags = 4;
+    private const int Append = 0x400;
     private const int MacFullFsync = 51;
 
     // Binds these calls as the dynamic linker would, so that preloaded libraries, such as fault injectors, see them.
@@ -159,6 +160,15 @@ internal static partial class SystemCalls
     /// <summary>Enables direct I/O. Returns false if the file system does not support it.</summary>
     public static bool TryBypassCache(SafeFileHandle file) =>
         Os.IsLinux && Direct != 0 && Fcntl(file, SetStatusFlags, Direct) == 0;
+
+    /// <summary>Sets <c>O_APPEND</c> on Linux. <see cref="FileMode.Append"/> only starts at the end, and then keeps its own offset.</summary>
+    public static void AppendAtomically(SafeFileHandle file)
+    {
+        if (Os.IsLinux)
+        {
+            _ = Fcntl(file, SetStatusFlags, Append);
+        }
+    }
 
     /// <summary>Disables direct I/O.</summary>
     public static void UseCache(SafeFileHandle file)

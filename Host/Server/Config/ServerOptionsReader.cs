@@ -96,7 +96,7 @@ public static class ServerOptionsReader
             HttpAccess = HttpAccess.Read(flags),
             EnableV2 = flags.Switch("enable-v2"),
             LeavesV2KeysOpen = flags.IsGiven("enable-v2") && flags.Switch("enable-v2"),
-            Audit = flags.TextOrNull("audit-log") is { } audit ? new AuditSettings(audit, LogRotation.Parse(flags.Text("audit-log-rotation-config-json"))) : null,
+            Audit = AuditOf(flags),
             EnablePprof = flags.Switch("enable-pprof"),
             ExtensiveMetrics = flags.Text("metrics") == "extensive",
             WarningRequestDuration = flags.Duration("warning-unary-request-duration") is { Ticks: > 0 } slow ? slow : WarningRequestDefault,
@@ -181,6 +181,14 @@ public static class ServerOptionsReader
     private static IPAddress? SourceAddressOf(IEnumerable<EtcdUrl> urls) => urls
         .Select(static url => !url.IsSocket && IPAddress.TryParse(url.Host, out var address) ? address : null)
         .FirstOrDefault(static address => address is not null && !IPAddress.IsLoopback(address) && !address.Equals(IPAddress.Any) && !address.Equals(IPAddress.IPv6Any));
+
+    private static AuditSettings? AuditOf(FlagValues flags) => flags.TextOrNull("audit-log") switch
+    {
+        null => null,
+        var name when name == "-" || !LogSettings.IsFile(name) => throw new ConfigException(
+            $"--audit-log={name} is not a path: give a file, or use --audit-log=log to write to the outputs of the member's log"),
+        var path => new AuditSettings(path, LogRotation.Parse(flags.Text("audit-log-rotation-config-json"))),
+    };
 
     private static TlsFiles? ClientTlsOf(FlagValues flags, TlsProtocol protocol) => TlsFiles.Of(
         flags.Text("cert-file"),

@@ -112,13 +112,11 @@ internal sealed class AuditLog
             {
                 output ??= _open();
                 _opened.TrySetResult();
-
-                // A failed write may have left half a line.
-                WriteGap(output, gap, hasFailed ? "\n"u8 : default);
+                WriteGap(output, gap);
                 (gap, hasFailed) = (default, false);
                 output.Write(LogSeverity.Info, batch.WrittenSpan);
                 queued = default;
-                WriteGap(output, dropped, default);
+                WriteGap(output, dropped);
             }
             catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException or NotSupportedException)
             {
@@ -166,13 +164,13 @@ internal sealed class AuditLog
         }
     }
 
-    private void WriteGap(LogOutput output, (long Lines, DateTimeOffset From) gap, ReadOnlySpan<byte> prefix)
+    private void WriteGap(LogOutput output, (long Lines, DateTimeOffset From) gap)
     {
         if (gap.Lines > 0)
         {
             var record = new AuditRecord("audit.gap", address: null) { Outcome = AuditOutcome.Failed };
             record.Details.AddRange(("lost", gap.Lines), ("since", gap.From.UtcDateTime.ToString("O")));
-            output.Write(LogSeverity.Info, [.. prefix, .. AuditJson.LineOf(record, _time.GetUtcNow())]);
+            output.Write(LogSeverity.Info, AuditJson.LineOf(record, _time.GetUtcNow()));
             _log.Write(LogSeverity.Warn, Caller, "the audit log has a gap", [.. record.Details]);
         }
     }

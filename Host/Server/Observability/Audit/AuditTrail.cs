@@ -22,7 +22,10 @@ internal sealed class AuditTrail(AuditLog? audit, LogWriter log, TimeProvider ti
     public static async Task<AuditTrail> OpenAsync(AuditSettings? settings, LogWriter log, MetricRegistry registry, TimeProvider time)
     {
         var lost = registry.Counter("actor_etcd_audit_records_lost_total", "Audit records that were dropped because the audit log was full or blocked.");
-        LogOutput Open() => settings.IsMemberLog ? new MemberLogOutput(log) : new RotatingLogFile(settings.Output, settings.Rotation, time, isPrivate: true);
+        void Warn(Exception failure) => log.Write(LogSeverity.Warn, Caller, "other users may read the audit file; set its mode to 600", ("error", failure.Message));
+        LogOutput Open() => settings.IsMemberLog
+            ? new MemberLogOutput(log)
+            : new RotatingLogFile(settings.Output, settings.Rotation, time, isPrivate: true, staysShared: Warn);
         return new(settings is null ? null : await AuditLog.StartAsync(Open, log, lost, time), log, time);
     }
 

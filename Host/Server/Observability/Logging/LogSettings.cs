@@ -44,9 +44,6 @@ public sealed record LogSettings
         StandardOutput => new StreamLogOutput(Console.OpenStandardOutput()),
         Journal => new JournalLogOutput(),
         _ when Rotation is { } rotation => new RotatingLogFile(name, rotation, time),
-        _ => new StreamLogOutput(OpenFile(name)),
+        _ => new LogFile(name),
     };
-
-    private static FileStream OpenFile(string path)
-        => new(path, FileMode.Append, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete);
 }

@@ -6,91 +6,107 @@ namespace ActorEtcd.Host.Logging;
 
 /// <summary>
 /// A log file that is rotated by size, to names such as <c>etcd-2026-01-02T15-04-05.000.log</c>. Lines are never split. Rotated files
-/// are deleted by age and count.
+/// are deleted by age and count. Behind a symbolic link, the target is rotated and the link stays.
 /// </summary>
 internal sealed class RotatingLogFile : LogOutput
 {
     private const string TimeFormat = "yyyy-MM-dd'T'HH-mm-ss.fff";
     private const string Compressed = ".gz";
 
-    private readonly string _path;
+    private readonly string _directory;
     private readonly LogRotation _rotation;
     private readonly long _bytesMax;
     private readonly TimeProvider _time;
     private readonly bool _isPrivate;
-    private FileStream _file;
+    private readonly LogFile _file;
 
     /// <param name="bytesMax">Size at which the next file begins, when not that of the rotation.</param>
     /// <param name="isPrivate">Whether only the owner may read the files.</param>
+    /// <param name="staysShared">Called when an existing file cannot be made private.</param>
     /// <exception cref="IOException">The file cannot be written to.</exception>
-    public RotatingLogFile(string path, LogRotation rotation, TimeProvider time, long? bytesMax = null, bool isPrivate = false)
+    public RotatingLogFile(
+        string path, LogRotation rotation, TimeProvider time, long? bytesMax = null, bool isPrivate = false, Action<Exception>? staysShared = null)
     {
         _isPrivate = isPrivate;
-        _path = Path.GetFullPath(path);
         _rotation = rotation;
         _bytesMax = bytesMax ?? rotation.MegabytesMax * 1024L * 1024;
         _time = time;
-        _file = Open();
+        _directory = Path.GetDirectoryName(Path.GetFullPath(path))!;
+        CreateDirectory();
+        _file = new LogFile(path, isPrivate, staysShared);
     }
 
     public override void Write(LogSeverity severity, ReadOnlySpan<byte> line)
     {
-        if (!_file.CanWrite)
+        long length;
+        try
         {
-            // The last rotation could not create the next file, because the disk was full.
-            _file = Open();
+            length = _file.SeekToEnd();
+        }
+        catch (DirectoryNotFoundException)
+        {
+            CreateDirectory();
+            length = _file.SeekToEnd();
         }
 
-        if (_file.CanSeek && _file.Length + line.Length > _bytesMax && _file.Length > 0)
+        if (length > 0 && length + line.Length > _bytesMax)
         {
-            Rotate();
+            Rotate(_file.Target!);
         }
 
-        _file.Write(line);
-        _file.Flush();
+        _file.Write(severity, line);
     }
 
     public override void Dispose() => _file.Dispose();
 
-    private FileStream Open()
+    // Null if the file is not one of the log's rotated files.
+    private static DateTime? TimeOf(string path, string log)
     {
-        var directory = Path.GetDirectoryName(_path)!;
-        if (_isPrivate)
+        var name = Path.GetFileName(path);
+        var (before, after) = (Path.GetFileNameWithoutExtension(log) + "-", Path.GetExtension(log));
+        var text = name[before.Length..];
+        var length = text.Length - after.Length - (text.EndsWith(after + Compressed, StringComparison.Ordinal) ? Compressed.Length : 0);
+        return length > 0 && text.AsSpan(length).StartsWith(after, StringComparison.Ordinal)
+            && DateTime.TryParseExact(text[..length], TimeFormat, CultureInfo.InvariantCulture, DateTimeStyles.None, out var at) ? at : null;
+    }
+
+    private void CreateDirectory()
+    {
+        try
         {
-            OwnerOnly.CreateDirectory(directory);
+            if (_isPrivate)
+            {
+                OwnerOnly.CreateDirectory(_directory);
+            }
+
+            Directory.CreateDirectory(_directory);
         }
-
-        Directory.CreateDirectory(directory);
-        return Open(_path, FileMode.Append);
+        catch (UnauthorizedAccessException denied)
+        {
+            throw new IOException(denied.Message, denied);
+        }
     }
 
-    private FileStream Open(string path, FileMode mode)
+    private void Rotate(string log)
     {
-        // Without a buffer, which would keep what a full disk has refused and fail the next write with it.
-        var options = new FileStreamOptions { Mode = mode, Access = FileAccess.Write, Share = FileShare.ReadWrite | FileShare.Delete, BufferSize = 0 };
-        return _isPrivate ? OwnerOnly.Open(path, options) : new FileStream(path, options);
-    }
-
-    private void Rotate()
-    {
-        _file.Dispose();
-        var rotated = FreeName();
-        File.Move(_path, rotated);
-        _file = Open();
+        _file.Close();
+        var rotated = FreeName(log);
+        File.Move(log, rotated);
+        _file.SeekToEnd();
         if (_rotation.Compress)
         {
             Pack(rotated);
         }
 
-        RemoveOld();
+        RemoveOld(log);
     }
 
-    private string FreeName()
+    private string FreeName(string log)
     {
         for (var at = Now(); ; at = at.AddMilliseconds(1))
         {
-            var name = $"{Stem}-{at.ToString(TimeFormat, CultureInfo.InvariantCulture)}{Path.GetExtension(_path)}";
-            var path = Path.Combine(Path.GetDirectoryName(_path)!, name);
+            var name = $"{Path.GetFileNameWithoutExtension(log)}-{at.ToString(TimeFormat, CultureInfo.InvariantCulture)}{Path.GetExtension(log)}";
+            var path = Path.Combine(Path.GetDirectoryName(log)!, name);
             if (!File.Exists(path) && !File.Exists(path + Compressed))
             {
                 return path;
@@ -98,14 +114,12 @@ internal sealed class RotatingLogFile : LogOutput
         }
     }
 
-    private string Stem => Path.GetFileNameWithoutExtension(_path);
-
     private DateTimeOffset Now() => _rotation.LocalTime ? _time.GetLocalNow() : _time.GetUtcNow();
 
     private void Pack(string path)
     {
         using (var from = File.OpenRead(path))
-        using (var to = new GZipStream(Open(path + Compressed, FileMode.Create), CompressionLevel.Fastest))
+        using (var to = new GZipStream(LogFile.Open(path + Compressed, FileMode.Create, _isPrivate), CompressionLevel.Fastest))
         {
             from.CopyTo(to);
         }
@@ -113,10 +127,10 @@ internal sealed class RotatingLogFile : LogOutput
         File.Delete(path);
     }
 
-    private void RemoveOld()
+    private void RemoveOld(string log)
     {
-        var rotated = Directory.GetFiles(Path.GetDirectoryName(_path)!, $"{Stem}-*{Path.GetExtension(_path)}*")
-            .Select(path => (Path: path, At: TimeOf(path)))
+        var rotated = Directory.GetFiles(Path.GetDirectoryName(log)!, $"{Path.GetFileNameWithoutExtension(log)}-*")
+            .Select(path => (Path: path, At: TimeOf(path, log)))
             .Where(static file => file.At is not null)
             .OrderByDescending(static file => file.At)
             .ToArray();
@@ -126,14 +140,5 @@ internal sealed class RotatingLogFile : LogOutput
         {
             File.Delete(path);
         }
-    }
-
-    // Null if the file is not one of this log's rotated files.
-    private DateTime? TimeOf(string path)
-    {
-        var name = Path.GetFileName(path);
-        name = name.EndsWith(Compressed, StringComparison.Ordinal) ? name[..^Compressed.Length] : name;
-        var text = Path.GetFileNameWithoutExtension(name)[(Stem.Length + 1)..];
-        return DateTime.TryParseExact(text, TimeFormat, CultureInfo.InvariantCulture, DateTimeStyles.None, out var at) ? at : null;
     }
 }

@@ -1,6 +1,6 @@
 namespace ActorEtcd.Host.Logging;
 
-/// <summary>Lines into a stream, such as standard error or a file that grows.</summary>
+/// <summary>Lines into a stream, such as standard error.</summary>
 internal sealed class StreamLogOutput(Stream stream) : LogOutput
 {
     public override void Write(LogSeverity severity, ReadOnlySpan<byte> line)
