@@ -1,4 +1,3 @@
-using System.Numerics;
 using System.Security.Cryptography.X509Certificates;
 
 namespace ActorEtcd.Host.Tls;
@@ -7,7 +6,7 @@ namespace ActorEtcd.Host.Tls;
 internal sealed class CertificateVerifier
 {
     private readonly FileWatch<X509Certificate2Collection>? _authorities;
-    private readonly FileWatch<IReadOnlySet<BigInteger>>? _revoked;
+    private readonly FileWatch<RevocationLists>? _revoked;
     private readonly IReadOnlyList<string> _hostnames;
     private readonly IReadOnlyList<string> _commonNames;
 
@@ -50,7 +49,7 @@ internal sealed class CertificateVerifier
         }
 
         var chain = CertificateChain.Verify(presented, sent, _authorities?.Current, use);
-        CheckRevoked(chain);
+        CheckRevoked(chain, [presented, .. sent]);
         if ((_hostnames.Count > 0 && !_hostnames.Any(name => CertificateNames.Mismatch(presented, name) is null))
             || (_commonNames.Count > 0 && !_commonNames.Contains(VerifiedClient.Of(presented)?.CommonName ?? string.Empty)))
         {
@@ -60,16 +59,14 @@ internal sealed class CertificateVerifier
         }
     }
 
-    private void CheckRevoked(IEnumerable<X509Certificate2> chain)
+    private void CheckRevoked(IEnumerable<X509Certificate2> chain, X509Certificate2[] sent)
     {
-        if (_revoked?.Current is { } revoked && chain.FirstOrDefault(one => revoked.Contains(SerialOf(one))) is { } hit)
+        if (_revoked?.Current is { } revoked
+            && chain.FirstOrDefault(one => revoked.Revokes(one, sent.Any(other => other.RawDataMemory.Span.SequenceEqual(one.RawDataMemory.Span)))) is { } hit)
         {
 #pragma warning disable CA1308 // Go writes serial numbers in small letters.
             throw new TlsRefusedException($"transport: certificate serial {hit.SerialNumber.ToLowerInvariant()} revoked ({hit.Subject})");
 #pragma warning restore CA1308
         }
     }
-
-    private static BigInteger SerialOf(X509Certificate2 certificate)
-        => new(certificate.SerialNumberBytes.Span, isUnsigned: false, isBigEndian: true);
 }
