@@ -20,7 +20,7 @@ internal sealed class PeerListener(
     private static readonly TimeSpan AcceptRetryInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly List<Socket> _sockets = [];
-    private int _handshakes;
+    private readonly PendingConnections _pending = new(settings.HandshakesMax);
     private volatile bool _isStopping;
 
     /// <summary>How the requests begin with which a member of etcd dials its peers. Every HTTP request is longer.</summary>
@@ -55,14 +55,14 @@ internal sealed class PeerListener(
             try
             {
                 var socket = listener.Accept();
-                if (Interlocked.Increment(ref _handshakes) > settings.HandshakesMax)
+                var caller = (socket.RemoteEndPoint as IPEndPoint)?.Address;
+                if (!_pending.TryAdd(socket, caller))
                 {
-                    Interlocked.Decrement(ref _handshakes);
                     socket.Dispose();
                     continue;
                 }
 
-                new Thread(() => Serve(socket, isTls)) { IsBackground = true, Name = "peer-reader" }.Start();
+                new Thread(() => Serve(socket, caller, isTls)) { IsBackground = true, Name = "peer-reader" }.Start();
             }
             catch (SocketException failure) when (!_isStopping)
             {
@@ -76,10 +76,9 @@ internal sealed class PeerListener(
         }
     }
 
-    private void Serve(Socket socket, bool isTls)
+    private void Serve(Socket socket, IPAddress? caller, bool isTls)
     {
         var isHandshaking = true;
-        var caller = (socket.RemoteEndPoint as IPEndPoint)?.Address;
         try
         {
             PeerLink.Prepare(socket, settings.BytesPerSecondMax);
@@ -128,7 +127,7 @@ internal sealed class PeerListener(
             {
                 limit.Dispose();
                 isHandshaking = false;
-                Interlocked.Decrement(ref _handshakes);
+                _pending.Remove(socket);
             }
         }
         catch (Exception failure) when (PeerDialer.IsExpected(failure))
@@ -145,7 +144,7 @@ internal sealed class PeerListener(
         {
             if (isHandshaking)
             {
-                Interlocked.Decrement(ref _handshakes);
+                _pending.Remove(socket);
             }
         }
     }
