@@ -12,6 +12,7 @@ using ActorEtcd.Host.Http;
 using ActorEtcd.Host.Http.V2;
 using ActorEtcd.Host.Logging;
 using ActorEtcd.Host.Metrics;
+using ActorEtcd.Host.Routes;
 using ActorEtcd.Host.Runtime;
 using ActorEtcd.Host.Services;
 using ActorEtcd.Host.Standby;
@@ -124,7 +125,7 @@ internal sealed class ClientSurface : IClientSurface
         DebugEndpoints.MapVariables(router, () => RaftStatus(node), () => Peers(node));
         if (_options.EnablePprof)
         {
-            DebugEndpoints.MapProfiles(router);
+            DebugEndpoints.MapProfiles(router, HttpRoutes.Profiles);
         }
 
         if (_options.EnableV2)

@@ -52,7 +52,8 @@ internal static class HttpRoutes
     public static readonly Route DashboardRedirect = new("/", Nothing);
     public static readonly Route DashboardV2Keys = new("/v2/keys/", Delegated);
 
-    // The proxies, which also serve Health, Metrics and Profiles.
+    // The proxies, which also serve Health and Metrics. They know no users, and the gRPC proxy's command line holds no password.
+    public static readonly Route ProxyProfiles = new("/debug/pprof/", Nothing);
     public static readonly Route ProxyHealth = new("/proxy/health", Nothing);
     public static readonly Route ProxyMetrics = new("/proxy/metrics", Nothing);
     public static readonly Route V2ProxyConfig = new("/v2/config/local/proxy", Nothing);

@@ -66,6 +66,11 @@ internal static class DashboardCommand
         };
         var files = TlsFiles.Of(
             flags.Text("cert-file"), flags.Text("key-file"), flags.Text("trusted-ca-file"), "", requireCertificate: false, [], [], TlsProtocol.Default);
+        if (files is null && flags.Text("trusted-ca-file").Length > 0)
+        {
+            throw new ConfigException("--trusted-ca-file needs --cert-file and --key-file");
+        }
+
         var listen = EtcdUrl.Parse("http://" + flags.Text("listen-addr"));
         var address = listen.ToBindEndPoint();
         if (options.User is var (name, _) && !IPAddress.IsLoopback(address.Address))

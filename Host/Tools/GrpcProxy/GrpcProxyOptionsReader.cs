@@ -16,12 +16,13 @@ internal static class GrpcProxyOptionsReader
         var metrics = flags.TextOrNull("metrics-addr") is { } text ? EtcdUrl.Parse(text, allowsSockets: false) : null;
         CheckResolver(flags);
         var listenTls = ListenTls(flags, listen.Host);
+        CheckListenTls(flags, listenTls, metrics, warn);
         return new GrpcProxyOptions
         {
             Listen = listen.ToBindEndPoint(),
             ListenTls = listenTls,
             MetricsListen = metrics?.ToBindEndPoint(),
-            MetricsOverTls = metrics is { IsTls: true } && listenTls is not null,
+            MetricsOverTls = metrics is { IsTls: true },
             Endpoints = [.. EndpointsOf(flags, warn).Select(ClientEndpoint.Parse)],
             Tls = ClusterTls(flags, warn),
             AdvertiseClientUrl = flags.Text("advertise-client-url"),
@@ -62,6 +63,21 @@ internal static class GrpcProxyOptionsReader
         if (prefix.Length > 0 && flags.Text("advertise-client-url").Length == 0)
         {
             throw new ConfigException("invalid advertise-client-url \"\"");
+        }
+    }
+
+    // Serving clear text instead would admit the clients that these flags are meant to keep out.
+    private static void CheckListenTls(FlagValues flags, TlsFiles? tls, EtcdUrl? metrics, Action<string> warn)
+    {
+        var needsTls = flags.Text("trusted-ca-file").Length > 0 ? "--trusted-ca-file" : metrics is { IsTls: true } ? "an https --metrics-addr" : null;
+        if (tls is null && needsTls is not null)
+        {
+            throw new ConfigException($"{needsTls} needs --cert-file and --key-file, or --auto-tls");
+        }
+
+        if (tls is not { RequireClientCertificate: true } && flags.Text("client-crl-file").Length > 0)
+        {
+            warn("--client-crl-file has no effect: it needs --trusted-ca-file.");
         }
     }
 

@@ -116,7 +116,7 @@ internal sealed class GrpcProxyServer : IAsyncDisposable
         var router = http.Map(new HttpRouter());
         if (_options.ServesProfiles)
         {
-            DebugEndpoints.MapProfiles(router);
+            DebugEndpoints.MapProfiles(router, HttpRoutes.ProxyProfiles);
         }
 
         await OpenAsync(new ListenEndPoint(_options.Listen, tls), Methods(), router, loggers);

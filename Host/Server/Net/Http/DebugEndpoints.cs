@@ -19,17 +19,17 @@ internal static class DebugEndpoints
     public static void MapVariables(HttpRouter router, Func<JsonObject> raftStatus, Func<JsonObject> peers)
         => router.MapGet(HttpRoutes.DebugVariables, call => ServeVariables(call, raftStatus(), peers()));
 
-    public static void MapProfiles(HttpRouter router)
+    public static void MapProfiles(HttpRouter router, Route route)
     {
-        router.MapGet(HttpRoutes.Profiles, ServeIndex);
-        router.MapGet(HttpRoutes.Profiles.Below("cmdline"), call => call.RespondAsync(200, PlainText, string.Join('\0', Environment.GetCommandLineArgs())));
-        router.MapGet(HttpRoutes.Profiles.Below("heap"), ServeHeap);
-        router.MapGet(HttpRoutes.Profiles.Below("allocs"), ServeHeap);
-        router.MapGet(HttpRoutes.Profiles.Below("goroutine"), ServeThreads);
-        router.MapGet(HttpRoutes.Profiles.Below("threadcreate"), ServeThreads);
+        router.MapGet(route, ServeIndex);
+        router.MapGet(route.Below("cmdline"), call => call.RespondAsync(200, PlainText, string.Join('\0', Environment.GetCommandLineArgs())));
+        router.MapGet(route.Below("heap"), ServeHeap);
+        router.MapGet(route.Below("allocs"), ServeHeap);
+        router.MapGet(route.Below("goroutine"), ServeThreads);
+        router.MapGet(route.Below("threadcreate"), ServeThreads);
         foreach (string profile in GoProfiles)
         {
-            router.Map(HttpRoutes.Profiles.Below(profile), call => call.ErrorAsync(
+            router.Map(route.Below(profile), call => call.ErrorAsync(
                 StatusCodes.Status501NotImplemented,
                 $"{profile} is a Go runtime profile; use dotnet-trace or dotnet-counters for this process"));
         }

@@ -18,6 +18,12 @@ internal sealed class HttpRouter(IHttpGuard? guard = null)
 
     public HttpRouter Map(Route route, HttpHandler handler)
     {
+        // The dashboard's handlers ask the cluster about a viewer.
+        if (guard is null && route.Requires is not (Requirement.Nothing or Requirement.Delegated or Requirement.Viewer))
+        {
+            throw new InvalidOperationException($"{route.Path} requires {route.Requires}, which this router cannot check");
+        }
+
         string pattern = route.Path;
         handler = guard?.Wrap(route, handler) ?? handler;
         _exact.Add(pattern, handler);

@@ -58,6 +58,10 @@ public sealed class SettingEffectsSpec : IDisposable
     [InlineData("--peer-client-cert-file=c --peer-client-key-file=k", "--peer-client-cert-file has no effect")]
     [InlineData("--cert-file=c --key-file=k --client-crl-file=r", "--client-crl-file has no effect: it needs --client-cert-auth")]
     [InlineData("--cert-file=c --key-file=k --auto-tls --peer-client-cert-auth=false", "--auto-tls has no effect")]
+    [InlineData("--peer-cert-file=c --peer-key-file=k --peer-cert-allowed-cn=m", "--peer-cert-allowed-cn has no effect on incoming connections")]
+    [InlineData("--peer-cert-file=c --peer-key-file=k --peer-crl-file=r", "--peer-crl-file has no effect on incoming connections")]
+    [InlineData("--peer-cert-file=c --peer-key-file=k --peer-client-cert-auth", "--peer-client-cert-auth has no effect at http://localhost:2380")]
+    [InlineData("--cert-file=c --key-file=k --trusted-ca-file=ca", "--trusted-ca-file has no effect at http://localhost:2379")]
     public void Tls_flag_that_the_others_make_ineffective_is_warned_about(string flags, string warning)
         => Assert.StartsWith(warning, Assert.Single(Read(flags.Split(' ')).Warnings), StringComparison.Ordinal);
 
@@ -66,6 +70,14 @@ public sealed class SettingEffectsSpec : IDisposable
     [InlineData("--peer-cert-file=c --peer-key-file=k --peer-client-key-file=o")]
     public void Client_certificate_without_its_other_half_is_refused(string flags)
         => Assert.Contains("must both be present or both absent", Assert.Throws<ConfigException>(() => Read(flags.Split(' '))).Message, StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("stdout")]
+    [InlineData("stderr")]
+    [InlineData("-")]
+    [InlineData("systemd/journal")]
+    public void Audit_log_named_like_a_stream_is_refused_instead_of_becoming_a_file(string name)
+        => Assert.Contains("--audit-log=log", Assert.Throws<ConfigException>(() => Read([$"--audit-log={name}"])).Message, StringComparison.Ordinal);
 
     [Fact]
     public void Yaml_fields_take_effect_or_are_warned_about()

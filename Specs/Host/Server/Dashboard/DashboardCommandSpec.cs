@@ -103,6 +103,14 @@ public sealed class DashboardCommandSpec(Browser browser) : IClassFixture<Browse
         Assert.Contains("larger than max", await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Authorities_for_browsers_without_a_certificate_stop_the_start()
+    {
+        var (exitCode, errors) = await Durability.Workload.RunToolAsync(
+            ["dashboard", "--listen-addr", $"127.0.0.1:{FreePorts.Next()}", "--endpoints", $"127.0.0.1:{FreePorts.Next()}", "--trusted-ca-file", "ca.pem"]);
+        Assert.Equal((1, "--trusted-ca-file needs --cert-file and --key-file"), (exitCode, errors.Trim()));
+    }
+
     private static async Task<HttpStatusCode> AskAsync(DashboardProcess dashboard, Action<HttpRequestHeaders> change)
     {
         using var http = new HttpClient();

@@ -128,6 +128,10 @@ public sealed partial class RouteAccessSpec(GuardedMember member) : IClassFixtur
     }
 
     [Fact]
+    public void Route_for_root_cannot_be_registered_where_nothing_checks_users()
+        => Assert.Throws<InvalidOperationException>(() => new ActorEtcd.Host.Http.HttpRouter().Map(HttpRoutes.Profiles, static _ => ValueTask.CompletedTask));
+
+    [Fact]
     public async Task Anonymous_write_never_reaches_the_log()
     {
         async Task<string> IndexAsync() => (string)System.Text.Json.Nodes.JsonNode.Parse((await member.SendAsync("POST", "/v3/maintenance/status", member.RootToken, "{}")).Body)!["raftIndex"]!;
