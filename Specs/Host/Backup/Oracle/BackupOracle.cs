@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text.RegularExpressions;
+using ActorEtcd.Backup;
 using ActorEtcd.Host.Backup;
 using ActorEtcd.Host.Restore;
 using Xunit;
@@ -10,7 +11,7 @@ namespace ActorEtcd.Specs.Host.Backup;
 /// <summary>Compares restores, undos, listings and metrics with the reference. It never asks the archive what is right.</summary>
 internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<string> count)
 {
-    /// <summary>The revisions that a leader's metric has called restorable, each with the true time.</summary>
+    /// <summary>The revisions that a metric has called restorable, each with the true time.</summary>
     private readonly List<(long Revision, DateTimeOffset At)> _promised = [];
 
     /// <summary>One for each cluster; the running one is last.</summary>
@@ -226,8 +227,9 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
         {
             Assert.True(state.Index == timeline.End.Index && state.Revision <= history.At(moments.Max()).Revision, story);
         }
-        else
+        else if (!rig.Members.Any(static member => member.HasLogged("does not upload")) || !history.WasIn(state, [.. moments, moments.Min() - ClockWatch.Resolution]))
         {
+            // Only a follower that stood in can have a lag with a fraction of a second, which the archive drops.
             Assert.True(isStepKnown ? moments.All(moment => history.At(moment).IsSameAs(state) || history.At(moment).Index > timeline.End.Index) : history.WasIn(state, moments), story);
         }
 

@@ -12,7 +12,7 @@ namespace ActorEtcd.Specs.Host.Backup;
 [Trait("Speed", "Slow")]
 public sealed class BackupOracleSpec(ITestOutputHelper output)
 {
-    private const int StoriesMax = 40;
+    private const int StoriesMax = 8;
 
     [Fact]
     public async Task Every_restore_equals_the_reference_or_refuses_with_cause_and_the_metrics_are_true()

@@ -165,6 +165,7 @@ internal sealed class GeneratedHistory
         }
         else
         {
+            _oracle.Promise(_rig.Members.Max(static member => member.Uploader is null ? 0 : member.Status.Revision));
             _pending.Clear();
         }
 
