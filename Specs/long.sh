@@ -1,11 +1,13 @@
 #!/usr/bin/env bash
 # Runs the long form of the specs that ./test.sh runs briefly: thousands of seeds, longer chaos runs, and coverage-guided fuzzing.
-# It also runs specs on the portable path and under Wine.
+# It also checks the model within larger bounds, and runs specs on the portable path and under Wine.
 # Arguments are passed to 'dotnet test'.
 set -euo pipefail
 export ACTOR_ETCD_SPECS_LONG=1
 root=$(cd "$(dirname "$0")/.." && pwd)
 "$root/test.sh" --filter Speed=Slow "$@"
+
+"$root/Specs/Model/run.sh" long
 
 "$root/Specs/Deployment/run.sh"
 "$root/Specs/Deployment/arm64.sh"

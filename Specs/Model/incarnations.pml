@@ -1,0 +1,97 @@
+/* IncarnationCheck and ProcessClaim: which process is heard under a member's id. Each inline leaves its result in ok. */
+
+/* Two runs from copies of one disk never draw the same nonce. */
+#define NONCE(p)    ((p) == CLONE -> 15 : actions)
+
+inline start(p) {
+    mem[p].up = 1;
+    mem[p].group = (disk[p].recovering -> (disk[p].commit > 0 -> GROUP(p) : TRUE_GROUP) : 0);
+    witnesses[ID(p)] = 0;
+#ifdef RUNS_SHARE_INCARNATION
+    if
+    :: !disk[p].unconfirmed -> disk[p].own = NEXT_RUN(disk[p].own, NONCE(p)); disk[p].unconfirmed = 1
+    :: else
+    fi
+#endif
+}
+
+/* Whether p and q have a connection. Nobody dials the clone, and it answers at no registered URL. */
+inline connect(p, q) {
+    ok = mem[p].up && mem[q].up && ID(p) != ID(q);
+#ifndef ANY_PROCESS_ADMITTED
+    if
+    :: ok && (p == CLONE || q == CLONE) ->
+        k = p + q - CLONE;
+        if
+        :: HAS(mem[k].holders, clone_id)
+        :: !HAS(mem[k].holders, clone_id) && !mem[clone_id].up -> mem[k].holders = BIT(clone_id)
+        :: else -> ok = 0; stop(CLONE)
+        fi
+    :: ok && p != CLONE && q != CLONE ->
+        mem[p].holders = mem[p].holders & ~BIT(q);
+        mem[q].holders = mem[q].holders & ~BIT(p)
+    :: else
+    fi
+#endif
+}
+
+/* Whether the receiver handles a message. */
+inline admit(sender, receiver) {
+    k = disk[receiver].seen[ID(sender)];
+    ok = mem[sender].up && mem[receiver].up && (disk[sender].recovering || k == 0 || FOLLOWS(disk[sender].own, k));
+    if
+    :: ok && !disk[sender].recovering ->
+        disk[receiver].seen[ID(sender)] = disk[sender].own;
+        k = disk[sender].seen[ID(receiver)];
+        if
+#ifdef RUNS_SHARE_INCARNATION
+        :: k == disk[receiver].own -> disk[receiver].unconfirmed = 0
+#else
+        :: k == disk[receiver].own && !mem[receiver].renewed && !disk[receiver].recovering ->
+            disk[receiver].own = NEXT_RUN(k, NONCE(receiver));
+            mem[receiver].renewed = 1
+#endif
+        :: k != 0 && !disk[receiver].recovering && !FOLLOWS(disk[receiver].own, k) ->
+            ok = 0;
+            no_bystander_recovers(receiver);
+            if
+            :: !IS_ALONE(receiver) && (DIRECTORY(k) == DIRECTORY(disk[receiver].own) || !HAS_DATA(receiver)) ->
+                disk[receiver].recovering = 1;
+                mem[receiver].group = GROUP(receiver);
+                become_follower(receiver)
+            :: else -> stop(receiver)
+            fi
+        :: else
+        fi
+    :: else
+    fi
+}
+
+/* Probes in both directions, until neither side learns more. */
+inline meet(p, q) {
+    connect(p, q);
+    if
+    :: ok ->
+        for (j : 0 .. 5) { set = (j % 2 -> p : q); best = p + q - set; admit(set, best) }
+        if
+        :: ok && !disk[p].recovering && !disk[q].recovering && disk[p].seen[ID(q)] == disk[q].own && disk[q].seen[ID(p)] == disk[p].own ->
+            no_fork_rejoins(p, q);
+            witnesses[ID(p)] = witnesses[ID(p)] | BIT(ID(q));
+            witnesses[ID(q)] = witnesses[ID(q)] | BIT(ID(p))
+        :: else
+        fi
+    :: else
+    fi
+}
+
+/* Whether a request of p reaches q, and its response p. */
+inline exchange(p, q) {
+    connect(p, q);
+    for (j : 0 .. 1) {
+        if
+        :: ok -> set = (j -> q : p); best = p + q - set; admit(set, best)
+        :: else
+        fi
+    }
+    skip
+}

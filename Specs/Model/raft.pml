@@ -1,0 +1,122 @@
+/* Raft with one membership change at a time, which takes effect when it is committed. A request and its response are one step. */
+
+inline adopt_term(member, newer) {
+    if
+    :: newer > disk[member].term -> disk[member].term = newer; disk[member].vote = 0; become_follower(member)
+    :: else
+    fi
+}
+
+#ifdef RECOVERY_NEEDS_QUORUM
+#define MAY_SUPPORT(p, end) (!disk[p].recovering && (end) >= END(p))
+#else
+#define MAY_SUPPORT(p, end) ((end) >= END(p) && (!disk[p].recovering || (mem[p].informed && (end) >= mem[p].floor)))
+#endif
+
+#define MAY_CAMPAIGN(p) (mem[p].up && HAS(GROUP(p), ID(p)) && MAY_SUPPORT(p, END(p)) && !HAS(forked, p))
+
+inline count_replicas(p) {
+    best = 0;
+    for (k : disk[p].commit + 1 .. disk[p].length) {
+        set = BIT(ID(p));
+        for (i : 0 .. IDS - 1) { set = set | (mem[p].match[i] >= k -> BIT(i) : 0) }
+        best = (TERM_AT(p, k) == disk[p].term && IS_QUORUM(set, GROUP(p)) -> k : best)
+    }
+#ifndef COMMIT_PASSES_CHANGE
+    /* The entries behind a change are committed by the new voters. */
+    for (k : disk[p].commit + 1 .. disk[p].length) { best = (k < best && VOTERS_AT(p, k) != GROUP(p) -> k : best) }
+#endif
+    if
+    :: best > 0 ->
+        disk[p].commit = best;
+        record_commit(p);
+        mem[p].target = (disk[p].recovering && TERM_AT(p, best) == disk[p].term -> disk[p].term * 16 + best : 0);
+        complete_recovery(p, p);
+        if
+        :: !HAS(GROUP(p), ID(p)) -> become_follower(p)
+        :: else
+        fi
+    :: else
+    fi
+}
+
+inline append(leader, after) {
+    disk[leader].log[disk[leader].length] = ENTRY(disk[leader].term, after);
+    disk[leader].length++
+}
+
+inline count_votes(p) {
+    if
+    :: mem[p].role == CANDIDATE && IS_QUORUM(mem[p].votes, GROUP(p)) ->
+        record_leader(p);
+        mem[p].role = LEADER; mem[p].votes = 0;
+        append(p, NEXT_GROUP(p))
+    :: else
+    fi
+}
+
+inline campaign(p) {
+    become_follower(p);
+    disk[p].term++; disk[p].vote = ID(p) + 1;
+    mem[p].role = CANDIDATE; mem[p].votes = BIT(ID(p));
+    count_votes(p)
+}
+
+/* A member that rejects a candidate tells it what is committed. */
+inline hint_commit(from, to) {
+    k = (disk[from].commit < disk[to].length -> disk[from].commit : disk[to].length);
+    if
+    :: k > disk[to].commit && mem[to].role != LEADER && TERM_AT(from, k) == TERM_AT(to, k) ->
+        disk[to].commit = k;
+        record_commit(to)
+    :: else
+    fi
+}
+
+inline request_vote(p, q) {
+    exchange(p, q);
+    if
+    :: ok && mem[p].role == CANDIDATE && disk[p].term >= disk[q].term ->
+        adopt_term(q, disk[p].term);
+        if
+        :: disk[q].vote == 0 && MAY_SUPPORT(q, END(p)) && disk[q].term > mem[q].voted_through ->
+            disk[q].vote = ID(p) + 1;
+            mem[p].votes = mem[p].votes | BIT(ID(q));
+            count_votes(p)
+        :: else -> hint_commit(q, p)
+        fi
+    :: else
+    fi
+}
+
+/* Sends the first entry that q lacks, if any, and the commit index. Entries are matched by index and term alone. */
+inline replicate(p, q) {
+    exchange(p, q);
+    if
+    :: ok && disk[p].term < disk[q].term -> adopt_term(p, disk[q].term)
+    :: ok && disk[p].term >= disk[q].term && mem[p].role == LEADER && (!disk[q].recovering || mem[q].informed) ->
+        adopt_term(q, disk[p].term);
+        become_follower(q);
+        k = 0;
+        do
+        :: k < disk[p].length && k < disk[q].length && TERM_OF(disk[p].log[k]) == TERM_OF(disk[q].log[k]) -> k++
+        :: else -> break
+        od;
+        if
+        :: k < disk[p].length ->
+            acknowledged_writes_kept = k >= disk[q].commit;
+            assert(acknowledged_writes_kept);
+            for (i : k .. LOG_ROOM - 1) { disk[q].log[i] = 0 }
+            disk[q].log[k] = disk[p].log[k];
+            k++;
+            disk[q].length = k
+        :: else
+        fi;
+        mem[p].match[ID(q)] = k;
+        k = (disk[p].commit < k -> disk[p].commit : k);
+        disk[q].commit = (k > disk[q].commit -> k : disk[q].commit);
+        record_commit(q);
+        complete_recovery(q, p)
+    :: else
+    fi
+}

@@ -1,0 +1,103 @@
+/* LogRecovery and RecoverySurvey. */
+
+hidden int m, n;
+
+#define REPORTS_LOSS(p) (disk[p].recovering && mem[p].role != LEADER)
+
+/* Whether b has seen a run of a that a's disk does not continue. */
+#define CONTRADICTS(b, a) (disk[b].seen[a] != 0 && !FOLLOWS(disk[a].own, disk[b].seen[a]))
+
+/* Clears sound unless the reports of p show the term and the committed entries of these voters. */
+inline check_reports(p, list) {
+    set = (mem[p].lost | BIT(ID(p))) & list;
+    k = mem[p].reported & list & ~set;
+#ifndef ACKS_AFTER_QUORUM
+    sound = sound && (k | set) == list;
+#endif
+#ifdef RECOVERY_NEEDS_QUORUM
+    sound = sound && IS_QUORUM(k, list)
+#else
+    /* Copies that were taken one after another: none is empty, and no two can have worked together. */
+    ok = 1;
+    for (m : 0 .. IDS - 1) {
+        for (n : 0 .. IDS - 1) {
+            ok = ok && (m == n || !HAS(set, m) || !HAS(set, n) || (HAS_DATA(m) && (CONTRADICTS(m, n) || CONTRADICTS(n, m))))
+        }
+    }
+    sound = sound && k != 0 && (IS_QUORUM(k, list) || ok)
+#endif
+}
+
+inline ask_status(p, q) {
+    exchange(p, q);
+    if
+    :: ok && disk[p].recovering ->
+        adopt_term(p, disk[q].term);
+#ifndef REPORTS_OUTLIVE_LOSS
+        /* The peer may have won an election after the earlier reports were made, and has forgotten it. */
+        mem[p].reported = (REPORTS_LOSS(q) && !HAS(mem[p].lost, ID(q)) -> mem[p].lost : mem[p].reported);
+#endif
+        mem[p].reported = mem[p].reported | BIT(ID(q));
+        mem[p].lost = (REPORTS_LOSS(q) -> mem[p].lost | BIT(ID(q)) : mem[p].lost & ~BIT(ID(q)));
+        mem[p].ends[ID(q)] = END(q);
+#ifndef PENDING_CHANGE_IGNORED
+        mem[p].next[ID(q)] = (NEXT_GROUP(q) != GROUP(q) && !disk[q].recovering -> NEXT_GROUP(q) : 0);
+#endif
+        if
+        :: !disk[q].recovering && HAS(GROUP(q), ID(p)) && HAS(GROUP(q), ID(q)) && disk[q].commit > mem[p].group_index ->
+            mem[p].group = GROUP(q); mem[p].group_index = disk[q].commit
+        :: else
+        fi;
+        if
+        :: mem[q].role == LEADER ->
+            mem[q].match[ID(p)] = 0;
+            mem[p].target = (disk[q].term == disk[p].term -> END(q) : mem[p].target)
+        :: else
+        fi;
+        sound = mem[p].group != 0; voters = 0;
+        for (j : 0 .. IDS) {
+            best = (j == IDS -> mem[p].group : (HAS(mem[p].group, j) -> mem[p].next[j] : 0));
+            voters = voters | best;
+            if
+            :: best != 0 -> check_reports(p, best)
+            :: else
+            fi
+        }
+        if
+        :: sound ->
+            mem[p].floor = 0;
+            for (j : 0 .. IDS - 1) { mem[p].floor = (HAS(voters, j) && mem[p].ends[j] > mem[p].floor -> mem[p].ends[j] : mem[p].floor) }
+            mem[p].voted_through = (mem[p].informed -> mem[p].voted_through : disk[p].term);
+            mem[p].informed = 1
+        :: else
+        fi
+    :: else
+    fi
+}
+
+#ifdef RECOVERY_WAITS_FOR_LEARNERS
+#define AWAITED(p)  (GROUP(p) | (DEAD_LEARNER -> BIT(IDS) : 0))
+#elif defined(ACKS_AFTER_QUORUM)
+#define AWAITED(p)  GROUP(p)
+#else
+#define AWAITED(p)  0
+#endif
+
+inline complete_recovery(member, leader) {
+    if
+    :: (disk[member].recovering && mem[member].informed && mem[member].target / 16 == disk[member].term && disk[member].commit >= mem[member].target % 16
+        && (AWAITED(member) & ~mem[member].reported & ~BIT(ID(member))) == 0) ->
+        k = RECOVERIES(disk[member].own);
+        for (i : 0 .. IDS - 1) {
+            k = (HAS(mem[member].reported, i) && RECOVERIES(disk[i].seen[ID(member)]) > k -> RECOVERIES(disk[i].seen[ID(member)]) : k)
+        }
+        disk[member].own = INCARNATION(DIRECTORY(disk[member].own), k + 1, STARTS(disk[member].own), NONCE(member));
+        disk[member].vote = (disk[member].vote == 0 -> ID(leader) + 1 : disk[member].vote);
+        disk[member].recovering = 0;
+        mem[member].renewed = 1;
+        forget_reports(member);
+        witnesses[ID(member)] = 0;
+        stale = stale & ~BIT(member)
+    :: else
+    fi
+}

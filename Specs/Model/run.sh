@@ -1,0 +1,54 @@
+#!/usr/bin/env bash
+# Checks the model of recovery and membership with Spin: every state within the bounds of each line of scenarios.txt.
+# Usage: run.sh [quick | long | NAME]. "long" includes the quick scenarios. A NAME also prints the steps to its violation.
+set -euo pipefail
+model=$(cd "$(dirname "$0")" && pwd)
+wanted=${1:-quick}
+
+if ! command -v spin >/dev/null || ! command -v cc >/dev/null; then
+  if [ "$(id -u)" -ne 0 ]; then
+    echo "run.sh: the model needs Spin and a C compiler; install spin, gcc and libc6-dev, or run as root" >&2
+    exit 1
+  fi
+  apt-get update -qq
+  DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends spin gcc libc6-dev >/dev/null
+fi
+
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+cp "$model"/*.pml "$work"
+cd "$work"
+
+ran=0 failed=0
+while read -r name tier expected bounds; do
+  [[ -n $name && $name != \#* && ($wanted == long || $wanted == "$tier" || $wanted == "$name") ]] || continue
+  read -ra defines <<< "-D${bounds// / -D}"
+  began=$SECONDS
+
+  # A search that stops at a planted bug is shorter than optimizing its program.
+  options=(-O0)
+  [ "$expected" != holds ] || options=(-O1)
+  [ "$tier" = quick ] || options=(-O2 -DCOLLAPSE)
+  spin "${defines[@]}" -a lifecycle.pml
+  cc "${options[@]}" -w -DSAFETY -DNOREDUCE -DNOFAIR -DVECTORSZ=2048 -DMEMLIM=6000 -o pan pan.c
+  ./pan -E -n -m100000 -w24 > report
+
+  found=$(sed -nE 's/^pan:1: (assertion violated )?(.*) \(at depth.*/\2/p' report)
+  if [ -z "$found" ]; then
+    grep -qE 'Search not completed|too small' report && found="an incomplete search" || found=holds
+  fi
+
+  printf '%-20s %-26s %9s states %4d s\n' "$name" "$found" "$(awk '/states, stored/ { print $1 }' report)" $((SECONDS - began))
+  if [[ -e lifecycle.pml.trail && ($found != "$expected" || $wanted == "$name") ]]; then
+    spin "${defines[@]}" -t -T lifecycle.pml | sed -n 's/^\(.* with p=.*\)/    \1/p'
+  fi
+  if [ "$found" != "$expected" ]; then
+    echo "    expected: $expected"
+    failed=$((failed + 1))
+  fi
+  rm -f lifecycle.pml.trail
+  ran=$((ran + 1))
+done < "$model/scenarios.txt"
+
+echo "the model: $ran scenarios, $failed failed"
+[ "$ran" -gt 0 ] && [ "$failed" -eq 0 ]

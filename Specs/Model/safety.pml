@@ -1,0 +1,32 @@
+/* The invariants. Each is a named variable, so that a failed assertion says which one was broken. */
+
+hidden int one_leader_per_term, acknowledged_writes_kept, bystanders_left_alone, forks_detected, change_leaves_quorum, cluster_serves, recoveries_end;
+
+inline record_leader(p) {
+    one_leader_per_term = !HAS(led_terms, disk[p].term);
+    assert(one_leader_per_term);
+    led_terms = led_terms | BIT(disk[p].term)
+}
+
+inline record_commit(p) {
+    for (i : 0 .. disk[p].commit - 1) {
+        acknowledged_writes_kept = i >= committed_length || committed[i] == disk[p].log[i];
+        assert(acknowledged_writes_kept);
+        committed[i] = disk[p].log[i]
+    }
+    committed_length = (disk[p].commit > committed_length -> disk[p].commit : committed_length)
+}
+
+inline no_bystander_recovers(p) {
+#ifndef ANY_PROCESS_ADMITTED
+    bystanders_left_alone = HAS(stale, p);
+    assert(bystanders_left_alone);
+#endif
+    skip
+}
+
+/* What a forked member acknowledges alone is a listed loss, so the model leaves those writes out. It must not bring them in. */
+inline no_fork_rejoins(p, q) {
+    forks_detected = !HAS(forked, p) && !HAS(forked, q);
+    assert(forks_detected)
+}
