@@ -89,17 +89,18 @@ inline lead() {
 
 /*
  * The promise holds if the running members are a quorum of each member list that may be in force. A member that has lost data needs
- * all voters of those lists, and another voter that has everything and knows that it is one.
+ * all voters of those lists, and another voter that has everything. No learner may wait to hear that its promotion is committed.
  */
 inline judge_promise() {
     sound = 0;
-    for (a : 0 .. IDS - 1) { sound = sound || (HAS(running & TRUE_GROUP & GROUP(a), a) && disk[a].length >= committed_length
+    for (a : 0 .. IDS - 1) { sound = sound || (HAS(running & TRUE_GROUP, a) && disk[a].length >= committed_length
         && disk[a].log[committed_length - 1] == committed[committed_length - 1] && (!HAS(stale, a) || COPIES > 1)) }
     for (a : 0 .. IDS - 1) {
         sound = sound && (!HAS(running, a) || disk[a].commit == 0 || HAS(forked, a)
             || (IS_QUORUM(running, GROUP(a)) && IS_QUORUM(running, NEXT_GROUP(a))
                 && (stale == 0 || COPIES > 1 || (!IS_QUORUM(stale, GROUP(a)) && !IS_QUORUM(stale, NEXT_GROUP(a))))))
     }
+    for (a : 0 .. IDS - 1) { sound = sound && !(MAY_LEARN && stale != 0 && HAS(NEXT_GROUP(a) & ~GROUP(a), a)) }
     is_promised = sound && IS_QUORUM(running, TRUE_GROUP) && (stale % BIT(CLONE) == 0 || running == listed)
 }
 
