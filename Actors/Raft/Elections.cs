@@ -74,6 +74,12 @@ internal static class Elections
     public static void Campaign(RaftState s, bool transfer, List<RaftEffect> fx)
     {
         Invariant.Check(s.Role != RaftRole.Leader, $"the leader of term {s.Term} cannot campaign");
+        if (Membership.CommitGrowth(s, fx))
+        {
+            BecomeFollower(s, MemberId.None, fx);
+            return;
+        }
+
         Terms.Adopt(s, s.Term + 1, s.Id, fx);
         s.Role = RaftRole.Candidate;
         s.CampaignIsTransfer = transfer;

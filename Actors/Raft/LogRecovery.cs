@@ -49,9 +49,11 @@ internal static class LogRecovery
     {
         var status = s.Leading is not null ? RecoveryStatus.Leading
             : s.Recovery is not null ? RecoveryStatus.LogLost : RecoveryStatus.Following;
-        if (status == RecoveryStatus.Following && Membership.HasUnappliedChange(s))
+
+        // A reported configuration excuses the voters that it removes, so the entries up to it must outlive a crash of this member.
+        if ((status == RecoveryStatus.Following && Membership.HasUnappliedChange(s)) || Membership.HasUnflushedChange(s))
         {
-            fx.Add(new RaftEffect.Ignore(m, "the configuration to report is not applied yet"));
+            fx.Add(new RaftEffect.Ignore(m, "the configuration to report is not applied and durable yet"));
             return;
         }
 

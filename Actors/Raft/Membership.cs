@@ -9,18 +9,10 @@ namespace ActorEtcd.Raft;
 internal static class Membership
 {
     /// <summary>Whether this member knows of a committed change that is not in force here yet.</summary>
-    public static bool HasUnappliedChange(RaftState s)
-    {
-        for (var index = s.Log.AppliedIndex + 1; index <= s.Log.CommitIndex; index++)
-        {
-            if (s.Log[index].Kind == EntryKind.ConfigurationChange)
-            {
-                return true;
-            }
-        }
+    public static bool HasUnappliedChange(RaftState s) => HasChange(s, s.Log.AppliedIndex, s.Log.CommitIndex);
 
-        return false;
-    }
+    /// <summary>Whether a change is in force here that a crash would take from this log, as other members have committed it.</summary>
+    public static bool HasUnflushedChange(RaftState s) => HasChange(s, Math.Max(s.Log.DurableIndex, s.Log.BaseIndex), s.Log.AppliedIndex);
 
     /// <summary>The configuration after the changes that are in the log but not applied; null if they leave the voters as they are.</summary>
     public static RaftConfiguration? PendingVoters(RaftState s)
@@ -46,6 +38,26 @@ internal static class Membership
         }
 
         return 0;
+    }
+
+    /// <summary>
+    /// A sole voter whose durable log adds a second one commits that change, as it is the quorum, and then needs the new voter to lead.
+    /// If it led alone first, a copy of its directory could do so in the same term and append other entries, and would no longer be
+    /// taken for a fork once the change is in force.
+    /// </summary>
+    /// <returns>Whether there was such a change.</returns>
+    public static bool CommitGrowth(RaftState s, List<RaftEffect> fx)
+    {
+        for (var index = s.Log.CommitIndex + 1; s.Configuration.IsSoleVoter(s.Id) && index <= s.Log.DurableIndex; index++)
+        {
+            if (s.Log[index].Kind == EntryKind.ConfigurationChange && ConfigurationTransition.Apply(s.Configuration, s.Log[index]).Voters.Length > 1)
+            {
+                Committing.CommitTo(s, index, fx);
+                return true;
+            }
+        }
+
+        return false;
     }
 
     public static void Apply(RaftState s, RaftConfiguration configuration, List<RaftEffect> fx)
@@ -90,6 +102,19 @@ internal static class Membership
         {
             Elections.Campaign(s, transfer: s.CampaignIsDeferred, fx);
         }
+    }
+
+    private static bool HasChange(RaftState s, long after, long through)
+    {
+        for (var index = after + 1; index <= through; index++)
+        {
+            if (s.Log[index].Kind == EntryKind.ConfigurationChange)
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
     /// <summary>Has the most up-to-date voter campaign immediately, which saves an election timeout.</summary>

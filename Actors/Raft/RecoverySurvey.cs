@@ -9,8 +9,8 @@ namespace ActorEtcd.Raft;
 /// the newest configuration that a voter reports, and those after a change that one of them has not applied yet, since this member may
 /// have committed it. In each of those lists, one of these must hold:
 /// <list type="bullet">
-/// <item>The voters that have their logs are a quorum.</item>
-/// <item>Only this member has lost data. Every quorum then has a voter that has not.</item>
+/// <item>The members that lost data are not a quorum, so every quorum has a voter that has its log. If the others are no quorum either,
+/// this member is needed in elections, which takes the details that earlier releases do not report.</item>
 /// <item>The members that lost data are copies taken one after another: of any two, one has seen the other run later. They cannot have
 /// elected a leader among themselves, so all logs are states of one history, and the operator has gone back to the newest.</item>
 /// </list>
@@ -79,14 +79,15 @@ internal sealed class RecoverySurvey(MemberId self, RaftConfiguration group)
     {
         MemberId[] lost = [.. voters.Where(HasLostData)];
         var intact = voters.Length - lost.Length;
-        if (intact >= RaftConfiguration.Majority(voters.Length))
+        var quorum = RaftConfiguration.Majority(voters.Length);
+        if (intact >= quorum)
         {
             return true;
         }
 
         return intact > 0
             && voters.All(voter => DetailsOf(voter) is not null)
-            && lost.All(one => lost.All(other => one == other || AreSuccessiveCopies(one, other)));
+            && (lost.Length < quorum || lost.All(one => lost.All(other => one == other || AreSuccessiveCopies(one, other))));
 
         RecoveryDetails? DetailsOf(MemberId voter) => voter == self ? own : _reports[voter].Details;
 

@@ -88,6 +88,15 @@ public sealed class IncarnationSpec
     }
 
     [Fact]
+    public void Copy_whose_log_adds_a_second_voter_commits_that_change_and_does_not_lead_alone()
+    {
+        var add = ConfigurationChangeCodec.Encode(new(ConfigurationChangeKind.AddVoter, Second, Bytes.Empty));
+        var log = WithData with { Entries = [.. WithData.Entries, new LogEntry(3, 2, EntryKind.ConfigurationChange, add), Entry(4, 2)] };
+        var state = Start(log, voters: 1).Flush().Flush().State;
+        Assert.Equal((RaftRole.Follower, 2, 3, 4), (state.Role, state.Term, state.Log.CommitIndex, state.Log.LastIndex));
+    }
+
+    [Fact]
     public void Stale_directory_of_a_known_peer_cannot_stop_a_member()
     {
         var member = Start(WithData).Receive(Probe(Second, Peer, Own));
