@@ -27,18 +27,22 @@ public sealed class ClusterSimulationSpec(ITestOutputHelper output)
     /// <summary>The seeds that found the bugs come first; those that are not named were found with the first of all.</summary>
     private static readonly Dictionary<SimBug, int> SeedsThatFound = new()
     {
-        [SimBug.VoteForgotten] = 2,
-        [SimBug.TruncationBelowCommit] = 9,
+        [SimBug.VoteForgotten] = 4,
+        [SimBug.TruncationBelowCommit] = 2,
         [SimBug.StaleReadIndex] = 3,
-        [SimBug.LeaseExpiredByDeposed] = 8,
-        [SimBug.VoteNotFlushed] = 11,
-        [SimBug.ReadWithoutRound] = 3,
-        [SimBug.AlarmForgotten] = 13,
-        [SimBug.AuthRevisionIgnored] = 7,
-        [SimBug.V2ClockOfMember] = 5,
-        [SimBug.RetriedEarly] = 5,
+        [SimBug.LeaseExpiredByDeposed] = 42,
+        [SimBug.VoteNotFlushed] = 6,
+        [SimBug.ReadWithoutRound] = 5,
+        [SimBug.RenewalForgotten] = 3,
+        [SimBug.AlarmForgotten] = 15,
+        [SimBug.AuthRevisionIgnored] = 5,
+        [SimBug.V2ClockOfMember] = 2,
+        [SimBug.RetriedEarly] = 3,
+        [SimBug.CallerForgotten] = 5,
         [SimBug.ServedAfterTimer] = 9,
-        [SimBug.ServedDuringRecovery] = 7,
+        [SimBug.ServedDuringRecovery] = 8,
+        [SimBug.AnyProcessAdmitted] = 4,
+        [SimBug.CheckOutlivesList] = 7,
     };
 
     [Fact]

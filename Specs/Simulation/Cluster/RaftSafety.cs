@@ -17,6 +17,15 @@ internal sealed class RaftSafety(Action<bool, string> check)
 
     public static uint ContentOf(LogEntry entry) => Crc32C.Append((uint)entry.Kind, entry.Data.Span);
 
+    /// <summary>The configuration with which a member starts from this log.</summary>
+    public static RaftConfiguration ConfigurationOf(LogRecovered log) => log.Entries
+        .Where(entry => entry.Index <= log.CommitIndex && entry.Kind == EntryKind.ConfigurationChange)
+        .Aggregate(log.Manifest?.Configuration ?? RaftConfiguration.Empty, static (group, entry) => ConfigurationTransition.Apply(group, entry));
+
+    /// <summary>Whether the member is the only voter of this log, with and without its uncommitted entries.</summary>
+    public static bool StartsAlone(LogRecovered log, MemberId member) =>
+        ConfigurationOf(log).IsSoleVoter(member) && ConfigurationOf(log with { CommitIndex = long.MaxValue }).IsSoleVoter(member);
+
     /// <summary>A term has at most one leader. Returns whether this is the first time that it is seen.</summary>
     public bool Leads(MemberId member, long term)
     {

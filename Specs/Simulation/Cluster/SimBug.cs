@@ -67,4 +67,10 @@ internal enum SimBug
 
     /// <summary>A member serves during log recovery.</summary>
     ServedDuringRecovery,
+
+    /// <summary>A peer takes any process that claims a member's id for that member.</summary>
+    AnyProcessAdmitted,
+
+    /// <summary>A change that passed the strict check is made although the voters have changed since.</summary>
+    CheckOutlivesList,
 }

@@ -11,7 +11,7 @@ internal sealed class SimInvariants(SimWorld world)
 {
     private readonly RaftSafety _safety = new(world.Check);
     private readonly Dictionary<long, (long Term, uint Content, long CommittedIn)> _committed = [];
-    private readonly Dictionary<MemberId, (int RunNumber, long Commit, long Term, RaftRole Role)> _seen = [];
+    private readonly Dictionary<SimMember, (int RunNumber, long Commit, long Term, RaftRole Role)> _seen = [];
     private readonly HashSet<ulong> _requests = [];
     private readonly Dictionary<long, (uint State, ulong Store)> _states = [];
     private readonly Dictionary<SimMember, (int RunNumber, long Index)> _applied = [];
@@ -30,7 +30,7 @@ internal sealed class SimInvariants(SimWorld world)
     {
         if (!member.Disk.IsRotten && !member.Disk.IsSuspect)
         {
-            _safety.Restarted(member.Id, member.Disk.Durable);
+            KeepsPromises(member);
         }
     }
 
@@ -39,7 +39,7 @@ internal sealed class SimInvariants(SimWorld world)
     {
         world.Check(!member.Disk.IsRotten, $"member {member.Id}: a damaged log is accepted");
         member.Disk.Read();
-        _safety.Restarted(member.Id, member.Disk.Durable);
+        KeepsPromises(member);
         LogRecovered durable = member.Disk.Durable.ToRecovered();
         world.Check(
             recovered.Term == durable.Term && recovered.Vote == durable.Vote && recovered.BaseIndex == durable.BaseIndex
@@ -53,7 +53,7 @@ internal sealed class SimInvariants(SimWorld world)
 
     public void Stepped(SimMember member, RaftState s)
     {
-        var last = _seen.GetValueOrDefault(member.Id);
+        var last = _seen.GetValueOrDefault(member);
         bool isSameRun = last.RunNumber == member.RunNumber;
         if (isSameRun)
         {
@@ -66,8 +66,13 @@ internal sealed class SimInvariants(SimWorld world)
             }
         }
 
+        if (s.Recovery is not null && !member.HasLostLog)
+        {
+            world.Fail($"member {member.Id} has all its data but is in log recovery");
+        }
+
         Summed(member);
-        _seen[member.Id] = (member.RunNumber, s.Log.CommitIndex, s.Term, s.Role);
+        _seen[member] = (member.RunNumber, s.Log.CommitIndex, s.Term, s.Role);
         if (s.Role == RaftRole.Leader && !(isSameRun && last.Role == RaftRole.Leader && last.Term == s.Term))
         {
             Leads(member, s);
@@ -135,6 +140,15 @@ internal sealed class SimInvariants(SimWorld world)
 
     /// <summary>A checkpoint replaced the state: what is applied next follows its index.</summary>
     public void Installed(SimMember member, long index) => _applied[member] = (member.RunNumber, index);
+
+    /// <summary>Two processes under one id do not keep each other's promises.</summary>
+    private void KeepsPromises(SimMember member)
+    {
+        if (member.Id != world.Copies.Clone?.Id)
+        {
+            _safety.Restarted(member.Id, member.Disk.Durable);
+        }
+    }
 
     /// <summary>Checks that members have equal digests after every entry, whether applied or restored from a checkpoint.</summary>
     private void Summed(SimMember member)

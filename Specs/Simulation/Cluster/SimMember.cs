@@ -44,15 +44,18 @@ internal sealed class SimMember
     private bool _isRecovering;
     private long _steps;
 
-    public SimMember(SimWorld world, int number)
+    public SimMember(SimWorld world, int number, SimMember? original = null)
     {
         World = world;
         Number = number;
-        Id = ClusterIdentity.MemberId([PeerUrl], SimStartup.Token);
+        Original = original;
+        PeerUrl = FirstPeerUrl;
+        Id = original?.Id ?? ClusterIdentity.MemberId([PeerUrl], SimStartup.Token);
         _startup = new SimStartup(world, this);
         Address = new MemberAddresses("akka.etcd").Of(Id);
         Disk = new SimDisk(world, this);
         IsInGroup = number < world.Settings.Members;
+        IsJoining = original?.IsJoining ?? !IsInGroup;
         ClockRate = 1 + (world.Settings.ClockDrift * ((world.Random.NextDouble() * 2) - 1));
         if (world.Settings.ClockDrift > 0)
         {
@@ -74,6 +77,9 @@ internal sealed class SimMember
 
     public int Number { get; }
 
+    /// <summary>For a clone, the member from whose disk it was copied.</summary>
+    public SimMember? Original { get; }
+
     public MemberId Id { get; }
 
     public Address Address { get; }
@@ -85,7 +91,7 @@ internal sealed class SimMember
     /// <summary>The member list that it reports to a starting peer.</summary>
     public MemberTable Known { get; private set; } = MemberTable.Of(0, []);
 
-    public string Name => $"m{(Number + 1).ToString(CultureInfo.InvariantCulture)}";
+    public string Name => Original?.Name ?? $"m{(Number + 1).ToString(CultureInfo.InvariantCulture)}";
 
     public int RunNumber { get; private set; }
 
@@ -101,11 +107,17 @@ internal sealed class SimMember
     public EtcdNode? Node { get; private set; }
 
     /// <summary>Whether it takes client requests, by the product's rule.</summary>
-    public bool IsServing => Node is { } node
+    public bool IsServing => !IsFork && Node is { } node
         && (World.Settings.Bug == SimBug.None ? node.IsServing : SimPlant.Serving(this, node.Serving.Facts).State == ServingState.Serving);
 
     /// <summary>It may lack data that it acknowledged.</summary>
     public bool HasLostLog => _isRecovering || World.Operator.Victim == this;
+
+    /// <summary>It runs alone, although its cluster has grown. No client uses it, and what it commits is no part of the history.</summary>
+    public bool IsFork { get; private set; }
+
+    /// <summary>Whether it starts with <c>--initial-cluster-state=existing</c>.</summary>
+    public bool IsJoining { get; set; }
 
     /// <summary>It is started again after a crash.</summary>
     public bool IsInGroup { get; set; }
@@ -136,7 +148,9 @@ internal sealed class SimMember
     /// <summary>What the Raft actor knows; null while there is none.</summary>
     public RaftState? Raft => _raft is not null && ActorOfCell.GetValue(_raft.Cell) is RaftActor actor ? actor.StateData : null;
 
-    public string PeerUrl => $"http://10.0.0.{(Number + 1).ToString(CultureInfo.InvariantCulture)}:2380";
+    public string PeerUrl { get; set; }
+
+    public string FirstPeerUrl => $"http://10.0.0.{(Number + 1).ToString(CultureInfo.InvariantCulture)}:2380";
 
     public Member Description(bool isLearner) => new(Id, string.Empty, [PeerUrl], []) { IsLearner = isLearner };
 
@@ -161,6 +175,11 @@ internal sealed class SimMember
 
     public void Start()
     {
+        if (World.Copies.Away == this)
+        {
+            return;
+        }
+
         RunNumber++;
         StartedAt = World.Now;
         CrashPoint = SimCrashPoint.None;
@@ -177,6 +196,7 @@ internal sealed class SimMember
         Known = start.Known;
         _isRecovering = start.Directory.HasLostLog;
         Disk.Begin();
+        IsFork = !_isRecovering && World.Operator.IsFork(this, start);
         World.Invariants.Started(this);
         World.Trace($"{Number + 1} starts life {RunNumber}");
         ThreadStarting = this;
@@ -285,6 +305,10 @@ internal sealed class SimMember
         {
             CrashNow();
         }
+        else if (IsUp && IsFork)
+        {
+            World.Check(Raft is not { Leader.IsNone: false } s || s.Leader == Id, $"member {Id} has run alone, and follows a leader undetected");
+        }
         else if (IsUp && Raft is { } state)
         {
             World.Invariants.Stepped(this, state);
@@ -299,6 +323,7 @@ internal sealed class SimMember
         : $"{Number + 1}: life {RunNumber} {s.Role} term {s.Term} vote {s.Vote} leader {s.Leader} base {s.Log.BaseIndex} last {s.Log.LastIndex} "
           + $"commit {s.Log.CommitIndex} durable {s.Log.DurableIndex} applied {s.Log.AppliedIndex}/{s.Log.ApplyingIndex} "
           + $"install {s.Install?.Manifest.Index}/{s.Install?.IsInstalling} group {s.Configuration} revision {Node?.View.Revision} "
+          + $"lost {HasLostLog} recovering {s.Recovery is not null} "
           + string.Join(' ', (s.Leading?.Members ?? []).Select(static p => $"[{p.Id} {p.State} match {p.Match} next {p.Next}]"));
 
     private async Task ServeAsync(Pending<EtcdNode> started, int life)
@@ -339,6 +364,12 @@ internal sealed class SimMember
 
     private void Failed(string reason)
     {
+        if (Original is not null)
+        {
+            World.Copies.Refused(reason);
+            return;
+        }
+
         World.Check(World.Operator.Victim == this && Raft?.Incarnations is { ConflictWith.IsNone: false }, $"member {Number + 1} stops: {reason}");
         Exit();
         World.Operator.Refused(this);

@@ -1,5 +1,4 @@
 using ActorEtcd.Apply;
-using ActorEtcd.Client;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
 using ActorEtcd.Raft;
@@ -15,30 +14,9 @@ internal sealed class SimNemesis(SimWorld world)
 
     private const int CloseBehind = 3;
 
-    private readonly HashSet<MemberId> _asked = [];
-    private MemberTable _table = world.Initial;
     private bool _isStopped;
 
     public void Start() => world.After(NextFault(), Interfere);
-
-    /// <summary>Some member has applied a change of the list: an operator starts whom it added.</summary>
-    public void MembersChanged(MemberTable table)
-    {
-        if (table.Members.Count + (2 * table.Removed.Count) <= _table.Members.Count + (2 * _table.Removed.Count)
-            && !table.Members.Keys.Any(id => !_table.Members.ContainsKey(id) && !_table.IsRemoved(id)))
-        {
-            return;
-        }
-
-        _table = table;
-        foreach (SimMember member in world.Members)
-        {
-            if (!member.WasStarted && table.Find(member.Id) is not null)
-            {
-                world.After(TimeSpan.FromMilliseconds(world.Random.Next(1, 500)), () => Join(member));
-            }
-        }
-    }
 
     /// <summary>Ends all faults of the network and the processes.</summary>
     public void Heal()
@@ -61,11 +39,11 @@ internal sealed class SimNemesis(SimWorld world)
         Heal();
         bool recovered = world.RunUntil(world.Now + RecoverWithin, IsSettled);
         Expect(recovered, $"no leader that all follow {RecoverWithin.TotalSeconds} s after healing");
-        if (world.Members.Any(member => member.IsUp && _table.IsRemoved(member.Id)))
+        if (world.Members.Any(member => member.IsUp && world.Changes.Table.IsRemoved(member.Id)))
         {
             // Those who stay may have to hear from a removed leader that it is removed.
             world.RunUntil(world.Now + QuietTime);
-            StopRemoved();
+            world.Changes.StopRemoved();
         }
 
         recovered = world.RunUntil(world.Now + RecoverWithin, IsSettled);
@@ -78,7 +56,7 @@ internal sealed class SimNemesis(SimWorld world)
             world.Leases.CheckNoneIsLate(healedAt);
         }
 
-        StopRemoved();
+        world.Changes.StopRemoved();
         bool even = world.RunUntil(world.Now + QuietTime, IsEven);
         Expect(even, "the members or the watchers do not come to the same revision in a quiet cluster");
         CompareStates();
@@ -117,9 +95,9 @@ internal sealed class SimNemesis(SimWorld world)
             }
         }
 
-        if (world.Settings.Spares > 0 && world.Random.Next(2) == 0)
+        if (world.Settings.Spares > 0 && world.Copies.Clone is null && world.Random.Next(2) == 0)
         {
-            Reconfigure();
+            world.Changes.Request();
             return;
         }
 
@@ -329,70 +307,7 @@ internal sealed class SimNemesis(SimWorld world)
         }
     }
 
-    private void Reconfigure()
-    {
-        if (world.Load.AnyMember() is not { } asked)
-        {
-            return;
-        }
-
-        MemberTable known = asked.Node!.Members;
-        Member[] learners = [.. known.Members.Values.Where(static member => member.IsLearner)];
-        SimMember? fresh = world.Members.FirstOrDefault(member => !_asked.Contains(member.Id) && member.Number >= world.Settings.Members);
-        switch (world.Random.Next(4))
-        {
-            case 0 when known.Members.Count > 1:
-                MemberId removed = known.Members.Keys.ElementAt(world.Random.Next(known.Members.Count));
-                Ask(asked, SimFault.MemberRemoved, $"remove {removed}", node => node.MemberRemoveAsync(removed));
-                break;
-            case 1 when learners.Length > 0:
-                MemberId promoted = learners[world.Random.Next(learners.Length)].Id;
-                Ask(asked, SimFault.MemberPromoted, $"promote {promoted}", node => node.MemberPromoteAsync(promoted));
-                break;
-            default:
-                if (fresh is not null && known.Members.Count < 6)
-                {
-                    _asked.Add(fresh.Id);
-                    Member added = fresh.Description(isLearner: world.Random.Next(2) == 0);
-                    Ask(asked, SimFault.MemberAdded, $"add {added.Id} learner {added.IsLearner}", node => node.MemberAddAsync(added));
-                }
-
-                break;
-        }
-    }
-
-    private void Ask(SimMember asked, SimFault fault, string what, Func<EtcdNode, ValueTask<MembersResult>> change) =>
-        _ = AskAsync(asked, fault, what, change);
-
-    private async Task AskAsync(SimMember asked, SimFault fault, string what, Func<EtcdNode, ValueTask<MembersResult>> change)
-    {
-        SimOutcome<MembersResult> outcome = await world.Load.Call(asked, change);
-        world.Trace($"operator at {asked.Number + 1}: {what}: {(outcome.IsKnown ? outcome.Error.ToString() : "unknown")}");
-        if (outcome.IsSuccess)
-        {
-            world.Count(fault);
-        }
-    }
-
-    private void Join(SimMember member)
-    {
-        if (!member.WasStarted && !_table.IsRemoved(member.Id))
-        {
-            member.IsInGroup = true;
-            member.Start();
-        }
-    }
-
-    /// <summary>Removed members go away in the end, as their operators see to it.</summary>
-    private void StopRemoved()
-    {
-        foreach (SimMember member in world.Members.Where(member => _table.IsRemoved(member.Id)))
-        {
-            member.Leave();
-        }
-    }
-
-    private SimMember[] Group() => [.. world.Members.Where(member => member.IsInGroup && !_table.IsRemoved(member.Id))];
+    private SimMember[] Group() => [.. world.Members.Where(member => member.IsInGroup && !world.Changes.Table.IsRemoved(member.Id))];
 
     private bool IsSettled()
     {

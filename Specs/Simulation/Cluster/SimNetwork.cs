@@ -52,13 +52,13 @@ internal sealed class SimNetwork(SimWorld world)
 
     public void Send(SimMember from, ActorPath path, object message, IActorRef? sender)
     {
-        SimMember? to = world.Members.FirstOrDefault(member => member.Address == path.Address);
-        if (to is null)
+        SimMember? to = world.Members.FirstOrDefault(member => member.Address == path.Address) is { } addressee ? world.Copies.Route(from, addressee) : null;
+        if (to is null || !world.Copies.Admits(to, from))
         {
             return;
         }
 
-        if (message is PeerMessage peerMessage)
+        if (message is PeerMessage peerMessage && !from.IsFork)
         {
             world.Invariants.Sent(from, peerMessage);
         }
@@ -126,7 +126,8 @@ internal sealed class SimNetwork(SimWorld world)
 
     private void Arrive(SimLetter letter, int connection)
     {
-        if (connection != _links[(letter.From.Number, letter.To.Number)].Connection && world.Random.Next(2) == 0)
+        if (!world.Copies.IsConnected(letter.To, letter.From)
+            || (connection != _links[(letter.From.Number, letter.To.Number)].Connection && world.Random.Next(2) == 0))
         {
             world.Count(SimFault.MessageLost);
             return;

@@ -1,3 +1,4 @@
+using ActorEtcd.Host.Lifecycle;
 using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Raft;
 using ActorEtcd.Store;
@@ -6,8 +7,8 @@ namespace ActorEtcd.Specs.Sim;
 
 /// <summary>
 /// An operator who crashes a member at any moment and then wipes its directory, rolls it back, or deletes, truncates or swaps some of
-/// its files. One member is affected at a time, under the conditions that the guarantees page states. The member must refuse to start
-/// or keep every invariant.
+/// its files, or who runs it at another address. One member is affected at a time, under the conditions that the guarantees page states.
+/// The member must refuse to start or keep every invariant.
 /// </summary>
 internal sealed class SimOperator(SimWorld world)
 {
@@ -28,36 +29,129 @@ internal sealed class SimOperator(SimWorld world)
 
     private bool IsAlone => world.Members.Count == 1;
 
+    private bool HasGrown => !IsAlone && world.Settings.Members == 1;
+
     /// <summary>Called before every fault.</summary>
     public void Observe()
     {
-        if (Victim is { Node: not null, Raft: { Recovery: null } s } victim && s.Log.DurableIndex > _commitAtMistake
-            && s.Log.AppliedIndex > _commitAtMistake && IsWitnessed(victim))
+        if (Victim is { } victim && world.Copies.Clone is null && (HasRecovered(victim) || !victim.IsInGroup))
         {
             (Victim, NeedsAllPeers, world.IsHealed) = (null, false, false);
         }
 
         foreach (SimMember member in world.Members.Where(member => member.Node is not null && !member.HasLostLog))
         {
-            if (!_backups.ContainsKey(member) || world.Random.Next(12) == 0)
+            if (!_backups.ContainsKey(member) || world.Random.Next(_backups[member].WasSoleVoter && !IsAlone ? 60 : 12) == 0)
             {
-                _backups[member] = Copy(member);
+                _backups[member] = Copy(member) with { WasSoleVoter = IsSoleVoterOnDisk(member) };
             }
         }
     }
 
     public void MakeMistake(SimMember member)
     {
-        if (world.Members.Any(static each => each.HasLostLog || each.Disk.IsRotten || each.Disk.IsSuspect)
-            || !_backups.TryGetValue(member, out Backup? backup) || !IsWitnessed(member))
+        if (world.Members.Any(static each => each.IsInGroup && (each.HasLostLog || each.Disk.IsRotten || each.Disk.IsSuspect))
+            || Victim is not null || world.Copies.Clone is not null
+            || world.Changes.Table.Find(member.Id) is null || !_backups.TryGetValue(member, out Backup? backup))
         {
             return;
         }
 
-        // A single member has no witness of a wipe or a rollback.
-        SimFault mistake = Mistakes[world.Random.Next(IsAlone ? 3 : Mistakes.Length)];
+        bool isChanging = world.Changes.IsUnderWay;
+        if (!isChanging)
+        {
+            world.Changes.StopRemoved();
+        }
+
+        if (IsAlone)
+        {
+            // A single member has no witness of a wipe or a rollback.
+            Damage(member, Mistakes[world.Random.Next(3)], backup);
+        }
+        else if (world.Changes.Voters < (isChanging ? 3 : 2) || IsSoleVoterOnDisk(member))
+        {
+            // A change that is under way could leave the member as the only voter, and then nobody would have the data.
+            return;
+        }
+        else if (!isChanging && member.IsUp && world.Random.Next(4) == 0)
+        {
+            Displace(member);
+        }
+        else if (IsWitnessed(member, byLearners: HasGrown || backup.WasSoleVoter))
+        {
+            bool mayFork = HasGrown && member.Number == 0 && world.Random.Next(2) == 0;
+            Damage(member, mayFork ? backup.WasSoleVoter ? SimFault.RolledBack : SimFault.Wiped : Mistakes[world.Random.Next(Mistakes.Length)], backup);
+        }
+    }
+
+    /// <summary>Follows the member's advice: moves its directory away or, where no peer has the data, puts the files back.</summary>
+    public void Refused(SimMember member, bool awaitsQuorum = false)
+    {
+        if (member != Victim)
+        {
+            return;
+        }
+
+        member.IsJoining |= HasGrown;
+
+        // One of two voters would wait for ever for a quorum without it.
+        if (!awaitsQuorum || world.Changes.Voters == 2)
+        {
+            Restore(member, IsAlone ? _beforeMistake! : new Backup([], new MemorySegmentStorage()));
+        }
+    }
+
+    /// <summary>Whether the member starts from a directory in which it is the only voter, although the cluster has others.</summary>
+    public bool IsFork(SimMember member, MemberStart start)
+    {
+        bool isFork = member == Victim && !IsAlone && (member.IsFork || world.Changes.Voters > 1)
+            && (RaftSafety.StartsAlone(member.Disk.Durable.ToRecovered(), member.Id) || (member.Disk.Durable.LastIndex == 0 && start.Entries.Length == 1));
+        if (isFork)
+        {
+            world.Count(SimFault.Forked);
+        }
+
+        return isFork;
+    }
+
+    /// <summary>Whether the peers know a run of the clone that the member's own directory lacks.</summary>
+    public bool HasSuperseded(SimMember clone, SimMember member) => IsWitnessed(clone, byLearners: false) && !TableOf(member)!.Own.Follows(TableOf(clone)!.Own);
+
+    /// <summary>The member is about to start from a directory that its clone has left behind.</summary>
+    public void Outdated(SimMember member)
+    {
+        _commitAtMistake = world.Invariants.CommitMax;
+        world.Invariants.Lost(member);
+    }
+
+    private static bool IsSoleVoterOnDisk(SimMember member) => RaftSafety.ConfigurationOf(member.Disk.Durable.ToRecovered()).IsSoleVoter(member.Id);
+
+    private bool HasRecovered(SimMember victim) => victim is { IsFork: false, Node: not null, Raft: { Recovery: null } s }
+        && s.Log.DurableIndex > _commitAtMistake && s.Log.AppliedIndex > _commitAtMistake && IsWitnessed(victim, byLearners: false);
+
+    private void Displace(SimMember member)
+    {
+        switch (world.Random.Next(4))
+        {
+            case 0:
+                world.Copies.Move(member);
+                break;
+            case 1 when !world.Members.Any(static peer => peer.PeerUrl != peer.FirstPeerUrl):
+                member.CrashNow();
+                Victim = member;
+                world.Copies.RunInstead(member);
+                break;
+            default:
+                world.Copies.RunBeside(member);
+                break;
+        }
+    }
+
+    private void Damage(SimMember member, SimFault mistake, Backup backup)
+    {
         bool needsAllPeers = mistake == SimFault.FilesRolledBack || (mistake == SimFault.RolledBack && !IsFromEarlierRun(backup, member));
-        if (needsAllPeers && !Peers(member).All(peer => peer.Raft is { Role: not RaftRole.Candidate } s && s.Term == member.Disk.Durable.Term))
+        if (needsAllPeers && (backup.WasSoleVoter || world.Changes.IsUnderWay
+            || !Peers(member).All(peer => peer.Raft is { Role: not RaftRole.Candidate } s && s.Term == member.Disk.Durable.Term)))
         {
             return;
         }
@@ -69,6 +163,11 @@ internal sealed class SimOperator(SimWorld world)
 
         world.Trace($"operator at {member.Number + 1}: {mistake}");
         world.Count(mistake);
+        if (world.Changes.Voters == 2)
+        {
+            world.Count(SimFault.MistakeWithTwoVoters);
+        }
+
         (Victim, NeedsAllPeers, _beforeMistake, _commitAtMistake) = (member, needsAllPeers, Copy(member), world.Invariants.CommitMax);
         Restore(member, mistake == SimFault.RolledBack ? backup : Change(Copy(member), mistake, backup));
         if (mistake is SimFault.RolledBack or SimFault.FilesRolledBack)
@@ -80,15 +179,6 @@ internal sealed class SimOperator(SimWorld world)
         if (needsAllPeers)
         {
             world.Nemesis.Heal();
-        }
-    }
-
-    /// <summary>Follows the member's advice: moves its directory away or, where no peer has the data, puts the files back.</summary>
-    public void Refused(SimMember member)
-    {
-        if (member == Victim)
-        {
-            Restore(member, IsAlone ? _beforeMistake! : new Backup([], new MemorySegmentStorage()));
         }
     }
 
@@ -106,10 +196,13 @@ internal sealed class SimOperator(SimWorld world)
     private static bool IsFromEarlierRun(Backup backup, SimMember member) =>
         !IncarnationFile.Decode(backup.Files[IncarnationsPath])!.Own.Follows(TableOf(member)!.Own);
 
-    private IEnumerable<SimMember> Peers(SimMember member) => world.Members.Where(peer => peer != member);
+    /// <summary>Removed members that still run are voters of the older lists, so they count too.</summary>
+    private IEnumerable<SimMember> Peers(SimMember member) =>
+        world.Members.Where(peer => peer.Id != member.Id && (peer.IsInGroup || world.Changes.Table.Find(peer.Id) is not null));
 
-    private bool IsWitnessed(SimMember member) =>
-        TableOf(member) is { } table && Peers(member).All(peer => TableOf(peer)?.Peers.GetValueOrDefault(member.Id) == table.Own);
+    /// <param name="byLearners">A member that may come back as the only voter leads at once, and a learner would follow it.</param>
+    private bool IsWitnessed(SimMember member, bool byLearners) => TableOf(member) is { } table && Peers(member).All(peer =>
+        TableOf(peer)?.Peers.GetValueOrDefault(member.Id) == table.Own || (!byLearners && world.Changes.Table.Find(peer.Id) is { IsLearner: true }));
 
     private Backup Change(Backup disk, SimFault mistake, Backup older)
     {
@@ -147,5 +240,5 @@ internal sealed class SimOperator(SimWorld world)
         return disk;
     }
 
-    private sealed record Backup(Dictionary<string, byte[]> Files, MemorySegmentStorage Segments);
+    private sealed record Backup(Dictionary<string, byte[]> Files, MemorySegmentStorage Segments, bool WasSoleVoter = false);
 }

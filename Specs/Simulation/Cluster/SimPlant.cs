@@ -23,6 +23,8 @@ internal static class SimPlant
             SimBug.RetriedEarly when message is TermEnded m => [m with { Term = m.Term - 1 }],
             SimBug.CallerForgotten when message is Submit { Command: { Caller: not null } command } =>
                 [new Submit(new PendingCommand(command.RequestId, command.Payload))],
+            SimBug.CheckOutlivesList when message is ProposeConfigurationChange m =>
+                [m with { Change = ConfigurationChangeCodec.Encode(ConfigurationChangeCodec.Decode(m.Change) with { CheckedVoters = 0 }) }],
             SimBug.WatchBatchSplit => Split(message),
             SimBug.WatchEventLost => message is EventsApplied && member.World.Random.Next(20) == 0 ? [] : null,
             SimBug.AppliedTwice when message is TakeCheckpoint m => NameOlderIndex(member, m),

@@ -67,8 +67,9 @@ internal sealed record SimSettings
     /// <summary>Whether authentication is enabled and users and roles change.</summary>
     public bool HasUsers { get; init; }
 
-    /// <summary>Whether the <see cref="SimOperator"/> takes part. The Raft simulator combines such mistakes with membership changes.</summary>
-    public bool HasOperator => Spares == 0 && Bug is SimBug.None or SimBug.ServedAfterTimer or SimBug.ServedDuringRecovery && Seed % 3 != 0;
+    /// <summary>Whether the <see cref="SimOperator"/> takes part. Only the strict check keeps changes from taking away the intact members.</summary>
+    public bool HasOperator => (Spares == 0 || StrictReconfigurationCheck) && Seed % 3 != 0
+        && Bug is SimBug.None or SimBug.ServedAfterTimer or SimBug.ServedDuringRecovery or SimBug.AnyProcessAdmitted;
 
     public SimBug Bug { get; init; }
 
@@ -83,6 +84,7 @@ internal sealed record SimSettings
     {
         SimBug.OlderTermCommitted => new SimSettings { Seed = seed, IsFifo = true, AppendBytesMax = 40, Script = SimFigure8.Run },
         SimBug.VoteForgotten => SplitVotes(seed),
+        SimBug.CheckOutlivesList => new SimSettings { Seed = seed, Members = 2, Spares = 3, FaultInterval = TimeSpan.FromSeconds(3) },
         _ => Random(seed),
     } with
     { Bug = bug };
@@ -121,12 +123,13 @@ internal sealed record SimSettings
     {
         var random = new Random(seed);
         bool isStormy = random.Next(6) == 0;
-        int members = random.Next(8) switch { 0 when !isStormy => 1, 1 or 2 => 5, _ => 3 };
+        int members = random.Next(8) switch { 0 when !isStormy => 1, 1 or 2 => 5, 3 when !isStormy => 2, _ => 3 };
+        int spares = random.Next(3) == 0 || (members == 1 && seed % 2 == 0) ? 3 : 0;
         return new SimSettings
         {
             Seed = seed,
             Members = members,
-            Spares = random.Next(3) == 0 ? 3 : 0,
+            Spares = spares,
             LeaderCrashRate = isStormy ? 0.6 : 0.05,
             AppendBytesMax = isStormy ? 60 : random.Next(60, 1200),
             LossRate = random.Next(3) switch { 0 => 0, 1 => 0.02, _ => 0.15 },
@@ -142,8 +145,8 @@ internal sealed record SimSettings
             CatchUpEntries = random.Next(0, 30),
             PreVote = random.Next(6) != 0,
             CheckQuorum = random.Next(6) != 0,
-            StrictReconfigurationCheck = random.Next(3) == 0,
-            FaultTime = TimeSpan.FromSeconds(isStormy ? 30 : 14),
+            StrictReconfigurationCheck = random.Next(3) == 0 || seed % 3 != 0,
+            FaultTime = TimeSpan.FromSeconds(isStormy || (spares > 0 && seed % 3 != 0) ? 30 : 14),
             QuotaBytes = random.Next(4) == 0 ? random.Next(1_800, 5_000) : long.MaxValue / 2,
             HasUsers = random.Next(3) == 0,
             ResetRate = 0.5,

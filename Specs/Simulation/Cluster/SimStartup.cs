@@ -84,14 +84,13 @@ internal sealed class SimStartup(SimWorld world, SimMember member)
     {
         world.Trace($"{member.Number + 1} refuses to start: {refuse.Reason}");
         world.Count(SimFault.StartRefused);
-        if (!refuse.AwaitsQuorum)
-        {
-            world.Operator.Refused(member);
-        }
+        world.Operator.Refused(member, refuse.AwaitsQuorum);
     }
 
+    // The first member of a grown cluster has no peer in its flags.
     private IEnumerable<PeerMemberList> Responses() => world.Members
-        .Where(peer => peer != member && peer.IsUp && peer.PausedUntil <= world.Now && world.Network.Connects(member.Number, peer.Number))
+        .Where(peer => member.IsJoining || world.Settings.Members > 1)
+        .Where(peer => peer.Id != member.Id && peer.IsUp && peer.PausedUntil <= world.Now && world.Network.Connects(member.Number, peer.Number))
         .Select(peer => new PeerMemberList(world.Initial.ClusterId, [.. peer.Known.Members.Values], "3.7.0")
         {
             Url = peer.PeerUrl,
@@ -103,9 +102,9 @@ internal sealed class SimStartup(SimWorld world, SimMember member)
         DataDirectory = SimDisk.DataPath,
         Name = member.Name,
         PeerUrls = [member.PeerUrl],
-        InitialCluster = world.Members.Take(world.Settings.Members).ToDictionary(static each => each.Name, static each => ImmutableArray.Create(each.PeerUrl)),
+        InitialCluster = world.Members.Take(world.Settings.Members).ToDictionary(static each => each.Name, static each => ImmutableArray.Create(each.FirstPeerUrl)),
         InitialClusterToken = Token,
-        IsJoining = member.Number >= world.Settings.Members,
+        IsJoining = member.IsJoining,
         DirectoryId = (ulong)world.Random.NextInt64(1, long.MaxValue),
     };
 }

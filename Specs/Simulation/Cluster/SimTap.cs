@@ -44,7 +44,11 @@ internal sealed class SimTap
             _world.Trace($"{_member.Number + 1} {_actor} <- {TextOf(message)}");
         }
 
-        See(message);
+        if (!_member.IsFork)
+        {
+            See(message);
+        }
+
         _one[0] = message;
         return _world.Settings.Bug == SimBug.None ? _one : SimPlant.Change(_member, _actor, message, sender) ?? _one;
     }
@@ -92,7 +96,7 @@ internal sealed class SimTap
                 _world.Leases.Changed(m.Changes);
                 break;
             case MembersChanged m when _actor == EtcdActor.Name:
-                _world.Nemesis.MembersChanged(m.Members);
+                _world.Changes.Applied(m.Members);
                 break;
             default:
                 break;

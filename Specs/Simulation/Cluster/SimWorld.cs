@@ -44,6 +44,8 @@ internal sealed class SimWorld
         V2 = new SimV2(this);
         Admission = new SimAdmission(this);
         Load = new SimLoad(this);
+        Changes = new SimMemberChanges(this);
+        Copies = new SimCopies(this);
         Operator = new SimOperator(this);
         Nemesis = new SimNemesis(this);
     }
@@ -73,6 +75,10 @@ internal sealed class SimWorld
     public SimAdmission Admission { get; }
 
     public SimLoad Load { get; }
+
+    public SimMemberChanges Changes { get; }
+
+    public SimCopies Copies { get; }
 
     public SimOperator Operator { get; }
 
@@ -132,6 +138,7 @@ internal sealed class SimWorld
             Relay.CompleteBy(null);
             SynchronizationContext.SetSynchronizationContext(context);
             FinalState = Describe();
+            Copies.Clone?.Forget();
             foreach (SimMember member in Members)
             {
                 member.Forget();

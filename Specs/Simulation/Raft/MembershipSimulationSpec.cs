@@ -18,7 +18,7 @@ public sealed class MembershipSimulationSpec(ITestOutputHelper output)
         var changes = 0;
         foreach (var seed in RaftSimSeeds.All)
         {
-            changes += Run(RaftSimSettings.RandomWithChanges(seed)).Changes;
+            changes += Run(RaftSimSettings.RandomWithChanges(seed)).Changes.Count;
         }
 
         output.WriteLine($"{changes} changes of the group");

@@ -11,25 +11,34 @@ public sealed class OperatorSimulationSpec(ITestOutputHelper output)
     [Fact]
     public void Cluster_with_wiped_and_rolled_back_members_keeps_every_invariant_and_recovers_them()
     {
-        var mistakes = new SortedDictionary<string, int>(StringComparer.Ordinal);
+        var runs = Enum.GetValues<RaftSimMistake>().ToDictionary(static mistake => mistake, static _ => 0);
+        var unpromised = 0;
         foreach (var seed in RaftSimSeeds.All)
         {
             var world = new RaftSimWorld(RaftSimSettings.RandomWithMistakes(seed));
             world.Run();
-            foreach (var (mistake, count) in world.Operator.Mistakes)
+            unpromised += world.HasProvedProgress ? 0 : 1;
+            foreach (var mistake in world.Operator.Mistakes)
             {
-                mistakes[mistake] = mistakes.GetValueOrDefault(mistake) + count;
+                runs[mistake]++;
             }
         }
 
-        output.WriteLine(string.Join(", ", mistakes));
-        Assert.True(mistakes.Count == 3 || RaftSimSeeds.All.Count() == 1, "one kind of mistake was never made");
+        output.WriteLine($"{string.Join(", ", runs)}; no progress was promised in {unpromised} runs");
+        if (RaftSimSeeds.All.Count() > 1)
+        {
+            Assert.DoesNotContain(runs, static mistake => mistake.Value == 0);
+            Assert.InRange(unpromised, 0, RaftSimSeeds.All.Count() / 8);
+        }
     }
 
     [Theory]
     [InlineData(RaftSimBug.IncarnationsIgnored)]
     [LongInlineData(RaftSimBug.MatchIndexIgnored)]
     [InlineData(RaftSimBug.NoStartupGuard)]
+    [InlineData(RaftSimBug.GrowthUnmarked)]
+    [InlineData(RaftSimBug.FloorIgnored)]
+    [LongInlineData(RaftSimBug.PendingChangeIgnored)]
     public void Simulation_without_one_defence_finds_a_violation(RaftSimBug bug)
     {
         for (var seed = 1; seed <= 1000; seed++)

@@ -22,4 +22,13 @@ public enum RaftSimBug
 
     /// <summary>A member votes right after its start, whatever logs its peers have.</summary>
     NoStartupGuard,
+
+    /// <summary>A member keeps its incarnation when its cluster grows from one voter.</summary>
+    GrowthUnmarked,
+
+    /// <summary>A recovering member votes by its own log, and not by the best that was reported.</summary>
+    FloorIgnored,
+
+    /// <summary>A recovering member does not ask the voters of a change that is under way.</summary>
+    PendingChangeIgnored,
 }

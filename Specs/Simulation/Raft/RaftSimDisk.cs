@@ -24,7 +24,7 @@ internal sealed class RaftSimDisk
     {
         _world = world;
         _owner = owner;
-        Incarnations = new MemoryIncarnationStore(IncarnationTable.New((ulong)owner));
+        Incarnations = new MemoryIncarnationStore(IncarnationTable.New((ulong)owner + 1));
         Begin();
     }
 
@@ -34,7 +34,7 @@ internal sealed class RaftSimDisk
     public MemoryIncarnationStore Incarnations { get; }
 
     /// <summary>A volume snapshot: what is durable at this moment.</summary>
-    public Backup Copy() => new([.. _journal], _snapshot, _sequenceNr, Incarnations.Initial);
+    public Backup Copy() => new([.. _journal], _snapshot, _sequenceNr, Incarnations.Initial, Replay().ToRecovered());
 
     public void Restore(Backup backup)
     {
@@ -188,5 +188,11 @@ internal sealed class RaftSimDisk
         ImmutableArray<(long SequenceNr, LogEvent Event)> Journal,
         (long SequenceNr, LogSnapshot Snapshot)? Snapshot,
         long SequenceNr,
-        IncarnationTable Incarnations);
+        IncarnationTable Incarnations,
+        LogRecovered Log)
+    {
+        public long CommitIndex => Math.Clamp(Log.CommitIndex, Log.BaseIndex, Log.BaseIndex + Log.Entries.Length);
+
+        public long LastTerm => Log.Entries.IsEmpty ? Log.BaseTerm : Log.Entries[^1].Term;
+    }
 }

@@ -9,12 +9,12 @@ namespace ActorEtcd.Specs.Simulation;
 internal sealed class RaftSimInvariants
 {
     private readonly RaftSimWorld _world;
-    private readonly RaftSafety _safety;
     private readonly List<(long Term, long CommittedIn)> _committed = [];
     private readonly Dictionary<long, ulong> _hashes = [];
     private readonly Dictionary<MemberId, (int RunNumber, long Commit, long Term)> _seen = [];
-    private readonly HashSet<long> _payloads = [];
+    private readonly Dictionary<long, long> _payloads = [];
     private readonly HashSet<long> _appliedAnywhere = [];
+    private RaftSafety _safety;
 
     public RaftSimInvariants(RaftSimWorld world)
     {
@@ -43,6 +43,12 @@ internal sealed class RaftSimInvariants
 
     public void Stepped(RaftSimMember member, RaftState s)
     {
+        if (member.IsFork)
+        {
+            _world.Check(s.Leader.IsNone || s.Leader == member.Id, $"member {member.Id} has run alone, and follows {s.Leader} undetected");
+            return;
+        }
+
         if (_seen.TryGetValue(member.Id, out var last) && last.RunNumber == member.RunNumber)
         {
             _world.Check(s.Log.CommitIndex >= last.Commit, $"member {member.Id}: commit {last.Commit} became {s.Log.CommitIndex}");
@@ -61,13 +67,21 @@ internal sealed class RaftSimInvariants
         }
     }
 
-    public void Appended(RaftSimMember member, RaftState s, long prevIndex, ImmutableArray<LogEntry> entries) =>
-        _safety.Appended(member.Id, prevIndex == 0 ? 0 : s.Log.TermAt(prevIndex), entries);
+    public void Appended(RaftSimMember member, RaftState s, long prevIndex, ImmutableArray<LogEntry> entries)
+    {
+        if (!member.IsFork)
+        {
+            _safety.Appended(member.Id, prevIndex == 0 ? 0 : s.Log.TermAt(prevIndex), entries);
+        }
+    }
 
     public void Sent(RaftSimMember member, PeerMessage message)
     {
         // A member that does not know yet that it lost data may campaign in a term in which it voted. Its peers must drop that.
-        if (!(member.HasLostLog && message is PeerMessage.RequestVote))
+        // Two such members may also vote for each other, but they are no quorum.
+        var isUnaware = member.HasLostLog && (message is PeerMessage.RequestVote
+            || (message is PeerMessage.VoteReply && member.State!.Recovery is null && _world.Members[(int)message.To.Value - 1].HasLostLog));
+        if (!member.IsFork && !isUnaware)
         {
             _safety.Sent(message, member.Disk.Durable);
         }
@@ -77,21 +91,37 @@ internal sealed class RaftSimInvariants
 
     public void Lost(RaftSimMember member) => _safety.Lost(member.Id);
 
+    /// <summary>The operator has given up the history after this index, with its terms and votes.</summary>
+    public void CutBack(long index)
+    {
+        _safety = new RaftSafety(_world.Check);
+        CommitMax = index;
+        _committed.RemoveRange((int)index, _committed.Count - (int)index);
+        _appliedAnywhere.RemoveWhere(applied => applied > index);
+        _hashes.Keys.Where(applied => applied > index).ToList().ForEach(applied => _hashes.Remove(applied));
+        _payloads.Where(payload => payload.Value > index).ToList().ForEach(payload => _payloads.Remove(payload.Key));
+    }
+
     /// <summary>Says whether it is the first to apply a change of the group.</summary>
     public bool Applied(RaftSimMember member, LogEntry entry, ulong hash)
     {
+        if (member.IsFork)
+        {
+            return false;
+        }
+
         CheckHash(member, entry.Index, hash);
         var isFirst = _appliedAnywhere.Add(entry.Index);
         if (isFirst && entry.Kind == EntryKind.Command)
         {
             var payload = BitConverter.ToInt64(entry.Data.Span);
-            _world.Check(_payloads.Add(payload), $"proposal {payload} was applied twice, again at {entry.Index}");
+            _world.Check(_payloads.TryAdd(payload, entry.Index), $"proposal {payload} was applied twice, again at {entry.Index}");
         }
 
         return isFirst && entry.Kind == EntryKind.ConfigurationChange;
     }
 
-    public bool IsApplied(long payload) => _payloads.Contains(payload);
+    public bool IsApplied(long payload) => _payloads.ContainsKey(payload);
 
     /// <summary>State machine safety: the history up to an index is the same on every member.</summary>
     public void CheckHash(RaftSimMember member, long index, ulong hash)

@@ -34,6 +34,12 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
     /// <summary>A change that adds it may be under way.</summary>
     public bool WasAsked { get; set; } = number < world.Settings.Members;
 
+    /// <summary>A learner that is listed, but that nobody starts.</summary>
+    public bool NeverStarts { get; set; }
+
+    /// <summary>It runs from a disk on which it is the only voter. What it commits is no part of the cluster's history.</summary>
+    public bool IsFork { get; private set; }
+
     /// <summary>The group by the changes applied here.</summary>
     public RaftConfiguration Group => _group;
 
@@ -56,6 +62,12 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
 
     public void Start()
     {
+        // Start-up refuses the directory of a fork, and the operator empties it.
+        if (Disk.Incarnations.Initial.Status == IncarnationStatus.Forked)
+        {
+            LoseLog();
+        }
+
         var recovered = Disk.Recover();
         Disk.Incarnations.Nonce = (uint)world.Random.Next();
         var isRecovering = Disk.Incarnations.Initial.Status == IncarnationStatus.Recovering;
@@ -95,6 +107,13 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
         }
     }
 
+    /// <summary>A removed member stops for good.</summary>
+    public void Leave()
+    {
+        IsInGroup = HasLostLog = false;
+        Crash();
+    }
+
     public void Crash()
     {
         _state = null;
@@ -106,6 +125,7 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
     public void LoseLog()
     {
         LoseData();
+        IsFork = false;
         Disk.Lose();
         if (world.Settings.Bug != RaftSimBug.LostLogIgnored)
         {
@@ -114,9 +134,10 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
     }
 
     /// <summary>Crashes, and gets the backup or an empty disk. Nothing on that disk shows the loss.</summary>
-    public void ReplaceDisk(RaftSimDisk.Backup? backup)
+    public void ReplaceDisk(RaftSimDisk.Backup? backup, bool isFork)
     {
         LoseData();
+        IsFork = isFork;
         if (backup is null)
         {
             Disk.Wipe();
@@ -136,6 +157,7 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
         {
             (RaftSimBug.IncarnationsIgnored, _) when HasLostLog || world.Members[(int)message.From.Value - 1].HasLostLog => message with { Stamp = null },
             (RaftSimBug.MatchIndexIgnored, PeerMessage.AppendEntries append) => append with { MatchIndex = 0 },
+            (RaftSimBug.PendingChangeIgnored, PeerMessage.RecoveryStatusReply reply) => reply with { Details = reply.Details! with { NextVoters = [] } },
             _ => message,
         };
         Step((s, fx) => RaftCore.Receive(s, seen, fx));
@@ -219,7 +241,18 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
 
         state.Now = world.Now;
         _effects.Clear();
+        var wasRenewed = state.Incarnations!.IsRenewed;
         input(state, _effects);
+        if (world.Settings.Bug == RaftSimBug.GrowthUnmarked && wasRenewed)
+        {
+            state.Incarnations!.IsRenewed = true;
+        }
+
+        if (world.Settings.Bug == RaftSimBug.FloorIgnored && state.Recovery is { Floor: not null } recovery)
+        {
+            recovery.Floor = default(LogEnd);
+        }
+
         var effects = _effects.ToArray();
         world.Invariants.Stepped(this, state);
         foreach (var effect in effects)
@@ -298,6 +331,8 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
                 break;
             case RaftEffect.RecoveryStarted e:
                 world.Check(HasLostLog, $"member {Id} has all its data but concludes that {e.Reason}");
+                world.Check(!IsFork, $"member {Id} keeps the log that it extended alone, and concludes that {e.Reason}");
+                world.Trace($"{Id} begins a recovery");
                 break;
             case RaftEffect.StopForConflict:
                 world.Check(HasLostLog, $"member {Id} has all its data but stops");
@@ -308,6 +343,7 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
                 });
                 break;
             case RaftEffect.LogRecoveryCompleted:
+                world.Trace($"{Id} has recovered");
                 HasLostLog = false;
                 world.LogsRecovered++;
                 break;
@@ -388,7 +424,7 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
     {
         world.Check(_reads.Remove(e.Context, out var read), $"member {Id}: read {e.Context} was answered but does not wait");
         world.Check(
-            e.Index >= read.MinIndex,
+            IsFork || e.Index >= read.MinIndex,
             $"member {Id}: a read got index {e.Index} but {read.MinIndex} was committed before it began");
         ReadsAnswered++;
     }
@@ -413,7 +449,7 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
 
             if (world.Invariants.Applied(this, entry, _hash))
             {
-                world.Changed(_group);
+                world.Changes.Applied(_group);
             }
         }
 

@@ -39,6 +39,9 @@ public sealed record RaftSimSettings
     /// <summary>The percentage of faults that are turns of the <see cref="RaftSimOperator"/>.</summary>
     public int MistakePercent { get; init; }
 
+    /// <summary>The operator copies all members one after another and puts the copies back, and makes no other mistake.</summary>
+    public bool HasColdCopies { get; init; }
+
     /// <summary>What is broken on purpose, to see that the invariants notice.</summary>
     public RaftSimBug Bug { get; init; }
 
@@ -58,15 +61,16 @@ public sealed record RaftSimSettings
         FaultInterval = TimeSpan.FromMilliseconds(new Random(seed).Next(300, 2500)),
     };
 
-    /// <summary>Members are wiped and rolled back; in every third run the membership changes in between.</summary>
+    /// <summary>Members are wiped and rolled back. In every other run the membership changes too, and may begin with one member.</summary>
     public static RaftSimSettings RandomWithMistakes(int seed) => Random(seed) with
     {
-        Members = seed % 4 == 0 ? 5 : 3,
+        Members = (seed % 7) switch { 0 or 1 => 5, 2 or 3 => 3, 4 => 2, _ => 1 + (seed % 2) },
         MistakePercent = 40,
-        ChangePercent = seed % 3 == 0 ? 15 : 0,
-        Spares = seed % 3 == 0 ? 6 : 0,
+        HasColdCopies = seed % 8 == 1,
+        ChangePercent = seed % 2 == 0 ? 25 : 0,
+        Spares = seed % 2 == 0 ? 8 : 0,
         FaultTime = TimeSpan.FromSeconds(60),
-        FaultInterval = TimeSpan.FromMilliseconds(new Random(seed).Next(300, 1500)),
+        FaultInterval = TimeSpan.FromMilliseconds(new Random(seed).Next(100, 1200)),
     };
 
     public static RaftSimSettings Random(int seed)

@@ -24,7 +24,7 @@ internal sealed class RaftSimWorld
     private readonly List<string> _trace = [];
     private long _number;
     private long _payload;
-    private RaftConfiguration? _group;
+    private long _networkEpoch;
     private bool _isHealed;
     private (TimeSpan Until, Action Then)? _suspension;
 
@@ -37,6 +37,7 @@ internal sealed class RaftSimWorld
         Invariants = new RaftSimInvariants(this);
         Members = [.. Enumerable.Range(0, settings.Members + settings.Spares).Select(number => new RaftSimMember(this, number))];
         InitialGroup = RaftConfiguration.OfVoters(Members.Take(settings.Members).Select(static member => member.Id));
+        Changes = new RaftSimChanges(this);
         Operator = new RaftSimOperator(this);
         _pausedUntil = new TimeSpan[Members.Count];
     }
@@ -62,11 +63,13 @@ internal sealed class RaftSimWorld
 
     public long Steps { get; private set; }
 
+    /// <summary>False if the run ended where <see cref="RaftSimOperator.IsProgressPromised"/> does not hold.</summary>
+    public bool HasProvedProgress { get; private set; }
+
     /// <summary>The number of lost logs recovered from peers.</summary>
     public int LogsRecovered { get; set; }
 
-    /// <summary>Changes of the group that were applied.</summary>
-    public int Changes { get; private set; }
+    public RaftSimChanges Changes { get; }
 
     /// <summary>Faults for a while, then healing, then proof of progress.</summary>
     public void Run()
@@ -94,7 +97,7 @@ internal sealed class RaftSimWorld
         if (!condition)
         {
             throw new RaftSimFailedException($"{message}\n{Settings}\nat {Now} after {Steps} steps; last faults:\n"
-                + string.Join('\n', _trace.TakeLast(12)) + $"\n{Describe()}");
+                + string.Join('\n', _trace.TakeLast(25)) + $"\n{Describe()}");
         }
     }
 
@@ -113,12 +116,23 @@ internal sealed class RaftSimWorld
         }
 
         var copies = !_isHealed && Random.NextDouble() < Settings.DuplicateRate ? 2 : 1;
+        var epoch = _networkEpoch;
         for (var copy = 0; copy < copies; copy++)
         {
-            _events.Enqueue(
-                new SimEvent(to, RunNumber: -1, () => Members[to].Receive(message)), (Now + Delay(), ++_number));
+            _events.Enqueue(new SimEvent(to, RunNumber: -1, Arrive), (Now + Delay(), ++_number));
+        }
+
+        void Arrive()
+        {
+            if (epoch == _networkEpoch)
+            {
+                Members[to].Receive(message);
+            }
         }
     }
+
+    /// <summary>No message that is under way arrives.</summary>
+    public void DropMessages() => _networkEpoch++;
 
     /// <summary>Every running member is reachable for a while.</summary>
     public void SuspendFaults(TimeSpan time, Action then)
@@ -225,7 +239,7 @@ internal sealed class RaftSimWorld
         var member = Random.Next(Members.Count);
         if (Settings.MistakePercent > 0 && Random.Next(100) < Settings.MistakePercent)
         {
-            Operator.Act(Members[member], _group ?? InitialGroup);
+            Operator.Act();
             return;
         }
 
@@ -243,7 +257,7 @@ internal sealed class RaftSimWorld
 
         if (Random.Next(100) < Settings.ChangePercent)
         {
-            Reconfigure();
+            Changes.Request();
             return;
         }
 
@@ -286,74 +300,6 @@ internal sealed class RaftSimWorld
         }
     }
 
-    /// <summary>The change was applied for the first time: an operator starts whom it added.</summary>
-    public void Changed(RaftConfiguration group)
-    {
-        foreach (var member in Members.Where(member => !member.IsInGroup && group.Contains(member.Id)))
-        {
-            Trace($"join {member.Id}");
-            member.IsInGroup = true;
-            member.Start();
-        }
-
-        Changes++;
-        _group = group;
-    }
-
-    /// <summary>Some member is asked for a change that fits what it has applied.</summary>
-    private void Reconfigure()
-    {
-        var asked = Members[Random.Next(Members.Count)];
-        if (!asked.IsUp || Members.Any(static member => member.HasLostLog))
-        {
-            return;
-        }
-
-        Operator.ReconfiguredAt = Now;
-        for (var burst = Random.Next(1, 4); burst > 0; burst--)
-        {
-            if (Change(asked.Group) is { } change)
-            {
-                Trace($"ask {asked.Id} for {change.Kind} {change.Member}");
-                asked.Reconfigure(change);
-            }
-        }
-    }
-
-    private ConfigurationChange? Change(RaftConfiguration group)
-    {
-        var kind = Random.Next(5);
-        if (kind is 0 or 1 && (Settings.MistakePercent > 0 ? group.Voters.Length > 3 : group.Members.Length > 1))
-        {
-            return new(ConfigurationChangeKind.RemoveMember, group.Members[Random.Next(group.Members.Length)], Bytes.Empty);
-        }
-
-        if (kind == 2 && !group.Learners.IsEmpty)
-        {
-            return new(ConfigurationChangeKind.AddVoter, group.Learners[Random.Next(group.Learners.Length)], Bytes.Empty);
-        }
-
-        var fresh = Members.Where(member => !member.WasAsked).Select(member => (RaftSimMember?)member).FirstOrDefault();
-        if (fresh is null || group.Members.Length >= 7)
-        {
-            return null;
-        }
-
-        fresh.WasAsked = true;
-        return new(kind == 3 ? ConfigurationChangeKind.AddLearner : ConfigurationChangeKind.AddVoter, fresh.Id, Bytes.Empty);
-    }
-
-    /// <summary>Removed members go away in the end, as operators and their own actors see to it.</summary>
-    public void StopRemoved()
-    {
-        foreach (var member in Members.Where(member => member.IsInGroup && _group is not null && !_group.Contains(member.Id)))
-        {
-            Trace($"stop {member.Id}");
-            member.IsInGroup = false;
-            member.Crash();
-        }
-    }
-
     private void Crash(int member)
     {
         if (Members[member].IsUp)
@@ -362,7 +308,7 @@ internal sealed class RaftSimWorld
         }
     }
 
-    private void StartAll()
+    public void StartAll()
     {
         foreach (var member in Members)
         {
@@ -416,9 +362,15 @@ internal sealed class RaftSimWorld
     private void ProveProgress()
     {
         RunUntil(Now + TimeSpan.FromSeconds(20), null);
-        StopRemoved();
+        if (!Operator.IsProgressPromised)
+        {
+            return;
+        }
+
+        Changes.StopRemoved();
         RunUntil(Now + TimeSpan.FromSeconds(10), null);
         _suspension?.Then();
+        HasProvedProgress = true;
         var leaders = Members.Where(member => member.State?.Role == RaftRole.Leader).ToArray();
         Check(leaders.Length == 1, $"{leaders.Length} leaders 20 s after healing");
         Check(
@@ -426,7 +378,7 @@ internal sealed class RaftSimWorld
             "a member is without its log 30 s after healing");
         var term = leaders[0].State!.Term;
         var group = leaders[0].State!.Configuration;
-        var members = Members.Where(member => group.Contains(member.Id)).ToArray();
+        var members = Members.Where(member => group.Contains(member.Id) && !member.NeverStarts).ToArray();
         var payloads = new List<long>();
         var answered = members.Select(member => member.ReadsAnswered).ToArray();
         foreach (var member in members)
@@ -455,10 +407,11 @@ internal sealed class RaftSimWorld
 
     public void Trace(string text) => _trace.Add($"{Now} {text}");
 
-    private string Describe() => string.Join('\n', Members.Select(member => member.State is not { } s
+    private string Describe() => string.Join('\n', Members.Where(static member => member.IsInGroup).Select(member => member.State is not { } s
         ? $"{member.Id}: down"
         : $"{member.Id}: {s.Role} term {s.Term} vote {s.Vote} leader {s.Leader} base {s.Log.BaseIndex} last {s.Log.LastIndex} "
           + $"commit {s.Log.CommitIndex} durable {s.Log.DurableIndex} applied {s.Log.AppliedIndex}/{s.Log.ApplyingIndex} "
+          + $"group {s.Configuration} lost {member.HasLostLog} recovering {s.Recovery is not null} floor {s.Recovery?.Floor} "
           + $"install {s.Install?.Manifest.Index}/{s.Install?.IsInstalling} " + string.Join(' ', (s.Leading?.Members ?? [])
               .Select(p => $"[{p.Id} {p.State} match {p.Match} next {p.Next} out {p.InFlightAppends}]"))));
 
