@@ -151,37 +151,42 @@ internal sealed class ChaosCluster : IAsyncDisposable
     }
 
     /// <summary>What the next member at the place will be started with; its links are open already.</summary>
-    public MemberSettings MakeSuccessor(int place)
-    {
-        MemberSettings made = Make(place);
-        var others = _members.Where((_, other) => other != place).Select(member => member.Settings).Append(made);
-        return made with
-        {
-            InitialCluster = InitialCluster(others),
-            ExtraArguments = [.. made.ExtraArguments, "--initial-cluster-state", "existing"],
-        };
-    }
+    public MemberSettings MakeSuccessor(int place, IEnumerable<int> peers) => Joining(Make(place), peers.Select(peer => _members[peer]));
 
     /// <summary>Creates an extra member that gets no client traffic. It is not started, and its links are open.</summary>
     public MemberProcess MakeGuest()
     {
         int clientPort = FreePorts.Next();
-        MemberSettings made = Make($"guest-{_made}", clientPort, clientPort);
-        var guest = MemberProcess.Of(SpecEnvironment.ServerUnderTest, made with
-        {
-            InitialCluster = InitialCluster(_members.Select(member => member.Settings).Append(made)),
-            ExtraArguments = [.. made.ExtraArguments, "--initial-cluster-state", "existing"],
-        });
+        var guest = MemberProcess.Of(SpecEnvironment.ServerUnderTest, Joining(Make($"guest-{_made}", clientPort, clientPort), _members));
         _guests = _guests.Add(guest);
         return guest;
     }
 
-    /// <summary>A guest that has ended, or will not be started.</summary>
+    /// <summary>Creates a second process of a member, with a copy of its directory and ports of its own. It dials over the member's links.</summary>
+    public MemberProcess MakeClone(int place, string dataDir)
+    {
+        var clone = MemberProcess.Of(SpecEnvironment.ServerUnderTest, _members[place].Settings with
+        {
+            DataDir = dataDir,
+            ClientPort = FreePorts.Next(),
+            PeerPort = FreePorts.Next(),
+            ListenClientPort = 0,
+            ListenPeerPort = 0,
+            Environment = ImmutableDictionary<string, string>.Empty,
+        });
+        _guests = _guests.Add(clone);
+        return clone;
+    }
+
+    /// <summary>A guest or clone that has ended, or will not be started.</summary>
     public void Dismiss(MemberProcess guest)
     {
         _gone.Add(guest);
         _guests = _guests.Remove(guest);
-        Links.Forget(guest.Settings.Name);
+        if (_members.All(member => member.Settings.Name != guest.Settings.Name))
+        {
+            Links.Forget(guest.Settings.Name);
+        }
     }
 
     /// <summary>A member that has ended is reached at another peer URL from now on; its disk stays.</summary>
@@ -190,8 +195,24 @@ internal sealed class ChaosCluster : IAsyncDisposable
         MemberProcess old = _members[place];
         Links.Forget(old.Settings.Name);
         Links.Listen(old.Settings.Name, peerPort, old.Settings.ListenPeerPort);
-        _gone.Add(old);
-        _members[place] = MemberProcess.Of(SpecEnvironment.ServerUnderTest, old.Settings with { PeerPort = peerPort });
+        Reconfigure(place, old.Settings with { PeerPort = peerPort });
+    }
+
+    /// <summary>A member that has ended gets other flags for its next start.</summary>
+    public MemberProcess Reconfigure(int place, MemberSettings settings)
+    {
+        _gone.Add(_members[place]);
+        return _members[place] = MemberProcess.Of(SpecEnvironment.ServerUnderTest, settings);
+    }
+
+    /// <summary>A member without a directory finds its peers by its flags. They stay as they are unless members have moved or changed.</summary>
+    public void UpdateInitialCluster(int place)
+    {
+        MemberSettings settings = _members[place].Settings;
+        if (settings.InitialCluster != InitialCluster(_members.Select(member => member.Settings)))
+        {
+            Reconfigure(place, Joining(settings, _members.Where((_, peer) => peer != place)));
+        }
     }
 
     /// <summary>The successor takes the place of a member that has ended.</summary>
@@ -272,6 +293,12 @@ internal sealed class ChaosCluster : IAsyncDisposable
 
     private static string InitialCluster(IEnumerable<MemberSettings> members) =>
         string.Join(',', members.Select(member => $"{member.Name}={member.PeerUrl}"));
+
+    private static MemberSettings Joining(MemberSettings member, IEnumerable<MemberProcess> peers) => member with
+    {
+        InitialCluster = InitialCluster(peers.Select(peer => peer.Settings).Append(member)),
+        ExtraArguments = [.. member.ExtraArguments, "--initial-cluster-state", "existing"],
+    };
 
     /// <summary>Settings of a member that has never run; the client port of its place stays, the others are new.</summary>
     private MemberSettings Make(int place)

@@ -8,7 +8,7 @@ using Xunit.Abstractions;
 namespace ActorEtcd.Specs.Chaos;
 
 /// <summary>
-/// Members under load while they are killed, paused, partitioned, wiped and replaced. Afterwards: no
+/// Members under load while they are killed, paused, partitioned, wiped, cloned and replaced. Afterwards: no
 /// acknowledged write lost, none done twice, no stale read, no gap in any watch, no lease ended early or left behind, no
 /// lock with two holders, equal hashes. <c>Specs/Chaos/run.sh</c> makes longer runs of the same: it sets
 /// ACTOR_ETCD_SPECS_CHAOS_SECONDS and ACTOR_ETCD_SPECS_SEED, and then <see cref="Run_of_the_command_keeps_its_promises"/>
@@ -37,6 +37,11 @@ public sealed class ChaosSpec(ITestOutputHelper output)
 
     private static readonly ImmutableArray<FaultKind> Memberships =
         [FaultKind.ReplaceMember, FaultKind.GuestMember, FaultKind.MoveMember];
+
+    /// <summary>These read ActorEtcd's files.</summary>
+    private static readonly ImmutableArray<FaultKind> Mistakes = SpecEnvironment.ServerUnderTest == ServerKind.Etcd
+        ? []
+        : [FaultKind.WipeMember, FaultKind.RollBackMember, FaultKind.CloneMember, FaultKind.MoveBeforeUpdate, FaultKind.ForceNewCluster];
 
     private static readonly ImmutableArray<FaultKind> Links =
     [
@@ -77,6 +82,16 @@ public sealed class ChaosSpec(ITestOutputHelper output)
         LinkFaults = Links,
     });
 
+    /// <summary>Long enough for each mistake to be made.</summary>
+    [LongFact]
+    public Task Cluster_whose_members_are_wiped_copied_and_forced_keeps_its_promises() => RunAsync(new ChaosSettings
+    {
+        Seed = SpecEnvironment.Seed ?? 5,
+        Length = Length(60),
+        MemberFaults = Mistakes,
+        LinkFaults = [FaultKind.SlowFlush, FaultKind.DropClients, FaultKind.IsolateLeader],
+    });
+
     /// <summary>Everything at once.</summary>
     [LongFact]
     public Task Run_of_the_command_keeps_its_promises() => RunAsync(new ChaosSettings
@@ -87,7 +102,7 @@ public sealed class ChaosSpec(ITestOutputHelper output)
         PeerTls = Number("TLS") == 1,
         ClientTls = Number("TLS") == 1,
         LogFileBytes = SpecEnvironment.Seed % 2 == 1 ? SmallLogFileBytes : null,
-        MemberFaults = Chosen([.. Kills, .. Disks, .. Memberships]),
+        MemberFaults = Chosen([.. Kills, .. Disks, .. Memberships, .. Mistakes]),
         LinkFaults = Chosen([.. Links, FaultKind.SlowFlush]),
         FaultElectionsMax = Number("ELECTIONS") ?? (Number("SECONDS") > 60 ? 100 : 12),
     });

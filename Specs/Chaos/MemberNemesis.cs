@@ -62,6 +62,21 @@ internal sealed class MemberNemesis(ChaosCluster cluster, ChaosLog log)
             case FaultKind.MoveMember:
                 await new MemberReplacement(cluster, log).MoveAsync(fault.Pick % Count, stop);
                 break;
+            case FaultKind.MoveBeforeUpdate:
+                await new MemberReplacement(cluster, log).MoveBeforeUpdateAsync(fault.Pick % Count, stop);
+                break;
+            case FaultKind.WipeMember:
+                await new DirectoryMistakes(cluster, log).WipeAsync(fault.Pick % Count);
+                break;
+            case FaultKind.RollBackMember:
+                await new DirectoryMistakes(cluster, log).RollBackAsync(fault, fault.Pick % Count, stop);
+                break;
+            case FaultKind.CloneMember:
+                await new DirectoryMistakes(cluster, log).CloneAsync(fault, fault.Pick % Count, stop);
+                break;
+            case FaultKind.ForceNewCluster:
+                await new MemberReplacement(cluster, log).ForceAndGrowAsync(stop);
+                break;
             case FaultKind.FlippedBit:
                 await new BitFlips(cluster, log).StrikeAsync(fault, fault.Pick % Count, AwayOf(fault), stop);
                 break;

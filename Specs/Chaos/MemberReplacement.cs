@@ -1,9 +1,10 @@
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Persistence.Salvage;
 using ActorEtcd.Specs.TestKit;
 
 namespace ActorEtcd.Specs.Chaos;
 
-/// <summary>Replaces, temporarily adds and moves members as an operator would.</summary>
+/// <summary>Replaces, temporarily adds and moves members, and forces a new cluster, as an operator would.</summary>
 internal sealed class MemberReplacement(ChaosCluster cluster, ChaosLog log)
 {
     /// <summary>A learner is ready when it has caught up, over links that are cut again and again.</summary>
@@ -21,7 +22,7 @@ internal sealed class MemberReplacement(ChaosCluster cluster, ChaosLog log)
             return;
         }
 
-        MemberSettings successor = cluster.MakeSuccessor(place);
+        MemberSettings successor = cluster.MakeSuccessor(place, Others(place));
         await AddAsync(successor, isLearner: false, Others(place), tryFor: null, stop);
         cluster.Replace(place, successor);
         await cluster.StartAllAsync();
@@ -59,18 +60,7 @@ internal sealed class MemberReplacement(ChaosCluster cluster, ChaosLog log)
         MemberSettings moved = member.Settings with { PeerPort = FreePorts.Next() };
         log.Fault($"{moved.Name} moves to {moved.PeerUrl}");
         await member.TerminateAsync();
-        bool isMade = await _changes.MakeAsync(
-            $"the move of {moved.Name}",
-            Others(place),
-            list => MemberChanges.Find(list, moved.PeerUrl) != null,
-            (channel, list) => MemberChanges.AskAsync(channel, MemberChanges.Update, new MemberUpdateRequest
-            {
-                ID = MemberChanges.Find(list, member.Settings.PeerUrl)!.ID,
-                PeerURLs = { moved.PeerUrl },
-            }),
-            MemberChanges.TryFor,
-            stop);
-        if (isMade)
+        if (await UpdateAsync(member.Settings, moved, Others(place), MemberChanges.TryFor, stop))
         {
             cluster.Move(place, moved.PeerPort);
         }
@@ -78,6 +68,64 @@ internal sealed class MemberReplacement(ChaosCluster cluster, ChaosLog log)
         await cluster.StartAllAsync();
         log.Fault($"{moved.Name} is up");
     }
+
+    /// <summary>A member comes back at an address that no peer knows, and serves from there before its peer URL is updated.</summary>
+    public async Task MoveBeforeUpdateAsync(int place, CancellationToken stop)
+    {
+        MemberSettings old = cluster.Members[place].Settings;
+        await cluster.Members[place].TerminateAsync();
+        cluster.Move(place, FreePorts.Next());
+        MemberSettings moved = cluster.Members[place].Settings;
+        log.Fault($"{moved.Name} starts at {moved.PeerUrl}");
+        await cluster.StartAllAsync();
+        await UpdateAsync(old, moved, Others(place), tryFor: null, stop);
+        log.Fault($"{moved.Name} is registered");
+    }
+
+    /// <summary>
+    /// All members die. The most up-to-date log has every acknowledged write, so a cluster that is forced from it and grows back must
+    /// continue the history.
+    /// </summary>
+    public async Task ForceAndGrowAsync(CancellationToken stop)
+    {
+        int[] all = Others(-1);
+        await cluster.CrashAsync(all, powerLoss: null);
+        List<int> present = [all.MaxBy(place => LogEndOf(cluster.Members[place].Settings.DataDir))];
+        MemberSettings first = cluster.Members[present[0]].Settings;
+        log.Fault($"all were killed, and {first.Name} is forced to be a cluster");
+        await cluster.Reconfigure(present[0], first with { ExtraArguments = [.. first.ExtraArguments, "--force-new-cluster"] }).StartAndWaitAsync();
+        await cluster.Members[present[0]].TerminateAsync();
+        await cluster.StartNewAsync(cluster.Reconfigure(present[0], first), isLearner: false);
+        foreach (int place in Others(present[0]))
+        {
+            MemberSettings successor = cluster.MakeSuccessor(place, present);
+            cluster.Replace(place, successor);
+
+            // If the response to the second voter's addition is lost, only its start makes the outcome known.
+            await Task.WhenAll(
+                AddAsync(successor, isLearner: false, [.. present], tryFor: null, stop), cluster.StartNewAsync(cluster.Members[place], isLearner: false));
+            present.Add(place);
+            log.Fault($"{successor.Name} is up");
+        }
+    }
+
+    private static (long Term, long Index) LogEndOf(string dataDir)
+    {
+        var source = new SalvageSource(Path.Combine(dataDir, "member"), Path.Combine(dataDir, "member", "wal"));
+        return LogSalvage.Best(source, new SegmentSalvage(source), static _ => { }).Last;
+    }
+
+    private Task<bool> UpdateAsync(MemberSettings old, MemberSettings moved, int[] others, TimeSpan? tryFor, CancellationToken stop) => _changes.MakeAsync(
+        $"the move of {moved.Name}",
+        others,
+        list => MemberChanges.Find(list, moved.PeerUrl) != null,
+        (channel, list) => MemberChanges.AskAsync(channel, MemberChanges.Update, new MemberUpdateRequest
+        {
+            ID = MemberChanges.Find(list, old.PeerUrl)!.ID,
+            PeerURLs = { moved.PeerUrl },
+        }),
+        tryFor,
+        stop);
 
     private int[] Others(int place) =>
         [.. Enumerable.Range(1, cluster.Members.Count).Select(step => (place + step) % cluster.Members.Count).Where(other => other != place)];

@@ -25,10 +25,30 @@ internal sealed class Nemesis
 
     public async Task RunAsync(CancellationToken stop)
     {
-        Task members = RunAsync(_settings.MemberFaults.IsEmpty ? null : MemberPlan(_settings), _members.StrikeAsync, stop);
-        Task links = RunAsync(_settings.LinkFaults.IsEmpty ? null : LinkPlan(_settings), _links.StrikeAsync, stop);
+        using var linksTurn = new SemaphoreSlim(1);
+        Task members = RunAsync(
+            _settings.MemberFaults.IsEmpty ? null : MemberPlan(_settings),
+            (fault, token) => NeedsSoundLinks(fault.Kind) ? InTurnAsync(_members.StrikeAsync, fault) : _members.StrikeAsync(fault, token),
+            stop);
+        Task links = RunAsync(_settings.LinkFaults.IsEmpty ? null : LinkPlan(_settings), (fault, _) => InTurnAsync(_links.StrikeAsync, fault), stop);
         await Task.WhenAll(members, links);
+
+        async Task InTurnAsync(Func<Fault, CancellationToken, Task> strike, Fault fault)
+        {
+            await linksTurn.WaitAsync(CancellationToken.None);
+            try
+            {
+                await strike(fault, stop);
+            }
+            finally
+            {
+                linksTurn.Release();
+            }
+        }
     }
+
+    /// <summary>A peer that has lost the original takes a clone for the member. A forced cluster has no links until it has grown.</summary>
+    private static bool NeedsSoundLinks(FaultKind kind) => kind is FaultKind.CloneMember or FaultKind.ForceNewCluster;
 
     private static FaultPlan Plan(ChaosSettings settings, int seed, ImmutableArray<FaultKind> kinds) =>
         new(seed, kinds, ChaosCluster.ElectionTimeout, settings.FaultElectionsMax);

@@ -22,6 +22,11 @@ internal enum FaultKind
     FlippedBit,
     GuestMember,
     MoveMember,
+    MoveBeforeUpdate,
+    WipeMember,
+    RollBackMember,
+    CloneMember,
+    ForceNewCluster,
 
     // Links, connections and disks, while members are dealt with.
     IsolateLeader,
