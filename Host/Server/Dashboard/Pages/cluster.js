@@ -10,6 +10,9 @@ import { keepFilled } from './refresh.js';
 const backupAgeMax = 60;
 const standbyLagMax = 60;
 
+const isFence = ({ member, id }) => !member && /^777\d{16}$/.test(id);
+const fenceAdvice = 'If you disarm its alarms, both clusters may accept writes. Run etcdctl standby status at the standby instead.';
+
 export default async function render(content, where, signal) {
   const state = h('div', null);
   content.append(h('h1', { tabindex: -1 }, 'Cluster'), state);
@@ -63,7 +66,10 @@ function judge({ header, now, leader, served_by: servedBy, actor_etcd_version: r
         ? 'Check its log and restart it. If its data is lost, remove it and add it again.'
         : 'It was added and has not been started yet. Start it with --initial-cluster-state existing.']);
     }
-    for (const { alarm, member, id } of alarms) {
+    if (alarms.some(isFence)) {
+      found.push(['bad', 'A standby has fenced this cluster for its promotion.', fenceAdvice]);
+    }
+    for (const { alarm, member, id } of alarms.filter(one => !isFence(one))) {
       found.push(['bad', `${alarm} on ${member?.name ?? hex(id)}.`, alarm === 'NOSPACE'
         ? `Storage is full and writes are rejected. ${servedBy ? 'The Usage page shows what fills it. Delete keys and compact.' : 'Compact, defragment every member, then disarm the alarm.'}`
         : 'This member\u2019s data has diverged from the cluster. Remove it, disarm the alarm, and add it again.']);
@@ -81,7 +87,7 @@ function judge({ header, now, leader, served_by: servedBy, actor_etcd_version: r
       found.push(['warn', `${row.name} has no backup URL.`, 'Nothing is backed up while it leads. Restart it with the --backup-url of the other members.']);
     }
     if (standby?.hasDiverged) {
-      found.push(['bad', 'This standby differs from its source.', 'Do not promote it. etcdctl standby status shows the details.']);
+      found.push(['bad', 'This standby has diverged from its source.', 'It may have the only copy of some writes, so save a snapshot. etcdctl standby status shows the cause.']);
     } else if (standby?.lag > standbyLagMax) {
       found.push(['warn', `This standby is ${span(standby.lag)} behind its source.`, 'Reads are stale. etcdctl standby status shows whether the source is reachable.']);
     }
@@ -239,7 +245,7 @@ const saveSnapshot = () => act({
 
 const disarm = cluster => done({
   title: 'Disarm the alarms',
-  about: ['The cluster will accept writes again. An alarm is raised again if its cause remains:', h('ul', null, cluster.alarms.map(({ alarm, member, id }) => h('li', null, `${alarm} on ${member?.name ?? hex(id)}`)))],
+  about: [cluster.alarms.some(isFence) ? fenceAdvice : 'The cluster will accept writes again. An alarm is raised again if its cause remains:', h('ul', null, cluster.alarms.map(({ alarm, member, id }) => h('li', null, `${alarm} on ${member?.name ?? hex(id)}`)))],
   confirm: 'Disarm',
   danger: true,
   run: () => Promise.all(cluster.alarms.map(({ alarm, id }) => v3('maintenance/alarm', { action: 'DEACTIVATE', memberID: id, alarm }))),

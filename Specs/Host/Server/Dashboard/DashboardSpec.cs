@@ -248,6 +248,9 @@ public abstract class DashboardSpec(Browser browser, Desk desk) : IClassFixture<
         var alarm = new AlarmRequest { Action = AlarmRequest.Types.AlarmAction.Activate, MemberID = status.Header.MemberId, Alarm = AlarmType.Nospace };
         await desk.Server.Channel.UntilDoneAsync(EtcdMethods.Alarm, alarm);
         await Expect(page.GetByText("NOSPACE on default.")).ToBeVisibleAsync();
+        alarm.MemberID = 7_770_000_042_000_000_001;
+        await desk.Server.Channel.UntilDoneAsync(EtcdMethods.Alarm, alarm);
+        await Expect(page.GetByText("A standby has fenced this cluster")).ToBeVisibleAsync();
         await ConfirmAsync(page, "Disarm alarms\u2026", "Disarm");
         await Expect(page.GetByText("The cluster is healthy")).ToBeVisibleAsync();
         await PutAsync("/compacted", "3");

@@ -26,7 +26,7 @@ public sealed class VerdictSpec(Browser browser) : IClassFixture<Browser>
         [
             ("backupAge", 3700, "The backup is 1 h 1 min behind.", "degraded"),
             ("standbyLag", 90, "This standby is 1 min 30 s behind its source.", "degraded"),
-            ("standbyDiverged", 1, "This standby differs from its source.", "unhealthy"),
+            ("standbyDiverged", 1, "This standby has diverged from its source.", "unhealthy"),
         ];
         var current = cases[0];
         await page.RouteAsync("**/api/cluster", async route =>
