@@ -183,6 +183,7 @@ public sealed class StandbyServerSpec : IDisposable
     }
 
     [LongFact]
+    [Trait("Speed", "Slow")]
     public async Task Delete_of_many_small_keys_and_a_response_above_the_limit_arrive_through_the_watch()
     {
         await using var source = Source(ServerKind.Etcd, "--max-txn-ops", "10000");

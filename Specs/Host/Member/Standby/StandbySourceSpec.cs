@@ -51,6 +51,7 @@ public sealed class StandbySourceSpec : IDisposable
     }
 
     [LongFact]
+    [Trait("Speed", "Slow")]
     public async Task Token_that_expires_between_hash_checks_is_renewed_without_a_warning()
     {
         await using var source = MemberProcess.Of(

@@ -26,6 +26,7 @@ public sealed class PromotionSpec(ITestOutputHelper output) : IAsyncLifetime, ID
     [Theory]
     [InlineData(ServerKind.Etcd)]
     [LongInlineData(ServerKind.ActorEtcd)]
+    [Trait("Speed", "Slow")]
     public async Task Promotion_under_load_keeps_writes_locks_leases_watches_and_identity(ServerKind kind)
     {
         var source = await StartAsync(kind, "source");
@@ -73,6 +74,7 @@ public sealed class PromotionSpec(ITestOutputHelper output) : IAsyncLifetime, ID
     [Theory]
     [InlineData(ServerKind.Etcd)]
     [LongInlineData(ServerKind.ActorEtcd)]
+    [Trait("Speed", "Slow")]
     public async Task Source_that_is_only_paused_blocks_the_promotion_and_an_abort_gives_it_back(ServerKind kind)
     {
         var (source, standby, ctl) = await StartPairAsync(kind);
@@ -141,6 +143,7 @@ public sealed class PromotionSpec(ITestOutputHelper output) : IAsyncLifetime, ID
     }
 
     [LongFact]
+    [Trait("Speed", "Slow")]
     public async Task Promotion_whose_member_is_killed_after_the_drain_finishes_without_the_source()
     {
         var (source, standby, ctl) = await StartPairAsync(ServerKind.Etcd);
@@ -158,6 +161,7 @@ public sealed class PromotionSpec(ITestOutputHelper output) : IAsyncLifetime, ID
     }
 
     [LongFact]
+    [Trait("Speed", "Slow")]
     public async Task Source_member_that_is_not_among_the_endpoints_must_stop_too_and_a_graceful_stop_must_end()
     {
         await using var source = await ThreeNodeCluster.StartAsync(ServerKind.Etcd);
@@ -252,6 +256,7 @@ public sealed class PromotionSpec(ITestOutputHelper output) : IAsyncLifetime, ID
     [Theory]
     [InlineData(ServerKind.Etcd)]
     [LongInlineData(ServerKind.ActorEtcd)]
+    [Trait("Speed", "Slow")]
     public async Task Promotion_with_auth_and_TLS_needs_root_and_keeps_the_latest_password(ServerKind kind)
     {
         using var authority = new TestAuthority(_dir.Path, "authority");
