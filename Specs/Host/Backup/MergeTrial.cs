@@ -11,6 +11,8 @@ internal sealed class MergeTrial
     private readonly KeyValuePair<string, byte[]>[] _objects;
     private readonly MergePolicy _policy;
     private string[] _restorable = [];
+    private Lazy<Task>? _action;
+    private int _requestsLeft;
 
     private MergeTrial(BackupRig rig, MergePolicy policy) => (_rig, _policy, _objects) = (rig, policy, rig.Target.Objects.ToArray());
 
@@ -62,10 +64,13 @@ internal sealed class MergeTrial
         Target.Requests.Clear();
         Target.Overwritten.Clear();
         Array.ForEach(_objects, pair => Target.Objects[pair.Key] = [.. pair.Value]);
-        var count = 0;
+        (_requestsLeft, _action) = (request, action is null ? null : new Lazy<Task>(action));
         (Target.IsDown, Target.After) = (false, null);
-        Target.Before = (_, _) => Interlocked.Increment(ref count) == request ? action!() : Task.CompletedTask;
+        Target.Before = (_, _) => Interlocked.Decrement(ref _requestsLeft) == 0 ? _action!.Value : Task.CompletedTask;
     }
+
+    /// <summary>Awaits the action, or keeps it from starting. A read-ahead that is abandoned does not wait for its request.</summary>
+    public Task EndActionAsync() => Interlocked.Exchange(ref _requestsLeft, 0) <= 0 ? _action!.Value : Task.CompletedTask;
 
     public LogMerger Merger(int? objectBytes = null) => new(Context with { Merging = _policy with { ObjectBytes = objectBytes ?? _policy.ObjectBytes } }, Timeline.Directory);
 

@@ -46,6 +46,7 @@ public sealed class MergingSpec(ITestOutputHelper output)
         {
             trial.Reset(request, () => trial.MergeAsync());
             await trial.AssertUnchangedAsync();
+            await trial.EndActionAsync();
         }
     }
 
@@ -60,11 +61,12 @@ public sealed class MergingSpec(ITestOutputHelper output)
             // Other limits make merged objects that overlap in part.
             trial.Reset(request, () => trial.MergeAsync(objectBytes: request % 2 == 0 ? 1000 : null));
             await trial.MergeAsync();
+            await trial.EndActionAsync();
             await trial.AssertUnchangedAsync();
 
             trial.Reset(request, trial.PruneAsync);
             await trial.MergeAsync();
-            trial.Target.Before = null;
+            await trial.EndActionAsync();
             await trial.PruneAsync();
             await trial.AssertPresentIsRestorableAsync();
             Assert.Empty(trial.Target.Names($"/log/{trial.Timeline.Slices[0].Run.Run}"));
