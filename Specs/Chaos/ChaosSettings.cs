@@ -23,6 +23,9 @@ internal sealed record ChaosSettings
     /// <summary>The faults of members, injected one after the other.</summary>
     public ImmutableArray<FaultKind> MemberFaults { get; init; } = [];
 
+    /// <summary>The run goes on beyond its length until each of <see cref="MemberFaults"/> has had its turn.</summary>
+    public bool HasEveryMemberFault { get; init; }
+
     /// <summary>The concurrent faults of links, connections and disks, injected one after the other.</summary>
     public ImmutableArray<FaultKind> LinkFaults { get; init; } = [];
 

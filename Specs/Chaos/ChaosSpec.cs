@@ -82,13 +82,13 @@ public sealed class ChaosSpec(ITestOutputHelper output)
         LinkFaults = Links,
     });
 
-    /// <summary>Long enough for each mistake to be made.</summary>
     [LongFact]
     public Task Cluster_whose_members_are_wiped_copied_and_forced_keeps_its_promises() => RunAsync(new ChaosSettings
     {
         Seed = SpecEnvironment.Seed ?? 5,
         Length = Length(60),
         MemberFaults = Mistakes,
+        HasEveryMemberFault = true,
         LinkFaults = [FaultKind.SlowFlush, FaultKind.DropClients, FaultKind.IsolateLeader],
     });
 

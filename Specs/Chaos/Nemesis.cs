@@ -29,8 +29,10 @@ internal sealed class Nemesis
         Task members = RunAsync(
             _settings.MemberFaults.IsEmpty ? null : MemberPlan(_settings),
             (fault, token) => NeedsSoundLinks(fault.Kind) ? InTurnAsync(_members.StrikeAsync, fault) : _members.StrikeAsync(fault, token),
+            faultsMin: _settings.HasEveryMemberFault ? _settings.MemberFaults.Length : 0,
             stop);
-        Task links = RunAsync(_settings.LinkFaults.IsEmpty ? null : LinkPlan(_settings), (fault, _) => InTurnAsync(_links.StrikeAsync, fault), stop);
+        Task links = RunAsync(
+            _settings.LinkFaults.IsEmpty ? null : LinkPlan(_settings), (fault, _) => InTurnAsync(_links.StrikeAsync, fault), faultsMin: 0, stop);
         await Task.WhenAll(members, links);
 
         async Task InTurnAsync(Func<Fault, CancellationToken, Task> strike, Fault fault)
@@ -53,9 +55,9 @@ internal sealed class Nemesis
     private static FaultPlan Plan(ChaosSettings settings, int seed, ImmutableArray<FaultKind> kinds) =>
         new(seed, kinds, ChaosCluster.ElectionTimeout, settings.FaultElectionsMax);
 
-    private async Task RunAsync(FaultPlan? plan, Func<Fault, CancellationToken, Task> strike, CancellationToken stop)
+    private async Task RunAsync(FaultPlan? plan, Func<Fault, CancellationToken, Task> strike, int faultsMin, CancellationToken stop)
     {
-        while (plan != null && !stop.IsCancellationRequested && _log.Violations.IsEmpty)
+        for (int done = 0; plan != null && (!stop.IsCancellationRequested || done < faultsMin) && _log.Violations.IsEmpty; done++)
         {
             Fault fault = plan.Next();
             _log.FaultCounts.AddOrUpdate(fault.Kind.ToString(), 1, static (_, count) => count + 1);

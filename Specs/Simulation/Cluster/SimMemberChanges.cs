@@ -52,6 +52,12 @@ internal sealed class SimMemberChanges(SimWorld world)
 
     public void Request()
     {
+        // Two voters cannot commit a change without the member that has lost data, and its recovery waits for the change's voters.
+        if (Voters == 2 && world.Operator.Victim is not null)
+        {
+            return;
+        }
+
         bool isBurst = world.Random.Next(3) == 0;
         int kind = world.Random.Next(4);
         for (int left = isBurst ? 3 : 1; left > 0 && world.Load.AnyMember() is { } asked; left--)
@@ -72,7 +78,8 @@ internal sealed class SimMemberChanges(SimWorld world)
     private static (int Ids, int Voters) AgeOf(MemberTable table) => (table.Members.Count + (2 * table.Removed.Count), table.Voters.Count());
 
     private bool HasSettled(SimMember member) => member is { IsUp: true, Raft: { } s } && Membership.PendingVoters(s) is null
-        && AgeOf(member.Known) == AgeOf(Table) && RaftSafety.ConfigurationOf(member.Disk.Durable.ToRecovered()).Equals(s.Configuration);
+        && s.Configuration.Contains(member.Id) && AgeOf(member.Known) == AgeOf(Table)
+        && RaftSafety.ConfigurationOf(member.Disk.Durable.ToRecovered()).Equals(s.Configuration);
 
     private void Request(SimMember asked, int kind, bool mayBeLearner)
     {

@@ -50,6 +50,8 @@ internal sealed class SimOperator(SimWorld world)
 
     public void MakeMistake(SimMember member)
     {
+        // Only the first member of a grown cluster can come back alone.
+        member = HasGrown && world.Random.Next(2) == 0 ? world.Members[0] : member;
         if (world.Members.Any(static each => each.IsInGroup && (each.HasLostLog || each.Disk.IsRotten || each.Disk.IsSuspect))
             || Victim is not null || world.Copies.Clone is not null
             || world.Changes.Table.Find(member.Id) is null || !_backups.TryGetValue(member, out Backup? backup))
@@ -77,6 +79,11 @@ internal sealed class SimOperator(SimWorld world)
         {
             Displace(member);
         }
+        else if (world.Changes.Voters == 2 && Peers(member).Any(peer => peer.Known.Find(member.Id)?.PeerUrls.Contains(member.PeerUrl) == false))
+        {
+            // Without its data the member would not be found at its new URL, and the update of the URL needs its vote.
+            return;
+        }
         else if (IsWitnessed(member, byLearners: HasGrown || backup.WasSoleVoter))
         {
             bool mayFork = HasGrown && member.Number == 0 && world.Random.Next(2) == 0;
@@ -92,7 +99,8 @@ internal sealed class SimOperator(SimWorld world)
             return;
         }
 
-        member.IsJoining |= HasGrown;
+        // The flags of its first start no longer name its peers, or its own URL.
+        member.IsJoining |= HasGrown || member.PeerUrl != member.FirstPeerUrl;
 
         // One of two voters would wait for ever for a quorum without it.
         if (!awaitsQuorum || world.Changes.Voters == 2)

@@ -119,12 +119,29 @@ internal sealed record SimSettings
         CheckQuorum = false,
     };
 
+    /// <summary>A cluster that grows from one member, on a network that is good enough for it to get there.</summary>
+    public static SimSettings Growth(int seed) => new()
+    {
+        Seed = seed,
+        Members = 1,
+        Spares = 2,
+        FaultTime = TimeSpan.FromSeconds(40),
+        FaultInterval = TimeSpan.FromMilliseconds(500),
+        ThinkMax = TimeSpan.FromMilliseconds(400),
+        RestartMax = TimeSpan.FromSeconds(1),
+    };
+
     public static SimSettings Random(int seed)
     {
+        if (seed % 10 == 0)
+        {
+            return Growth(seed);
+        }
+
         var random = new Random(seed);
         bool isStormy = random.Next(6) == 0;
         int members = random.Next(8) switch { 0 when !isStormy => 1, 1 or 2 => 5, 3 when !isStormy => 2, _ => 3 };
-        int spares = random.Next(3) == 0 || (members == 1 && seed % 2 == 0) ? 3 : 0;
+        int spares = random.Next(3) == 0 ? 3 : 0;
         return new SimSettings
         {
             Seed = seed,

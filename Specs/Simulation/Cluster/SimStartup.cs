@@ -102,7 +102,9 @@ internal sealed class SimStartup(SimWorld world, SimMember member)
         DataDirectory = SimDisk.DataPath,
         Name = member.Name,
         PeerUrls = [member.PeerUrl],
-        InitialCluster = world.Members.Take(world.Settings.Members).ToDictionary(static each => each.Name, static each => ImmutableArray.Create(each.FirstPeerUrl)),
+        InitialCluster = world.Members.Take(world.Settings.Members).ToDictionary(
+            static each => each.Name,
+            each => ImmutableArray.Create(member.IsJoining ? each.PeerUrl : each.FirstPeerUrl)),
         InitialClusterToken = Token,
         IsJoining = member.IsJoining,
         DirectoryId = (ulong)world.Random.NextInt64(1, long.MaxValue),
