@@ -4,6 +4,7 @@ using ActorEtcd.Dispatch;
 using ActorEtcd.Log;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
+using ActorEtcd.Raft;
 using Akka.Actor;
 
 namespace ActorEtcd.Client;
@@ -12,6 +13,8 @@ namespace ActorEtcd.Client;
 public sealed partial class EtcdNode
 {
     private const int ChangeAttemptsMax = 5;
+
+    internal QuorumStanding Standing => new(_running.Status);
 
     /// <summary>Adds a member; it has no name until it runs.</summary>
     public ValueTask<MembersResult> MemberAddAsync(Member member)
@@ -26,9 +29,6 @@ public sealed partial class EtcdNode
     /// <summary>Promotes a learner that has nearly caught up with the leader.</summary>
     public ValueTask<MembersResult> MemberPromoteAsync(MemberId id)
         => ReconfigureAsync(new MemberChange.Promote(id));
-
-    /// <inheritdoc cref="QuorumStanding.ProblemOf"/>
-    internal string? StandingProblem(long committed) => QuorumStanding.ProblemOf(_running.Status, committed);
 
     private ValueTask<MembersResult> ReconfigureAsync(MemberChange change) => ReconfigureAsync(change, Credentials.Internal);
 

@@ -13,7 +13,7 @@ internal abstract record MemberPeerMessage(ulong ClusterId) : INodeMessage;
 /// <param name="Committed">The sender's commit index of about a second ago.</param>
 internal sealed record ProbeMember(ulong ClusterId, MemberId From, MemberId To, long Number, long Committed = 0) : MemberPeerMessage(ClusterId);
 
-/// <summary>The response to a probe. <paramref name="IsUnready"/> is the sender's <see cref="QuorumStanding"/>; earlier releases never set it.</summary>
+/// <summary>The response to a probe. <paramref name="IsUnready"/> is the sender's <see cref="IQuorumStanding"/>; earlier releases never set it.</summary>
 internal sealed record MemberAlive(ulong ClusterId, MemberId From, long Number, bool IsUnready = false) : MemberPeerMessage(ClusterId);
 
 /// <summary>The probing member was removed from this cluster for good.</summary>
@@ -34,7 +34,7 @@ internal sealed record PeerDisconnected(MemberId Member) : INodeMessage;
 /// <summary>Published by the transport, repeatedly: there is no connection to the peer, and dialing has failed at all of its addresses.</summary>
 internal sealed record PeerDown(MemberId Member) : INodeMessage;
 
-/// <summary>Published by the transport: a peer has refused this process, because another runs as this member at its registered peer URL.</summary>
+/// <summary>Published by the transport: a peer has refused this process, because another runs as this member.</summary>
 internal sealed record MemberIdInUse(MemberId Peer, string Reason) : INodeMessage;
 
 /// <summary>Apply actor to root: the member list has changed.</summary>

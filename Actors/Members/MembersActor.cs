@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using ActorEtcd.Dispatch;
-using ActorEtcd.Raft;
 using Akka.Actor;
 using Akka.Event;
 
@@ -33,7 +32,7 @@ internal sealed class MembersActor : UntypedActor, IWithTimers
     private static readonly TimeSpan RecheckDelay = TimeSpan.FromMilliseconds(200);
 
     private readonly MemberId _self;
-    private readonly RaftStatusHolder _status;
+    private readonly IQuorumStanding _standing;
     private readonly Func<MemberTable> _members;
     private readonly RemotePeerDirectory _peers;
     private readonly PeerBook _known;
@@ -51,9 +50,9 @@ internal sealed class MembersActor : UntypedActor, IWithTimers
     private (TimeSpan Previous, TimeSpan Last) _probedAt = (Now, Now);
 
     public MembersActor(
-        MemberId self, Func<MemberTable> members, PeerReachability reachability, PeerBook known, RaftStatusHolder status, TimeSpan electionTimeout)
+        MemberId self, Func<MemberTable> members, PeerReachability reachability, PeerBook known, IQuorumStanding standing, TimeSpan electionTimeout)
     {
-        _status = status;
+        _standing = standing;
         _self = self;
         _reachability = reachability;
         _members = members;
@@ -70,8 +69,8 @@ internal sealed class MembersActor : UntypedActor, IWithTimers
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
     public static Props Props(
-        MemberId self, Func<MemberTable> members, PeerReachability reachability, PeerBook known, RaftStatusHolder status, TimeSpan electionTimeout)
-        => Akka.Actor.Props.Create(() => new MembersActor(self, members, reachability, known, status, electionTimeout));
+        MemberId self, Func<MemberTable> members, PeerReachability reachability, PeerBook known, IQuorumStanding standing, TimeSpan electionTimeout)
+        => Akka.Actor.Props.Create(() => new MembersActor(self, members, reachability, known, standing, electionTimeout));
 
     protected override void PreStart()
     {
@@ -104,7 +103,7 @@ internal sealed class MembersActor : UntypedActor, IWithTimers
     private void OnTick()
     {
         _probedAt = (_probedAt.Last, Now);
-        _committed = (_committed.Previous, _committed.Last, _status.Current.CommitIndex);
+        _committed = (_committed.Previous, _committed.Last, _standing.CommitIndex);
         Publish();
         Probe();
     }
@@ -158,7 +157,7 @@ internal sealed class MembersActor : UntypedActor, IWithTimers
         }
         else if (probe.To == _self)
         {
-            Sender.Tell(new MemberAlive(members.ClusterId, _self, probe.Number, IsUnready: QuorumStanding.ProblemOf(_status, probe.Committed) is not null));
+            Sender.Tell(new MemberAlive(members.ClusterId, _self, probe.Number, IsUnready: _standing.ProblemAt(probe.Committed) is not null));
         }
     }
 

@@ -15,14 +15,17 @@ internal static class ProcessClaim
         /// <summary>The holder still responds. It may have just died, so the challenger tries again.</summary>
         Deferred,
 
-        /// <summary>Another process answers at the registered URL, so the challenger must stop.</summary>
+        /// <summary>Another process is the member, so the challenger must stop. If it went on, a peer that restarts could admit it.</summary>
         Refused,
     }
 
     /// <param name="challenger">The process that has connected.</param>
     /// <param name="registered">The process that answers at the member's registered peer URLs; null if none does.</param>
     /// <param name="isOtherResponding">Whether another process is connected under the id, and responds.</param>
-    public static Verdict Judge(int challenger, int? registered, bool isOtherResponding) => registered is not null
-        ? registered == challenger ? Verdict.Admitted : Verdict.Refused
-        : isOtherResponding ? Verdict.Deferred : Verdict.Admitted;
+    /// <param name="hasOtherOutlasted">Whether that process has responded since the challenger first connected.</param>
+    public static Verdict Judge(int challenger, int? registered, bool isOtherResponding, bool hasOtherOutlasted)
+        => registered is not null ? registered == challenger ? Verdict.Admitted : Verdict.Refused
+            : !isOtherResponding ? Verdict.Admitted
+            : hasOtherOutlasted ? Verdict.Refused
+            : Verdict.Deferred;
 }

@@ -9,7 +9,7 @@ namespace ActorEtcd.Members;
 /// <param name="table">The current members.</param>
 /// <param name="self">The member that was asked.</param>
 /// <param name="activeFor">How long a peer has responded without interruption; null if it is inactive.</param>
-/// <param name="unready">The peers that respond, but report that they have no <see cref="QuorumStanding"/>.</param>
+/// <param name="unready">The peers that respond, but report that they have no <see cref="IQuorumStanding"/>.</param>
 internal sealed class ReconfigurationCheck(MemberTable table, MemberId self, Func<MemberId, TimeSpan?> activeFor, IReadOnlySet<MemberId> unready)
 {
     /// <summary>How long a member must have been connected to count as healthy.</summary>
@@ -54,10 +54,10 @@ internal sealed class ReconfigurationCheck(MemberTable table, MemberId self, Fun
             return EtcdError.MemberNotEnoughStarted;
         }
 
-        // An inactive member is not part of the working quorum, so removing it is safe.
+        // An inactive member may only be restarting. It would then commit its own removal, so the others must be a quorum without it.
         if (id != self && activeFor(id) is null)
         {
-            return EtcdError.None;
+            return left.Count(voter => Counts(voter.Id)) >= Majority(left.Length) ? EtcdError.None : EtcdError.Unhealthy;
         }
 
         var healthy = left.Count(voter => IsHealthy(voter.Id)) + (IsHealthy(id) || unready.Contains(id) ? 1 : 0);

@@ -279,7 +279,8 @@ internal sealed class EtcdActor : UntypedActor
                 clock: null).WithDispatcher(ConsensusDispatcher),
             "raft");
         _members = Context.ActorOf(
-            MembersActor.Props(_settings.Raft.Id, () => replicated.Members, _settings.Reachability, _settings.Peers, _status, _settings.Raft.ElectionTimeout),
+            MembersActor.Props(
+                _settings.Raft.Id, () => replicated.Members, _settings.Reachability, _settings.Peers, new QuorumStanding(_status), _settings.Raft.ElectionTimeout),
             MembersActor.Name);
         if (_settings.HasClusterOfMembers && PeersActor.IsPossibleIn(Context.System))
         {

@@ -58,10 +58,7 @@ internal static class Following
 
         if (known < m.Entries.Length && m.Entries[known].Index <= s.Log.CommitIndex)
         {
-            fx.Add(new RaftEffect.Ignore(
-                m,
-                $"entry {m.Entries[known].Index} contradicts commit {s.Log.CommitIndex}: the sender lost its log",
-                IsFault: true));
+            Contradict(s, m, m.Entries[known].Index, fx);
             return;
         }
 
@@ -117,14 +114,23 @@ internal static class Following
         Committing.AppendAndWrite(s, entries, commitIndex, fx);
     }
 
+    /// <summary>The member stops and keeps its data. If it went on, it would serve reads from a history that the cluster has left.</summary>
+    private static void Contradict(RaftState s, PeerMessage.AppendEntries m, long index, List<RaftEffect> fx)
+    {
+        fx.Add(new RaftEffect.Ignore(m, $"entry {index} contradicts commit {s.Log.CommitIndex}: the sender lost its log", IsFault: true));
+        if (s.Incarnations is { } known)
+        {
+            known.ConflictWith = m.From;
+            Elections.BecomeFollower(s, MemberId.None, fx);
+            fx.Add(new RaftEffect.StopForConflict(m.From, IsForked: false) { IsAhead = true });
+        }
+    }
+
     private static void Refuse(RaftState s, PeerMessage.AppendEntries m, List<RaftEffect> fx)
     {
         if (m.PrevIndex <= s.Log.CommitIndex)
         {
-            fx.Add(new RaftEffect.Ignore(
-                m,
-                $"entry {m.PrevIndex} contradicts commit {s.Log.CommitIndex}: the sender lost its log",
-                IsFault: true));
+            Contradict(s, m, m.PrevIndex, fx);
             return;
         }
 

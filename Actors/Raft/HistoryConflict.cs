@@ -13,8 +13,12 @@ internal sealed record HistoryConflict(MemberId Witness, bool IsForked) : INodeM
     private const string Rejoin = "To rejoin the cluster, move the data directory away and start with --initial-cluster-state=existing "
         + "and all members in --initial-cluster.";
 
-    public string Reason => IsForked
-        ? $"member {Witness} has connected: {ForkedReason}"
+    /// <summary>The peer is the leader, and lacks entries that this member knows to be committed.</summary>
+    public bool IsAhead { get; init; }
+
+    public string Reason => IsForked ? $"member {Witness} has connected: {ForkedReason}"
+        : IsAhead ? $"the leader {Witness} lacks writes that this member has committed: the other members were put back to older data. "
+            + $"{Rejoin} To keep those writes, salvage the directory with `etcdutl snapshot restore`"
         : $"member {Witness} knows this member with another data directory: this one is an old disk that was replaced, or was restored "
             + $"or recreated while the cluster kept its data. {Rejoin} If you have the directory that it last ran on, you can put that back instead. "
             + "Only to discard the cluster's data, stop all members and restore the same snapshot on each before you start any";

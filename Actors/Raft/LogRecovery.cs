@@ -15,6 +15,12 @@ namespace ActorEtcd.Raft;
 /// </summary>
 internal static class LogRecovery
 {
+    /// <summary>
+    /// The terms that are skipped when a quorum goes back to copies. A learner may still hold entries from after them, and would take
+    /// new entries with the same index and term for its own.
+    /// </summary>
+    private const int TermsAfterCopies = 1000;
+
     private const int RoundsBeforeWarning = 4;
 
     /// <summary>Starts a recovery in a running member. It keeps its log, which is a valid earlier state of the one that it lost.</summary>
@@ -95,6 +101,7 @@ internal static class LogRecovery
             if (recovery.Floor is null && recovery.Survey.IsQuorumLost)
             {
                 fx.Add(new RaftEffect.RecoveryFromCopies());
+                Elections.StepDown(s, s.Term + TermsAfterCopies, MemberId.None, fx);
             }
 
             recovery.Floor = floor;

@@ -88,7 +88,10 @@ internal abstract record RaftEffect
     public sealed record RecoveryFromCopies : RaftEffect;
 
     /// <summary>Stop the node; see <see cref="HistoryConflict"/>.</summary>
-    public sealed record StopForConflict(MemberId Witness, bool IsForked) : RaftEffect;
+    public sealed record StopForConflict(MemberId Witness, bool IsForked) : RaftEffect
+    {
+        public bool IsAhead { get; init; }
+    }
 
     /// <summary>This member has found that it lacks data which it acknowledged.</summary>
     public sealed record RecoveryStarted(string Reason) : RaftEffect;

@@ -85,7 +85,7 @@ internal sealed class RecoverySurvey(MemberId self, RaftConfiguration group)
             return true;
         }
 
-        return intact > 0
+        return voters.Length > 1
             && voters.All(voter => DetailsOf(voter) is not null)
             && (lost.Length < quorum || lost.All(one => lost.All(other => one == other || AreSuccessiveCopies(one, other))));
 

@@ -24,7 +24,7 @@ inline check_reports(p, list) {
             ok = ok && (m == n || !HAS(set, m) || !HAS(set, n) || (HAS_DATA(m) && (CONTRADICTS(m, n) || CONTRADICTS(n, m))))
         }
     }
-    sound = sound && k != 0 && (IS_QUORUM(k, list) || ok)
+    sound = sound && SIZE(list) > 1 && (IS_QUORUM(k, list) || ok)
 #endif
 }
 

@@ -2,6 +2,7 @@ using ActorEtcd.Client;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
 using ActorEtcd.Persistence.Transport;
+using ActorEtcd.Raft;
 
 namespace ActorEtcd.Host.Runtime;
 
@@ -40,7 +41,7 @@ internal sealed partial class MemberRun
         var since = Volatile.Read(ref _servingSince);
         return _stopping.IsCancellationRequested ? "is stopping"
             : _node is not { } node ? member.Start.Directory.HasLostLog ? QuorumStanding.Recovering : QuorumStanding.Starting
-            : node.StandingProblem(committed: 0) is { } problem ? problem
+            : node.Standing.ProblemAt(committed: 0) is { } problem ? problem
             : since == 0 ? QuorumStanding.Starting
             : _time.GetElapsedTime(since) < StableTimeouts * member.Settings.ElectionTimeout ? "has just started"
             : node.Settings.Apply.Space.IsFull ? "has a full disk"
@@ -64,7 +65,7 @@ internal sealed partial class MemberRun
 
             // A member can apply what the others have committed while its own disk is stalled.
             var applied = node.AppliedIndex;
-            while (node.StandingProblem(applied) == QuorumStanding.Lagging)
+            while (node.Standing.ProblemAt(applied) == QuorumStanding.Lagging)
             {
                 await Task.Delay(DurabilityPollInterval, _time, limit.Token).ConfigureAwait(false);
             }

@@ -63,6 +63,9 @@ internal sealed class PeerConnection(MemberId member, PeerLink link, PeerContext
 
     public bool IsResponsive => IsConfirmed && !IsSilent && Volatile.Read(ref _end) is null;
 
+    /// <summary>Whether something has arrived well within the last so many ticks, and so was not merely in flight before them.</summary>
+    public bool HasReceivedWithin(long ticks) => IsResponsive && _silentTicks + HeartbeatTicks < ticks;
+
     private bool IsSilent => _silentTicks >= UnresponsiveTicks && !link.HasRareHeartbeats;
 
     /// <summary>

@@ -40,11 +40,15 @@ internal sealed class PeerSession
     /// <summary>Frames that wait for the dial in progress.</summary>
     private readonly Queue<PeerFrame> _held = new();
 
+    /// <summary>The tick at which each process first claimed the id from the present holder.</summary>
+    private readonly Dictionary<int, long> _challengedAt = [];
+
     private volatile PeerConnection? _current;
     private volatile int _wantedTicks;
     private TimeSpan _backoff;
     private TimeSpan _dialAt;
     private int _dials;
+    private long _ticks;
 
     /// <summary>The process that is taken for the member; see <see cref="ProcessClaim"/>.</summary>
     private volatile int _holder;
@@ -84,18 +88,23 @@ internal sealed class PeerSession
         string reason;
         lock (_gate)
         {
-            switch (ProcessClaim.Judge(process, registered, _connections.Exists(other => other.Process != process && other.IsResponsive)))
+            var others = _connections.FindAll(other => other.Process != process && other.IsResponsive);
+            var waited = _ticks - _challengedAt.GetValueOrDefault(process, _ticks);
+            switch (ProcessClaim.Judge(process, registered, others.Count > 0, others.Exists(other => other.HasReceivedWithin(waited))))
             {
                 case ProcessClaim.Verdict.Admitted:
                     HandTo(process);
                     return null;
-                case ProcessClaim.Verdict.Refused:
-                    HandTo(registered!.Value);
+                case ProcessClaim.Verdict.Refused when registered is { } answering:
+                    HandTo(answering);
                     reason = $"{PeerLinkLog.MemberIdInUse}: member {_member} runs at {string.Join(',', _context.Setup.Peers.UrlsOf(_member))}";
                     break;
-                default:
-                    reason = $"another process is still connected as member {_member}";
+                case ProcessClaim.Verdict.Refused:
+                    reason = $"{PeerLinkLog.MemberIdInUse}: another process is connected as member {_member}";
                     break;
+                default:
+                    _challengedAt.TryAdd(process, _ticks);
+                    return $"the previous process of member {_member} is still connected";
             }
         }
 
@@ -177,7 +186,12 @@ internal sealed class PeerSession
 
     private void HandTo(int process)
     {
-        _holder = process;
+        if (_holder != process)
+        {
+            _holder = process;
+            _challengedAt.Clear();
+        }
+
         foreach (var connection in _connections.Where(connection => connection.Process != process))
         {
             connection.Close("another process runs as that member now");
@@ -276,6 +290,7 @@ internal sealed class PeerSession
                 if (now >= tickAt)
                 {
                     tickAt = now + TickInterval;
+                    _ticks++;
                     Tick();
                 }
 

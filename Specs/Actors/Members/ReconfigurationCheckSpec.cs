@@ -69,6 +69,10 @@ public sealed class ReconfigurationCheckSpec
     }
 
     [Fact]
+    public void Member_that_is_down_may_not_go_while_another_is_down_too()
+        => Assert.Equal(EtcdError.Unhealthy, Check(3, 3, static _ => null, new MemberChange.Remove(new MemberId(3))));
+
+    [Fact]
     public void Activity_counts_from_the_first_response_after_a_silence()
     {
         var activity = new PeerActivity();

@@ -97,6 +97,15 @@ public sealed class IncarnationSpec
     }
 
     [Fact]
+    public void Member_whose_committed_entry_the_leader_lacks_stops_and_keeps_it()
+    {
+        var member = Start(WithData).Receive(Append(3, 1, 2, 1, Entry(2, 3)));
+        Assert.Contains(new RaftEffect.StopForConflict(Second, IsForked: false) { IsAhead = true }, member.Effects);
+        Assert.True(ServingFacts.IsDataLost(member.State));
+        Assert.Equal(2, member.State.Log.LastTerm);
+    }
+
+    [Fact]
     public void Stale_directory_of_a_known_peer_cannot_stop_a_member()
     {
         var member = Start(WithData).Receive(Probe(Second, Peer, Own));

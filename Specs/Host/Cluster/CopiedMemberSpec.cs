@@ -51,5 +51,28 @@ public sealed class CopiedMemberSpec
         });
     }
 
+    [Fact]
+    public async Task Clone_of_a_member_that_does_not_answer_at_its_registered_url_exits_too()
+    {
+        await using ThreeNodeCluster cluster = await ThreeNodeCluster.StartAsync(ServerKind.ActorEtcd);
+        await cluster.GuardAsync(async () =>
+        {
+            MemberSettings old = cluster.Members[0].Settings;
+            await cluster.Members[0].TerminateAsync();
+            MemberSettings copy = Elsewhere(old) with { DataDir = $"{old.DataDir}.copy" };
+            await DirectoryCopy.MakeAsync(old.DataDir, copy.DataDir);
+            await using var moved = MemberProcess.Of(ServerKind.ActorEtcd, Elsewhere(old));
+            await moved.StartAndWaitAsync();
+            await Poll.UntilAsync("both peers to admit the moved member", TimeSpan.FromMinutes(2), () => Task.FromResult(
+                moved.Log.Split('\n').Count(static line => line.Contains("peer became active", StringComparison.Ordinal)) >= 2));
+
+            await using var clone = MemberProcess.Of(ServerKind.ActorEtcd, copy);
+            clone.Start();
+            Assert.Equal(1, await clone.WaitForExitAsync());
+            Assert.Contains("another process is connected as member", clone.Log, StringComparison.Ordinal);
+            (await Etcdctl.UntilTakenAsync(moved.Endpoint, "put", "after", "clone")).Succeeded();
+        });
+    }
+
     private static MemberSettings Elsewhere(MemberSettings settings) => settings with { ClientPort = FreePorts.Next(), PeerPort = FreePorts.Next() };
 }

@@ -164,6 +164,33 @@ public sealed class ReplacedDirectorySpec
         });
     }
 
+    [Fact]
+    public async Task Learner_copied_after_the_voters_exits_and_the_voters_serve()
+    {
+        await using GrowingCluster cluster = await GrowingCluster.StartAsync("--strict-reconfig-check=false");
+        await cluster.GuardAsync(async () =>
+        {
+            MemberProcess second = await cluster.AddAsync();
+            MemberProcess learner = await cluster.AddAsync(asLearner: true);
+            foreach (MemberProcess member in cluster.Members)
+            {
+                (await Etcdctl.UntilTakenAsync(second.Endpoint, "put", "before", member.Settings.Name)).Succeeded();
+                await GrowingCluster.HasAsync(learner, new Dictionary<string, string> { ["before"] = member.Settings.Name });
+                await member.TerminateAsync();
+                await CopyAsync(member);
+                member.Start();
+                await OutdatesCopyAsync(member, cluster.Members);
+            }
+
+            await Task.WhenAll(cluster.Members.Select(static member => member.KillAsync()));
+            cluster.Members.ForEach(PutCopyBack);
+            cluster.Members.ForEach(static member => member.Start());
+            await PutAsync(second);
+            await LogsAsync(learner, "lacks writes that this member has committed");
+            Assert.Equal(1, await learner.WaitForExitAsync());
+        });
+    }
+
     private static async Task PutAsync(MemberProcess member) => (await Etcdctl.UntilTakenAsync(member.Endpoint, "put", "order", "paid")).Succeeded();
 
     private static Task LogsAsync(MemberProcess member, string text) =>

@@ -87,9 +87,10 @@ internal sealed class SimCopies(SimWorld world)
 
         int? registered = Responds(member, peer) && IsRegisteredAt(peer, member) && !_isFirewalled ? member.Number : null;
         SimMember? other = sender == Clone ? member : holder;
+        bool isOtherResponding = other is not null && Responds(other, peer);
         ProcessClaim.Verdict verdict = world.Settings.Bug == SimBug.AnyProcessAdmitted
             ? ProcessClaim.Verdict.Admitted
-            : ProcessClaim.Judge(sender.Number, registered, isOtherResponding: other is not null && Responds(other, peer));
+            : ProcessClaim.Judge(sender.Number, registered, isOtherResponding, hasOtherOutlasted: isOtherResponding && sender == Clone && _isBeside);
         if (verdict == ProcessClaim.Verdict.Admitted)
         {
             _holders[(peer, peer.RunNumber, member.Id)] = sender;
