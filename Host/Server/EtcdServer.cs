@@ -100,11 +100,7 @@ public sealed class EtcdServer : IAsyncDisposable
 
     private static async Task<EtcdServer> StartAsync(ServerOptions options, LogWriter log, ServerExit exit, bool ownsProcess)
     {
-        foreach (var warning in options.Warnings)
-        {
-            log.Write(LogSeverity.Warn, "config", warning);
-        }
-
+        IneffectiveFlags.Report(options, log);
         ListenPorts.CheckFree(options.ListenPeerUrls);
         ListenPorts.CheckFree([.. options.ListenClientUrls, .. options.ListenHttpUrls, .. options.ListenMetricsUrls], options.ReusePort);
         var settings = ServerMemberSettings.Of(options) with

@@ -1,5 +1,6 @@
 using System.Net;
 using ActorEtcd.Host.EtcdClient;
+using ActorEtcd.Host.Text;
 using ActorEtcd.Persistence.Embedding;
 using Akka.Configuration;
 
@@ -35,7 +36,7 @@ internal sealed record RemoteSettings(ClusterClientOptions Client, TimeSpan Requ
         }
 
         var remote = etcd.GetConfig("remote");
-        var (user, password) = (remote.GetString("user"), remote.GetString("password"));
+        var (user, password) = (TextOf(remote, "user"), TextOf(remote, "password"));
         if (string.IsNullOrEmpty(user) != string.IsNullOrEmpty(password))
         {
             throw new ConfigurationException("akka.etcd.remote: set both user and password, or neither");
@@ -118,8 +119,10 @@ internal sealed record RemoteSettings(ClusterClientOptions Client, TimeSpan Requ
             throw new ConfigurationException($"akka.etcd.remote: ca-file, cert-file or key-file is invalid: {invalid.Message}", invalid);
         }
 
-        string FileOf(string name) => (remote.GetString(name) ?? string.Empty) is var path && (path.Length == 0 || File.Exists(path))
+        string FileOf(string name) => TextOf(remote, name) is var path && (path.Length == 0 || File.Exists(path))
             ? path
             : throw new ConfigurationException($"akka.etcd.remote.{name}: the file {path} does not exist");
     }
+
+    private static string TextOf(Config remote, string key) => HoconText.Of(remote.GetValue(key), $"akka.etcd.remote.{key}");
 }

@@ -26,7 +26,7 @@ internal sealed record BackupSettings(BackupUrl Url)
     public static BackupSettings? Read(Akka.Configuration.Config etcd)
     {
         var backup = etcd.GetConfig("backup") ?? Akka.Configuration.Config.Empty;
-        var (url, keyFile) = (backup.GetString("url", ""), backup.GetString("key-file", ""));
+        var (url, keyFile) = (backup.GetString("url", ""), HoconText.Of(backup.GetValue("key-file"), "akka.etcd.backup.key-file"));
         if (string.IsNullOrEmpty(url))
         {
             return string.IsNullOrEmpty(keyFile) ? null : throw new ConfigurationException("akka.etcd.backup.key-file needs akka.etcd.backup.url");

@@ -1,6 +1,7 @@
 using System.Reflection;
 using ActorEtcd.Auth;
 using ActorEtcd.Host.Runtime;
+using ActorEtcd.Persistence.Transport;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
@@ -31,10 +32,24 @@ internal sealed class EmbeddedMember : IExtension
 
         // Akka creates extensions and runs termination callbacks synchronously.
         Runtime = Task.Run(() => MemberRuntime.OpenAsync(settings, LogOf(system), CancellationToken.None)).GetAwaiter().GetResult();
+        try
+        {
+            Transport = EmbeddedSettings.HasTransport(system.Settings.Config) ? MemberTransport.SetupOf(Runtime) : null;
+            Plugin?.ReportIneffectiveSettings(Transport is null ? [] : Transport.Listen);
+        }
+        catch
+        {
+            Release();
+            throw;
+        }
+
         system.RegisterOnTermination(Release);
     }
 
     public MemberRuntime Runtime { get; }
+
+    /// <summary>Null for a node without the peer transport.</summary>
+    public PeerTransportSetup? Transport { get; }
 
     /// <summary>Null for a node without listeners, TLS and tokens.</summary>
     public IServerPlugin? Plugin { get; }

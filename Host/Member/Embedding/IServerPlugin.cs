@@ -15,6 +15,9 @@ internal interface IServerPlugin
 
     IAuthTokens AuthTokens { get; }
 
+    /// <summary>Warns of settings without effect. The peer listeners are known only once the data directory is open.</summary>
+    void ReportIneffectiveSettings(IEnumerable<PeerListenEndPoint> peerListeners);
+
     /// <inheritdoc cref="IMemberHost.CreateClientSurface"/>
     IClientSurface CreateClientSurface();
 }

@@ -16,5 +16,7 @@ internal sealed class PeerTransport(ActorSystem system, Config config)
         => system.Settings.Setup.Get<PeerTransportSetup>().HasValue ? PersistenceConfig.Default() : EmbeddedMember.Get(system).Defaults;
 
     private static PeerTransportSetup SetupOf(ActorSystem system)
-        => system.Settings.Setup.Get<PeerTransportSetup>() is { HasValue: true } given ? given.Value : MemberTransport.SetupOf(EmbeddedMember.Get(system).Runtime);
+        => system.Settings.Setup.Get<PeerTransportSetup>() is { HasValue: true } given
+            ? given.Value
+            : EmbeddedMember.Get(system).Transport ?? MemberTransport.SetupOf(EmbeddedMember.Get(system).Runtime);
 }

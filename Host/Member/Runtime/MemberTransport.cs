@@ -17,11 +17,20 @@ internal static class MemberTransport
     /// <summary>Whether the only member is still listed with <see cref="AloneUrl"/>, which the configured URL replaces.</summary>
     public static bool HasRunAlone(MemberTable table) => table.Members.Values.ToArray() is [{ PeerUrls: [AloneUrl] }];
 
-    /// <exception cref="ConfigurationException">A peer URL is invalid, or needs a certificate.</exception>
+    /// <exception cref="ConfigurationException">A peer URL is invalid, needs a certificate, or lacks the TLS that is configured.</exception>
     public static PeerTransportSetup SetupOf(MemberRuntime member)
     {
         var (settings, start) = (member.Settings, member.Start);
         var urls = settings.IsEmbedded && HasRunAlone(start.Known) ? settings.Startup.PeerUrls : member.Peers.UrlsOf(start.Self);
+        if (settings.PeerListeners.IsEmpty && !settings.Startup.PeerUrls.Any(IsPlain) && urls.FirstOrDefault(IsPlain) is { } plain)
+        {
+            var configured = string.Join(',', settings.Startup.PeerUrls);
+            throw new ConfigurationException(
+                $"akka.etcd.initial-cluster has {configured}, but this member would listen without TLS at {plain}, its URL in the stored member list. "
+                + $"Start it with {plain} in initial-cluster, run `etcdctl member update {start.Self} --peer-urls {configured}` "
+                + "at a member that has client-urls, and then restart it with the new URL");
+        }
+
         var listeners = settings.PeerListeners.IsEmpty ? [.. urls.Select(ListenerAt)] : settings.PeerListeners;
         if (settings.PeerTls is null && listeners.Any(static listener => listener.IsTls))
         {
@@ -54,6 +63,8 @@ internal static class MemberTransport
     public static PeerListenEndPoint ListenerAt(string url) => PeerUrl.Parse(url) is { } parsed
         ? new PeerListenEndPoint(parsed.Resolve().First(), parsed.IsTls)
         : throw new ConfigurationException($"akka.etcd.listen-peer-urls: \"{url}\" is not of the form http://host:port");
+
+    private static bool IsPlain(string url) => PeerUrl.Parse(url) is { IsTls: false };
 
     // Bitnami's entry script deletes the data directory on this field, so only the refused member logs it, as in etcd.
     private static void LogOtherCluster(MemberRuntime member, MemberId peer) => member.Log(

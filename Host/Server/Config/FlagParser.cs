@@ -41,6 +41,15 @@ public static class FlagParser
         {
             var fromFile = ConfigFile.Read(file, definitions, warn);
             Settle(definitions, fromFile, warn);
+            foreach (var flag in definitions.Values.Where(static flag => flag.Section is "Security" or "Auth"))
+            {
+                var value = given.GetValueOrDefault(flag.Name) ?? environment.GetValueOrDefault(flag.EnvironmentVariable);
+                if (!string.IsNullOrEmpty(value) && value != fromFile.GetValueOrDefault(flag.Name, flag.Default))
+                {
+                    warn($"--{flag.Name} has no effect: {file} replaces all flags and environment variables; set it there.");
+                }
+            }
+
             return new FlagValues(definitions, fromFile) { File = file };
         }
 

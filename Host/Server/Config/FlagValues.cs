@@ -22,6 +22,11 @@ public sealed class FlagValues
 
     public string Text(string name) => _given.GetValueOrDefault(name, _definitions[name].Default);
 
+    /// <summary>Whether the value asks for something: it is neither empty nor the default.</summary>
+    internal bool IsChanged(string name) => _definitions[name] is { Kind: FlagKind.Switch } flag
+        ? Switch(name) != (flag.Default == "true")
+        : Text(name).Length > 0 && Text(name) != _definitions[name].Default;
+
     /// <summary>The text, or null when it is empty.</summary>
     internal string? TextOrNull(string name) => Text(name) is { Length: > 0 } text ? text : null;
 

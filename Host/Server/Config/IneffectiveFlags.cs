@@ -1,60 +1,199 @@
+using ActorEtcd.Host.Auth;
+using ActorEtcd.Host.EtcdClient;
+using ActorEtcd.Host.Logging;
 using ActorEtcd.Host.Tls;
 
 namespace ActorEtcd.Host.Config;
 
-/// <summary>Finds supported flags that have no effect in combination with the others. etcd accepts these too, so they only warn.</summary>
-internal static class IneffectiveFlags
+/// <summary>
+/// Finds supported flags that have no effect in combination with the others. etcd accepts these too, so they only warn. The options'
+/// listen URLs must be those that the process really opens.
+/// </summary>
+internal sealed class IneffectiveFlags
 {
-    private static readonly string[] NeedClientCertificate =
+    private const string Incoming = " on incoming connections";
+
+    private static readonly string[] ClientRestrictions = ["client-crl-file", "client-cert-allowed-hostname", "client-cert-allowed-cn"];
+    private static readonly string[] PeerRestrictions = ["peer-crl-file", "peer-cert-allowed-hostname", "peer-cert-allowed-cn"];
+    private static readonly string[] StandbyTls = ["standby-cacert", "standby-cert", "standby-key"];
+    private static readonly string[] StandbyLogin = ["standby-user", "standby-password-file"];
+
+    private static readonly string[] DiscoveryTls =
     [
-        "client-cert-file", "client-cert-auth", "trusted-ca-file", "client-crl-file", "client-cert-allowed-hostname", "client-cert-allowed-cn",
+        "discovery-cert", "discovery-key", "discovery-cacert", "discovery-insecure-transport", "discovery-insecure-skip-tls-verify",
     ];
 
-    private static readonly string[] NeedClientAuthentication = ["client-crl-file", "client-cert-allowed-hostname", "client-cert-allowed-cn"];
+    private readonly FlagValues _flags;
+    private readonly ServerOptions _options;
+    private readonly List<string> _warnings = [];
+    private readonly HashSet<string> _reported = [];
 
-    private static readonly string[] NeedPeerCertificate =
-    [
-        "peer-client-cert-file", "peer-client-cert-auth", "peer-trusted-ca-file", "peer-crl-file", "peer-cert-allowed-hostname", "peer-cert-allowed-cn",
-    ];
+    private IneffectiveFlags(FlagValues flags, ServerOptions options) => (_flags, _options) = (flags, options);
 
-    private static readonly string[] NeedPeerAuthentication = ["peer-crl-file", "peer-cert-allowed-hostname", "peer-cert-allowed-cn"];
+    private EtcdUrl[] ClientUrls => [.. _options.ListenClientUrls, .. _options.ListenHttpUrls];
 
-    public static IReadOnlyList<string> WarningsFor(FlagValues flags, ServerOptions options)
+    private bool HasClientTls => ClientUrls.Concat(_options.ListenMetricsUrls).Any(static url => url.IsTls);
+
+    private bool HasPeerTls => _options.ListenPeerUrls.Any(static url => url.IsTls);
+
+    /// <summary>Logs the warnings of a server, an embedded node or a v2 proxy.</summary>
+    public static void Report(ServerOptions options, LogWriter log, bool isProxy = false)
     {
-        List<string> warnings = [.. options.Features.WarningsFor(flags)];
-        Warn(options.ClientTls is null, "it needs --cert-file and --key-file.", NeedClientCertificate);
-        Warn(options.ClientTls is { RequireClientCertificate: false }, "it needs --client-cert-auth or --trusted-ca-file.", NeedClientAuthentication);
-        Warn(options.ClientTls is not null, "--cert-file takes precedence.", "auto-tls");
-        Warn(options.PeerTls is null, "it needs --peer-cert-file and --peer-key-file.", NeedPeerCertificate);
-        Warn(options.PeerTls is not null, "--peer-cert-file takes precedence.", "peer-auto-tls");
-        if (options.PeerTls is { RequireClientCertificate: false })
+        foreach (var warning in WarningsFor(options, isProxy))
         {
-            warnings.AddRange(NeedPeerAuthentication.Where(name => IsSet(flags, name)).Select(
-                static name => $"--{name} has no effect on incoming connections: it needs --peer-client-cert-auth or --peer-trusted-ca-file."));
+            log.Write(LogSeverity.Warn, "config", warning);
         }
-
-        WarnOfPlainUrls(options.ClientTls, string.Empty, options.ListenClientUrls);
-        WarnOfPlainUrls(options.PeerTls, "peer-", options.ListenPeerUrls);
-        Warn(options.EnableDashboard && flags.IsGiven("enable-dashboard") && !options.EnableGateway, "it needs --enable-grpc-gateway.", "enable-dashboard");
-        if (options.Features.IsEnabled(FeatureGates.SetMemberLocalAddr) && options.PeerSourceAddress is null)
-        {
-            warnings.Add(
-                $"the feature gate {FeatureGates.SetMemberLocalAddr} has no effect: --initial-advertise-peer-urls has no IP address other than a loopback address.");
-        }
-
-        return warnings;
-
-        void WarnOfPlainUrls(TlsFiles? tls, string prefix, IEnumerable<EtcdUrl> urls)
-        {
-            var name = prefix + (IsSet(flags, prefix + "client-cert-auth") ? "client-cert-auth" : "trusted-ca-file");
-            warnings.AddRange(urls.Where(url => tls is { RequireClientCertificate: true } && !url.IsTls).Select(
-                url => $"--{name} has no effect at {url}: that URL has no TLS, and admits connections without a certificate."));
-        }
-
-        void Warn(bool applies, string reason, params string[] names)
-            => warnings.AddRange(names.Where(name => applies && IsSet(flags, name)).Select(name => $"--{name} has no effect: {reason}"));
     }
 
-    private static bool IsSet(FlagValues flags, string name)
-        => flags.Text(name) is { Length: > 0 } text && (!FlagSyntax.TryParseSwitch(text, out var isOn) || isOn);
+    public static IReadOnlyList<string> WarningsFor(ServerOptions options, bool isProxy = false)
+    {
+        if (options.Flags is not { } flags)
+        {
+            return [];
+        }
+
+        var check = new IneffectiveFlags(flags, isProxy ? options with { ListenPeerUrls = [], ListenHttpUrls = [], ListenMetricsUrls = [] } : options);
+        if (isProxy)
+        {
+            check.CheckProxy();
+        }
+        else
+        {
+            check.CheckPeerListeners();
+        }
+
+        check.CheckClientListeners();
+        check.CheckCertificates();
+        check.CheckAuth();
+        check.CheckOtherClusters();
+        check.CheckFeatures();
+        return check._warnings;
+    }
+
+    /// <summary>The warnings for a tool whose TLS flags towards the members meet endpoints without TLS.</summary>
+    public static IEnumerable<string> OfToolEndpoints(FlagValues flags, IEnumerable<ClientEndpoint> endpoints)
+        => AtPlainEndpoints(flags, endpoints, ["cacert", "cert", "key"]);
+
+    private static IEnumerable<string> AtPlainEndpoints(FlagValues flags, IEnumerable<ClientEndpoint> endpoints, string[] names)
+        => endpoints.Where(static endpoint => endpoint.IsSecure == false).SelectMany(
+            endpoint => names.Where(flags.IsChanged).Select(name => $"--{name} has no effect at {endpoint.Text}: that endpoint has no TLS."));
+
+    private void CheckProxy()
+    {
+        Warn(true, "a v2 proxy has no peer listener.", ["peer-client-cert-auth", "peer-skip-client-san-verification"]);
+        var ofMembers = ServerFlags.All.Where(static flag => flag.Section == "Auth").Select(static flag => flag.Name);
+        Warn(true, "a v2 proxy only forwards requests; set it at the members.", [.. ofMembers, .. StandbyTls, .. StandbyLogin, "backup-key-file"]);
+    }
+
+    private void CheckClientListeners()
+    {
+        var tls = _options.ClientTls;
+        string[] authentication = ["client-cert-auth", "trusted-ca-file"];
+        Warn(tls is null, "it needs --cert-file and --key-file.", ["client-cert-file", "client-key-file", .. authentication, .. ClientRestrictions]);
+        Warn(tls is { RequireClientCertificate: false }, "it needs --client-cert-auth or --trusted-ca-file.", ClientRestrictions);
+        Warn(tls is not null, "--cert-file takes precedence.", ["auto-tls"]);
+        WarnOfPlainUrls(tls, authentication, ClientUrls);
+        Warn(!HasClientTls, "no client listener uses https.", ["cert-file", "key-file", "auto-tls", .. authentication, .. ClientRestrictions], Incoming);
+        Warn(ClientUrls.Length == 0, "there is no client listener.", ["cors", "host-whitelist", "audit-log"]);
+        Warn(ClientUrls.All(static url => url.IsTls), "it applies only to client URLs without TLS.", ["host-whitelist"]);
+        if (HasClientTls && tls is { RequireClientCertificate: true, TrustedAuthorities: null })
+        {
+            _warnings.Add("--client-cert-auth trusts every CA of this machine, and any of them can issue a certificate named root: set --trusted-ca-file.");
+        }
+    }
+
+    private void CheckPeerListeners()
+    {
+        var tls = _options.PeerTls;
+        string[] authentication = ["peer-client-cert-auth", "peer-trusted-ca-file"];
+        string[] restrictions = [.. PeerRestrictions, "peer-skip-client-san-verification"];
+        Warn(tls is { RequireClientCertificate: false }, "it needs --peer-client-cert-auth or --peer-trusted-ca-file.", restrictions, Incoming);
+        WarnOfPlainUrls(tls, authentication, _options.ListenPeerUrls);
+        Warn(!HasPeerTls && tls is not null, "no peer listener uses https.", ["peer-cert-file", "peer-key-file", .. authentication, .. restrictions], Incoming);
+        Warn(!HasPeerTls && _options.PeerAutoTls, "no peer listener uses https.", ["peer-auto-tls"], Incoming);
+        if (HasPeerTls && tls is { RequireClientCertificate: true, TrustedAuthorities: null })
+        {
+            _warnings.Add("--peer-client-cert-auth trusts every CA of this machine, and any of them can issue a member's certificate: set --peer-trusted-ca-file.");
+        }
+    }
+
+    private void CheckCertificates()
+    {
+        string[] needPeerCertificate =
+        [
+            "peer-client-cert-file", "peer-client-key-file", "peer-client-cert-auth", "peer-trusted-ca-file",
+            "peer-skip-client-san-verification", .. PeerRestrictions,
+        ];
+        Warn(_options.PeerTls is null, "it needs --peer-cert-file and --peer-key-file.", needPeerCertificate);
+        Warn(_options.PeerTls is not null, "--peer-cert-file takes precedence.", ["peer-auto-tls"]);
+        Warn(!_options.ClientAutoTls && !_options.PeerAutoTls, "no certificate is generated.", ["self-signed-cert-validity"]);
+        Warn(!HasClientTls && !HasPeerTls, "no listener uses https.", ["tls-min-version", "tls-max-version", "cipher-suites"], Incoming);
+        if (_options.Hocon is { } hocon && Akka.Configuration.ConfigurationFactory.ParseString(hocon).HasPath("akka.etcd.security"))
+        {
+            _warnings.Add("--hocon-file sets akka.etcd.security, which has no effect in a server: give those settings as flags.");
+        }
+    }
+
+    private void CheckAuth()
+    {
+        _warnings.AddRange(TokenOptions.IgnoredIn(_flags.Text("auth-token")).Select(
+            static option => $"--auth-token has the option \"{option}\", which has no effect: this token type does not know it."));
+        Warn(_options.AuthTokens is not SimpleTokens, "it applies only to simple tokens; a JWT takes ttl= in --auth-token.", ["auth-token-ttl"]);
+        Warn(
+            _flags.Number("bcrypt-cost", min: int.MinValue) is < Bcrypt.CostMin or > Bcrypt.CostMax,
+            $"it must be from {Bcrypt.CostMin} to {Bcrypt.CostMax}, so {Bcrypt.CostDefault} is used.",
+            ["bcrypt-cost"]);
+        Warn(_options.Audit is not { IsMemberLog: false }, "it needs a file in --audit-log.", ["audit-log-rotation-config-json"]);
+    }
+
+    private void CheckOtherClusters()
+    {
+        var discovery = _options.Discovery?.Endpoints ?? [];
+        Warn(discovery.Count == 0, "it needs --discovery-endpoints.", [.. DiscoveryTls, "discovery-user", "discovery-password"]);
+        _warnings.AddRange(AtPlainEndpoints(_flags, discovery.Select(ClientEndpoint.Parse), DiscoveryTls));
+        Warn(_options.Standby is null, "it needs --standby-of.", [.. StandbyTls, .. StandbyLogin]);
+        if (_options.Standby is { } standby)
+        {
+            _warnings.AddRange(AtPlainEndpoints(_flags, standby.Endpoints, StandbyTls));
+        }
+    }
+
+    private void CheckFeatures()
+    {
+        _warnings.AddRange(_options.Features.WarningsFor(_flags));
+        if (_options.EnableDashboard && _flags.IsGiven("enable-dashboard") && !_options.EnableGateway)
+        {
+            _warnings.Add("--enable-dashboard has no effect: it needs --enable-grpc-gateway.");
+        }
+
+        if (_options.Features.IsEnabled(FeatureGates.SetMemberLocalAddr) && _options.PeerSourceAddress is null)
+        {
+            _warnings.Add(
+                $"the feature gate {FeatureGates.SetMemberLocalAddr} has no effect: --initial-advertise-peer-urls has no IP address other than a loopback address.");
+        }
+    }
+
+    private void WarnOfPlainUrls(TlsFiles? tls, string[] names, IEnumerable<EtcdUrl> urls)
+    {
+        foreach (var url in urls.Where(url => tls is not null && !url.IsTls))
+        {
+            foreach (var name in names.Where(_flags.IsChanged))
+            {
+                _reported.Add(name);
+                _warnings.Add($"--{name} has no effect at {url}: that URL has no TLS, and admits connections without a certificate.");
+            }
+        }
+    }
+
+    // Only the first reason for a flag is reported.
+    private void Warn(bool applies, string reason, IEnumerable<string> names, string scope = "")
+    {
+        foreach (var name in names)
+        {
+            if (applies && _flags.IsChanged(name) && _reported.Add(name))
+            {
+                _warnings.Add($"--{name} has no effect{scope}: {reason}");
+            }
+        }
+    }
 }

@@ -56,8 +56,11 @@ public sealed record ServerOptions
     /// <summary>The source address of outgoing peer connections; null to let the operating system choose.</summary>
     internal IPAddress? PeerSourceAddress { get; init; }
 
-    /// <summary>Settings that have no effect in this combination, for the log.</summary>
-    internal IReadOnlyList<string> Warnings { get; init; } = [];
+    /// <summary>What these options were read from; null if they were built in code.</summary>
+    internal FlagValues? Flags { get; init; }
+
+    /// <summary>Settings that have no effect in a member with these options.</summary>
+    internal IReadOnlyList<string> Warnings => IneffectiveFlags.WarningsFor(this);
 
     public bool StrictReconfigurationCheck { get; init; } = true;
 

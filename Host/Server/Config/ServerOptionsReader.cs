@@ -50,8 +50,9 @@ public static class ServerOptionsReader
         var peerTls = PeerTlsOf(flags, protocol);
         var peerAutoTls = peerTls is null && flags.Switch("peer-auto-tls");
         var dataDirectory = flags.Text("data-dir") is { Length: > 0 } directory ? directory : $"{name}.etcd";
-        var options = new ServerOptions
+        return new ServerOptions
         {
+            Flags = flags,
             Name = name,
             DataDirectory = DurableFiles.FullPath(dataDirectory),
             WalDirectory = flags.Text("wal-dir") is { Length: > 0 } wal ? DurableFiles.FullPath(wal) : null,
@@ -126,7 +127,6 @@ public static class ServerOptionsReader
             Log = log,
             CompatVersion = CompatVersionOf(flags.Text("compat-version")),
         };
-        return options with { Warnings = IneffectiveFlags.WarningsFor(flags, options) };
     }
 
     /// <summary>Checks that a member without data is in the initial cluster, with its URLs.</summary>

@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using ActorEtcd.Host.EtcdClient;
 using ActorEtcd.Host.Standby;
 using ActorEtcd.Persistence;
@@ -11,7 +12,7 @@ internal static class StandbyFlags
     /// <summary>Timers take no more than 49 days.</summary>
     private static readonly TimeSpan CheckIntervalMax = TimeSpan.FromDays(30);
 
-    /// <summary>Null without <c>--standby-of</c>. The other flags are then ignored, so that removing that one is enough after a promotion.</summary>
+    /// <summary>Null without <c>--standby-of</c>. The other flags then only warn, so that removing that one is enough after a promotion.</summary>
     /// <exception cref="ConfigException">The flags are inconsistent, or a file cannot be read.</exception>
     public static StandbySettings? Read(FlagValues flags)
     {
@@ -26,10 +27,12 @@ internal static class StandbyFlags
             throw new ConfigException("--standby-user and --standby-password-file must be given together");
         }
 
+        ClientEndpoint[] sources = [.. endpoints.Select(EndpointOf)];
+        RefuseClearText(flags, sources);
         var interval = flags.Duration("standby-check-interval");
         return new StandbySettings
         {
-            Endpoints = [.. endpoints.Select(EndpointOf)],
+            Endpoints = [.. sources],
             SnapshotPath = Path.Combine(DurableFiles.FullPath(flags.TextOrNull("data-dir") ?? $"{flags.Text("name")}.etcd"), "standby-snapshot.tmp"),
             Tls = TlsOf(flags.Text("standby-cert"), flags.Text("standby-key"), flags.Text("standby-cacert")),
             HasCertificate = flags.Text("standby-cert").Length > 0,
@@ -37,6 +40,18 @@ internal static class StandbyFlags
             Password = passwordFile is null ? string.Empty : PasswordIn(passwordFile),
             CheckInterval = interval < CheckIntervalMax ? interval : CheckIntervalMax,
         };
+    }
+
+    // The password and all keys would cross the network unprotected. A Unix socket only causes a warning.
+    private static void RefuseClearText(FlagValues flags, ClientEndpoint[] sources)
+    {
+        string[] tls = ["standby-cacert", "standby-cert", "standby-key"];
+        var given = string.Join(", ", tls.Where(flags.IsChanged).Select(static name => $"--{name}"));
+        if (given.Length > 0 && Array.Find(sources, static source => source is { IsSecure: false, Address: not UnixDomainSocketEndPoint }) is { } plain)
+        {
+            throw new ConfigException(
+                $"{given} cannot protect the connection to {plain.Text}: use https in --standby-of, or remove the TLS files to follow in clear text");
+        }
     }
 
     private static ClientEndpoint EndpointOf(string text)

@@ -1,9 +1,11 @@
+using System.Net;
 using ActorEtcd.Auth;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Http;
 using ActorEtcd.Host.Logging;
 using ActorEtcd.Host.Runtime;
 using ActorEtcd.Host.Server;
+using ActorEtcd.Host.Text;
 using ActorEtcd.Persistence.Embedding;
 using ActorEtcd.Persistence.Transport;
 using Akka.Actor;
@@ -35,14 +37,8 @@ internal sealed class ServerPlugin : IServerPlugin
         _system = system;
         try
         {
-            var log = CreateLog();
             _options = OptionsOf(etcd, member);
-            foreach (var warning in _options.Warnings)
-            {
-                log.Write(LogSeverity.Warn, "config", warning);
-            }
-
-            PeerTls = Startup.PeerTls.Of(_options, new HostLoggerFactory(log).CreateLogger("peers"));
+            PeerTls = Startup.PeerTls.Of(_options, new HostLoggerFactory(CreateLog()).CreateLogger("peers"));
         }
         catch (ConfigException refusal)
         {
@@ -58,7 +54,14 @@ internal sealed class ServerPlugin : IServerPlugin
     public static string? SectionOf(FlagDefinition flag)
         => flag.Section is "Security" or "Auth" ? "security" : ServerSectionFlags.Contains(flag.Name) ? "server" : null;
 
+    public void ReportIneffectiveSettings(IEnumerable<PeerListenEndPoint> peerListeners)
+        => IneffectiveFlags.Report(_options with { ListenPeerUrls = [.. peerListeners.Select(UrlOf)] }, CreateLog());
+
     public IClientSurface CreateClientSurface() => new ClientSurface(_system, _options, CreateLog());
+
+    private static EtcdUrl UrlOf(PeerListenEndPoint listener) => listener.EndPoint is IPEndPoint address
+        ? new EtcdUrl(listener.IsTls ? "https" : "http", address.Address.ToString(), address.Port)
+        : new EtcdUrl(listener.IsTls ? "unixs" : "unix", $"{listener.EndPoint}", Port: 0);
 
     private static ServerOptions OptionsOf(Akka.Configuration.Config etcd, MemberSettings member)
     {
@@ -84,7 +87,7 @@ internal sealed class ServerPlugin : IServerPlugin
         {
             var flag = ServerFlags.All.FirstOrDefault(flag => flag.Name == name && SectionOf(flag) == section)
                 ?? throw new ConfigurationException($"akka.etcd.{section}: \"{name}\" is not a setting of this section; see reference.conf");
-            yield return (flag.Kind, value.GetString()) switch
+            yield return (flag.Kind, HoconText.Of(value, $"akka.etcd.{section}.{name}")) switch
             {
                 (FlagKind.Switch, "on" or "yes") => $"--{name}=true",
                 (FlagKind.Switch, "off" or "no") => $"--{name}=false",

@@ -41,7 +41,7 @@ internal sealed class PeerTls(PeerTlsRules rules) : IPeerTls
         var directory = Path.Combine(options.DataDirectory, "fixtures", "peer");
         var hosts = options.ListenPeerUrls.Where(static url => url is { IsTls: true, IsSocket: false }).Select(static url => url.Host);
         var (certificate, key) = SelfSignedCertificate.EnsureIn(directory, hosts, options.SelfSignedYears, TimeProvider.System);
-        logger.LogWarning("serving peers with the self-signed certificate {Certificate}", certificate);
+        logger.LogWarning("https peer URLs, if any, use the self-signed certificate {Certificate}", certificate);
         return new TlsFiles(certificate, key) { Protocol = options.TlsProtocol };
     }
 }

@@ -71,6 +71,16 @@ internal static class DashboardCommand
             throw new ConfigException("--trusted-ca-file needs --cert-file and --key-file");
         }
 
+        foreach (var warning in IneffectiveFlags.OfToolEndpoints(flags, options.Endpoints))
+        {
+            log.Write(LogSeverity.Warn, Caller, warning);
+        }
+
+        if (files is not null && flags.IsChanged("host-whitelist"))
+        {
+            log.Write(LogSeverity.Warn, Caller, "--host-whitelist has no effect: it applies only without TLS.");
+        }
+
         var listen = EtcdUrl.Parse("http://" + flags.Text("listen-addr"));
         var address = listen.ToBindEndPoint();
         if (options.User is var (name, _) && !IPAddress.IsLoopback(address.Address))

@@ -17,13 +17,19 @@ internal static class GrpcProxyOptionsReader
         CheckResolver(flags);
         var listenTls = ListenTls(flags, listen.Host);
         CheckListenTls(flags, listenTls, metrics, warn);
+        ClientEndpoint[] endpoints = [.. EndpointsOf(flags, warn).Select(ClientEndpoint.Parse)];
+        foreach (var warning in IneffectiveFlags.OfToolEndpoints(flags, endpoints))
+        {
+            warn(warning);
+        }
+
         return new GrpcProxyOptions
         {
             Listen = listen.ToBindEndPoint(),
             ListenTls = listenTls,
             MetricsListen = metrics?.ToBindEndPoint(),
             MetricsOverTls = metrics is { IsTls: true },
-            Endpoints = [.. EndpointsOf(flags, warn).Select(ClientEndpoint.Parse)],
+            Endpoints = [.. endpoints],
             Tls = ClusterTls(flags, warn),
             AdvertiseClientUrl = flags.Text("advertise-client-url"),
             ResolverPrefix = flags.Text("resolver-prefix"),

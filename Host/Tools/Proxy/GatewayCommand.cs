@@ -72,6 +72,11 @@ internal static class GatewayCommand
         var file = flags.TextOrNull("endpoints-file") is { } path
             ? new EndpointsFile(path, text => Checked(Parse(text)), text => log.Write(LogSeverity.Warn, Caller, text))
             : null;
+        if (flags.IsChanged("trusted-ca-file") && (file is not null || !flags.IsChanged("discovery-srv") || flags.Switch("insecure-discovery")))
+        {
+            log.Write(LogSeverity.Warn, Caller, "--trusted-ca-file has no effect: it only verifies endpoints from --discovery-srv, without --insecure-discovery.");
+        }
+
         var endpoints = file?.Read()
             ?? [.. (Discovered(flags, log) is { Count: > 0 } discovered ? discovered : flags.List("endpoints").Select(Parse)).Select(Checked)];
 

@@ -76,6 +76,7 @@ internal sealed class ProxyServer : IAsyncDisposable
     public static async Task<ProxyServer> StartAsync(
         ServerOptions options, IReadOnlyList<InitialMember>? members, LogWriter log, CancellationToken cancellation)
     {
+        IneffectiveFlags.Report(options, log, isProxy: true);
         var server = new ProxyServer(options, log);
         try
         {

@@ -9,6 +9,7 @@ namespace ActorEtcd.Host.Auth;
 internal static class TokenOptions
 {
     private static readonly TimeSpan TtlDefault = TimeSpan.FromMinutes(5);
+    private static readonly string[] JwtOptions = ["ttl", "sign-method", "pub-key", "priv-key"];
 
     /// <param name="text">The flag's value.</param>
     /// <param name="simpleTtl">How long simple tokens live after their last use (<c>--auth-token-ttl</c>).</param>
@@ -32,6 +33,13 @@ internal static class TokenOptions
             "" => NoAuthTokens.Instance,
             _ => throw Invalid(text, "expected simple or jwt"),
         };
+    }
+
+    /// <summary>The names of the options that the token type does not read. etcd starts with them too.</summary>
+    public static IEnumerable<string> IgnoredIn(string text)
+    {
+        var parts = text.Split(',');
+        return parts.Skip(1).Select(static option => option.Split('=')[0]).Except(parts[0] == "jwt" ? JwtOptions : []);
     }
 
     private static JwtTokens Jwt(string text, Dictionary<string, string> options, TimeProvider clock)

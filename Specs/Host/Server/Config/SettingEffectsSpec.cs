@@ -9,6 +9,9 @@ namespace ActorEtcd.Specs.Host.Config;
 /// <summary>Each setting either reaches the member, or is reported as having no effect.</summary>
 public sealed class SettingEffectsSpec : IDisposable
 {
+    private const string Https = "--advertise-client-urls=https://127.0.0.1:1 --listen-client-urls=https://127.0.0.1:1";
+    private const string PeerHttps = "--listen-peer-urls=https://127.0.0.1:2";
+
     private readonly TempDir _dir = new();
     private readonly List<string> _warnings = [];
 
@@ -53,15 +56,17 @@ public sealed class SettingEffectsSpec : IDisposable
     }
 
     [Theory]
-    [InlineData("--auto-tls --client-cert-auth", "--client-cert-auth has no effect: it needs --cert-file")]
-    [InlineData("--peer-auto-tls --peer-trusted-ca-file=ca", "--peer-trusted-ca-file has no effect: it needs --peer-cert-file")]
-    [InlineData("--peer-client-cert-file=c --peer-client-key-file=k", "--peer-client-cert-file has no effect")]
-    [InlineData("--cert-file=c --key-file=k --client-crl-file=r", "--client-crl-file has no effect: it needs --client-cert-auth")]
-    [InlineData("--cert-file=c --key-file=k --auto-tls --peer-client-cert-auth=false", "--auto-tls has no effect")]
-    [InlineData("--peer-cert-file=c --peer-key-file=k --peer-cert-allowed-cn=m", "--peer-cert-allowed-cn has no effect on incoming connections")]
-    [InlineData("--peer-cert-file=c --peer-key-file=k --peer-crl-file=r", "--peer-crl-file has no effect on incoming connections")]
-    [InlineData("--peer-cert-file=c --peer-key-file=k --peer-client-cert-auth", "--peer-client-cert-auth has no effect at http://localhost:2380")]
-    [InlineData("--cert-file=c --key-file=k --trusted-ca-file=ca", "--trusted-ca-file has no effect at http://localhost:2379")]
+    [InlineData($"{Https} --auto-tls --client-cert-auth", "--client-cert-auth has no effect: it needs --cert-file")]
+    [InlineData($"{PeerHttps} --peer-auto-tls --peer-trusted-ca-file=ca", "--peer-trusted-ca-file has no effect: it needs --peer-cert-file")]
+    [InlineData("--peer-client-cert-file=c", "--peer-client-cert-file has no effect")]
+    [InlineData($"{Https} --cert-file=c --key-file=k --client-crl-file=r", "--client-crl-file has no effect: it needs --client-cert-auth")]
+    [InlineData($"{Https} --cert-file=c --key-file=k --auto-tls --peer-client-cert-auth=false", "--auto-tls has no effect")]
+    [InlineData($"{PeerHttps} --peer-cert-file=c --peer-key-file=k --peer-cert-allowed-cn=m", "--peer-cert-allowed-cn has no effect on incoming connections")]
+    [InlineData($"{PeerHttps} --peer-cert-file=c --peer-key-file=k --peer-crl-file=r", "--peer-crl-file has no effect on incoming connections")]
+    [InlineData(
+        $"{PeerHttps},http://localhost:2380 --peer-cert-file=c --peer-key-file=k --peer-trusted-ca-file=ca",
+        "--peer-trusted-ca-file has no effect at http://localhost:2380")]
+    [InlineData($"{Https},http://localhost:2379 --cert-file=c --key-file=k --trusted-ca-file=ca", "--trusted-ca-file has no effect at http://localhost:2379")]
     public void Tls_flag_that_the_others_make_ineffective_is_warned_about(string flags, string warning)
         => Assert.StartsWith(warning, Assert.Single(Read(flags.Split(' ')).Warnings), StringComparison.Ordinal);
 
