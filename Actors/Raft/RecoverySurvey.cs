@@ -6,8 +6,8 @@ namespace ActorEtcd.Raft;
 /// <summary>
 /// The peers' reports to a member in <see cref="LogRecovery"/>, and whether they show all that it has forgotten. That needs a report
 /// from <b>every</b> other voter, because a candidate that it voted for may be the only one to know the term. The voters are those of
-/// the newest configuration that a voter reports, and those after a change that one of them has not applied yet, since this member may
-/// have committed it. In each of those lists, one of these must hold:
+/// the newest configuration that a voter reports, those after a change that one of them has not applied yet, since this member may
+/// have committed it, and those after the removal of one of them. In each of those lists, one of these must hold:
 /// <list type="bullet">
 /// <item>The members that lost data are not a quorum, so every quorum has a voter that has its log. If the others are no quorum either,
 /// this member is needed in elections, which takes the details that earlier releases do not report.</item>
@@ -35,7 +35,8 @@ internal sealed class RecoverySurvey(MemberId self, RaftConfiguration group)
     public bool IsQuorumLost => Group.Voters.Count(HasLostData) >= RaftConfiguration.Majority(Group.Voters.Length);
 
     private IEnumerable<ImmutableArray<MemberId>> VoterLists => Group.Voters
-        .Select(voter => _reports.GetValueOrDefault(voter)?.Details?.NextVoters ?? [])
+        .Select(_reports.GetValueOrDefault)
+        .SelectMany(report => new[] { report?.Details?.NextVoters ?? [], report?.AppliedIndex > _groupIndex ? report.Configuration?.Voters ?? [] : [] })
         .Where(static voters => !voters.IsEmpty)
         .Prepend(Group.Voters);
 

@@ -24,7 +24,7 @@ inline check_reports(p, list) {
             ok = ok && (m == n || !HAS(set, m) || !HAS(set, n) || (HAS_DATA(m) && (CONTRADICTS(m, n) || CONTRADICTS(n, m))))
         }
     }
-    sound = sound && SIZE(list) > 1 && (IS_QUORUM(k, list) || ok)
+    sound = sound && SIZE(list) > 1 && (!IS_QUORUM(set, list) || ok)
 #endif
 }
 
@@ -46,6 +46,10 @@ inline ask_status(p, q) {
         if
         :: !disk[q].recovering && HAS(GROUP(q), ID(p)) && HAS(GROUP(q), ID(q)) && disk[q].commit > mem[p].group_index ->
             mem[p].group = GROUP(q); mem[p].group_index = disk[q].commit
+#ifndef PENDING_CHANGE_IGNORED
+        :: !disk[q].recovering && HAS(GROUP(q), ID(p)) && !HAS(GROUP(q) | NEXT_GROUP(q), ID(q)) && disk[q].commit > mem[p].group_index ->
+            mem[p].next[ID(q)] = GROUP(q)
+#endif
         :: else
         fi;
         if

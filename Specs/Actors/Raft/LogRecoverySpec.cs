@@ -56,6 +56,10 @@ public sealed class LogRecoverySpec
     }
 
     [Fact]
+    public void Peer_that_has_applied_its_own_removal_is_no_source()
+        => Assert.False(Votes(Report(Recovering(2), Second, static reply => reply with { Configuration = RaftConfiguration.OfVoters(Me), AppliedIndex = 4 })));
+
+    [Fact]
     public void Two_of_three_that_lost_their_logs_wait_for_the_operator()
     {
         var member = Report(Report(Recovering(3), Third, Lost), Second);
