@@ -71,7 +71,7 @@ internal sealed class BackupReplay(BackupArchive archive, BackupTimeline timelin
     {
         if (state.Applier.Standby is { Phase: StandbyPhase.Loading })
         {
-            throw new NotRestorableException($"at {target}, this standby cluster had not finished its first copy of its source", lastRestorable: null);
+            throw FirstCopyUnfinished(target);
         }
 
         if (target.Revision > state.Point.Revision)
@@ -159,6 +159,7 @@ internal sealed class BackupReplay(BackupArchive archive, BackupTimeline timelin
                 {
                     if (!target.Includes(entry.Point))
                     {
+                        await CheckWasNoStandbyAsync(checkpoint, state, target, cancellation);
                         await CheckIsAfterAsync(entry, target, cancellation);
                         return state;
                     }
@@ -194,6 +195,32 @@ internal sealed class BackupReplay(BackupArchive archive, BackupTimeline timelin
 
         return state;
     }
+
+    // A standby's entries have the time of the copy. Its source may have acknowledged any of the later ones before the target.
+    private async Task CheckWasNoStandbyAsync(BackupBase checkpoint, RestoredState state, RestoreTarget target, CancellationToken cancellation)
+    {
+        if (target.Time is null)
+        {
+            return;
+        }
+
+        if (state.Applier.Standby is { IsActive: true, Phase: not StandbyPhase.Loading })
+        {
+            throw new NotRestorableException(
+                $"the state at {target} is uncertain: the cluster was a standby, whose backup knows when a write was copied, but not when it was committed; "
+                    + $"its source was then at revision {state.Point.Revision} or a later one. Choose a revision with --to-revision",
+                state.Point);
+        }
+
+        if (state.Applier.Standby is { Phase: StandbyPhase.Loading }
+            || (state is { Applier.Standby: null, Point.Revision: 1 } && await StandbyStart.IsInAsync(archive, timeline, checkpoint, cancellation)))
+        {
+            throw FirstCopyUnfinished(target);
+        }
+    }
+
+    private static NotRestorableException FirstCopyUnfinished(RestoreTarget target)
+        => new($"at {target}, this standby cluster had not finished its first copy of its source", lastRestorable: null);
 
     // An entry's time is only the latest at which it can have been committed.
     private async Task CheckIsAfterAsync(BackupEntry next, RestoreTarget target, CancellationToken cancellation)

@@ -13,6 +13,13 @@ namespace ActorEtcd.Host.Restore;
 internal sealed class TimelineVerification(BackupArchive archive, string scratchParent, KvHash? cluster, RestoreProgress progress)
 {
     private KvHash? _atCluster;
+    private ulong _authRevision;
+
+    /// <summary>The auth revision of the running cluster, which the replay must reach too: users and roles are not in the hash.</summary>
+    public ulong ClusterAuthRevision { get; init; }
+
+    /// <summary>Whether the replay had the cluster's keys, but ended before its last change of users or roles.</summary>
+    public bool LacksUsers => HoldsCluster && _authRevision < ClusterAuthRevision;
 
     public List<string> Failures { get; } = [];
 
@@ -73,6 +80,11 @@ internal sealed class TimelineVerification(BackupArchive archive, string scratch
                 : $"the cluster's state (revision {expected.HashRevision}, compacted at {expected.CompactRevision}) cannot be restored from this timeline, "
                     + $"which ends with {RestoreTarget.Describe(timeline.End)}");
         }
+
+        if (LacksUsers)
+        {
+            Failures.Add($"the cluster's users and roles (auth revision {ClusterAuthRevision}) cannot be restored from this timeline, which reaches auth revision {_authRevision}");
+        }
     }
 
     private async Task VerifyAsync(BackupTimeline timeline, BackupRange range, CancellationToken cancellation)
@@ -100,6 +112,7 @@ internal sealed class TimelineVerification(BackupArchive archive, string scratch
     private void HashIfAtCluster(RestoredState state)
     {
         var store = state.Applier.Store;
+        _authRevision = Math.Max(_authRevision, state.Applier.Auth.Revision);
         if (_atCluster is null && store.Revision == cluster?.HashRevision && store.CompactRevision == cluster?.CompactRevision)
         {
             _atCluster = state.Publish().HashKv(0);

@@ -1,10 +1,7 @@
 using ActorEtcd.Host.Backup;
 using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.GrpcClient;
-using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Restore;
 using ActorEtcd.Host.Text;
-using Google.Protobuf;
 
 namespace ActorEtcd.Host.Cli.Utl;
 
@@ -27,16 +24,24 @@ internal static class BackupUndoCommand
 
         var parent = invocation.ScratchParent();
         await using var client = await invocation.ConnectAsync();
-        var (timeline, isOwn) = await TimelineAsync(invocation, client, prefix, target);
+        var hash = new PrefixHash(prefix, client, invocation.CommandTimeout);
+        var (timeline, isOwn) = await TimelineAsync(invocation, client, await hash.PresentRevisionAsync(), target);
         using var scratch = new ScratchStore(parent, invocation.Progress);
         var state = await new BackupReplay(invocation.Archive, timeline, scratch.Import, invocation.Progress).RestoreAsync(target, invocation.Interrupted);
 
         // A closed pipe or terminal would end the process without leaving it time to clean up.
         _ = scratch.TryDelete();
+        if (isOwn && await TimelineDescent.DoubtAsync(invocation, timeline, target, state, hash) is { } doubt)
+        {
+            var problem = $"timeline {timeline.Id} may not be the running cluster's history: {doubt}";
+            invocation.Progress.Warn(invocation.Flags.IsGiven("timeline") ? problem : throw new CtlException(
+                CtlExit.Error, $"{problem}. Nothing was changed. Check that the cluster's uploads work; to take this timeline's keys anyway, pass it as --timeline"));
+        }
+
         var output = invocation.Console.Out;
         var difference = new PrefixDifference(prefix, invocation.Flags.Switch("keep-new"), output.WriteLine);
         await difference.CompareAsync(state.Publish(), client, invocation.CommandTimeout, invocation.Interrupted);
-        if (isOwn && difference.Changes.Count > 0 && !target.AllowsUndo(timeline.End, timeline.End.Revision, differs: true))
+        if (difference.Changes.Count > 0 && !target.AllowsUndo(timeline.End, timeline.End.Revision, differs: true))
         {
             throw new NotRestorableException($"the backup ends before {target}, so the differences above may be older than that; nothing was changed", state.Point);
         }
@@ -58,25 +63,22 @@ internal static class BackupUndoCommand
     }
 
     private static async Task<(BackupTimeline Timeline, bool IsOwn)> TimelineAsync(
-        BackupInvocation invocation, ClusterClient client, ByteString prefix, RestoreTarget target)
+        BackupInvocation invocation, ClusterClient client, long revision, RestoreTarget target)
     {
-        // Also fails early for a user who may not read the prefix.
-        var probe = new RangeRequest { Key = prefix, RangeEnd = KeyRange.PrefixEnd(prefix), CountOnly = true };
-        var cluster = (await client.CallAsync(EtcdMethods.Range, probe, invocation.CommandTimeout, isRead: true)).Header;
         var owner = await TimelineOwner.OfAsync(client, invocation.CommandTimeout);
         var timeline = TimelineChoice.Of(invocation, await invocation.ReadCatalogAsync(), owner);
         if (!owner.Owns(timeline))
         {
-            invocation.Progress.Warn($"timeline {timeline.Id} is the backup of cluster {timeline.ClusterId:x}, and the running cluster is {cluster.ClusterId:x}");
+            invocation.Progress.Warn($"timeline {timeline.Id} is the backup of cluster {timeline.ClusterId:x}, and the running cluster is {owner.ClusterId:x}");
             return (timeline, false);
         }
 
-        bool Suffices(BackupTimeline current) => target.AllowsUndo(current.End, cluster.Revision, differs: false);
+        bool Suffices(BackupTimeline current) => target.AllowsUndo(current.End, revision, differs: false);
         timeline = await TimelineChoice.AwaitAsync(invocation, timeline, Suffices);
         return Suffices(timeline)
             ? (timeline, true)
             : throw new NotRestorableException(
-                $"the backup ends before {target}, although the cluster has reached revision {cluster.Revision}", timeline.Ranges is [.., var last] ? last.Last : null);
+                $"the backup ends before {target}, although the cluster has reached revision {revision}", timeline.Ranges is [.., var last] ? last.Last : null);
     }
 
     private static string Summary(PrefixDifference difference)

@@ -53,7 +53,22 @@ internal static class BackupVerifyCommand
         // Hashing reads the whole store, so the timeout for short commands applies only when it is given.
         var hash = await client.CallAsync(
             EtcdMethods.HashKV, new HashKVRequest(), invocation.Flags.IsGiven("command-timeout") ? invocation.CommandTimeout : null, isRead: true);
-        return new ClusterState(client, await TimelineOwner.OfAsync(client, invocation.CommandTimeout), new KvHash(hash.Hash, hash.CompactRevision, hash.Header.Revision));
+        var owner = await TimelineOwner.OfAsync(client, invocation.CommandTimeout);
+        return new ClusterState(client, owner, new KvHash(hash.Hash, hash.CompactRevision, hash.Header.Revision), await AuthRevisionAsync(invocation, client));
+    }
+
+    private static async Task<ulong> AuthRevisionAsync(BackupInvocation invocation, ClusterClient client)
+    {
+        try
+        {
+            return (await client.CallAsync(AdminMethods.AuthStatus, new AuthStatusRequest(), invocation.CommandTimeout, isRead: true)).AuthRevision;
+        }
+        catch (ClientRpcException failure)
+        {
+            // A member without a quorum still has a hash.
+            invocation.Progress.Warn($"users and roles are not compared with the cluster's: {failure.Message}");
+            return 0;
+        }
     }
 
     // Wiped, cloned and restored clusters share their id. The running one's timeline is not ahead of it, and holds its state.
@@ -111,7 +126,7 @@ internal static class BackupVerifyCommand
         var revision = cluster?.Hash.HashRevision;
         for (var attempt = 1; ; attempt++)
         {
-            var verification = new TimelineVerification(invocation.Archive, scratch, cluster?.Hash, invocation.Progress);
+            var verification = new TimelineVerification(invocation.Archive, scratch, cluster?.Hash, invocation.Progress) { ClusterAuthRevision = cluster?.AuthRevision ?? 0 };
             await verification.RunAsync(timeline, invocation.Interrupted);
             if (verification is { Failures: [], Restored: { } point })
             {
@@ -126,14 +141,14 @@ internal static class BackupVerifyCommand
                 return new Verdict(timeline, [], verification.HoldsCluster);
             }
 
-            // Neither is a fault of the backup: the cluster deletes expired objects while they are being read, and a compaction after
-            // its last write may not have been uploaded yet.
+            // Neither is a fault of the backup: the cluster deletes expired objects while they are being read, and a compaction or a
+            // change of users after its last write may not have been uploaded yet.
             var verified = timeline;
-            var lacksCompaction = verification is { HasMetCluster: false, Failures.Count: 1 } && verified.End.Revision == revision;
+            var lacksTail = verification.Failures.Count == 1 && (verification.LacksUsers || (!verification.HasMetCluster && verified.End.Revision == revision));
             timeline = (await invocation.ReadCatalogAsync()).Timelines.FirstOrDefault(one => one.Id == id) ?? verified;
-            timeline = lacksCompaction ? await TimelineChoice.AwaitAsync(invocation, timeline, current => current.End.Index > verified.End.Index) : timeline;
+            timeline = lacksTail ? await TimelineChoice.AwaitAsync(invocation, timeline, current => current.End.Index > verified.End.Index) : timeline;
             var hasExpired = timeline.Slices[0].Run.Start.Index > verified.Slices[0].Run.Start.Index;
-            if (attempt == AttemptsMax || !(hasExpired || (lacksCompaction && timeline.End.Index > verified.End.Index)))
+            if (attempt == AttemptsMax || !(hasExpired || (lacksTail && timeline.End.Index > verified.End.Index)))
             {
                 return new Verdict(verified, verification.Failures, verification.HoldsCluster);
             }
@@ -142,7 +157,7 @@ internal static class BackupVerifyCommand
         }
     }
 
-    private sealed record ClusterState(ClusterClient Client, TimelineOwner Owner, KvHash Hash)
+    private sealed record ClusterState(ClusterClient Client, TimelineOwner Owner, KvHash Hash, ulong AuthRevision)
     {
         public bool IsReachedBy(BackupTimeline timeline) => timeline.Ranges.LastOrDefault()?.Last.Revision >= Hash.HashRevision;
     }

@@ -1,5 +1,6 @@
 using ActorEtcd.Host.Backup;
 using ActorEtcd.Host.EtcdClient;
+using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.GrpcClient;
 using ActorEtcd.Host.Protos.Actoretcdpb;
 using ActorEtcd.Host.Protos.Etcdserverpb;
@@ -8,7 +9,7 @@ namespace ActorEtcd.Host.Cli.Utl;
 
 /// <summary>Recognizes the timelines that a running cluster has written.</summary>
 /// <param name="ClusterId">The id in its responses.</param>
-/// <param name="StandbyMembers">Its members if it is or was a standby, whose responses have the id of its source; otherwise null.</param>
+/// <param name="StandbyMembers">Its members if it may be or have been a standby, whose responses have the id of its source; otherwise null.</param>
 internal sealed record TimelineOwner(ulong ClusterId, IReadOnlyCollection<ulong>? StandbyMembers)
 {
     public static async Task<TimelineOwner> OfAsync(ClusterClient client, TimeSpan timeout)
@@ -17,13 +18,17 @@ internal sealed record TimelineOwner(ulong ClusterId, IReadOnlyCollection<ulong>
         try
         {
             await client.CallAsync(StandbyMethods.Status, new StandbyStatusRequest(), timeout, isRead: true);
-            return new TimelineOwner(list.Header.ClusterId, [.. list.Members.Select(static member => member.ID)]);
+        }
+        catch (ClientRpcException refusal) when (refusal.Code is StatusCode.FailedPrecondition or StatusCode.Unimplemented)
+        {
+            return new TimelineOwner(list.Header.ClusterId, StandbyMembers: null);
         }
         catch (ClientRpcException)
         {
-            // It never was a standby. If the call failed for another reason, the operator is at worst asked for --timeline.
-            return new TimelineOwner(list.Header.ClusterId, StandbyMembers: null);
+            // Only root may ask, so it may have been a standby.
         }
+
+        return new TimelineOwner(list.Header.ClusterId, [.. list.Members.Select(static member => member.ID)]);
     }
 
     public bool Owns(BackupTimeline timeline)

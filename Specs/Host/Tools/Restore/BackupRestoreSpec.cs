@@ -239,6 +239,18 @@ public sealed class BackupRestoreSpec : IDisposable
     }
 
     [Fact]
+    public async Task Time_before_the_promotion_of_a_standby_is_refused_because_the_source_may_have_been_ahead()
+    {
+        await _backup.CheckpointAsync();
+        await _backup.UploadAsync([.. StandbySalvageSpec.FirstCopy, StandbySalvageSpec.CatchUp, StandbySalvageSpec.CatchUpCommit]);
+        await _backup.UploadAsync([new StandbyRequest.ForcePromotion(1), .. Puts(11, 12)]);
+
+        await AssertOffersAsync(2, "its source was then at revision 2 or a later one", $"--to-time={TimeText.Of(Start.AddSeconds(3))}");
+        (await RestoreAsync($"--to-time={TimeText.Of(Start)}")).Failed("had not finished its first copy");
+        await AssertRestoresAsync(11, $"--to-time={TimeText.Of(Start.AddSeconds(7))}");
+    }
+
+    [Fact]
     public async Task Mistaken_command_line_is_refused_before_anything_is_written()
     {
         (await RestoreAsync()).Failed("there is no backup at this URL");

@@ -1,0 +1,105 @@
+using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Specs.Host.Standby;
+using ActorEtcd.Specs.Host.Standby.Promotion;
+using ActorEtcd.Specs.TestKit;
+using Xunit;
+
+namespace ActorEtcd.Specs.Host.Restoring;
+
+/// <summary><c>backup undo</c> and <c>verify</c> with a timeline that is not the running cluster's whole history.</summary>
+[Trait("Category", "Processes")]
+public sealed class ForeignTimelineSpec : IDisposable
+{
+    private readonly TempDir _dir = new();
+
+    private string Url => Path.Combine(_dir.Path, "backup");
+
+    private MemberSettings Settings => MemberSettings.Alone(_dir.Path) with { ExtraArguments = ["--backup-url", Url, "--bcrypt-cost", "4"] };
+
+    public void Dispose() => _dir.Dispose();
+
+    [Fact]
+    public async Task Undo_from_an_abandoned_history_with_the_same_ids_is_refused_unless_it_is_named()
+    {
+        var settings = Settings;
+        DateTimeOffset during;
+        await using (var abandoned = new ActorEtcdProcess(settings))
+        {
+            await abandoned.StartAndWaitAsync();
+            await BackupTool.UntilArchivedAsync(abandoned, 1);
+            await abandoned.PutAsync("/a", "same");
+            during = DateTimeOffset.UtcNow;
+            await abandoned.PutAsync("/a", "abandoned");
+            await abandoned.PutAsync("/junk", "abandoned");
+            await BackupTool.UntilArchivedAsync(abandoned, 4);
+            await abandoned.KillAsync();
+        }
+
+        Directory.Delete(settings.DataDir, recursive: true);
+        await using var member = new ActorEtcdProcess(settings with { ExtraArguments = [] });
+        await member.StartAndWaitAsync();
+        await member.PutAsync("/a", "same");
+        await member.PutAsync("/order", "paid");
+        string[] undo = ["undo", Url, "--endpoints", member.Endpoint, "--prefix=/", "--yes"];
+        (await BackupTool.RunAsync([.. undo, "--to-revision=3"])).Failed("at revision 3, the two have different keys");
+        (await BackupTool.RunAsync([.. undo, $"--to-time={during:O}"])).Failed("which the cluster has not reached");
+
+        await member.PutAsync("/mistake", "made");
+        var ctl = new StandbyCtl(member.Endpoint, "--command-timeout=60s", "--dial-timeout=60s");
+        (await ctl.RunAsync("compact", "4")).Succeeded();
+        (await BackupTool.RunAsync([.. undo, "--to-revision=3"])).Failed("at revision 4, the two have different keys");
+        Assert.Equal("paid", (await ctl.RunAsync("get", "/order", "--print-value-only")).Succeeded());
+
+        var named = await BackupTool.RunAsync([.. undo, "--to-revision=3", "--timeline", await TimelineAsync()]);
+        Assert.EndsWith("Put back 3 of 3 keys.", named.Succeeded(), StringComparison.Ordinal);
+        Assert.Contains("may not be the running cluster's history", named.Errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Undo_on_a_promoted_standby_takes_neither_its_sources_timeline_for_a_plain_user_nor_one_that_ends_early()
+    {
+        await using var source = new ActorEtcdProcess(Settings);
+        await source.StartAndWaitAsync();
+        await BackupTool.UntilArchivedAsync(source, 1);
+        await source.PutAsync("/a", "1");
+        await BackupTool.UntilArchivedAsync(source, 2);
+        await using var standby = new ActorEtcdProcess(
+            MemberSettings.Alone(_dir.Path, "standby") with { ExtraArguments = ["--standby-of", source.Endpoint, "--bcrypt-cost", "4"] });
+        standby.Start();
+        var ctl = new StandbyCtl(standby.Endpoint, "--command-timeout=60s", "--dial-timeout=60s");
+        await ctl.UntilPromotedAsync("--stop-command", StandbyCtl.KillCommand(source));
+        await standby.PutAsync("/order", "paid");
+        string[] commands =
+        [
+            "user add root:r", "user grant-role root root", "user add app:a", "role add app", "role grant-permission app --prefix readwrite /",
+            "user grant-role app app", "auth enable",
+        ];
+        foreach (var command in commands)
+        {
+            (await ctl.RunAsync(command.Split(' '))).Succeeded();
+        }
+
+        string[] undo = ["undo", Url, "--endpoints", standby.Endpoint, "--prefix=/", "--yes"];
+        (await BackupTool.RunAsync([.. undo, "--user=root:r", "--to-time=0s", "--timeline", await TimelineAsync()])).Failed("the differences above may be older");
+        (await BackupTool.RunAsync([.. undo, "--user=app:a", "--to-revision=2"])).Failed("no timeline at this URL belongs to the running cluster");
+    }
+
+    [LongFact]
+    [Trait("Speed", "Slow")]
+    public async Task Verify_fails_if_the_backup_lacks_only_a_change_of_users()
+    {
+        await using var member = new ActorEtcdProcess(Settings);
+        await member.StartAndWaitAsync();
+        await member.PutAsync("/a", "1");
+        await BackupTool.UntilArchivedAsync(member, 2);
+        await member.CallAsync(AuthMethods.RoleAdd, new AuthRoleAddRequest { Name = "archived" });
+        (await BackupTool.RunAsync("verify", Url, "--endpoints", member.Endpoint)).Succeeded();
+
+        var stopped = Path.Combine(_dir.Path, "stopped");
+        Directory.Move(Url, stopped);
+        await member.CallAsync(AuthMethods.RoleAdd, new AuthRoleAddRequest { Name = "lost" });
+        (await BackupTool.RunAsync("verify", stopped, "--endpoints", member.Endpoint)).Failed("the cluster's users and roles");
+    }
+
+    private async Task<string> TimelineAsync() => Assert.Single(await BackupTool.TimelinesAsync(Url)).GetProperty("id").GetString()!;
+}
