@@ -118,7 +118,9 @@ internal static class Following
     private static void Contradict(RaftState s, PeerMessage.AppendEntries m, long index, List<RaftEffect> fx)
     {
         fx.Add(new RaftEffect.Ignore(m, $"entry {index} contradicts commit {s.Log.CommitIndex}: the sender lost its log", IsFault: true));
-        if (s.Incarnations is { } known)
+
+        // After --force-new-cluster, an entry that is still being replayed may remove the sender.
+        if (s.Incarnations is { } known && !Membership.HasUnappliedChange(s))
         {
             known.ConflictWith = m.From;
             Elections.BecomeFollower(s, MemberId.None, fx);

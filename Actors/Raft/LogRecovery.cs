@@ -16,7 +16,7 @@ namespace ActorEtcd.Raft;
 internal static class LogRecovery
 {
     /// <summary>
-    /// The terms that are skipped when a quorum goes back to copies. A learner may still hold entries from after them, and would take
+    /// The terms that are skipped when the voters may all have gone back to copies. A learner may still hold entries from after them, and would take
     /// new entries with the same index and term for its own.
     /// </summary>
     private const int TermsAfterCopies = 1000;
@@ -101,6 +101,10 @@ internal static class LogRecovery
             if (recovery.Floor is null && recovery.Survey.IsQuorumLost)
             {
                 fx.Add(new RaftEffect.RecoveryFromCopies());
+            }
+
+            if (recovery.Floor is null && !recovery.Survey.IsQuorumIntact && !s.Log.IsEmpty)
+            {
                 Elections.StepDown(s, s.Term + TermsAfterCopies, MemberId.None, fx);
             }
 

@@ -106,6 +106,14 @@ public sealed class IncarnationSpec
     }
 
     [Fact]
+    public void Forced_member_is_not_stopped_by_a_leader_whose_removal_it_still_replays()
+    {
+        var removal = new LogEntry(2, 2, EntryKind.ConfigurationChange, ConfigurationChangeCodec.Encode(new(ConfigurationChangeKind.RemoveMember, Second, Bytes.Empty)));
+        var member = Start(WithData with { Entries = [Entry(1, 2), removal] }).Receive(Append(3, 1, 2, 1, Entry(2, 3)));
+        Assert.Empty(member.Effects.OfType<RaftEffect.StopForConflict>());
+    }
+
+    [Fact]
     public void Stale_directory_of_a_known_peer_cannot_stop_a_member()
     {
         var member = Start(WithData).Receive(Probe(Second, Peer, Own));

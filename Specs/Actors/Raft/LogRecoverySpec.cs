@@ -60,6 +60,14 @@ public sealed class LogRecoverySpec
         => Assert.False(Votes(Report(Recovering(2), Second, static reply => reply with { Configuration = RaftConfiguration.OfVoters(Me), AppliedIndex = 4 })));
 
     [Fact]
+    public void Older_copy_of_one_of_two_voters_skips_the_terms_that_a_learner_may_have_seen()
+    {
+        var copy = new LogRecovered(2, MemberId.None, null, [Entry(1, 2), Entry(2, 2)], 2);
+        var member = new CoreMember(2, copy, static settings => settings with { LostLogGroup = settings.InitialConfiguration });
+        Assert.True(Report(member, Second).State.Term > 1000);
+    }
+
+    [Fact]
     public void Two_of_three_that_lost_their_logs_wait_for_the_operator()
     {
         var member = Report(Report(Recovering(3), Third, Lost), Second);

@@ -45,7 +45,8 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IDisposable
             $"--auth-token=jwt,priv-key={key},sign-method=HS256,ttl=2h",
             $"--snapshot-count={SnapshotCount}",
             $"--snapshot-catchup-entries={SnapshotCount}",
-            "--corrupt-check-time=2s");
+            "--corrupt-check-time=2s",
+            "--enable-v2=true"); // Keeps the v2 keys open while auth is enabled.
         await cluster.GuardAsync(async () =>
         {
             await EnableAuthAsync(cluster);
