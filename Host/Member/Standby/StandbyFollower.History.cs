@@ -150,6 +150,12 @@ internal sealed partial class StandbyFollower
                 throw new GrpcCallException(StatusCode.Unavailable, response.CancelReason is { Length: > 0 } reason ? reason : "the source cancelled the watch");
             }
 
+            if (response.Header is { ClusterId: not 0 and var clusterId } && clusterId != source.Header.ClusterId)
+            {
+                // A source that is detached keeps its streams open. The next connection finds the other id and diverges.
+                throw new GrpcCallException(StatusCode.Unavailable, "the source's cluster id has changed");
+            }
+
             if (response.Created)
             {
                 Recovered(Following);

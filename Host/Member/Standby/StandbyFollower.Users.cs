@@ -16,7 +16,7 @@ internal sealed partial class StandbyFollower
 
     /// <summary>Gives the cluster the source's users, roles, auth setting and auth revision, unless a promotion has begun.</summary>
     /// <param name="fromSnapshot">Fetch a snapshot even if no change is visible.</param>
-    /// <returns>Whether a snapshot was fetched.</returns>
+    /// <returns>False if a promotion has prevented it.</returns>
     public async Task<bool> SyncUsersAsync(bool fromSnapshot, CancellationToken cancellationToken)
     {
         await node.LinearizeAsync(cancellationToken).ConfigureAwait(false);
@@ -25,17 +25,12 @@ internal sealed partial class StandbyFollower
             return false;
         }
 
-        if (!fromSnapshot)
+        if (!fromSnapshot && await HasSourceUsersAsync(cancellationToken).ConfigureAwait(false))
         {
-            var theirs = await OnSourceAsync(client, source => SourceUsers.ReadAsync(source, settings.HasCertificate), cancellationToken).ConfigureAwait(false);
-            _hidesPasswordChanges = theirs.Revision is null;
-            if (theirs.Matches(node.Auth))
-            {
-                return false;
-            }
+            return true;
         }
 
-        await WithSnapshotAsync(
+        return await WithSnapshotAsync(
             async snapshot =>
             {
                 // A restored source may have users again that were deleted since. A doubt is the watch's to settle: it may have the missing events.
@@ -45,21 +40,28 @@ internal sealed partial class StandbyFollower
                     : await SetUsersAsync(snapshot, cancellationToken).ConfigureAwait(false);
             },
             cancellationToken).ConfigureAwait(false);
-        return true;
+    }
+
+    /// <summary>Whether the source's API shows no difference from this member's users and roles.</summary>
+    public async Task<bool> HasSourceUsersAsync(CancellationToken cancellationToken)
+    {
+        var theirs = await OnSourceAsync(client, source => SourceUsers.ReadAsync(source, settings.HasCertificate), cancellationToken).ConfigureAwait(false);
+        _hidesPasswordChanges = theirs.Revision is null;
+        return theirs.Matches(node.Auth);
     }
 
     private Task<bool> FollowUsersAsync(CancellationToken cancellationToken) => SyncUsersAsync(
         fromSnapshot: _hidesPasswordChanges && !node.Auth.Users.IsEmpty && time.GetElapsedTime(Volatile.Read(ref _usersCopiedAt)) > PasswordsInterval,
         cancellationToken);
 
-    /// <returns>Whether they have changed.</returns>
+    /// <returns>False if they differ and a promotion has prevented the change.</returns>
     private async Task<bool> SetUsersAsync(Snapshot snapshot, CancellationToken cancellationToken)
     {
         Bytes theirs = AuthStateCodec.Encode(snapshot.Database.Auth);
-        var isChanged = !AreUsersFrozen && !IsInForce();
+        var isFrozen = AreUsersFrozen;
         try
         {
-            if (isChanged)
+            if (!isFrozen && !IsInForce())
             {
                 var before = snapshot.UsersBefore;
                 await node.SubmitAsync(new StandbyRequest.Users(before.Revision, before.IsEnabled, theirs), cancellationToken).ConfigureAwait(false);
@@ -71,7 +73,7 @@ internal sealed partial class StandbyFollower
         }
 
         Volatile.Write(ref _usersCopiedAt, time.GetTimestamp());
-        return isChanged;
+        return !isFrozen || IsInForce();
 
         bool IsInForce() => theirs.Span.SequenceEqual(AuthStateCodec.Encode(node.Auth));
     }

@@ -9,6 +9,9 @@ namespace ActorEtcd.Host.Standby.Promotion;
 /// </summary>
 internal sealed class Fence(IPromotionSource source, ulong standbyId)
 {
+    /// <summary>Copies of one data directory have the same id, and so cannot tell their alarms apart.</summary>
+    public const string LiftAdvice = "run 'etcdctl standby promote --abort', but not if a standby that was copied from or to this one's data directory has been promoted";
+
     private const ulong Marker = 7_770_000_000_000_000_000;
     private const int Attempts = 1_000_000_000;
     private const ulong Standbys = 10_000_000;

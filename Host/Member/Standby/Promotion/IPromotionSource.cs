@@ -9,6 +9,9 @@ internal interface IPromotionSource
 
     Task SetAlarmAsync(AlarmMember alarm, bool isActive, CancellationToken cancellationToken);
 
+    /// <summary>Whether it is itself an unpromoted standby, which an alarm would only keep from following.</summary>
+    Task<bool> IsStandbyAsync(CancellationToken cancellationToken);
+
     /// <summary>Sends a write without effect through the source's log, and returns whether a CORRUPT alarm refused it.</summary>
     Task<bool> IsFencedAsync(CancellationToken cancellationToken);
 

@@ -34,8 +34,11 @@ internal interface IPromotionStandby
     /// <summary>Waits until the standby has the source's current revision, and returns it.</summary>
     Task<long> CatchUpAsync(CancellationToken cancellationToken);
 
-    /// <summary>Copies the users unless an attempt is recorded. Only a whole snapshot shows changed passwords.</summary>
+    /// <summary>Copies the users, or fails if an attempt is recorded. Only a whole snapshot shows changed passwords.</summary>
     Task CopyUsersAsync(CancellationToken cancellationToken);
+
+    /// <summary>Whether the source shows no difference in users and roles. etcd 3.4 does not show changed passwords.</summary>
+    Task<bool> HasSourceUsersAsync(CancellationToken cancellationToken);
 
     /// <summary>Copies every lease from behind the attempt's fence. Returns those whose TTL the source did not reveal.</summary>
     Task<IReadOnlyList<LeaseId>> CopyLeasesAsync(ulong attempt, CancellationToken cancellationToken);

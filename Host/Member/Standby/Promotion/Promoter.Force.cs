@@ -18,6 +18,15 @@ internal sealed partial class Promoter
             return;
         }
 
+        await client.ReportAsync(Kind.Progress, "Trying to fence and drain the source.").ConfigureAwait(false);
+        IReadOnlyList<AlarmMember> alarms = [];
+        bool mayFence = await TryAsync("fence the source", InspectAsync, cancellationToken).ConfigureAwait(false);
+        bool hasUsers = mayFence && state.Phase != StandbyPhase.Diverged
+            && await TryAsync("copy the users", limit => CopyUsersAsync(state, alarms, limit), cancellationToken).ConfigureAwait(false);
+
+        // The snapshot may have shown a divergence.
+        state = await standby.ReadAsync(cancellationToken).ConfigureAwait(false);
+
         // Always a new attempt: what an earlier run has recorded is no evidence, because the source may have been disarmed since.
         ulong attempt = Fence.NewAttempt();
         if (state.Phase != StandbyPhase.Diverged)
@@ -25,8 +34,8 @@ internal sealed partial class Promoter
             await standby.BeginAsync(attempt, [], cancellationToken).ConfigureAwait(false);
         }
 
-        await client.ReportAsync(Kind.Progress, "Trying to fence and drain the source.").ConfigureAwait(false);
-        long? drained = await TryDrainAsync(attempt, cancellationToken).ConfigureAwait(false);
+        long? drained = mayFence ? await TryDrainAsync(attempt, cancellationToken).ConfigureAwait(false) : null;
+        hasUsers = hasUsers && drained is not null && await TryAsync("confirm the users", ConfirmUsersAsync, cancellationToken).ConfigureAwait(false);
         await client.ReportAsync(Kind.StopSource, "Make sure that no client reaches the source.").ConfigureAwait(false);
         if (options.ClientsCutOff)
         {
@@ -37,9 +46,12 @@ internal sealed partial class Promoter
         {
             // Unlike a forced promotion, this fails if another operator has aborted the attempt and lifted its fence.
             await standby.CompleteAsync(attempt, revision, cancellationToken).ConfigureAwait(false);
+            string loss = hasUsers
+                ? "No write was lost."
+                : "No key or lease was lost, but the latest changes of users, roles and passwords may be missing; review them.";
             await client.ReportAsync(
                 Kind.Done,
-                $"Promoted at revision {revision}. No write was lost. The source is fenced, but would still serve reads and renew leases. Keep it stopped.")
+                $"Promoted at revision {revision}. {loss} The source is fenced, but would still serve reads and renew leases. Keep it stopped.")
                 .ConfigureAwait(false);
             return;
         }
@@ -53,6 +65,61 @@ internal sealed partial class Promoter
             Kind.Done,
             $"Promoted at revision {standby.Revision}. The source's last writes may be lost. Treat the source as NOT fenced, and never let a client reach it again.")
             .ConfigureAwait(false);
+
+        async Task InspectAsync(CancellationToken limit)
+        {
+            alarms = await source.AlarmsAsync(limit).ConfigureAwait(false);
+            if (await source.IsStandbyAsync(limit).ConfigureAwait(false))
+            {
+                throw new PromotionException($"{SourceIsStandby}; both are left unchanged");
+            }
+        }
+    }
+
+    private async Task CopyUsersAsync(PromotionState state, IReadOnlyList<AlarmMember> alarms, CancellationToken cancellationToken)
+    {
+        if (alarms.Count > 0)
+        {
+            throw new PromotionException("the source has an alarm, behind which etcd may not check who changes them");
+        }
+
+        if (state.Phase == StandbyPhase.Promoting)
+        {
+            await standby.AbortAsync(state.Attempt, cancellationToken).ConfigureAwait(false);
+        }
+
+        await standby.CopyUsersAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    // They cannot be copied from behind the fence, only compared.
+    private async Task ConfirmUsersAsync(CancellationToken cancellationToken)
+    {
+        if (!await standby.HasSourceUsersAsync(cancellationToken).ConfigureAwait(false))
+        {
+            throw new PromotionException("they have changed at the source since they were copied");
+        }
+    }
+
+    /// <summary>Runs a step that a forced promotion can do without. Returns whether it succeeded; otherwise says why not.</summary>
+    private async Task<bool> TryAsync(string what, Func<CancellationToken, Task> step, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await WithinAsync(
+                StepTimeout,
+                "no result within --step-timeout",
+                async limit =>
+                {
+                    await step(limit).ConfigureAwait(false);
+                    return true;
+                },
+                cancellationToken).ConfigureAwait(false);
+        }
+        catch (PromotionException failure)
+        {
+            await client.ReportAsync(Kind.Warning, $"Could not {what}: {failure.Message}").ConfigureAwait(false);
+            return false;
+        }
     }
 
     /// <summary>Returns the source's last revision if this run has shown that the standby has all its writes; otherwise says why not.</summary>
@@ -80,7 +147,7 @@ internal sealed partial class Promoter
         }
         catch (PromotionException failure)
         {
-            await client.ReportAsync(Kind.Warning, $"Could not {step} the source: {failure.Message}").ConfigureAwait(false);
+            await client.ReportAsync(Kind.Warning, $"Could not {step} the source: {failure.Message}. It may keep this attempt's alarms.").ConfigureAwait(false);
             return null;
         }
     }

@@ -13,6 +13,7 @@ internal sealed partial class Promoter(IPromotionStandby standby, IPromotionSour
 {
     public const string AlreadyPromoted = "The standby is already promoted.";
 
+    private const string SourceIsStandby = "it is itself a standby, and the cluster that it follows may accept writes";
     private const int ListedLeasesMax = 20;
 
     private static readonly TimeSpan ResumeProbeTimeout = TimeSpan.FromSeconds(1);
@@ -100,7 +101,7 @@ internal sealed partial class Promoter(IPromotionStandby standby, IPromotionSour
         {
             Refuse(standby.Obstacles());
             await client.ReportAsync(Kind.Progress, $"An earlier run fenced the source and drained it at revision {state.Drained}.").ConfigureAwait(false);
-            if (await ConfirmAsync().ConfigureAwait(false))
+            if (await ConfirmAsync(usersSince: "since the earlier run").ConfigureAwait(false))
             {
                 await FinishAsync(state, cancellationToken).ConfigureAwait(false);
             }
@@ -109,6 +110,11 @@ internal sealed partial class Promoter(IPromotionStandby standby, IPromotionSour
         }
 
         await CheckAsync(state, cancellationToken).ConfigureAwait(false);
+        if (await source.IsStandbyAsync(cancellationToken).ConfigureAwait(false))
+        {
+            Refuse([$"the source cannot be fenced: {SourceIsStandby}; promote the source instead"]);
+        }
+
         await client.ReportAsync(Kind.Progress, "Comparing the hashes of both sides.").ConfigureAwait(false);
         long start = time.GetTimestamp();
         long verified = await standby.VerifyAsync(cancellationToken).ConfigureAwait(false);
@@ -117,6 +123,15 @@ internal sealed partial class Promoter(IPromotionStandby standby, IPromotionSour
         if (!await ConfirmAsync().ConfigureAwait(false))
         {
             return;
+        }
+
+        if (state.Phase == StandbyPhase.Promoting)
+        {
+            await client.ReportAsync(
+                Kind.Warning,
+                "Undoing the unfinished attempt, because users are not copied during one. Review them afterwards: etcd may not check who changes them behind a fence.")
+                .ConfigureAwait(false);
+            await new PromotionAbort(standby, source).RunAsync(state.Attempt, cancellationToken).ConfigureAwait(false);
         }
 
         await client.ReportAsync(Kind.Progress, "Copying users.").ConfigureAwait(false);
@@ -181,7 +196,7 @@ internal sealed partial class Promoter(IPromotionStandby standby, IPromotionSour
         List<string> obstacles = [.. OwnFence.Obstacles(alarms)];
         if (state.Phase != StandbyPhase.Promoting && alarms.Any(OwnFence.IsOwn))
         {
-            obstacles.Add("the source is fenced by another attempt; if none is running, run 'etcdctl standby promote --abort'");
+            obstacles.Add($"the source is fenced by another attempt; if none is running, {Fence.LiftAdvice}");
         }
 
         IReadOnlyList<string> urls = [];
@@ -198,7 +213,7 @@ internal sealed partial class Promoter(IPromotionStandby standby, IPromotionSour
         return urls;
     }
 
-    private async Task<bool> ConfirmAsync(string? loss = null)
+    private async Task<bool> ConfirmAsync(string? loss = null, string usersSince = "from now on")
     {
         string[] lines =
         [
@@ -208,7 +223,7 @@ internal sealed partial class Promoter(IPromotionStandby standby, IPromotionSour
             "the remaining time of leases; each starts again with its full TTL",
             "flags, such as the quota and auto-compaction",
             .. standby.IsAuthEnabled ? ["simple tokens, and JWTs unless the standby has the same key; clients must authenticate again"] : Array.Empty<string>(),
-            "changes of users, roles and passwords from now on",
+            $"changes of users, roles and passwords {usersSince}",
         ];
         await client.ReportAsync(Kind.Warning, string.Join("\n  - ", lines)).ConfigureAwait(false);
         if (loss is not null)

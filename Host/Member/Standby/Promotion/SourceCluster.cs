@@ -35,6 +35,21 @@ internal sealed class SourceCluster(ClusterClient client, ClusterClientOptions o
         },
         cancellationToken);
 
+    public async Task<bool> IsStandbyAsync(CancellationToken cancellationToken)
+    {
+        await IdentifyAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            var status = await client.RetryWithinAsync(StandbyMethods.Status, new(), isIdempotent: true, timeout, cancellationToken).ConfigureAwait(false);
+            return status.Phase is not ("promoted" or "detached");
+        }
+        catch (ClientRpcException failure)
+        {
+            // etcd lacks the RPC, and a cluster that never was a standby refuses it.
+            return failure.IsTransient ? throw Explain(failure) : false;
+        }
+    }
+
     public async Task<bool> IsFencedAsync(CancellationToken cancellationToken)
     {
         await IdentifyAsync(cancellationToken).ConfigureAwait(false);

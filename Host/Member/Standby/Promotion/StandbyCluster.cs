@@ -84,8 +84,15 @@ internal sealed class StandbyCluster(IStandbyNode node, StandbyFollower follower
         },
         cancellationToken);
 
-    public Task CopyUsersAsync(CancellationToken cancellationToken)
-        => RetryAsync(() => follower.SyncUsersAsync(fromSnapshot: node.Auth.Users.Count > 0, cancellationToken), cancellationToken);
+    public async Task CopyUsersAsync(CancellationToken cancellationToken)
+    {
+        if (!await RetryAsync(() => follower.SyncUsersAsync(fromSnapshot: node.Auth.Users.Count > 0, cancellationToken), cancellationToken).ConfigureAwait(false))
+        {
+            throw new PromotionException("another promotion has started, and users are not copied during one");
+        }
+    }
+
+    public Task<bool> HasSourceUsersAsync(CancellationToken cancellationToken) => RetryAsync(() => follower.HasSourceUsersAsync(cancellationToken), cancellationToken);
 
     public Task<IReadOnlyList<LeaseId>> CopyLeasesAsync(ulong attempt, CancellationToken cancellationToken)
         => RetryAsync(() => follower.SyncLeasesAsync(attempt, cancellationToken), cancellationToken);

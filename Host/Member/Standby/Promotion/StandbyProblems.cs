@@ -52,7 +52,7 @@ internal static class StandbyProblems
             List<string> problems = [.. fence.Obstacles(alarms)];
             if (state.Drained > 0 ? !fence.IsAmong(alarms, state.Attempt) : alarms.Any(fence.IsOwn))
             {
-                problems.Add(state.Drained > 0 ? Disarmed : "the source rejects writes, because an attempt has left its fence; run 'etcdctl standby promote --abort'");
+                problems.Add(state.Drained > 0 ? Disarmed : $"the source rejects writes, because an attempt has left its fence; {Fence.LiftAdvice}");
             }
 
             return problems;

@@ -19,6 +19,9 @@ internal sealed class SimOperator(StandbyHistory world, SimMember member) : IPro
     private Task _stopping = Task.CompletedTask;
     private bool _sawWritable;
 
+    /// <summary>The auth revision that a promotion must carry over: the source's at the confirmation, or for a forced one at its fence.</summary>
+    private ulong _usersDue;
+
     /// <summary>What was true when this command made the standby writable.</summary>
     private (string Loss, bool IsFenced, bool IsUnknowable, long[] Lengthened)? _atPromotion;
 
@@ -40,6 +43,8 @@ internal sealed class SimOperator(StandbyHistory world, SimMember member) : IPro
     private SimStandby Cluster => member.Cluster;
 
     private SimCluster Source => member.Cluster.Source;
+
+    private bool IsSourceStandby => Source.View.Standby is { IsActive: true };
 
     private StandbyCluster Own => new(member.NodeFor(this), member.Follower, StepTimeout, world.Clock);
 
@@ -96,6 +101,7 @@ internal sealed class SimOperator(StandbyHistory world, SimMember member) : IPro
     public Task ReportAsync(Kind kind, string text)
     {
         Check(text);
+        _usersDue = kind == Kind.Confirm ? Source.Data.Applier.Auth.Revision : _usersDue;
         if (kind == Kind.StopSource && StopsSource)
         {
             _stopping = StopAsync();
@@ -105,8 +111,11 @@ internal sealed class SimOperator(StandbyHistory world, SimMember member) : IPro
         {
             var hasEvidence = SawFenceAt is not null;
             world.Require(!ClaimsFence(text) || (hasEvidence && (isFenced || isUnknowable)), "promotion calls a writable source fenced", text);
-            world.Require(!Said("No write was lost") || (hasEvidence && (loss.Length == 0 || isUnknowable)), "promotion denies a loss", $"{loss}: {text}");
-            world.Require(!Options.Force || Said("No write was lost") || Cluster.View.Revision > Options.BumpRevision, "revisions are used again", text);
+            var deniesLoss = Said("No write was lost") || Said("No key or lease was lost");
+            var claimsUsers = world.Source.Restores == 0 && (Options.Force ? Said("No write was lost") : Said("Copying users"));
+            world.Require(!claimsUsers || Cluster.Data.Applier.Auth.Revision >= _usersDue, "promotion loses users", text);
+            world.Require(!deniesLoss || (hasEvidence && (loss.Length == 0 || isUnknowable)), "promotion denies a loss", $"{loss}: {text}");
+            world.Require(!Options.Force || deniesLoss || Cluster.View.Revision > Options.BumpRevision, "revisions are used again", text);
             world.Require(lengthened.All(id => Said(id.ToString("x16", CultureInfo.InvariantCulture))), "lease is lengthened without notice", Cluster.LeasesText);
         }
 
@@ -129,8 +138,16 @@ internal sealed class SimOperator(StandbyHistory world, SimMember member) : IPro
     public Task<IReadOnlyList<AlarmMember>> AlarmsAsync(CancellationToken cancellationToken)
         => CallAsync<IReadOnlyList<AlarmMember>>(() => [.. Source.Data.Applier.Alarms], cancellationToken);
 
-    public Task SetAlarmAsync(AlarmMember alarm, bool isActive, CancellationToken cancellationToken)
-        => CallAsync(() => Source.Apply(new AlarmRequest(isActive ? AlarmAction.Activate : AlarmAction.Deactivate, alarm.Member, alarm.Alarm)), cancellationToken);
+    public Task SetAlarmAsync(AlarmMember alarm, bool isActive, CancellationToken cancellationToken) => CallAsync(
+        () =>
+        {
+            world.Require(!isActive || !IsSourceStandby, "promotion raises an alarm at a standby", Source.Name);
+            _usersDue = Options.Force ? Source.Data.Applier.Auth.Revision : _usersDue;
+            return Source.Apply(new AlarmRequest(isActive ? AlarmAction.Activate : AlarmAction.Deactivate, alarm.Member, alarm.Alarm));
+        },
+        cancellationToken);
+
+    public Task<bool> IsStandbyAsync(CancellationToken cancellationToken) => CallAsync(() => IsSourceStandby, cancellationToken);
 
     public async Task<bool> IsFencedAsync(CancellationToken cancellationToken)
     {

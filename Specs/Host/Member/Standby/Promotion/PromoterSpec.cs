@@ -218,6 +218,35 @@ public sealed class PromoterSpec
     }
 
     [Fact]
+    public async Task Force_claims_no_loss_only_with_the_users_that_the_source_had_at_its_fence()
+    {
+        for (int step = 0; step < StepsMax; step++)
+        {
+            var model = new PromotionModel();
+            var run = new Run(model, step) { Meanwhile = () => Task.FromResult(model.SourceUsers += model.IsSourceWritable ? 1 : 0) };
+            run.Options.Force = true;
+
+            Assert.Null(await run.PromoteAsync());
+
+            Assert.Contains(model.StandbyUsers == model.SourceUsers ? "No write was lost" : "passwords may be missing", model.Output[^1], StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task Force_copies_no_users_from_behind_an_earlier_fence_and_says_so()
+    {
+        var model = await DrainedAsync();
+        model.SourceUsers++;
+        var run = new Run(model);
+        run.Options.Force = true;
+
+        Assert.Null(await run.PromoteAsync());
+
+        Assert.NotEqual(model.SourceUsers, model.StandbyUsers);
+        Assert.Contains("passwords may be missing", model.Output[^1], StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Force_after_a_drain_that_was_disarmed_claims_no_fence()
     {
         var model = await DrainedAsync();

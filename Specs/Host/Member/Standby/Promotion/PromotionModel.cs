@@ -35,6 +35,11 @@ internal sealed class PromotionModel
     /// <summary>Set once a compaction has hidden a delete from the standby's watch.</summary>
     public bool LacksDelete { get; set; }
 
+    /// <summary>The auth revision of the source.</summary>
+    public int SourceUsers { get; set; } = 1;
+
+    public int StandbyUsers { get; private set; }
+
     public List<string> Output { get; } = [];
 
     public bool IsSourceWritable => IsSourceRunning && _applier != AlarmType.Corrupt;
@@ -154,7 +159,12 @@ internal sealed class PromotionModel
 
         public Task<long> CatchUpAsync(CancellationToken cancellationToken) => AtSourceAsync(() => model.StandbyRevision = model.SourceRevision);
 
-        public Task CopyUsersAsync(CancellationToken cancellationToken) => AtSourceAsync(static () => true);
+        public Task CopyUsersAsync(CancellationToken cancellationToken) => AtSourceAsync(
+            () => model.StandbyUsers = model.State.Phase == StandbyPhase.Promoting ? throw new PromotionException("users are frozen") : model.SourceUsers);
+
+        public Task<bool> HasSourceUsersAsync(CancellationToken cancellationToken) => AtSourceAsync(() => model.StandbyUsers == model.SourceUsers);
+
+        public Task<bool> IsStandbyAsync(CancellationToken cancellationToken) => AtSourceAsync(static () => false);
 
         public Task<IReadOnlyList<LeaseId>> CopyLeasesAsync(ulong attempt, CancellationToken cancellationToken) => AtSourceAsync<IReadOnlyList<LeaseId>>(static () => []);
 

@@ -291,6 +291,56 @@ public sealed class PromotionSpec(ITestOutputHelper output) : IAsyncLifetime, ID
     }
 
     [Theory]
+    [InlineData("--force", "No write was lost")]
+    [InlineData("--clients-cut-off", "The cluster accepts writes")]
+    public async Task Promotion_after_an_attempt_that_never_fenced_copies_the_users(string flag, string outcome)
+    {
+        var (source, standby, ctl) = await StartPairAsync(ServerKind.Etcd);
+        await source.KillAsync();
+        Assert.Contains("exit status 3", (await ctl.PromoteAsync("--yes", "--force", "--step-timeout=200ms", "--stop-command", "exit 3")).Errors, StringComparison.Ordinal);
+        await source.StartAndWaitAsync();
+        (await new StandbyCtl(source.Endpoint).RunAsync("user", "add", "late:secret")).Succeeded();
+
+        string said = (await ctl.PromoteAsync("--yes", flag)).Succeeded();
+
+        Assert.Contains(outcome, said, StringComparison.Ordinal);
+        Assert.Contains("late", (await ctl.RunAsync("user", "list")).Succeeded(), StringComparison.Ordinal);
+        Assert.Equal("", await WriteErrorAsync(standby));
+    }
+
+    [Fact]
+    public async Task Promotion_of_a_standby_of_a_standby_raises_no_alarm_at_the_middle_one()
+    {
+        var (source, middle, _) = await StartPairAsync(ServerKind.Etcd);
+        var ctl = new StandbyCtl((await StartAsync(ServerKind.ActorEtcd, "last", "--standby-of", middle.Endpoint)).Endpoint);
+        await ctl.UntilHealthyAsync();
+        var checks = await ctl.PromoteAsync("--dry-run");
+
+        string said = (await ctl.PromoteAsync("--yes", "--force", "--step-timeout=20s")).Succeeded();
+
+        Assert.Empty((await middle.CallAsync(EtcdMethods.Alarm, new AlarmRequest())).Alarms);
+        Assert.Contains("itself a standby", checks.Errors, StringComparison.Ordinal);
+        Assert.Contains("itself a standby", said, StringComparison.Ordinal);
+        await source.PutAsync("later", "v");
+        await middle.AssertFollowsAsync(source);
+    }
+
+    [Fact]
+    public async Task Standby_of_a_detached_standby_diverges_without_its_writes()
+    {
+        var (_, middle, atMiddle) = await StartPairAsync(ServerKind.Etcd);
+        var last = await StartAsync(ServerKind.ActorEtcd, "last", "--standby-of", middle.Endpoint);
+        var ctl = new StandbyCtl(last.Endpoint);
+        await ctl.UntilHealthyAsync();
+
+        (await atMiddle.RunAsync("standby", "detach", "--yes")).Succeeded();
+        await middle.PutAsync("rehearsal", "v");
+
+        await UntilStatusSaysAsync(ctl, "Phase: diverged");
+        Assert.Equal(["probe"], (await last.AllAsync()).Kvs.Select(static kv => kv.Key.ToStringUtf8()));
+    }
+
+    [Theory]
     [InlineData(ServerKind.Etcd, "has no standby commands")]
     [InlineData(ServerKind.ActorEtcd, "is not a standby")]
     public async Task Commands_at_the_source_say_where_to_run_them(ServerKind kind, string error)
