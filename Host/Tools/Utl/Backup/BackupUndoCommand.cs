@@ -69,7 +69,9 @@ internal static class BackupUndoCommand
         var timeline = TimelineChoice.Of(invocation, await invocation.ReadCatalogAsync(), owner);
         if (!owner.Owns(timeline))
         {
-            invocation.Progress.Warn($"timeline {timeline.Id} is the backup of cluster {timeline.ClusterId:x}, and the running cluster is {owner.ClusterId:x}");
+            invocation.Progress.Warn(timeline.ClusterId == owner.ClusterId
+                ? $"timeline {timeline.Id} was written by no member of the running cluster"
+                : $"timeline {timeline.Id} is the backup of cluster {timeline.ClusterId:x}, and the running cluster is {owner.ClusterId:x}");
             return (timeline, false);
         }
 

@@ -80,8 +80,8 @@ public sealed class ForeignTimelineSpec : IDisposable
         }
 
         string[] undo = ["undo", Url, "--endpoints", standby.Endpoint, "--prefix=/", "--yes"];
-        (await BackupTool.RunAsync([.. undo, "--user=root:r", "--to-time=0s", "--timeline", await TimelineAsync()])).Failed("the differences above may be older");
         (await BackupTool.RunAsync([.. undo, "--user=app:a", "--to-revision=2"])).Failed("no timeline at this URL belongs to the running cluster");
+        (await BackupTool.RunAsync([.. undo, "--user=root:r", "--to-time=0s", "--timeline", await TimelineAsync()])).Failed("the differences above may be older");
     }
 
     [LongFact]
