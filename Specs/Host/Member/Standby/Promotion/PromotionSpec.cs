@@ -328,16 +328,21 @@ public sealed class PromotionSpec(ITestOutputHelper output) : IAsyncLifetime, ID
     [Fact]
     public async Task Standby_of_a_detached_standby_diverges_without_its_writes()
     {
-        var (_, middle, atMiddle) = await StartPairAsync(ServerKind.Etcd);
+        var (source, middle, atMiddle) = await StartPairAsync(ServerKind.Etcd);
         var last = await StartAsync(ServerKind.ActorEtcd, "last", "--standby-of", middle.Endpoint);
         var ctl = new StandbyCtl(last.Endpoint);
         await ctl.UntilHealthyAsync();
 
+        // Only a watch that is already open can deliver them.
+        await source.PutAsync("watched", "v");
+        await last.AssertFollowsAsync(source);
+        await using var channel = await middle.ConnectAsync();
+
         (await atMiddle.RunAsync("standby", "detach", "--yes")).Succeeded();
-        await middle.PutAsync("rehearsal", "v");
+        await channel.UntilDoneAsync(EtcdMethods.Put, new PutRequest { Key = Text("rehearsal") });
 
         await UntilStatusSaysAsync(ctl, "Phase: diverged");
-        Assert.Equal(["probe"], (await last.AllAsync()).Kvs.Select(static kv => kv.Key.ToStringUtf8()));
+        Assert.Equal(["probe", "watched"], (await last.AllAsync()).Kvs.Select(static kv => kv.Key.ToStringUtf8()));
     }
 
     [Theory]
