@@ -11,8 +11,8 @@ internal sealed record Route(string Path, Requirement Requires, Auditing Auditin
     public bool RespondsEarly { get; init; }
 
     /// <summary>
-    /// Whether the member catches up with the leader before it checks a change. That is needed for commands that are not checked when
-    /// they are applied, because a lagging member may not know that auth was enabled or a role revoked.
+    /// Whether the member catches up with the leader before it checks a change. That is needed for commands that are not fully checked
+    /// when they are applied, because a lagging member may not know that auth was enabled, a role revoked or a password changed.
     /// </summary>
     public bool NeedsCurrentUsers { get; init; }
 

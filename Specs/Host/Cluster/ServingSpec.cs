@@ -62,6 +62,7 @@ public sealed class ServingSpec
             await stale.TerminateAsync();
             await using EtcdChannel current = await cluster.Members[0].ConnectAsync();
             await current.UntilDoneAsync(EtcdMethods.Put, new PutRequest { Key = Key });
+            await current.UntilDoneAsync(EtcdMethods.LeaseGrant, new LeaseGrantRequest { ID = 8, TTL = 600 });
             await GuardedServer.EnableAsync(current);
             cluster.Members[0].Pause();
             cluster.Members[1].Pause();
@@ -72,6 +73,7 @@ public sealed class ServingSpec
             Task[] changes =
             [
                 channel.UnaryAsync(EtcdMethods.LeaseGrant, new LeaseGrantRequest { ID = 7, TTL = 600 }),
+                channel.UnaryAsync(EtcdMethods.LeaseRevoke, new LeaseRevokeRequest { ID = 8 }),
                 channel.UnaryAsync(EtcdMethods.Compact, new CompactionRequest { Revision = 2 }),
             ];
 
@@ -88,6 +90,43 @@ public sealed class ServingSpec
             current.DefaultMetadata = await GuardedServer.LoginAsync(current, "root", "root");
             await current.UntilDoneAsync(EtcdMethods.Range, new RangeRequest { Key = Key, Revision = 1 });
             Assert.Equal(-1, (await current.UntilDoneAsync(EtcdMethods.LeaseTimeToLive, new LeaseTimeToLiveRequest { ID = 7 })).TTL);
+        });
+    }
+
+    [Fact]
+    public async Task Member_that_missed_a_password_change_lets_the_old_token_administer_nothing()
+    {
+        using var keys = new TempDir();
+        string key = Path.Combine(keys.Path, "jwt.key");
+        await File.WriteAllTextAsync(key, new string('k', 32));
+        await using ThreeNodeCluster cluster = await ThreeNodeCluster.StartAsync(
+            ServerKind.ActorEtcd, GuardedServer.CheapHashes, $"--auth-token=jwt,priv-key={key},sign-method=HS256,ttl=2h");
+        await cluster.GuardAsync(async () =>
+        {
+            MemberProcess stale = cluster.Members[2];
+            await using EtcdChannel current = await cluster.Members[0].ConnectAsync();
+            await GuardedServer.EnableAsync(current);
+            current.DefaultMetadata = await GuardedServer.LoginAsync(current, "root", "root");
+            await using (EtcdChannel before = await stale.ConnectAsync())
+            {
+                await before.UntilDoneAsync(EtcdMethods.Put, new PutRequest { Key = Key }, current.DefaultMetadata);
+            }
+
+            await stale.TerminateAsync();
+            await current.UntilDoneAsync(EtcdMethods.Put, new PutRequest { Key = Key });
+            await current.UnaryAsync(AuthMethods.UserChangePassword, new AuthUserChangePasswordRequest { Name = "root", Password = "new" });
+            cluster.Members[0].Pause();
+            cluster.Members[1].Pause();
+            await StartUntilLiveAsync(stale);
+            await using EtcdChannel channel = await stale.ConnectAsync();
+            channel.DefaultMetadata = current.DefaultMetadata;
+            await channel.UntilDoneAsync(EtcdMethods.Range, LocalRead);
+
+            Task disabling = channel.UnaryAsync(AuthMethods.Disable, new AuthDisableRequest());
+            await channel.UntilDoneAsync(EtcdMethods.Range, LocalRead);
+            cluster.Members[0].Resume();
+            cluster.Members[1].Resume();
+            await Assert.ThrowsAsync<GrpcCallException>(() => disabling);
         });
     }
 

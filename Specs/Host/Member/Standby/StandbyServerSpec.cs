@@ -191,7 +191,7 @@ public sealed class StandbyServerSpec : IDisposable
         var settings = MemberSettings.Alone(_dir.Path, "standby") with
         {
             ExtraArguments = ["--standby-of", source.Endpoint],
-            Environment = new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = "0x14000000" },
+            Environment = new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = "14000000" },
         };
         await using var standby = MemberProcess.Of(ServerKind.ActorEtcd, settings);
         await standby.StartAndWaitAsync();
