@@ -107,11 +107,21 @@ internal static class IncarnationCheck
             // The sender probes until its incarnation is recorded, and the stamp of the response shows it the mismatch.
             if (message is PeerMessage.Probe { IsResponse: false })
             {
-                fx.Add(new RaftEffect.PeerRejected(message.From, sender));
+                // Just after the peer has taken its next incarnation, an earlier message may have been overtaken on another connection.
+                if (!known.AdvancedAt.TryGetValue(message.From, out var advanced) || s.Now - advanced > s.Settings.ElectionTimeout)
+                {
+                    fx.Add(new RaftEffect.PeerRejected(message.From, sender));
+                }
+
                 Probing.Respond(s, message.From, fx);
             }
 
             return false;
+        }
+
+        if (isKnown && sender != latest)
+        {
+            known.AdvancedAt[message.From] = s.Now;
         }
 
         if (!isKnown || sender != latest)

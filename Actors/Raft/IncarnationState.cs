@@ -13,6 +13,9 @@ internal sealed class IncarnationState(IncarnationTable initial, uint nonce)
     /// <summary>The incarnation of this member that each peer last reported.</summary>
     public Dictionary<MemberId, Incarnation?> SeenBy { get; } = [];
 
+    /// <summary>When each peer last presented a later incarnation than the one remembered here.</summary>
+    public Dictionary<MemberId, TimeSpan> AdvancedAt { get; } = [];
+
     /// <summary>The peer that knows this member with unrelated data; none unless the member is stopping for that reason.</summary>
     public MemberId ConflictWith { get; set; }
 
