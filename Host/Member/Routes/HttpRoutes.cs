@@ -23,7 +23,7 @@ internal static class HttpRoutes
 
     // The v2 API. Its clients list the members before they know whether they need credentials.
     public static readonly Route V2Keys = new("/v2/keys", V2Permission, Writes) { NeedsCurrentUsers = true };
-    public static readonly Route V2Members = new("/v2/members", V2Membership, Administration) { ReadRequires = Nothing };
+    public static readonly Route V2Members = new("/v2/members", V2Membership, Administration) { ReadRequires = Nothing, NeedsCurrentUsers = true };
     public static readonly Route V2Machines = new("/v2/machines", Nothing);
     public static readonly Route V2Stats = new("/v2/stats/", Nothing);
     public static readonly Route V2Auth = new("/v2/auth/", V2Root, Administration) { NeedsCurrentUsers = true };

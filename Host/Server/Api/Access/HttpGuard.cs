@@ -14,6 +14,9 @@ namespace ActorEtcd.Host.Access;
 /// <summary>Enforces what each HTTP route of a member requires, before its body is read, and records the call.</summary>
 internal sealed class HttpGuard(MemberGate gate, HttpLogin login, V2Access v2, AuditTrail trail) : IHttpGuard
 {
+    /// <summary>The largest body of a change of v2 users or of the membership.</summary>
+    public const long AdministrationBytesMax = 1024 * 1024;
+
     // A delegated call is checked and recorded as the RPC that it becomes.
     public HttpHandler Wrap(Route route, HttpHandler handler)
         => route.Requires is Requirement.Delegated or Requirement.Nothing
@@ -42,8 +45,7 @@ internal sealed class HttpGuard(MemberGate gate, HttpLogin login, V2Access v2, A
         var requirement = IsRead(call) ? route.ReadRequires ?? route.Requires : route.Requires;
         try
         {
-            await gate.EnterAsync(route, IsRead(call), call);
-            if (!await IsAllowedAsync(requirement, call))
+            if (!await AdmitsAsync(route, requirement, call) || !await AdmitsAfterBodyAsync(route, requirement, call))
             {
                 await RefuseAsync(requirement, call);
                 return;
@@ -57,6 +59,24 @@ internal sealed class HttpGuard(MemberGate gate, HttpLogin login, V2Access v2, A
 
         call.Audit?.Outcome = AuditOutcome.Unknown;
         await handler(call);
+    }
+
+    private async ValueTask<bool> AdmitsAsync(Route route, Requirement requirement, HttpCall call)
+    {
+        await gate.EnterAsync(route, IsRead(call), call);
+        return await IsAllowedAsync(requirement, call);
+    }
+
+    // A client can hold back the end of its body until it has lost the permission. These changes are not checked when they are applied.
+    private async ValueTask<bool> AdmitsAfterBodyAsync(Route route, Requirement requirement, HttpCall call)
+    {
+        if (IsRead(call) || requirement is not (Requirement.V2Root or Requirement.V2Membership))
+        {
+            return true;
+        }
+
+        await call.ReadBodyAsync(AdministrationBytesMax);
+        return await AdmitsAsync(route, requirement, call);
     }
 
     private ValueTask<bool> IsAllowedAsync(Requirement requirement, HttpCall call) => requirement switch

@@ -12,7 +12,7 @@ namespace ActorEtcd.Host.Http.V2;
 internal sealed class V2AuthEndpoint(EtcdNode node, V2AuthStore store)
 {
     private const string Prefix = "/v2/auth";
-    private const long BodyBytesMax = 1024 * 1024;
+    private const long BodyBytesMax = Access.HttpGuard.AdministrationBytesMax;
 
     public void Map(HttpRouter router) => router
         .Map(HttpRoutes.V2Auth.Below("roles"), call => GuardAsync(call, () => RolesAsync(call)))

@@ -13,7 +13,7 @@ namespace ActorEtcd.Host.Http.V2;
 internal sealed class V2MembersEndpoint(EtcdNode node, TimeProvider time)
 {
     private const string Prefix = "/v2/members";
-    private const long BodyBytesMax = 1024 * 1024;
+    private const long BodyBytesMax = Access.HttpGuard.AdministrationBytesMax;
 
     public void Map(HttpRouter router) => router
         .Map(HttpRoutes.V2Members, ServeAsync)

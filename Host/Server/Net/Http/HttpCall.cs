@@ -22,6 +22,8 @@ internal sealed class HttpCall : IRemoteCaller
     private readonly IHttpResponseBodyFeature _body;
     private Dictionary<string, StringValues>? _query;
     private BufferCharge? _bodyCharge;
+    private byte[]? _readBody;
+    private bool _isBodyRead;
 
     internal HttpCall(IFeatureCollection features)
     {
@@ -112,9 +114,20 @@ internal sealed class HttpCall : IRemoteCaller
 
     public void ReleaseBody() => _bodyCharge?.Set(0);
 
-    /// <summary>The whole request body, or null when it is longer than the limit.</summary>
+    /// <summary>The whole request body, or null when it is longer than the limit. It can be asked for again.</summary>
     /// <exception cref="OverBudgetException">The member cannot buffer it now.</exception>
     public async ValueTask<byte[]?> ReadBodyAsync(long maxBytes)
+    {
+        if (!_isBodyRead)
+        {
+            _readBody = await ReceiveBodyAsync(maxBytes);
+            _isBodyRead = true;
+        }
+
+        return _readBody?.Length <= maxBytes ? _readBody : null;
+    }
+
+    private async ValueTask<byte[]?> ReceiveBodyAsync(long maxBytes)
     {
         while (true)
         {

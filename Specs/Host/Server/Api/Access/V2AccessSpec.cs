@@ -1,4 +1,6 @@
 using System.Net;
+using System.Net.Sockets;
+using System.Text;
 using ActorEtcd.Specs.TestKit;
 using Xunit;
 
@@ -51,6 +53,25 @@ public sealed class V2AccessSpec : IDisposable
         Assert.Equal(HttpStatusCode.Created, await SendAsync("PUT", $"{url}/v2/keys/k?value=v", null));
         Assert.Equal(HttpStatusCode.Unauthorized, await SendAsync("DELETE", $"{url}/v2/members/1", null));
         Assert.Contains("leaves v2 keys open", server.Process.Log, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Change_whose_body_arrives_after_auth_was_enabled_is_refused()
+    {
+        const string body = """{"user":"root","password":"mine"}""";
+        await using var server = await SingleServer.StartAsync(ServerKind.ActorEtcd, GuardedServer.CheapHashes);
+        using var client = new TcpClient();
+        await client.ConnectAsync(IPEndPoint.Parse(server.Process.Endpoint));
+        using var reader = new StreamReader(client.GetStream());
+        await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(
+            $"PUT /v2/auth/users/root HTTP/1.1\r\nHost: localhost\r\nExpect: 100-continue\r\nContent-Length: {body.Length}\r\n\r\n"));
+        Assert.Equal("HTTP/1.1 100 Continue", await reader.ReadLineAsync().WaitAsync(_http.Timeout));
+        await reader.ReadLineAsync();
+
+        await GuardedServer.EnableAsync(server.Channel);
+        await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(body));
+
+        Assert.Equal("HTTP/1.1 401 Unauthorized", await reader.ReadLineAsync().WaitAsync(_http.Timeout));
     }
 
     private async Task<HttpStatusCode> SendAsync(string method, string url, string? credentials, string? body = null)
