@@ -59,6 +59,12 @@ public sealed class ServingSpec
         await cluster.GuardAsync(async () =>
         {
             MemberProcess stale = cluster.Members[2];
+            await using (EtcdChannel before = await stale.ConnectAsync())
+            {
+                // This entry stores the commit index of the member's name, without which it would not serve after its restart.
+                await before.UntilDoneAsync(EtcdMethods.Put, new PutRequest { Key = Key });
+            }
+
             await stale.TerminateAsync();
             await using EtcdChannel current = await cluster.Members[0].ConnectAsync();
             await current.UntilDoneAsync(EtcdMethods.Put, new PutRequest { Key = Key });

@@ -70,12 +70,12 @@ internal sealed class HttpGuard(MemberGate gate, HttpLogin login, V2Access v2, A
     // A client can hold back the end of its body until it has lost the permission. These changes are not checked when they are applied.
     private async ValueTask<bool> AdmitsAfterBodyAsync(Route route, Requirement requirement, HttpCall call)
     {
-        if (IsRead(call) || requirement is not (Requirement.V2Root or Requirement.V2Membership))
+        if (IsRead(call) || requirement is not (Requirement.V2Root or Requirement.V2Membership or Requirement.V2Permission))
         {
             return true;
         }
 
-        await call.ReadBodyAsync(AdministrationBytesMax);
+        await call.ReadBodyAsync(requirement == Requirement.V2Permission ? V2Form.BodyBytesMax : AdministrationBytesMax);
         return await AdmitsAsync(route, requirement, call);
     }
 

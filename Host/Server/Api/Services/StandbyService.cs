@@ -1,4 +1,5 @@
 using ActorEtcd.Client;
+using ActorEtcd.Host.Auth;
 using ActorEtcd.Host.EtcdClient;
 using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.Protos.Actoretcdpb;
@@ -98,6 +99,10 @@ internal sealed class StandbyService(EtcdNode node, ResponseHeaders headers, Mem
         {
             return;
         }
+
+        // The guard has checked the stream when it was opened, which may be long ago.
+        await call.WithinDeadline(node.LinearizeAsync(isReserved: true));
+        await node.RequireAdminAsync(CallCredentials.Of(call));
 
         var options = requests.Current;
         var timeout = TimeoutOf(options.StepTimeoutMilliseconds);

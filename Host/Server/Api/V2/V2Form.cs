@@ -12,7 +12,7 @@ namespace ActorEtcd.Host.Http.V2;
 /// </summary>
 internal sealed class V2Form
 {
-    private const long BodyBytesMax = 10 * 1024 * 1024;
+    public const long BodyBytesMax = 10 * 1024 * 1024;
     private const string FormType = "application/x-www-form-urlencoded";
 
     private readonly Dictionary<string, string> _values = new(StringComparer.Ordinal);
