@@ -1,5 +1,7 @@
+using System.Runtime.ExceptionServices;
 using ActorEtcd.Client;
 using ActorEtcd.Host.Auth;
+using ActorEtcd.Host.Budgets;
 using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Routes;
@@ -13,6 +15,9 @@ internal sealed class LeaseService(EtcdNode node, ResponseHeaders headers)
 {
     private const string Name = "etcdserverpb.Lease";
     private const int PipelinedRenewalsMax = 1000;
+
+    /// <summary>What a waiting renewal holds: its task, its message and the response's header.</summary>
+    private const int RenewalBytes = 512;
 
     public void Register(GrpcMethodTable table) => table
         .Unary(Rpcs.LeaseGrant, Protos.Etcdserverpb.LeaseGrantRequest.Parser, GrantAsync)
@@ -40,43 +45,69 @@ internal sealed class LeaseService(EtcdNode node, ResponseHeaders headers)
         return new LeaseRevokeResponse { Header = headers.Message(result.Revision) };
     }
 
-    // Clients renew all their leases on one stream, and a renewal may wait for a quorum. So renewals overlap; responses stay in order.
+    // Clients renew all their leases on one stream, and a renewal may wait for a quorum. So renewals overlap, as far as the client's
+    // budget allows; responses stay in order.
     private async ValueTask KeepAliveAsync(GrpcRequestStream<LeaseKeepAliveRequest> requests, GrpcCall call)
     {
         var credentials = CallCredentials.Of(call);
-        var responded = Task.CompletedTask;
+        var responded = Task.FromResult<Exception?>(null);
         try
         {
             for (long count = 1; await requests.MoveNextAsync(); count++)
             {
-                responded = RenewAsync(new LeaseId(requests.Current.ID), credentials, responded, call);
-                if (count % PipelinedRenewalsMax == 0)
+                var overlaps = !responded.IsCompleted && count % PipelinedRenewalsMax != 0
+                    && call.Account?.TryAdd(ClientResource.BufferedBytes, RenewalBytes) != false;
+                if (!overlaps && await responded is not null)
                 {
-                    await responded;
+                    break;
                 }
+
+                responded = RenewAsync(new LeaseId(requests.Current.ID), credentials, responded, overlaps ? call.Account : null, call);
             }
         }
         finally
         {
-            await responded;
+            if (await responded is { } failure)
+            {
+                ExceptionDispatchInfo.Throw(failure);
+            }
         }
     }
 
-    private async Task RenewAsync(LeaseId id, ActorEtcd.Auth.Credentials credentials, Task previous, GrpcCall call)
+    // Returns the stream's first failure. Thrown through each waiting renewal, its stack trace would take quadratic memory.
+    private async Task<Exception?> RenewAsync(LeaseId id, ActorEtcd.Auth.Credentials credentials, Task<Exception?> previous, ClientAccount? charged, GrpcCall call)
     {
-        // The header has the revision before the renewal, so that it is not ahead of the lease's state.
-        var header = headers.Message();
-        var renewal = node.LeaseRenewAsync(id, credentials);
-        await previous;
         try
         {
+            // The header has the revision before the renewal, so that it is not ahead of the lease's state.
+            var header = headers.Message();
+            var renewal = node.LeaseRenewAsync(id, credentials);
+            if (await previous is { } earlier)
+            {
+                return earlier;
+            }
+
             var ttl = Math.Max(0, (await renewal).RemainingSeconds);
             await call.RespondAndFlushAsync(new LeaseKeepAliveResponse { Header = header, ID = id.Value, TTL = ttl });
+            return null;
         }
-        catch (EtcdException failure)
+        catch (Exception failure)
         {
-            call.Cancel(EtcdErrors.Of(failure.Error));
-            throw;
+            if (await previous is { } earlier)
+            {
+                return earlier;
+            }
+
+            if (failure is EtcdException refusal)
+            {
+                call.Cancel(EtcdErrors.Of(refusal.Error));
+            }
+
+            return failure;
+        }
+        finally
+        {
+            charged?.Add(ClientResource.BufferedBytes, -RenewalBytes);
         }
     }
 

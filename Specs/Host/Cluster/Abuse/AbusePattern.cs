@@ -45,6 +45,7 @@ internal sealed record AbusePattern(int Connections, Func<byte[]> Bytes, int Cal
         ["unread watch history"] = new(2, static () => Streams(500, "Watch/Watch", Watch("large", from: 1)), 1000),
         ["unread progress responses"] = new(1, static () => Streams(100, "Watch/Watch", new WatchRequest { ProgressRequest = new() }, 100_000)),
         ["unread lease renewals"] = new(1, static () => Streams(100, "Lease/LeaseKeepAlive", new LeaseKeepAliveRequest { ID = 1 }, 140_000)),
+        ["unread lease renewals on many streams"] = new(1, static () => Streams(1500, "Lease/LeaseKeepAlive", new LeaseKeepAliveRequest { ID = 1 }, 9000)),
         ["unread JSON responses"] = new(300, static () => Http1(10, "/v3/kv/range", """{"key":"bGFyZ2U="}""")),
         ["incomplete JSON requests"] = new(150, static () => Http1(1, "/v3/kv/put", new string('1', 3_000_000))[..^1]),
         ["incomplete HTTP headers"] = new(800, static () => Encoding.ASCII.GetBytes($"GET / HTTP/1.1\r\nA: {new string('a', 60_000)}\r\n")),
