@@ -1,3 +1,4 @@
+using System.Net.Http.Headers;
 using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
@@ -82,6 +83,13 @@ public sealed class ServingSpec
                 channel.UnaryAsync(EtcdMethods.LeaseRevoke, new LeaseRevokeRequest { ID = 8 }),
                 channel.UnaryAsync(EtcdMethods.Compact, new CompactionRequest { Revision = 2 }),
             ];
+            using var http = new HttpClient();
+            using var newMember = new StringContent($$"""{"peerURLs":["http://127.0.0.1:{{FreePorts.Next()}}"]}""", new MediaTypeHeaderValue("application/json"));
+            Task<HttpResponseMessage>[] v2Changes =
+            [
+                http.PutAsync(new Uri($"{stale.Settings.ClientUrl}/v2/members/{(await channel.UntilDoneAsync(EtcdMethods.Range, LocalRead)).Header.MemberId:x}"), newMember),
+                http.PutAsync(new Uri($"{stale.Settings.ClientUrl}/v2/keys/k?value=v"), null),
+            ];
 
             // This response shows that the member has received the requests before it.
             await channel.UntilDoneAsync(EtcdMethods.Range, LocalRead);
@@ -93,6 +101,7 @@ public sealed class ServingSpec
                 await Assert.ThrowsAsync<GrpcCallException>(() => change);
             }
 
+            Assert.All(await Task.WhenAll(v2Changes), static response => Assert.False(response.IsSuccessStatusCode));
             current.DefaultMetadata = await GuardedServer.LoginAsync(current, "root", "root");
             await current.UntilDoneAsync(EtcdMethods.Range, new RangeRequest { Key = Key, Revision = 1 });
             Assert.Equal(-1, (await current.UntilDoneAsync(EtcdMethods.LeaseTimeToLive, new LeaseTimeToLiveRequest { ID = 7 })).TTL);

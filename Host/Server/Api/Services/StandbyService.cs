@@ -102,7 +102,7 @@ internal sealed class StandbyService(EtcdNode node, ResponseHeaders headers, Mem
 
         // The guard has checked the stream when it was opened, which may be long ago.
         await call.WithinDeadline(node.LinearizeAsync(isReserved: true));
-        await node.RequireAdminAsync(CallCredentials.Of(call));
+        var grant = await node.GrantAdminAsync(CallCredentials.Of(call));
 
         var options = requests.Current;
         var timeout = TimeoutOf(options.StepTimeoutMilliseconds);
@@ -111,7 +111,7 @@ internal sealed class StandbyService(EtcdNode node, ResponseHeaders headers, Mem
             throw new GrpcStatusException(StatusCode.InvalidArgument, $"--bump-revision must be between 0 and {BumpRevisionMax}");
         }
 
-        var client = new Operator(requests, call, standby.Log);
+        var client = new Operator(requests, call, standby.Log, RequireRootAsync);
         if (node.Standby is { Phase: StandbyPhase.Promoted, IsDetached: false })
         {
             await client.ReportAsync(PromoteEvent.Types.Kind.Done, Promoter.AlreadyPromoted);
@@ -130,6 +130,16 @@ internal sealed class StandbyService(EtcdNode node, ResponseHeaders headers, Mem
             var refusal = Refusal(failure.Message);
             await client.StopReadingAsync(refusal.Status);
             throw refusal;
+        }
+
+        // An operator can take hours to acknowledge a step.
+        async Task RequireRootAsync()
+        {
+            await ClusterOf(RequireFollower(), timeout).ReadAsync(call.CancellationToken);
+            if (grant.Check() != EtcdError.None)
+            {
+                throw new PromotionException("permission denied: whoever started this promotion is no longer root; run the command again as root");
+            }
         }
     }
 
@@ -164,7 +174,8 @@ internal sealed class StandbyService(EtcdNode node, ResponseHeaders headers, Mem
         }
     }
 
-    private sealed class Operator(GrpcRequestStream<PromoteRequest> requests, GrpcCall call, Action<LogLevel, string> log) : IPromotionOperator
+    private sealed class Operator(GrpcRequestStream<PromoteRequest> requests, GrpcCall call, Action<LogLevel, string> log, Func<Task> requireRoot)
+        : IPromotionOperator
     {
         private Task _reading = Task.CompletedTask;
 
@@ -199,6 +210,8 @@ internal sealed class StandbyService(EtcdNode node, ResponseHeaders headers, Mem
             {
                 throw new OperationCanceledException();
             }
+
+            await requireRoot();
         }
     }
 }
