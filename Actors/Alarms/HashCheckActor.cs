@@ -24,7 +24,8 @@ namespace ActorEtcd.Alarms;
 /// LeadershipChanged      recorded
 /// </code>
 /// A CORRUPT alarm names a member that differs from a quorum, or member 0 if no quorum agrees. The checksum round also reports full
-/// disks, so that a member with space does not fill the WALs of a quorum without.
+/// disks, so that a member with space does not fill the WALs of a quorum without. The leader compares a member only as far as it has
+/// matched the leader's log: beyond that it may hold a history that the cluster gave up, which must not block the cluster's writes.
 /// </summary>
 internal sealed class HashCheckActor : UntypedActor, IWithTimers
 {
@@ -42,6 +43,7 @@ internal sealed class HashCheckActor : UntypedActor, IWithTimers
     private readonly ViewSource _views;
     private readonly ReplicatedSource _replicated;
     private readonly Func<MemberId, IActorRef?> _peerOf;
+    private readonly Func<MemberId, long> _matchOf;
     private readonly IActorRef _requests;
     private readonly Proposer _proposer;
     private readonly HashCheckCounters _counters;
@@ -57,6 +59,7 @@ internal sealed class HashCheckActor : UntypedActor, IWithTimers
     private int _undecidedWritten;
     private int _undecidedStates;
     private long _keyRound;
+    private long _keyIndex;
     private KvHash _ownKeys;
     private long _compactionChecked;
     private bool _isLeader;
@@ -69,6 +72,7 @@ internal sealed class HashCheckActor : UntypedActor, IWithTimers
         ViewSource views,
         ReplicatedSource replicated,
         Func<ActorSystem, Func<MemberId, IActorRef?>> peers,
+        Func<MemberId, long> matchOf,
         IActorRef requests,
         RequestIds requestIds,
         HashCheckCounters counters)
@@ -78,6 +82,7 @@ internal sealed class HashCheckActor : UntypedActor, IWithTimers
         _views = views;
         _replicated = replicated;
         _peerOf = peers(Context.System);
+        _matchOf = matchOf;
         _requests = requests;
         _proposer = new Proposer(requests, requestIds);
         _counters = counters;
@@ -99,11 +104,12 @@ internal sealed class HashCheckActor : UntypedActor, IWithTimers
         ViewSource views,
         ReplicatedSource replicated,
         Func<ActorSystem, Func<MemberId, IActorRef?>> peers,
+        Func<MemberId, long> matchOf,
         IActorRef requests,
         RequestIds requestIds,
         HashCheckCounters counters)
         => Akka.Actor.Props.Create(() => new HashCheckActor(
-            settings, self, views, replicated, peers, requests, requestIds, counters));
+            settings, self, views, replicated, peers, matchOf, requests, requestIds, counters));
 
     protected override void PreStart()
     {
@@ -194,7 +200,7 @@ internal sealed class HashCheckActor : UntypedActor, IWithTimers
         var states = new Dictionary<MemberId, ulong> { [_self] = ownState };
         foreach (var (member, reply) in _sums)
         {
-            if (_replicated.Sums.Between(reply.From, _sumTo) is not { } own)
+            if (_matchOf(member) < _sumTo || _replicated.Sums.Between(reply.From, _sumTo) is not { } own)
             {
                 continue;
             }
@@ -265,6 +271,7 @@ internal sealed class HashCheckActor : UntypedActor, IWithTimers
         _keyRound = ++_round;
         _keys.Clear();
         _ownKeys = own;
+        _keyIndex = _isInitial ? 0 : _replicated.AppliedIndex;
         if (Others.Any())
         {
             AskKeys();
@@ -312,7 +319,7 @@ internal sealed class HashCheckActor : UntypedActor, IWithTimers
 
     private void AskKeys()
     {
-        foreach (var member in Others.Where(member => !_keys.ContainsKey(member)))
+        foreach (var member in Others.Where(member => !_keys.ContainsKey(member) && _matchOf(member) >= _keyIndex))
         {
             Ask(member, new AskKeyHash(ClusterId, _keyRound, _ownKeys.HashRevision));
         }

@@ -318,13 +318,14 @@ internal sealed class EtcdActor : UntypedActor
     private LogRecovered Prepare(LogRecovered recovered)
     {
         var prepared = InitialLog.Prepare(recovered, _settings);
-        if (prepared.Entries.Length > recovered.Entries.Length)
+        var kept = recovered.Entries.Zip(prepared.Entries).TakeWhile(static pair => ReferenceEquals(pair.First, pair.Second)).Count();
+        if (prepared.Entries.Length > kept)
         {
             _logActor.Tell(new PersistTermAndVote(Sequence: 0, prepared.Term, prepared.Vote));
             _logActor.Tell(new PersistEntries(
                 Sequence: 0,
-                recovered.BaseIndex + recovered.Entries.Length,
-                prepared.Entries[recovered.Entries.Length..],
+                recovered.BaseIndex + kept,
+                prepared.Entries[kept..],
                 prepared.CommitIndex));
         }
 
@@ -344,6 +345,7 @@ internal sealed class EtcdActor : UntypedActor
                     var directory = new RemotePeerDirectory(system, () => replicated.Members);
                     return member => directory.Find(member, HashCheckActor.Name);
                 },
+                _status.MatchOf,
                 _requests,
                 _settings.RequestIds,
                 _settings.HashCheckCounters).WithDispatcher(CheckpointActor.Dispatcher),

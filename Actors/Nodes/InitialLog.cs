@@ -40,7 +40,17 @@ internal static class InitialLog
         var configuration = recovered.Manifest?.Configuration ?? settings.Raft.InitialConfiguration;
         foreach (var entry in recovered.Entries.Where(static entry => entry.Kind == EntryKind.ConfigurationChange))
         {
-            configuration = ConfigurationTransition.Apply(configuration, entry);
+            var next = ConfigurationTransition.Apply(configuration, entry);
+            if (entry.Index > recovered.CommitIndex && configuration.Contains(self) && !next.Contains(self))
+            {
+                // Committing its own pending removal would leave the cluster without a member.
+                var blank = new LogEntry(entry.Index, entry.Term, EntryKind.NoOp, default);
+                recovered = recovered with { Entries = recovered.Entries.SetItem((int)(entry.Index - recovered.BaseIndex - 1), blank) };
+            }
+            else
+            {
+                configuration = next;
+            }
         }
 
         var lastIndex = recovered.BaseIndex + recovered.Entries.Length;

@@ -37,6 +37,11 @@ internal static class Checkpointing
     {
         Following.Heard(s, m.From, fx);
         var manifest = m.Manifest;
+        if (Following.StopIfContradicted(s, m, manifest.Index, manifest.Term, fx))
+        {
+            return;
+        }
+
         if (manifest.Index <= s.Log.CommitIndex)
         {
             Following.Accept(s, m.From, s.Log.CommitIndex, fx);

@@ -7,8 +7,10 @@ namespace ActorEtcd.Raft;
 internal sealed record HistoryConflict(MemberId Witness, bool IsForked) : INodeMessage
 {
     /// <summary>The message for a directory that is marked as <see cref="IncarnationStatus.Forked"/>.</summary>
-    public const string ForkedReason = "this data directory has run as a single-member cluster, but the member belongs to a larger "
-        + "cluster with other data. " + Rejoin + " To keep this data instead, stop the other members and start once with --force-new-cluster";
+    public const string ForkedReason = "this data directory has run as a single-member cluster, but a peer knows the member with "
+        + "other data. " + Rejoin + " If the other members are all learners, first start the one with the newest data once with "
+        + "--force-new-cluster, and add this member there with `etcdctl member add`. "
+        + "To keep this data instead, stop the other members and start once with --force-new-cluster";
 
     private const string Rejoin = "To rejoin the cluster, move the data directory away and start with --initial-cluster-state=existing "
         + "and all members in --initial-cluster.";

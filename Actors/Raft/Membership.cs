@@ -26,6 +26,21 @@ internal static class Membership
         return next.Voters.SequenceEqual(s.Configuration.Voters) ? null : next;
     }
 
+    /// <summary>Whether an entry that is still being replayed removes the peer, as after <c>--force-new-cluster</c>.</summary>
+    public static bool IsRemovedByReplay(RaftState s, MemberId peer)
+    {
+        RaftConfiguration? pair = null;
+        for (var index = s.Log.AppliedIndex + 1; index <= Math.Min(s.Log.CommitIndex, s.InitialLastIndex); index++)
+        {
+            if (s.Log[index].Kind == EntryKind.ConfigurationChange)
+            {
+                pair = ConfigurationTransition.Apply(pair ?? RaftConfiguration.OfVoters(s.Id, peer), s.Log[index]);
+            }
+        }
+
+        return pair?.Contains(peer) == false;
+    }
+
     /// <summary>The index of the last change that is in the log but not applied; 0 if there is none.</summary>
     public static long PendingIndex(RaftState s)
     {

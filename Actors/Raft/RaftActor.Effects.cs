@@ -78,6 +78,7 @@ internal sealed partial class RaftActor
             case RaftEffect.StopHeartbeats:
                 Timers.Cancel(HeartbeatTimer);
                 _heartbeats?.Dispose();
+                _status.PublishMatches([]);
                 break;
             case RaftEffect.AwaitRound:
                 AwaitRound();

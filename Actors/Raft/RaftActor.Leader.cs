@@ -23,6 +23,7 @@ internal sealed partial class RaftActor
         {
             case HeartbeatTick:
                 NoteHeartbeat(Turn());
+                _status.PublishMatches(StateData.Leading!.Members);
                 RaftCore.HeartbeatTimeout(StateData, _effects);
                 return Take();
             case Propose m:

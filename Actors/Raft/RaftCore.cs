@@ -123,6 +123,10 @@ internal static class RaftCore
         {
             fx.Add(new RaftEffect.Ignore(message, fault, IsFault: true));
         }
+        else if (Terms.IsOfLeader(message) && Membership.IsRemovedByReplay(s, message.From))
+        {
+            fx.Add(new RaftEffect.Ignore(message, "the sender was removed"));
+        }
         else if (IncarnationCheck.Admit(s, message, fx) && Terms.Admit(s, message, fx))
         {
             Dispatch(s, message, fx);

@@ -82,6 +82,12 @@ internal sealed class RaftLog
 
     public bool Matches(long index, long term) => TermAt(index) == term;
 
+    /// <summary>
+    /// Whether a log with this entry differs from the committed part of this one. Terms never fall along a log, so that shows even where
+    /// the entries are not held any more.
+    /// </summary>
+    public bool Contradicts(long index, long term) => index < BaseIndex ? term > BaseTerm : index <= CommitIndex && !Matches(index, term);
+
     /// <summary>Whether a log that ends like this has everything that this one may have committed.</summary>
     public bool IsUpToDate(long lastIndex, long lastTerm) =>
         lastTerm > LastTerm || (lastTerm == LastTerm && lastIndex >= LastIndex);

@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+
 namespace ActorEtcd.Raft;
 
 /// <summary>
@@ -7,6 +9,7 @@ namespace ActorEtcd.Raft;
 internal sealed class RaftStatusHolder
 {
     private volatile RaftStatus _current = RaftStatus.Unknown;
+    private volatile ImmutableDictionary<MemberId, long> _matches = ImmutableDictionary<MemberId, long>.Empty;
     private volatile bool _expectsLeader;
     private long _lateHeartbeats;
 
@@ -30,6 +33,12 @@ internal sealed class RaftStatusHolder
 
     /// <summary>Called on the Raft actor's thread with the round trip of each heartbeat; must not block.</summary>
     public Action<MemberId, TimeSpan>? RoundTripMeasured { get; set; }
+
+    /// <summary>How far the member's log matched this leader's at the last heartbeat; 0 unless this member leads.</summary>
+    public long MatchOf(MemberId member) => _matches.GetValueOrDefault(member);
+
+    internal void PublishMatches(IEnumerable<Progress> members) =>
+        _matches = members.ToImmutableDictionary(static progress => progress.Id, static progress => progress.Match);
 
     internal void CountLateHeartbeat() => Volatile.Write(ref _lateHeartbeats, _lateHeartbeats + 1);
 }

@@ -8,7 +8,7 @@ internal static class Replication
 {
     /// <summary>
     /// A probe carries no entries beyond this size. It is repeated at every heartbeat response, and heartbeats overtake it, so on a slow
-    /// link the copies would pile up.
+    /// link the copies would pile up. The empty entry that opens a term always fits, so a member that is ahead sees an entry of this term.
     /// </summary>
     private const int ProbeBytesMax = 4096;
 
@@ -36,13 +36,15 @@ internal static class Replication
                 return;
             }
 
-            var entries = s.Log.Slice(progress.Next, s.Log.LastIndex, s.Settings.AppendBytesMax);
-            SendEntries(s, progress, progress.State == ProgressState.Probe && SizeOf(entries) > ProbeBytesMax ? [] : entries, fx);
             if (progress.State == ProgressState.Probe)
             {
+                var first = s.Log.Slice(progress.Next, s.Log.LastIndex, Math.Min(s.Settings.AppendBytesMax, ProbeBytesMax));
+                SendEntries(s, progress, SizeOf(first) > ProbeBytesMax ? [] : first, fx);
                 progress.ProbeSent = true;
                 return;
             }
+
+            SendEntries(s, progress, s.Log.Slice(progress.Next, s.Log.LastIndex, s.Settings.AppendBytesMax), fx);
         }
     }
 

@@ -23,6 +23,8 @@ public sealed class ClusterSimulationSpec(ITestOutputHelper output)
     private const int SeedWithRareFault = 64;
 
     private static readonly int Seeds = SpecEnvironment.Length(brief: 25, full: 1000);
+    private static readonly int ForcedSeeds = SpecEnvironment.Length(brief: 6, full: 300);
+    private static readonly SimFault[] ForceFaults = [SimFault.Forced, SimFault.ForceRefused, SimFault.ReturnedAfterForce];
 
     /// <summary>The seeds that found the bugs come first; those that are not named were found with the first of all.</summary>
     private static readonly Dictionary<SimBug, int> SeedsThatFound = new()
@@ -48,12 +50,25 @@ public sealed class ClusterSimulationSpec(ITestOutputHelper output)
     [Fact]
     public void Cluster_under_random_faults_keeps_every_invariant_and_recovers()
     {
-        SimFault[] missing = RunSeeds(Enumerable.Range(1, Seeds).Append(SeedWithRareFault), Enum.GetValues<SimFault>());
+        SimFault[] missing = RunSeeds(Enumerable.Range(1, Seeds).Append(SeedWithRareFault), SimSettings.Random, [.. Enum.GetValues<SimFault>().Except(ForceFaults)]);
 
         // Any change to the product gives the seeds other runs, and a rare fault may move to one that comes later.
         for (int next = Math.Max(Seeds, SeedWithRareFault) + 1; missing.Length > 0 && next <= SeedsToFindFault; next += SeedsMore)
         {
-            missing = RunSeeds(Enumerable.Range(next, SeedsMore), missing);
+            missing = RunSeeds(Enumerable.Range(next, SeedsMore), SimSettings.Random, missing);
+        }
+
+        Assert.Empty(missing);
+    }
+
+    /// <summary>Replay a seed with <c>--force</c>.</summary>
+    [Fact]
+    public void Forced_member_keeps_every_invariant_and_serves()
+    {
+        SimFault[] missing = RunSeeds(Enumerable.Range(1, ForcedSeeds), SimSettings.Forced, ForceFaults);
+        for (int next = ForcedSeeds + 1; missing.Length > 0 && next <= SeedsToFindBug; next += Threads)
+        {
+            missing = RunSeeds(Enumerable.Range(next, Threads), SimSettings.Forced, missing);
         }
 
         Assert.Empty(missing);
@@ -120,9 +135,9 @@ public sealed class ClusterSimulationSpec(ITestOutputHelper output)
     }
 
     /// <summary>Returns those of the faults that never happened.</summary>
-    private SimFault[] RunSeeds(IEnumerable<int> seeds, SimFault[] wanted)
+    private SimFault[] RunSeeds(IEnumerable<int> seeds, Func<int, SimSettings> settingsOf, SimFault[] wanted)
     {
-        SimSoak soak = SimSoak.Run(seeds.Select(SimSettings.Random), Threads);
+        SimSoak soak = SimSoak.Run(seeds.Select(settingsOf), Threads);
         using var table = new StringWriter();
         soak.Print(table);
         output.WriteLine(table.ToString());

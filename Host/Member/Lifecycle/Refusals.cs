@@ -40,7 +40,8 @@ internal static class Refusals
         $"data directory {settings.DataDirectory} is incomplete: {state.Fault}, and no peer lists this member. Start the other members, "
         + "restore a backup with `etcdutl snapshot restore FILE --data-dir NEW_DIR`, or delete the directory to start empty");
 
-    public static StartDecision NoQuorum(StartupSettings settings, DirectoryState state, bool awaitsQuorum)
+    /// <summary>Of one or two <paramref name="voters"/>, this member included, the others are never a quorum. 0 means unknown.</summary>
+    public static StartDecision NoQuorum(StartupSettings settings, DirectoryState state, bool awaitsQuorum, int voters)
     {
         if (state.RenamedByEtcd.Count > 0)
         {
@@ -53,7 +54,14 @@ internal static class Refusals
         var cause = state.MayHaveWalElsewhere
             ? $"cannot be used: {state.Fault}. Start the member with the --wal-dir of its last run, or without one if it had none. If its WAL is lost"
             : $"is corrupt: {state.Fault}. To get its data back";
-        var remedy = awaitsQuorum ? "start the other members and try again: there is no quorum of other members to recover from. Otherwise" : "restore a backup, or";
+        var remedy = voters switch
+        {
+            _ when !awaitsQuorum => "restore a backup, or",
+            1 => "restart a learner with --force-new-cluster and add this member again with `etcdctl member add`: there is no other voter to recover it from. Otherwise",
+            2 => $"move the data directory{(settings.WalDirectory is null ? "" : " and the --wal-dir")} away, and start with --initial-cluster-state=existing "
+                + "while the other voter runs: one of two voters recovers only into an empty directory. If the other has lost its data too,",
+            _ => "start the other members and try again: there is no quorum of other members to recover from. Otherwise",
+        };
         var salvage = Salvage(state.MayHaveWalElsewhere ? settings with { WalDirectory = null } : settings);
         return new StartDecision.Refuse($"data directory {settings.DataDirectory} {cause}, {remedy} salvage what is intact with {salvage}", awaitsQuorum);
     }

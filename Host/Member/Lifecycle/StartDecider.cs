@@ -145,7 +145,11 @@ internal sealed class StartDecider
         }
 
         var hasPeers = _peers.Length > 0 || (_state.Known?.Members.Count ?? _settings.InitialCluster.Count) > 1;
-        return Refusals.NoQuorum(_settings, _state, awaitsQuorum: hasPeers && !_settings.ForceNewCluster);
+
+        // One peer suffices to repair a segment, so the number of voters does not matter then.
+        var table = _state.Condition == DirectoryCondition.Repairable ? null : listing?.Table ?? _state.Known;
+        var voters = table?.Find(listing?.Member.Id ?? _state.Self) is { IsLearner: false } ? table.Voters.Count() : 0;
+        return Refusals.NoQuorum(_settings, _state, awaitsQuorum: hasPeers && !_settings.ForceNewCluster, voters);
     }
 
     // Starting would put two processes behind one member id.

@@ -25,6 +25,8 @@ public sealed class HashCheckActorSpec : LongTimeoutTestKit
     /// <summary>How many of the next messages do not arrive.</summary>
     private int _lost;
 
+    private volatile bool _isThirdUnmatched;
+
     public HashCheckActorSpec()
         : base("akka.loglevel = WARNING")
     {
@@ -77,6 +79,28 @@ public sealed class HashCheckActorSpec : LongTimeoutTestKit
         Start(new HashCheckSettings { SumInterval = TimeSpan.FromMilliseconds(50) });
 
         Assert.Equal(new AlarmRequest(AlarmAction.Activate, Ids[wrong], AlarmType.Corrupt), ExpectAlarm());
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Member_that_differs_is_named_only_once_it_has_matched_the_log_of_the_leader(bool byKeys)
+    {
+        for (var i = 0; i < _peers.Length; i++)
+        {
+            _peers[i].Apply("a", i == 2 ? "given up" : "right");
+        }
+
+        _isThirdUnmatched = true;
+        var often = TimeSpan.FromMilliseconds(50);
+        Start(byKeys
+            ? new HashCheckSettings { SumInterval = TimeSpan.FromHours(1), CheckTime = 2 * often, AnswerWithin = often }
+            : new HashCheckSettings { SumInterval = often });
+        Until(() => _peers[0].Counters.Comparisons >= 4);
+        _gateway.ExpectNoMsg(TimeSpan.Zero);
+
+        _isThirdUnmatched = false;
+        Assert.Equal(new AlarmRequest(AlarmAction.Activate, Ids[2], AlarmType.Corrupt), ExpectAlarm());
     }
 
     [Fact]
@@ -226,6 +250,7 @@ public sealed class HashCheckActorSpec : LongTimeoutTestKit
         _peers[i].Views,
         _peers[i].Replicated,
         _ => member => Interlocked.Decrement(ref _lost) >= 0 ? null : _actors[Array.IndexOf(Ids, member)],
+        member => member == Ids[2] && _isThirdUnmatched ? 0 : long.MaxValue,
         _gateway,
         new RequestIds(Ids[i], DateTimeOffset.UnixEpoch),
         _peers[i].Counters);

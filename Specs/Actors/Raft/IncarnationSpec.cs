@@ -105,12 +105,23 @@ public sealed class IncarnationSpec
         Assert.Equal(2, member.State.Log.LastTerm);
     }
 
+    [Theory]
+    [InlineData(2, false)]
+    [InlineData(3, true)]
+    public void Member_whose_checkpoint_is_beyond_the_log_of_the_leader_stops_at_an_entry_of_a_later_term(long term, bool stops)
+    {
+        var compacted = new LogRecovered(2, MemberId.None, Manifest(50, 2), [], 50);
+        PeerMessage[] offers = [Append(3, 7, 2, 7, Entry(8, term)), Append(3, 8, term, 7), new PeerMessage.InstallSnapshot(Second, Me, 3, Manifest(8, term))];
+        Assert.All(offers, offer => Assert.Equal(stops, Start(compacted).Receive(offer).Effects.OfType<RaftEffect.StopForConflict>().Any()));
+    }
+
     [Fact]
-    public void Forced_member_is_not_stopped_by_a_leader_whose_removal_it_still_replays()
+    public void Forced_member_ignores_a_leader_whose_removal_it_still_replays()
     {
         var removal = new LogEntry(2, 2, EntryKind.ConfigurationChange, ConfigurationChangeCodec.Encode(new(ConfigurationChangeKind.RemoveMember, Second, Bytes.Empty)));
-        var member = Start(WithData with { Entries = [Entry(1, 2), removal] }).Receive(Append(3, 1, 2, 1, Entry(2, 3)));
-        Assert.Empty(member.Effects.OfType<RaftEffect.StopForConflict>());
+        var member = Start(WithData with { Entries = [Entry(1, 2), removal] });
+        PeerMessage[] offers = [Append(2, 2, 2, 3, Entry(3, 2)), Append(3, 1, 2, 1, Entry(2, 3)), new PeerMessage.InstallSnapshot(Second, Me, 3, Manifest(9, 3))];
+        Assert.All(offers, offer => Assert.IsType<RaftEffect.Ignore>(Assert.Single(member.Receive(offer).Effects)));
     }
 
     [Fact]

@@ -300,6 +300,14 @@ public sealed class ReplicationSpec
     }
 
     [Fact]
+    public void Probe_of_a_silent_member_carries_the_first_entry_of_the_term_however_much_follows()
+    {
+        var member = new CoreMember().LeadOpenly().Propose(new string('x', 5000));
+        member.Receive(new PeerMessage.HeartbeatReply(Third, Me, member.State.Term, 0, 0, 0));
+        Assert.Equal(EntryKind.NoOp, Assert.Single(member.SentOne<PeerMessage.AppendEntries>().Entries).Kind);
+    }
+
+    [Fact]
     public void Member_alone_keeps_no_entries_that_a_checkpoint_covers()
     {
         var member = new CoreMember(voters: 1);

@@ -171,6 +171,7 @@ public sealed class CorruptedRecordActorsSpec : LongTimeoutTestKit
             _views,
             _replicated,
             static _ => static _ => null,
+            static _ => 0,
             requests,
             new RequestIds(Me, DateTimeOffset.UnixEpoch),
             new HashCheckCounters()));

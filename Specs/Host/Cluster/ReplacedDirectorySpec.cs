@@ -191,6 +191,36 @@ public sealed class ReplacedDirectorySpec
         });
     }
 
+    [Fact]
+    public async Task Only_voter_copied_before_its_learner_exits_and_the_learner_can_be_forced_with_the_later_write()
+    {
+        await using GrowingCluster cluster = await GrowingCluster.StartAsync("--strict-reconfig-check=false");
+        await cluster.GuardAsync(async () =>
+        {
+            MemberProcess voter = cluster.Members[0];
+            MemberProcess learner = await cluster.AddAsync(asLearner: true);
+            await WitnessesAsync(voter, peers: 1);
+            await voter.TerminateAsync();
+            await CopyAsync(voter);
+            voter.Start();
+            await OutdatesCopyAsync(voter, cluster.Members);
+            await PutAsync(voter);
+            await GrowingCluster.HasAsync(learner, Acknowledged);
+            await voter.KillAsync();
+
+            PutCopyBack(voter);
+            voter.Start();
+            Assert.Equal(1, await voter.WaitForExitAsync());
+            await LogsAsync(voter, "If the other members are all learners, first start the one with the newest data once with --force-new-cluster");
+
+            await learner.TerminateAsync();
+            await using var forced = MemberProcess.Of(ServerKind.ActorEtcd, learner.Settings with { ExtraArguments = ["--force-new-cluster"] });
+            await forced.StartAndWaitAsync();
+            await GrowingCluster.HasAsync(forced, Acknowledged);
+            await PutAsync(forced);
+        });
+    }
+
     private static async Task PutAsync(MemberProcess member) => (await Etcdctl.UntilTakenAsync(member.Endpoint, "put", "order", "paid")).Succeeded();
 
     private static Task LogsAsync(MemberProcess member, string text) =>

@@ -12,6 +12,7 @@ internal static class Program
         actor-etcd-sim --seed N [--steps M] [--bug NAME] [--quiet]   one run, its trace and its hash
         actor-etcd-sim --seeds A..B [--threads N] [--bug NAME]       many runs and a table
         actor-etcd-sim --seeds A..B --bugs                           the first run that finds each planted bug
+        --force with --seed or --seeds                               the runs with --force-new-cluster
         """;
 
     public static int Main(string[] args)
@@ -30,12 +31,13 @@ internal static class Program
     private static int Run(Dictionary<string, string> options)
     {
         SimBug bug = options.TryGetValue("--bug", out string? name) ? BugNamed(name) : SimBug.None;
+        Func<int, SimSettings> settingsOf = options.ContainsKey("--force") ? SimSettings.Forced : seed => SimSettings.ToFind(bug, seed);
         if (options.TryGetValue("--seeds", out string? range) && range.Split("..") is [var first, var last])
         {
             int from = Number(first);
             int threads = options.TryGetValue("--threads", out string? count) ? Number(count) : Environment.ProcessorCount;
             int[] seeds = [.. Enumerable.Range(from, Number(last) - from + 1)];
-            return options.ContainsKey("--bugs") ? FindBugs(seeds, threads) : Soak(seeds, threads, bug);
+            return options.ContainsKey("--bugs") ? FindBugs(seeds, threads) : Soak(seeds.Select(settingsOf), threads);
         }
 
         if (!options.TryGetValue("--seed", out string? text))
@@ -44,12 +46,12 @@ internal static class Program
         }
 
         long steps = options.TryGetValue("--steps", out string? limit) ? Number(limit) : long.MaxValue;
-        return RunOne(SimSettings.ToFind(bug, Number(text)) with { StepsMax = steps }, options.ContainsKey("--quiet"));
+        return RunOne(settingsOf(Number(text)) with { StepsMax = steps }, options.ContainsKey("--quiet"));
     }
 
-    private static int Soak(int[] seeds, int threads, SimBug bug)
+    private static int Soak(IEnumerable<SimSettings> settings, int threads)
     {
-        SimSoak soak = SimSoak.Run(seeds.Select(seed => SimSettings.ToFind(bug, seed)), threads, progress: Console.Error);
+        SimSoak soak = SimSoak.Run(settings, threads, progress: Console.Error);
         soak.Print(Console.Out);
         return soak.Violations.Any() ? 1 : 0;
     }

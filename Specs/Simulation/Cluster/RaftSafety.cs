@@ -104,6 +104,13 @@ internal sealed class RaftSafety(Action<bool, string> check)
         }
     }
 
+    /// <summary>A forced member may use the terms and indexes again that only the others had reached.</summary>
+    public void Forced()
+    {
+        _leaders.Clear();
+        _entries.Clear();
+    }
+
     private void Voted(MemberId voter, long term, MemberId candidate, LogState durable)
     {
         check(

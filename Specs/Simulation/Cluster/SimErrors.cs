@@ -13,7 +13,7 @@ internal sealed class SimErrors(SimMember member) : MinimalActorRef
     protected override void TellInternal(object message, IActorRef sender)
     {
         if (message is Error error && member.IsUp && member != member.World.Operator.Victim && member.Original is null
-            && !member.Disk.IsRotten && !member.Disk.IsSuspect)
+            && !member.Disk.IsRotten && !member.Disk.IsSuspect && !member.World.Force.IsLeftBehind(member))
         {
             member.World.Fail($"member {member.Number + 1} logs an error: {error.Message} {error.Cause}");
         }

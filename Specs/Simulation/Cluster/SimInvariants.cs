@@ -51,6 +51,10 @@ internal sealed class SimInvariants(SimWorld world)
 
     public void Lost(SimMember member) => _safety.Lost(member.Id);
 
+    public bool HasAllCommitted(SimMember member) => CommitMax > 0 && member.Disk.Holds(CommitMax, _committed[CommitMax].Term);
+
+    public void Forced() => _safety.Forced();
+
     public void Stepped(SimMember member, RaftState s)
     {
         var last = _seen.GetValueOrDefault(member);
@@ -144,7 +148,7 @@ internal sealed class SimInvariants(SimWorld world)
     /// <summary>Two processes under one id do not keep each other's promises.</summary>
     private void KeepsPromises(SimMember member)
     {
-        if (member.Id != world.Copies.Clone?.Id)
+        if (member.Id != world.Copies.Clone?.Id && !world.Force.IsLeftBehind(member))
         {
             _safety.Restarted(member.Id, member.Disk.Durable);
         }
@@ -204,8 +208,8 @@ internal sealed class SimInvariants(SimWorld world)
     private void IsDurable(SimMember member, LogEntry entry)
     {
         // What a member that lost its log had acknowledged counts still: it does not vote until it has it again.
-        if (member.Raft is not { } s || entry.Index <= world.BootstrapEntries.Length
-            || world.Members.Any(static other => other.HasLostLog || other.Disk.IsRotten))
+        if (member.Raft is not { } s || entry.Index <= world.BootstrapEntries.Length || world.Force.IsUnderWay
+            || world.Members.Any(other => (other.HasLostLog || other.Disk.IsRotten) && !world.Force.IsLeftBehind(other)))
         {
             return;
         }

@@ -113,7 +113,10 @@ internal sealed class SimMember
     /// <summary>It may lack data that it acknowledged.</summary>
     public bool HasLostLog => _isRecovering || World.Operator.Victim == this;
 
-    /// <summary>It runs alone, although its cluster has grown. No client uses it, and what it commits is no part of the history.</summary>
+    /// <summary>
+    /// It runs alone although its cluster has grown, or a forced member has left it behind. No client uses it, and what it commits is no
+    /// part of the history.
+    /// </summary>
     public bool IsFork { get; private set; }
 
     /// <summary>Whether it starts with <c>--initial-cluster-state=existing</c>.</summary>
@@ -196,7 +199,7 @@ internal sealed class SimMember
         Known = start.Known;
         _isRecovering = start.Directory.HasLostLog;
         Disk.Begin();
-        IsFork = !_isRecovering && World.Operator.IsFork(this, start);
+        IsFork = World.Force.IsLeftBehind(this) || (!_isRecovering && World.Operator.IsFork(this, start));
         World.Invariants.Started(this);
         World.Trace($"{Number + 1} starts life {RunNumber}");
         ThreadStarting = this;
@@ -307,7 +310,9 @@ internal sealed class SimMember
         }
         else if (IsUp && IsFork)
         {
-            World.Check(Raft is not { Leader.IsNone: false } s || s.Leader == Id, $"member {Id} has run alone, and follows a leader undetected");
+            World.Check(
+                World.Force.IsLeftBehind(this) || Raft is not { Leader.IsNone: false } s || s.Leader == Id,
+                $"member {Id} has run alone, and follows a leader undetected");
         }
         else if (IsUp && Raft is { } state)
         {
@@ -367,6 +372,12 @@ internal sealed class SimMember
         if (Original is not null)
         {
             World.Copies.Refused(reason);
+            return;
+        }
+
+        if (World.Force.IsLeftBehind(this))
+        {
+            Leave();
             return;
         }
 
@@ -433,6 +444,7 @@ internal sealed class SimMember
                 LostLogGroup = start.LostLogGroup,
                 Incarnations = incarnations,
             },
+            ForceNewCluster = World.Force.HasFlag(this),
             Bootstrap = start.State,
             BootstrapEntries = start.Entries,
             Peers = new PeerBook(start.Known),

@@ -24,6 +24,8 @@ internal sealed class SimMemberChanges(SimWorld world)
     public bool IsUnderWay => world.Settings.Spares > 0
         && (world.Now - _requestedAt < InFlightMax || !world.Members.Where(member => Table.Find(member.Id) is not null).All(HasSettled));
 
+    public bool WasAsked(SimMember member) => _asked.Contains(member.Id);
+
     /// <summary>Some member has applied a change of the list.</summary>
     public void Applied(MemberTable table)
     {
@@ -36,7 +38,7 @@ internal sealed class SimMemberChanges(SimWorld world)
         int voters = table.Voters.Count();
         int started = world.Members.Count(member => member.WasStarted && table.Find(member.Id) is { IsLearner: false });
         world.Check(
-            !world.Settings.StrictReconfigurationCheck || Voters == 1 || Voters == voters || started >= RaftConfiguration.Majority(voters),
+            !world.Settings.StrictReconfigurationCheck || world.Force.IsUnderWay || Voters == 1 || Voters == voters || started >= RaftConfiguration.Majority(voters),
             $"a change passed the strict check and leaves {voters} voters, of which {started} have started");
         if (voters < Voters && world.Members.Any(member => member.HasLostLog && table.Find(member.Id) is not null))
         {
@@ -85,7 +87,7 @@ internal sealed class SimMemberChanges(SimWorld world)
     {
         MemberTable known = asked.Node!.Members;
         Member[] learners = [.. known.Members.Values.Where(static member => member.IsLearner)];
-        SimMember? fresh = world.Members.FirstOrDefault(member => !_asked.Contains(member.Id) && member.Number >= world.Settings.Members);
+        SimMember? fresh = world.Members.Skip(world.Settings.Members).FirstOrDefault(member => !WasAsked(member) && !world.Force.IsLeftBehind(member));
         if (kind == 0 && known.Members.Count > 1)
         {
             MemberId removed = known.Members.Keys.ElementAt(world.Random.Next(known.Members.Count));
@@ -121,7 +123,7 @@ internal sealed class SimMemberChanges(SimWorld world)
 
     private void Join(SimMember member)
     {
-        if (!member.WasStarted && !Table.IsRemoved(member.Id))
+        if (!member.WasStarted && !Table.IsRemoved(member.Id) && !world.Force.IsLeftBehind(member))
         {
             member.IsInGroup = true;
             member.Start();

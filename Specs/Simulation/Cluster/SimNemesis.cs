@@ -81,7 +81,7 @@ internal sealed class SimNemesis(SimWorld world)
 
         world.After(NextFault() + TimeSpan.FromTicks(1), Interfere);
         SimMember member = Victim();
-        if (world.Settings.HasOperator)
+        if (world.Settings.HasOperator && !world.Force.HasHappened)
         {
             world.Operator.Observe();
             if (world.Random.Next(3) == 0)
@@ -95,7 +95,12 @@ internal sealed class SimNemesis(SimWorld world)
             }
         }
 
-        if (world.Settings.Spares > 0 && world.Copies.Clone is null && world.Random.Next(2) == 0)
+        if (world.Settings.HasForce)
+        {
+            world.Force.Act(member);
+        }
+
+        if (world.Settings.Spares > 0 && world.Copies.Clone is null && !world.Force.IsUnderWay && world.Random.Next(2) == 0)
         {
             world.Changes.Request();
             return;

@@ -109,6 +109,9 @@ internal sealed class SimOperator(SimWorld world)
         }
     }
 
+    /// <summary>The victim of the last mistake is left behind by a forced member.</summary>
+    public void GiveUp() => Victim = null;
+
     /// <summary>Whether the member starts from a directory in which it is the only voter, although the cluster has others.</summary>
     public bool IsFork(SimMember member, MemberStart start)
     {

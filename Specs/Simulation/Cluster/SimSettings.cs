@@ -71,6 +71,9 @@ internal sealed record SimSettings
     public bool HasOperator => (Spares == 0 || StrictReconfigurationCheck) && Seed % 3 != 0
         && Bug is SimBug.None or SimBug.ServedAfterTimer or SimBug.ServedDuringRecovery or SimBug.AnyProcessAdmitted;
 
+    /// <summary>Whether <see cref="SimForce"/> takes part.</summary>
+    public bool HasForce { get; init; }
+
     public SimBug Bug { get; init; }
 
     /// <summary>The run ends after so many turns of actors and arrivals, whatever is left to do.</summary>
@@ -129,6 +132,15 @@ internal sealed record SimSettings
         FaultInterval = TimeSpan.FromMilliseconds(500),
         ThinkMax = TimeSpan.FromMilliseconds(400),
         RestartMax = TimeSpan.FromSeconds(1),
+    };
+
+    /// <summary>A random run with the time and the spare members to be forced and to grow again.</summary>
+    public static SimSettings Forced(int seed) => Random(seed) with
+    {
+        HasForce = true,
+        Spares = 4,
+        StrictReconfigurationCheck = true,
+        FaultTime = TimeSpan.FromSeconds(30),
     };
 
     public static SimSettings Random(int seed)

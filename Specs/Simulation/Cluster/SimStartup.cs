@@ -87,14 +87,16 @@ internal sealed class SimStartup(SimWorld world, SimMember member)
         world.Operator.Refused(member, refuse.AwaitsQuorum);
     }
 
-    // The first member of a grown cluster has no peer in its flags.
+    // The first member of a grown cluster has no peer in its flags, and nobody lists the members that a forced one has left behind.
     private IEnumerable<PeerMemberList> Responses() => world.Members
-        .Where(peer => member.IsJoining || world.Settings.Members > 1)
+        .Where(peer => member.IsJoining || world.Settings.Members > 1 || world.Force.HasFlag(member))
+        .Where(peer => !world.Force.IsLeftBehind(peer) || world.Force.IsLeftBehind(member))
         .Where(peer => peer.Id != member.Id && peer.IsUp && peer.PausedUntil <= world.Now && world.Network.Connects(member.Number, peer.Number))
         .Select(peer => new PeerMemberList(world.Initial.ClusterId, [.. peer.Known.Members.Values], "3.7.0")
         {
             Url = peer.PeerUrl,
             HasLeader = peer is { Node.Status.HasLeader: true, Raft.Recovery: null },
+            IsRecovering = peer.Raft?.Recovery is not null,
         });
 
     private StartupSettings Settings() => new()
@@ -107,6 +109,7 @@ internal sealed class SimStartup(SimWorld world, SimMember member)
             each => ImmutableArray.Create(member.IsJoining ? each.PeerUrl : each.FirstPeerUrl)),
         InitialClusterToken = Token,
         IsJoining = member.IsJoining,
+        ForceNewCluster = world.Force.HasFlag(member),
         DirectoryId = (ulong)world.Random.NextInt64(1, long.MaxValue),
     };
 }

@@ -31,6 +31,7 @@ internal sealed class SimWorld
         Settings = settings;
         IsTracing = isTracing;
         Random = new Random(settings.Seed);
+        Force = new SimForce(this);
         Network = new SimNetwork(this);
         Members = [.. Enumerable.Range(0, settings.Members + settings.Spares).Select(number => new SimMember(this, number))];
         Initial = MemberTable.Of(
@@ -81,6 +82,8 @@ internal sealed class SimWorld
     public SimCopies Copies { get; }
 
     public SimOperator Operator { get; }
+
+    public SimForce Force { get; }
 
     public SimNemesis Nemesis { get; }
 

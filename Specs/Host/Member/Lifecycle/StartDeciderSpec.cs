@@ -10,6 +10,7 @@ namespace ActorEtcd.Specs.Host.Lifecycle;
 public sealed class StartDeciderSpec
 {
     private const string Salvage = "^refuse.*bad file.*`etcdutl snapshot restore /data --data-dir NEW_DIR`";
+    private const string Empties = "^refuse.*bad file. To get its data back, move the data directory away.*--initial-cluster-state=existing";
     private const string Splits = "^refuse.*would split.*Start without the flag";
 
     private static readonly Member Unstarted = A with { Name = string.Empty };
@@ -68,6 +69,13 @@ public sealed class StartDeciderSpec
         ["corrupt, quorum, forced"] = (Forced, Corrupt, Quorum(A), Splits),
         ["corrupt, no quorum, forced"] = (Forced, Corrupt, [Leaderless(From(B, A))], Salvage),
         ["corrupt, no peer"] = (New, Corrupt, [], Salvage),
+        ["corrupt, no peer of two"] = (New, Corrupt, [], "^refuse.*start the other members and try again"),
+        ["corrupt, two voters"] = (New, Corrupt, [From(B) with { Members = [A, B] }], Empties),
+        ["corrupt, two voters, no peer"] = (New, Corrupt with { Known = MemberTable.Of(ClusterId, [A, B]) }, [], Empties),
+        ["corrupt, two voters, WAL elsewhere"] = (New with { WalDirectory = "/wal" }, Corrupt, [From(B) with { Members = [A, B] }], "^refuse.*and the --wal-dir away"),
+        ["corrupt, only voter"] = (New, Corrupt, [From(B) with { Members = [A, B with { IsLearner = true }] }], "^refuse.*a learner with --force-new-cluster"),
+        ["corrupt learner, two voters, no peer"] = (New, Corrupt with { Known = MemberTable.Of(ClusterId, [A with { IsLearner = true }, B, C]) }, [], "start the other members"),
+        ["corrupt segment, two voters, no peer"] = (New, Repairable with { Known = MemberTable.Of(ClusterId, [A, B]) }, [], "start the other members"),
         ["corrupt, one peer responds twice"] = (New, Corrupt, [From(B, A), From(B, A)], Salvage),
         ["corrupt, one peer recovers too"] = (New, Corrupt, [From(B, A), Leaderless(From(C, A))], Salvage),
         ["corrupt, peers of another cluster"] = (New, Corrupt with { ClusterId = 1 }, Quorum(A), Salvage),
