@@ -5,13 +5,11 @@ namespace ActorEtcd.Host.Standby.Promotion;
 
 /// <summary>
 /// Stops writes at the source with alarms. Their member id, in decimal, is 777, seven digits for the standby and nine for the attempt.
-/// So a standby removes only its own alarms, and a delayed removal cannot lift the fence of a later attempt.
+/// A standby's own alarms are those of the attempts that it has recorded. Its id does not show that, because a copy of its directory has
+/// the same. A delayed removal cannot lift the fence of a later attempt.
 /// </summary>
 internal sealed class Fence(IPromotionSource source, ulong standbyId)
 {
-    /// <summary>Copies of one data directory have the same id, and so cannot tell their alarms apart.</summary>
-    public const string LiftAdvice = "run 'etcdctl standby promote --abort', but not if a standby that was copied from or to this one's data directory has been promoted";
-
     private const ulong Marker = 7_770_000_000_000_000_000;
     private const int Attempts = 1_000_000_000;
     private const ulong Standbys = 10_000_000;
@@ -23,10 +21,14 @@ internal sealed class Fence(IPromotionSource source, ulong standbyId)
     public static string Describe(AlarmMember alarm)
         => $"memberID:{alarm.Member.Value} alarm:{(alarm.Alarm == AlarmType.Corrupt ? "CORRUPT" : "NOSPACE")}";
 
-    public bool IsOwn(AlarmMember alarm) => alarm.Member.Value / Attempts == _first / Attempts;
+    /// <summary>Whether one of the attempts has raised the alarm.</summary>
+    public bool IsOf(AlarmMember alarm, IEnumerable<ulong> attempts) => attempts.Any(attempt => alarm.Member == MemberOf(attempt));
 
-    /// <summary>Whether the alarm is part of another standby's fence.</summary>
-    public bool IsRival(AlarmMember alarm) => !IsOwn(alarm) && alarm.Member.Value / Attempts / Standbys == Marker / Attempts / Standbys;
+    /// <summary>Whether the alarm is part of a fence that none of the attempts has raised.</summary>
+    public bool IsRival(AlarmMember alarm, IEnumerable<ulong> attempts) => IsFence(alarm) && !IsOf(alarm, attempts);
+
+    /// <summary>Whether the alarm has this standby's id, although none of the attempts has raised it.</summary>
+    public bool IsUnrecorded(AlarmMember alarm, IEnumerable<ulong> attempts) => alarm.Member.Value / Attempts == _first / Attempts && !IsOf(alarm, attempts);
 
     /// <summary>Whether the attempt's fence is among the alarms. An attempt raises it once, so it has then stood without a break.</summary>
     public bool IsAmong(IEnumerable<AlarmMember> alarms, ulong attempt) => alarms.Contains(new AlarmMember(MemberOf(attempt), AlarmType.Corrupt));
@@ -49,21 +51,27 @@ internal sealed class Fence(IPromotionSource source, ulong standbyId)
         }
     }
 
-    /// <summary>Removes alarms of attempts that can no longer complete.</summary>
-    public async Task LiftAsync(IEnumerable<AlarmMember> alarms, CancellationToken cancellationToken)
+    /// <summary>Removes those of the alarms that the attempts have raised. None of them may be able to complete.</summary>
+    public async Task LiftAsync(IEnumerable<AlarmMember> alarms, IReadOnlyCollection<ulong> attempts, CancellationToken cancellationToken)
     {
         // NOSPACE goes last: a CORRUPT alarm that remained alone would lose its effect to the next attempt's NOSPACE.
-        foreach (var alarm in alarms.Where(IsOwn).OrderBy(static alarm => alarm.Alarm != AlarmType.Corrupt))
+        foreach (var alarm in alarms.Where(alarm => IsOf(alarm, attempts)).OrderBy(static alarm => alarm.Alarm != AlarmType.Corrupt))
         {
             await source.SetAlarmAsync(alarm, isActive: false, cancellationToken).ConfigureAwait(false);
         }
     }
 
-    /// <summary>Why each alarm of another origin prevents a promotion.</summary>
-    public IEnumerable<string> Obstacles(IEnumerable<AlarmMember> alarms) => alarms.Where(alarm => !IsOwn(alarm)).Select(alarm =>
-        IsRival(alarm)
+    /// <summary>Why each alarm that none of the attempts has raised prevents a promotion.</summary>
+    public IEnumerable<string> Obstacles(IEnumerable<AlarmMember> alarms, IReadOnlyCollection<ulong> attempts) => alarms.Where(alarm => !IsOf(alarm, attempts)).Select(alarm =>
+        IsUnrecorded(alarm, attempts)
+            ? $"the source has a fence that this standby has no record of ({Describe(alarm)}); a standby that was copied from or to its data directory may have set it. "
+                + "Run 'etcdctl standby status' at every standby: if one is promoted, the source is outdated and must stay fenced; if one is promoting, finish or abort there; "
+                + "only if neither, run 'etcdctl alarm disarm' at the source"
+        : IsFence(alarm)
             ? $"another standby has fenced the source ({Describe(alarm)}); if that one was promoted, the source is outdated and must stay fenced; otherwise abort its promotion"
             : $"the source has an alarm ({Describe(alarm)}); remove its cause and disarm it");
+
+    private static bool IsFence(AlarmMember alarm) => alarm.Member.Value / Attempts / Standbys == Marker / Attempts / Standbys;
 
     private MemberId MemberOf(ulong attempt) => new(_first + (attempt % Attempts));
 }

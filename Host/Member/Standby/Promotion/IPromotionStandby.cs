@@ -17,12 +17,19 @@ internal interface IPromotionStandby
     /// <summary>A linearizable read.</summary>
     Task<PromotionState> ReadAsync(CancellationToken cancellationToken);
 
-    /// <summary>Starts an attempt, which replaces any other. Never repeated, because a late duplicate would revive an aborted attempt.</summary>
+    /// <summary>Starts an attempt, which replaces any other and keeps it recorded. Never repeated, because a late duplicate would revive an aborted attempt.</summary>
     Task BeginAsync(ulong attempt, IReadOnlyList<string> sourceUrls, CancellationToken cancellationToken);
 
+    /// <summary>Records the drain, and forgets the attempts that this one has replaced.</summary>
     Task MarkDrainedAsync(ulong attempt, long revision, CancellationToken cancellationToken);
 
-    /// <summary>After it has succeeded, the attempt can never complete.</summary>
+    /// <summary>
+    /// Replaces the attempt by one that is never run, so that it cannot complete but stays recorded. Fails if another one is running, and
+    /// does nothing if none is.
+    /// </summary>
+    Task SupersedeAsync(ulong attempt, ulong successor, CancellationToken cancellationToken);
+
+    /// <summary>Ends the attempt and forgets all, so that their alarms can no longer be lifted.</summary>
     Task AbortAsync(ulong attempt, CancellationToken cancellationToken);
 
     /// <summary>Makes the standby writable if the attempt is current and the store is at exactly this revision.</summary>

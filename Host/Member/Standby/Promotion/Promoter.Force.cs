@@ -135,9 +135,11 @@ internal sealed partial class Promoter
                 {
                     await OwnFence.RaiseAsync(attempt, limit).ConfigureAwait(false);
                     step = "drain";
-                    if ((await source.AlarmsAsync(limit).ConfigureAwait(false)).Any(OwnFence.IsRival))
+                    AlarmMember[] others = [.. (await source.AlarmsAsync(limit).ConfigureAwait(false)).Where(alarm => OwnFence.IsRival(alarm, [attempt]))];
+                    var recorded = await RecordedAsync(others, limit).ConfigureAwait(false);
+                    if (others.Any(alarm => OwnFence.IsRival(alarm, recorded)))
                     {
-                        throw new PromotionException("another standby has fenced it; if that one was promoted, it has the later writes, and both accept writes");
+                        throw new PromotionException("another standby may have fenced it; if that one was promoted, it has the later writes, and both accept writes");
                     }
 
                     // Equal revisions are not enough, because the source may have been restored.

@@ -171,8 +171,9 @@ internal sealed partial class Promoter(IPromotionStandby standby, IPromotionSour
     // The record of the drain must go even if the source stops responding now.
     private async Task DiscardAsync(ulong attempt, CancellationToken cancellationToken)
     {
-        await standby.AbortAsync(attempt, cancellationToken).ConfigureAwait(false);
-        await RollBackAsync(attempt).ConfigureAwait(false);
+        ulong successor = Fence.NewAttempt();
+        await standby.SupersedeAsync(attempt, successor, cancellationToken).ConfigureAwait(false);
+        await RollBackAsync(successor).ConfigureAwait(false);
     }
 
     /// <summary>Whether the attempt's fence holds; null if the source does not respond.</summary>
@@ -188,15 +189,20 @@ internal sealed partial class Promoter(IPromotionStandby standby, IPromotionSour
         }
     }
 
+    // An attempt is recorded before it raises alarms, so the state is read after they were listed.
+    private async Task<IReadOnlyCollection<ulong>> RecordedAsync(IReadOnlyList<AlarmMember> listed, CancellationToken cancellationToken)
+        => listed.Count == 0 ? [] : (await standby.ReadAsync(cancellationToken).ConfigureAwait(false)).Recorded;
+
     /// <summary>Returns the URLs at which the source's stop can be observed.</summary>
     private async Task<IReadOnlyList<string>> CheckAsync(PromotionState state, CancellationToken cancellationToken)
     {
         Refuse(standby.Obstacles());
         var alarms = await source.AlarmsAsync(cancellationToken).ConfigureAwait(false);
-        List<string> obstacles = [.. OwnFence.Obstacles(alarms)];
-        if (state.Phase != StandbyPhase.Promoting && alarms.Any(OwnFence.IsOwn))
+        var recorded = await RecordedAsync(alarms, cancellationToken).ConfigureAwait(false);
+        List<string> obstacles = [.. OwnFence.Obstacles(alarms, recorded)];
+        if (state.Phase != StandbyPhase.Promoting && alarms.Any(alarm => OwnFence.IsOf(alarm, recorded)))
         {
-            obstacles.Add($"the source is fenced by another attempt; if none is running, {Fence.LiftAdvice}");
+            obstacles.Add("the source is fenced by another attempt; if none is running, run 'etcdctl standby promote --abort'");
         }
 
         IReadOnlyList<string> urls = [];
@@ -261,8 +267,7 @@ internal sealed partial class Promoter(IPromotionStandby standby, IPromotionSour
                 },
                 cancellationToken).ConfigureAwait(false);
 
-            // Of two standbys that fence one source, at least the second sees the other's alarms here.
-            Refuse(OwnFence.Obstacles(await source.AlarmsAsync(cancellationToken).ConfigureAwait(false)));
+            await RequireSoleFenceAsync(attempt, cancellationToken).ConfigureAwait(false);
             await standby.MarkDrainedAsync(attempt, drained, cancellationToken).ConfigureAwait(false);
             await client.ReportAsync(Kind.Progress, $"Drained at revision {drained}{(isVerified ? ", with equal hashes" : "")}.").ConfigureAwait(false);
             return new PromotionState(StandbyPhase.Promoting, attempt, drained, [.. urls]);
@@ -272,6 +277,24 @@ internal sealed partial class Promoter(IPromotionStandby standby, IPromotionSour
             // Nobody was asked to stop the source yet, so the shortest outage is to give it back, even if the client has gone.
             await RollBackAsync(attempt).ConfigureAwait(false);
             throw;
+        }
+    }
+
+    // Of two standbys that fence one source, at least the second sees the other's alarms here.
+    private async Task RequireSoleFenceAsync(ulong attempt, CancellationToken cancellationToken)
+    {
+        AlarmMember[] others = [.. (await source.AlarmsAsync(cancellationToken).ConfigureAwait(false)).Where(alarm => !OwnFence.IsOf(alarm, [attempt]))];
+        if (others.Length == 0)
+        {
+            return;
+        }
+
+        var state = await standby.ReadAsync(cancellationToken).ConfigureAwait(false);
+        Refuse(OwnFence.Obstacles(others, state.Recorded));
+        if (state.Phase == StandbyPhase.Promoting && state.Attempt == attempt)
+        {
+            // The record of the drain forgets the attempts that this one has replaced.
+            await OwnFence.LiftAsync(others, state.Recorded, cancellationToken).ConfigureAwait(false);
         }
     }
 

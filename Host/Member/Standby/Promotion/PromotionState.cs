@@ -8,6 +8,9 @@ namespace ActorEtcd.Host.Standby.Promotion;
 /// <param name="SourceUrls">The client URLs of the source's members, which a stopped source no longer reveals.</param>
 internal sealed record PromotionState(StandbyPhase Phase, ulong Attempt, long Drained, ImmutableArray<string> SourceUrls)
 {
+    /// <summary>The attempts whose alarms the source may still have: the running one, those that it has replaced, and those that a divergence has ended.</summary>
+    public ImmutableArray<ulong> Recorded { get; init; } = [];
+
     public bool IsDetached => Attempt == StandbyState.DetachAttempt;
 
     /// <summary>Says how an operator continues from here.</summary>

@@ -19,12 +19,15 @@ internal sealed class StandbyCluster(IStandbyNode node, StandbyFollower follower
 
     public bool IsAuthEnabled => node.Auth.IsEnabled;
 
+    // The note's first line is the drained revision, or 0 and the recorded attempts, which release 0.2.0 reads as no drain. URLs follow.
     public static PromotionState StateOf(StandbyState? state)
-        => state is { Phase: StandbyPhase.Promoting }
-            && state.Note.Split('\n') is [var first, .. var urls]
-            && long.TryParse(first, NumberStyles.None, CultureInfo.InvariantCulture, out long drained)
-            ? new(state.Phase, state.Attempt, drained, [.. urls])
-            : new(state?.Phase ?? StandbyPhase.Loading, state?.Attempt ?? 0, 0, []);
+    {
+        string[] lines = (state?.Note ?? string.Empty).Split('\n');
+        ulong[] numbers = [.. lines[0].Split(' ').Select(static text => ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out ulong number) ? number : 0)];
+        return state is { Phase: StandbyPhase.Promoting }
+            ? new(state.Phase, state.Attempt, (long)numbers[0], [.. lines[1..]]) { Recorded = [.. numbers[1..].Union([state.Attempt])] }
+            : new(state?.Phase ?? StandbyPhase.Loading, state?.Attempt ?? 0, 0, []) { Recorded = [.. numbers[1..]] };
+    }
 
     public IEnumerable<string> Obstacles()
     {
@@ -51,10 +54,23 @@ internal sealed class StandbyCluster(IStandbyNode node, StandbyFollower follower
     }
 
     public Task BeginAsync(ulong attempt, IReadOnlyList<string> sourceUrls, CancellationToken cancellationToken)
-        => SubmitAsync(new StandbyRequest.BeginPromotion(attempt, NoteOf(0, sourceUrls)), cancellationToken, isRepeatable: false);
+        => SubmitAsync(BeginningOf(attempt, sourceUrls), cancellationToken, isRepeatable: false);
 
     public Task MarkDrainedAsync(ulong attempt, long revision, CancellationToken cancellationToken)
-        => SubmitAsync(new StandbyRequest.NotePromotion(attempt, NoteOf(revision, StateOf(node.Standby).SourceUrls)), cancellationToken);
+        => SubmitAsync(new StandbyRequest.NotePromotion(attempt, NoteOf([(ulong)revision], StateOf(node.Standby).SourceUrls)), cancellationToken);
+
+    // The log has no command for this, so the condition is only checked here. An attempt that starts just then is ended too, which is safe.
+    public Task SupersedeAsync(ulong attempt, ulong successor, CancellationToken cancellationToken) => RetryAsync(
+        async () =>
+        {
+            await node.LinearizeAsync(cancellationToken).ConfigureAwait(false);
+            if (node.Standby is { Phase: StandbyPhase.Promoting or StandbyPhase.Promoted, IsDetached: false } state && state.Attempt != successor)
+            {
+                var request = state.Attempt == attempt ? BeginningOf(successor, []) : throw new EtcdException(EtcdError.StandbyConflict);
+                await node.SubmitAsync(request, CancellationToken.None).ConfigureAwait(false);
+            }
+        },
+        cancellationToken);
 
     public Task AbortAsync(ulong attempt, CancellationToken cancellationToken) => SubmitAsync(new StandbyRequest.AbortPromotion(attempt), cancellationToken);
 
@@ -120,13 +136,16 @@ internal sealed class StandbyCluster(IStandbyNode node, StandbyFollower follower
     public Task<bool> IsSourceCompactedAsync(long revision, CancellationToken cancellationToken)
         => RetryAsync(() => follower.IsSourceCompactedAsync(revision, cancellationToken), cancellationToken);
 
-    private static string NoteOf(long drained, IEnumerable<string> urls) => string.Join('\n', urls.Prepend(drained.ToString(CultureInfo.InvariantCulture)));
+    private static string NoteOf(ulong[] numbers, IEnumerable<string> urls) => string.Join('\n', urls.Prepend(string.Join(' ', numbers)));
 
     private static bool IsTransient(Exception failure) => failure is ClientRpcException { IsTransient: true } or EtcdException
     {
         Error: EtcdError.NoLeader or EtcdError.NotLeader or EtcdError.LeaderChanged or EtcdError.TooManyRequests or EtcdError.Timeout
             or EtcdError.TimeoutDueToLeaderFail or EtcdError.TimeoutDueToConnectionLost or EtcdError.TimeoutWaitAppliedIndex,
     };
+
+    private StandbyRequest.BeginPromotion BeginningOf(ulong attempt, IEnumerable<string> sourceUrls)
+        => new(attempt, NoteOf([0, .. StateOf(node.Standby).Recorded, attempt], sourceUrls));
 
     // Not cancelled once it is submitted, so that a rollback comes after it.
     private Task SubmitAsync(StandbyRequest request, CancellationToken cancellationToken, bool isRepeatable = true)

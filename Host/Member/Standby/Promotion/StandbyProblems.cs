@@ -49,10 +49,10 @@ internal static class StandbyProblems
         try
         {
             var alarms = await source.AlarmsAsync(cancellationToken).ConfigureAwait(false);
-            List<string> problems = [.. fence.Obstacles(alarms)];
-            if (state.Drained > 0 ? !fence.IsAmong(alarms, state.Attempt) : alarms.Any(fence.IsOwn))
+            List<string> problems = [.. fence.Obstacles(alarms, state.Recorded)];
+            if (state.Drained > 0 ? !fence.IsAmong(alarms, state.Attempt) : alarms.Any(alarm => fence.IsOf(alarm, state.Recorded)))
             {
-                problems.Add(state.Drained > 0 ? Disarmed : $"the source rejects writes, because an attempt has left its fence; {Fence.LiftAdvice}");
+                problems.Add(state.Drained > 0 ? Disarmed : "the source rejects writes, because an attempt has left its fence; run 'etcdctl standby promote --abort'");
             }
 
             return problems;

@@ -22,5 +22,8 @@ internal enum Faults
     OnceRestoredSource = 1 << 14,
     FlagOnData = 1 << 15,
     Detachments = 1 << 16,
-    All = (1 << 17) - 1,
+
+    /// <summary>Another standby starts from a copy of a standby's directories.</summary>
+    CopiedDirectories = 1 << 17,
+    All = (1 << 18) - 1,
 }

@@ -86,9 +86,11 @@ internal abstract class SimCluster(string name)
         Notify();
     }
 
+    public void CountDisarm() => Disarms++;
+
     public void Disarm()
     {
-        Disarms++;
+        CountDisarm();
         foreach (var alarm in Data.Applier.Alarms)
         {
             Apply(new AlarmRequest(AlarmAction.Deactivate, alarm.Member, alarm.Alarm));

@@ -46,12 +46,15 @@ internal sealed class SimOperator(StandbyHistory world, SimMember member) : IPro
 
     private bool IsSourceStandby => Source.View.Standby is { IsActive: true };
 
+    /// <summary>The standbys that were promoted behind a fence of the source which no operator has removed since.</summary>
+    private IEnumerable<SimStandby> Successors => world.Standbys.Where(other => other.Source == Source && other.PromotedAt == Source.Disarms);
+
     private StandbyCluster Own => new(member.NodeFor(this), member.Follower, StepTimeout, world.Clock);
 
     /// <returns>The error; null after a success.</returns>
-    public Task<string?> PromoteAsync() => OutcomeAsync(() => new Promoter(Own, this, this, Options, world.Clock).RunAsync(member.Killed));
+    public Task<string?> PromoteAsync() => CompeteAsync(() => new Promoter(Own, this, this, Options, world.Clock).RunAsync(member.Killed));
 
-    public Task<string?> AbortAsync() => OutcomeAsync(async () => Check(await new PromotionAbort(Own, this).RunAsync(only: null, member.Killed)));
+    public Task<string?> AbortAsync() => CompeteAsync(async () => Check(await new PromotionAbort(Own, this).RunAsync(only: null, member.Killed)));
 
     public Task<string?> DetachAsync() => OutcomeAsync(async () =>
     {
@@ -84,7 +87,7 @@ internal sealed class SimOperator(StandbyHistory world, SimMember member) : IPro
     {
         var loss = Cluster.KeysText != Source.KeysText ? $"keys {Cluster.KeysText} instead of {Source.KeysText}"
             : Cluster.LeasesText != Source.LeasesText ? $"leases {Cluster.LeasesText} instead of {Source.LeasesText}"
-            : world.Standbys.Exists(other => other.Source == Source && other.PromotedAt == Source.Disarms) ? "another standby has taken over"
+            : Successors.Any(other => other.View.Standby!.Attempt != Cluster.View.Standby!.Attempt) ? "another standby has taken over"
             : string.Empty;
 
         // Nothing reveals what happens to a source after its last response.
@@ -143,7 +146,15 @@ internal sealed class SimOperator(StandbyHistory world, SimMember member) : IPro
         {
             world.Require(!isActive || !IsSourceStandby, "promotion raises an alarm at a standby", Source.Name);
             _usersDue = Options.Force ? Source.Data.Applier.Auth.Revision : _usersDue;
-            return Source.Apply(new AlarmRequest(isActive ? AlarmAction.Activate : AlarmAction.Deactivate, alarm.Member, alarm.Alarm));
+            if (!isActive && world.CopiedAttempts.Contains(alarm.Member.Value % 1_000_000_000))
+            {
+                // To the other owner of the attempt, this is a disarm.
+                Source.CountDisarm();
+            }
+
+            var error = Source.Apply(new AlarmRequest(isActive ? AlarmAction.Activate : AlarmAction.Deactivate, alarm.Member, alarm.Alarm));
+            world.Require(Source.IsFenced || !Successors.Any(), "fence of a promoted standby is lifted", Cluster.Name);
+            return error;
         },
         cancellationToken);
 
@@ -180,6 +191,14 @@ internal sealed class SimOperator(StandbyHistory world, SimMember member) : IPro
         _output.Add(text);
         world.Trace($"{Cluster.Name} says: {text.Split('\n')[0]}");
         world.Require(_sawWritable || !text.Contains("The source accepts writes.", StringComparison.Ordinal), "abort claims what it has not seen", text);
+    }
+
+    private async Task<string?> CompeteAsync(Func<Task> command)
+    {
+        Cluster.MayLackRecord |= Cluster.Commands++ > 0;
+        var error = await OutcomeAsync(command);
+        Cluster.Commands--;
+        return error;
     }
 
     private async Task<string?> OutcomeAsync(Func<Task> command)

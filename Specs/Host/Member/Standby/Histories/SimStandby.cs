@@ -7,6 +7,7 @@ namespace ActorEtcd.Specs.Host.Standby.Histories;
 /// <summary>A standby cluster. Every command that it applies is checked against the reference.</summary>
 internal sealed class SimStandby(StandbyHistory world, string name, SimCluster source) : SimCluster(name)
 {
+    private readonly List<StandbyRequest> _log = [];
     private bool _sawAmbiguousGap;
     private bool _wasMisled;
 
@@ -22,6 +23,12 @@ internal sealed class SimStandby(StandbyHistory world, string name, SimCluster s
 
     /// <summary>The source's <see cref="SimCluster.Disarms"/> when this cluster was promoted behind a fence; otherwise null.</summary>
     public int? PromotedAt { get; private set; }
+
+    /// <summary>The promotions and aborts that are running.</summary>
+    public int Commands { get; set; }
+
+    /// <summary>Whether its source may have a fence with its id that its log does not record: after a copy, a divergence or competing operators.</summary>
+    public bool MayLackRecord { get; set; }
 
     public StandbyPhase Phase => View.Standby?.Phase ?? StandbyPhase.Loading;
 
@@ -49,6 +56,14 @@ internal sealed class SimStandby(StandbyHistory world, string name, SimCluster s
         }
 
         Elect();
+    }
+
+    public SimStandby Copy(string copyName)
+    {
+        var copy = new SimStandby(world, copyName, source) { _sawAmbiguousGap = _sawAmbiguousGap, _wasMisled = _wasMisled, MayLackRecord = true };
+        _log.ForEach(request => copy.Append(request));
+        MayLackRecord = true;
+        return copy;
     }
 
     public void Elect() => Leader = world.Pick(Members);
@@ -90,8 +105,7 @@ internal sealed class SimStandby(StandbyHistory world, string name, SimCluster s
     {
         var (phase, revision) = (Phase, View.Revision);
         var keys = request is StandbyRequest.Append or StandbyRequest.Commit or StandbyRequest.ForcePromotion ? Truth.KeysOf(View) : null;
-        var error = Apply(request);
-        Data.Store.CompactSlice(30);
+        var error = Append(request);
         world.Trace($"{Name}: {request.GetType().Name} {error} -> {Phase} @{View.Revision} [{LeasesText}] {View.Standby?.Divergence}");
         if (Phase == StandbyPhase.Promoted && phase != StandbyPhase.Promoted)
         {
@@ -104,10 +118,19 @@ internal sealed class SimStandby(StandbyHistory world, string name, SimCluster s
 
         if (Phase == StandbyPhase.Diverged && phase != StandbyPhase.Diverged)
         {
+            MayLackRecord = true;
             var hasCause = world.Source.Restores > 0 || _sawAmbiguousGap || WasMisled || source.ClusterId != ClusterId;
             world.Require(hasCause, "diverged without a cause", $"{Name}: {View.Standby!.Divergence}");
         }
 
+        return error;
+    }
+
+    private EtcdError Append(StandbyRequest request)
+    {
+        _log.Add(request);
+        var error = Apply(request);
+        Data.Store.CompactSlice(30);
         return error;
     }
 

@@ -12,6 +12,7 @@ namespace ActorEtcd.Specs.Host.Standby.Histories;
 internal sealed class StandbyHistory
 {
     private const int Steps = 120;
+    private const int StandbysMax = 4;
 
     private static readonly TimeSpan SettleTimeout = TimeSpan.FromMinutes(4);
 
@@ -38,6 +39,9 @@ internal sealed class StandbyHistory
     public SimSource Source { get; }
 
     public List<SimStandby> Standbys { get; } = [];
+
+    /// <summary>The attempts that were running when a directory was copied. Nothing tells their two owners apart.</summary>
+    public HashSet<ulong> CopiedAttempts { get; } = [];
 
     public List<string> Log { get; } = [];
 
@@ -199,6 +203,9 @@ internal sealed class StandbyHistory
                 Source.SetUp(false);
                 Promote(member, isForced: true);
                 break;
+            case >= 73 and < 76 when IsEnabled(Faults.CopiedDirectories):
+                Copy(standby);
+                break;
             case >= 85:
                 _commands.Add(new SimOperator(this, member).StatusAsync());
                 break;
@@ -212,6 +219,11 @@ internal sealed class StandbyHistory
     {
         Trace($"{standby.Name}: the promotion is abandoned");
         standby.Restart(isWhole: true);
+        if (Happens(Faults.CopiedDirectories, 0.5))
+        {
+            Copy(standby);
+        }
+
         standby.IsCutOff = Happens(Faults.Outages, 0.3);
         standby.Source.SetUp(true);
         if (Happens(Faults.Disarms, 0.7))
@@ -231,6 +243,17 @@ internal sealed class StandbyHistory
         standby.IsCutOff = false;
         standby.Source.SetUp(Random.Next(2) == 0);
         Promote(Pick(standby.Members), isForced: Happens(Faults.ForcedPromotions, 0.7));
+    }
+
+    private void Copy(SimStandby standby)
+    {
+        if (Standbys.Count < StandbysMax && standby.View.Standby is { IsActive: true, Attempt: var attempt })
+        {
+            Trace($"{standby.Name} is copied in phase {standby.Phase}");
+            CopiedAttempts.Add(attempt);
+            Standbys.Add(standby.Copy($"copy{Standbys.Count}"));
+            Standbys[^1].Start();
+        }
     }
 
     private void Restore()
@@ -282,18 +305,21 @@ internal sealed class StandbyHistory
 
         // The last stop commands.
         Clock.Run(TimeSpan.FromSeconds(1));
+        var isDisarmAdvised = false;
         foreach (var standby in Standbys)
         {
             standby.Source.SetUp(true);
-            if (standby.View.Standby is not { IsActive: false, IsDetached: false })
+            if (standby.View.Standby is not { IsActive: false, IsDetached: false }
+                && Await(new SimOperator(this, standby.Members[0]).AbortAsync()) is { } error && error.Contains("alarm disarm", StringComparison.Ordinal))
             {
-                Await(new SimOperator(this, standby.Members[0]).AbortAsync());
+                Require(standby.MayLackRecord, "abort disowns its fence", error);
+                isDisarmAdvised = true;
             }
         }
 
         // What a forced promotion has left, or what could not be aborted because the source is another cluster now.
         Standbys.ForEach(static standby => standby.Disarm());
-        if (Source.Restores > 0)
+        if (Source.Restores > 0 || isDisarmAdvised)
         {
             Source.Disarm();
         }

@@ -1,3 +1,4 @@
+using ActorEtcd.Host.Standby.Promotion;
 using ActorEtcd.Messages;
 using Xunit;
 using Fault = ActorEtcd.Specs.Host.Standby.Promotion.PromotionModel.Fault;
@@ -85,6 +86,55 @@ public sealed class PromoterSpec
             model.DeliverDelayed();
             Assert.False(model.IsSourceWritable);
         }
+    }
+
+    [Fact]
+    public async Task Abort_that_fails_at_any_step_can_be_repeated_also_after_an_unfinished_force()
+    {
+        foreach (var (step, fault) in EveryFault)
+        {
+            var model = await DrainedAsync();
+            var forced = new Run(model) { AtStopRequest = static () => throw new PromotionModel.KilledException() };
+            forced.Options.Force = true;
+            await forced.PromoteAsync();
+            Assert.Equal(4, model.Alarms.Count);
+
+            await new Run(model, step, fault).AbortAsync();
+
+            await RecoverAsync(model, finishes: false);
+        }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Copy_of_a_standby_neither_lifts_nor_adopts_the_fence_of_a_later_attempt(bool isCopiedDuringAnEarlierOne)
+    {
+        var original = isCopiedDuringAnEarlierOne ? await DrainedAsync() : new PromotionModel();
+        var copy = await original.CopyBeforeAsync(async () =>
+        {
+            Assert.Null(await new Run(original).AbortAsync());
+            Assert.Null(await new Run(original).PromoteAsync());
+        });
+
+        Assert.Contains("has no record of", await new Run(copy).PromoteAsync(), StringComparison.Ordinal);
+        Assert.Contains("has no record of", await new Run(copy).AbortAsync(), StringComparison.Ordinal);
+        Assert.True(original.Alarms.SetEquals(copy.Alarms));
+
+        var forced = new Run(copy);
+        forced.Options.Force = true;
+        Assert.Null(await forced.PromoteAsync());
+        Assert.Contains("may be lost", copy.Output[^1], StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("0\nhttp://source", 0)]
+    [InlineData("17\nhttp://source", 17)]
+    public void Attempt_that_release_0_2_0_has_noted_is_recorded(string note, long drained)
+    {
+        var state = StandbyCluster.StateOf(new StandbyState(StandbyPhase.Promoting, 1) { Attempt = 5, Note = note });
+
+        Assert.Equal((drained, "http://source", 5UL), (state.Drained, Assert.Single(state.SourceUrls), Assert.Single(state.Recorded)));
     }
 
     [Fact]
@@ -266,7 +316,7 @@ public sealed class PromoterSpec
     {
         var model = await DrainedAsync();
         Disarm(model);
-        await new ActorEtcd.Host.Standby.Promotion.Fence(new Run(model), standbyId: 43).RaiseAsync(attempt: 1, CancellationToken.None);
+        await new Fence(new Run(model), standbyId: 43).RaiseAsync(attempt: 1, CancellationToken.None);
 
         Assert.Contains("another standby has fenced", await new Run(model).PromoteAsync(), StringComparison.Ordinal);
     }
@@ -330,7 +380,12 @@ public sealed class PromoterSpec
             return;
         }
 
-        Assert.Null(await new Run(model).AbortAsync());
+        if (await new Run(model).AbortAsync() is { } refusal)
+        {
+            Assert.True(model.HadLateAlarm && refusal.Contains("'etcdctl alarm disarm'", StringComparison.Ordinal), refusal);
+            Disarm(model);
+        }
+
         Assert.True(model.IsSourceWritable && model.Alarms.Count == 0);
         Assert.Null(await new Run(model).PromoteAsync());
     }

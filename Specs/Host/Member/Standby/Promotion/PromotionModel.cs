@@ -40,6 +40,9 @@ internal sealed class PromotionModel
 
     public int StandbyUsers { get; private set; }
 
+    /// <summary>Whether a delayed request has raised an alarm, perhaps of an attempt that is forgotten.</summary>
+    public bool HadLateAlarm { get; private set; }
+
     public List<string> Output { get; } = [];
 
     public bool IsSourceWritable => IsSourceRunning && _applier != AlarmType.Corrupt;
@@ -54,14 +57,29 @@ internal sealed class PromotionModel
         _applier = had == has ? _applier : has ? alarm.Alarm : null;
     }
 
+    /// <summary>A standby from a copy of this one's directory, whose source has the alarms that this one's has after a step.</summary>
+    public async Task<PromotionModel> CopyBeforeAsync(Func<Task> step)
+    {
+        var copy = new PromotionModel { State = State };
+        await step();
+        foreach (var alarm in Alarms.OrderBy(static alarm => alarm.Alarm == AlarmType.Corrupt))
+        {
+            copy.SetAlarm(alarm, isActive: true);
+        }
+
+        return copy;
+    }
+
     public void DeliverDelayed()
     {
+        int alarms = Alarms.Count;
         foreach (var request in _delayed)
         {
             Record.Exception(request);
             Probe();
         }
 
+        HadLateAlarm |= Alarms.Count > alarms;
         _delayed.Clear();
     }
 
@@ -135,10 +153,14 @@ internal sealed class PromotionModel
         public Task<PromotionState> ReadAsync(CancellationToken cancellationToken) => StepAsync(() => model.State);
 
         public Task BeginAsync(ulong attempt, IReadOnlyList<string> sourceUrls, CancellationToken cancellationToken)
-            => ChangeAsync(static state => state.Phase != StandbyPhase.Promoted, _ => new(StandbyPhase.Promoting, attempt, 0, [.. sourceUrls]));
+            => ChangeAsync(static state => state.Phase != StandbyPhase.Promoted, state => Begun(state, attempt, sourceUrls));
 
         public Task MarkDrainedAsync(ulong attempt, long revision, CancellationToken cancellationToken)
-            => ChangeAsync(state => IsAt(state, attempt, revision), state => state with { Drained = revision });
+            => ChangeAsync(state => IsAt(state, attempt, revision), state => state with { Drained = revision, Recorded = [attempt] });
+
+        public Task SupersedeAsync(ulong attempt, ulong successor, CancellationToken cancellationToken) => ChangeAsync(
+            state => state.Phase == StandbyPhase.Following || (state.Phase == StandbyPhase.Promoting && state.Attempt == attempt),
+            state => state.Phase == StandbyPhase.Promoting ? Begun(state, successor, []) : state);
 
         public Task AbortAsync(ulong attempt, CancellationToken cancellationToken) => ChangeAsync(
             state => state.Phase == StandbyPhase.Following || (state.Phase == StandbyPhase.Promoting && state.Attempt == attempt),
@@ -226,6 +248,9 @@ internal sealed class PromotionModel
                 return failure is KilledException ? "killed" : failure.Message;
             }
         }
+
+        private static PromotionState Begun(PromotionState state, ulong attempt, IReadOnlyList<string> sourceUrls)
+            => new(StandbyPhase.Promoting, attempt, 0, [.. sourceUrls]) { Recorded = state.Recorded.Add(attempt) };
 
         private bool IsAt(PromotionState state, ulong attempt, long revision)
             => state.Phase == StandbyPhase.Promoting && state.Attempt == attempt && model.StandbyRevision == revision;
