@@ -19,7 +19,7 @@ public sealed partial class PageCommandsSpec
     [InlineData("README.md", "greeting\nhello\n", "\"health\":\"true\"")]
     [InlineData(
         "docs/operating/continuous-backup.md",
-        "is intact, and equals the cluster at revision 3\n",
+        "is intact, and equals the cluster at revision 3 in: v3 keys, users and roles, lease ids, alarms. Not compared: lease TTLs, v2 keys and users\n",
         "~ \"/app/colour\" \"red\" -> \"blue\"\n",
         "Put back 2 of 2 keys.\n",
         "/app/colour\nblue\n",

@@ -10,16 +10,14 @@ namespace ActorEtcd.Host.Restore;
 /// hashes after every entry. The range's newest checkpoint, which a restore would use, must lead to the same keys.
 /// </summary>
 /// <param name="cluster">The HashKV of a running cluster, which the replay must pass through; null for none.</param>
-internal sealed class TimelineVerification(BackupArchive archive, string scratchParent, KvHash? cluster, RestoreProgress progress)
+/// <param name="facts">What else it must pass through.</param>
+internal sealed class TimelineVerification(BackupArchive archive, string scratchParent, KvHash? cluster, ClusterFacts? facts, RestoreProgress progress)
 {
+    private readonly List<ClusterFacts.Fact> _unmet = [.. facts?.Known ?? []];
     private KvHash? _atCluster;
-    private ulong _authRevision;
 
-    /// <summary>The auth revision of the running cluster, which the replay must reach too: users and roles are not in the hash.</summary>
-    public ulong ClusterAuthRevision { get; init; }
-
-    /// <summary>Whether the replay had the cluster's keys, but ended before its last change of users or roles.</summary>
-    public bool LacksUsers => HoldsCluster && _authRevision < ClusterAuthRevision;
+    /// <summary>Whether the replay had the cluster's keys, but not all of its other facts.</summary>
+    public bool LacksFacts => HoldsCluster && _unmet.Count > 0;
 
     public List<string> Failures { get; } = [];
 
@@ -81,9 +79,10 @@ internal sealed class TimelineVerification(BackupArchive archive, string scratch
                     + $"which ends with {RestoreTarget.Describe(timeline.End)}");
         }
 
-        if (LacksUsers)
+        if (LacksFacts)
         {
-            Failures.Add($"the cluster's users and roles (auth revision {ClusterAuthRevision}) cannot be restored from this timeline, which reaches auth revision {_authRevision}");
+            Failures.Add($"the cluster's {string.Join(", ", _unmet.Select(static fact => fact.Name))} cannot be restored from this timeline, "
+                + $"which has its keys, and ends with {RestoreTarget.Describe(timeline.End)}");
         }
     }
 
@@ -103,16 +102,22 @@ internal sealed class TimelineVerification(BackupArchive archive, string scratch
     private async Task<KvHash> HashAsync(BackupTimeline timeline, BackupBase checkpoint, BackupPoint end, CancellationToken cancellation)
     {
         using var scratch = new ScratchStore(scratchParent, progress);
-        var replay = new BackupReplay(archive, timeline, scratch.Import, progress) { Visit = HashIfAtCluster };
+        var replay = new BackupReplay(archive, timeline, scratch.Import, progress) { Visit = state => Compare(state, timeline) };
         var state = await replay.FromAsync(checkpoint, new RestoreTarget(Index: end.Index), cancellation);
         return state.Publish().HashKv(0);
     }
 
-    // HashKV depends on the compact revision, so only the state in which both revisions are the cluster's is comparable.
-    private void HashIfAtCluster(RestoredState state)
+    private void Compare(RestoredState state, BackupTimeline timeline)
     {
+        // An earlier state proves nothing: a lost revoke leads back to the leases before the grant. The timeline may end before the
+        // cluster's index, because entries that change nothing are uploaded late.
+        if (state.Point.Index >= facts?.Index || state.Point.Index == timeline.End.Index)
+        {
+            _unmet.RemoveAll(fact => fact.HoldsIn(state.Applier));
+        }
+
+        // HashKV depends on the compact revision, so only the state in which both revisions are the cluster's is comparable.
         var store = state.Applier.Store;
-        _authRevision = Math.Max(_authRevision, state.Applier.Auth.Revision);
         if (_atCluster is null && store.Revision == cluster?.HashRevision && store.CompactRevision == cluster?.CompactRevision)
         {
             _atCluster = state.Publish().HashKv(0);

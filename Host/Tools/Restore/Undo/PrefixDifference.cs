@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Text;
 using ActorEtcd.Store;
@@ -33,7 +32,7 @@ internal sealed class PrefixDifference(ByteString prefix, bool keepsNew, Action<
     public long Revision { get; private set; }
 
     // The pages need not share a revision, which compaction could take away: each write is guarded by its own key's.
-    public async Task CompareAsync(StoreView restored, ClusterClient client, TimeSpan timeout, CancellationToken cancellation)
+    public async Task CompareAsync(StoreView restored, RangeReader read, CancellationToken cancellation)
     {
         var request = new RangeRequest { Key = prefix, RangeEnd = KeyRange.PrefixEnd(prefix), Limit = PageKeys };
         var past = restored.Range(new Messages.RangeRequest { Key = prefix.ToByteArray(), RangeEnd = request.RangeEnd.ToByteArray() }).Kvs;
@@ -42,7 +41,7 @@ internal sealed class PrefixDifference(ByteString prefix, bool keepsNew, Action<
         do
         {
             cancellation.ThrowIfCancellationRequested();
-            page = await client.CallAsync(EtcdMethods.Range, request, timeout, isRead: true);
+            page = await read(request);
             Revision = page.Header.Revision;
             foreach (var live in page.Kvs)
             {

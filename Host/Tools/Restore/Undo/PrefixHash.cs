@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using ActorEtcd.Host.EtcdClient;
 using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Store;
 using Google.Protobuf;
@@ -10,7 +9,7 @@ using LiveKey = ActorEtcd.Host.Protos.Mvccpb.KeyValue;
 namespace ActorEtcd.Host.Restore;
 
 /// <summary>Hashes the keys of a prefix with their values, revisions, versions and leases. Unlike HashKV, that needs no root role.</summary>
-internal sealed class PrefixHash(ByteString prefix, ClusterClient client, TimeSpan timeout)
+internal sealed class PrefixHash(ByteString prefix, RangeReader read)
 {
     private const int PageKeys = 256;
 
@@ -18,7 +17,7 @@ internal sealed class PrefixHash(ByteString prefix, ClusterClient client, TimeSp
     public async Task<long> PresentRevisionAsync()
     {
         var probe = new RangeRequest { Key = prefix, RangeEnd = KeyRange.PrefixEnd(prefix), CountOnly = true };
-        return (await client.CallAsync(EtcdMethods.Range, probe, timeout, isRead: true)).Header.Revision;
+        return (await read(probe)).Header.Revision;
     }
 
     /// <returns>Null if the cluster has compacted the revision, or has not reached it.</returns>
@@ -31,7 +30,7 @@ internal sealed class PrefixHash(ByteString prefix, ClusterClient client, TimeSp
             while (true)
             {
                 cancellation.ThrowIfCancellationRequested();
-                var page = await client.CallAsync(EtcdMethods.Range, request, timeout, isRead: true);
+                var page = await read(request);
                 foreach (var live in page.Kvs)
                 {
                     hash.AppendData(live.ToByteArray());

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using ActorEtcd.Host.Backup;
 using ActorEtcd.Host.Cli.CommandLine;
@@ -9,8 +10,11 @@ using ActorEtcd.Host.Restore;
 namespace ActorEtcd.Host.Cli.Utl;
 
 /// <summary>What the backup commands share: the archive, the flags that they have in common, and the console.</summary>
-internal sealed class BackupInvocation
+internal sealed class BackupInvocation : ITimelineSource
 {
+    private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
+
     private readonly string _name;
     private readonly IReadOnlyList<FlagDefinition> _definitions;
     private readonly CtlFlagValues _client = new(CtlFlags.Globals);
@@ -39,6 +43,8 @@ internal sealed class BackupInvocation
     public BackupArchive Archive { get; }
 
     public RestoreProgress Progress { get; }
+
+    public string? TimelineName => Flags.IsGiven("timeline") ? Flags.Text("timeline") : null;
 
     public CancellationToken Interrupted => Console.Interrupted;
 
@@ -109,13 +115,24 @@ internal sealed class BackupInvocation
             : throw new CtlException(CtlExit.Error, $"{directory} is not a directory; choose one with --scratch-dir");
     }
 
-    /// <exception cref="CtlException">The URL holds no readable timeline.</exception>
     public async Task<BackupCatalog> ReadCatalogAsync()
     {
         var catalog = await BackupCatalog.ReadAsync(Archive, Interrupted);
         return !catalog.Timelines.IsEmpty ? catalog : throw new CtlException(CtlExit.Error, catalog.Problems.IsEmpty
             ? "there is no backup at this URL; it must be the cluster's --backup-url"
             : $"there is no readable backup at this URL: {string.Join("; ", catalog.Problems)}");
+    }
+
+    public async Task<bool> PauseAsync(long start)
+    {
+        if (Stopwatch.GetElapsedTime(start) >= CatchUpTimeout)
+        {
+            return false;
+        }
+
+        Progress.Report("waiting for the backup to catch up with the cluster");
+        await Task.Delay(PollInterval, Interrupted);
+        return true;
     }
 
     /// <summary>Connects as etcdctl would. Call it before <see cref="Interrupted"/>, so that Ctrl-C still ends a password prompt.</summary>

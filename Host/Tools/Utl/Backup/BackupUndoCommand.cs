@@ -1,7 +1,10 @@
 using ActorEtcd.Host.Backup;
 using ActorEtcd.Host.EtcdClient;
+using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Restore;
 using ActorEtcd.Host.Text;
+using Google.Protobuf;
 
 namespace ActorEtcd.Host.Cli.Utl;
 
@@ -24,28 +27,35 @@ internal static class BackupUndoCommand
 
         var parent = invocation.ScratchParent();
         await using var client = await invocation.ConnectAsync();
-        var hash = new PrefixHash(prefix, client, invocation.CommandTimeout);
-        var (timeline, isOwn) = await TimelineAsync(invocation, client, await hash.PresentRevisionAsync(), target);
-        using var scratch = new ScratchStore(parent, invocation.Progress);
-        var state = await new BackupReplay(invocation.Archive, timeline, scratch.Import, invocation.Progress).RestoreAsync(target, invocation.Interrupted);
-
-        // A closed pipe or terminal would end the process without leaving it time to clean up.
-        _ = scratch.TryDelete();
-        if (isOwn && await TimelineDescent.DoubtAsync(invocation, timeline, target, state, hash) is { } doubt)
+        List<ScratchStore> scratches = [];
+        try
         {
-            var problem = $"timeline {timeline.Id} may not be the running cluster's history: {doubt}";
-            invocation.Progress.Warn(invocation.Flags.IsGiven("timeline") ? problem : throw new CtlException(
-                CtlExit.Error, $"{problem}. Nothing was changed. Check that the cluster's uploads work; to take this timeline's keys anyway, pass it as --timeline"));
+            var planner = new UndoPlanner(invocation, RestoreAsync, ReadAsync, prefix, target);
+            var difference = new PrefixDifference(prefix, invocation.Flags.Switch("keep-new"), invocation.Console.Out.WriteLine);
+            var state = await planner.PlanAsync(await TimelineOwner.OfAsync(client, invocation.CommandTimeout), difference, invocation.Interrupted);
+            return await ApplyAsync(invocation, client, prefix, difference, state);
+        }
+        finally
+        {
+            scratches.ForEach(static scratch => scratch.Dispose());
         }
 
+        Task<RangeResponse> ReadAsync(RangeRequest request) => client.CallAsync(EtcdMethods.Range, request, invocation.CommandTimeout, isRead: true);
+
+        async Task<RestoredState> RestoreAsync(BackupTimeline timeline, RestoreTarget to)
+        {
+            scratches.Add(new ScratchStore(parent, invocation.Progress));
+            var state = await new BackupReplay(invocation.Archive, timeline, scratches[^1].Import, invocation.Progress).RestoreAsync(to, invocation.Interrupted);
+
+            // A closed pipe or terminal would end the process without leaving it time to clean up.
+            _ = scratches[^1].TryDelete();
+            return state;
+        }
+    }
+
+    private static async Task<int> ApplyAsync(BackupInvocation invocation, ClusterClient client, ByteString prefix, PrefixDifference difference, RestoredState state)
+    {
         var output = invocation.Console.Out;
-        var difference = new PrefixDifference(prefix, invocation.Flags.Switch("keep-new"), output.WriteLine);
-        await difference.CompareAsync(state.Publish(), client, invocation.CommandTimeout, invocation.Interrupted);
-        if (difference.Changes.Count > 0 && !target.AllowsUndo(timeline.End, timeline.End.Revision, differs: true))
-        {
-            throw new NotRestorableException($"the backup ends before {target}, so the differences above may be older than that; nothing was changed", state.Point);
-        }
-
         output.WriteLine($"{GoText.Quote(prefix.Span)} back to {RestoreTarget.Describe(state.Point)}: {Summary(difference)}");
         if (difference.Changes.Count == 0 || invocation.Flags.Switch("dry-run"))
         {
@@ -60,27 +70,6 @@ internal static class BackupUndoCommand
 
         await WriteAsync(invocation, client, difference, invocation.CommandFor(state.Point.Revision));
         return CtlExit.Success;
-    }
-
-    private static async Task<(BackupTimeline Timeline, bool IsOwn)> TimelineAsync(
-        BackupInvocation invocation, ClusterClient client, long revision, RestoreTarget target)
-    {
-        var owner = await TimelineOwner.OfAsync(client, invocation.CommandTimeout);
-        var timeline = TimelineChoice.Of(invocation, await invocation.ReadCatalogAsync(), owner);
-        if (!owner.Owns(timeline))
-        {
-            invocation.Progress.Warn(timeline.ClusterId == owner.ClusterId
-                ? $"timeline {timeline.Id} was written by no member of the running cluster"
-                : $"timeline {timeline.Id} is the backup of cluster {timeline.ClusterId:x}, and the running cluster is {owner.ClusterId:x}");
-            return (timeline, false);
-        }
-
-        bool Suffices(BackupTimeline current) => target.AllowsUndo(current.End, revision, differs: false);
-        timeline = await TimelineChoice.AwaitAsync(invocation, timeline, Suffices);
-        return Suffices(timeline)
-            ? (timeline, true)
-            : throw new NotRestorableException(
-                $"the backup ends before {target}, although the cluster has reached revision {revision}", timeline.Ranges is [.., var last] ? last.Last : null);
     }
 
     private static string Summary(PrefixDifference difference)

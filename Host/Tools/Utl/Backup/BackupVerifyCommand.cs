@@ -50,32 +50,21 @@ internal static class BackupVerifyCommand
 
     private static async Task<ClusterState> AskClusterAsync(BackupInvocation invocation, ClusterClient client)
     {
+        // First, so that a timeline which reaches the hash has mostly passed them.
+        var facts = await ClusterFacts.ReadAsync(client, invocation.CommandTimeout, invocation.Progress);
+
         // Hashing reads the whole store, so the timeout for short commands applies only when it is given.
         var hash = await client.CallAsync(
             EtcdMethods.HashKV, new HashKVRequest(), invocation.Flags.IsGiven("command-timeout") ? invocation.CommandTimeout : null, isRead: true);
         var owner = await TimelineOwner.OfAsync(client, invocation.CommandTimeout);
-        return new ClusterState(client, owner, new KvHash(hash.Hash, hash.CompactRevision, hash.Header.Revision), await AuthRevisionAsync(invocation, client));
-    }
-
-    private static async Task<ulong> AuthRevisionAsync(BackupInvocation invocation, ClusterClient client)
-    {
-        try
-        {
-            return (await client.CallAsync(AdminMethods.AuthStatus, new AuthStatusRequest(), invocation.CommandTimeout, isRead: true)).AuthRevision;
-        }
-        catch (ClientRpcException failure)
-        {
-            // A member without a quorum still has a hash.
-            invocation.Progress.Warn($"users and roles are not compared with the cluster's: {failure.Message}");
-            return 0;
-        }
+        return new ClusterState(client, owner, new KvHash(hash.Hash, hash.CompactRevision, hash.Header.Revision), facts);
     }
 
     // Wiped, cloned and restored clusters share their id. The running one's timeline is not ahead of it, and holds its state.
     private static async Task<List<Verdict>> VerifyOwnAsync(BackupInvocation invocation, string scratch, ClusterState cluster)
     {
         List<Verdict> verdicts = [];
-        for (var (start, isWaiting) = (Stopwatch.GetTimestamp(), true); ; isWaiting = await TimelineChoice.PauseAsync(invocation, start))
+        for (var (start, isWaiting) = (Stopwatch.GetTimestamp(), true); ; isWaiting = await invocation.PauseAsync(start))
         {
             var catalog = await invocation.ReadCatalogAsync();
             var revision = await PresentRevisionAsync(invocation, cluster.Client);
@@ -126,11 +115,11 @@ internal static class BackupVerifyCommand
         var revision = cluster?.Hash.HashRevision;
         for (var attempt = 1; ; attempt++)
         {
-            var verification = new TimelineVerification(invocation.Archive, scratch, cluster?.Hash, invocation.Progress) { ClusterAuthRevision = cluster?.AuthRevision ?? 0 };
+            var verification = new TimelineVerification(invocation.Archive, scratch, cluster?.Hash, cluster?.Facts, invocation.Progress);
             await verification.RunAsync(timeline, invocation.Interrupted);
             if (verification is { Failures: [], Restored: { } point })
             {
-                invocation.Progress.Say($"timeline {id} is intact{(revision is null ? "" : $", and equals the cluster at revision {revision}")}");
+                invocation.Progress.Say($"timeline {id} is intact{(cluster is null ? "" : $", and {cluster.Comparison}")}");
                 UtlField[] fields =
                 [
                     new("timeline", "Timeline", "timeline", id),
@@ -142,9 +131,9 @@ internal static class BackupVerifyCommand
             }
 
             // Neither is a fault of the backup: the cluster deletes expired objects while they are being read, and a compaction or a
-            // change of users after its last write may not have been uploaded yet.
+            // change of users, leases or alarms after its last write may not have been uploaded yet.
             var verified = timeline;
-            var lacksTail = verification.Failures.Count == 1 && (verification.LacksUsers || (!verification.HasMetCluster && verified.End.Revision == revision));
+            var lacksTail = verification.Failures.Count == 1 && (verification.LacksFacts || (!verification.HasMetCluster && verified.End.Revision == revision));
             timeline = (await invocation.ReadCatalogAsync()).Timelines.FirstOrDefault(one => one.Id == id) ?? verified;
             timeline = lacksTail ? await TimelineChoice.AwaitAsync(invocation, timeline, current => current.End.Index > verified.End.Index) : timeline;
             var hasExpired = timeline.Slices[0].Run.Start.Index > verified.Slices[0].Run.Start.Index;
@@ -157,8 +146,11 @@ internal static class BackupVerifyCommand
         }
     }
 
-    private sealed record ClusterState(ClusterClient Client, TimelineOwner Owner, KvHash Hash, ulong AuthRevision)
+    private sealed record ClusterState(ClusterClient Client, TimelineOwner Owner, KvHash Hash, ClusterFacts Facts)
     {
+        public string Comparison => $"equals the cluster at revision {Hash.HashRevision} in: {string.Join(", ", Facts.Known.Select(static fact => fact.Name).Prepend("v3 keys"))}. "
+            + $"Not compared: {string.Join(", ", Facts.Unknown)}";
+
         public bool IsReachedBy(BackupTimeline timeline) => timeline.Ranges.LastOrDefault()?.Last.Revision >= Hash.HashRevision;
     }
 

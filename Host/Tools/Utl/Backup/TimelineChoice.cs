@@ -11,15 +11,12 @@ namespace ActorEtcd.Host.Cli.Utl;
 /// </summary>
 internal static class TimelineChoice
 {
-    private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(20);
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
-
     /// <param name="owner">The running cluster that the command works with, if any.</param>
     /// <exception cref="CtlException">The operator has to choose.</exception>
-    public static BackupTimeline Of(BackupInvocation invocation, BackupCatalog catalog, TimelineOwner? owner = null)
+    public static BackupTimeline Of(ITimelineSource source, BackupCatalog catalog, TimelineOwner? owner = null)
     {
-        var isNamed = invocation.Flags.IsGiven("timeline");
-        var name = invocation.Flags.Text("timeline").Trim();
+        var isNamed = source.TimelineName is not null;
+        var name = source.TimelineName?.Trim() ?? "";
         BackupTimeline[] matching =
         [
             .. catalog.Timelines.Where(timeline => isNamed
@@ -28,7 +25,7 @@ internal static class TimelineChoice
         ];
         foreach (var problem in catalog.Problems)
         {
-            invocation.Progress.Warn(problem.ToString());
+            source.Progress.Warn(problem.ToString());
         }
 
         // What cannot be read may be the timeline that the operator wants.
@@ -37,7 +34,7 @@ internal static class TimelineChoice
             return only;
         }
 
-        invocation.Progress.Say(TimelineTable.Of(catalog.Timelines, withSizes: false).Draw(withBoxes: false).TrimEnd());
+        source.Progress.Say(TimelineTable.Of(catalog.Timelines, withSizes: false).Draw(withBoxes: false).TrimEnd());
         throw new CtlException(CtlExit.Error, (isNamed, matching.Length) switch
         {
             (true, 0) => $"there is no timeline {GoText.Quote(name)} at this URL; pass one of those above as --timeline",
@@ -51,27 +48,14 @@ internal static class TimelineChoice
     public static bool Concerns(BackupProblem problem, BackupTimeline timeline) => problem.Name.StartsWith(timeline.Directory, StringComparison.Ordinal);
 
     /// <summary>Gives a running cluster time to upload its latest writes, and returns the timeline as it then is.</summary>
-    public static async Task<BackupTimeline> AwaitAsync(BackupInvocation invocation, BackupTimeline timeline, Func<BackupTimeline, bool> hasCaughtUp)
+    public static async Task<BackupTimeline> AwaitAsync(ITimelineSource source, BackupTimeline timeline, Func<BackupTimeline, bool> hasCaughtUp)
     {
         var (id, start) = (timeline.Id, Stopwatch.GetTimestamp());
-        while (!hasCaughtUp(timeline) && await PauseAsync(invocation, start))
+        while (!hasCaughtUp(timeline) && await source.PauseAsync(start))
         {
-            timeline = (await invocation.ReadCatalogAsync()).Timelines.FirstOrDefault(one => one.Id == id) ?? timeline;
+            timeline = (await source.ReadCatalogAsync()).Timelines.FirstOrDefault(one => one.Id == id) ?? timeline;
         }
 
         return timeline;
-    }
-
-    /// <summary>Waits a moment for uploads; false if the time for that, counted from a timestamp, is over.</summary>
-    public static async Task<bool> PauseAsync(BackupInvocation invocation, long start)
-    {
-        if (Stopwatch.GetElapsedTime(start) >= CatchUpTimeout)
-        {
-            return false;
-        }
-
-        invocation.Progress.Report("waiting for the backup to catch up with the cluster");
-        await Task.Delay(PollInterval, invocation.Interrupted);
-        return true;
     }
 }

@@ -70,6 +70,7 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
             }
         }
 
+        await CheckUndosAsync(timelines, times);
         await CheckLatestAsync(timelines);
         await CheckPromiseAsync(timelines);
         if (timelines is [var only] && !WasDamaged)
@@ -231,13 +232,6 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
         {
             // Only a follower that stood in can have a lag with a fraction of a second, which the archive drops.
             Assert.True(isStepKnown ? moments.All(moment => history.At(moment).IsSameAs(state) || history.At(moment).Index > timeline.End.Index) : history.WasIn(state, moments), story);
-        }
-
-        // A warning does not excuse an undo, which overwrites live keys.
-        var live = Present.States[^1];
-        if (endsBefore && timeline.ClusterId == rig.ClusterId && state.Keys != live.Keys && target.AllowsUndo(timeline.End, live.Revision, differs: true))
-        {
-            Assert.True(Histories.Last(one => one == Histories[0] || Histories[Histories.IndexOf(one) - 1].Ended <= time).WasIn(state, moments), $"an undo goes ahead: {story}");
         }
     }
 

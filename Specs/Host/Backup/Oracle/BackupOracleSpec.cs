@@ -15,7 +15,7 @@ public sealed class BackupOracleSpec(ITestOutputHelper output)
     private const int StoriesMax = 8;
 
     [Fact]
-    public async Task Every_restore_equals_the_reference_or_refuses_with_cause_and_the_metrics_are_true()
+    public async Task Every_restore_and_undo_equals_the_reference_or_refuses_with_cause_and_the_metrics_are_true()
     {
         var runs = int.TryParse(Environment.GetEnvironmentVariable("BACKUP_ORACLE_RUNS"), out var given) ? given
             : SpecEnvironment.Seed is null ? SpecEnvironment.Length(brief: 40, full: 5000) : 1;
@@ -39,7 +39,11 @@ public sealed class BackupOracleSpec(ITestOutputHelper output)
         Assert.True(failures.Count == 0, $"{failures.Count} of {runs} histories failed:\n{string.Join('\n', failures)}");
 
         // A checker that owes nothing would accept a tool that always refuses.
-        string[] expected = runs < 20 ? [] : ["times restored as owed", "times refused as uncertain", "histories with retention", "histories with merging"];
+        string[] expected = runs < 20 ? [] :
+        [
+            "times restored as owed", "times refused as uncertain", "histories with retention", "histories with merging",
+            "undos planned as owed", "undos refused as foreign", "undos refused as beyond the backup",
+        ];
         Assert.Empty(expected.Except(outcomes.Keys));
     }
 }

@@ -203,7 +203,13 @@ internal sealed class GeneratedHistory
             case BackupFaults.ClockSteps when _steps == 0 || _random.Next(4) == 0: await StepClocksAsync(); break;
             case BackupFaults.ClockSkews: Step([member]); break;
             case BackupFaults.LostObjects when _random.Next(2) == 0: await DamageAsync(); break;
-            case BackupFaults.Restores when _random.Next(3) == 0: await RestoreAsync(keepsId: _random.Next(2) == 0); break;
+            case BackupFaults.Restores when _random.Next(3) == 0:
+                await RestoreAsync(keepsId: _random.Next(2) == 0);
+
+                // Before its first upload, the URL has only the abandoned history.
+                Write(_random.Next(25));
+                await CheckAsync(times: 4);
+                break;
             case BackupFaults.WrongKeys when !_oracle.WasDamaged && _random.Next(3) == 0: await UseWrongKeyAsync(); break;
             case BackupFaults.SmallFeed: Write(40); break;
             case BackupFaults.MissingUrls when _rig.Members.Count > 1:
@@ -346,7 +352,6 @@ internal sealed class GeneratedHistory
             await StopAsync(member, isGraceful: false);
         }
 
-        _oracle.Present.Ended = Now;
         _oracle.Histories.Add(new TrueHistory(_oracle.Present.States.Take((int)index)));
         _oracle.ForgetPromises();
         _oracle.KnownStep = null;

@@ -14,16 +14,21 @@ internal sealed record RestoreAttempt(TrueState? State, string Said, long? Offer
     public static async Task<RestoreAttempt> RunAsync(BackupArchive archive, BackupTimeline timeline, RestoreTarget target)
     {
         List<string> said = [];
-        var import = new StateImport(new MemorySegmentStorage(), static _ => { }) { Settings = new StoreSettings { SegmentCapacity = 4096 } };
         try
         {
-            var (applier, point) = await new BackupReplay(archive, timeline, import, new RestoreProgress(said.Add)).RestoreAsync(target, default);
+            var (applier, point) = await ReplayAsync(archive, timeline, target, new RestoreProgress(said.Add));
             return new RestoreAttempt(TrueState.Of(applier, point.Position, point.Time, point.Time), string.Join('\n', said), null);
         }
         catch (NotRestorableException refusal)
         {
             return new RestoreAttempt(null, refusal.Message, refusal.LastRestorable?.Revision);
         }
+    }
+
+    public static Task<RestoredState> ReplayAsync(BackupArchive archive, BackupTimeline timeline, RestoreTarget target, RestoreProgress progress)
+    {
+        var import = new StateImport(new MemorySegmentStorage(), static _ => { }) { Settings = new StoreSettings { SegmentCapacity = 4096 } };
+        return new BackupReplay(archive, timeline, import, progress).RestoreAsync(target, default);
     }
 
     public bool Says(string text) => Said.Contains(text, StringComparison.Ordinal);

@@ -35,17 +35,16 @@ internal sealed class TrueHistory(IEnumerable<TrueState> inherited)
 {
     public List<TrueState> States { get; } = [.. inherited];
 
-    /// <summary>When the cluster was lost.</summary>
-    public DateTimeOffset Ended { get; set; } = DateTimeOffset.MaxValue;
-
     public TrueState this[long index] => States[(int)index - 1];
 
     public bool Has(BackupPosition position) => position.Index <= States.Count && this[position.Index].Position == position;
 
     public TrueState At(DateTimeOffset time) => States.LastOrDefault(state => state.Committed <= time) ?? States[0];
 
-    /// <summary>Whether the cluster was in this state at any moment from the first to the last.</summary>
-    public bool WasIn(TrueState state, DateTimeOffset[] moments) => States[((int)At(moments.Min()).Index - 1)..(int)At(moments.Max()).Index].Any(state.IsSameAs);
+    /// <summary>The cluster's states from the first moment to the last.</summary>
+    public List<TrueState> During(DateTimeOffset[] moments) => States[((int)At(moments.Min()).Index - 1)..(int)At(moments.Max()).Index];
+
+    public bool WasIn(TrueState state, DateTimeOffset[] moments) => During(moments).Exists(state.IsSameAs);
 }
 
 /// <summary>What the members' clocks have shown.</summary>

@@ -1,3 +1,4 @@
+using ActorEtcd.Host.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Specs.Host.Standby;
 using ActorEtcd.Specs.Host.Standby.Promotion;
@@ -99,6 +100,28 @@ public sealed class ForeignTimelineSpec : IDisposable
         Directory.Move(Url, stopped);
         await member.CallAsync(AuthMethods.RoleAdd, new AuthRoleAddRequest { Name = "lost" });
         (await BackupTool.RunAsync("verify", stopped, "--endpoints", member.Endpoint)).Failed("the cluster's users and roles");
+    }
+
+    [LongFact]
+    [Trait("Speed", "Slow")]
+    public async Task Verify_fails_if_the_backup_lacks_only_the_end_of_a_lease_and_of_an_alarm()
+    {
+        await using var member = new ActorEtcdProcess(Settings);
+        await member.StartAndWaitAsync();
+        await member.PutAsync("/a", "1");
+        await member.CallAsync(EtcdMethods.LeaseGrant, new LeaseGrantRequest { ID = 1, TTL = 3600 });
+        var alarm = new AlarmRequest { Action = AlarmRequest.Types.AlarmAction.Activate, MemberID = 1, Alarm = AlarmType.Corrupt };
+        await member.CallAsync(EtcdMethods.Alarm, alarm);
+        await BackupTool.UntilArchivedAsync(member, 2);
+        var intact = await BackupTool.RunAsync("verify", Url, "--endpoints", member.Endpoint);
+        Assert.Contains("in: v3 keys, users and roles, lease ids, alarms. Not compared: lease TTLs, v2 keys", intact.Errors, StringComparison.Ordinal);
+
+        var stopped = Path.Combine(_dir.Path, "stopped");
+        Directory.Move(Url, stopped);
+        alarm.Action = AlarmRequest.Types.AlarmAction.Deactivate;
+        await member.CallAsync(EtcdMethods.Alarm, alarm);
+        await member.CallAsync(EtcdMethods.LeaseRevoke, new LeaseRevokeRequest { ID = 1 });
+        (await BackupTool.RunAsync("verify", stopped, "--endpoints", member.Endpoint)).Failed("the cluster's lease ids, alarms cannot be restored");
     }
 
     private async Task<string> TimelineAsync() => Assert.Single(await BackupTool.TimelinesAsync(Url)).GetProperty("id").GetString()!;

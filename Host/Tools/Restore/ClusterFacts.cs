@@ -1,0 +1,55 @@
+using ActorEtcd.Apply;
+using ActorEtcd.Host.EtcdClient;
+using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Protos.Etcdserverpb;
+using Google.Protobuf;
+
+namespace ActorEtcd.Host.Restore;
+
+/// <summary>What a running cluster cheaply reveals of the state that its hash does not cover.</summary>
+/// <param name="Index">A log index that it had applied before. Each fact was true at that entry or a later one.</param>
+/// <param name="Unknown">What is not among the facts.</param>
+internal sealed record ClusterFacts(long Index, IReadOnlyList<ClusterFacts.Fact> Known, IReadOnlyList<string> Unknown)
+{
+    public static async Task<ClusterFacts> ReadAsync(ClusterClient client, TimeSpan timeout, RestoreProgress progress)
+    {
+        var index = (long)(await CallAsync(EtcdMethods.Status, new StatusRequest())).RaftAppliedIndex;
+        List<Fact> known = [];
+        List<string> unknown = [];
+        await AddAsync("users and roles", async () =>
+        {
+            var auth = await CallAsync(AdminMethods.AuthStatus, new AuthStatusRequest());
+            return state => state.Auth.Revision == auth.AuthRevision && state.Auth.IsEnabled == auth.Enabled;
+        });
+        await AddAsync("lease ids", async () =>
+        {
+            var ids = (await CallAsync(EtcdMethods.LeaseLeases, new LeaseLeasesRequest())).Leases.Select(static lease => new LeaseId(lease.ID)).ToArray();
+            return state => state.Leases.Count == ids.Length && ids.All(state.Exists);
+        });
+        await AddAsync("alarms", async () =>
+        {
+            var alarms = (await CallAsync(EtcdMethods.Alarm, new AlarmRequest())).Alarms;
+            return state => state.Alarms.SetEquals(alarms.Select(static alarm => new Messages.AlarmMember(new MemberId(alarm.MemberID), (Messages.AlarmType)alarm.Alarm)));
+        });
+        return new ClusterFacts(index, known, [.. unknown, "lease TTLs", "v2 keys and users"]);
+
+        Task<TResponse> CallAsync<TRequest, TResponse>(GrpcMethod<TRequest, TResponse> method, TRequest request)
+            where TRequest : IMessage<TRequest> => client.CallAsync(method, request, timeout, isRead: true);
+
+        async Task AddAsync(string name, Func<Task<Func<Applier, bool>>> read)
+        {
+            try
+            {
+                known.Add(new Fact(name, await read()));
+            }
+            catch (ClientRpcException failure)
+            {
+                // A member without a quorum still has a hash.
+                progress.Warn($"{name} are not compared with the cluster's: {failure.Message}");
+                unknown.Add(name);
+            }
+        }
+    }
+
+    internal sealed record Fact(string Name, Func<Applier, bool> HoldsIn);
+}

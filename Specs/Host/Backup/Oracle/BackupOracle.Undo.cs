@@ -1,0 +1,56 @@
+using ActorEtcd.Backup;
+using ActorEtcd.Host.Backup;
+using ActorEtcd.Host.Restore;
+using Xunit;
+
+namespace ActorEtcd.Specs.Host.Backup;
+
+/// <summary>An undo overwrites live keys, so no warning excuses a wrong one, unless the operator has named the timeline.</summary>
+internal sealed partial class BackupOracle
+{
+    private async Task CheckUndosAsync(BackupTimeline[] timelines, int times)
+    {
+        for (var round = 0; round < times && timelines.Length > 0; round++)
+        {
+            var timeline = timelines[random.Next(timelines.Length)];
+            var target = random.Next(3) == 0
+                ? new RestoreTarget(Revision: random.NextInt64(1, Math.Max(timeline.End.Revision, Present.States[^1].Revision) + 2))
+                : new RestoreTarget(Time: SomeTime(random.Next(2) == 0 ? Present : HistoryOf(timeline)));
+            var isNamed = random.Next(timelines.Length > 1 ? 2 : 6) == 0;
+            await CheckUndoAsync(random.Next(3) == 0 ? $"key/{random.Next(8)}" : "key/", target, isNamed ? timeline : null, isOnly: timelines.Length == 1);
+        }
+    }
+
+    private async Task CheckUndoAsync(string prefix, RestoreTarget target, BackupTimeline? named, bool isOnly)
+    {
+        var (undo, live) = (new UndoAttempt(rig, named?.Id), Present.States[^1]);
+        await undo.RunAsync(prefix, target);
+        var story = $"an undo of {prefix} from revision {live.Revision} to {target}{(named is null ? "" : " with --timeline")} {undo}";
+        var isForeign = undo.Says("may not be the running cluster's history") || undo.Says("is the backup of cluster");
+        var isOwed = isOnly && target.Time is { } time && IsOwed(time) && _promised[^1].Revision == live.Revision;
+        if (undo.Writes is null)
+        {
+            count(isForeign ? "undos refused as foreign" : undo.Says("the backup ends before") ? "undos refused as beyond the backup" : "undos refused otherwise");
+            Assert.False(isOwed, $"nothing was wrong: {story}");
+            return;
+        }
+
+        count(isOwed ? "undos planned as owed" : "undos planned");
+        var history = isForeign && named is not null ? HistoryOf(named) : Present;
+        string[] right = [.. StatesAt(target, history).Select(past => UndoAttempt.WritesBetween(live, past, prefix)).Distinct()];
+        Assert.True(right.Contains(undo.Writes) || (isForeign && named is not null && undo.Writes.Length == 0), $"{story}; right is [{string.Join("] or [", right)}]");
+    }
+
+    private List<TrueState> StatesAt(RestoreTarget target, TrueHistory history)
+    {
+        if (target.Time is not { } time)
+        {
+            return history.States.FindAll(state => state.Revision == target.Revision);
+        }
+
+        // Only a follower that stood in can have a lag with a fraction of a second, which the archive drops.
+        var moments = Clocks.MomentsOf(time, rig.Members.Count);
+        var slack = rig.Members.Any(static member => member.HasLogged("does not upload")) ? ClockWatch.Resolution : TimeSpan.Zero;
+        return history.During([.. moments, moments.Min() - slack]);
+    }
+}
