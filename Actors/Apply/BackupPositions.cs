@@ -1,5 +1,6 @@
 using ActorEtcd.Backup;
 using ActorEtcd.Log;
+using ActorEtcd.Messages;
 
 namespace ActorEtcd.Apply;
 
@@ -18,6 +19,13 @@ internal static class BackupPositions
         var mayWait = applier.LastOp?.Op is AppliedOp.LeaseCheckpoint or AppliedOp.Alarm or AppliedOp.Range or AppliedOp.Txn
             or AppliedOp.DeleteRange or AppliedOp.V2QuorumGet or AppliedOp.Authenticate or AppliedOp.AuthStatus
             or AppliedOp.AuthUserGet or AppliedOp.AuthUserList or AppliedOp.AuthRoleGet or AppliedOp.AuthRoleList;
-        feed.Append(entry, new BackupPoint(Of(applier, entry.Index, entry.Term), time), isWrite: hasChanged || !mayWait, lag);
+        var archived = applier.LastOp?.Op == AppliedOp.Authenticate ? WithoutToken(entry) : entry;
+        feed.Append(archived, new BackupPoint(Of(applier, entry.Index, entry.Term), time), isWrite: hasChanged || !mayWait, lag);
     }
+
+    // Whoever reads the archive could use the token at the running cluster. Tokens are not part of the replicated state.
+    private static LogEntry WithoutToken(LogEntry entry)
+        => CommandCodec.Decode(entry.Data) is { Command: AuthRequest.Authenticate login } decoded
+            ? entry with { Data = CommandCodec.Encode(decoded.RequestId, login with { SimpleToken = string.Empty }, decoded.Requester) }
+            : entry;
 }

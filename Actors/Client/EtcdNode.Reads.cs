@@ -51,6 +51,11 @@ public sealed partial class EtcdNode
             await LinearizeAsync().ConfigureAwait(false);
         }
 
+        if (IsGuarded(credentials) && request is RangeRequest { RangeEnd.IsEmpty: false })
+        {
+            Refuse(await CheckBeforeCountingAsync(request, credentials).ConfigureAwait(false));
+        }
+
         if (KeysOf(request) < LargeReadKeys)
         {
             return await ReadAllowedAsync(request, read, credentials).ConfigureAwait(false);
@@ -158,7 +163,16 @@ public sealed partial class EtcdNode
         return auth.IsEnabled && (requester is null || requester.Revision != auth.Revision);
     }
 
-    /// <summary>A cheap estimate of the number of keys that the request reads.</summary>
+    private bool IsGuarded(Credentials credentials) => Auth.IsEnabled && !credentials.IsInternal;
+
+    // A limit or a wait that depends on the keys of a range would reveal them, one name after another, to a caller who may not read it.
+    private async ValueTask<EtcdError> CheckBeforeCountingAsync(RequestOp request, Credentials credentials)
+    {
+        var requester = await IdentifyAsync(credentials).ConfigureAwait(false);
+        return AuthGuard.CheckRead(Auth, requester, request);
+    }
+
+    /// <summary>A cheap estimate of the number of keys that the request reads. Check the permission first.</summary>
     private long KeysOf(RequestOp request) => request switch
     {
         RangeRequest { RangeEnd.IsEmpty: true } or RangeRequest { CountOnly: true, Revision: <= 0 } => 1,

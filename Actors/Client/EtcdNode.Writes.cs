@@ -78,6 +78,27 @@ public sealed partial class EtcdNode
     {
         RequestValidation.Check(request, Settings.TxnOpsMax);
         var ranges = RangesOf(request);
+        return ranges > 0 && IsGuarded(credentials) ? TxnGuardedAsync(request, ranges, credentials, caller) : TxnAsync(request, ranges, credentials, caller);
+    }
+
+    private async ValueTask<OpResult> TxnGuardedAsync(TxnRequest request, int ranges, Credentials credentials, IRemoteCaller? caller)
+    {
+        if (await CheckBeforeCountingAsync(request, credentials).ConfigureAwait(false) != EtcdError.None)
+        {
+            // This member may not have applied the grant yet.
+            if (!TxnReads.IsReadOnly(request) || !TxnReads.IsSerializable(request))
+            {
+                await LinearizeAsync().ConfigureAwait(false);
+            }
+
+            Refuse(await CheckBeforeCountingAsync(request, credentials).ConfigureAwait(false));
+        }
+
+        return await TxnAsync(request, ranges, credentials, caller).ConfigureAwait(false);
+    }
+
+    private ValueTask<OpResult> TxnAsync(TxnRequest request, int ranges, Credentials credentials, IRemoteCaller? caller)
+    {
         Refuse(ranges > 1 && KeysOf(request) > Settings.TxnReadKeysMax ? EtcdError.RequestTooLarge : EtcdError.None);
         if (TxnReads.IsReadOnly(request))
         {

@@ -61,7 +61,7 @@ internal static class Rpcs
     public static readonly Route Unlock = Declare(new("/v3lockpb.Lock/Unlock", Permission, Writes));
 
     public static readonly Route Campaign = Declare(new("/v3electionpb.Election/Campaign", Permission, Writes) { NeedsCurrentUsers = true });
-    public static readonly Route Proclaim = Declare(new("/v3electionpb.Election/Proclaim", Permission, Writes));
+    public static readonly Route Proclaim = Declare(new("/v3electionpb.Election/Proclaim", Permission, Writes) { NeedsCurrentUsers = true });
     public static readonly Route Resign = Declare(new("/v3electionpb.Election/Resign", Permission, Writes));
     public static readonly Route Leader = Declare(new("/v3electionpb.Election/Leader", Permission));
     public static readonly Route Observe = Declare(new("/v3electionpb.Election/Observe", Permission));

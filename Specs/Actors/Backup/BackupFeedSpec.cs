@@ -1,6 +1,9 @@
 using System.Buffers;
+using ActorEtcd.Apply;
 using ActorEtcd.Backup;
 using ActorEtcd.Log;
+using ActorEtcd.Messages;
+using ActorEtcd.Specs.Apply;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
@@ -32,6 +35,24 @@ public sealed class BackupFeedSpec
             PositionAt(9), PositionAt(1011), PositionAt(11) with { Term = 2 }, PositionAt(11) with { StoreHash = 0 }, PositionAt(11) with { StateDigest = 0 },
         ];
         Assert.DoesNotContain(others, _feed.HasPassed);
+    }
+
+    [Fact]
+    public void Login_is_archived_without_its_token()
+    {
+        var store = new AppliedStore();
+        store.Apply(new AuthRequest.UserAdd("root", "JDJhJDA0JGhhc2g="), new AuthRequest.UserGrantRole("root", "root"), new AuthRequest.Enable());
+        _feed.Begin(BackupPositions.Of(store.Applier, store.Index, AppliedStore.Term));
+        var start = _feed.Last;
+        var login = store.EntryOf(new AuthRequest.Authenticate("root", "SecretPrefix"));
+        store.Apply(login);
+
+        BackupPositions.Feed(_feed, store.Applier, login, _clock.GetUtcNow(), hasChanged: false, lag: null);
+
+        var output = new ArrayBufferWriter<byte>();
+        _feed.Read(start, login.Index, int.MaxValue, output);
+        Assert.Equal(new AuthRequest.Authenticate("root", string.Empty), CommandCodec.Decode(output.WrittenMemory[BackupRecord.HeaderSize..]).Command);
+        Assert.Equal(start.Position.StateDigest, _feed.Last.Position.StateDigest);
     }
 
     [Fact]

@@ -20,7 +20,7 @@ public sealed class EtcdNodeAuthSpec : LongTimeoutTestKit
 
     public EtcdNodeAuthSpec()
         : base(TestConfigs.TestSchedulerConfig)
-        => _edge = new EdgeNode(TestActor, settings => settings with { AuthTokens = _tokens });
+        => _edge = new EdgeNode(TestActor, settings => settings with { AuthTokens = _tokens, TxnReadKeysMax = 1 });
 
     [Fact]
     public async Task Linearizable_read_is_judged_by_the_users_of_the_moment_that_it_reads()
@@ -45,6 +45,35 @@ public sealed class EtcdNodeAuthSpec : LongTimeoutTestKit
         _edge.CatchUp();
         barrier.TryComplete(true);
         await RefusedAsync(EtcdError.UserEmpty, range);
+    }
+
+    [Theory]
+    [InlineData("user-token", EtcdError.PermissionDenied)]
+    [InlineData("unknown-token", EtcdError.InvalidAuthToken)]
+    [InlineData(null, EtcdError.UserEmpty)]
+    public async Task Read_limit_does_not_reveal_whether_a_forbidden_range_has_keys(string? token, EtcdError refusal)
+    {
+        Apply(AppliedStore.Put("full/secret", "v"));
+        Enable();
+        foreach (var prefix in (string[])["full", "empty"])
+        {
+            var read = new RangeRequest { Key = Bytes.FromUtf8($"{prefix}/"), RangeEnd = Bytes.FromUtf8($"{prefix}0"), Serializable = true };
+            await RefusedAsync(refusal, _edge.Node.TxnAsync(new TxnRequest([], [read, read], []), new Credentials(token)));
+        }
+    }
+
+    [Fact]
+    public async Task Write_with_a_range_is_refused_only_after_the_member_has_caught_up()
+    {
+        Enable();
+        var read = new RangeRequest { Key = Bytes.FromUtf8("a"), RangeEnd = Bytes.FromUtf8("b") };
+        var response = _edge.Node.TxnAsync(new TxnRequest([], [read, AppliedStore.Put("own", "v")], []), User);
+        var barrier = ExpectMsg<AwaitRead>().Read;
+        Apply(new AuthRequest.RoleGrantPermission("r", new Permission(PermissionType.Read, read.Key, read.RangeEnd)));
+        _edge.CatchUp();
+        barrier.TryComplete(true);
+        ExpectMsg<Submit>().Command.TryFail(EtcdError.Timeout);
+        await RefusedAsync(EtcdError.Timeout, response);
     }
 
     [Fact]

@@ -2,6 +2,8 @@ using System.Net.Http.Headers;
 using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Host.Protos.V3electionpb;
+using ActorEtcd.Specs.Host.Services;
 using ActorEtcd.Specs.TestKit;
 using Google.Protobuf;
 using Xunit;
@@ -82,6 +84,7 @@ public sealed class ServingSpec
                 channel.UnaryAsync(EtcdMethods.LeaseGrant, new LeaseGrantRequest { ID = 7, TTL = 600 }),
                 channel.UnaryAsync(EtcdMethods.LeaseRevoke, new LeaseRevokeRequest { ID = 8 }),
                 channel.UnaryAsync(EtcdMethods.Compact, new CompactionRequest { Revision = 2 }),
+                channel.UnaryAsync(ConcurrencyMethods.Proclaim, new ProclaimRequest { Leader = new LeaderKey { Name = Key, Key = Key, Rev = 1 } }),
             ];
             using var http = new HttpClient();
             using var newMember = new StringContent($$"""{"peerURLs":["http://127.0.0.1:{{FreePorts.Next()}}"]}""", new MediaTypeHeaderValue("application/json"));
@@ -104,7 +107,7 @@ public sealed class ServingSpec
             Assert.All(await Task.WhenAll(v2Changes), static response => Assert.False(response.IsSuccessStatusCode));
             current.DefaultMetadata = await GuardedServer.LoginAsync(current, "root", "root");
             await current.UntilDoneAsync(EtcdMethods.Range, new RangeRequest { Key = Key, Revision = 1 });
-            Assert.Equal(-1, (await current.UntilDoneAsync(EtcdMethods.LeaseTimeToLive, new LeaseTimeToLiveRequest { ID = 7 })).TTL);
+            Assert.Equal(8, Assert.Single((await current.UntilDoneAsync(EtcdMethods.LeaseLeases, new LeaseLeasesRequest())).Leases).ID);
         });
     }
 

@@ -60,7 +60,7 @@ internal sealed record V2KeyRequest
             IsStream = isStream,
             Since = since,
             WithoutNodes = withoutNodes,
-            Request = new V2Request(method, V2Path.Clean(V2Path.Keys + "/" + key))
+            Request = new V2Request(method, V2Path.Clean(V2Path.Keys + V2Path.Clean(key)))
             {
                 Value = form.Text("value"),
                 IsDirectory = isDirectory,

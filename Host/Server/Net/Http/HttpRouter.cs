@@ -73,7 +73,8 @@ internal sealed class HttpRouter(IHttpGuard? guard = null)
             return RedirectAsync(call, path + "/");
         }
 
-        return handler is null ? call.ErrorAsync(StatusCodes.Status404NotFound, "404 page not found") : handler(call);
+        // Handlers read either form of the path, and Kestrel resolves backslashes and dots in an absolute target.
+        return handler is null || !ReferenceEquals(handler, Find(path)) ? call.ErrorAsync(StatusCodes.Status404NotFound, "404 page not found") : handler(call);
     }
 
     private static ValueTask RedirectAsync(HttpCall call, string path)

@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using System.Text;
 using System.Text.RegularExpressions;
 using ActorEtcd.Host.Gateway;
@@ -118,6 +120,19 @@ public sealed partial class RouteAccessSpec(GuardedMember member) : IClassFixtur
         }
 
         Assert.True(wrong.Count == 0, string.Join('\n', wrong));
+    }
+
+    [Fact]
+    public async Task Absolute_target_cannot_name_one_route_and_act_on_another_path()
+    {
+        string host = $"127.0.0.1:{member.Port}";
+        using var client = new TcpClient();
+        await client.ConnectAsync(IPAddress.Loopback, member.Port);
+        await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(
+            $@"PUT http://{host}/abcdefg../2/users/x\..\..\..\..\v2\keys\y?value=v HTTP/1.1"
+            + $"\r\nHost: {host}\r\nAuthorization: {member.RootToken}\r\nContent-Length: 0\r\n\r\n"));
+        using var reader = new StreamReader(client.GetStream());
+        Assert.Equal("HTTP/1.1 404 Not Found", await reader.ReadLineAsync());
     }
 
     [Fact]
