@@ -1,24 +1,58 @@
 #!/usr/bin/env bash
-# Runs the long form of the specs that ./test.sh runs briefly: thousands of seeds, longer chaos runs, and coverage-guided fuzzing.
-# It also checks the model within larger bounds, and runs specs on the portable path and under Wine.
-# Arguments are passed to 'dotnet test'.
-set -euo pipefail
+# Runs what takes too long for .ci/run, and ends with a summary. A failed part does not stop the others.
+#
+# usage: Specs/long.sh [PART...] [OPTIONS for 'dotnet test']
+#
+#   specs        thousands of seeds, longer chaos runs, and coverage-guided fuzzing
+#   model        the model of recovery and membership, within larger bounds
+#   deployment   the alert rules, the image's commands and the Helm chart
+#   arm64        the arm64 archive under qemu-user
+#   portable     specs on the portable path and under Wine
+#   disk-errors  every disk error, in the build that 'specs' does not use
+#
+# Without a part, all of them run.
+set -uo pipefail
 export ACTOR_ETCD_SPECS_LONG=1
 root=$(cd "$(dirname "$0")/.." && pwd)
-"$root/test.sh" --filter Speed=Slow "$@"
 
-"$root/Specs/Model/run.sh" long
+part_specs() { "$root/test.sh" --filter Speed=Slow "$@"; }
+part_model() { "$root/Specs/Model/run.sh" long; }
+part_deployment() { "$root/Specs/Deployment/run.sh"; }
+part_arm64() { "$root/Specs/Deployment/arm64.sh"; }
+part_portable() { "$root/Specs/Portable/run.sh"; }
 
-"$root/Specs/Deployment/run.sh"
-"$root/Specs/Deployment/arm64.sh"
+# The published program and the JIT build reach libc in different ways.
+part_disk-errors() (
+  if [ -n "${ACTOR_ETCD_BINARY:-}" ]; then
+    unset ACTOR_ETCD_BINARY
+  else
+    dotnet publish "$root/Host" -c Release --nologo -v quiet -p:RunAnalyzers=false -o "$root/.cache/program" || exit
+    export ACTOR_ETCD_BINARY=$root/.cache/program/actor-etcd
+  fi
+  "$root/test.sh" --filter FullyQualifiedName~DiskErrorSpec "$@"
+)
 
-"$root/Specs/Portable/run.sh"
+all=(specs model deployment arm64 portable disk-errors)
+parts=()
+while [ $# -gt 0 ] && [[ $1 != -* ]]; do
+  if ! declare -F "part_$1" >/dev/null; then
+    echo "long.sh: unknown part '$1'; choose from: ${all[*]}" >&2
+    exit 2
+  fi
+  parts+=("$1")
+  shift
+done
+[ ${#parts[@]} -gt 0 ] || parts=("${all[@]}")
 
-# The published program and the JIT build reach libc in different ways, so disk errors are injected into the other one too.
-if [ -n "${ACTOR_ETCD_BINARY:-}" ]; then
-  unset ACTOR_ETCD_BINARY
-else
-  dotnet publish "$root/Host" -c Release --nologo -v quiet -p:RunAnalyzers=false -o "$root/.cache/program"
-  export ACTOR_ETCD_BINARY=$root/.cache/program/actor-etcd
-fi
-exec "$root/test.sh" --filter FullyQualifiedName~DiskErrorSpec "$@"
+trap 'exit 130' INT
+summary=()
+status=0
+for part in "${parts[@]}"; do
+  echo "running $part"
+  start=$SECONDS
+  outcome=passed
+  "part_$part" "$@" || { outcome=FAILED; status=1; }
+  summary+=("$(printf '%-12s %s after %d min' "$part" "$outcome" $(((SECONDS - start + 30) / 60)))")
+done
+printf '%s\n' '' "${summary[@]}"
+exit "$status"
