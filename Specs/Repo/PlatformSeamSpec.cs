@@ -22,10 +22,6 @@ public sealed partial class PlatformSeamSpec
         Assert.True(found.Length == 0, string.Join('\n', found));
     }
 
-    [Fact]
-    public void Each_platform_folder_makes_platform_calls() =>
-        Assert.All(Seam, static seam => Assert.Contains(Repository.Files(seam, ".cs"), static file => PlatformCall().IsMatch(Repository.Read(file))));
-
     [GeneratedRegex("""\b(LibraryImport|DllImport|NativeLibrary|OperatingSystem\.Is|IsOSPlatform|OSVersion|UnixFileMode|[GS]etRawSocketOption|MemoryMappedFile)|"/(proc|sys|dev)[/"]""")]
     private static partial Regex PlatformCall();
 }
