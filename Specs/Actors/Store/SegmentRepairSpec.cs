@@ -11,7 +11,7 @@ namespace ActorEtcd.Specs.Store;
 
 /// <summary>
 /// Corrupt segments are rebuilt from the records of peers, whose segment boundaries differ; more rounds with
-/// <c>REPAIR_ROUNDS=n</c>, others with <c>REPAIR_SEED=n</c>.
+/// <c>REPAIR_ROUNDS=n</c>, others with <c>ACTOR_ETCD_SPECS_SEED=n</c>.
 /// </summary>
 public sealed class SegmentRepairSpec : LongTimeoutTestKit
 {
@@ -37,7 +37,7 @@ public sealed class SegmentRepairSpec : LongTimeoutTestKit
     [Fact]
     public void Corruption_of_any_kind_is_repaired_byte_for_byte_or_not_at_all()
     {
-        var seed = int.Parse(Environment.GetEnvironmentVariable("REPAIR_SEED") ?? "1");
+        var seed = SpecEnvironment.Seed ?? 1;
         var rounds = int.Parse(Environment.GetEnvironmentVariable("REPAIR_ROUNDS") ?? "300");
         var random = new Random(seed);
         Write(random, count: 200);

@@ -9,7 +9,7 @@ namespace ActorEtcd.Specs.Cluster;
 
 /// <summary>
 /// After a bit flip on disk, a restarted member either has the same data as its peers or refuses to start and names the file.
-/// <c>CORRUPTION_ROUNDS=n</c> sets the number of rounds and <c>CORRUPTION_SEED=n</c> the seed.
+/// <c>CORRUPTION_ROUNDS=n</c> sets the number of rounds and <c>ACTOR_ETCD_SPECS_SEED=n</c> the seed.
 /// </summary>
 [Trait("Category", "Processes")]
 public sealed class CorruptedMemberSpec(ITestOutputHelper output)
@@ -82,7 +82,7 @@ public sealed class CorruptedMemberSpec(ITestOutputHelper output)
 
     private static (int Rounds, int Seed, Random Random) Table(int rounds)
     {
-        int seed = int.Parse(Environment.GetEnvironmentVariable("CORRUPTION_SEED") ?? "1");
+        int seed = SpecEnvironment.Seed ?? 1;
         return (int.Parse(Environment.GetEnvironmentVariable("CORRUPTION_ROUNDS") ?? $"{rounds}"), seed, new Random(seed));
     }
 

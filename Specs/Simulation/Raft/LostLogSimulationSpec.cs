@@ -6,7 +6,7 @@ namespace ActorEtcd.Specs.Simulation;
 
 /// <summary>
 /// Members lose their whole log, one at a time, among all other faults. A failure prints its seed; run it alone with
-/// <c>RAFT_SIM_SEED=n dotnet test --filter LostLogSimulationSpec</c>, or more seeds with <c>RAFT_SIM_RUNS=n</c>.
+/// <c>ACTOR_ETCD_SPECS_SEED=n dotnet test --filter LostLogSimulationSpec</c>, or more seeds with <c>RAFT_SIM_RUNS=n</c>.
 /// </summary>
 [Trait("Speed", "Slow")]
 public sealed class LostLogSimulationSpec(ITestOutputHelper output)

@@ -5,7 +5,7 @@ namespace ActorEtcd.Specs.Simulation;
 
 /// <summary>
 /// Whole clusters whose members are added, promoted and removed under faults. A failure
-/// prints its seed; run it alone with <c>RAFT_SIM_SEED=n</c>, or more seeds with <c>RAFT_SIM_RUNS=n</c>.
+/// prints its seed; run it alone with <c>ACTOR_ETCD_SPECS_SEED=n</c>, or more seeds with <c>RAFT_SIM_RUNS=n</c>.
 /// </summary>
 [Trait("Speed", "Slow")]
 public sealed class MembershipSimulationSpec(ITestOutputHelper output)

@@ -3,10 +3,10 @@ using ActorEtcd.Specs.TestKit;
 
 namespace ActorEtcd.Specs.Simulation;
 
-/// <summary>The seeds of a spec that finds more the more it runs; <c>RAFT_SIM_SEED=n</c> runs one alone, <c>RAFT_SIM_RUNS=n</c> so many.</summary>
+/// <summary>The seeds of a spec that finds more the more it runs; <c>ACTOR_ETCD_SPECS_SEED=n</c> runs one alone, <c>RAFT_SIM_RUNS=n</c> so many.</summary>
 internal static class RaftSimSeeds
 {
-    public static IEnumerable<int> All => Number("RAFT_SIM_SEED") is { } only
+    public static IEnumerable<int> All => SpecEnvironment.Seed is { } only
         ? [only]
         : Enumerable.Range(1, Number("RAFT_SIM_RUNS") ?? SpecEnvironment.Length(brief: 50, full: 2000));
 

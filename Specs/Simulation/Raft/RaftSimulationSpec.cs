@@ -6,7 +6,7 @@ namespace ActorEtcd.Specs.Simulation;
 
 /// <summary>
 /// Many runs of a whole cluster under faults. A failure prints its seed; run it alone with
-/// <c>RAFT_SIM_SEED=n dotnet test --filter RaftSimulationSpec</c>, or more seeds with <c>RAFT_SIM_RUNS=n</c>.
+/// <c>ACTOR_ETCD_SPECS_SEED=n dotnet test --filter RaftSimulationSpec</c>, or more seeds with <c>RAFT_SIM_RUNS=n</c>.
 /// </summary>
 [Trait("Speed", "Slow")]
 public sealed class RaftSimulationSpec(ITestOutputHelper output)
