@@ -30,7 +30,7 @@ internal sealed class DashboardSite : IAsyncDisposable
     private const string TicketPrefix = "api/snapshot/";
     private const string SignInPath = GatewayPrefix + "auth/authenticate";
 
-    /// <summary>The maximum number of concurrent calls across all viewers, including watches.</summary>
+    /// <summary>The maximum number of watches and API calls across all viewers. Other calls are limited only by the client budgets.</summary>
     private const int OpenMax = 256;
 
     private const string ContentPolicy =
@@ -93,13 +93,6 @@ internal sealed class DashboardSite : IAsyncDisposable
         }
 
         http.ResponseHeaders.CacheControl = "no-store";
-        if (Interlocked.Increment(ref _open) > OpenMax)
-        {
-            Interlocked.Decrement(ref _open);
-            await JsonReply.ErrorAsync(http, new GrpcStatus(StatusCode.ResourceExhausted, "too many dashboards are open; close one and try again"));
-            return;
-        }
-
         try
         {
             await CallAsync(http, route, path);
@@ -107,10 +100,6 @@ internal sealed class DashboardSite : IAsyncDisposable
         catch (GrpcStatusException rejection)
         {
             await JsonReply.ErrorAsync(http, rejection.Status);
-        }
-        finally
-        {
-            Interlocked.Decrement(ref _open);
         }
     }
 
@@ -160,12 +149,28 @@ internal sealed class DashboardSite : IAsyncDisposable
             http.RequestHeaders.Authorization = await _user.TokenAsync();
         }
 
-        // Streams stay open without a request, so anonymous ones could take every slot.
-        if (route.Requires == Requirement.Viewer || path.EndsWith("/watch", StringComparison.Ordinal) || path.EndsWith("/keepalive", StringComparison.Ordinal))
+        if (route.Requires != Requirement.Viewer && !path.EndsWith("/watch", StringComparison.Ordinal) && !path.EndsWith("/keepalive", StringComparison.Ordinal))
         {
-            await RequireUserAsync(http);
+            await DispatchAsync(http, route, path);
+            return;
         }
 
+        // Only users take slots, or anonymous clients could hold them all.
+        await RequireUserAsync(http);
+        try
+        {
+            await (Interlocked.Increment(ref _open) <= OpenMax
+                ? DispatchAsync(http, route, path)
+                : throw new GrpcStatusException(StatusCode.ResourceExhausted, "too many dashboards are open; close one and try again"));
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _open);
+        }
+    }
+
+    private async ValueTask DispatchAsync(HttpCall http, Route route, string path)
+    {
         if (_api.TryGetValue(route, out var handler))
         {
             await (HttpMethods.IsPost(http.Method) ? handler(http) : http.ErrorAsync(StatusCodes.Status405MethodNotAllowed, "Method Not Allowed"));

@@ -70,10 +70,10 @@ internal sealed class V2AuthStore(EtcdNode node, Bcrypt bcrypt, TimeProvider tim
         => await FindRoleAsync(name, isQuorum: false) ?? throw new V2AuthException(404, $"Role {name} does not exist.");
 
     public async ValueTask<V2User?> FindUserAsync(string name, bool isQuorum = false)
-        => (await ReadAsync($"{UsersPath}/{name}", V2AuthJson.Default.V2User, isQuorum))?.WithRootRole();
+        => (await ReadAsync(UsersPath, name, V2AuthJson.Default.V2User, isQuorum))?.WithRootRole();
 
     public async ValueTask<V2Role?> FindRoleAsync(string name, bool isQuorum = false)
-        => name == V2Role.Root ? V2Role.RootRole : await ReadAsync($"{RolesPath}/{name}", V2AuthJson.Default.V2Role, isQuorum);
+        => name == V2Role.Root ? V2Role.RootRole : await ReadAsync(RolesPath, name, V2AuthJson.Default.V2Role, isQuorum);
 
     public async ValueTask<bool> IsPasswordAsync(V2User user, string password, HttpCall call)
         => user.Password is { Length: > 0 } hash && await bcrypt.IsOfAsync(Encoding.UTF8.GetBytes(hash), password, call);
@@ -178,10 +178,16 @@ internal sealed class V2AuthStore(EtcdNode node, Bcrypt bcrypt, TimeProvider tim
             : found.Node.Nodes.Select(static user => V2Path.NameOf(user.Key)).Order(StringComparer.Ordinal);
     }
 
-    private async ValueTask<T?> ReadAsync<T>(string path, JsonTypeInfo<T> form, bool isQuorum)
+    private async ValueTask<T?> ReadAsync<T>(string directory, string name, JsonTypeInfo<T> form, bool isQuorum)
         where T : class
     {
-        var (found, error) = await GetAsync(path, isQuorum);
+        // Clients choose the name. As a path, it could name one of their own keys as the record.
+        if (name is "" or "." or ".." || name.Contains('/', StringComparison.Ordinal))
+        {
+            return null;
+        }
+
+        var (found, error) = await GetAsync($"{directory}/{name}", isQuorum);
         if (found is null && error!.Code != V2ErrorCode.KeyNotFound)
         {
             throw new V2StoreException(error);

@@ -173,6 +173,29 @@ public sealed partial class RouteAccessSpec(GuardedMember member) : IClassFixtur
     public async Task Anonymous_stream_takes_no_slot_of_the_dashboard()
         => Assert.Equal(401, (await member.SendAsync("POST", "/dashboard/v3/watch", null, """{"create_request":{}}""")).Status);
 
+    [Fact]
+    public async Task Anonymous_calls_with_unfinished_bodies_take_no_slots_of_the_dashboard()
+    {
+        List<TcpClient> clients = [.. Enumerable.Range(0, 256).Select(static _ => new TcpClient())];
+        try
+        {
+            foreach (var client in clients)
+            {
+                await client.ConnectAsync(IPAddress.Loopback, member.Port);
+                await client.GetStream().WriteAsync(
+                    "POST /dashboard/v3/kv/range HTTP/1.1\r\nHost: localhost\r\nDashboard-Request: 1\r\nExpect: 100-continue\r\nContent-Length: 2\r\n\r\n"u8.ToArray());
+                using var reader = new StreamReader(client.GetStream(), leaveOpen: true);
+                Assert.Equal("HTTP/1.1 100 Continue", await reader.ReadLineAsync());
+            }
+
+            Assert.Equal(200, (await member.SendAsync("POST", "/dashboard/api/cluster", member.RootToken, "{}")).Status);
+        }
+        finally
+        {
+            clients.ForEach(static client => client.Dispose());
+        }
+    }
+
     [Theory]
     [InlineData("root:root", 200)]
     [InlineData("root:wrong", 401)]

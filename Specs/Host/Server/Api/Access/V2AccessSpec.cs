@@ -56,6 +56,23 @@ public sealed class V2AccessSpec : IDisposable
     }
 
     [Fact]
+    public async Task User_name_that_is_a_path_to_a_key_logs_nobody_in()
+    {
+        const string record = """{"user":"x","password":"$2a$05$CCCCCCCCCCCCCCCCCCCCC.E5YPO9kmyuRGyh0XouQYb4YMJKvyOeW","roles":["root"]}""";
+        await using var server = await SingleServer.StartAsync(ServerKind.ActorEtcd, GuardedServer.CheapHashes);
+        var v2 = $"http://{server.Process.Endpoint}/v2";
+        Assert.Equal(HttpStatusCode.Created, await SendAsync("PUT", $"{v2}/auth/users/root", null, """{"user":"root","password":"two"}"""));
+        Assert.Equal(HttpStatusCode.OK, await SendAsync("PUT", $"{v2}/auth/enable", null));
+        Assert.Equal(HttpStatusCode.Created, await SendAsync("PUT", $"{v2}/keys/record?value={Uri.EscapeDataString(record)}", null));
+        Assert.Equal(HttpStatusCode.Created, await SendAsync("PUT", $"{v2}/keys/text?value=v", null));
+
+        foreach (var key in (string[])["record", "text", "missing"])
+        {
+            Assert.Equal(HttpStatusCode.Unauthorized, await SendAsync("GET", $"{v2}/auth/users", $"../../1/{key}:U*U"));
+        }
+    }
+
+    [Fact]
     public async Task Change_whose_body_arrives_after_auth_was_enabled_is_refused()
     {
         const string body = """{"user":"root","password":"mine"}""";
