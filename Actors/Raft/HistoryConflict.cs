@@ -3,13 +3,14 @@ using ActorEtcd.Dispatch;
 namespace ActorEtcd.Raft;
 
 /// <summary>Raft to root: a peer knows this member with data that its directory does not continue, so the node must stop.</summary>
-/// <param name="IsForked">The member has run as a single-member cluster, and its directory is marked so that it does not again.</param>
+/// <param name="IsForked">The member has run on without data that it once had, and its directory is marked so that it does not again.</param>
 internal sealed record HistoryConflict(MemberId Witness, bool IsForked) : INodeMessage
 {
     /// <summary>The message for a directory that is marked as <see cref="IncarnationStatus.Forked"/>.</summary>
-    public const string ForkedReason = "this data directory has run as a single-member cluster, but a peer knows the member with "
-        + "other data. " + Rejoin + " If the other members are all learners, first start the one with the newest data once with "
-        + "--force-new-cluster, and add this member there with `etcdctl member add`. "
+    public const string ForkedReason = "this data directory has run as a single-member cluster, or has committed writes as an older copy, "
+        + "but a peer knows the member with other data. " + Rejoin + " If the other members are all learners, first start the one with the newest "
+        + "data once with --force-new-cluster, and add this member there with `etcdctl member add`. If other voters served with this copy, stop them "
+        + "and do the same at that peer. "
         + "To keep this data instead, stop the other members and start once with --force-new-cluster";
 
     private const string Rejoin = "To rejoin the cluster, move the data directory away and start with --initial-cluster-state=existing "

@@ -9,7 +9,7 @@ namespace ActorEtcd.Raft;
 /// </summary>
 /// <param name="DirectoryId">Random, drawn when the data directory was created; 0 for a directory created by release 0.1.</param>
 /// <param name="Recoveries">Completed log recoveries. A recovered member supersedes all its earlier directories and runs.</param>
-/// <param name="Starts">Runs from this directory that a peer has accepted.</param>
+/// <param name="Starts">Runs from this directory that a peer has accepted; 0 during a recovery that began with an empty log.</param>
 /// <param name="Nonce">Random for each such run. Distinguishes two runs that started from copies of the same directory.</param>
 internal readonly record struct Incarnation(ulong DirectoryId, uint Recoveries, uint Starts, uint Nonce)
 {

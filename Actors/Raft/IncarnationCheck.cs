@@ -49,6 +49,7 @@ internal static class IncarnationCheck
             return false;
         }
 
+        var seenBefore = known.SeenBy.GetValueOrDefault(message.From);
         known.SeenBy[message.From] = stamp.Receiver;
         if (s.Recovery is not null || stamp.Sender is null || stamp.Receiver is not { } seen)
         {
@@ -68,7 +69,9 @@ internal static class IncarnationCheck
         // The sender may have been removed by an entry that is still being replayed, as after --force-new-cluster. If not, it sends again.
         if (!Membership.HasUnappliedChange(s))
         {
-            OnContradicted(s, known, message.From, seen, fx);
+            // A witness that had accepted this run has met a copy of it since. The log here is then the original.
+            var hadAccepted = seenBefore is { } before && known.Table.Own.Follows(before);
+            OnContradicted(s, known, message.From, seen, !hadAccepted && HasCommittedWithout(s, message.From), fx);
         }
 
         return false;
@@ -104,15 +107,19 @@ internal static class IncarnationCheck
         var isKnown = known.Table.Peers.TryGetValue(message.From, out var latest);
         if (isKnown && !sender.Follows(latest))
         {
+            // Neither of two members that reject each other can tell which has the wanted history, so both only report it.
+            var isMutual = s.Recovery is null && message.Stamp?.Receiver is { } seen && !known.Table.Own.Follows(seen);
+
+            // Just after the peer has taken its next incarnation, an earlier message may have been overtaken on another connection.
+            var mayBeOvertaken = known.AdvancedAt.TryGetValue(message.From, out var advanced) && s.Now - advanced <= s.Settings.ElectionTimeout;
+            if (message is PeerMessage.Probe probe && (isMutual || !probe.IsResponse) && !mayBeOvertaken)
+            {
+                fx.Add(new RaftEffect.PeerRejected(message.From, sender, isMutual));
+            }
+
             // The sender probes until its incarnation is recorded, and the stamp of the response shows it the mismatch.
             if (message is PeerMessage.Probe { IsResponse: false })
             {
-                // Just after the peer has taken its next incarnation, an earlier message may have been overtaken on another connection.
-                if (!known.AdvancedAt.TryGetValue(message.From, out var advanced) || s.Now - advanced > s.Settings.ElectionTimeout)
-                {
-                    fx.Add(new RaftEffect.PeerRejected(message.From, sender));
-                }
-
                 Probing.Respond(s, message.From, fx);
             }
 
@@ -132,10 +139,14 @@ internal static class IncarnationCheck
         return true;
     }
 
-    private static void OnContradicted(RaftState s, IncarnationState known, MemberId witness, Incarnation seen, List<RaftEffect> fx)
+    /// <summary>Whether this run has voted and then committed entries, which may stand in the place of some that this voter has committed.</summary>
+    private static bool HasCommittedWithout(RaftState s, MemberId witness) =>
+        s.Configuration.IsVoter(witness) && s.Term > s.EarlierRunsTerm && !s.Vote.IsNone && s.Log.CommitIndex > s.InitialLastIndex;
+
+    private static void OnContradicted(RaftState s, IncarnationState known, MemberId witness, Incarnation seen, bool hasCommitted, List<RaftEffect> fx)
     {
         var isSameDirectory = seen.DirectoryId == known.Table.Own.DirectoryId;
-        var isForked = s.Configuration.IsSoleVoter(s.Id);
+        var isForked = s.Configuration.IsSoleVoter(s.Id) || (isSameDirectory && hasCommitted);
         if (!isForked && (isSameDirectory || s.Log.IsEmpty))
         {
             var cause = isSameDirectory ? "is an older copy" : "was emptied";
@@ -144,12 +155,12 @@ internal static class IncarnationCheck
         }
 
         // Index and term identify an entry only within one history. A log from a restored snapshot, or one that this member has
-        // extended alone, can match the leader's and still differ from it. Only the operator knows which history is wanted.
+        // extended after the loss, can match the leader's and still differ from it. Only the operator knows which history is wanted.
         known.ConflictWith = witness;
         Elections.BecomeFollower(s, MemberId.None, fx);
         if (isForked)
         {
-            // A sole voter needs no peer to serve, so after each restart it would accept writes until a peer connects again.
+            // After a restart a sole voter would accept writes until a peer connects again, and another would pass for a mere older copy.
             known.Update(known.Table with { Status = IncarnationStatus.Forked }, fx);
         }
         else

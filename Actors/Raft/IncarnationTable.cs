@@ -19,7 +19,7 @@ internal enum IncarnationStatus : byte
     /// <summary>It lacks data that the member acknowledged; see <see cref="LogRecovery"/>.</summary>
     Recovering = 1,
 
-    /// <summary>It has run as a single-member cluster although the member belongs to a larger one, and must not serve again.</summary>
+    /// <summary>It has run alone although the member belongs to a larger cluster, or has committed as an older copy, and must not serve again.</summary>
     Forked = 2,
 }
 

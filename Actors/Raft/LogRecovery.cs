@@ -6,7 +6,8 @@ namespace ActorEtcd.Raft;
 /// Brings back a member under its old id whose log was quarantined, wiped or rolled back. It may have voted, and acknowledged
 /// entries, in terms that it does not remember. Three rules keep the cluster safe, which <c>Specs/Model</c> checks:
 /// <list type="number">
-/// <item>It takes no part until the <see cref="RecoverySurvey"/> suffices. It is then in the latest term that it can have been in.</item>
+/// <item>It takes no part until the <see cref="RecoverySurvey"/> suffices. It is then in the latest term that it can have been in.
+/// It returns to this rule if a later report shows that a quorum has lost data.</item>
 /// <item>From there on it follows leaders, and votes in later terms as if it had the most up-to-date log that a voter reported.
 /// A leader that it asks forgets what it acknowledged before.</item>
 /// <item>It is done when it has stored and applied the current leader's log up to the last index that the leader reported. That covers
@@ -31,7 +32,18 @@ internal static class LogRecovery
         s.CampaignIsDeferred = false;
         Elections.BecomeFollower(s, MemberId.None, fx);
         fx.Add(new RaftEffect.RecoveryStarted(reason));
-        s.Incarnations?.Update(s.Incarnations.Table with { Status = IncarnationStatus.Recovering }, fx);
+        Resume(s, fx);
+    }
+
+    /// <summary>Records a pending recovery and asks the peers. An empty log continues no run, which a restart must still know.</summary>
+    public static void Resume(RaftState s, List<RaftEffect> fx)
+    {
+        if (s is { Recovery: not null, Incarnations: { } known })
+        {
+            var own = s.Log.IsEmpty ? known.Table.Own with { Starts = 0 } : known.Table.Own;
+            known.Update(known.Table with { Own = own, Status = IncarnationStatus.Recovering }, fx);
+        }
+
         Ask(s, fx);
     }
 
@@ -93,6 +105,14 @@ internal static class LogRecovery
         {
             recovery.Context = s.TakeContext();
             asked = [];
+            if (recovery is { Floor: not null, FinalWrite: null, Survey.IsQuorumLost: true })
+            {
+                // The floor rests on a report from a member that had lost data without knowing it, or has lost it since.
+                recovery.Floor = null;
+                s.EarlierRunsTerm = long.MaxValue;
+                s.CampaignIsDeferred = false;
+                Elections.BecomeFollower(s, MemberId.None, fx);
+            }
         }
 
         Request(s, recovery, [.. PeersOf(s, recovery).Except(asked)], fx);

@@ -10,7 +10,7 @@ internal sealed partial class RaftActor
 {
     private const string ProbeTimer = "probe";
 
-    private readonly Dictionary<MemberId, Incarnation> _rejected = [];
+    private readonly Dictionary<MemberId, RaftEffect.PeerRejected> _rejected = [];
     private IActorRef? _incarnationWriter;
 
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(static _ => Directive.Escalate);
@@ -57,9 +57,22 @@ internal sealed partial class RaftActor
 
     private void LogRejected(RaftEffect.PeerRejected rejected)
     {
-        if (_rejected.GetValueOrDefault(rejected.Peer) != rejected.Incarnation)
+        if (_rejected.GetValueOrDefault(rejected.Peer) == rejected)
         {
-            _rejected[rejected.Peer] = rejected.Incarnation;
+            return;
+        }
+
+        _rejected[rejected.Peer] = rejected;
+        if (rejected.IsMutual)
+        {
+            _log.Error(
+                "member {0} and this member have each seen the other run with other data, and ignore each other: one data directory is from a history "
+                + "that was given up. Stop the member that has no leader in `etcdctl endpoint status`, move its data directory away, and start it with "
+                + "--initial-cluster-state=existing. If no member has a leader, stop all and start the one with the wanted data once with --force-new-cluster",
+                rejected.Peer);
+        }
+        else
+        {
             _log.Warning(
                 "member {0} runs on an emptied, older or restored data directory; ignoring its votes until it has recovered its log",
                 rejected.Peer);

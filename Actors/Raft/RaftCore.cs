@@ -27,7 +27,7 @@ internal static class RaftCore
             Elections.ResetDeadline(s, fx);
         }
 
-        LogRecovery.Ask(s, fx);
+        LogRecovery.Resume(s, fx);
         Probing.Send(s, fx);
         Finish(s, fx);
     }

@@ -81,8 +81,8 @@ internal abstract record RaftEffect
     /// <summary>Write the table, and call <see cref="RaftCore.IncarnationsSaved"/> when it is durable.</summary>
     public sealed record SaveIncarnations(IncarnationTable Table) : RaftEffect;
 
-    /// <summary>The peer's incarnation does not follow the one remembered here, so its messages are dropped.</summary>
-    public sealed record PeerRejected(MemberId Peer, Incarnation Incarnation) : RaftEffect;
+    /// <summary>The peer's incarnation does not follow the one remembered here, so its messages are dropped. If mutual, it drops this member's too.</summary>
+    public sealed record PeerRejected(MemberId Peer, Incarnation Incarnation, bool IsMutual) : RaftEffect;
 
     /// <summary>The recovery proceeds although a quorum has gone back to older copies.</summary>
     public sealed record RecoveryFromCopies : RaftEffect;

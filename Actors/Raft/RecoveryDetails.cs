@@ -11,13 +11,21 @@ internal sealed record RecoveryDetails(long LastTerm, ImmutableArray<MemberId> N
     public static RecoveryDetails Of(RaftState s) => new(
         s.Log.LastTerm,
         s.Recovery is null && Membership.PendingVoters(s) is { } pending ? pending.Voters : [],
-        [.. IncarnationCheck.WitnessesOf(s).Order()]);
+        [.. IncarnationCheck.WitnessesOf(s).Order()])
+    {
+        BeganEmpty = s.Recovery is not null && s.Incarnations is { Table.Own.Starts: 0 },
+    };
 
-    /// <summary>Whether the sender has more than the entries that every founding member starts with.</summary>
-    public bool HasData => LastTerm > RaftLog.BootstrapTerm;
+    /// <summary>The sender is recovering, and has only the entries that it has received since it lost its whole log.</summary>
+    public bool BeganEmpty { get; init; }
 
-    public bool Equals(RecoveryDetails? other) =>
-        other is not null && LastTerm == other.LastTerm && NextVoters.SequenceEqual(other.NextVoters) && Witnesses.SequenceEqual(other.Witnesses);
+    /// <summary>Whether the sender's log is a state that it once had, with more than the entries that every founding member starts with.</summary>
+    public bool IsCopy => !BeganEmpty && LastTerm > RaftLog.BootstrapTerm;
+
+    public bool Equals(RecoveryDetails? other) => other is not null
+        && (LastTerm, BeganEmpty) == (other.LastTerm, other.BeganEmpty)
+        && NextVoters.SequenceEqual(other.NextVoters)
+        && Witnesses.SequenceEqual(other.Witnesses);
 
     public override int GetHashCode() => HashCode.Combine(LastTerm, NextVoters.Length, Witnesses.Length);
 }

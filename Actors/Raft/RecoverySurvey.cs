@@ -12,7 +12,8 @@ namespace ActorEtcd.Raft;
 /// <item>The members that lost data are not a quorum, so every quorum has a voter that has its log. If the others are no quorum either,
 /// this member is needed in elections, which takes the details that earlier releases do not report.</item>
 /// <item>The members that lost data are copies taken one after another: of any two, one has seen the other run later. They cannot have
-/// elected a leader among themselves, so all logs are states of one history, and the operator has gone back to the newest.</item>
+/// elected a leader among themselves, so all logs are states of one history, and the operator has gone back to the newest.
+/// A member that began its recovery empty is no copy, however much it has received since.</item>
 /// </list>
 /// Single owner: the Raft state.
 /// </summary>
@@ -95,6 +96,6 @@ internal sealed class RecoverySurvey(MemberId self, RaftConfiguration group)
         RecoveryDetails? DetailsOf(MemberId voter) => voter == self ? own : _reports[voter].Details;
 
         bool AreSuccessiveCopies(MemberId one, MemberId other) =>
-            DetailsOf(one)!.HasData && (DetailsOf(one)!.Witnesses.Contains(other) || DetailsOf(other)!.Witnesses.Contains(one));
+            DetailsOf(one)!.IsCopy && (DetailsOf(one)!.Witnesses.Contains(other) || DetailsOf(other)!.Witnesses.Contains(one));
     }
 }

@@ -4,12 +4,13 @@ using ActorEtcd.Wire;
 
 namespace ActorEtcd.Persistence.Serialization;
 
-/// <summary>The protobuf form of <see cref="RecoveryDetails"/>: 1 last term; 2 next voter, repeated; 3 witness, repeated.</summary>
+/// <summary>The protobuf form of <see cref="RecoveryDetails"/>: 1 last term; 2 next voter, repeated; 3 witness, repeated; 4 began empty.</summary>
 internal static class RecoveryDetailsCodec
 {
     public static int Size(RecoveryDetails details) => ProtoSize.Int64(1, details.LastTerm)
         + details.NextVoters.Sum(static id => ProtoSize.UInt64(2, id.Value))
-        + details.Witnesses.Sum(static id => ProtoSize.UInt64(3, id.Value));
+        + details.Witnesses.Sum(static id => ProtoSize.UInt64(3, id.Value))
+        + ProtoSize.Bool(4, details.BeganEmpty);
 
     public static void Write(ref ProtoWriter writer, RecoveryDetails details)
     {
@@ -23,12 +24,15 @@ internal static class RecoveryDetailsCodec
         {
             writer.UInt64(3, witness.Value);
         }
+
+        writer.Bool(4, details.BeganEmpty);
     }
 
     /// <exception cref="MalformedMessageException">The bytes are malformed.</exception>
     public static RecoveryDetails Decode(ReadOnlyMemory<byte> bytes)
     {
         var lastTerm = 0L;
+        var beganEmpty = false;
         SortedSet<MemberId> voters = [], witnesses = [];
         var reader = new ProtoReader(bytes);
         while (reader.Next())
@@ -38,11 +42,12 @@ internal static class RecoveryDetailsCodec
                 case 1: lastTerm = reader.Int64(); break;
                 case 2: voters.Add(new MemberId(reader.UInt64())); break;
                 case 3: witnesses.Add(new MemberId(reader.UInt64())); break;
+                case 4: beganEmpty = reader.Bool(); break;
                 default: reader.Skip(); break;
             }
         }
 
-        return new RecoveryDetails(lastTerm, Listed(voters), Listed(witnesses));
+        return new RecoveryDetails(lastTerm, Listed(voters), Listed(witnesses)) { BeganEmpty = beganEmpty };
     }
 
     private static ImmutableArray<MemberId> Listed(SortedSet<MemberId> members) => [.. members.Where(static id => !id.IsNone)];

@@ -17,11 +17,11 @@ inline check_reports(p, list) {
 #ifdef RECOVERY_NEEDS_QUORUM
     sound = sound && IS_QUORUM(k, list)
 #else
-    /* Copies that were taken one after another: none is empty, and no two can have worked together. */
+    /* Copies that were taken one after another: none began its recovery empty, and no two can have worked together. */
     ok = 1;
     for (m : 0 .. IDS - 1) {
         for (n : 0 .. IDS - 1) {
-            ok = ok && (m == n || !HAS(set, m) || !HAS(set, n) || (HAS_DATA(m) && (CONTRADICTS(m, n) || CONTRADICTS(n, m))))
+            ok = ok && (m == n || !HAS(set, m) || !HAS(set, n) || (HAS_DATA(m) && STARTS(disk[m].own) > 0 && (CONTRADICTS(m, n) || CONTRADICTS(n, m))))
         }
     }
     sound = sound && SIZE(list) > 1 && (!IS_QUORUM(set, list) || ok)

@@ -87,6 +87,46 @@ public sealed class IncarnationSpec
         Assert.Contains(new RaftEffect.StopForConflict(Second, IsForked: true), Save(member).Effects);
     }
 
+    [Theory]
+    [InlineData(true, 3, false, true)]
+    [InlineData(false, 3, false, false)]
+    [InlineData(true, 2, false, false)]
+    [InlineData(true, 3, true, false)]
+    public void Older_copy_stops_only_if_it_has_elected_a_leader_and_committed_without_the_witness(bool votes, long commit, bool wasAccepted, bool stops)
+    {
+        var member = Start(WithData).After(2500);
+        if (wasAccepted)
+        {
+            member.Receive(Probe(Third, Peer, Own));
+        }
+
+        if (votes)
+        {
+            member.Receive(new PeerMessage.RequestVote(Second, Me, 3, 2, 2, Transfer: false));
+        }
+
+        member.Receive(Append(3, 2, 2, commit, Entry(3, 3))).Receive(Probe(Third, Peer, Own with { Starts = 9 }));
+        Assert.Equal(stops, Save(member).Effects.Contains(new RaftEffect.StopForConflict(Third, IsForked: true)));
+        Assert.Equal(stops, member.State.Recovery is null);
+    }
+
+    [Fact]
+    public void Member_that_is_found_emptied_reports_no_copy_once_it_has_entries()
+    {
+        var member = Start(LogRecovered.Nothing).Receive(Probe(Second, Peer, Own with { DirectoryId = 9 }));
+        member.State.Log.Append(WithData.Entries);
+        Assert.False(RecoveryDetails.Of(member.State).IsCopy);
+        Assert.True(RecoveryDetails.Of(Start(WithData).Receive(Probe(Second, Peer, Own with { Starts = 9 })).State).IsCopy);
+    }
+
+    [Fact]
+    public void Members_that_reject_each_other_report_it_and_keep_running()
+    {
+        var member = Start(WithData).Receive(Probe(Second, Peer, Own));
+        member.Receive(Probe(Second, Peer with { Nonce = 71 }, Own with { Recoveries = 1 }) with { IsResponse = true });
+        Assert.True(Assert.IsType<RaftEffect.PeerRejected>(Assert.Single(member.Effects)).IsMutual);
+    }
+
     [Fact]
     public void Copy_whose_log_adds_a_second_voter_commits_that_change_and_does_not_lead_alone()
     {

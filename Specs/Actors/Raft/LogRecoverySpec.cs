@@ -84,6 +84,39 @@ public sealed class LogRecoverySpec
         Assert.True(Follows(Report(Report(Report(member, Second), Third), Fourth)));
     }
 
+    [Theory]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public void Member_that_began_its_recovery_empty_is_no_copy_also_after_a_restart(bool beganEmpty, bool continuesFromCopies)
+    {
+        var part = new LogRecovered(2, MemberId.None, null, [Entry(1, 2), Entry(2, 2)], 2);
+        var table = IncarnationTable.New(1) with { Own = new(DirectoryId: 1, Recoveries: 0, Starts: 5, Nonce: 50), Status = IncarnationStatus.Recovering };
+        var first = Recovering(beganEmpty ? LogRecovered.Nothing : part, table);
+        var member = Recovering(part, first.State.Incarnations!.Table);
+        Report(Report(member, Second, static reply => reply with { Status = RecoveryStatus.LogLost, Details = Details with { Witnesses = [Me] } }), Third);
+        Assert.Equal(continuesFromCopies, Votes(member, term: 2000));
+    }
+
+    [Theory]
+    [InlineData(3, false)]
+    [InlineData(5, true)]
+    public void Member_stops_following_when_a_later_report_shows_that_a_quorum_has_lost_data(int voters, bool follows)
+    {
+        var member = Recovering(voters);
+        foreach (var peer in member.State.Configuration.Voters.Remove(Me))
+        {
+            Report(member, peer);
+        }
+
+        Report(member, Third, Lost);
+        Assert.Equal(follows, Follows(member));
+        Assert.Equal(follows, Votes(member));
+        Assert.True(Follows(Report(Report(member, Third), Second, static reply => reply with { MemberTerm = 3 }), term: 3));
+    }
+
+    private static CoreMember Recovering(LogRecovered log, IncarnationTable table) => new(
+        3, log, settings => settings with { LostLogGroup = settings.InitialConfiguration, Incarnations = new MemoryIncarnationStore(table) });
+
     private static CoreMember Recovering(int voters) => new(voters, adjust: static settings => settings with { LostLogGroup = settings.InitialConfiguration });
 
     private static PeerMessage.RecoveryStatusReply Lost(PeerMessage.RecoveryStatusReply reply)
@@ -95,7 +128,7 @@ public sealed class LogRecoverySpec
         return member.Receive(adjust?.Invoke(reply) ?? reply);
     }
 
-    private static bool Follows(CoreMember member) => member.Receive(Append(2, 0, 0, commit: 0, Entry(1, 2))).State.Log.LastIndex == 1;
+    private static bool Follows(CoreMember member, long term = 2) => member.Receive(Append(term, 0, 0, commit: 0, Entry(1, 2))).State.Log.LastIndex == 1;
 
     private static bool Votes(CoreMember member, long term = 3, long lastIndex = 4, long lastTerm = 2)
         => member.After(2500).Receive(new PeerMessage.RequestVote(Second, Me, term, lastIndex, lastTerm, Transfer: false)).State.Vote == Second;
