@@ -4,8 +4,8 @@ using Akka.Event;
 namespace ActorEtcd.Host.Backup;
 
 /// <summary>
-/// Decides whether this member uploads. The leader does. A follower does when the leader does not, and before it stops. Correctness
-/// never depends on there being only one uploader.
+/// Decides whether this member uploads. The leader does. A follower does when the leader does not, and before it stops. Without
+/// a leader, the last uploader finishes its work. Correctness never depends on there being only one uploader.
 /// </summary>
 [SuppressMessage("Reliability", "CA1001", Justification = "StopAsync ends the work; a semaphore and a token source without a timer hold no resources.")]
 internal sealed class BackupUploader(BackupContext context)
@@ -107,7 +107,8 @@ internal sealed class BackupUploader(BackupContext context)
     {
         context.Feed.Times.FindStepBack(context.Feed.Last.Index);
         context.Feed.Trim(context.UtcNow - FollowerHistory, Uploads ? long.MaxValue : FollowerBytes);
-        if (_source.Leadership is var current && current != _leadership)
+        Publish();
+        if (_source.Leadership is var current && current != _leadership && !HasNoSuccessor(current.Leader))
         {
             // The entries of later terms are left to their leaders, which know when they were committed.
             var end = context.Feed.EndOf(_leadership.Term);
@@ -148,6 +149,9 @@ internal sealed class BackupUploader(BackupContext context)
             }
         }
     }
+
+    // Without a leader nobody takes over, so the last uploader keeps its role until its writes are archived.
+    private bool HasNoSuccessor(MemberId leader) => leader.IsNone && _waiting is not null;
 
     // Only a leader sees a commit. A follower knows that it is later than its last linearizable read.
     private async Task BoundCommitTimesAsync(CancellationToken cancellation)
@@ -246,17 +250,19 @@ internal sealed class BackupUploader(BackupContext context)
     // A member acknowledges a write only after applying it. So if each one completes the archive before it stops, none is lost.
     private async Task FinishAsync(CancellationToken cancellation)
     {
-        if (_writer is null && _source.Leadership is var current && current.Leader == _source.Self)
+        var current = _source.Leadership;
+        var isResponsible = current.Leader == _source.Self || HasNoSuccessor(current.Leader);
+        if (_writer is null && isResponsible)
         {
-            _leadership = current;
+            _leadership = current.Leader.IsNone ? _leadership : current;
             await AttachAsync(cancellation).ConfigureAwait(false);
         }
 
         if (_writer is not null)
         {
-            await CloseAsync(context.Feed.Last.Index, startsBase: _isStandIn || _source.Leadership.Leader == _source.Self, cancellation).ConfigureAwait(false);
+            await CloseAsync(context.Feed.Last.Index, startsBase: _isStandIn || isResponsible, cancellation).ConfigureAwait(false);
         }
-        else if (context.UtcNow - context.Feed.LastWrite.Time < FollowerHistory)
+        else if (current.Leader.IsNone || context.UtcNow - context.Feed.LastWrite.Time < FollowerHistory)
         {
             var trees = await _takeover.ReadTreesAsync(cancellation).ConfigureAwait(false);
             var tips = await Takeover.TipsOfAsync(trees, cancellation).ConfigureAwait(false);
@@ -265,7 +271,13 @@ internal sealed class BackupUploader(BackupContext context)
             {
                 // Term 0, so that this run is not taken for a leader's.
                 var runs = new RunWriter(context, term: 0, tip.Tree, tip.Tail);
-                await runs.AppendAsync(lastWrite, cancellation).ConfigureAwait(false);
+                if (!await runs.AppendAsync(lastWrite, cancellation).ConfigureAwait(false))
+                {
+                    context.Log(
+                        LogLevel.WarningLevel,
+                        $"backup: this member no longer has the entries after revision {runs.End.Revision}, so the newest writes may be missing until a member uploads again");
+                }
+
                 await runs.CloseAsync(cancellation).ConfigureAwait(false);
             }
         }

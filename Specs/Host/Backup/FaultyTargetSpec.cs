@@ -62,6 +62,38 @@ public sealed class FaultyTargetSpec(ITestOutputHelper output)
         Assert.Equal(gap, broken.Problem);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Writes_that_a_lost_quorum_leaves_unarchived_keep_their_age_and_are_uploaded_later(bool isAtStop)
+    {
+        var rig = await LeaderlessInAnOutageAsync();
+        Assert.Equal(20 * Seconds, rig.Leader.Status.Age);
+
+        rig.Target.IsDown = false;
+        await (isAtStop ? rig.Leader.StopAsync(isGraceful: true) : rig.RunAsync(3, Seconds));
+        await rig.AssertRestorableAsync();
+        Assert.True(isAtStop || rig.Leader.Status is { Age.Ticks: 0, Revision: 0 });
+    }
+
+    [Fact]
+    public async Task Graceful_stop_without_a_leader_warns_of_old_writes_that_it_cannot_upload()
+    {
+        var rig = await LeaderlessInAnOutageAsync();
+        await rig.Leader.StopAsync(isGraceful: true);
+        Assert.True(rig.Leader.HasLogged("newest writes may be missing"));
+    }
+
+    [Fact]
+    public async Task Follower_that_stops_without_a_leader_uploads_old_writes()
+    {
+        var rig = await LeaderlessInAnOutageAsync();
+        await rig.Leader.StopAsync(isGraceful: false);
+        rig.Target.IsDown = false;
+        await rig.Members[1].StopAsync(isGraceful: true);
+        await rig.AssertRestorableAsync();
+    }
+
     [Fact]
     public async Task Request_that_hangs_shows_in_the_age_times_out_and_is_repeated()
     {
@@ -245,5 +277,18 @@ public sealed class FaultyTargetSpec(ITestOutputHelper output)
                 Assert.Equal(rig.History[range.Last.Index].Position, points[^1].Position);
             }
         }
+    }
+
+    private static async Task<BackupRig> LeaderlessInAnOutageAsync()
+    {
+        var rig = new BackupRig().Start(2);
+        await rig.RunAsync(puts: 1);
+        await rig.RunAsync();
+        rig.Target.IsDown = true;
+        rig.Put(10);
+        await rig.RunAsync(2, Seconds);
+        rig.Members.ForEach(member => member.Belief = (MemberId.None, rig.Term));
+        await rig.RunAsync(18, Seconds);
+        return rig;
     }
 }
