@@ -110,7 +110,7 @@ internal sealed class MemberSalvage(SalvageSource source, StateImport import, Ac
 
         if (standby is not null)
         {
-            applier.LeaveStandby();
+            StandbyExit.Apply(applier, warn);
             applier.Publish(Last.Index, Last.Term);
         }
 

@@ -27,6 +27,9 @@ internal sealed class BackupReplay(BackupArchive archive, BackupTimeline timelin
     /// <summary>Whether hashes that differ from the archived ones are only a warning. Missing and corrupt objects never are.</summary>
     public bool SkipsHashCheck { get; init; }
 
+    /// <summary>Whether the caller uses only the keys, so that the TTLs of leases deserve no warning.</summary>
+    public bool IgnoresLeases { get; init; }
+
     /// <summary>Sees the checkpoint, and the state after each entry.</summary>
     public Action<RestoredState>? Visit { get; init; }
 
@@ -84,7 +87,7 @@ internal sealed class BackupReplay(BackupArchive archive, BackupTimeline timelin
             progress.Warn($"the backup ends before {target}, with {RestoreTarget.Describe(timeline.End)}: the cluster was idle from then on, or its later writes were not archived");
         }
 
-        state.Applier.LeaveStandby();
+        StandbyExit.Apply(state.Applier, IgnoresLeases ? null : progress.Warn);
         state.Publish();
         return state;
     }

@@ -45,7 +45,8 @@ internal static class BackupUndoCommand
         async Task<RestoredState> RestoreAsync(BackupTimeline timeline, RestoreTarget to)
         {
             scratches.Add(new ScratchStore(parent, invocation.Progress));
-            var state = await new BackupReplay(invocation.Archive, timeline, scratches[^1].Import, invocation.Progress).RestoreAsync(to, invocation.Interrupted);
+            var replay = new BackupReplay(invocation.Archive, timeline, scratches[^1].Import, invocation.Progress) { IgnoresLeases = true };
+            var state = await replay.RestoreAsync(to, invocation.Interrupted);
 
             // A closed pipe or terminal would end the process without leaving it time to clean up.
             _ = scratches[^1].TryDelete();

@@ -238,6 +238,22 @@ public sealed class BackupRestoreSpec : IDisposable
         await AssertOffersAsync(2, "never was at revision 9", "--to-revision=9");
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Lease_of_a_standby_is_listed_unless_its_ttl_was_copied(bool isCopied)
+    {
+        await _backup.CheckpointAsync();
+        await _backup.UploadAsync([.. StandbySalvageSpec.FirstCopy, StandbySalvageSpec.Lock]);
+        if (isCopied)
+        {
+            await _backup.UploadAsync(new StandbyRequest.Leases([new SourceLease(new LeaseId(0x4d), 3600)], []));
+        }
+
+        var result = await RestoreAsync();
+        Assert.Equal((3, !isCopied), (result.RestoredRevision(), result.Errors.Contains("get one hour: 000000000000004d", StringComparison.Ordinal)));
+    }
+
     [Fact]
     public async Task Time_before_the_promotion_of_a_standby_is_refused_because_the_source_may_have_been_ahead()
     {

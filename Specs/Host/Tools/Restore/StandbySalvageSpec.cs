@@ -21,6 +21,9 @@ public sealed class StandbySalvageSpec : IDisposable
     internal static readonly RaftCommand CatchUp = new StandbyRequest.Stage(2, 2, 0, [Put(9, "b"), Put(10, "c")]);
     internal static readonly RaftCommand CatchUpCommit = new StandbyRequest.Commit(2, 2, 10, 8);
 
+    /// <summary>Follows the first copy with a key whose lease is not known yet.</summary>
+    internal static readonly RaftCommand Lock = new StandbyRequest.Append([Put(3, "lock", lease: 0x4d)]);
+
     private readonly TempDir _dir = new();
 
     private ImportPaths Paths => new(_dir.Path, null);
@@ -56,8 +59,8 @@ public sealed class StandbySalvageSpec : IDisposable
 
     public void Dispose() => _dir.Dispose();
 
-    private static SourceRecord Put(long main, string key)
-        => new(new Revision(main, 0), IsTombstone: false, KeyValueEncoding.Encode(Bytes.FromUtf8(key).Span, main, main, 1, "v"u8, default));
+    private static SourceRecord Put(long main, string key, long lease = 0)
+        => new(new Revision(main, 0), IsTombstone: false, KeyValueEncoding.Encode(Bytes.FromUtf8(key).Span, main, main, 1, "v"u8, new LeaseId(lease)));
 
     private static LogEntry[] EntriesOf(RaftCommand[] commands, long first)
         => [.. commands.Select((command, at) => new LogEntry(first + at, 1, EntryKind.Command, CommandCodec.Encode(1, command, null)))];
