@@ -57,7 +57,7 @@ internal sealed partial class StandbyFollower
         // Older versions of etcd refuse to hash their compact revision by its number, and do not report which revision they hashed.
         var theirs = await OnSourceAsync(_bulkClient, static source => source.CallAsync(EtcdMethods.HashKV, new HashKVRequest(), HashTimeout), cancellationToken)
             .ConfigureAwait(false);
-        var revision = theirs.HashRevision > 0 ? theirs.HashRevision : theirs.Header.Revision;
+        var revision = HashedRevisionOf(theirs);
         var hasReached = await ReachesAsync(revision, cancellationToken).ConfigureAwait(false);
         var view = node.View;
         var comparison = !hasReached ? Inconclusive("this cluster has not reached the revision yet")
@@ -89,19 +89,25 @@ internal sealed partial class StandbyFollower
     /// <summary>Whether the source's hash shows that it has this cluster's history up to the revision.</summary>
     private async Task<bool> HasSameHashAsync(SourceMember source, long revision, CancellationToken cancellationToken)
     {
-        try
+        return revision == StoreManifest.Empty.Revision
+            || (await HashAsync().ConfigureAwait(false) is { } theirs && await MatchesAsync(node.View, theirs, revision, cancellationToken).ConfigureAwait(false));
+
+        async Task<HashKVResponse?> HashAsync()
         {
-            return revision == StoreManifest.Empty.Revision || await MatchesAsync(
-                node.View,
-                await source.CallAsync(EtcdMethods.HashKV, new HashKVRequest { Revision = revision }, HashTimeout).ConfigureAwait(false),
-                revision,
-                cancellationToken).ConfigureAwait(false);
-        }
-        catch (GrpcCallException refusal) when (refusal.Detail == EtcdErrors.Compacted.Message)
-        {
-            return false;
+            try
+            {
+                return await source.CallAsync(EtcdMethods.HashKV, new HashKVRequest { Revision = revision }, HashTimeout).ConfigureAwait(false);
+            }
+            catch (GrpcCallException refusal) when (refusal.Detail == EtcdErrors.Compacted.Message)
+            {
+                // Older versions of etcd hash their compact revision only as the current one. An idle source is not worth a download.
+                var current = source.Header.Revision == revision ? await source.CallAsync(EtcdMethods.HashKV, new HashKVRequest(), HashTimeout).ConfigureAwait(false) : null;
+                return current is not null && HashedRevisionOf(current) == revision ? current : null;
+            }
         }
     }
+
+    private static long HashedRevisionOf(HashKVResponse response) => response.HashRevision > 0 ? response.HashRevision : response.Header.Revision;
 
     // It does not follow the source's compaction first, which would delete history for a source that may turn out to be another.
     private async Task<bool> MatchesAsync(StoreView view, HashKVResponse theirs, long revision, CancellationToken cancellationToken)

@@ -107,10 +107,10 @@ internal sealed partial class StandbyFollower
     {
         try
         {
-            // The source may have been restored since the last watch. A repeated put shows that it was not; a delete is too easily the same.
+            // The source may have been restored since the last watch. Repeated events are no proof that it was not: a heartbeat is the same in both histories.
             var writer = new RevisionWriter(node.View, request => WriteAsync(request, cancellationToken), NewId);
             _areHashesUseless = _areHashesUseless && isCompared;
-            return isCompared || writer.AwaitsRepeatedPut || await HasSameHashAsync(source, writer.Revision, cancellationToken).ConfigureAwait(false)
+            return isCompared || await HasSameHashAsync(source, writer.Revision, cancellationToken).ConfigureAwait(false)
                 ? await ReadEventsAsync(source, writer, cancellationToken).ConfigureAwait(false)
                 : $"the source's hash does not confirm this cluster's history up to revision {writer.Revision}";
         }

@@ -144,7 +144,7 @@ internal sealed partial class StandbyFollower(
         {
             log(
                 LogLevel.InfoLevel,
-                $"this cluster has been {(ended.IsDetached ? "detached" : "promoted")} and accepts writes; --standby-of has no effect and can be removed. "
+                $"this cluster has been {(ended.IsDetached ? "detached" : "promoted")}; --standby-of has no effect and can be removed. "
                 + "To make it a standby again, start all its members with empty data directories");
             return false;
         }
@@ -157,7 +157,7 @@ internal sealed partial class StandbyFollower(
     {
         using var leading = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var token = leading.Token;
-        _mayResume = true;
+        (_mayResume, _isJustCompared) = (true, false);
         var jobs = Task.WhenAll(
             RepeatAsync(Following, FollowAsync, Tick, isDue: null, token),
             RepeatAsync("following compactions", FollowCompactionAsync, SyncInterval, () => _isContinuous, token),

@@ -25,5 +25,8 @@ internal enum Faults
 
     /// <summary>Another standby starts from a copy of a standby's directories.</summary>
     CopiedDirectories = 1 << 17,
-    All = (1 << 18) - 1,
+
+    /// <summary>Every other revision puts the same value to one key, so a restored source repeats it exactly.</summary>
+    Heartbeats = 1 << 18,
+    All = (1 << 19) - 1,
 }

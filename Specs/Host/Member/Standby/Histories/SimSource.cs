@@ -35,6 +35,12 @@ internal sealed class SimSource(StandbyHistory world) : SimCluster("source")
 
     public void WriteAny()
     {
+        if (world.IsEnabled(Faults.Heartbeats) && Now.Revision % 2 == 0)
+        {
+            Beat();
+            return;
+        }
+
         var random = world.Random;
         var (key, other, lease) = ($"k{random.Next(8)}", $"t{random.Next(2)}", (long)random.Next(1, 4));
         switch (random.Next(20))
@@ -77,6 +83,12 @@ internal sealed class SimSource(StandbyHistory world) : SimCluster("source")
         Put("lock", lease);
     }
 
+    public void PutAndBeat()
+    {
+        Put($"k{world.Random.Next(8)}", lease: 0);
+        Beat();
+    }
+
     public void Compact() => Write(new CompactionRequest(Math.Max(1, Now.Revision - world.Random.Next(4))), Now.Keys, Now.Ttls);
 
     /// <summary>Continues from an earlier state, as a new cluster that has no alarms.</summary>
@@ -107,6 +119,8 @@ internal sealed class SimSource(StandbyHistory world) : SimCluster("source")
 
     private ImmutableSortedDictionary<string, TrueKey> With(string key, string value, long lease)
         => Now.Keys.SetItem(key, new TrueKey(value, lease, Now.Keys.TryGetValue(key, out var old) ? old.Created : Now.Revision + 1, Now.Revision + 1));
+
+    private void Beat() => Write(AppliedStore.Put("heartbeat", "alive"), With("heartbeat", "alive", 0), Now.Ttls);
 
     private void Put(string key, long lease)
     {

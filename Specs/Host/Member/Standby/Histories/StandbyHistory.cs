@@ -174,7 +174,7 @@ internal sealed class StandbyHistory
                 Source.Compact();
                 break;
             case >= 42 and < 44 when IsEnabled(Faults.Restores):
-                Restore();
+                (Happens(Faults.Heartbeats, 0.5) ? (Action)RestoreBehindHeartbeat : Restore)();
                 break;
             case >= 44 and < 52 when IsEnabled(Faults.Disarms) && Source.IsUp && Source.IsFenced:
                 Trace("source is disarmed");
@@ -272,6 +272,17 @@ internal sealed class StandbyHistory
                 Source.Compact();
             }
         }
+    }
+
+    // Another write takes the place of a lost one, and the heartbeat after it is the same. Random writes would seldom line up like this.
+    private void RestoreBehindHeartbeat()
+    {
+        var snapshot = Source.Now;
+        Source.PutAndBeat();
+        Clock.Run(TimeSpan.FromMilliseconds(500));
+        Trace($"source is restored to {snapshot}, and repeats its heartbeat");
+        Source.Restore(snapshot, bumps: false, keepsId: true);
+        Source.PutAndBeat();
     }
 
     private void Promote(SimMember member, bool isForced)

@@ -5,7 +5,7 @@ using ActorEtcd.Store;
 
 namespace ActorEtcd.Specs.Host.Standby.Histories;
 
-/// <summary>A key of the reference. No value is written twice.</summary>
+/// <summary>A key of the reference. No value but a heartbeat's is written twice.</summary>
 internal readonly record struct TrueKey(string Value, long LeaseId, long Created, long Modified);
 
 /// <summary>The state of a source after an acknowledged write. A restore starts a branch, so the states form a tree.</summary>
