@@ -26,7 +26,10 @@ internal static class Detachment
         }
 
         var lengthened = await standby.ForceAsync(StandbyState.DetachAttempt, bumpRevision: 0, cancellationToken).ConfigureAwait(false);
-        return $"Detached at revision {standby.Revision}. This is now an independent cluster that accepts writes. Keep the source's clients away from it."
+        return $"Detached at revision {standby.Revision}. This is now an independent cluster. Keep the source's clients away from it. {Promoter.DescribeWrites(standby)}"
+            + (standby.IsAuthEnabled
+                ? "\nIf it has the source's JWT key, the tokens that it issues are valid at the source too. Give it a JWT key of its own with --auth-token."
+                : string.Empty)
             + (lengthened.Count > 0 ? $"\n{Promoter.DescribeUnknownTtls(lengthened)}" : string.Empty);
     }
 }

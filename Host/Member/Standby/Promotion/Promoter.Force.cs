@@ -13,6 +13,11 @@ internal sealed partial class Promoter
             Refuse(["the standby has no complete copy of the source; restore a backup instead"]);
         }
 
+        if (ListOf(standby.Obstacles()) is { Length: > 0 } obstacles)
+        {
+            await client.ReportAsync(Kind.Warning, $"--force overrides these checks:{obstacles}").ConfigureAwait(false);
+        }
+
         if (!await ConfirmAsync(DescribeLoss(state)).ConfigureAwait(false))
         {
             return;
@@ -47,11 +52,12 @@ internal sealed partial class Promoter
             // Unlike a forced promotion, this fails if another operator has aborted the attempt and lifted its fence.
             await standby.CompleteAsync(attempt, revision, cancellationToken).ConfigureAwait(false);
             string loss = hasUsers
-                ? "No write was lost."
-                : "No key or lease was lost, but the latest changes of users, roles and passwords may be missing; review them.";
+                ? "No v3 write was lost."
+                : "No v3 key or lease was lost, but the latest changes of users, roles and passwords may be missing; review them.";
             await client.ReportAsync(
                 Kind.Done,
-                $"Promoted at revision {revision}. {loss} The source is fenced, but would still serve reads and renew leases. Keep it stopped.")
+                $"Promoted at revision {revision}. {loss} The source is fenced, but would still serve reads and renew leases, and may accept v2 writes. "
+                + $"Keep it stopped. {DescribeWrites(standby)}")
                 .ConfigureAwait(false);
             return;
         }
@@ -63,7 +69,8 @@ internal sealed partial class Promoter
 
         await client.ReportAsync(
             Kind.Done,
-            $"Promoted at revision {standby.Revision}. The source's last writes may be lost. Treat the source as NOT fenced, and never let a client reach it again.")
+            $"Promoted at revision {standby.Revision}. The source's last writes may be lost. Treat the source as NOT fenced, and never let a client reach it again. "
+            + DescribeWrites(standby))
             .ConfigureAwait(false);
 
         async Task InspectAsync(CancellationToken limit)

@@ -31,6 +31,10 @@ internal sealed partial class Promoter(IPromotionStandby standby, IPromotionSour
         => $"The TTL of {leases.Count} leases is unknown, so they get one hour: {string.Join(", ", leases.Take(ListedLeasesMax).Select(static id => $"{id.Value:x16}"))}"
             + $"{(leases.Count > ListedLeasesMax ? " and more" : string.Empty)}. If a holder has gone, free its keys with 'etcdctl lease revoke'.";
 
+    /// <summary>Says whether a promoted or detached cluster takes writes, as far as this member can tell.</summary>
+    public static string DescribeWrites(IPromotionStandby standby)
+        => ListOf(standby.Obstacles()) is { Length: > 0 } list ? $"The cluster may reject writes:{list}" : "The cluster accepts writes.";
+
     /// <exception cref="PromotionException">The promotion failed. The message says how to continue.</exception>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -56,9 +60,11 @@ internal sealed partial class Promoter(IPromotionStandby standby, IPromotionSour
         }
     }
 
+    private static string ListOf(IEnumerable<string> obstacles) => string.Concat(obstacles.Select(static obstacle => $"\n  - {obstacle}"));
+
     private static void Refuse(IEnumerable<string> obstacles)
     {
-        if (string.Concat(obstacles.Select(static obstacle => $"\n  - {obstacle}")) is { Length: > 0 } list)
+        if (ListOf(obstacles) is { Length: > 0 } list)
         {
             throw new PromotionException($"cannot promote:{list}");
         }
@@ -86,7 +92,7 @@ internal sealed partial class Promoter(IPromotionStandby standby, IPromotionSour
         }
         catch (PromotionException)
         {
-            return "At most one side accepts writes. When the standby has a leader, 'etcdctl standby status' says how to continue.";
+            return "At most one side accepts v3 writes. When the standby has a leader, 'etcdctl standby status' says how to continue.";
         }
     }
 
@@ -329,7 +335,7 @@ internal sealed partial class Promoter(IPromotionStandby standby, IPromotionSour
         }
     }
 
-    // The fence does not stop reads, watches and lease renewals. A client that stayed would keep a lock that the standby gives away.
+    // The fence does not stop reads, watches, lease renewals and v2 writes. A client that stayed would keep a lock that the standby gives away.
     private async Task FinishAsync(PromotionState state, CancellationToken cancellationToken)
     {
         if (!options.ClientsCutOff && state.SourceUrls.IsEmpty)
@@ -344,7 +350,7 @@ internal sealed partial class Promoter(IPromotionStandby standby, IPromotionSour
         await AwaitStopAsync(state, cancellationToken).ConfigureAwait(false);
         await standby.CompleteAsync(state.Attempt, state.Drained, cancellationToken).ConfigureAwait(false);
         string pause = _fencedAt == 0 ? "" : $", {(long)time.GetElapsedTime(_fencedAt).TotalMilliseconds} ms after the fence";
-        await client.ReportAsync(Kind.Done, $"Promoted at revision {state.Drained}{pause}. The cluster accepts writes. Keep the source stopped.")
+        await client.ReportAsync(Kind.Done, $"Promoted at revision {state.Drained}{pause}. Keep the source stopped. {DescribeWrites(standby)}")
             .ConfigureAwait(false);
     }
 

@@ -17,7 +17,7 @@ internal sealed record PromotionState(StandbyPhase Phase, ulong Attempt, long Dr
     public string Advice => Phase switch
     {
         _ when IsDetached => "The cluster is detached and cannot replace its source. If the source rejects writes, run 'etcdctl standby promote --abort'.",
-        StandbyPhase.Promoted => "The standby is promoted and accepts writes. Keep the source stopped.",
+        StandbyPhase.Promoted => "The standby is promoted. Keep the source stopped.",
         StandbyPhase.Promoting when Drained > 0 =>
             $"A promotion is unfinished: it fenced the source and drained it at revision {Drained}, and the standby rejects writes. "
             + "To finish, run 'etcdctl standby promote' again. To undo, start the source if it is stopped, and run 'etcdctl standby promote --abort'.",

@@ -13,9 +13,9 @@ internal static class StandbyPromoteCommand
 {
     public const string Description =
         "Checks both clusters, fences the source with alarms, copies its last writes and waits until all its members have stopped.\n"
-        + "Only then does the standby accept writes. If it fails, at most one side is writable: run it again, or undo it with --abort.";
+        + "Only then does the standby accept writes. If it fails, at most one side accepts v3 writes: run it again, or undo it with --abort.";
 
-    private const string Unknown = "At most one side accepts writes. 'etcdctl standby status' says how to continue.";
+    private const string Unknown = "At most one side accepts v3 writes. 'etcdctl standby status' says how to continue.";
 
     public static readonly CtlFlag[] Flags =
     [

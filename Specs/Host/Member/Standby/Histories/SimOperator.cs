@@ -87,7 +87,7 @@ internal sealed class SimOperator(StandbyHistory world, SimMember member) : IPro
     {
         var loss = Cluster.KeysText != Source.KeysText ? $"keys {Cluster.KeysText} instead of {Source.KeysText}"
             : Cluster.LeasesText != Source.LeasesText ? $"leases {Cluster.LeasesText} instead of {Source.LeasesText}"
-            : Successors.Any(other => other.View.Standby!.Attempt != Cluster.View.Standby!.Attempt) ? "another standby has taken over"
+            : Successors.Any(other => !Cluster.SharedAttempts.Contains(other.View.Standby!.Attempt)) ? "another standby has taken over"
             : string.Empty;
 
         // Nothing reveals what happens to a source after its last response.
@@ -114,8 +114,8 @@ internal sealed class SimOperator(StandbyHistory world, SimMember member) : IPro
         {
             var hasEvidence = SawFenceAt is not null;
             world.Require(!ClaimsFence(text) || (hasEvidence && (isFenced || isUnknowable)), "promotion calls a writable source fenced", text);
-            var deniesLoss = Said("No write was lost") || Said("No key or lease was lost");
-            var claimsUsers = world.Source.Restores == 0 && (Options.Force ? Said("No write was lost") : Said("Copying users"));
+            var deniesLoss = Said("No v3 write was lost") || Said("No v3 key or lease was lost");
+            var claimsUsers = world.Source.Restores == 0 && (Options.Force ? Said("No v3 write was lost") : Said("Copying users"));
             world.Require(!claimsUsers || Cluster.Data.Applier.Auth.Revision >= _usersDue, "promotion loses users", text);
             world.Require(!deniesLoss || (hasEvidence && (loss.Length == 0 || isUnknowable)), "promotion denies a loss", $"{loss}: {text}");
             world.Require(!Options.Force || deniesLoss || Cluster.View.Revision > Options.BumpRevision, "revisions are used again", text);

@@ -30,6 +30,9 @@ internal sealed class SimStandby(StandbyHistory world, string name, SimCluster s
     /// <summary>Whether its source may have a fence with its id that its log does not record: after a copy, a divergence or competing operators.</summary>
     public bool MayLackRecord { get; set; }
 
+    /// <summary>The attempts that were running when this cluster was copied or made as a copy, and that it owns together with another.</summary>
+    public ImmutableHashSet<ulong> SharedAttempts { get; private set; } = [];
+
     public StandbyPhase Phase => View.Standby?.Phase ?? StandbyPhase.Loading;
 
     public override ulong ClusterId => View.Standby?.ReportedClusterId(Data.Applier.Members.ClusterId) ?? 0;
@@ -63,6 +66,7 @@ internal sealed class SimStandby(StandbyHistory world, string name, SimCluster s
         var copy = new SimStandby(world, copyName, source) { _sawAmbiguousGap = _sawAmbiguousGap, _wasMisled = _wasMisled, MayLackRecord = true };
         _log.ForEach(request => copy.Append(request));
         MayLackRecord = true;
+        copy.SharedAttempts = SharedAttempts = SharedAttempts.Add(View.Standby!.Attempt);
         return copy;
     }
 

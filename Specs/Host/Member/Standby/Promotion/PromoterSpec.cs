@@ -252,7 +252,7 @@ public sealed class PromoterSpec
     }
 
     [Theory]
-    [InlineData(true, "No write was lost. The source is fenced")]
+    [InlineData(true, "No v3 write was lost. The source is fenced")]
     [InlineData(false, "may be lost. Treat the source as NOT fenced")]
     public async Task Force_raises_the_revision_unless_the_source_can_be_drained(bool isRunning, string outcome)
     {
@@ -267,6 +267,32 @@ public sealed class PromoterSpec
         Assert.False(model.IsSourceWritable);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Force_names_a_full_quota_before_the_confirmation_and_at_its_end(bool isRunning)
+    {
+        var model = new PromotionModel { IsSourceRunning = isRunning, IsStandbyFull = true };
+        string confirmed = "";
+        var run = new Run(model) { AtStopRequest = static () => { }, AtConfirmation = () => confirmed = string.Concat(model.Output) };
+        run.Options.Force = true;
+
+        Assert.Null(await run.PromoteAsync());
+
+        Assert.All([confirmed, model.Output[^1]], static text => Assert.Contains("fills the quota", text, StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Detachment_claims_writes_only_without_obstacles_and_warns_of_a_shared_jwt_key(bool isFull)
+    {
+        string said = await Detachment.RunAsync(new Run(new PromotionModel { IsStandbyFull = isFull }), CancellationToken.None);
+
+        Assert.Equal((!isFull, isFull), (said.Contains("accepts writes", StringComparison.Ordinal), said.Contains("fills the quota", StringComparison.Ordinal)));
+        Assert.Contains("JWT key of its own", said, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Force_claims_no_loss_only_with_the_users_that_the_source_had_at_its_fence()
     {
@@ -278,7 +304,7 @@ public sealed class PromoterSpec
 
             Assert.Null(await run.PromoteAsync());
 
-            Assert.Contains(model.StandbyUsers == model.SourceUsers ? "No write was lost" : "passwords may be missing", model.Output[^1], StringComparison.Ordinal);
+            Assert.Contains(model.StandbyUsers == model.SourceUsers ? "No v3 write was lost" : "passwords may be missing", model.Output[^1], StringComparison.Ordinal);
         }
     }
 

@@ -32,6 +32,8 @@ internal sealed class PromotionModel
     /// <summary>Whether the client's writes exceed the quota, which raises a NOSPACE alarm.</summary>
     public bool FillsQuota { get; init; }
 
+    public bool IsStandbyFull { get; init; }
+
     /// <summary>Set once a compaction has hidden a delete from the standby's watch.</summary>
     public bool LacksDelete { get; set; }
 
@@ -148,7 +150,7 @@ internal sealed class PromotionModel
 
         public Task<string?> AbortAsync() => OutcomeAsync(() => new PromotionAbort(this, this).RunAsync(only: null, CancellationToken.None));
 
-        public IEnumerable<string> Obstacles() => [];
+        public IEnumerable<string> Obstacles() => model.IsStandbyFull ? ["the data fills the quota"] : [];
 
         public Task<PromotionState> ReadAsync(CancellationToken cancellationToken) => StepAsync(() => model.State);
 
