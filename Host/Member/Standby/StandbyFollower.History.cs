@@ -156,6 +156,12 @@ internal sealed partial class StandbyFollower
                 throw new GrpcCallException(StatusCode.Unavailable, "the source's cluster id has changed");
             }
 
+            // An open watch outlives its password, and at etcd even 'auth enable'.
+            if (IsRefused(Polling) || IsRefused(CopyingUsers))
+            {
+                throw new StandbyException("the source refuses the standby's login, so its newer keys would be served to outdated users");
+            }
+
             if (response.Created)
             {
                 Recovered(Following);

@@ -28,6 +28,8 @@ internal sealed partial class StandbyFollower(
 {
     private const string OtherCluster = "the source has cluster id";
     private const string Polling = "polling the source";
+    private const string CopyingUsers = "copying users";
+    private const string CredentialsAdvice = "give --standby-user and --standby-password-file of a user with the root role";
 
     /// <summary>A periodic job pauses this many times as long as it ran, which bounds its load on the source.</summary>
     private const int PauseFactor = 10;
@@ -131,7 +133,7 @@ internal sealed partial class StandbyFollower(
         EtcdException { Error: EtcdError.RequestTooLarge } => "the source has a value that exceeds --max-request-bytes; raise it on every member",
         EtcdException own => $"this cluster: {EtcdErrors.Of(own.Error).Message}",
         ClientRpcException refusal when refusal.Is(EtcdErrors.UserEmpty) || refusal.Is(EtcdErrors.PermissionDenied) || refusal.Is(EtcdErrors.AuthFailed)
-            => $"{refusal.Message}; give --standby-user and --standby-password-file of a user with the root role",
+            => $"{refusal.Message}; {CredentialsAdvice}",
         ClientRpcException { Cause: { } cause } => cause,
         _ => failure.Message,
     };
@@ -162,7 +164,7 @@ internal sealed partial class StandbyFollower(
             RepeatAsync(Following, FollowAsync, Tick, isDue: null, token),
             RepeatAsync("following compactions", FollowCompactionAsync, SyncInterval, () => _isContinuous, token),
             RepeatAsync("copying leases", FollowLeasesAsync, SyncInterval, () => _isContinuous && node.Standby is { Phase: StandbyPhase.Following }, token),
-            RepeatAsync("copying users", FollowUsersAsync, UsersInterval, () => FollowedRevision > 0, token),
+            RepeatAsync(CopyingUsers, FollowUsersAsync, UsersInterval, () => FollowedRevision > 0, token),
             settings.CheckInterval > TimeSpan.Zero
                 ? RepeatAsync("comparing hashes", CheckAsync, settings.CheckInterval, () => FollowedRevision > 0, token)
                 : Task.CompletedTask);
@@ -247,6 +249,8 @@ internal sealed partial class StandbyFollower(
             log(LogLevel.WarningLevel, $"standby: {job} failed and is being retried: {reason}");
         }
     }
+
+    private bool IsRefused(string job) => _failures.GetValueOrDefault(job)?.EndsWith(CredentialsAdvice, StringComparison.Ordinal) == true;
 
     private void Recovered(string job)
     {

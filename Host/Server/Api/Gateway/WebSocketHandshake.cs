@@ -74,7 +74,12 @@ internal static class WebSocketHandshake
 
     private static string? TokenOf(IHeaderDictionary handshake)
     {
-        if (CookieHeaderValue.TryParseList(handshake.Cookie, out var cookies)
+        // A browser adds the cookie to any page's WebSocket, and cookies do not distinguish ports.
+        bool isOwnHost = handshake.Origin.Count == 0
+            || (Uri.TryCreate(handshake.Origin, UriKind.Absolute, out var origin)
+                && string.Equals(origin.Host, new HostString(handshake.Host.ToString()).Host, StringComparison.OrdinalIgnoreCase));
+        if (isOwnHost
+            && CookieHeaderValue.TryParseList(handshake.Cookie, out var cookies)
             && cookies.FirstOrDefault(static cookie => cookie.Name == TokenCookie) is { } cookie)
         {
             return cookie.Value.ToString();

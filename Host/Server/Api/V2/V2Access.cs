@@ -32,10 +32,10 @@ internal sealed class V2Access(EtcdNode node, V2AuthStore users, HttpLogin login
         V2User? user = await UserOfAsync(call);
         if (user is null)
         {
-            // A request without credentials uses the guest role. etcd ignores the recursive flag for guests.
+            // A request without credentials uses the guest role. etcd ignores the recursive flag for guests, which gives them whole subtrees.
             return call.RequestHeaders.Authorization.Count == 0
                 && await users.FindRoleAsync(V2Role.Guest) is { } guest
-                && guest.Allows(key, isWrite, isRecursive: false);
+                && guest.Allows(key, isWrite, isRecursive);
         }
 
         foreach (string name in user.Roles ?? [])
@@ -49,6 +49,10 @@ internal sealed class V2Access(EtcdNode node, V2AuthStore users, HttpLogin login
         return false;
     }
 
+    /// <summary>Whether the request acts on everything below its key. A TTL on a directory does, when it expires.</summary>
+    public bool ReachesSubtree(V2Request request)
+        => request.IsRecursive || (request.Method == V2Request.Put && request.ExpiresAt != 0 && IsDirectory(request.Path));
+
     /// <summary>Whether the caller may manage v2's users. v3's root always may, so that it can take over from a stranger who enabled v2 auth.</summary>
     public async ValueTask<bool> IsRootAsync(HttpCall call)
         => await users.IsEnabledAsync()
@@ -58,6 +62,9 @@ internal sealed class V2Access(EtcdNode node, V2AuthStore users, HttpLogin login
     /// <summary>Whether the caller may change the membership. v2's root may only while v3 auth is disabled.</summary>
     public async ValueTask<bool> MayChangeMembersAsync(HttpCall call)
         => !node.Auth.IsEnabled && await users.IsEnabledAsync() ? await IsV2RootAsync(call) : await login.IsRootAsync(call);
+
+    private bool IsDirectory(string path)
+        => V2Path.NamesOf(path).Aggregate((V2Node?)node.V2.State.Root, static (parent, name) => parent?.Children?.GetValueOrDefault(name))?.IsDirectory == true;
 
     private async ValueTask<bool> IsV2RootAsync(HttpCall call) => (await UserOfAsync(call))?.Roles?.Contains(V2Role.Root) == true;
 

@@ -13,7 +13,7 @@ internal sealed class V2Grant(V2Access access, HttpCall call, V2KeyRequest reque
     {
         while (_holds && access.Users is var users && !(ReferenceEquals(users.V3, _checked.V3) && ReferenceEquals(users.V2, _checked.V2)))
         {
-            _holds = await access.MayUseKeyAsync(call, request.Key, request.Request.IsRecursive);
+            _holds = await access.MayUseKeyAsync(call, request.Key, access.ReachesSubtree(request.Request));
             _checked = users;
         }
 

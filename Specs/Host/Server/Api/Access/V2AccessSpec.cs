@@ -73,6 +73,23 @@ public sealed class V2AccessSpec : IDisposable
     }
 
     [Fact]
+    public async Task Guest_with_the_permission_for_a_directory_alone_reaches_nothing_below_it()
+    {
+        await using var server = await SingleServer.StartAsync(ServerKind.ActorEtcd, GuardedServer.CheapHashes);
+        var v2 = $"http://{server.Process.Endpoint}/v2";
+        await SendAsync("PUT", $"{v2}/keys/s/deep/k?value=v", null);
+        await SendAsync("PUT", $"{v2}/auth/users/root", null, """{"user":"root","password":"two"}""");
+        await SendAsync("PUT", $"{v2}/auth/roles/guest", null, """{"role":"guest","permissions":{"kv":{"read":["/s"],"write":["/s","/own"]}}}""");
+        await SendAsync("PUT", $"{v2}/auth/enable", null);
+
+        Assert.Equal(HttpStatusCode.OK, await SendAsync("GET", $"{v2}/keys/s", null));
+        Assert.Equal(HttpStatusCode.Created, await SendAsync("PUT", $"{v2}/keys/own?value=v&ttl=100", null));
+        Assert.Equal(HttpStatusCode.Unauthorized, await SendAsync("GET", $"{v2}/keys/s?recursive=true", null));
+        Assert.Equal(HttpStatusCode.Unauthorized, await SendAsync("PUT", $"{v2}/keys/s?prevExist=true&ttl=100", null));
+        Assert.Equal(HttpStatusCode.Unauthorized, await SendAsync("DELETE", $"{v2}/keys/s?recursive=true", null));
+    }
+
+    [Fact]
     public async Task Change_whose_body_arrives_after_auth_was_enabled_is_refused()
     {
         const string body = """{"user":"root","password":"mine"}""";

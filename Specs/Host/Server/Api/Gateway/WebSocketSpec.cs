@@ -5,6 +5,7 @@ using ActorEtcd.Host.Gateway;
 using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Specs.Host.Grpc;
+using Microsoft.AspNetCore.Http;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Gateway;
@@ -68,6 +69,16 @@ public sealed class WebSocketSpec
         string said = Convert.ToBase64String("Bearer abc abc"u8);
         Assert.Equal($$$"""{"prev_kv":{"key":"YQ==","value":"{{{said}}}"}}""", await ReceiveAsync(socket));
         Assert.Equal(protocol, socket.SubProtocol);
+    }
+
+    [Theory]
+    [InlineData("https://Member.example:8443", "Bearer abc")]
+    [InlineData("https://other.example", "")]
+    [InlineData("null", "")]
+    public void Cookie_counts_only_for_pages_of_the_members_host(string origin, string authorization)
+    {
+        var handshake = new HeaderDictionary { ["Host"] = "member.example:2379", ["Origin"] = origin, ["Cookie"] = "token=abc" };
+        Assert.Equal(authorization, WebSocketHandshake.HeadersFor(handshake).Authorization.ToString());
     }
 
     [Theory]
