@@ -87,7 +87,7 @@ internal sealed class SimOperator(StandbyHistory world, SimMember member) : IPro
     {
         var loss = Cluster.KeysText != Source.KeysText ? $"keys {Cluster.KeysText} instead of {Source.KeysText}"
             : Cluster.LeasesText != Source.LeasesText ? $"leases {Cluster.LeasesText} instead of {Source.LeasesText}"
-            : Successors.Any(other => !Cluster.SharedAttempts.Contains(other.View.Standby!.Attempt)) ? "another standby has taken over"
+            : Successors.Any(other => !SharesAttemptWith(other)) ? "another standby has taken over"
             : string.Empty;
 
         // Nothing reveals what happens to a source after its last response.
@@ -183,6 +183,10 @@ internal sealed class SimOperator(StandbyHistory world, SimMember member) : IPro
 
     private static bool ClaimsFence(string text)
         => text.Contains("source is fenced", StringComparison.Ordinal) || text.Contains("neither side accepts", StringComparison.Ordinal);
+
+    // Either may finish the attempt that both own, whether or not the other has replaced it by a forced one.
+    private bool SharesAttemptWith(SimStandby other)
+        => Cluster.SharedAttempts.Contains(other.View.Standby!.Attempt) || other.SharedAttempts.Contains(Cluster.View.Standby!.Attempt);
 
     private bool Said(string text) => _output.Exists(line => line.Contains(text, StringComparison.Ordinal));
 
