@@ -157,9 +157,9 @@ internal sealed partial class StandbyFollower
             }
 
             // An open watch outlives its password, and at etcd even 'auth enable'.
-            if (IsRefused(Polling) || IsRefused(CopyingUsers))
+            if (_areUsersOutdated)
             {
-                throw new StandbyException("the source refuses the standby's login, so its newer keys would be served to outdated users");
+                throw new StandbyException("the source has refused the standby's login; keys wait until the users have been copied again");
             }
 
             if (response.Created)

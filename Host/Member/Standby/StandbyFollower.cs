@@ -29,7 +29,6 @@ internal sealed partial class StandbyFollower(
     private const string OtherCluster = "the source has cluster id";
     private const string Polling = "polling the source";
     private const string CopyingUsers = "copying users";
-    private const string CredentialsAdvice = "give --standby-user and --standby-password-file of a user with the root role";
 
     /// <summary>A periodic job pauses this many times as long as it ran, which bounds its load on the source.</summary>
     private const int PauseFactor = 10;
@@ -52,6 +51,9 @@ internal sealed partial class StandbyFollower(
     // A client closes its connection when a call on it times out, so long calls have clients of their own.
     private readonly ISourceClient _watchClient = connect(settings.ClientOptions() with { ResponseBytesMax = WholeResponseBytesMax });
     private readonly ISourceClient _bulkClient = connect(settings.ClientOptions());
+
+    /// <summary>Set from a refused login until the users have been copied again.</summary>
+    private volatile bool _areUsersOutdated;
 
     public string SourceError => _failures.GetValueOrDefault(Polling, string.Empty);
 
@@ -132,11 +134,14 @@ internal sealed partial class StandbyFollower(
         EtcdException { Error: EtcdError.NoSpace } => "a disk of this cluster is full",
         EtcdException { Error: EtcdError.RequestTooLarge } => "the source has a value that exceeds --max-request-bytes; raise it on every member",
         EtcdException own => $"this cluster: {EtcdErrors.Of(own.Error).Message}",
-        ClientRpcException refusal when refusal.Is(EtcdErrors.UserEmpty) || refusal.Is(EtcdErrors.PermissionDenied) || refusal.Is(EtcdErrors.AuthFailed)
-            => $"{refusal.Message}; {CredentialsAdvice}",
+        _ when IsRefusedLogin(failure) => $"{failure.Message}; give --standby-user and --standby-password-file of a user with the root role",
         ClientRpcException { Cause: { } cause } => cause,
         _ => failure.Message,
     };
+
+    // etcd words a failed login differently for a user without a password.
+    private static bool IsRefusedLogin(Exception failure) => failure is ClientRpcException refusal
+        && (refusal.Is(EtcdErrors.UserEmpty) || refusal.Is(EtcdErrors.PermissionDenied) || refusal.Message.Contains("authentication failed", StringComparison.Ordinal));
 
     private static ulong NewId() => (ulong)Random.Shared.NextInt64(1, long.MaxValue);
 
@@ -242,6 +247,11 @@ internal sealed partial class StandbyFollower(
 
     private void Failed(string job, Exception failure)
     {
+        if (job is Polling or CopyingUsers && IsRefusedLogin(failure))
+        {
+            _areUsersOutdated = true;
+        }
+
         var reason = Describe(failure);
         if (_failures.GetValueOrDefault(job) != reason)
         {
@@ -250,10 +260,13 @@ internal sealed partial class StandbyFollower(
         }
     }
 
-    private bool IsRefused(string job) => _failures.GetValueOrDefault(job)?.EndsWith(CredentialsAdvice, StringComparison.Ordinal) == true;
-
     private void Recovered(string job)
     {
+        if (job == CopyingUsers)
+        {
+            _areUsersOutdated = false;
+        }
+
         if (_failures.TryRemove(job, out _) && node.Standby is not { Phase: StandbyPhase.Diverged })
         {
             log(LogLevel.InfoLevel, $"standby: {job} works again");

@@ -49,9 +49,9 @@ internal sealed class V2Access(EtcdNode node, V2AuthStore users, HttpLogin login
         return false;
     }
 
-    /// <summary>Whether the request acts on everything below its key. A TTL on a directory does, when it expires.</summary>
+    /// <summary>Whether the request acts on everything below its key. Setting or removing a directory's TTL does.</summary>
     public bool ReachesSubtree(V2Request request)
-        => request.IsRecursive || (request.Method == V2Request.Put && request.ExpiresAt != 0 && IsDirectory(request.Path));
+        => request.IsRecursive || (request.Method == V2Request.Put && ((request.IsDirectory && request.ExpiresAt != 0) || IsDirectory(request.Path)));
 
     /// <summary>Whether the caller may manage v2's users. v3's root always may, so that it can take over from a stranger who enabled v2 auth.</summary>
     public async ValueTask<bool> IsRootAsync(HttpCall call)

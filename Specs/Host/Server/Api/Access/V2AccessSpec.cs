@@ -79,13 +79,15 @@ public sealed class V2AccessSpec : IDisposable
         var v2 = $"http://{server.Process.Endpoint}/v2";
         await SendAsync("PUT", $"{v2}/keys/s/deep/k?value=v", null);
         await SendAsync("PUT", $"{v2}/auth/users/root", null, """{"user":"root","password":"two"}""");
-        await SendAsync("PUT", $"{v2}/auth/roles/guest", null, """{"role":"guest","permissions":{"kv":{"read":["/s"],"write":["/s","/own"]}}}""");
+        await SendAsync("PUT", $"{v2}/auth/roles/guest", null, """{"role":"guest","permissions":{"kv":{"read":["/s"],"write":["/s","/own","/new"]}}}""");
         await SendAsync("PUT", $"{v2}/auth/enable", null);
 
         Assert.Equal(HttpStatusCode.OK, await SendAsync("GET", $"{v2}/keys/s", null));
         Assert.Equal(HttpStatusCode.Created, await SendAsync("PUT", $"{v2}/keys/own?value=v&ttl=100", null));
         Assert.Equal(HttpStatusCode.Unauthorized, await SendAsync("GET", $"{v2}/keys/s?recursive=true", null));
         Assert.Equal(HttpStatusCode.Unauthorized, await SendAsync("PUT", $"{v2}/keys/s?prevExist=true&ttl=100", null));
+        Assert.Equal(HttpStatusCode.Unauthorized, await SendAsync("PUT", $"{v2}/keys/s?prevExist=true&dir=true", null));
+        Assert.Equal(HttpStatusCode.Unauthorized, await SendAsync("PUT", $"{v2}/keys/new?dir=true&ttl=100", null));
         Assert.Equal(HttpStatusCode.Unauthorized, await SendAsync("DELETE", $"{v2}/keys/s?recursive=true", null));
     }
 
