@@ -96,14 +96,21 @@ internal sealed partial class StandbyFollower
         {
             try
             {
-                return await source.CallAsync(EtcdMethods.HashKV, new HashKVRequest { Revision = revision }, HashTimeout).ConfigureAwait(false);
+                var hash = await source.CallAsync(EtcdMethods.HashKV, new HashKVRequest { Revision = revision }, HashTimeout).ConfigureAwait(false);
+                var isOutdated = node.View.CompactRevision == revision && hash.CompactRevision < revision;
+                return isOutdated ? await CurrentHashAsync().ConfigureAwait(false) ?? hash : hash;
             }
             catch (GrpcCallException refusal) when (refusal.Detail == EtcdErrors.Compacted.Message)
             {
-                // Older versions of etcd hash their compact revision only as the current one. An idle source is not worth a download.
-                var current = source.Header.Revision == revision ? await source.CallAsync(EtcdMethods.HashKV, new HashKVRequest(), HashTimeout).ConfigureAwait(false) : null;
-                return current is not null && HashedRevisionOf(current) == revision ? current : null;
+                return await CurrentHashAsync().ConfigureAwait(false);
             }
+        }
+
+        // For its compact revision, etcd refuses a hash or gives the one from before the compaction. An idle source is not worth a download.
+        async Task<HashKVResponse?> CurrentHashAsync()
+        {
+            var current = source.Header.Revision == revision ? await source.CallAsync(EtcdMethods.HashKV, new HashKVRequest(), HashTimeout).ConfigureAwait(false) : null;
+            return current is not null && HashedRevisionOf(current) == revision ? current : null;
         }
     }
 
