@@ -75,7 +75,7 @@ public sealed class EtcdServer : IAsyncDisposable
     /// </summary>
     public static Task<EtcdServer> StartAsync(ServerOptions options, LogWriter log, ServerExit exit) => StartAsync(options, log, exit, ownsProcess: true);
 
-    /// <summary>Transfers leadership to another member and closes the client listeners.</summary>
+    /// <summary>Transfers leadership to another member, closes the client listeners and uploads what a continuous backup lacks.</summary>
     public Task StopAsync()
     {
         if (_ownsProcess)

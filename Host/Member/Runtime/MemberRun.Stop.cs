@@ -12,6 +12,7 @@ internal sealed partial class MemberRun
 
     private readonly Lock _gate = new();
     private Task? _drained;
+    private Task? _backupStopped;
     private volatile Task? _stopped;
 
     public bool IsStopping => _stopped is not null;
@@ -19,8 +20,15 @@ internal sealed partial class MemberRun
     // An embedded node stops within one phase of CoordinatedShutdown, which lasts five seconds by default.
     private TimeSpan DrainTimeout => TimeSpan.FromSeconds(member.Settings.IsEmbedded ? 2 : 5);
 
-    /// <summary>Transfers leadership and closes the client listeners, once. The actors keep running.</summary>
-    public Task DrainAsync() => DrainAsync(transfersLeadership: !IsStopping);
+    /// <summary>Transfers leadership, closes the client listeners and uploads the end of the backup, once. The actors keep running.</summary>
+    public async Task DrainAsync()
+    {
+        await DrainAsync(transfersLeadership: !IsStopping).ConfigureAwait(false);
+        if (!IsStopping && _node is not null && !member.SystemEnded.IsCompleted)
+        {
+            await StopBackupAsync(isGraceful: true).ConfigureAwait(false);
+        }
+    }
 
     /// <summary>Stops everything, once. A failed node cannot stop gracefully: its actors stop first, so that they serve nothing more.</summary>
     public Task StopAsync(bool isGraceful)
@@ -91,7 +99,15 @@ internal sealed partial class MemberRun
         _storage?.Dispose();
     }
 
-    private Task StopBackupAndStandbyAsync(bool isGraceful) => Task.WhenAll(_standby.StopAsync(isGraceful), _backup.StopAsync(isGraceful));
+    private Task StopBackupAndStandbyAsync(bool isGraceful) => Task.WhenAll(_standby.StopAsync(isGraceful), StopBackupAsync(isGraceful));
+
+    private Task StopBackupAsync(bool isGraceful)
+    {
+        lock (_gate)
+        {
+            return _backupStopped ??= Task.Run(() => _backup.StopAsync(isGraceful));
+        }
+    }
 
     private async Task TransferLeadershipAsync()
     {

@@ -67,6 +67,19 @@ public sealed class BackupClusterSpec : IDisposable
     }
 
     [Fact]
+    public async Task Server_archives_its_last_writes_when_it_is_terminated()
+    {
+        await using var server = await SingleServer.StartAsync(ServerKind.ActorEtcd, $"--backup-url=file://{Backups}");
+        await ArchivedAsync([server.Process], await PutAsync([server.Process], 1));
+        var revision = await PutAsync([server.Process], 3);
+
+        await server.Process.TerminateAsync();
+
+        using var archive = BackupArchive.Open(Backups, null);
+        await AssertRestoresAsync(archive, revision);
+    }
+
+    [Fact]
     public async Task Embedded_node_archives_its_writes_and_the_tail_when_it_stops()
     {
         using var archive = BackupArchive.Open(Backups, KeyFile());
