@@ -30,6 +30,8 @@ internal sealed class StandbyService(EtcdNode node, ResponseHeaders headers, Mem
         ? TimeSpan.FromMilliseconds(milliseconds)
         : throw new GrpcStatusException(StatusCode.InvalidArgument, "a timeout must be between 1 ms and 24 days");
 
+    private static string PhaseOf(PromotionState state) => state.IsDetached ? "detached" : state.Phase.ToString().ToLowerInvariant();
+
     private static GrpcStatusException Refusal(string message) => new(StatusCode.FailedPrecondition, message);
 
     private GrpcStatusException NotFollowing() => Refusal(node.Standby is not { IsActive: true }
@@ -62,8 +64,7 @@ internal sealed class StandbyService(EtcdNode node, ResponseHeaders headers, Mem
         }
 
         var state = StandbyCluster.StateOf(node.Standby);
-        response.Header = headers.Message();
-        response.Phase = state.IsDetached ? "detached" : state.Phase.ToString().ToLowerInvariant();
+        (response.Header, response.Phase) = (headers.Message(), PhaseOf(state));
         if (state.Phase == StandbyPhase.Promoted)
         {
             return response;
@@ -90,6 +91,12 @@ internal sealed class StandbyService(EtcdNode node, ResponseHeaders headers, Mem
 
         await using var source = SourceOf(StatusTimeout);
         response.Problems.AddRange(await StandbyProblems.ListAsync(status, ClusterOf(follower, StatusTimeout), source, call.CancellationToken));
+        if (response.Problems.Count == 0)
+        {
+            // The first copy may have finished meanwhile, and a healthy status must not say "loading".
+            (response.Header, response.Phase) = (headers.Message(), PhaseOf(StandbyCluster.StateOf(node.Standby)));
+        }
+
         return response;
     }
 
