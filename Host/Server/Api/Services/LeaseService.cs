@@ -16,7 +16,7 @@ internal sealed class LeaseService(EtcdNode node, ResponseHeaders headers)
     private const string Name = "etcdserverpb.Lease";
     private const int PipelinedRenewalsMax = 1000;
 
-    /// <summary>What a waiting renewal holds: its task, its message and the response's header.</summary>
+    /// <summary>An estimate of what a waiting renewal holds: its task, its message and the response's header.</summary>
     private const int RenewalBytes = 512;
 
     public void Register(GrpcMethodTable table) => table
