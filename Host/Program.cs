@@ -1,12 +1,12 @@
-using ActorEtcd.Host.Cli;
-using ActorEtcd.Host.Cli.Bench;
-using ActorEtcd.Host.Cli.Ctl;
-using ActorEtcd.Host.Cli.Platform;
-using ActorEtcd.Host.Cli.Utl;
-using ActorEtcd.Host.Dashboard;
-using ActorEtcd.Host.GrpcProxy;
-using ActorEtcd.Host.Proxy;
-using ActorEtcd.Host.Server;
+using ActorEtcd.Host;
+using ActorEtcd.Host.Tools.Bench;
+using ActorEtcd.Host.Tools.Cli;
+using ActorEtcd.Host.Tools.Ctl;
+using ActorEtcd.Host.Tools.Dashboard;
+using ActorEtcd.Host.Tools.GrpcProxy;
+using ActorEtcd.Host.Tools.Platform;
+using ActorEtcd.Host.Tools.Proxy;
+using ActorEtcd.Host.Tools.Utl;
 
 ClosedDescriptors.Replace();
 IgnoredInterrupt.Restore();

@@ -2,22 +2,22 @@ using System.Collections;
 using System.Runtime.InteropServices;
 using ActorEtcd.Client;
 using ActorEtcd.Dispatch;
-using ActorEtcd.Host.Budgets;
 using ActorEtcd.Host.Config;
-using ActorEtcd.Host.Discovery;
-using ActorEtcd.Host.Http;
-using ActorEtcd.Host.Lifecycle;
 using ActorEtcd.Host.Logging;
-using ActorEtcd.Host.Proxy;
-using ActorEtcd.Host.Startup;
+using ActorEtcd.Host.Member.Lifecycle;
+using ActorEtcd.Host.Member.Transport;
+using ActorEtcd.Host.Server;
+using ActorEtcd.Host.Server.Discovery;
+using ActorEtcd.Host.Server.Net.Http;
+using ActorEtcd.Host.Server.Startup;
+using ActorEtcd.Host.Tools.Proxy;
 using ActorEtcd.Persistence;
 using ActorEtcd.Persistence.Bbolt;
 using ActorEtcd.Persistence.EtcdData;
 using ActorEtcd.Persistence.Files;
 using ActorEtcd.Persistence.Platform;
-using ActorEtcd.Persistence.Transport;
 
-namespace ActorEtcd.Host.Server;
+namespace ActorEtcd.Host;
 
 /// <summary>Runs the server from the command line until it is stopped, and returns the exit code.</summary>
 internal static class ServerCommand
@@ -122,7 +122,7 @@ internal static class ServerCommand
 
     private static async Task<int> RunAsync(ServerOptions options, LogWriter log)
     {
-        Relay.RequestersNeverBlock = true;
+        InlineExecutor.RequestersNeverBlock = true;
         var exit = new ServerExit();
         using var signals = new ServingSignals(signal => Stop(signal, exit, log));
         DataDirectoryCheck.CheckAccess(options);

@@ -2,7 +2,6 @@ using ActorEtcd.Apply;
 using ActorEtcd.Dispatch;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
-using ActorEtcd.Raft;
 using ActorEtcd.Store;
 using Akka.Actor;
 using Akka.Event;

@@ -16,7 +16,7 @@ internal sealed partial class ApplyActor
     private const int ShortLogSpeedup = 8;
 
     private RewriteMark _durableMark;
-    private RewriteMark _markUnderWay;
+    private RewriteMark _markInProgress;
     private long _reservedForBytes;
     private long? _reclaimedRevision;
     private bool _hasCheckpointFailed;

@@ -20,7 +20,7 @@ namespace ActorEtcd.Apply;
 ///                                     corrupt record waits for the repair, as do later ones
 /// ApplyWaiting                        retries the waiting entries
 /// ReplaceState                        switches to the state of the leader's checkpoint
-/// Upkeep                              runs one bounded slice of compaction or segment rewriting, and repeats while work remains
+/// Maintenance                              runs one bounded slice of compaction or segment rewriting, and repeats while work remains
 /// AwaitCompaction                     responds when the index holds no compacted revision
 /// Defragment                          rewrites every segment with garbage, takes a checkpoint, then responds
 /// CheckpointNow                       takes a checkpoint unless one is in progress
@@ -48,10 +48,10 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
     private long _term;
     private long _checkpointIndex;
     private long _bytesSinceCheckpoint;
-    private long _bytesUnderWay;
+    private long _bytesInProgress;
     private long _stateBytes;
     private TimeSpan _nextCheckpointAt = TimeSpan.MinValue;
-    private bool _checkpointUnderWay;
+    private bool _checkpointInProgress;
 
     public ApplyActor(
         Applier applier,
@@ -87,7 +87,7 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
     protected override void PreStart()
     {
         _listeners.Lease.Tell(new LeasesRestored([.. _applier.Leases.Records]));
-        Timers.StartPeriodicTimer(UpkeepDue.Instance, UpkeepDue.Instance, ApplySettings.UpkeepInterval);
+        Timers.StartPeriodicTimer(MaintenanceDue.Instance, MaintenanceDue.Instance, ApplySettings.UpkeepInterval);
         RequestReserve(afterGrowthOf: 0);
     }
 
@@ -105,8 +105,8 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
         {
             case ApplyCommitted committed: Take(committed); break;
             case ApplyWaiting: ApplyThoseThatWait(); break;
-            case Upkeep: DoUpkeep(); break;
-            case UpkeepDue: OnUpkeepDue(); break;
+            case Maintenance: DoMaintenance(); break;
+            case MaintenanceDue: OnMaintenanceDue(); break;
             case AwaitCompaction wait: Await(wait.Done); break;
             case Defragment defragment: Begin(defragment); break;
             case ReplaceState replace: Replace(replace); break;
@@ -278,7 +278,7 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
         _listeners.Requests.Tell(new BatchApplied(batch.Index, batch.Outcomes) { AppliedTerm = _term, SkipsEntries = skipsEntries });
         if (batch.Outcomes.Length == 1)
         {
-            Relay.KeepRest();
+            InlineExecutor.DeferRestOfTurn();
         }
 
         if (!ReferenceEquals(wereMembers, _applier.Members))
@@ -293,7 +293,7 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
 
         if (_applier.Store.IsCompacting)
         {
-            ScheduleUpkeep();
+            ScheduleMaintenance();
         }
     }
 
@@ -326,8 +326,8 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
         _applier = replace.Applier;
         _index = _checkpointIndex = replace.Manifest.Index;
         _term = replace.Manifest.Term;
-        _bytesSinceCheckpoint = _bytesUnderWay = 0;
-        _durableMark = _markUnderWay = MarkOf(replace.Manifest.Store);
+        _bytesSinceCheckpoint = _bytesInProgress = 0;
+        _durableMark = _markInProgress = MarkOf(replace.Manifest.Store);
         _settings.Space.IsCheckpointOverdue = false;
         _replicated.V2.Counters = _applier.V2.Counters;
         _replicated.Sums.Begin(_index, _applier.Store.WrittenSum, _applier.StateDigest);
@@ -350,7 +350,7 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
 
     private void TakeCheckpointWhenDue()
     {
-        if (!_checkpointUnderWay
+        if (!_checkpointInProgress
             && (IsBehindCheckpointBy(1) || IsCheckpointDueForSpace)
             && Context.System.Scheduler.HighResMonotonicClock >= _nextCheckpointAt)
         {
@@ -360,16 +360,16 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
 
     private void TakeCheckpoint()
     {
-        if (_checkpointUnderWay)
+        if (_checkpointInProgress)
         {
             return;
         }
 
-        _checkpointUnderWay = true;
-        _bytesUnderWay = _bytesSinceCheckpoint;
+        _checkpointInProgress = true;
+        _bytesInProgress = _bytesSinceCheckpoint;
         CountOnCheckpoint();
         var manifest = new CheckpointManifest(_index, _term, _applier.Configuration, _applier.Store.Capture(), Bytes.Empty);
-        _markUnderWay = MarkOf(manifest.Store);
+        _markInProgress = MarkOf(manifest.Store);
         _nextTrimAt = Context.System.Scheduler.HighResMonotonicClock + ApplySettings.CheckpointRetry;
         _listeners.Checkpoint.Tell(new TakeCheckpoint(manifest, _applier.CaptureState()));
     }
@@ -379,13 +379,13 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
 
     private void EndCheckpoint(CheckpointTaken taken)
     {
-        _checkpointUnderWay = false;
+        _checkpointInProgress = false;
         _checkpointIndex = Math.Max(_checkpointIndex, taken.Index);
         _stateBytes = taken.StateBytes;
-        _bytesSinceCheckpoint -= _bytesUnderWay;
+        _bytesSinceCheckpoint -= _bytesInProgress;
         _settings.Space.IsCheckpointOverdue = false;
         _hasCheckpointFailed = false;
-        _durableMark = _markUnderWay;
+        _durableMark = _markInProgress;
         EndDefragment();
     }
 
@@ -393,7 +393,7 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
     // fail.
     private void FailCheckpoint()
     {
-        _checkpointUnderWay = false;
+        _checkpointInProgress = false;
         _nextCheckpointAt = Context.System.Scheduler.HighResMonotonicClock + ApplySettings.CheckpointRetry;
         _settings.Space.IsCheckpointOverdue = IsBehindCheckpointBy(ApplySettings.CheckpointsMissedMax);
         _hasCheckpointFailed = true;

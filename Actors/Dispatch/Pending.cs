@@ -34,7 +34,7 @@ internal class Pending<T> : IValueTaskSource<T>, IThreadPoolWorkItem
         }
 
         _result = result;
-        Relay.Complete(this);
+        InlineExecutor.Complete(this);
         return true;
     }
 
@@ -48,7 +48,7 @@ internal class Pending<T> : IValueTaskSource<T>, IThreadPoolWorkItem
         }
 
         _error = error;
-        Relay.Complete(this);
+        InlineExecutor.Complete(this);
         return true;
     }
 

@@ -2,10 +2,10 @@ using Akka.Dispatch;
 
 namespace ActorEtcd.Dispatch;
 
-/// <summary>The thread pool, with <see cref="Relay"/> in front of it.</summary>
+/// <summary>The thread pool, with <see cref="InlineExecutor"/> in front of it.</summary>
 internal sealed class RelayExecutor(string id, bool isConsensus = false) : ExecutorService(id)
 {
-    public override void Execute(IRunnable run) => Relay.Execute(isConsensus ? StarvationGuard.Guard(run) : run);
+    public override void Execute(IRunnable run) => InlineExecutor.Execute(isConsensus ? StarvationGuard.Guard(run) : run);
 
     public override void Shutdown()
     {

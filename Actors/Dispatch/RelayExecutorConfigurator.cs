@@ -3,7 +3,7 @@ using Akka.Dispatch;
 
 namespace ActorEtcd.Dispatch;
 
-/// <summary>The value for <c>executor</c> in a dispatcher's section: its actors hand over to each other by <see cref="Relay"/>.</summary>
+/// <summary>The value for <c>executor</c> in a dispatcher's section: its actors hand over to each other by <see cref="InlineExecutor"/>.</summary>
 internal sealed class RelayExecutorConfigurator(Config config, IDispatcherPrerequisites prerequisites)
     : ExecutorServiceConfigurator(config, prerequisites)
 {

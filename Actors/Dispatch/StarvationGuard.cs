@@ -4,7 +4,7 @@ using Akka.Dispatch;
 namespace ActorEtcd.Dispatch;
 
 /// <summary>
-/// Keeps consensus work from waiting behind client work. Such work is scheduled through <see cref="Relay"/> like any other, which is
+/// Keeps consensus work from waiting behind client work. Such work is scheduled through <see cref="InlineExecutor"/> like any other, which is
 /// fastest. If it has not started after one to two <see cref="Interval"/>s, because the thread pool is backlogged or its thread is in a
 /// long turn, a dedicated thread runs it, and then the consensus work that it schedules. Whichever thread comes first runs it, once.
 /// </summary>

@@ -1,5 +1,6 @@
 using ActorEtcd.Members;
 
+#pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Messages;
 
 /// <summary>The members after a change of the member list.</summary>

@@ -1,6 +1,4 @@
-using ActorEtcd.Alarms;
 using ActorEtcd.Apply;
-using ActorEtcd.Dispatch;
 using ActorEtcd.Members;
 using ActorEtcd.Store;
 using Akka.Actor;

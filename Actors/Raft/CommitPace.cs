@@ -13,13 +13,13 @@ internal sealed class CommitPace
     private const int CreditMax = 4 * MissCost;
 
     /// <summary>How long a commit notice waits for the next append.</summary>
-    public static readonly TimeSpan Closely = TimeSpan.FromMilliseconds(1);
+    public static readonly TimeSpan NoticeDelay = TimeSpan.FromMilliseconds(1);
 
     private TimeSpan? _committedAt;
     private int _credit;
 
     /// <summary>Whether an append is still expected after the last commit.</summary>
-    public bool ExpectsEntries(TimeSpan now) => _credit >= MissCost && now - _committedAt < Closely;
+    public bool ExpectsEntries(TimeSpan now) => _credit >= MissCost && now - _committedAt < NoticeDelay;
 
     public void Committed(TimeSpan now) => _committedAt ??= now;
 
@@ -27,7 +27,7 @@ internal sealed class CommitPace
     {
         if (_committedAt is { } committedAt)
         {
-            _credit = Math.Clamp(_credit + (now - committedAt < Closely ? 1 : -MissCost), 0, CreditMax);
+            _credit = Math.Clamp(_credit + (now - committedAt < NoticeDelay ? 1 : -MissCost), 0, CreditMax);
             _committedAt = null;
         }
     }

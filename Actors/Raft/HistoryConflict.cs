@@ -4,7 +4,7 @@ namespace ActorEtcd.Raft;
 
 /// <summary>Raft to root: a peer knows this member with data that its directory does not continue, so the node must stop.</summary>
 /// <param name="IsForked">The member has run on without data that it once had, and its directory is marked so that it does not again.</param>
-internal sealed record HistoryConflict(MemberId Witness, bool IsForked) : INodeMessage
+internal sealed record HistoryConflict(MemberId Peer, bool IsForked) : INodeMessage
 {
     /// <summary>The message for a directory that is marked as <see cref="IncarnationStatus.Forked"/>.</summary>
     public const string ForkedReason = "this data directory has run as a single-member cluster, or has committed writes as an older copy, "
@@ -19,10 +19,10 @@ internal sealed record HistoryConflict(MemberId Witness, bool IsForked) : INodeM
     /// <summary>The peer is the leader, and lacks entries that this member knows to be committed.</summary>
     public bool IsAhead { get; init; }
 
-    public string Reason => IsForked ? $"member {Witness} has connected: {ForkedReason}"
-        : IsAhead ? $"the leader {Witness} lacks writes that this member has committed: the other members were put back to older data. "
+    public string Reason => IsForked ? $"member {Peer} has connected: {ForkedReason}"
+        : IsAhead ? $"the leader {Peer} lacks writes that this member has committed: the other members were put back to older data. "
             + $"{Rejoin} To keep those writes, salvage the directory with `etcdutl snapshot restore`"
-        : $"member {Witness} knows this member with another data directory: this one is an old disk that was replaced, or was restored "
+        : $"member {Peer} knows this member with another data directory: this one is an old disk that was replaced, or was restored "
             + $"or recreated while the cluster kept its data. {Rejoin} If you have the directory that it last ran on, you can put that back instead. "
             + "Only to discard the cluster's data, stop all members and restore the same snapshot on each before you start any";
 }

@@ -69,7 +69,7 @@ internal static class IncarnationCheck
         // The sender may have been removed by an entry that is still being replayed, as after --force-new-cluster. If not, it sends again.
         if (!Membership.HasUnappliedChange(s))
         {
-            // A witness that had accepted this run has met a copy of it since. The log here is then the original.
+            // An informed peer that had accepted this run has met a copy of it since. The log here is then the original.
             var hadAccepted = seenBefore is { } before && known.Table.Own.Follows(before);
             OnContradicted(s, known, message.From, seen, !hadAccepted && HasCommittedWithout(s, message.From), fx);
         }
@@ -98,7 +98,7 @@ internal static class IncarnationCheck
     }
 
     /// <summary>The peers that have seen a run of this member which its directory does not continue.</summary>
-    public static IEnumerable<MemberId> WitnessesOf(RaftState s) => s.Incarnations is { } known
+    public static IEnumerable<MemberId> InformedPeersOf(RaftState s) => s.Incarnations is { } known
         ? known.SeenBy.Where(peer => peer.Value is { } seen && !known.Table.Own.Follows(seen)).Select(static peer => peer.Key)
         : [];
 
@@ -140,23 +140,23 @@ internal static class IncarnationCheck
     }
 
     /// <summary>Whether this run has voted and then committed entries, which may stand in the place of some that this voter has committed.</summary>
-    private static bool HasCommittedWithout(RaftState s, MemberId witness) =>
-        s.Configuration.IsVoter(witness) && s.Term > s.EarlierRunsTerm && !s.Vote.IsNone && s.Log.CommitIndex > s.InitialLastIndex;
+    private static bool HasCommittedWithout(RaftState s, MemberId peer) =>
+        s.Configuration.IsVoter(peer) && s.Term > s.EarlierRunsTerm && !s.Vote.IsNone && s.Log.CommitIndex > s.InitialLastIndex;
 
-    private static void OnContradicted(RaftState s, IncarnationState known, MemberId witness, Incarnation seen, bool hasCommitted, List<RaftEffect> fx)
+    private static void OnContradicted(RaftState s, IncarnationState known, MemberId peer, Incarnation seen, bool hasCommitted, List<RaftEffect> fx)
     {
         var isSameDirectory = seen.DirectoryId == known.Table.Own.DirectoryId;
         var isForked = s.Configuration.IsSoleVoter(s.Id) || (isSameDirectory && hasCommitted);
         if (!isForked && (isSameDirectory || s.Log.IsEmpty))
         {
             var cause = isSameDirectory ? "is an older copy" : "was emptied";
-            LogRecovery.Begin(s, $"the data directory {cause}: member {witness} has seen this member run with newer data", fx);
+            LogRecovery.Begin(s, $"the data directory {cause}: member {peer} has seen this member run with newer data", fx);
             return;
         }
 
         // Index and term identify an entry only within one history. A log from a restored snapshot, or one that this member has
         // extended after the loss, can match the leader's and still differ from it. Only the operator knows which history is wanted.
-        known.ConflictWith = witness;
+        known.ConflictWith = peer;
         Elections.BecomeFollower(s, MemberId.None, fx);
         if (isForked)
         {
@@ -165,7 +165,7 @@ internal static class IncarnationCheck
         }
         else
         {
-            fx.Add(new RaftEffect.StopForConflict(witness, IsForked: false));
+            fx.Add(new RaftEffect.StopForConflict(peer, IsForked: false));
         }
     }
 }

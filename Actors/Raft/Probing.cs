@@ -1,7 +1,7 @@
 namespace ActorEtcd.Raft;
 
 /// <summary>
-/// Followers send each other no Raft messages. Probes make every member a witness of every other's incarnation, and collect the
+/// Followers send each other no Raft messages. Probes let every member record every other's incarnation, and collect the
 /// reports for the <see cref="StartupGuard"/>. They stop once the guard is over and every peer has confirmed the incarnation.
 /// </summary>
 internal static class Probing

@@ -8,7 +8,7 @@ namespace ActorEtcd.Raft;
 /// Propose, ProposeConfigurationChange, ReadIndex   refused: no leader
 /// TransferLeadership                             refused: not the leader
 /// HeartbeatTick                                  ignored
-/// PeerMessage                                    CandidateTable, after the term rules
+/// PeerMessage                                    CandidateHandlers, after the term rules
 /// others                                         Common
 /// </code>
 /// </summary>

@@ -145,7 +145,7 @@ internal sealed partial class RaftActor
         if (!_areEntriesAwaited)
         {
             _areEntriesAwaited = true;
-            Timers.StartSingleTimer(NoticeTimer, NoticeTick.Instance, CommitPace.Closely);
+            Timers.StartSingleTimer(NoticeTimer, NoticeTick.Instance, CommitPace.NoticeDelay);
         }
     }
 

@@ -10,7 +10,7 @@ namespace ActorEtcd.Raft;
 /// Propose, ProposeConfigurationChange, ReadIndex   forwarded to the leader; refused if there is none
 /// TransferLeadership                             refused: not the leader
 /// HeartbeatTick                                  ignored
-/// PeerMessage                                    FollowerTable, after the term rules
+/// PeerMessage                                    FollowerHandlers, after the term rules
 /// others                                         Common
 /// </code>
 /// </summary>
@@ -29,8 +29,8 @@ internal sealed partial class RaftActor
             case ProposeConfigurationChange m:
                 return ChangeConfiguration(m);
             case LeaderSuspected m:
-                RaftCore.LeaderSuspected(Turn(), m.Leader, _effects);
-                return Take();
+                RaftCore.LeaderSuspected(StateAtNow(), m.Leader, _effects);
+                return ExecuteEffects();
             case HeartbeatTick:
                 return Stay();
             default:

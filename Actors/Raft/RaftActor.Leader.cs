@@ -11,7 +11,7 @@ namespace ActorEtcd.Raft;
 /// TransferLeadership         -> the target catches up and then campaigns
 /// ProposeConfigurationChange -> appended, one at a time
 /// ElectionTick               -> ignored: a leader does not wait for one
-/// PeerMessage                -> LeaderTable, after the term rules
+/// PeerMessage                -> LeaderHandlers, after the term rules
 /// others                     -> Common
 /// </code>
 /// </summary>
@@ -22,10 +22,10 @@ internal sealed partial class RaftActor
         switch (e.FsmEvent)
         {
             case HeartbeatTick:
-                NoteHeartbeat(Turn());
+                NoteHeartbeat(StateAtNow());
                 _status.PublishMatches(StateData.Leading!.Members);
                 RaftCore.HeartbeatTimeout(StateData, _effects);
-                return Take();
+                return ExecuteEffects();
             case Propose m:
                 return Propose(m);
             case TransferLeadership m:

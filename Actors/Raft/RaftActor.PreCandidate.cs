@@ -9,7 +9,7 @@ namespace ActorEtcd.Raft;
 /// TransferLeadership         -> refused: not the leader
 /// ProposeConfigurationChange -> refused: no leader
 /// HeartbeatTick              -> ignored: not the leader any more
-/// PeerMessage                -> CandidateTable, after the term rules
+/// PeerMessage                -> CandidateHandlers, after the term rules
 /// others                     -> Common
 /// </code>
 /// </summary>

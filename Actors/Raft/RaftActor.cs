@@ -129,11 +129,11 @@ internal sealed partial class RaftActor : FSM<RaftRole, RaftState>, IWithTimers
             case PeerMessage m:
                 return OnPeer(m);
             case LogPersisted m:
-                RaftCore.Persisted(Turn(), m.Sequence, _effects);
-                return Take();
+                RaftCore.Persisted(StateAtNow(), m.Sequence, _effects);
+                return ExecuteEffects();
             case AppliedTo m:
-                RaftCore.Applied(Turn(), m.Index, _effects);
-                return Take();
+                RaftCore.Applied(StateAtNow(), m.Index, _effects);
+                return ExecuteEffects();
             case FlushTick:
                 _isFlushScheduled = false;
                 return Flush();
@@ -142,49 +142,49 @@ internal sealed partial class RaftActor : FSM<RaftRole, RaftState>, IWithTimers
                 return Flush();
             case RoundTick:
                 _isRoundAwaited = false;
-                RaftCore.RoundTimeout(Turn(), _effects);
-                return Take();
+                RaftCore.RoundTimeout(StateAtNow(), _effects);
+                return ExecuteEffects();
             case ReadIndex m:
                 return Read(m);
             case StartTick:
-                RaftCore.Start(Turn(), _effects);
-                return Take();
+                RaftCore.Start(StateAtNow(), _effects);
+                return ExecuteEffects();
             case ProbeTick:
-                RaftCore.ProbeTimeout(Turn(), _effects);
-                return Take();
+                RaftCore.ProbeTimeout(StateAtNow(), _effects);
+                return ExecuteEffects();
             case IncarnationTableSaved m:
-                RaftCore.IncarnationsSaved(Turn(), m.Table, _effects);
-                return Take();
+                RaftCore.IncarnationsSaved(StateAtNow(), m.Table, _effects);
+                return ExecuteEffects();
             case CheckpointSaved m:
-                RaftCore.CheckpointSaved(Turn(), m.Manifest, _effects);
-                return Take();
+                RaftCore.CheckpointSaved(StateAtNow(), m.Manifest, _effects);
+                return ExecuteEffects();
             case CheckpointFetched m:
                 ReceiveEnded(isSuccess: true);
-                RaftCore.CheckpointFetched(Turn(), m.Manifest, _effects);
-                return Take();
+                RaftCore.CheckpointFetched(StateAtNow(), m.Manifest, _effects);
+                return ExecuteEffects();
             case CheckpointFetchFailed m:
                 ReceiveEnded(isSuccess: false);
                 _log.Warning("failed to fetch the checkpoint at {0}: {1}", m.Manifest.Index, m.Reason);
-                RaftCore.CheckpointFetchFailed(Turn(), m.Manifest, _effects);
-                return Take();
+                RaftCore.CheckpointFetchFailed(StateAtNow(), m.Manifest, _effects);
+                return ExecuteEffects();
             case CheckpointInstalled m:
                 _settings.Checkpoints.InstallChanged(isUnderWay: false);
-                RaftCore.CheckpointInstalled(Turn(), m.Manifest.Index, m.Manifest.Term, _effects);
-                return Take();
+                RaftCore.CheckpointInstalled(StateAtNow(), m.Manifest.Index, m.Manifest.Term, _effects);
+                return ExecuteEffects();
             case ForeignPeerMessage m:
                 LogForeign(m);
                 return Stay();
             case PeerDown m:
-                RaftCore.PeerDown(Turn(), m.Member, _effects);
-                return Take();
+                RaftCore.PeerDown(StateAtNow(), m.Member, _effects);
+                return ExecuteEffects();
             case ForwardNotSent m:
-                Proposing.OnRefused(Turn(), m.Refusal, _effects);
-                return Take();
+                Proposing.OnRefused(StateAtNow(), m.Refusal, _effects);
+                return ExecuteEffects();
             case LeaderSuspected:
                 return Stay();
             case ConfigurationApplied m:
-                RaftCore.ConfigurationApplied(Turn(), m.Configuration, _effects);
-                return Take();
+                RaftCore.ConfigurationApplied(StateAtNow(), m.Configuration, _effects);
+                return ExecuteEffects();
             default:
                 Unhandled(e.FsmEvent);
                 return Stay();
@@ -207,14 +207,14 @@ internal sealed partial class RaftActor : FSM<RaftRole, RaftState>, IWithTimers
             message = message with { Stamp = null };
         }
 
-        var state = Turn();
+        var state = StateAtNow();
         if (message is PeerMessage.HeartbeatReply reply && reply.Term == state.Term)
         {
             _status.RoundTripMeasured?.Invoke(reply.From, state.Now - TimeSpan.FromTicks(reply.SentAtTicks));
         }
 
         RaftCore.Receive(state, message, _effects);
-        return Take();
+        return ExecuteEffects();
     }
 
     /// <summary>
@@ -223,7 +223,7 @@ internal sealed partial class RaftActor : FSM<RaftRole, RaftState>, IWithTimers
     /// </summary>
     private State<RaftRole, RaftState> OnElectionTick(ElectionTick tick)
     {
-        var state = Turn();
+        var state = StateAtNow();
         var isLate = state.Now - state.ElectionTimerAt > _settings.HeartbeatInterval;
         if (isLate && !tick.IsAfterGrace && !state.Leader.IsNone)
         {
@@ -232,22 +232,22 @@ internal sealed partial class RaftActor : FSM<RaftRole, RaftState>, IWithTimers
         }
 
         RaftCore.ElectionTimeout(state, _effects);
-        return Take();
+        return ExecuteEffects();
     }
 
     private State<RaftRole, RaftState> Read(ReadIndex read)
     {
-        var state = Turn();
+        var state = StateAtNow();
         var context = state.TakeContext();
         _reads.Add(context, (Sender, read.RequestId));
         RaftCore.ReadIndex(state, context, _effects);
-        return Take();
+        return ExecuteEffects();
     }
 
     private State<RaftRole, RaftState> Propose(Propose propose)
     {
         (_proposer, _lastProposal) = (Sender, propose.Number);
-        var state = Turn();
+        var state = StateAtNow();
         var payloads = propose.Payloads;
         var (first, bytes) = (0, 0L);
         for (var i = 0; i < payloads.Length; i++)
@@ -262,19 +262,19 @@ internal sealed partial class RaftActor : FSM<RaftRole, RaftState>, IWithTimers
             }
         }
 
-        return Take();
+        return ExecuteEffects();
     }
 
     private State<RaftRole, RaftState> ChangeConfiguration(ProposeConfigurationChange m)
     {
         (_proposer, _lastProposal) = (Sender, m.Number);
-        RaftCore.ProposeConfigurationChange(Turn(), m.Change, _effects);
-        return Take();
+        RaftCore.ProposeConfigurationChange(StateAtNow(), m.Change, _effects);
+        return ExecuteEffects();
     }
 
     private State<RaftRole, RaftState> Transfer(TransferLeadership m)
     {
-        var state = Turn();
+        var state = StateAtNow();
         if (state.Transfer is { } under && !m.Target.IsNone && under.Target != m.Target)
         {
             Sender.Tell(new LeadershipTransferFailed($"a leadership transfer to member {under.Target} is in progress"));
@@ -283,13 +283,13 @@ internal sealed partial class RaftActor : FSM<RaftRole, RaftState>, IWithTimers
 
         _transferRequesters.Add(Sender);
         RaftCore.TransferLeadership(state, m.Target, _effects);
-        return Take();
+        return ExecuteEffects();
     }
 
     private State<RaftRole, RaftState> Flush()
     {
-        RaftCore.Flush(Turn(), _effects);
-        return Take();
+        RaftCore.Flush(StateAtNow(), _effects);
+        return ExecuteEffects();
     }
 
     private void ScheduleFlush()
@@ -302,7 +302,7 @@ internal sealed partial class RaftActor : FSM<RaftRole, RaftState>, IWithTimers
     }
 
     /// <summary>Updates the core's clock before a call.</summary>
-    private RaftState Turn()
+    private RaftState StateAtNow()
     {
         var now = _clock();
         if (now > StateData.Now)
@@ -314,7 +314,7 @@ internal sealed partial class RaftActor : FSM<RaftRole, RaftState>, IWithTimers
     }
 
     /// <summary>Carries out the effects of a call and switches the FSM to the core's role.</summary>
-    private State<RaftRole, RaftState> Take()
+    private State<RaftRole, RaftState> ExecuteEffects()
     {
         foreach (var effect in _effects)
         {

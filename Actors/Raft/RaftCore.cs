@@ -1,8 +1,5 @@
 using System.Collections.Immutable;
-using ActorEtcd.Apply;
-using ActorEtcd.Checkpoints;
 using ActorEtcd.Log;
-using ActorEtcd.Members;
 
 namespace ActorEtcd.Raft;
 
@@ -283,14 +280,14 @@ internal static class RaftCore
         switch (s.Role)
         {
             case RaftRole.Leader:
-                LeaderTable.Receive(s, s.Leading!, message, fx);
+                LeaderHandlers.Receive(s, s.Leading!, message, fx);
                 break;
             case RaftRole.PreCandidate:
             case RaftRole.Candidate:
-                CandidateTable.Receive(s, message, fx);
+                CandidateHandlers.Receive(s, message, fx);
                 break;
             default:
-                FollowerTable.Receive(s, message, fx);
+                FollowerHandlers.Receive(s, message, fx);
                 break;
         }
     }

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using ActorEtcd.Checkpoints;
 using ActorEtcd.Log;
 
 namespace ActorEtcd.Raft;
@@ -42,7 +41,7 @@ internal abstract record RaftEffect
     }
 
     /// <summary>
-    /// Call <see cref="RaftCore.Flush"/> again after <see cref="CommitPace.Closely"/>, in case the expected append does not come.
+    /// Call <see cref="RaftCore.Flush"/> again after <see cref="CommitPace.NoticeDelay"/>, in case the expected append does not come.
     /// </summary>
     public sealed record AwaitEntries : RaftEffect
     {
@@ -88,7 +87,7 @@ internal abstract record RaftEffect
     public sealed record RecoveryFromCopies : RaftEffect;
 
     /// <summary>Stop the node; see <see cref="HistoryConflict"/>.</summary>
-    public sealed record StopForConflict(MemberId Witness, bool IsForked) : RaftEffect
+    public sealed record StopForConflict(MemberId Peer, bool IsForked) : RaftEffect
     {
         public bool IsAhead { get; init; }
     }

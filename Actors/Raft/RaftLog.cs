@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
-using ActorEtcd.Apply;
 using ActorEtcd.Log;
 
 namespace ActorEtcd.Raft;

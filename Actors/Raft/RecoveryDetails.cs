@@ -5,13 +5,13 @@ namespace ActorEtcd.Raft;
 /// <summary>The part of a <see cref="PeerMessage.RecoveryStatusReply"/> that releases before 0.3.0 neither send nor read.</summary>
 /// <param name="LastTerm">The term of the sender's last entry.</param>
 /// <param name="NextVoters">The voters after a membership change that is in the sender's log but not applied; otherwise empty.</param>
-/// <param name="Witnesses">The peers that have seen the sender run with newer data than it has.</param>
-internal sealed record RecoveryDetails(long LastTerm, ImmutableArray<MemberId> NextVoters, ImmutableArray<MemberId> Witnesses)
+/// <param name="InformedPeers">The peers that have seen the sender run with newer data than it has.</param>
+internal sealed record RecoveryDetails(long LastTerm, ImmutableArray<MemberId> NextVoters, ImmutableArray<MemberId> InformedPeers)
 {
     public static RecoveryDetails Of(RaftState s) => new(
         s.Log.LastTerm,
         s.Recovery is null && Membership.PendingVoters(s) is { } pending ? pending.Voters : [],
-        [.. IncarnationCheck.WitnessesOf(s).Order()])
+        [.. IncarnationCheck.InformedPeersOf(s).Order()])
     {
         BeganEmpty = s.Recovery is not null && s.Incarnations is { Table.Own.Starts: 0 },
     };
@@ -25,7 +25,7 @@ internal sealed record RecoveryDetails(long LastTerm, ImmutableArray<MemberId> N
     public bool Equals(RecoveryDetails? other) => other is not null
         && (LastTerm, BeganEmpty) == (other.LastTerm, other.BeganEmpty)
         && NextVoters.SequenceEqual(other.NextVoters)
-        && Witnesses.SequenceEqual(other.Witnesses);
+        && InformedPeers.SequenceEqual(other.InformedPeers);
 
-    public override int GetHashCode() => HashCode.Combine(LastTerm, NextVoters.Length, Witnesses.Length);
+    public override int GetHashCode() => HashCode.Combine(LastTerm, NextVoters.Length, InformedPeers.Length);
 }

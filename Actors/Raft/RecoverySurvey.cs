@@ -96,6 +96,6 @@ internal sealed class RecoverySurvey(MemberId self, RaftConfiguration group)
         RecoveryDetails? DetailsOf(MemberId voter) => voter == self ? own : _reports[voter].Details;
 
         bool AreSuccessiveCopies(MemberId one, MemberId other) =>
-            DetailsOf(one)!.IsCopy && (DetailsOf(one)!.Witnesses.Contains(other) || DetailsOf(other)!.Witnesses.Contains(one));
+            DetailsOf(one)!.IsCopy && (DetailsOf(one)!.InformedPeers.Contains(other) || DetailsOf(other)!.InformedPeers.Contains(one));
     }
 }

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using ActorEtcd.Auth;
-using ActorEtcd.Client;
 using ActorEtcd.Dispatch;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
@@ -48,7 +47,7 @@ internal sealed partial class RequestBatcherActor : UntypedActor, IWithTimers
     private List<Waiter> _nextRound = [];
     private List<Waiter> _round = [];
     private long _roundId;
-    private bool _roundUnderWay;
+    private bool _roundInProgress;
     private bool _readsHeld;
     private bool _flushScheduled;
     private bool _sweepScheduled;
@@ -145,7 +144,7 @@ internal sealed partial class RequestBatcherActor : UntypedActor, IWithTimers
         _waitingReads++;
         _nextRound.Add(new Waiter(read, Now + _settings.RequestTimeout));
         ScheduleSweep();
-        if (!_roundUnderWay && !_readsHeld)
+        if (!_roundInProgress && !_readsHeld)
         {
             ScheduleFlush();
         }
@@ -232,25 +231,25 @@ internal sealed partial class RequestBatcherActor : UntypedActor, IWithTimers
 
     private void StartRound()
     {
-        if (_raft is null || _roundUnderWay || _readsHeld || (_nextRound.Count == 0 && !_isReportDue))
+        if (_raft is null || _roundInProgress || _readsHeld || (_nextRound.Count == 0 && !_isReportDue))
         {
             return;
         }
 
         (_round, _nextRound) = (_nextRound, _round);
-        _roundUnderWay = true;
+        _roundInProgress = true;
         _roundStartedAt = Now;
         _raft.Tell(new ReadIndex(++_roundId));
     }
 
     private void EndRound(ReadIndexReady ready)
     {
-        if (!_roundUnderWay || ready.RequestId != _roundId)
+        if (!_roundInProgress || ready.RequestId != _roundId)
         {
             return;
         }
 
-        _roundUnderWay = false;
+        _roundInProgress = false;
         _retryDelay = _settings.RetryInterval;
         Report(ready.Index, _roundStartedAt);
         if (ready.Index <= _appliedIndex || _round.Count == 0)
@@ -269,13 +268,13 @@ internal sealed partial class RequestBatcherActor : UntypedActor, IWithTimers
 
     private void RetryRound(ReadIndexRefused refused)
     {
-        if (!_roundUnderWay || refused.RequestId != _roundId)
+        if (!_roundInProgress || refused.RequestId != _roundId)
         {
             return;
         }
 
         _counters.SlowReads += _round.Count > 0 ? 1 : 0;
-        _roundUnderWay = false;
+        _roundInProgress = false;
         _nextRound.InsertRange(0, _round);
         _round.Clear();
         HoldAndRetry();

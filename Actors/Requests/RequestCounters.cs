@@ -1,5 +1,3 @@
-using ActorEtcd.Dispatch;
-
 namespace ActorEtcd.Requests;
 
 /// <summary>What the request batcher counts, readable from any thread. Written by it alone.</summary>

@@ -1,5 +1,6 @@
 using ActorEtcd.V2;
 
+#pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Messages;
 
 /// <summary>The outcome of a <see cref="V2Request"/>: an event, an error, or neither for an internal SYNC request.</summary>

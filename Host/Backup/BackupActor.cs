@@ -1,4 +1,5 @@
 using ActorEtcd.Dispatch;
+using ActorEtcd.Host.Backup.Writing;
 using Akka.Actor;
 
 namespace ActorEtcd.Host.Backup;

@@ -1,7 +1,11 @@
 using System.Diagnostics.CodeAnalysis;
 using ActorEtcd.Backup;
 using ActorEtcd.Client;
+using ActorEtcd.Host.Backup.Format;
+using ActorEtcd.Host.Backup.Targets;
+using ActorEtcd.Host.Backup.Writing;
 using ActorEtcd.Host.Config;
+using ActorEtcd.Host.Member.Backup;
 using ActorEtcd.Persistence.Files;
 using Akka.Actor;
 using Akka.Event;

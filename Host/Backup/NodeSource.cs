@@ -1,6 +1,7 @@
 using ActorEtcd.Apply;
 using ActorEtcd.Backup;
 using ActorEtcd.Client;
+using ActorEtcd.Host.Backup.Writing;
 using ActorEtcd.Store;
 using Akka.Actor;
 

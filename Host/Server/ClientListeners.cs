@@ -1,9 +1,9 @@
-using ActorEtcd.Host.Budgets;
 using ActorEtcd.Host.Config;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.Http;
-using ActorEtcd.Host.Metrics;
-using ActorEtcd.Host.Startup;
+using ActorEtcd.Host.Server.Api.Grpc;
+using ActorEtcd.Host.Server.Net.Budgets;
+using ActorEtcd.Host.Server.Net.Http;
+using ActorEtcd.Host.Server.Observability.Metrics;
+using ActorEtcd.Host.Server.Startup;
 using ActorEtcd.Persistence;
 using Microsoft.Extensions.Logging;
 

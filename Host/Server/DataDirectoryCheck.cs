@@ -1,6 +1,5 @@
 using ActorEtcd.Host.Config;
 using ActorEtcd.Persistence;
-using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Persistence.Files;
 using ActorEtcd.Persistence.Platform;
 

@@ -1,10 +1,12 @@
 using ActorEtcd.Client;
 using ActorEtcd.Host.Config;
-using ActorEtcd.Host.Discovery;
-using ActorEtcd.Host.Http;
 using ActorEtcd.Host.Logging;
-using ActorEtcd.Host.Runtime;
-using ActorEtcd.Host.Startup;
+using ActorEtcd.Host.Member.Runtime;
+using ActorEtcd.Host.Server.Config;
+using ActorEtcd.Host.Server.Discovery;
+using ActorEtcd.Host.Server.Net.Http;
+using ActorEtcd.Host.Server.Observability.Logging;
+using ActorEtcd.Host.Server.Startup;
 using ActorEtcd.Members;
 using Akka.Actor;
 using Akka.Actor.Internal;

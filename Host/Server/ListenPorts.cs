@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 using ActorEtcd.Host.Config;
-using ActorEtcd.Host.Http;
+using ActorEtcd.Host.Server.Net.Http;
 using ActorEtcd.Persistence.Platform;
 
 namespace ActorEtcd.Host.Server;

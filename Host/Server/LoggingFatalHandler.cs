@@ -1,4 +1,3 @@
-using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Logging;
 using ActorEtcd.Persistence;
 using ActorEtcd.Persistence.Journal;

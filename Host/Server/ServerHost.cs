@@ -1,9 +1,9 @@
 using ActorEtcd.Client;
 using ActorEtcd.Host.Config;
-using ActorEtcd.Host.Lifecycle;
 using ActorEtcd.Host.Logging;
-using ActorEtcd.Host.Runtime;
-using ActorEtcd.Host.Startup;
+using ActorEtcd.Host.Member.Lifecycle;
+using ActorEtcd.Host.Member.Runtime;
+using ActorEtcd.Host.Server.Startup;
 using ActorEtcd.Persistence.Journal;
 using Akka.Actor;
 using Akka.Event;

@@ -1,9 +1,10 @@
 using ActorEtcd.Alarms;
 using ActorEtcd.Compaction;
 using ActorEtcd.Host.Config;
-using ActorEtcd.Host.Runtime;
-using ActorEtcd.Host.Startup;
-using ActorEtcd.Persistence.Transport;
+using ActorEtcd.Host.Member.Runtime;
+using ActorEtcd.Host.Member.Transport;
+using ActorEtcd.Host.Server.Config;
+using ActorEtcd.Host.Server.Startup;
 
 namespace ActorEtcd.Host.Server;
 

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using ActorEtcd.Host.Http;
+using ActorEtcd.Host.Server.Net.Http;
 
 namespace ActorEtcd.Host.Server;
 

@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using ActorEtcd.Host.Config;
-using ActorEtcd.Host.Lifecycle;
 using ActorEtcd.Host.Logging;
+using ActorEtcd.Host.Member.Lifecycle;
 
 namespace ActorEtcd.Host.Server;
 

@@ -1,5 +1,6 @@
 using ActorEtcd.Client;
-using ActorEtcd.Persistence.Transport;
+using ActorEtcd.Host.Member.Transport;
+using ActorEtcd.Host.Server.Observability.Instruments;
 using ActorEtcd.Raft;
 using Akka.Actor;
 using Akka.Event;

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using ActorEtcd.Persistence.Transport;
+using ActorEtcd.Host.Member.Transport;
 
 namespace ActorEtcd.TestKit;
 

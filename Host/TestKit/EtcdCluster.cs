@@ -1,7 +1,5 @@
 using System.ComponentModel;
-using ActorEtcd.Client;
-using ActorEtcd.Members;
-using ActorEtcd.Persistence.Embedding;
+using ActorEtcd.Host.Member.Embedding;
 using ActorEtcd.Raft;
 using Akka.Configuration;
 using Akka.Hosting;

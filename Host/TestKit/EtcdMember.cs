@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 using ActorEtcd.Client;
-using ActorEtcd.Persistence.Embedding;
+using ActorEtcd.Host.Member.Embedding;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;

@@ -1,4 +1,4 @@
-using ActorEtcd.Persistence.Transport;
+using ActorEtcd.Host.Member.Transport;
 using Google.Protobuf;
 
 namespace ActorEtcd.TestKit;

@@ -38,7 +38,7 @@ internal sealed class IncarnationFile : IIncarnationStore
         }
         else if (stored is not null && data.HasLostLog)
         {
-            // A quarantine gives the directory a new id, but the member remains a witness of its peers.
+            // A quarantine gives the directory a new id, but the member still remembers its peers.
             table = table with { Peers = stored.Peers };
         }
 

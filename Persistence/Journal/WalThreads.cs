@@ -26,7 +26,7 @@ internal sealed class WalThreads(Func<bool> mayPoolWait) : IWalThreads
             return false;
         }
 
-        Relay.ExecuteWaiting(turn);
+        InlineExecutor.ExecuteBlocking(turn);
         return true;
     }
 

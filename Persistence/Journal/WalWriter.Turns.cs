@@ -1,5 +1,4 @@
 using ActorEtcd.Dispatch;
-using ActorEtcd.Persistence.Files;
 
 namespace ActorEtcd.Persistence.Journal;
 
@@ -14,15 +13,15 @@ internal sealed partial class WalWriter
             return false;
         }
 
-        Relay.Open();
+        InlineExecutor.Open();
         Complete();
         if (LayDown())
         {
-            Relay.Run();
+            InlineExecutor.Run();
         }
         else
         {
-            Relay.PassOn();
+            InlineExecutor.QueueToPool();
         }
 
         return true;

@@ -4,12 +4,12 @@ using ActorEtcd.Wire;
 
 namespace ActorEtcd.Persistence.Serialization;
 
-/// <summary>The protobuf form of <see cref="RecoveryDetails"/>: 1 last term; 2 next voter, repeated; 3 witness, repeated; 4 began empty.</summary>
+/// <summary>The protobuf form of <see cref="RecoveryDetails"/>: 1 last term; 2 next voter, repeated; 3 informed peer, repeated; 4 began empty.</summary>
 internal static class RecoveryDetailsCodec
 {
     public static int Size(RecoveryDetails details) => ProtoSize.Int64(1, details.LastTerm)
         + details.NextVoters.Sum(static id => ProtoSize.UInt64(2, id.Value))
-        + details.Witnesses.Sum(static id => ProtoSize.UInt64(3, id.Value))
+        + details.InformedPeers.Sum(static id => ProtoSize.UInt64(3, id.Value))
         + ProtoSize.Bool(4, details.BeganEmpty);
 
     public static void Write(ref ProtoWriter writer, RecoveryDetails details)
@@ -20,9 +20,9 @@ internal static class RecoveryDetailsCodec
             writer.UInt64(2, voter.Value);
         }
 
-        foreach (var witness in details.Witnesses)
+        foreach (var peer in details.InformedPeers)
         {
-            writer.UInt64(3, witness.Value);
+            writer.UInt64(3, peer.Value);
         }
 
         writer.Bool(4, details.BeganEmpty);
@@ -33,7 +33,7 @@ internal static class RecoveryDetailsCodec
     {
         var lastTerm = 0L;
         var beganEmpty = false;
-        SortedSet<MemberId> voters = [], witnesses = [];
+        SortedSet<MemberId> voters = [], informed = [];
         var reader = new ProtoReader(bytes);
         while (reader.Next())
         {
@@ -41,13 +41,13 @@ internal static class RecoveryDetailsCodec
             {
                 case 1: lastTerm = reader.Int64(); break;
                 case 2: voters.Add(new MemberId(reader.UInt64())); break;
-                case 3: witnesses.Add(new MemberId(reader.UInt64())); break;
+                case 3: informed.Add(new MemberId(reader.UInt64())); break;
                 case 4: beganEmpty = reader.Bool(); break;
                 default: reader.Skip(); break;
             }
         }
 
-        return new RecoveryDetails(lastTerm, Listed(voters), Listed(witnesses)) { BeganEmpty = beganEmpty };
+        return new RecoveryDetails(lastTerm, Listed(voters), Listed(informed)) { BeganEmpty = beganEmpty };
     }
 
     private static ImmutableArray<MemberId> Listed(SortedSet<MemberId> members) => [.. members.Where(static id => !id.IsNone)];

@@ -14,7 +14,7 @@ internal static class AkkaBenchmarks
     private const int Rounds = 5;
     private const string Message = "hit";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(2);
 
     private static readonly (string Name, Func<Task<double>> Round)[] All =
     [
@@ -69,7 +69,7 @@ internal static class AkkaBenchmarks
             {
                 for (var i = 0; i < total; i++)
                 {
-                    await echo.Ask<string>(Message, Patience);
+                    await echo.Ask<string>(Message, WaitTimeout);
                 }
 
                 done.SetResult();
@@ -123,7 +123,7 @@ internal static class AkkaBenchmarks
     {
         var clock = Stopwatch.StartNew();
         start();
-        await done.Task.WaitAsync(Patience);
+        await done.Task.WaitAsync(WaitTimeout);
         var rate = total / clock.Elapsed.TotalSeconds;
         await Task.WhenAll(systems.Select(system => system.Terminate()));
         return rate;
@@ -133,7 +133,7 @@ internal static class AkkaBenchmarks
     {
         var address = ((ExtendedActorSystem)to).Provider.DefaultAddress;
         var path = new RootActorPath(address) / "user" / name;
-        return await from.ActorSelection(path).ResolveOne(Patience);
+        return await from.ActorSelection(path).ResolveOne(WaitTimeout);
     }
 
     private sealed class Start

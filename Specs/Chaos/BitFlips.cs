@@ -1,6 +1,6 @@
 using ActorEtcd.Specs.Chaos.Faults;
-using ActorEtcd.Specs.Cluster;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Host.Cluster;
+using ActorEtcd.Specs.Support;
 
 namespace ActorEtcd.Specs.Chaos;
 

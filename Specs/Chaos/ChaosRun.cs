@@ -1,8 +1,8 @@
 using System.Diagnostics;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Specs.Chaos.Faults;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 
 namespace ActorEtcd.Specs.Chaos;
 

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using ActorEtcd.Specs.Chaos.Faults;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 using Xunit.Abstractions;
 

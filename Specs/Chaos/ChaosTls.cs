@@ -1,7 +1,7 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Specs.Support;
 
 namespace ActorEtcd.Specs.Chaos;
 

@@ -2,8 +2,8 @@ using System.Diagnostics;
 using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Raft;
 using ActorEtcd.Specs.Chaos.Faults;
-using ActorEtcd.Specs.Cluster;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Host.Cluster;
+using ActorEtcd.Specs.Support;
 
 namespace ActorEtcd.Specs.Chaos;
 
@@ -14,12 +14,12 @@ internal sealed class DirectoryMistakes(ChaosCluster cluster, ChaosLog log)
     private const string CloneRefused = "refuses this process";
 
     /// <summary>Links may be cut for longer, and then the mistake is not made.</summary>
-    private static readonly TimeSpan WitnessedWithin = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RememberedWithin = TimeSpan.FromSeconds(10);
 
     public async Task WipeAsync(int place)
     {
         MemberSettings settings = cluster.Members[place].Settings;
-        if (!await IsWitnessedAsync(place, after: null))
+        if (!await IsRememberedAsync(place, after: null))
         {
             return;
         }
@@ -38,7 +38,7 @@ internal sealed class DirectoryMistakes(ChaosCluster cluster, ChaosLog log)
         MemberSettings settings = cluster.Members[place].Settings;
         string copy = await CopyColdAsync(place, $"copy-{fault.Number}");
         await Pauses.OrStopAsync(fault.Length, stop);
-        if (!await IsWitnessedAsync(place, after: TableIn(copy).Own))
+        if (!await IsRememberedAsync(place, after: TableIn(copy).Own))
         {
             return;
         }
@@ -97,9 +97,9 @@ internal sealed class DirectoryMistakes(ChaosCluster cluster, ChaosLog log)
     }
 
     /// <summary>The condition of the guarantees page: every peer has recorded a run of the member that its next directory lacks.</summary>
-    private async Task<bool> IsWitnessedAsync(int place, Incarnation? after)
+    private async Task<bool> IsRememberedAsync(int place, Incarnation? after)
     {
-        for (long start = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(start) < WitnessedWithin; await Pauses.ForAsync(TimeSpan.FromMilliseconds(50)))
+        for (long start = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(start) < RememberedWithin; await Pauses.ForAsync(TimeSpan.FromMilliseconds(50)))
         {
             IncarnationTable[] tables = [.. cluster.Members.Select(member => TableIn(member.Settings.DataDir))];
             Incarnation own = tables[place].Own;

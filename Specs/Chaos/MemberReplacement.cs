@@ -1,6 +1,6 @@
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Persistence.Salvage;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 
 namespace ActorEtcd.Specs.Chaos;
 

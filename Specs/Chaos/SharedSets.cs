@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Specs.Chaos.Checker;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 
 namespace ActorEtcd.Specs.Chaos;
 

@@ -1,8 +1,8 @@
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Specs.Chaos.Faults;
-using ActorEtcd.Specs.Host.Standby.Promotion;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Host.Member.Standby.Promotion;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 using Xunit.Abstractions;

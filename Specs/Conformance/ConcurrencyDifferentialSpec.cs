@@ -1,11 +1,11 @@
 using System.Text.RegularExpressions;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Protos.Mvccpb;
 using ActorEtcd.Host.Protos.V3electionpb;
 using ActorEtcd.Host.Protos.V3lockpb;
-using ActorEtcd.Specs.Host.Services;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Host.Server.Api.Services;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 using Xunit.Abstractions;
@@ -23,7 +23,7 @@ public sealed partial class ConcurrencyDifferentialSpec(ITestOutputHelper output
     private const int Leases = 5;
 
     private static readonly string[] Names = ["lock", "other", "x/y"];
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
     [Theory]
     [InlineData(1)]
@@ -188,7 +188,7 @@ public sealed partial class ConcurrencyDifferentialSpec(ITestOutputHelper output
 
         private async Task WriteKeyAsync(ByteString key, ByteString? value, int seed)
         {
-            await Poll.UntilAsync($"{this} to be answered or to write its key (seed {seed})", Patience, async () =>
+            await Poll.UntilAsync($"{this} to be answered or to write its key (seed {seed})", WaitTimeout, async () =>
             {
                 bool isAnswered = HasResponded;
                 RangeResponse expected = await etcd.Channel.UnaryAsync(EtcdMethods.Range, new RangeRequest { Key = key });
@@ -213,11 +213,11 @@ public sealed partial class ConcurrencyDifferentialSpec(ITestOutputHelper output
         {
             try
             {
-                return await answer.WaitAsync(Patience);
+                return await answer.WaitAsync(WaitTimeout);
             }
             catch (TimeoutException)
             {
-                throw new TimeoutException($"seed {seed}: waited {Patience} for {who} to answer {this}, as the other did");
+                throw new TimeoutException($"seed {seed}: waited {WaitTimeout} for {who} to answer {this}, as the other did");
             }
         }
 

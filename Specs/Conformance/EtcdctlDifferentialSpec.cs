@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text;
-using ActorEtcd.Specs.Host.Cli.Ctl;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Host.Tools.Ctl;
+using ActorEtcd.Specs.Support;
 using Xunit;
 using Xunit.Abstractions;
 

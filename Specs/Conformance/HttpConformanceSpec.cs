@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
 namespace ActorEtcd.Specs.Conformance;

@@ -2,8 +2,8 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
-using ActorEtcd.Specs.Host.Cli.Ctl;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Host.Tools.Ctl;
+using ActorEtcd.Specs.Support;
 using Xunit;
 using Xunit.Abstractions;
 

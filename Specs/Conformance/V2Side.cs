@@ -3,7 +3,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 
 namespace ActorEtcd.Specs.Conformance;
 

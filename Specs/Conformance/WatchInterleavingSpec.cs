@@ -1,5 +1,5 @@
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 using Xunit.Abstractions;
@@ -20,7 +20,7 @@ public sealed class WatchInterleavingSpec(ITestOutputHelper output)
     private const int QuietLooks = 13;
 
     private static readonly string[] WriteKeys = ["a", "b", "aa", "key/1", "key/2", "zz"];
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
     [Theory]
     [InlineData(1)]
@@ -181,7 +181,7 @@ public sealed class WatchInterleavingSpec(ITestOutputHelper output)
         {
             _answers = _expected.Answers;
             await TellBothAsync(request);
-            await Poll.UntilAsync($"etcd's answer to {request}", Patience, () => Task.FromResult(_expected.Answers > _answers));
+            await Poll.UntilAsync($"etcd's answer to {request}", WaitTimeout, () => Task.FromResult(_expected.Answers > _answers));
         }
 
         private async Task TellBothAsync(WatchRequest request)
@@ -196,7 +196,7 @@ public sealed class WatchInterleavingSpec(ITestOutputHelper output)
             int looks = 0;
             try
             {
-                await Poll.UntilAsync("both to have sent as much, and no more for a while", Patience, () =>
+                await Poll.UntilAsync("both to have sent as much, and no more for a while", WaitTimeout, () =>
                 {
                     (int Answers, int Events) now = (_expected.Answers, _expected.Events);
                     bool isQuiet = now == last && now == (_actual.Answers, _actual.Events);

@@ -1,15 +1,15 @@
 using System.Text;
 using System.Text.Json;
 using ActorEtcd.Apply;
-using ActorEtcd.Host.Http2;
+using ActorEtcd.Host.Client.Http2;
+using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Persistence.Bbolt;
 using ActorEtcd.Persistence.EtcdData;
-using ActorEtcd.Persistence.Transport;
-using ActorEtcd.Specs.Apply;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Actors.Apply;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.Wire;
 using Xunit;
-using static ActorEtcd.Specs.Fuzzing.PeerFrameTarget;
+using static ActorEtcd.Specs.Fuzzing.Targets.PeerFrameTarget;
 
 namespace ActorEtcd.Specs.Fuzzing;
 

@@ -22,7 +22,7 @@ internal sealed class FuzzRun(FuzzTarget target, int seed, CoverageMap? coverage
     public static (string Summary, string[] Findings) Of(string name, int seed, TimeSpan? guidedFor)
     {
         CoverageMap? map = guidedFor is null ? null : new CoverageMap();
-        using var target = (FuzzTarget)Activator.CreateInstance(typeof(FuzzTarget).Assembly.GetType($"{typeof(FuzzTarget).Namespace}.{name}")!)!;
+        using var target = (FuzzTarget)Activator.CreateInstance(typeof(FuzzTarget).Assembly.GetType($"{typeof(FuzzTarget).Namespace}.Targets.{name}")!)!;
         return new FuzzRun(target, seed, map).Watch(guidedFor);
     }
 

@@ -1,6 +1,6 @@
 using System.Reflection;
 using System.Runtime.Loader;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using SharpFuzz;
 
 namespace ActorEtcd.Specs.Fuzzing;

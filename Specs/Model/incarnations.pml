@@ -6,7 +6,7 @@
 inline start(p) {
     mem[p].up = 1;
     mem[p].group = (disk[p].recovering -> (disk[p].commit > 0 -> GROUP(p) : TRUE_GROUP) : 0);
-    witnesses[ID(p)] = 0;
+    informed[ID(p)] = 0;
 #ifdef RUNS_SHARE_INCARNATION
     if
     :: !disk[p].unconfirmed -> disk[p].own = NEXT_RUN(disk[p].own, NONCE(p)); disk[p].unconfirmed = 1
@@ -76,8 +76,8 @@ inline meet(p, q) {
         if
         :: ok && !disk[p].recovering && !disk[q].recovering && disk[p].seen[ID(q)] == disk[q].own && disk[q].seen[ID(p)] == disk[p].own ->
             no_fork_rejoins(p, q);
-            witnesses[ID(p)] = witnesses[ID(p)] | BIT(ID(q));
-            witnesses[ID(q)] = witnesses[ID(q)] | BIT(ID(p))
+            informed[ID(p)] = informed[ID(p)] | BIT(ID(q));
+            informed[ID(q)] = informed[ID(q)] | BIT(ID(p))
         :: else
         fi
     :: else

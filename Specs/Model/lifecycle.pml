@@ -37,7 +37,7 @@ inline found() {
 /* Clears what no later step reads, so that equal states are stored once. */
 inline normalize() {
     p = 0; q = 0;
-    for (i : 0 .. IDS - 1) { witnesses[i] = (MAY_ACT || MAY_MOVE -> witnesses[i] : 0) }
+    for (i : 0 .. IDS - 1) { informed[i] = (MAY_ACT || MAY_MOVE -> informed[i] : 0) }
     skip
 }
 
@@ -67,18 +67,18 @@ active proctype cluster() {
         STEP(p == q && IS_MEMBER && MAY_WIPE && MAY_LOSE(p), wipe(p, 1))
         STEP(p == q && p < VOTERS && MAY_WIPE_UNNOTICED && MAY_LOSE(p), wipe(p, 0))
         STEP(p == q && IS_MEMBER && MAY_ROLL_BACK && MAY_ACT && mem[p].up && stale == 0 && !HAS(copied, p) && SIZE(copied) < COPIES
-            && (COPIES == 1 || (copied == BIT(p) - 1 && HAS_DATA(p) && (p == 0 || IS_WITNESSED(p - 1)))), take_copy(p, 1))
+            && (COPIES == 1 || (copied == BIT(p) - 1 && HAS_DATA(p) && (p == 0 || IS_REMEMBERED(p - 1)))), take_copy(p, 1))
         STEP(p == q && IS_MEMBER && MAY_ROLL_BACK && MAY_ACT && copied == 0 && IS_ALONE(p) && NEXT_GROUP(p) == GROUP(p), take_copy(p, 0))
         STEP(p == q && IS_MEMBER && COPIES == 1 && HAS(copied, p) && MAY_LOSE(p), roll_back(p))
         STEP(p + q == 0 && COPIES > 1 && copied == FOUNDERS && MAY_ACT, roll_back_all())
         STEP(p == q && IS_MEMBER && MAY_CLONE && MAY_ACT && disk[CLONE].own == 0 && stale == 0 && mem[p].up, start_clone(p, 0))
         STEP(p == q && IS_MEMBER && MAY_MOVE && MAY_ACT && disk[CLONE].own == 0 && stale == 0 && mem[p].up, start_clone(p, 1))
-        STEP(p == q && p == clone_id && disk[CLONE].own != 0 && !mem[p].up && MAY_ACT && IS_WITNESSED(p),
+        STEP(p == q && p == clone_id && disk[CLONE].own != 0 && !mem[p].up && MAY_ACT && IS_REMEMBERED(p),
             actions++; stale = stale | BIT(CLONE); start(p))
         STEP(p == q && IS_MEMBER && MAY_FORCE && MAY_ACT && gone == 0 && disk[p].commit > 0 && HAS(GROUP(p), p) && HAS_ROOM(p) && forked == 0, force(p))
 
         /* The end of a path: settle with all members, or without member p. */
-        :: LIVENESS && actions + changes > 0 && q < 2 && (q == 1 -> IS_MEMBER && stale == 0 && changes > 0 : p == 0) && (disk[CLONE].own == 0 || !HAS(stale, clone_id) || IS_WITNESSED(clone_id)) ->
+        :: LIVENESS && actions + changes > 0 && q < 2 && (q == 1 -> IS_MEMBER && stale == 0 && changes > 0 : p == 0) && (disk[CLONE].own == 0 || !HAS(stale, clone_id) || IS_REMEMBERED(clone_id)) ->
             d_step { down = (q == 1 -> BIT(p) : 0); settle() }
             false
         fi

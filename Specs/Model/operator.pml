@@ -6,7 +6,7 @@ byte copied;
 
 #define MAY_ACT         (actions < ACTIONS_MAX)
 #define OTHERS(p)       (TRUE_GROUP & ~BIT(p))
-#define IS_WITNESSED(p) (OTHERS(p) != 0 && (witnesses[p] & OTHERS(p)) == OTHERS(p))
+#define IS_REMEMBERED(p) (OTHERS(p) != 0 && (informed[p] & OTHERS(p)) == OTHERS(p))
 
 /* A removed member is not asked during a recovery, so it must not be the only other one to know a leader's term. */
 #define STAYING         (NEXT_GROUP(0) & NEXT_GROUP(1) & NEXT_GROUP(2 % IDS))
@@ -14,7 +14,7 @@ byte copied;
 #define IS_TERM_SHARED(p) (!MAY_REMOVE || KNOWS_LEADERS(p, 0) || KNOWS_LEADERS(p, 1) || KNOWS_LEADERS(p, 2))
 
 /* A member loses data only if every other voter has met its last run, and the members without their data stay fewer than a quorum. */
-#define MAY_LOSE(p) (MAY_ACT && HAS(TRUE_GROUP & VICTIMS, p) && IS_WITNESSED(p) && IS_TERM_SHARED(p) && !mem[CLONE].up && SIZE(stale | BIT(p)) <= LOSSES_MAX \
+#define MAY_LOSE(p) (MAY_ACT && HAS(TRUE_GROUP & VICTIMS, p) && IS_REMEMBERED(p) && IS_TERM_SHARED(p) && !mem[CLONE].up && SIZE(stale | BIT(p)) <= LOSSES_MAX \
     && !IS_QUORUM(stale | BIT(p), TRUE_GROUP) && (LOSS_AFTER_CHANGE || changes == 0))
 
 inline lose(p) {
@@ -22,7 +22,7 @@ inline lose(p) {
     stop(p);
     stale = stale | BIT(p);
     forked = (IS_ALONE(p) && !disk[p].recovering -> forked | BIT(p) : forked & ~BIT(p));
-    for (i : 0 .. IDS - 1) { witnesses[i] = witnesses[i] & ~BIT(p) }
+    for (i : 0 .. IDS - 1) { informed[i] = informed[i] & ~BIT(p) }
     skip
 }
 
@@ -51,7 +51,7 @@ inline wipe(p, is_existing) {
 inline take_copy(p, is_cold) {
     copy_disk(copy[p % COPIES], disk[p]);
     copied = copied | BIT(p);
-    witnesses[p] = 0;
+    informed[p] = 0;
     if
     :: is_cold -> restart(p)
     :: else -> actions++
@@ -132,7 +132,7 @@ inline propose_change(p, q) {
         change_leaves_quorum = IS_ALONE(p) || IS_QUORUM(started, voters);
         assert(change_leaves_quorum);
         if
-        :: IS_ALONE(p) -> mem[p].renewed = 0; witnesses[ID(p)] = 0
+        :: IS_ALONE(p) -> mem[p].renewed = 0; informed[ID(p)] = 0
         :: else
         fi;
         append(p, voters)

@@ -100,7 +100,7 @@ inline complete_recovery(member, leader) {
         disk[member].recovering = 0;
         mem[member].renewed = 1;
         forget_reports(member);
-        witnesses[ID(member)] = 0;
+        informed[ID(member)] = 0;
         stale = stale & ~BIT(member)
     :: else
     fi

@@ -77,7 +77,7 @@ short led_terms;
 byte stale;                 /* the processes whose disks lack what their members had stored */
 byte forked;                /* the stale ones that take themselves for the only voter */
 byte gone;                  /* the members that never run again */
-byte witnesses[IDS];        /* the peers that have met a member since it last started, grew the cluster or was copied */
+byte informed[IDS];        /* the peers that have met a member since it last started, grew the cluster or was copied */
 
 #define ID(p)           ((p) == CLONE -> clone_id : (p))
 #define VOTERS_AT(p, i) ((i) == 0 -> 0 : VOTERS_OF(disk[p].log[(i) - 1]))

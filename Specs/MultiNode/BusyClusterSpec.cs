@@ -1,7 +1,7 @@
 using ActorEtcd.Client;
 using ActorEtcd.Messages;
 using ActorEtcd.Raft;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.TestKit;
 using Akka.Configuration;
 using Akka.Hosting;
@@ -19,7 +19,7 @@ public abstract class BusyClusterSpec(ITestOutputHelper output, int members = 3,
     /// <summary>The election timeout of the test kit's members.</summary>
     protected static readonly TimeSpan ElectionTimeout = TimeSpan.FromSeconds(1);
 
-    protected static readonly TimeSpan Patience = EtcdCluster.OperationTimeout;
+    protected static readonly TimeSpan WaitTimeout = EtcdCluster.OperationTimeout;
 
     private const int TurnsMax = 5;
 
@@ -64,7 +64,7 @@ public abstract class BusyClusterSpec(ITestOutputHelper output, int members = 3,
     protected async Task<EtcdMember> KnownLeaderAsync()
     {
         EtcdMember? leader = null;
-        await Poll.UntilAsync("all members to know the leader", Patience, async () =>
+        await Poll.UntilAsync("all members to know the leader", WaitTimeout, async () =>
         {
             leader = await Cluster.LeaderAsync();
             var (term, id) = (NodeOf(leader).Status.Term, NodeOf(leader).Settings.Raft.Id);
@@ -77,7 +77,7 @@ public abstract class BusyClusterSpec(ITestOutputHelper output, int members = 3,
     protected Task ProgressAsync(IEnumerable<EtcdMember> members, int puts = 20) => Task.WhenAll(members.Select(member =>
     {
         var goal = ClientOf(member).Acknowledged + puts;
-        return Poll.UntilAsync($"{puts} more puts at {member}", Patience, async () =>
+        return Poll.UntilAsync($"{puts} more puts at {member}", WaitTimeout, async () =>
         {
             // Throws the cause if the member has failed.
             await member.Etcd.Node;
@@ -90,12 +90,12 @@ public abstract class BusyClusterSpec(ITestOutputHelper output, int members = 3,
     {
         await ProgressAsync(Cluster.Members);
         _written++;
-        await Poll.UntilAsync("a put", Patience, async () =>
+        await Poll.UntilAsync("a put", WaitTimeout, async () =>
             (await NodeOf(Cluster.Members[0]).PutAsync(new PutRequest(Register, NodeClient.TextOf(_written)))).Revision > 0);
         await Task.WhenAll(Cluster.Members.Select(async member =>
         {
             var read = 0L;
-            await Poll.UntilAsync($"a read at {member}", Patience, async () =>
+            await Poll.UntilAsync($"a read at {member}", WaitTimeout, async () =>
             {
                 read = NodeClient.NumberIn(await NodeOf(member).RangeAsync(new RangeRequest { Key = Register }));
                 return true;
@@ -108,7 +108,7 @@ public abstract class BusyClusterSpec(ITestOutputHelper output, int members = 3,
     protected async Task NothingIsAnsweredAsync(EtcdMember[] minority, Func<Task> meanwhile)
     {
         await Poll.UntilAsync(
-            "nobody to lead a minority", Patience, () => Task.FromResult(minority.All(member => NodeOf(member).Status.Role != RaftRole.Leader)));
+            "nobody to lead a minority", WaitTimeout, () => Task.FromResult(minority.All(member => NodeOf(member).Status.Role != RaftRole.Leader)));
         var asked = minority.Select(member => (
             Member: member,
             LastPut: ClientOf(member).Begun,

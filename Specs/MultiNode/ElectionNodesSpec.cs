@@ -1,4 +1,4 @@
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.TestKit;
 using Akka.Actor;
 using Xunit;
@@ -28,7 +28,7 @@ public sealed class ElectionNodesSpec(ITestOutputHelper output) : BusyClusterSpe
             leader = await KnownLeaderAsync();
         }
 
-        await Poll.UntilAsync($"{target?.Name ?? "another"} to lead", Patience, async () =>
+        await Poll.UntilAsync($"{target?.Name ?? "another"} to lead", WaitTimeout, async () =>
             await Cluster.LeaderAsync() is var next && (target is null ? next != leader : next == target));
         await AllProgressAsync();
     }

@@ -1,4 +1,4 @@
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.TestKit;
 using Xunit;
 using Xunit.Abstractions;
@@ -50,7 +50,7 @@ public sealed class LinkNodesSpec(ITestOutputHelper output) : BusyClusterSpec(ou
         Cluster.Throttle(bytesPerSecond: 400_000);
         await LeaderStaysAsync(async leader =>
         {
-            await Poll.UntilAsync("a large put", Patience, async () => await leader.Etcd.PutAsync("large", new byte[1_200_000]) > 0);
+            await Poll.UntilAsync("a large put", WaitTimeout, async () => await leader.Etcd.PutAsync("large", new byte[1_200_000]) > 0);
             await AllProgressAsync();
         });
         await VerifyAsync();

@@ -1,4 +1,3 @@
-using ActorEtcd.Client;
 using Xunit;
 using Xunit.Abstractions;
 

@@ -1,6 +1,5 @@
-using ActorEtcd.Messages;
 using ActorEtcd.Persistence.Embedding;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.TestKit;
 using Xunit;
 using Xunit.Abstractions;
@@ -28,7 +27,7 @@ public sealed class ReplaceNodesSpec(ITestOutputHelper output)
         for (var i = 0; i < Puts; i++)
         {
             var key = $"large/{i}";
-            await Poll.UntilAsync(key, Patience, async () => await leader.Etcd.PutAsync(key, new byte[ValueBytes]) > 0);
+            await Poll.UntilAsync(key, WaitTimeout, async () => await leader.Etcd.PutAsync(key, new byte[ValueBytes]) > 0);
         }
 
         await ProgressAsync(Others(behind), 100);
@@ -37,7 +36,7 @@ public sealed class ReplaceNodesSpec(ITestOutputHelper output)
         // The snapshot transfer starts on a slow link, is interrupted, and must still complete.
         Cluster.Throttle(bytesPerSecond: 1_000_000, behind);
         Cluster.Reconnect(behind);
-        await Poll.UntilAsync("some of the snapshot", Patience, () => Task.FromResult(FetchedBytes(behind) >= FewBytes));
+        await Poll.UntilAsync("some of the snapshot", WaitTimeout, () => Task.FromResult(FetchedBytes(behind) >= FewBytes));
         Cluster.Partition(behind);
         await ProgressAsync(Others(behind), 50);
 
@@ -63,7 +62,7 @@ public sealed class ReplaceNodesSpec(ITestOutputHelper output)
         {
             var before = Standing();
             Cluster.Heal();
-            await Poll.UntilAsync($"{gone} to hear that it was removed", Patience, () => Task.FromResult(
+            await Poll.UntilAsync($"{gone} to hear that it was removed", WaitTimeout, () => Task.FromResult(
                 gone.Etcd.Health.Reason.Contains("removed", StringComparison.Ordinal)));
             await ProgressAsync(Cluster.Members);
             return Standing() is var after && after == before ? null : $"{before} became {after}";

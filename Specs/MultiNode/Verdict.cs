@@ -1,5 +1,5 @@
 using System.Globalization;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.Store;
 using ActorEtcd.TestKit;
 using Xunit;

@@ -1,9 +1,9 @@
 using System.Text;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Persistence.Platform;
-using ActorEtcd.Specs.Cluster;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Host.Cluster;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 

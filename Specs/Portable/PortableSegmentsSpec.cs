@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 using ActorEtcd.Persistence.Files;
 using ActorEtcd.Persistence.Platform;
 using ActorEtcd.Persistence.Segments;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.Store;
 using Microsoft.Extensions.Time.Testing;
 using Microsoft.Win32.SafeHandles;

@@ -25,7 +25,7 @@ public sealed partial class DependencySpec
         ["Actors/Messages/Proposer.cs"] = "tells the request batcher",
         ["Actors/Messages/SubmitMessages.cs"] = "a waiting read that tells an actor when it is complete",
         ["Actors/Dispatch/INodeMessage.cs"] = "messages that no log tells of",
-        ["Actors/Dispatch/Relay.cs"] = "threads of the dispatcher's executor",
+        ["Actors/Dispatch/InlineExecutor.cs"] = "threads of the dispatcher's executor",
         ["Actors/Dispatch/StarvationGuard.cs"] = "a thread of the dispatcher's executor",
         ["Actors/Dispatch/ConsensusExecutorConfigurator.cs"] = "an executor of a dispatcher",
         ["Actors/Dispatch/RelayExecutor.cs"] = "an executor of a dispatcher",

@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
 using ActorEtcd.Client;
-using ActorEtcd.Specs.Persistence.Embedding;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Host.Member.Embedding;
+using ActorEtcd.Specs.Support;
 using Akka.Actor;
 using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
@@ -17,7 +17,7 @@ public sealed partial class EmbeddingPageSpec
     [Theory]
     [InlineData("docs/embedding/embedding.md", "Specs/Repo/EmbeddingPageSpec.cs")]
     [InlineData("docs/embedding/hosting.md", "Specs/Repo/HostingPageSpec.cs")]
-    [InlineData("docs/embedding/persistence.md", "Specs/Host/Member/Plugin/PluginApplicationSpec.cs")]
+    [InlineData("docs/embedding/persistence.md", "Specs/Host/Member/AkkaPersistence/PluginApplicationSpec.cs")]
     [InlineData("docs/embedding/remote.md", "Specs/Host/Member/Api/TwentyInstancesSpec.cs")]
     [InlineData("docs/embedding/testkit.md", "Host/Samples/ChaosTest/BoxOfficeTest.cs")]
     public void Code_of_the_page_is_code_that_runs(string page, string source)
@@ -58,7 +58,7 @@ public sealed partial class EmbeddingPageSpec
 
         Assert.Equal("30s", timeout);
         await etcd.PutAsync("config/timeout", "40s");
-        Assert.Equal("40s", Assert.IsType<EtcdEvent>(await told.Task.WaitAsync(Application.Patience)).Value.ToString());
+        Assert.Equal("40s", Assert.IsType<EtcdEvent>(await told.Task.WaitAsync(Application.WaitTimeout)).Value.ToString());
 
         await using (var report = await etcd.LockAsync("report"))
         {
@@ -94,7 +94,7 @@ public sealed partial class EmbeddingPageSpec
             {
                 await Task.WhenAll(hosts.Select(static host => host.StartAsync()));
                 Etcd[] members = [.. hosts.Select(static host => Etcd.Get(host.Services.GetRequiredService<ActorSystem>()))];
-                await Poll.UntilAsync("a write that another member reads", Application.Patience, async () =>
+                await Poll.UntilAsync("a write that another member reads", Application.WaitTimeout, async () =>
                     await members[0].PutAsync("k", "v") == (await members[2].GetAsync("k"))?.ModRevision);
             }
             finally

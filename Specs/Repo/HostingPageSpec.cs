@@ -4,10 +4,10 @@ using ActorEtcd.Client;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Server;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.Client;
+using ActorEtcd.Specs.Host.Member.Embedding;
+using ActorEtcd.Specs.Host.Member.Hosting;
 using ActorEtcd.Specs.Host.Server;
-using ActorEtcd.Specs.Persistence.Embedding;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.TestKit;
 using Akka;
 using Akka.Actor;
@@ -92,11 +92,11 @@ public sealed class HostingPageSpec : IDisposable
         await etcd.PutAsync("prices/tea", "4");
         await TestHosts.UntilAsync("the change", () => prices.GetValueOrDefault("prices/tea") == "4");
         await stop.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => following.WaitAsync(Application.Patience));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => following.WaitAsync(Application.WaitTimeout));
 
         Source<EtcdUpdate, NotUsed> updates = etcd.ListAndWatchSource(EtcdRange.Prefix("prices/"));
 
-        Assert.Single((await updates.RunWith(Sink.First<EtcdUpdate>(), application.System).WaitAsync(Application.Patience)).Events);
+        Assert.Single((await updates.RunWith(Sink.First<EtcdUpdate>(), application.System).WaitAsync(Application.WaitTimeout)).Events);
 
         async Task FollowAsync(CancellationToken stopping)
         {
@@ -135,7 +135,7 @@ public sealed class HostingPageSpec : IDisposable
         AkkaCluster.Get(system).Join(AkkaCluster.Get(system).SelfAddress);
 
         var granted = 0L;
-        await Poll.UntilAsync("the singleton's lease", Application.Patience, async () =>
+        await Poll.UntilAsync("the singleton's lease", Application.WaitTimeout, async () =>
         {
             var held = (await etcd.GetPrefixAsync("/akka/leases/test-singleton")).Single();
             return (granted = (await (await etcd.Node).LeaseTimeToLiveAsync(held.Lease)).GrantedSeconds) > 0;
@@ -149,7 +149,7 @@ public sealed class HostingPageSpec : IDisposable
 
         var job = LeaseProvider.Get(system).GetLease("job", "akka.etcd.coordination", "owner-1");
 
-        await Poll.UntilAsync("the application's lease", Application.Patience, () => job.Acquire());
+        await Poll.UntilAsync("the application's lease", Application.WaitTimeout, () => job.Acquire());
     }
 
     [Fact]
@@ -204,7 +204,7 @@ public sealed class HostingPageSpec : IDisposable
             akka.WithEtcdDiscovery(discovery => (discovery.ServiceName, discovery.Host, discovery.Port) = ("checkout", "10.0.0.7", 8080));
         });
 
-        await builder.RunAsync(static services => Poll.UntilAsync("the registration", Application.Patience, async () =>
+        await builder.RunAsync(static services => Poll.UntilAsync("the registration", Application.WaitTimeout, async () =>
             await services.GetRequiredService<IEtcd>().GetAsync("/akka/discovery/checkout/10.0.0.7:8080") == "10.0.0.7:8080"));
     }
 
@@ -220,8 +220,8 @@ public sealed class HostingPageSpec : IDisposable
         using var two = Member("two", urls[1]);
         await Task.WhenAll(one.StartAsync(), two.StartAsync());
 
-        await Poll.UntilAsync("a write", Application.Patience, async () => await two.Services.GetRequiredService<IEtcd>().PutAsync("k", "secret") > 0);
-        await Poll.UntilAsync("a read over TLS", Application.Patience, async () =>
+        await Poll.UntilAsync("a write", Application.WaitTimeout, async () => await two.Services.GetRequiredService<IEtcd>().PutAsync("k", "secret") > 0);
+        await Poll.UntilAsync("a read over TLS", Application.WaitTimeout, async () =>
             (await Etcdctl.RunAsync(urls[0], $"--cacert={authority}", $"--cert={certificate}", $"--key={key}", "get", "k")).Output.Contains("secret", StringComparison.Ordinal));
         Assert.NotEqual(0, (await Etcdctl.RunAsync(urls[0], $"--cacert={authority}", "get", "k", "--dial-timeout=1s", "--command-timeout=1s")).ExitCode);
         await Task.WhenAll(one.StopAsync(), two.StopAsync());
@@ -259,11 +259,11 @@ public sealed class HostingPageSpec : IDisposable
         Assert.False(otherLog.Has(LogLevel.Warning, "of the first server"));
 
         await other.ActorSystem.Terminate();
-        Assert.Equal(1, await other.ExitCode.WaitAsync(Application.Patience));
+        Assert.Equal(1, await other.ExitCode.WaitAsync(Application.WaitTimeout));
         Assert.Contains(otherLog.Lines, static line => line.Level == LogLevel.Critical);
         await server.StopAsync();
         await server.DisposeAsync();
-        Assert.Equal(0, await server.ExitCode.WaitAsync(Application.Patience));
+        Assert.Equal(0, await server.ExitCode.WaitAsync(Application.WaitTimeout));
     }
 
     [Theory]

@@ -4,7 +4,7 @@ using System.Text.Json;
 using System.Xml.Linq;
 using ActorEtcd.Samples.BoxOffice;
 using ActorEtcd.Specs.Host.Server;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
 namespace ActorEtcd.Specs.Repo;

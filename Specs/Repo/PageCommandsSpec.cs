@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Text;
 using System.Text.RegularExpressions;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
 namespace ActorEtcd.Specs.Repo;
@@ -13,7 +13,7 @@ namespace ActorEtcd.Specs.Repo;
 [Trait("Category", "Processes")]
 public sealed partial class PageCommandsSpec
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(5);
 
     [Theory]
     [InlineData("README.md", "greeting\nhello\n", "\"health\":\"true\"")]
@@ -98,7 +98,7 @@ public sealed partial class PageCommandsSpec
         shell.StandardInput.Close();
         var output = new StringBuilder();
         Task reading = Task.WhenAll(ReadAsync(shell.StandardOutput, output), ReadAsync(shell.StandardError, output));
-        using var limit = new CancellationTokenSource(Patience);
+        using var limit = new CancellationTokenSource(WaitTimeout);
         try
         {
             await shell.WaitForExitAsync(limit.Token);
@@ -106,7 +106,7 @@ public sealed partial class PageCommandsSpec
         catch (OperationCanceledException)
         {
             shell.Kill(entireProcessTree: true);
-            Assert.Fail($"still running after {Patience}:\n{script}\n{output}");
+            Assert.Fail($"still running after {WaitTimeout}:\n{script}\n{output}");
         }
 
         await reading;

@@ -1,7 +1,7 @@
 using System.Xml.Linq;
-using ActorEtcd.Host.Config;
+using ActorEtcd.Host.Server.Config;
 using ActorEtcd.Specs.Host.Server;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using KnownProgram;
 using Xunit;
 

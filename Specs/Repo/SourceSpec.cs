@@ -9,16 +9,6 @@ public sealed partial class SourceSpec
     /// <summary>Part of the dispatcher's executor, which the simulator replaces.</summary>
     private const string ExecutorThread = "Actors/Dispatch/StarvationGuard.cs";
 
-    private static readonly string[] Folders = ["Actors", "Host", "Persistence", "Specs"];
-
-    [Fact]
-    public void Namespaces_follow_folders() => AssertNone(
-        from file in Folders.SelectMany(static folder => Repository.Files(folder, ".cs"))
-        let declared = Namespace().Match(Repository.Read(file)).Groups[1].Value
-        let root = file.StartsWith("Specs/", StringComparison.Ordinal) ? "ActorEtcd.Specs" : "ActorEtcd"
-        where declared is not ("" or "KnownProgram") && !declared.StartsWith(root, StringComparison.Ordinal)
-        select $"{file}: {declared} should be in {root}");
-
     [Fact]
     public void Actors_have_no_clock_random_source_or_threads_of_their_own() => AssertNone(
         Repository.ActorFiles()
@@ -31,9 +21,6 @@ public sealed partial class SourceSpec
         string[] found = [.. findings];
         Assert.True(found.Length == 0, string.Join('\n', found));
     }
-
-    [GeneratedRegex(@"^namespace ([\w.]+);", RegexOptions.Multiline)]
-    private static partial Regex Namespace();
 
     [GeneratedRegex(@"\b(DateTime|DateTimeOffset)\.(Utc)?Now\b|\bRandom\.Shared\b|\bThread\.Sleep\b|\bTask\.(Run|Delay)\b|\bnew Thread\(")]
     private static partial Regex Banned();

@@ -1,6 +1,6 @@
 using System.Diagnostics;
-using ActorEtcd.Specs.Sim;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Simulation.Cluster;
+using ActorEtcd.Specs.Support;
 using Xunit;
 using Xunit.Abstractions;
 

@@ -1,7 +1,7 @@
 using ActorEtcd.Members;
 using ActorEtcd.Raft;
-using ActorEtcd.Specs.Sim;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Simulation.Cluster;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
 namespace ActorEtcd.Specs.Simulation;

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace ActorEtcd.Specs.TestKit;
+namespace ActorEtcd.Specs.Support;
 
 /// <summary>Our own server, as it was built together with the specs.</summary>
 internal sealed class ActorEtcdProcess(MemberSettings settings) : MemberProcess(settings)

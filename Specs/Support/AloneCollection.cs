@@ -1,6 +1,6 @@
 using Xunit;
 
-namespace ActorEtcd.Specs.TestKit;
+namespace ActorEtcd.Specs.Support;
 
 /// <summary>Timing-sensitive and CPU-heavy specs, which run sequentially after all others.</summary>
 [CollectionDefinition(Name, DisableParallelization = true)]

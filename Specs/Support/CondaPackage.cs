@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using ActorEtcd.Specs.Repo;
 
-namespace ActorEtcd.Specs.TestKit;
+namespace ActorEtcd.Specs.Support;
 
 /// <summary>Programs from conda-forge for the long specs. Each package is installed below <c>.cache</c> on first use.</summary>
 internal static class CondaPackage

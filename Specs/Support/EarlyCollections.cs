@@ -2,9 +2,9 @@ using System.Reflection;
 using Xunit;
 using Xunit.Abstractions;
 
-[assembly: TestCollectionOrderer("ActorEtcd.Specs.TestKit.EarlyCollections", "ActorEtcd.Specs")]
+[assembly: TestCollectionOrderer("ActorEtcd.Specs.Support.EarlyCollections", "ActorEtcd.Specs")]
 
-namespace ActorEtcd.Specs.TestKit;
+namespace ActorEtcd.Specs.Support;
 
 /// <summary>Puts first what <see cref="StartsEarlyAttribute"/> marks.</summary>
 public sealed class EarlyCollections : ITestCollectionOrderer

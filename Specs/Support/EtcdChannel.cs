@@ -2,14 +2,14 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
-using ActorEtcd.Host.GrpcClient;
-using ActorEtcd.Host.Tls;
+using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Host.Client.Tls;
 using Grpc.Core;
 using GrpcChannel = Grpc.Net.Client.GrpcChannel;
 using GrpcChannelOptions = Grpc.Net.Client.GrpcChannelOptions;
-using HostStatus = ActorEtcd.Host.Grpc.StatusCode;
+using HostStatus = ActorEtcd.Host.Client.Grpc.StatusCode;
 
-namespace ActorEtcd.Specs.TestKit;
+namespace ActorEtcd.Specs.Support;
 
 /// <summary>
 /// A single connection using Grpc.Net.Client, which shares no code with our client. It never reconnects, so a spec that stops a server

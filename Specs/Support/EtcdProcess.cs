@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace ActorEtcd.Specs.TestKit;
+namespace ActorEtcd.Specs.Support;
 
 /// <summary>A real etcd: Debian's, unless another one is chosen from outside.</summary>
 internal sealed class EtcdProcess(MemberSettings settings) : MemberProcess(settings)

@@ -1,8 +1,8 @@
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using Grpc.Core;
-using HostStatus = ActorEtcd.Host.Grpc.StatusCode;
+using HostStatus = ActorEtcd.Host.Client.Grpc.StatusCode;
 
-namespace ActorEtcd.Specs.TestKit;
+namespace ActorEtcd.Specs.Support;
 
 /// <summary>A call with many messages. One reader at a time; disposing one that has not ended cancels it.</summary>
 internal sealed class EtcdStream<TRequest, TResponse>(

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Text;
 
-namespace ActorEtcd.Specs.TestKit;
+namespace ActorEtcd.Specs.Support;
 
 /// <summary>Runs the real etcdctl, with its v3 API by default.</summary>
 public static class Etcdctl
@@ -14,7 +14,7 @@ public static class Etcdctl
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(180);
 
     /// <summary>etcdctl's default timeouts are too short for a busy machine. A spec's own flags come later and override these.</summary>
-    private static readonly string[] Patience = ["--dial-timeout=60s", "--command-timeout=60s"];
+    private static readonly string[] WaitTimeout = ["--dial-timeout=60s", "--command-timeout=60s"];
     private static readonly string[] V2Timeout = ["--timeout", "60s", "--total-timeout", "60s"];
 
     public static Task<EtcdctlResult> RunAsync(string endpoints, params string[] arguments)
@@ -65,7 +65,7 @@ public static class Etcdctl
     }
 
     /// <summary>Timeout flags for a busy machine, to be placed before the command.</summary>
-    public static IReadOnlyList<string> TimeoutOf(string api) => api == "2" ? V2Timeout : Patience;
+    public static IReadOnlyList<string> TimeoutOf(string api) => api == "2" ? V2Timeout : WaitTimeout;
 
     /// <summary>A long-running command, such as watch; the caller reads its output and kills it.</summary>
     public static Process Start(string endpoints, IReadOnlyList<string> arguments, string api = "3")

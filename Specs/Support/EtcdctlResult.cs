@@ -1,4 +1,4 @@
-namespace ActorEtcd.Specs.TestKit;
+namespace ActorEtcd.Specs.Support;
 
 /// <summary>The exit code and output of etcdctl.</summary>
 public sealed record EtcdctlResult(int ExitCode, string Output, string Errors)

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 
-namespace ActorEtcd.Specs.TestKit;
+namespace ActorEtcd.Specs.Support;
 
 /// <summary>
 /// Allocates unused loopback ports outside the ephemeral range. Each process reserves blocks for its lifetime and never reuses a port,

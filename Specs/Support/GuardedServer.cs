@@ -2,7 +2,7 @@ using ActorEtcd.Host.Protos.Authpb;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using Google.Protobuf;
 
-namespace ActorEtcd.Specs.TestKit;
+namespace ActorEtcd.Specs.Support;
 
 /// <summary>Creates users on any etcd server and authenticates as them.</summary>
 internal static class GuardedServer

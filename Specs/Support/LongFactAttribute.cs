@@ -1,6 +1,6 @@
 using Xunit;
 
-namespace ActorEtcd.Specs.TestKit;
+namespace ActorEtcd.Specs.Support;
 
 /// <summary>A spec that runs only in <c>Specs/long.sh</c>; other specs cover its subject in the short run.</summary>
 public sealed class LongFactAttribute : FactAttribute

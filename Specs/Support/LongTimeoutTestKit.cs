@@ -1,6 +1,6 @@
 using Akka.Configuration;
 
-namespace ActorEtcd.Specs.TestKit;
+namespace ActorEtcd.Specs.Support;
 
 /// <summary>
 /// Akka's TestKit with longer timeouts, because a busy machine can starve a thread for the default three seconds. Messages that arrive
@@ -8,7 +8,7 @@ namespace ActorEtcd.Specs.TestKit;
 /// </summary>
 public abstract class LongTimeoutTestKit : global::Akka.TestKit.Xunit2.TestKit
 {
-    private static readonly Config Patience = ConfigurationFactory.ParseString(
+    private static readonly Config WaitTimeout = ConfigurationFactory.ParseString(
         "akka.test { single-expect-default = 60s, default-timeout = 60s }");
 
     protected LongTimeoutTestKit(string config = "")
@@ -17,7 +17,7 @@ public abstract class LongTimeoutTestKit : global::Akka.TestKit.Xunit2.TestKit
     }
 
     protected LongTimeoutTestKit(Config config, string? actorSystemName = null)
-        : base(Patience.WithFallback(config), actorSystemName)
+        : base(WaitTimeout.WithFallback(config), actorSystemName)
     {
     }
 

@@ -1,10 +1,10 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using Google.Protobuf;
 
-namespace ActorEtcd.Specs.TestKit;
+namespace ActorEtcd.Specs.Support;
 
 /// <summary>A server process of a spec: started, signalled and ended by its own id only.</summary>
 internal abstract class MemberProcess : IAsyncDisposable

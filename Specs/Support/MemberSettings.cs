@@ -1,6 +1,6 @@
 using System.Net.Security;
 
-namespace ActorEtcd.Specs.TestKit;
+namespace ActorEtcd.Specs.Support;
 
 /// <summary>How one member is started.</summary>
 internal sealed record MemberSettings

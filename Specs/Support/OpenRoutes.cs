@@ -1,9 +1,9 @@
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.Http;
-using ActorEtcd.Host.Routes;
+using ActorEtcd.Host.Member.Routes;
+using ActorEtcd.Host.Server.Api.Grpc;
+using ActorEtcd.Host.Server.Net.Http;
 using Google.Protobuf;
 
-namespace ActorEtcd.Specs;
+namespace ActorEtcd.Specs.Support;
 
 /// <summary>Registers the toy handlers of specs by name, as routes that require nothing.</summary>
 internal static class OpenRoutes

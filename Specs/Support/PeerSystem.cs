@@ -1,15 +1,15 @@
 using System.Collections.Immutable;
 using System.Net;
+using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Members;
 using ActorEtcd.Persistence;
-using ActorEtcd.Persistence.Transport;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Remote;
 using Akka.Remote.Transport;
 
-namespace ActorEtcd.Specs.TestKit;
+namespace ActorEtcd.Specs.Support;
 
 /// <summary>An actor system that others reach as a member, by the members' own transport; on loopback.</summary>
 internal sealed record PeerSystem(ActorSystem System, PeerTransportSetup Setup)

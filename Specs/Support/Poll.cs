@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace ActorEtcd.Specs.TestKit;
+namespace ActorEtcd.Specs.Support;
 
 /// <summary>Polls for a condition outside this process.</summary>
 public static class Poll

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 
-namespace ActorEtcd.Specs.TestKit;
+namespace ActorEtcd.Specs.Support;
 
 /// <summary>Keeps an actor system's warnings from its very start, which is too early for an event filter.</summary>
 internal sealed class RecordingLogger : UntypedActor

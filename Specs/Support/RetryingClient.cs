@@ -1,6 +1,6 @@
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 
-namespace ActorEtcd.Specs.TestKit;
+namespace ActorEtcd.Specs.Support;
 
 /// <summary>
 /// A client that outlives servers: connects when needed, and moves on to the next member after a failure. Every

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 
-namespace ActorEtcd.Specs.TestKit;
+namespace ActorEtcd.Specs.Support;
 
 /// <summary>
 /// Settings that <c>test.sh</c> applies only to the test runner. Servers started by specs keep production memory settings.

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Specs.TestKit;
+namespace ActorEtcd.Specs.Support;
 
 /// <summary>A server process ended although it was expected to serve.</summary>
 public sealed class ServerExitedException(string message) : Exception(message);

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Specs.TestKit;
+namespace ActorEtcd.Specs.Support;
 
 /// <summary>Which server a process spec runs.</summary>
 public enum ServerKind

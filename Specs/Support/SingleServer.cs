@@ -1,5 +1,5 @@
 
-namespace ActorEtcd.Specs.TestKit;
+namespace ActorEtcd.Specs.Support;
 
 /// <summary>A cluster of one in a directory of its own, with a connection to it.</summary>
 internal sealed class SingleServer : IAsyncDisposable

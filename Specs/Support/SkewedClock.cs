@@ -1,4 +1,4 @@
-namespace ActorEtcd.Specs.TestKit;
+namespace ActorEtcd.Specs.Support;
 
 /// <summary>A monotonic clock that runs slow or jumps, while its timers keep real time.</summary>
 internal sealed class SkewedClock(int slowdown = 1) : TimeProvider

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace ActorEtcd.Specs.TestKit;
+namespace ActorEtcd.Specs.Support;
 
 /// <summary>What may be chosen from outside for process specs.</summary>
 public static class SpecEnvironment

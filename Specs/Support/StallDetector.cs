@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace ActorEtcd.Specs.TestKit;
+namespace ActorEtcd.Specs.Support;
 
 /// <summary>
 /// Detects machine stalls with a thread that wakes 100 times a second and a small disk write. Timing specs use it to distinguish

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Specs.TestKit;
+namespace ActorEtcd.Specs.Support;
 
 /// <summary>
 /// Starts a slow spec class early so that it does not run alone at the end. Use on at most five classes: the runner honours the order

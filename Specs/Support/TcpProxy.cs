@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 
-namespace ActorEtcd.Specs.TestKit;
+namespace ActorEtcd.Specs.Support;
 
 /// <summary>A TCP proxy that can forward traffic, stall it silently or close connections.</summary>
 public sealed class TcpProxy : IDisposable

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Specs.TestKit;
+namespace ActorEtcd.Specs.Support;
 
 /// <summary>A fresh directory that goes away with its owner.</summary>
 public sealed class TempDir : IDisposable

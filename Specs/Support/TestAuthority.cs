@@ -3,7 +3,7 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
-namespace ActorEtcd.Specs.TestKit;
+namespace ActorEtcd.Specs.Support;
 
 /// <summary>A certificate authority of a spec's own, which writes PEM files as cfssl would.</summary>
 public sealed class TestAuthority : IDisposable

@@ -1,7 +1,7 @@
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 
-namespace ActorEtcd.Specs.TestKit;
+namespace ActorEtcd.Specs.Support;
 
 /// <summary>Three member processes on loopback with a directory of their own.</summary>
 internal sealed class ThreeNodeCluster : IAsyncDisposable

@@ -4,7 +4,7 @@ using Akka.Event;
 using Akka.TestKit;
 using Akka.TestKit.Configs;
 
-namespace ActorEtcd.Specs.TestKit;
+namespace ActorEtcd.Specs.Support;
 
 /// <summary>
 /// A test scheduler whose monotonic clock moves only with <see cref="TestScheduler.Advance"/>, so actors' clocks and timers share

@@ -1,9 +1,9 @@
 using System.Buffers;
 using System.Collections.Concurrent;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using Grpc.Core;
 
-namespace ActorEtcd.Specs.TestKit;
+namespace ActorEtcd.Specs.Support;
 
 /// <summary>Our descriptions of RPCs as Grpc.Net.Client takes them.</summary>
 internal static class WireMethod

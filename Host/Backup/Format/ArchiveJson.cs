@@ -1,7 +1,7 @@
 using System.Text.Json.Serialization;
 using ActorEtcd.Backup;
 
-namespace ActorEtcd.Host.Backup;
+namespace ActorEtcd.Host.Backup.Format;
 
 /// <summary>The content of headers, manifests and markers. Property names are part of the format; readers skip unknown ones.</summary>
 [JsonSourceGenerationOptions(

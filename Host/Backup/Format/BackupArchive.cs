@@ -1,8 +1,10 @@
 using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using ActorEtcd.Host.Backup.Targets;
+using ActorEtcd.Host.Member.Backup;
 
-namespace ActorEtcd.Host.Backup;
+namespace ActorEtcd.Host.Backup.Format;
 
 /// <summary>The objects at a backup URL, decoded with one key. Thread-safe. Every request has a timeout.</summary>
 internal sealed class BackupArchive(IBackupTarget target, BackupKey? key) : IDisposable

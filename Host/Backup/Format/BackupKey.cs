@@ -1,8 +1,9 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
+using ActorEtcd.Host.Backup.Targets;
 
-namespace ActorEtcd.Host.Backup;
+namespace ActorEtcd.Host.Backup.Format;
 
 /// <summary>The secret of an encrypted archive. Everything that is used or stored is derived from it with HKDF-SHA256.</summary>
 internal sealed class BackupKey

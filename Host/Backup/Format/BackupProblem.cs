@@ -1,7 +1,8 @@
 using System.Globalization;
 using ActorEtcd.Backup;
+using ActorEtcd.Host.Backup.Targets;
 
-namespace ActorEtcd.Host.Backup;
+namespace ActorEtcd.Host.Backup.Format;
 
 internal enum BackupProblemKind
 {

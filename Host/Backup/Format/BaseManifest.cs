@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using ActorEtcd.Backup;
 
-namespace ActorEtcd.Host.Backup;
+namespace ActorEtcd.Host.Backup.Format;
 
 /// <summary>The whole state at the start of a run. It is written after all its pieces.</summary>
 /// <param name="Checkpoint">The encoded checkpoint manifest, without the state.</param>

@@ -1,4 +1,6 @@
-namespace ActorEtcd.Host.Backup;
+using ActorEtcd.Host.Backup.Targets;
+
+namespace ActorEtcd.Host.Backup.Format;
 
 /// <summary>Deletes objects for one pass of retention or merging, which goes on with other work if the target refuses.</summary>
 internal sealed class Deleter(BackupArchive archive)

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Backup;
+namespace ActorEtcd.Host.Backup.Format;
 
 /// <summary>Chooses among a run's log objects, which overlap from the upload of a merged object until its parts are deleted.</summary>
 internal static class LogCover

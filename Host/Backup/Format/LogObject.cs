@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using ActorEtcd.Backup;
 
-namespace ActorEtcd.Host.Backup;
+namespace ActorEtcd.Host.Backup.Format;
 
 /// <summary>
 /// Consecutive entries of a run: the UTC ticks of the entry before them (8 bytes), the feature level in use (4), whether the run's

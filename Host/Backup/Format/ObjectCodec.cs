@@ -4,7 +4,7 @@ using System.Security.Cryptography;
 using System.Text;
 using ZstdSharp;
 
-namespace ActorEtcd.Host.Backup;
+namespace ActorEtcd.Host.Backup.Format;
 
 /// <summary>
 /// The envelope of every object: magic (4 bytes), format version (1), whether it is encrypted (1), content length (4); if encrypted, key

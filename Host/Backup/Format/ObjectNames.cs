@@ -1,8 +1,9 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text.RegularExpressions;
+using ActorEtcd.Host.Backup.Targets;
 
-namespace ActorEtcd.Host.Backup;
+namespace ActorEtcd.Host.Backup.Format;
 
 /// <summary>The names in an archive; <c>docs/internals/backup.md</c> has the layout. Names that do not fit it are ignored.</summary>
 internal static partial class ObjectNames

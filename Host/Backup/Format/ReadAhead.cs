@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 
-namespace ActorEtcd.Host.Backup;
+namespace ActorEtcd.Host.Backup.Format;
 
 /// <summary>Runs requests concurrently and yields their results in order, so that a failure comes after everything before it.</summary>
 internal static class ReadAhead

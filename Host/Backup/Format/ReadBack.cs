@@ -1,4 +1,6 @@
-namespace ActorEtcd.Host.Backup;
+using ActorEtcd.Host.Backup.Targets;
+
+namespace ActorEtcd.Host.Backup.Format;
 
 /// <summary>Reads an object, and tells a fault of that object from one of the target.</summary>
 internal static class ReadBack

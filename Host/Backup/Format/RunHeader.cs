@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 using ActorEtcd.Backup;
 
-namespace ActorEtcd.Host.Backup;
+namespace ActorEtcd.Host.Backup.Format;
 
 /// <summary>
 /// The first object of a run: a stretch of the log by one uploader, which may begin with a base. The headers link the runs into a tree.

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Backup;
+namespace ActorEtcd.Host.Backup.Merging;
 
 /// <summary>Which log objects are merged, and when.</summary>
 internal sealed record MergePolicy

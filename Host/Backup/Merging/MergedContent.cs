@@ -1,7 +1,8 @@
 using System.Buffers;
 using ActorEtcd.Backup;
+using ActorEtcd.Host.Backup.Format;
 
-namespace ActorEtcd.Host.Backup;
+namespace ActorEtcd.Host.Backup.Merging;
 
 /// <summary>The content of adjacent log objects as that of one: the first one's header, then the records of all, byte for byte.</summary>
 internal sealed class MergedContent(int bytesMax)

@@ -1,4 +1,6 @@
-namespace ActorEtcd.Host.Backup;
+using ActorEtcd.Host.Backup.Format;
+
+namespace ActorEtcd.Host.Backup.Merging;
 
 /// <summary>
 /// Merges the small log objects of one run. It deletes an object only after it has read another one from the target that contains it.

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
+using ActorEtcd.Host.Backup.Format;
 
-namespace ActorEtcd.Host.Backup;
+namespace ActorEtcd.Host.Backup.Reading;
 
 /// <summary>The timelines of an archive, found from the run headers and the newest log objects alone.</summary>
 /// <param name="Timelines">The most recently written first.</param>

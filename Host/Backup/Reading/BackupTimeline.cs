@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
 using ActorEtcd.Backup;
+using ActorEtcd.Host.Backup.Format;
 
-namespace ActorEtcd.Host.Backup;
+namespace ActorEtcd.Host.Backup.Reading;
 
 /// <summary>Every point from the first to the last can be restored.</summary>
 internal sealed record BackupRange(BackupPoint First, BackupPoint Last);

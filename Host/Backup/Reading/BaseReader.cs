@@ -1,11 +1,12 @@
 using System.Collections.Immutable;
 using ActorEtcd.Backup;
+using ActorEtcd.Host.Backup.Format;
 using ActorEtcd.Log;
 using ActorEtcd.Persistence.Serialization;
 using ActorEtcd.Store;
 using ActorEtcd.Wire;
 
-namespace ActorEtcd.Host.Backup;
+namespace ActorEtcd.Host.Backup.Reading;
 
 /// <summary>Reads a base. Thread-safe. A missing or corrupt object throws <see cref="BackupBrokenException"/>.</summary>
 internal sealed class BaseReader
@@ -57,7 +58,7 @@ internal sealed class BaseReader
     }
 
     /// <summary>All segments in order.</summary>
-    public IAsyncEnumerable<(SegmentInfo Info, byte[] Content)> ReadSegmentsAsync(CancellationToken cancellation) => ReadAhead.SelectAsync(
+    public IAsyncEnumerable<(SegmentInfo Info, byte[] Content)> ReadSegmentsAsync(CancellationToken cancellation) => ActorEtcd.Host.Backup.Format.ReadAhead.SelectAsync(
         Checkpoint.Store.Segments, SegmentsAhead, async (info, token) => (info, await ReadSegmentAsync(info, token).ConfigureAwait(false)), cancellation);
 
     private static CheckpointManifest? Decode(BaseManifest manifest)
@@ -74,7 +75,7 @@ internal sealed class BaseReader
 
     private async Task<byte[]> JoinAsync(ImmutableArray<string> pieces, CancellationToken cancellation)
     {
-        var parts = await ReadAhead.SelectAsync(pieces, PiecesAhead, (piece, token) => _archive.ReadAsync(ObjectNames.Pieces(_directory) + piece, token), cancellation)
+        var parts = await ActorEtcd.Host.Backup.Format.ReadAhead.SelectAsync(pieces, PiecesAhead, (piece, token) => _archive.ReadAsync(ObjectNames.Pieces(_directory) + piece, token), cancellation)
             .ToArrayAsync(cancellation).ConfigureAwait(false);
         if (parts is [var whole])
         {

@@ -1,7 +1,8 @@
 using System.Runtime.CompilerServices;
 using ActorEtcd.Backup;
+using ActorEtcd.Host.Backup.Format;
 
-namespace ActorEtcd.Host.Backup;
+namespace ActorEtcd.Host.Backup.Reading;
 
 /// <summary>Reads a timeline's log. It never skips an entry.</summary>
 internal static class LogReader

@@ -1,6 +1,7 @@
 using ActorEtcd.Backup;
+using ActorEtcd.Host.Backup.Format;
 
-namespace ActorEtcd.Host.Backup;
+namespace ActorEtcd.Host.Backup.Reading;
 
 /// <summary>Where a run's log ends.</summary>
 /// <param name="FollowsBase">Whether the run's base is known to have been completed.</param>

@@ -1,7 +1,8 @@
 using ActorEtcd.Backup;
+using ActorEtcd.Host.Backup.Format;
 using ActorEtcd.Log;
 
-namespace ActorEtcd.Host.Backup;
+namespace ActorEtcd.Host.Backup.Reading;
 
 /// <summary>The states that a cluster may have had at a time, if the archive cannot narrow them down to one.</summary>
 /// <param name="First">The last point that was certainly reached by then; null if the timeline has none.</param>

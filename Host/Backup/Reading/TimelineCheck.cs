@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
+using ActorEtcd.Host.Backup.Format;
+using ActorEtcd.Host.Backup.Targets;
 
-namespace ActorEtcd.Host.Backup;
+namespace ActorEtcd.Host.Backup.Reading;
 
 /// <summary>Looks for every object that a timeline needs.</summary>
 internal sealed class TimelineCheck(

@@ -1,6 +1,7 @@
 using ActorEtcd.Backup;
+using ActorEtcd.Host.Backup.Format;
 
-namespace ActorEtcd.Host.Backup;
+namespace ActorEtcd.Host.Backup.Reading;
 
 /// <summary>
 /// Finds the timelines in a tree of runs. Each tip ends one, unless a longer timeline passes through the same position. Uploaders take

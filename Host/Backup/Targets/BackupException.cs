@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Backup;
+namespace ActorEtcd.Host.Backup.Targets;
 
 /// <summary>The archive cannot be used. The message is meant for the operator.</summary>
 internal class BackupException(string message, Exception? cause = null) : Exception(message, cause);

@@ -1,7 +1,7 @@
 using ActorEtcd.Persistence.Files;
 using ActorEtcd.Persistence.Platform;
 
-namespace ActorEtcd.Host.Backup;
+namespace ActorEtcd.Host.Backup.Targets;
 
 /// <summary>
 /// Objects as files below a directory. It never creates that directory, whose absence may mean that a volume is not mounted.

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Backup;
+namespace ActorEtcd.Host.Backup.Targets;
 
 /// <summary>
 /// A store of immutable objects, whose names are paths with slashes. Thread-safe. It needs no locks and no conditional writes, but a

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Backup;
+namespace ActorEtcd.Host.Backup.Targets;
 
 /// <summary>What a listing says about an object.</summary>
 /// <param name="Bytes">The stored size; zero for a directory.</param>

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Backup;
+namespace ActorEtcd.Host.Backup.Targets;
 
 /// <summary>Repeats requests after transient failures, with exponential backoff and jitter. Every request of a target is idempotent.</summary>
 /// <param name="jitter">Returns a number from 0 to 1, on any thread.</param>

@@ -1,10 +1,11 @@
+using ActorEtcd.Host.Member.Backup;
 using Amazon;
 using Amazon.Runtime;
 using Amazon.Runtime.SharedInterfaces;
 using Amazon.S3;
 using Amazon.SecurityToken;
 
-namespace ActorEtcd.Host.Backup;
+namespace ActorEtcd.Host.Backup.Targets;
 
 /// <summary>Creates the SDK's clients for a URL on first use, because the search for a region can block or fail. Thread-safe.</summary>
 /// <param name="environment">Reads the AWS variables. The SDK searches for whatever they and the URL leave open.</param>

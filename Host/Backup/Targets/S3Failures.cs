@@ -5,7 +5,7 @@ using System.Xml;
 using Amazon.Runtime;
 using Amazon.S3;
 
-namespace ActorEtcd.Host.Backup;
+namespace ActorEtcd.Host.Backup.Targets;
 
 /// <summary>Turns the SDK's exceptions into messages with the cause and the next step, and tells which are worth a retry.</summary>
 internal static class S3Failures

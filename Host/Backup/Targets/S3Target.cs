@@ -1,10 +1,11 @@
 using System.Buffers;
 using System.Net;
 using System.Security.Cryptography;
+using ActorEtcd.Host.Member.Backup;
 using Amazon.S3;
 using Amazon.S3.Model;
 
-namespace ActorEtcd.Host.Backup;
+namespace ActorEtcd.Host.Backup.Targets;
 
 /// <summary>Objects below a prefix in a bucket. It uses only the five requests that every S3-compatible service has.</summary>
 /// <param name="environment">Reads the AWS variables.</param>

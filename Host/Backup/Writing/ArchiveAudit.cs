@@ -1,4 +1,7 @@
-namespace ActorEtcd.Host.Backup;
+using ActorEtcd.Host.Backup.Format;
+using ActorEtcd.Host.Backup.Reading;
+
+namespace ActorEtcd.Host.Backup.Writing;
 
 /// <summary>
 /// Checks what a restore of the newest point needs: the newest base, and the headers and the log since. Listings find every object that is

@@ -1,7 +1,10 @@
 using ActorEtcd.Backup;
+using ActorEtcd.Host.Backup.Format;
+using ActorEtcd.Host.Backup.Merging;
+using ActorEtcd.Host.Member.Backup;
 using Akka.Event;
 
-namespace ActorEtcd.Host.Backup;
+namespace ActorEtcd.Host.Backup.Writing;
 
 /// <summary>What the parts of one member's uploader share: its dependencies and its limits.</summary>
 /// <param name="Retention">Zero keeps everything.</param>

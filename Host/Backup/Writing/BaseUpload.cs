@@ -1,13 +1,15 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using ActorEtcd.Apply;
+using ActorEtcd.Host.Backup.Format;
+using ActorEtcd.Host.Backup.Targets;
 using ActorEtcd.Log;
 using ActorEtcd.Persistence.Serialization;
 using ActorEtcd.Store;
 using ActorEtcd.Wire;
 using Akka.Event;
 
-namespace ActorEtcd.Host.Backup;
+namespace ActorEtcd.Host.Backup.Writing;
 
 /// <summary>The checksum of a segment and the hashes of its pieces.</summary>
 internal sealed record HashedSegment(int Length, uint Crc, ImmutableArray<string> Hashes);

@@ -1,6 +1,8 @@
+using ActorEtcd.Host.Backup.Format;
+using ActorEtcd.Host.Backup.Targets;
 using Akka.Event;
 
-namespace ActorEtcd.Host.Backup;
+namespace ActorEtcd.Host.Backup.Writing;
 
 /// <summary>Counts and logs the failures of one repeated operation, and spaces its retries.</summary>
 /// <param name="operation">Names the operation in the log.</param>

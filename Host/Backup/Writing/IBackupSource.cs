@@ -2,7 +2,7 @@ using ActorEtcd.Apply;
 using ActorEtcd.Backup;
 using ActorEtcd.Store;
 
-namespace ActorEtcd.Host.Backup;
+namespace ActorEtcd.Host.Backup.Writing;
 
 /// <summary>What the uploader needs from its member. Thread-safe.</summary>
 internal interface IBackupSource

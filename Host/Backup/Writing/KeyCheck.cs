@@ -1,4 +1,7 @@
-namespace ActorEtcd.Host.Backup;
+using ActorEtcd.Host.Backup.Format;
+using ActorEtcd.Host.Backup.Reading;
+
+namespace ActorEtcd.Host.Backup.Writing;
 
 /// <summary>Finds a key file that was forgotten or changed, before anything is uploaded with it.</summary>
 internal static class KeyCheck

@@ -1,6 +1,8 @@
+using ActorEtcd.Host.Backup.Format;
+using ActorEtcd.Host.Backup.Merging;
 using Akka.Event;
 
-namespace ActorEtcd.Host.Backup;
+namespace ActorEtcd.Host.Backup.Writing;
 
 /// <summary>
 /// Merges the log of an uploader's old runs in the background, one pass at a time. It takes only the runs before the newest complete

@@ -1,6 +1,8 @@
+using ActorEtcd.Host.Backup.Format;
+using ActorEtcd.Host.Backup.Reading;
 using Akka.Event;
 
-namespace ActorEtcd.Host.Backup;
+namespace ActorEtcd.Host.Backup.Writing;
 
 /// <summary>
 /// Deletes the runs of this uploader's timeline that lie before the newest usable base outside the retention, then the pieces that no

@@ -1,8 +1,10 @@
 using System.Buffers;
 using System.Collections.Immutable;
 using ActorEtcd.Backup;
+using ActorEtcd.Host.Backup.Format;
+using ActorEtcd.Host.Backup.Reading;
 
-namespace ActorEtcd.Host.Backup;
+namespace ActorEtcd.Host.Backup.Writing;
 
 /// <summary>
 /// Writes a chain of runs: their headers, their log and the last one's end marker. It writes one object at a time, and repeats a failed

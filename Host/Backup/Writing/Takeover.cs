@@ -1,8 +1,10 @@
 using ActorEtcd.Apply;
 using ActorEtcd.Backup;
+using ActorEtcd.Host.Backup.Format;
+using ActorEtcd.Host.Backup.Reading;
 using ActorEtcd.Store;
 
-namespace ActorEtcd.Host.Backup;
+namespace ActorEtcd.Host.Backup.Writing;
 
 /// <summary>A place where a timeline can be continued.</summary>
 internal sealed record ArchiveTip(RunTree Tree, RunTail Tail)
@@ -25,7 +27,7 @@ internal sealed class Takeover(BackupContext context)
 
     public static async Task<ArchiveTip[]> TipsOfAsync(RunTree[] trees, CancellationToken cancellation)
     {
-        var tips = await ReadAhead.AllAsync(trees, static (tree, token) => tree.ReadTipsAsync(token), cancellation).ConfigureAwait(false);
+        var tips = await ActorEtcd.Host.Backup.Format.ReadAhead.AllAsync(trees, static (tree, token) => tree.ReadTipsAsync(token), cancellation).ConfigureAwait(false);
         return [.. trees.Zip(tips).SelectMany(static pair => pair.Second.Select(tail => new ArchiveTip(pair.First, tail)))];
     }
 
@@ -101,7 +103,7 @@ internal sealed class Takeover(BackupContext context)
     {
         var prefix = ObjectNames.DirectoryPrefix(context.Source.ClusterId);
         var directories = await context.Archive.ListDirectoriesAsync(cancellation).ConfigureAwait(false);
-        return await ReadAhead.AllAsync(
+        return await ActorEtcd.Host.Backup.Format.ReadAhead.AllAsync(
             directories.Where(directory => directory.StartsWith(prefix, StringComparison.Ordinal)),
             (directory, token) => RunTree.ReadAsync(context.Archive, directory, newest, token),
             cancellation).ConfigureAwait(false);

@@ -1,8 +1,9 @@
 using System.Collections.Concurrent;
 using ActorEtcd.Backup;
+using ActorEtcd.Host.Backup.Format;
 using Akka.Event;
 
-namespace ActorEtcd.Host.Backup;
+namespace ActorEtcd.Host.Backup.Writing;
 
 /// <summary>
 /// Keeps one timeline up to date, for as long as this member uploads in one term. Its methods are called one at a time. A base,

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 
-namespace ActorEtcd.Host.EtcdClient;
+namespace ActorEtcd.Host.Client.EtcdClient;
 
 /// <summary>An endpoint's original text and its parsed address.</summary>
 internal sealed record ClientEndpoint(string Text, EndPoint Address, string Authority, string Host, bool? IsSecure)

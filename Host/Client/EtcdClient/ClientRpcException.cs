@@ -1,6 +1,6 @@
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.Grpc;
 
-namespace ActorEtcd.Host.EtcdClient;
+namespace ActorEtcd.Host.Client.EtcdClient;
 
 /// <summary>A failed call, with etcdctl's error text.</summary>
 internal sealed class ClientRpcException : Exception

@@ -1,11 +1,11 @@
 using System.Net.Http;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
+using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Host.Config;
-using ActorEtcd.Host.Tls;
 using ActorEtcd.Persistence;
 
-namespace ActorEtcd.Host.EtcdClient;
+namespace ActorEtcd.Host.Client.EtcdClient;
 
 /// <summary>A client's TLS configuration: trusted CAs and its own certificate.</summary>
 internal sealed class ClientTls

@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Client.GrpcClient;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.EtcdClient;
+namespace ActorEtcd.Host.Client.EtcdClient;
 
 /// <summary>Calls of long-running programs, which survive outages, elections and expired tokens. The client must not be blocking.</summary>
 internal sealed partial class ClusterClient

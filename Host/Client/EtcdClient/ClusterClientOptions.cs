@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.EtcdClient;
+namespace ActorEtcd.Host.Client.EtcdClient;
 
 /// <summary>The endpoints, credentials and limits of a cluster client.</summary>
 internal sealed record ClusterClientOptions

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.EtcdClient;
+namespace ActorEtcd.Host.Client.EtcdClient;
 
 /// <summary>A failed command's message and exit code. Without a message, the error has already been printed.</summary>
 internal sealed class CtlException : Exception

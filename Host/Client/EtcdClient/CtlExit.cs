@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.EtcdClient;
+namespace ActorEtcd.Host.Client.EtcdClient;
 
 /// <summary>Exit codes, as etcdctl's.</summary>
 internal static class CtlExit

@@ -1,7 +1,7 @@
-using ActorEtcd.Host.Text;
+using ActorEtcd.Host.Client.Text;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.EtcdClient;
+namespace ActorEtcd.Host.Client.EtcdClient;
 
 /// <summary>Builds the key ranges of requests.</summary>
 internal static class KeyRange

@@ -4,7 +4,7 @@ using ActorEtcd.Wire;
 using Google.Protobuf;
 using Rpc = ActorEtcd.Host.Protos.Etcdserverpb;
 
-namespace ActorEtcd.Host.EtcdClient;
+namespace ActorEtcd.Host.Client.EtcdClient;
 
 /// <summary>Converts between the store's requests and results and the protobuf messages of a client.</summary>
 internal static class KvMapping

@@ -1,11 +1,11 @@
 using ActorEtcd.Concurrency;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Messages;
 using ActorEtcd.Watch;
 using Google.Protobuf;
 using Rpc = ActorEtcd.Host.Protos.Etcdserverpb;
 
-namespace ActorEtcd.Host.EtcdClient;
+namespace ActorEtcd.Host.Client.EtcdClient;
 
 /// <summary>
 /// Runs sessions, locks and elections on a remote cluster, ActorEtcd or etcd. Every request but a renewal is retried until it is

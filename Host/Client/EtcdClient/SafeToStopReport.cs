@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
-namespace ActorEtcd.Host.EtcdClient;
+namespace ActorEtcd.Host.Client.EtcdClient;
 
 /// <summary>The body of every response at <see cref="Path"/>.</summary>
 /// <param name="Member">The hexadecimal id of the member in question; empty if it could not be identified.</param>

@@ -1,7 +1,7 @@
-using ActorEtcd.Host.SrvRecords;
-using ActorEtcd.Host.Text;
+using ActorEtcd.Host.Client.SrvRecords;
+using ActorEtcd.Host.Client.Text;
 
-namespace ActorEtcd.Host.EtcdClient;
+namespace ActorEtcd.Host.Client.EtcdClient;
 
 /// <summary>The endpoints that a domain's SRV records name: https before http.</summary>
 internal static class SrvEndpoints

@@ -1,7 +1,7 @@
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Actoretcdpb;
 
-namespace ActorEtcd.Host.EtcdClient;
+namespace ActorEtcd.Host.Client.EtcdClient;
 
 /// <summary>The RPCs of the <c>Standby</c> service.</summary>
 internal static class StandbyMethods

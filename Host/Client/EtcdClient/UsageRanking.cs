@@ -1,6 +1,6 @@
 using ActorEtcd.Host.Protos.Actoretcdpb;
 
-namespace ActorEtcd.Host.EtcdClient;
+namespace ActorEtcd.Host.Client.EtcdClient;
 
 /// <summary>The largest rows of a table, summed over members. With <paramref name="Other"/> they add up to the total.</summary>
 internal sealed record UsageRanking(IReadOnlyList<UsageRow> Rows, UsageRow? Other, UsageRow Total)

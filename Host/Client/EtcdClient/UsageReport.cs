@@ -1,11 +1,11 @@
 using System.Globalization;
 using System.Text.Json;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Actoretcdpb;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.EtcdClient;
+namespace ActorEtcd.Host.Client.EtcdClient;
 
 /// <summary>The usage of several members: the sizes of one, since all hold the same keys, and the load of all.</summary>
 /// <param name="Responses">One for each member that responded. The first has the sizes.</param>

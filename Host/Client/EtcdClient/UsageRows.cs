@@ -1,6 +1,6 @@
 using ActorEtcd.Host.Protos.Actoretcdpb;
 
-namespace ActorEtcd.Host.EtcdClient;
+namespace ActorEtcd.Host.Client.EtcdClient;
 
 /// <summary>Arithmetic and ordering of usage rows.</summary>
 internal static class UsageRows

@@ -1,7 +1,7 @@
 using System.Collections.Frozen;
 using System.Reflection;
 
-namespace ActorEtcd.Host.Grpc;
+namespace ActorEtcd.Host.Client.Grpc;
 
 /// <summary>
 /// The errors that etcd's clients know, with etcd's codes and texts. Clients compare the text, so both are part of

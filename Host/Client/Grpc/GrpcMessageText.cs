@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace ActorEtcd.Host.Grpc;
+namespace ActorEtcd.Host.Client.Grpc;
 
 /// <summary>
 /// The form of <c>grpc-message</c>: UTF-8, where every byte outside printable ASCII, and the percent sign, is "%XX".

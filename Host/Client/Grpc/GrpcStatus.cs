@@ -1,7 +1,7 @@
 using System.Globalization;
 using Microsoft.Extensions.Primitives;
 
-namespace ActorEtcd.Host.Grpc;
+namespace ActorEtcd.Host.Client.Grpc;
 
 /// <summary>The outcome of a call. Immutable; the header forms are made once, so that frequent refusals cost nothing.</summary>
 internal sealed class GrpcStatus

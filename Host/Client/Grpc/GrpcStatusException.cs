@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Grpc;
+namespace ActorEtcd.Host.Client.Grpc;
 
 /// <summary>
 /// Ends a call with a status. <c>GrpcCall.Fail</c> does the same without the cost of a throw.

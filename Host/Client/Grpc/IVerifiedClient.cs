@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Grpc;
+namespace ActorEtcd.Host.Client.Grpc;
 
 /// <summary>
 /// A feature of connections whose client was verified by its certificate: TLS with <c>--client-cert-auth</c> sets it. Calls

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Grpc;
+namespace ActorEtcd.Host.Client.Grpc;
 
 /// <summary>gRPC's status codes; the names are the ones that appear as <c>grpc_code</c> in etcd's metrics.</summary>
 internal enum StatusCode

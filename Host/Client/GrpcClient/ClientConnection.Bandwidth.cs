@@ -1,6 +1,6 @@
-using ActorEtcd.Host.Http2;
+using ActorEtcd.Host.Client.Http2;
 
-namespace ActorEtcd.Host.GrpcClient;
+namespace ActorEtcd.Host.Client.GrpcClient;
 
 /// <content>
 /// grpc-go's bandwidth-delay probe: bytes that arrive while no ping is in flight are credited at once, followed by a

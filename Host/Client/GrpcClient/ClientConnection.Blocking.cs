@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using System.Net.Sockets;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.Grpc;
 
-namespace ActorEtcd.Host.GrpcClient;
+namespace ActorEtcd.Host.Client.GrpcClient;
 
 /// <content>
 /// Blocking mode: there is no reader loop, and the calling thread reads the socket itself. States and frames are the

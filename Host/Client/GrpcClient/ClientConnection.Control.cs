@@ -1,9 +1,9 @@
 using System.Buffers.Binary;
 using System.Text;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.Http2;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Client.Http2;
 
-namespace ActorEtcd.Host.GrpcClient;
+namespace ActorEtcd.Host.Client.GrpcClient;
 
 /// <content>Connection-level frames: settings, pings, windows, GOAWAY.</content>
 internal sealed partial class ClientConnection

@@ -1,8 +1,8 @@
 using System.Diagnostics;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.Http2;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Client.Http2;
 
-namespace ActorEtcd.Host.GrpcClient;
+namespace ActorEtcd.Host.Client.GrpcClient;
 
 /// <content>
 /// Keepalive pings detect a dead server while calls wait for it. As in gRPC's own clients, none are sent

@@ -1,9 +1,9 @@
 using System.Net.Sockets;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.Http2;
-using ActorEtcd.Host.Tls;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Client.Http2;
+using ActorEtcd.Host.Client.Tls;
 
-namespace ActorEtcd.Host.GrpcClient;
+namespace ActorEtcd.Host.Client.GrpcClient;
 
 /// <content>Receiving: one loop reads and dispatches frames, and completes calls.</content>
 internal sealed partial class ClientConnection

@@ -1,9 +1,9 @@
 using System.Buffers.Binary;
 using System.Net.Sockets;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.Http2;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Client.Http2;
 
-namespace ActorEtcd.Host.GrpcClient;
+namespace ActorEtcd.Host.Client.GrpcClient;
 
 /// <content>Sending: requests are framed into <c>_filling</c>, and one flush sends the whole buffer.</content>
 internal sealed partial class ClientConnection

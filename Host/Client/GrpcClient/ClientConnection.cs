@@ -1,9 +1,9 @@
 using System.Net.Security;
 using System.Net.Sockets;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.Http2;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Client.Http2;
 
-namespace ActorEtcd.Host.GrpcClient;
+namespace ActorEtcd.Host.Client.GrpcClient;
 
 /// <summary>
 /// One connection: state shared by the callers and the reader. <c>_gate</c> guards everything that is written

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.Grpc;
 
-namespace ActorEtcd.Host.GrpcClient;
+namespace ActorEtcd.Host.Client.GrpcClient;
 
 /// <summary>
 /// A streaming call: write requests, read responses, in any interleaving. One reader at a time. Disposing a call

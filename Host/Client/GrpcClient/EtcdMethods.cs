@@ -1,6 +1,6 @@
 using ActorEtcd.Host.Protos.Etcdserverpb;
 
-namespace ActorEtcd.Host.GrpcClient;
+namespace ActorEtcd.Host.Client.GrpcClient;
 
 /// <summary>The RPCs of etcd's v3 API as a client calls them.</summary>
 internal static class EtcdMethods

@@ -1,6 +1,6 @@
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.Grpc;
 
-namespace ActorEtcd.Host.GrpcClient;
+namespace ActorEtcd.Host.Client.GrpcClient;
 
 /// <summary>A call that did not end with OK: the code and the text that the server (or the transport) gave.</summary>
 internal sealed class GrpcCallException : Exception

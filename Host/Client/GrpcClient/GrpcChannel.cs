@@ -3,10 +3,10 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.Tls;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Client.Tls;
 
-namespace ActorEtcd.Host.GrpcClient;
+namespace ActorEtcd.Host.Client.GrpcClient;
 
 /// <summary>
 /// One HTTP/2 connection in clear text to a gRPC server, with any number of concurrent calls. It does not

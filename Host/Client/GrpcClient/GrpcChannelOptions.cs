@@ -1,6 +1,6 @@
 using System.Net.Security;
 
-namespace ActorEtcd.Host.GrpcClient;
+namespace ActorEtcd.Host.Client.GrpcClient;
 
 /// <summary>The options of a <see cref="GrpcChannel"/>.</summary>
 internal sealed record GrpcChannelOptions

@@ -1,7 +1,7 @@
 using System.Text;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.GrpcClient;
+namespace ActorEtcd.Host.Client.GrpcClient;
 
 /// <summary>An RPC's path, and a number that indexes per-connection tables.</summary>
 internal abstract class GrpcMethod

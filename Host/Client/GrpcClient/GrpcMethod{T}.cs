@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.GrpcClient;
+namespace ActorEtcd.Host.Client.GrpcClient;
 
 /// <summary>Reads a response message; the bytes are valid during the call only.</summary>
 internal delegate TResponse GrpcResponseParser<out TResponse>(ReadOnlySpan<byte> bytes);

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.GrpcClient;
+namespace ActorEtcd.Host.Client.GrpcClient;
 
 /// <summary>A connection's per-method state: the encoded header block and a pool of reusable calls.</summary>
 internal sealed class MethodState(GrpcMethod method)

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.GrpcClient;
+namespace ActorEtcd.Host.Client.GrpcClient;
 
 /// <summary>A framed message, or its rest, that waits for flow-control window or for a free stream.</summary>
 internal sealed class PendingSend(byte[] framed, TaskCompletionSource? sent)

@@ -1,7 +1,7 @@
 using System.Text;
-using ActorEtcd.Host.Http2;
+using ActorEtcd.Host.Client.Http2;
 
-namespace ActorEtcd.Host.GrpcClient;
+namespace ActorEtcd.Host.Client.GrpcClient;
 
 /// <summary>
 /// Encodes request headers. What never changes on a connection goes into the server's dynamic table the first time,

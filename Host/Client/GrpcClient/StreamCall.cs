@@ -1,6 +1,6 @@
 using System.Threading.Channels;
 
-namespace ActorEtcd.Host.GrpcClient;
+namespace ActorEtcd.Host.Client.GrpcClient;
 
 /// <summary>A streaming call as the connection sees it; users hold a DuplexCall.</summary>
 internal sealed class StreamCall<TRequest, TResponse> : ClientCall

@@ -1,7 +1,7 @@
 using System.Threading.Tasks.Sources;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.Grpc;
 
-namespace ActorEtcd.Host.GrpcClient;
+namespace ActorEtcd.Host.Client.GrpcClient;
 
 /// <summary>A unary call; awaiting its task allocates nothing, and the object is used again afterwards.</summary>
 internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSource<TResponse>

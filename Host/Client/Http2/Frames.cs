@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Http2;
+namespace ActorEtcd.Host.Client.Http2;
 
 /// <summary>The constants of RFC 9113.</summary>
 internal static class Frames

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Buffers.Text;
 using System.Text;
 
-namespace ActorEtcd.Host.Http2;
+namespace ActorEtcd.Host.Client.Http2;
 
 /// <summary>A header field that caches its parsed forms, so indexed repetitions cost nothing.</summary>
 internal sealed class HeaderField

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Http2;
+namespace ActorEtcd.Host.Client.Http2;
 
 /// <summary>The headers that HTTP/2 and gRPC themselves look at.</summary>
 internal enum HeaderKind

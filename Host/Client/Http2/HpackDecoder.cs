@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Http2;
+namespace ActorEtcd.Host.Client.Http2;
 
 /// <summary>
 /// An HPACK decoder. It must see every header block, even those of closed streams, because each may change the dynamic table.

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Http2;
+namespace ActorEtcd.Host.Client.Http2;
 
 /// <summary>
 /// The Huffman code of RFC 7541, appendix B. The code is canonical, so the length of every symbol is enough to

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Http2;
+namespace ActorEtcd.Host.Client.Http2;
 
 /// <summary>The static table of RFC 7541, appendix A; entry 1 is at position 0.</summary>
 internal static class HpackStaticTable

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Http2;
+namespace ActorEtcd.Host.Client.Http2;
 
 /// <summary>The parts that a header block is made of (RFC 7541, section 5).</summary>
 internal static class HpackWriter

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 
-namespace ActorEtcd.Host.Http2;
+namespace ActorEtcd.Host.Client.Http2;
 
 /// <summary>
 /// The receive path that client and server share: validates frames (RFC 9113), reassembles header blocks and dispatches by frame type.

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace ActorEtcd.Host.Http2;
+namespace ActorEtcd.Host.Client.Http2;
 
 /// <summary>A complete frame in the reader's buffer.</summary>
 internal readonly ref struct Http2Frame

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Http2;
+namespace ActorEtcd.Host.Client.Http2;
 
 /// <summary>Receives the fields of a header block, in order.</summary>
 internal interface IHeaderReceiver

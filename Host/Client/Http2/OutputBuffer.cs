@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using ActorEtcd.Persistence;
 
-namespace ActorEtcd.Host.Http2;
+namespace ActorEtcd.Host.Client.Http2;
 
 /// <summary>Frames waiting to be sent, back to back in one growing array. Not thread-safe.</summary>
 /// <param name="isShared">

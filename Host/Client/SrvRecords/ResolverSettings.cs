@@ -3,7 +3,7 @@ using System.Globalization;
 using System.Net;
 using DnsClient;
 
-namespace ActorEtcd.Host.SrvRecords;
+namespace ActorEtcd.Host.Client.SrvRecords;
 
 /// <summary>How this machine looks up names, as etcd reads it from <c>/etc/resolv.conf</c>.</summary>
 internal sealed record ResolverSettings

@@ -1,7 +1,7 @@
 using System.Net;
 using DnsClient;
 
-namespace ActorEtcd.Host.SrvRecords;
+namespace ActorEtcd.Host.Client.SrvRecords;
 
 /// <summary>
 /// Asks the name servers of this machine for SRV records, or those that <see cref="ServersVariable"/> names instead, as

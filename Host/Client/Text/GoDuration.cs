@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Globalization;
 
-namespace ActorEtcd.Host.Text;
+namespace ActorEtcd.Host.Client.Text;
 
 /// <summary>Durations as Go writes them: numbers with units, such as 1h30m or 1.5s.</summary>
 internal static class GoDuration

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace ActorEtcd.Host.Text;
+namespace ActorEtcd.Host.Client.Text;
 
 /// <summary>Whole numbers as Go's flag package reads them: 10, 0x0a, 0b1010, 0o12, 012 and 1_000.</summary>
 internal static class GoInteger

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 
-namespace ActorEtcd.Host.Text;
+namespace ActorEtcd.Host.Client.Text;
 
 /// <summary>Formats and parses quoted strings, numbers and durations as Go does.</summary>
 internal static class GoText

@@ -1,7 +1,7 @@
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
 
-namespace ActorEtcd.Host.Text;
+namespace ActorEtcd.Host.Client.Text;
 
 /// <summary>Reads a HOCON value as a flag's text. Akka reads a list or an object as no text, which would turn a security setting off.</summary>
 internal static class HoconText

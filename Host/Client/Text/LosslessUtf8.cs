@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Text;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.Text;
+namespace ActorEtcd.Host.Client.Text;
 
 /// <summary>
 /// Carries arbitrary bytes in a string, as Go's strings do. A byte that is not part of valid UTF-8 becomes the unpaired surrogate

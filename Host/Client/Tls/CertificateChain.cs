@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using ActorEtcd.Persistence.Platform;
 
-namespace ActorEtcd.Host.Tls;
+namespace ActorEtcd.Host.Client.Tls;
 
 /// <summary>
 /// Verifies a certificate chain. As in Go's x509, every certificate in the CA file is a trust anchor, even an intermediate; .NET alone

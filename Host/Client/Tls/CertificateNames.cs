@@ -1,7 +1,7 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
 
-namespace ActorEtcd.Host.Tls;
+namespace ActorEtcd.Host.Client.Tls;
 
 /// <summary>Matches a certificate's SANs against a host, with the rules and messages of Go's <c>Certificate.VerifyHostname</c>.</summary>
 internal static class CertificateNames

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Tls;
+namespace ActorEtcd.Host.Client.Tls;
 
 /// <summary>What a certificate is presented for.</summary>
 internal enum CertificateUse

@@ -1,6 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 
-namespace ActorEtcd.Host.Tls;
+namespace ActorEtcd.Host.Client.Tls;
 
 /// <summary>Verifies peers' certificates against the configured CAs, revocation list and allowed names.</summary>
 internal sealed class CertificateVerifier

@@ -1,7 +1,8 @@
 using System.Net.Security;
 using System.Security.Authentication;
+using ActorEtcd.Host.Client.Tls.Platform;
 
-namespace ActorEtcd.Host.Tls;
+namespace ActorEtcd.Host.Client.Tls;
 
 /// <summary>
 /// The client side of a TLS handshake. With <see cref="TlsClientContext"/> options from the same execution context, a rejected server gets a

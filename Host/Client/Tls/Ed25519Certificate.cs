@@ -1,8 +1,9 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using ActorEtcd.Host.Client.Tls.Platform;
 using NSec.Cryptography;
 
-namespace ActorEtcd.Host.Tls;
+namespace ActorEtcd.Host.Client.Tls;
 
 /// <summary>A certificate with an Ed25519 key. .NET does not support those, so it is passed to OpenSSL directly.</summary>
 internal sealed class Ed25519Certificate

@@ -2,7 +2,7 @@ using System.Formats.Asn1;
 using System.Security.Cryptography;
 using NSec.Cryptography;
 
-namespace ActorEtcd.Host.Tls;
+namespace ActorEtcd.Host.Client.Tls;
 
 /// <summary>
 /// Reads keys for Ed25519 signatures (RFC 8032) from the documents that hold them. The library's own reader refuses documents that

@@ -1,6 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
+using ActorEtcd.Host.Client.Tls.Platform;
 
-namespace ActorEtcd.Host.Tls;
+namespace ActorEtcd.Host.Client.Tls;
 
 /// <summary>The hooks that <see cref="OpenSslHandshake"/> applies to one handshake.</summary>
 internal sealed class ExpectedHandshake

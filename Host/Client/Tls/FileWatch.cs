@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Tls;
+namespace ActorEtcd.Host.Client.Tls;
 
 /// <summary>
 /// Caches the parsed content of files and reloads it when they change. It compares bytes rather than timestamps, because Kubernetes

@@ -2,7 +2,7 @@ using System.Net.Http;
 using System.Net.Security;
 using System.Net.Sockets;
 
-namespace ActorEtcd.Host.Tls;
+namespace ActorEtcd.Host.Client.Tls;
 
 /// <summary>TLS for long-lived HTTP clients. A plain handler would keep presenting its first certificate after a renewal.</summary>
 internal static class HttpTls

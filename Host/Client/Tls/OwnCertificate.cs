@@ -1,9 +1,10 @@
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using ActorEtcd.Host.Client.Tls.Platform;
 using ActorEtcd.Persistence.Platform;
 
-namespace ActorEtcd.Host.Tls;
+namespace ActorEtcd.Host.Client.Tls;
 
 /// <summary>A certificate with its key and intermediates, ready for handshakes.</summary>
 internal sealed class OwnCertificate

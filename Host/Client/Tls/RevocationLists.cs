@@ -4,7 +4,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 
-namespace ActorEtcd.Host.Tls;
+namespace ActorEtcd.Host.Client.Tls;
 
 /// <summary>The revocation lists of one file, in PEM or DER form (RFC 5280, section 5.1). As in etcd, signatures and dates are not checked.</summary>
 internal sealed class RevocationLists

@@ -1,7 +1,8 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
+using ActorEtcd.Host.Client.Tls.Platform;
 
-namespace ActorEtcd.Host.Tls;
+namespace ActorEtcd.Host.Client.Tls;
 
 /// <summary>The client side of TLS: trusted CAs and an optional client certificate. Changed files are reloaded.</summary>
 internal sealed class TlsClientContext

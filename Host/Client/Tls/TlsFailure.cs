@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Tls;
+namespace ActorEtcd.Host.Client.Tls;
 
 /// <summary>Translates OpenSSL's handshake errors into Go's wording, which etcd's users search for.</summary>
 internal static class TlsFailure

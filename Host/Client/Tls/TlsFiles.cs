@@ -1,6 +1,6 @@
 using ActorEtcd.Host.Config;
 
-namespace ActorEtcd.Host.Tls;
+namespace ActorEtcd.Host.Client.Tls;
 
 /// <summary>The TLS flags for either clients or peers (etcd: <c>transport.TLSInfo</c>).</summary>
 /// <param name="Certificate">A PEM file with the certificate, followed by its intermediates.</param>

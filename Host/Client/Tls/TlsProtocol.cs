@@ -3,7 +3,7 @@ using System.Net.Security;
 using System.Security.Authentication;
 using ActorEtcd.Host.Config;
 
-namespace ActorEtcd.Host.Tls;
+namespace ActorEtcd.Host.Client.Tls;
 
 /// <summary>The TLS versions and cipher suites of all listeners.</summary>
 /// <param name="CipherSuites">Null for the platform's own choice.</param>

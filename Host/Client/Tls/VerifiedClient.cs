@@ -2,9 +2,9 @@ using System.Formats.Asn1;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Unicode;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.Grpc;
 
-namespace ActorEtcd.Host.Tls;
+namespace ActorEtcd.Host.Client.Tls;
 
 /// <summary>A client whose certificate was accepted.</summary>
 internal sealed class VerifiedClient(string commonName) : IVerifiedClient

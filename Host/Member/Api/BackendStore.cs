@@ -1,10 +1,11 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
+using ActorEtcd.Client;
 using ActorEtcd.Concurrency;
 using ActorEtcd.Messages;
 using ActorEtcd.Watch;
 
-namespace ActorEtcd.Client;
+namespace ActorEtcd.Host.Member.Api;
 
 /// <summary>Measures and traces the requests to a back end, and runs sessions, locks and elections on it.</summary>
 /// <param name="backend">The embedded node or the remote cluster.</param>

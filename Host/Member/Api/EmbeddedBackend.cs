@@ -1,7 +1,9 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using ActorEtcd.Auth;
-using ActorEtcd.Host.Runtime;
+using ActorEtcd.Client;
+using ActorEtcd.Host.Member.Embedding;
+using ActorEtcd.Host.Member.Runtime;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
 using ActorEtcd.Persistence.Embedding;
@@ -9,7 +11,7 @@ using ActorEtcd.Raft;
 using ActorEtcd.Watch;
 using Akka.Actor;
 
-namespace ActorEtcd.Client;
+namespace ActorEtcd.Host.Member.Api;
 
 /// <summary>
 /// Sends requests to the node of this actor system, which is replaced at each restart. They are not subject to role permissions.
@@ -157,14 +159,14 @@ internal sealed class EmbeddedBackend : IEtcdBackend
     public async Task RevokeAsync(LeaseId lease, CancellationToken cancellationToken)
         => await (await LeasesAsync(cancellationToken).ConfigureAwait(false)).RevokeAsync(lease, cancellationToken).ConfigureAwait(false);
 
-    public async Task<ImmutableArray<Member>> MembersAsync(CancellationToken cancellationToken)
+    public async Task<ImmutableArray<ActorEtcd.Members.Member>> MembersAsync(CancellationToken cancellationToken)
     {
         var node = await NodeAsync(cancellationToken).ConfigureAwait(false);
         await node.LinearizeAsync().AsTask().WaitAsync(cancellationToken).ConfigureAwait(false);
         return [.. node.Members.Members.Values];
     }
 
-    public async Task<ImmutableArray<Member>> AddMemberAsync(string peerUrl, bool isLearner, CancellationToken cancellationToken)
+    public async Task<ImmutableArray<ActorEtcd.Members.Member>> AddMemberAsync(string peerUrl, bool isLearner, CancellationToken cancellationToken)
     {
         if (!EmbeddedSettings.HasTransport(_system.Settings.Config))
         {
@@ -179,7 +181,7 @@ internal sealed class EmbeddedBackend : IEtcdBackend
             await ReconfigureAsync(node, new MemberChange.Update(table.Members.Keys.Single(), own), cancellationToken).ConfigureAwait(false);
         }
 
-        var member = new Member(ClusterIdentity.AddedMemberId([peerUrl], TimeProvider.System.GetUtcNow()), string.Empty, [peerUrl], [], isLearner);
+        var member = new ActorEtcd.Members.Member(ClusterIdentity.AddedMemberId([peerUrl], TimeProvider.System.GetUtcNow()), string.Empty, [peerUrl], [], isLearner);
         var added = await ReconfigureAsync(node, new MemberChange.Add(member, node.Settings.LearnersMax), cancellationToken).ConfigureAwait(false);
         return [.. added.Members.Members.Values];
     }

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ActorEtcd.Messages;
 
+#pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Client;
 
 // Keys and values.

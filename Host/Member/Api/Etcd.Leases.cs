@@ -2,7 +2,9 @@ using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using ActorEtcd.Concurrency;
+using ActorEtcd.Host.Member.Api;
 
+#pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Client;
 
 // Leases, locks and elections.

@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
 using ActorEtcd.Concurrency;
+using ActorEtcd.Host.Member.Api;
+using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Members;
-using ActorEtcd.Persistence.Transport;
 
+#pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Client;
 
 // Membership. With auth enabled, a remote client needs the role root to change it.

@@ -1,7 +1,9 @@
 using System.Runtime.CompilerServices;
+using ActorEtcd.Host.Member.Api;
 using ActorEtcd.Watch;
 using Akka.Actor;
 
+#pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Client;
 
 // Watches.

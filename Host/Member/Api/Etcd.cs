@@ -1,6 +1,8 @@
+using ActorEtcd.Host.Member.Api;
 using Akka.Actor;
 using Akka.Configuration;
 
+#pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Client;
 
 /// <summary>

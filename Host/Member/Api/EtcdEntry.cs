@@ -1,5 +1,6 @@
 using ActorEtcd.Store;
 
+#pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Client;
 
 /// <summary>A key with its value and its revisions (etcd: <c>KeyValue</c>). Converting it to a string returns the value.</summary>

@@ -5,6 +5,7 @@ using Akka.Actor;
 using Hyperion;
 using Serializer = Akka.Serialization.Serializer;
 
+#pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Client;
 
 /// <summary>

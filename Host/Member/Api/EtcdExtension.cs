@@ -1,8 +1,11 @@
+using ActorEtcd.Host.Member.Api;
+using ActorEtcd.Host.Member.Embedding;
 using ActorEtcd.Nodes;
 using ActorEtcd.Persistence.Embedding;
 using Akka.Actor;
 using Akka.Configuration;
 
+#pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Client;
 
 /// <summary>

@@ -1,5 +1,6 @@
 using ActorEtcd.Messages;
 
+#pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Client;
 
 /// <summary>Whether a node can serve requests, and the reason if not.</summary>

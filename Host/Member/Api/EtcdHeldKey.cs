@@ -1,5 +1,6 @@
 using ActorEtcd.Concurrency;
 
+#pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Client;
 
 /// <summary>A held lock, or the leadership of an election. Thread-safe.</summary>

@@ -1,10 +1,13 @@
+using ActorEtcd.Host.Member.Api;
+using ActorEtcd.Host.Member.Embedding;
+using ActorEtcd.Host.Member.Hosting;
 using ActorEtcd.Nodes;
-using ActorEtcd.Persistence.Embedding;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
+#pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Client;
 
 /// <summary>The store for applications on Akka.Hosting.</summary>

@@ -1,5 +1,6 @@
 using ActorEtcd.Concurrency;
 
+#pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Client;
 
 /// <summary>A lease that is renewed in the background until it is disposed or lost. Thread-safe.</summary>

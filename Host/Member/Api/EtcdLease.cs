@@ -4,6 +4,7 @@ using Akka.Actor;
 using Akka.Coordination;
 using Akka.Event;
 
+#pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Client;
 
 /// <summary>

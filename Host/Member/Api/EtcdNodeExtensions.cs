@@ -1,9 +1,10 @@
+using ActorEtcd.Client;
 using ActorEtcd.Dispatch;
-using ActorEtcd.Host.Runtime;
+using ActorEtcd.Host.Member.Runtime;
 using ActorEtcd.Nodes;
 using Akka.Actor;
 
-namespace ActorEtcd.Client;
+namespace ActorEtcd.Host.Member.Api;
 
 internal static class EtcdNodeExtensions
 {

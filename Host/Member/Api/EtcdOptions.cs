@@ -1,7 +1,8 @@
 using System.Globalization;
 using System.Text;
-using ActorEtcd.Host.Runtime;
+using ActorEtcd.Host.Member.Runtime;
 
+#pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Client;
 
 /// <summary>

@@ -1,3 +1,4 @@
+#pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Client;
 
 /// <summary>The options of the client for <see cref="EtcdOptions.Endpoints"/>. Each sets a key under <c>akka.etcd.remote</c>.</summary>

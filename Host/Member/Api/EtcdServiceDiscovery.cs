@@ -3,6 +3,7 @@ using System.Net;
 using Akka.Actor;
 using Akka.Discovery;
 
+#pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Client;
 
 /// <summary>

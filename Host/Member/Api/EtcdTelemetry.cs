@@ -1,3 +1,4 @@
+#pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Client;
 
 /// <summary>The names to subscribe to for the metrics and traces of <see cref="Etcd"/>, embedded or remote.</summary>

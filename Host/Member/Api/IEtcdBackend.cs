@@ -1,10 +1,11 @@
 using System.Collections.Immutable;
+using ActorEtcd.Client;
 using ActorEtcd.Concurrency;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
 using ActorEtcd.Watch;
 
-namespace ActorEtcd.Client;
+namespace ActorEtcd.Host.Member.Api;
 
 /// <summary>
 /// Where <see cref="Etcd"/> sends its requests: an embedded node or a remote cluster. Failures are <see cref="EtcdException"/>s, with
@@ -31,10 +32,10 @@ internal interface IEtcdBackend : ILeaseStore
     IAsyncEnumerable<ImmutableArray<WatchEvent>> WatchAsync(WatchRange range, long fromRevision, bool withPrevious, CancellationToken cancellationToken);
 
     /// <summary>Reads the members. The read is linearizable.</summary>
-    Task<ImmutableArray<Member>> MembersAsync(CancellationToken cancellationToken);
+    Task<ImmutableArray<ActorEtcd.Members.Member>> MembersAsync(CancellationToken cancellationToken);
 
     /// <returns>The members after the change.</returns>
-    Task<ImmutableArray<Member>> AddMemberAsync(string peerUrl, bool isLearner, CancellationToken cancellationToken);
+    Task<ImmutableArray<ActorEtcd.Members.Member>> AddMemberAsync(string peerUrl, bool isLearner, CancellationToken cancellationToken);
 
     Task RemoveMemberAsync(MemberId id, CancellationToken cancellationToken);
 }

@@ -1,9 +1,10 @@
 using ActorEtcd.Auth;
+using ActorEtcd.Client;
 using ActorEtcd.Concurrency;
 using ActorEtcd.Messages;
 using ActorEtcd.Watch;
 
-namespace ActorEtcd.Client;
+namespace ActorEtcd.Host.Member.Api;
 
 /// <summary>Runs sessions, locks and elections on a node in this process.</summary>
 /// <param name="node">The running node.</param>

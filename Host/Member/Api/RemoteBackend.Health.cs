@@ -1,10 +1,11 @@
+using ActorEtcd.Client;
 using ActorEtcd.Concurrency;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using Akka.Event;
 using Rpc = ActorEtcd.Host.Protos.Etcdserverpb;
 
-namespace ActorEtcd.Client;
+namespace ActorEtcd.Host.Member.Api;
 
 // The periodic probe. It also moves idle watches away from a silent member, and keeps the token and the known revision fresh.
 internal sealed partial class RemoteBackend

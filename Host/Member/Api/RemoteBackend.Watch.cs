@@ -2,13 +2,13 @@ using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using ActorEtcd.Concurrency;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Watch;
 using Rpc = ActorEtcd.Host.Protos.Etcdserverpb;
 
-namespace ActorEtcd.Client;
+namespace ActorEtcd.Host.Member.Api;
 
 // Each watch has a stream of its own, so that a slow reader pauses only its own watch.
 internal sealed partial class RemoteBackend

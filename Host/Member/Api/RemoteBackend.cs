@@ -1,14 +1,14 @@
 using System.Collections.Immutable;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
 using ActorEtcd.Store;
 using Akka.Event;
 using Rpc = ActorEtcd.Host.Protos.Etcdserverpb;
 
-namespace ActorEtcd.Client;
+namespace ActorEtcd.Host.Member.Api;
 
 /// <summary>Sends requests to a remote cluster, ActorEtcd or etcd, over one connection that moves between the endpoints.</summary>
 internal sealed partial class RemoteBackend : IEtcdBackend
@@ -87,7 +87,7 @@ internal sealed partial class RemoteBackend : IEtcdBackend
         }
     }
 
-    public async Task<ImmutableArray<Member>> MembersAsync(CancellationToken cancellationToken)
+    public async Task<ImmutableArray<ActorEtcd.Members.Member>> MembersAsync(CancellationToken cancellationToken)
     {
         try
         {
@@ -103,7 +103,7 @@ internal sealed partial class RemoteBackend : IEtcdBackend
         return MembersOf((await CallAsync(EtcdMethods.MemberList, request, isIdempotent: true, cancellationToken).ConfigureAwait(false)).Members);
     }
 
-    public async Task<ImmutableArray<Member>> AddMemberAsync(string peerUrl, bool isLearner, CancellationToken cancellationToken)
+    public async Task<ImmutableArray<ActorEtcd.Members.Member>> AddMemberAsync(string peerUrl, bool isLearner, CancellationToken cancellationToken)
     {
         var request = new Rpc.MemberAddRequest { PeerURLs = { peerUrl }, IsLearner = isLearner };
         return MembersOf((await CallAsync(AdminMethods.MemberAdd, request, isIdempotent: false, cancellationToken).ConfigureAwait(false)).Members);
@@ -112,10 +112,10 @@ internal sealed partial class RemoteBackend : IEtcdBackend
     public Task RemoveMemberAsync(MemberId id, CancellationToken cancellationToken)
         => CallAsync(AdminMethods.MemberRemove, new Rpc.MemberRemoveRequest { ID = id.Value }, isIdempotent: false, cancellationToken);
 
-    private static ImmutableArray<Member> MembersOf(IEnumerable<Rpc.Member> members) =>
+    private static ImmutableArray<ActorEtcd.Members.Member> MembersOf(IEnumerable<Rpc.Member> members) =>
     [
         .. members
-            .Select(static member => new Member(new MemberId(member.ID), member.Name, [.. member.PeerURLs], [.. member.ClientURLs], member.IsLearner))
+            .Select(static member => new ActorEtcd.Members.Member(new MemberId(member.ID), member.Name, [.. member.PeerURLs], [.. member.ClientURLs], member.IsLearner))
             .OrderBy(static member => member.Id),
     ];
 

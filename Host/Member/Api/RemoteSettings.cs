@@ -1,10 +1,10 @@
 using System.Net;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Text;
-using ActorEtcd.Persistence.Embedding;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Text;
+using ActorEtcd.Host.Member.Embedding;
 using Akka.Configuration;
 
-namespace ActorEtcd.Client;
+namespace ActorEtcd.Host.Member.Api;
 
 /// <summary>The validated <c>akka.etcd.endpoints</c> and <c>akka.etcd.remote</c>.</summary>
 internal sealed record RemoteSettings(ClusterClientOptions Client, TimeSpan RequestTimeout)
@@ -20,7 +20,7 @@ internal sealed record RemoteSettings(ClusterClientOptions Client, TimeSpan Requ
     /// <param name="etcd">The section <c>akka.etcd</c>, with its defaults.</param>
     /// <returns>Null if no endpoints are set.</returns>
     /// <exception cref="ConfigurationException">A value is invalid; the message names the key.</exception>
-    public static RemoteSettings? Read(Config etcd)
+    public static RemoteSettings? Read(Akka.Configuration.Config etcd)
     {
         var text = etcd.GetString("endpoints", string.Empty);
         if (string.IsNullOrWhiteSpace(text))
@@ -55,7 +55,7 @@ internal sealed record RemoteSettings(ClusterClientOptions Client, TimeSpan Requ
     }
 
     // Timers and gRPC's timeout header have limits.
-    private static TimeSpan TimeoutOf(Config etcd, string key) => EmbeddedSettings.Interval(etcd, key) is { TotalDays: <= 1 } timeout
+    private static TimeSpan TimeoutOf(Akka.Configuration.Config etcd, string key) => EmbeddedSettings.Interval(etcd, key) is { TotalDays: <= 1 } timeout
         ? timeout
         : throw new ConfigurationException($"akka.etcd.{key} is invalid, expected at most one day");
 
@@ -92,7 +92,7 @@ internal sealed record RemoteSettings(ClusterClientOptions Client, TimeSpan Requ
             && Uri.CheckHostName(endpoint.Host) != UriHostNameType.Unknown;
     }
 
-    private static ClientTls? TlsOf(Config remote, ClientEndpoint[] endpoints)
+    private static ClientTls? TlsOf(Akka.Configuration.Config remote, ClientEndpoint[] endpoints)
     {
         var (authorities, certificate, key) = (FileOf("ca-file"), FileOf("cert-file"), FileOf("key-file"));
         if (authorities.Length + certificate.Length + key.Length == 0)
@@ -124,5 +124,5 @@ internal sealed record RemoteSettings(ClusterClientOptions Client, TimeSpan Requ
             : throw new ConfigurationException($"akka.etcd.remote.{name}: the file {path} does not exist");
     }
 
-    private static string TextOf(Config remote, string key) => HoconText.Of(remote.GetValue(key), $"akka.etcd.remote.{key}");
+    private static string TextOf(Akka.Configuration.Config remote, string key) => HoconText.Of(remote.GetValue(key), $"akka.etcd.remote.{key}");
 }

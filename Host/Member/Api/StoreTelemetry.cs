@@ -1,7 +1,8 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
+using ActorEtcd.Client;
 
-namespace ActorEtcd.Client;
+namespace ActorEtcd.Host.Member.Api;
 
 /// <summary>
 /// Records the metrics and spans of one actor system's store, by OpenTelemetry's conventions for database clients. Keys and values

@@ -1,9 +1,10 @@
 using System.Diagnostics.CodeAnalysis;
+using ActorEtcd.Client;
 using ActorEtcd.Dispatch;
 using Akka.Actor;
 using Akka.Event;
 
-namespace ActorEtcd.Client;
+namespace ActorEtcd.Host.Member.Api;
 
 /// <summary>
 /// Forwards one watch to one subscriber, and stops when either does.

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Client;
+namespace ActorEtcd.Host.Member.Api;
 
 /// <summary>Cancellable waits. Cancelling does not stop the awaited operation.</summary>
 internal static class Waiting

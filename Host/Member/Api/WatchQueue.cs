@@ -1,8 +1,9 @@
 using System.Threading.Channels;
+using ActorEtcd.Client;
 using ActorEtcd.Watch;
 using Akka.Actor;
 
-namespace ActorEtcd.Client;
+namespace ActorEtcd.Host.Member.Api;
 
 /// <summary>
 /// A bounded queue between a watcher and its reader. The watcher pauses above the high-water mark and resumes below the low-water mark.

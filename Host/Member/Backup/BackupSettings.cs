@@ -1,8 +1,8 @@
 using System.Globalization;
-using ActorEtcd.Host.Text;
+using ActorEtcd.Host.Client.Text;
 using Akka.Configuration;
 
-namespace ActorEtcd.Host.Backup;
+namespace ActorEtcd.Host.Member.Backup;
 
 /// <summary>The settings of continuous backup.</summary>
 internal sealed record BackupSettings(BackupUrl Url)

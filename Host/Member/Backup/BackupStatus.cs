@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Backup;
+namespace ActorEtcd.Host.Member.Backup;
 
 /// <summary>What a member's uploader has done, for metrics. Thread-safe.</summary>
 internal sealed class BackupStatus(TimeProvider clock)

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Backup;
+namespace ActorEtcd.Host.Member.Backup;
 
 /// <summary>Where an archive is: a directory, or a prefix in an S3 bucket. It holds no secrets.</summary>
 /// <param name="Bucket">Null for a directory.</param>

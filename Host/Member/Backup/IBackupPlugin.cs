@@ -1,7 +1,7 @@
 using ActorEtcd.Backup;
 using ActorEtcd.Client;
 
-namespace ActorEtcd.Host.Backup;
+namespace ActorEtcd.Host.Member.Backup;
 
 /// <summary>
 /// What the optional package ActorEtcd.Backup adds to a member. <see cref="BackupSettings.PluginClass"/> names the class, whose

@@ -7,7 +7,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 
-namespace ActorEtcd.Host.Backup;
+namespace ActorEtcd.Host.Member.Backup;
 
 /// <summary>One member's part in continuous backup, for one run of its node.</summary>
 internal sealed class MemberBackup(BackupSettings? settings, ActorSystem system, Action<LogLevel, string> log)

@@ -1,11 +1,13 @@
 using System.Reflection;
 using ActorEtcd.Auth;
-using ActorEtcd.Host.Runtime;
-using ActorEtcd.Persistence.Transport;
+using ActorEtcd.Host.Member.Embedding;
+using ActorEtcd.Host.Member.Runtime;
+using ActorEtcd.Host.Member.Transport;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 
+#pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Persistence.Embedding;
 
 /// <summary>

@@ -1,12 +1,13 @@
 using ActorEtcd.Client;
-using ActorEtcd.Host.Lifecycle;
-using ActorEtcd.Host.Runtime;
+using ActorEtcd.Host.Member.Lifecycle;
+using ActorEtcd.Host.Member.Runtime;
 using ActorEtcd.Persistence.Journal;
 using Akka;
 using Akka.Actor;
 using Akka.Event;
-using AkkaPersistence = Akka.Persistence.Persistence;
+using PersistenceProvider = Akka.Persistence.Persistence;
 
+#pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Persistence.Embedding;
 
 /// <summary>
@@ -39,7 +40,7 @@ internal sealed class EmbeddedNode(ActorSystem system, Action starting, Action<E
         system.Settings.InjectTopLevelFallback(_member.Defaults);
 
         // Akka.Persistence injects its defaults too, which is not thread-safe: load it before the actors run.
-        AkkaPersistence.Instance.Apply(system);
+        PersistenceProvider.Instance.Apply(system);
         CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "etcd-stop", async () =>
         {
             await runtime.StopAsync().ConfigureAwait(false);

@@ -1,9 +1,9 @@
+using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Persistence.Files;
-using ActorEtcd.Persistence.Transport;
 using Akka.Actor;
 using Akka.Actor.Setup;
 
-namespace ActorEtcd.Persistence.Embedding;
+namespace ActorEtcd.Host.Member.Embedding;
 
 /// <summary>Test dependencies of an embedded node that HOCON cannot express.</summary>
 internal sealed class EmbeddedNodeSetup : Setup

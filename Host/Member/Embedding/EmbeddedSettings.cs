@@ -1,17 +1,18 @@
 using System.Collections.Immutable;
 using ActorEtcd.Alarms;
-using ActorEtcd.Client;
 using ActorEtcd.Compaction;
-using ActorEtcd.Host.Backup;
-using ActorEtcd.Host.Lifecycle;
-using ActorEtcd.Host.Runtime;
-using ActorEtcd.Host.Standby;
+using ActorEtcd.Host.Member.Api;
+using ActorEtcd.Host.Member.Backup;
+using ActorEtcd.Host.Member.Lifecycle;
+using ActorEtcd.Host.Member.Runtime;
+using ActorEtcd.Host.Member.Standby;
+using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Nodes;
 using ActorEtcd.Persistence.Files;
 using ActorEtcd.Persistence.Transport;
 using Akka.Configuration;
 
-namespace ActorEtcd.Persistence.Embedding;
+namespace ActorEtcd.Host.Member.Embedding;
 
 /// <summary>Fills <see cref="MemberSettings"/> from <c>akka.etcd</c>; <c>hocon/reference.conf</c> explains each key.</summary>
 internal static class EmbeddedSettings
@@ -20,10 +21,10 @@ internal static class EmbeddedSettings
     private const string TransportsKey = "akka.remote.enabled-transports";
 
     /// <summary>The section with its defaults, which remoting needs before the extension has added them to the system.</summary>
-    public static Config SectionOf(Config config) => config.GetConfig("akka.etcd").SafeWithFallback(EtcdConfig.Default().GetConfig("akka.etcd"));
+    public static Akka.Configuration.Config SectionOf(Akka.Configuration.Config config) => config.GetConfig("akka.etcd").SafeWithFallback(EtcdConfig.Default().GetConfig("akka.etcd"));
 
     /// <exception cref="ConfigurationException">A value is invalid; the message names the key.</exception>
-    public static MemberSettings Read(Config etcd)
+    public static MemberSettings Read(Akka.Configuration.Config etcd)
     {
         // The peer transport gets here before the extension, and would create the data directory.
         _ = RemoteSettings.Read(etcd);
@@ -67,7 +68,7 @@ internal static class EmbeddedSettings
     }
 
     /// <summary>The class of the <see cref="IServerPlugin"/>; null if no setting needs it.</summary>
-    public static string? PluginClassOf(Config etcd)
+    public static string? PluginClassOf(Akka.Configuration.Config etcd)
         => TextOrNull(etcd, "client-urls") is null && etcd.GetConfig("security").IsNullOrEmpty() && etcd.GetConfig("server").IsNullOrEmpty()
             ? null
             : CustomClass(etcd, "client-doors-class", "ActorEtcd.Host.Embedding.ClientDoors")
@@ -75,13 +76,13 @@ internal static class EmbeddedSettings
                 ?? etcd.GetString("server-plugin-class");
 
     /// <summary>The class that a key of release 0.1.0 names; null if it is unset or has that release's default.</summary>
-    public static string? CustomClass(Config etcd, string key, string formerDefault)
+    public static string? CustomClass(Akka.Configuration.Config etcd, string key, string formerDefault)
         => TextOrNull(etcd, key) is { } name && name.Split(',')[0].Trim() != formerDefault ? name : null;
 
-    public static bool HasTransport(Config config) => config.GetStringList(TransportsKey, []).Contains(OwnTransport);
+    public static bool HasTransport(Akka.Configuration.Config config) => config.GetStringList(TransportsKey, []).Contains(OwnTransport);
 
     /// <exception cref="ConfigurationException">The member has peers and no transport, so it would wait for them forever.</exception>
-    public static void CheckTransport(Config config, MemberSettings settings)
+    public static void CheckTransport(Akka.Configuration.Config config, MemberSettings settings)
     {
         var hasPeers = settings.Startup.InitialCluster.Count > 1 || settings.Startup.IsJoining || !settings.PeerListeners.IsEmpty;
         if (hasPeers && !HasTransport(config))
@@ -92,10 +93,10 @@ internal static class EmbeddedSettings
         }
     }
 
-    public static TimeSpan Interval(Config etcd, string key)
+    public static TimeSpan Interval(Akka.Configuration.Config etcd, string key)
         => Value(key, key => Duration(etcd, key), static time => time > TimeSpan.Zero, "a duration above zero");
 
-    private static StartupSettings StartupOf(Config etcd)
+    private static StartupSettings StartupOf(Akka.Configuration.Config etcd)
     {
         var name = etcd.GetString("name");
         var cluster = ClusterOf(etcd.GetString("initial-cluster"), name);
@@ -114,7 +115,7 @@ internal static class EmbeddedSettings
         };
     }
 
-    private static AutoCompactionSettings AutoCompactionOf(Config etcd)
+    private static AutoCompactionSettings AutoCompactionOf(Akka.Configuration.Config etcd)
         => (Duration(etcd, "auto-compaction.retention-period"), Number(etcd, "auto-compaction.retention-revisions")) switch
         {
             ({ Ticks: 0 }, 0) => new(null, null) { CompactsNearQuota = Switch(etcd, "auto-compaction.near-quota") },
@@ -123,18 +124,18 @@ internal static class EmbeddedSettings
             _ => throw new ConfigurationException("akka.etcd.auto-compaction: set either retention-period or retention-revisions"),
         };
 
-    private static string? TextOrNull(Config etcd, string key) => etcd.GetString(key) is { Length: > 0 } text ? text : null;
+    private static string? TextOrNull(Akka.Configuration.Config etcd, string key) => etcd.GetString(key) is { Length: > 0 } text ? text : null;
 
-    private static bool Switch(Config etcd, string key) => Value(key, key => etcd.GetBoolean(key), static _ => true, "on or off");
+    private static bool Switch(Akka.Configuration.Config etcd, string key) => Value(key, key => etcd.GetBoolean(key), static _ => true, "on or off");
 
-    private static int Count(Config etcd, string key) => Value(key, key => etcd.GetInt(key), static count => count >= 0, "a number of 0 or more");
+    private static int Count(Akka.Configuration.Config etcd, string key) => Value(key, key => etcd.GetInt(key), static count => count >= 0, "a number of 0 or more");
 
-    private static long Number(Config etcd, string key) => Value(key, key => etcd.GetLong(key), static count => count >= 0, "a number of 0 or more");
+    private static long Number(Akka.Configuration.Config etcd, string key) => Value(key, key => etcd.GetLong(key), static count => count >= 0, "a number of 0 or more");
 
-    private static long Size(Config etcd, string key, long max)
+    private static long Size(Akka.Configuration.Config etcd, string key, long max)
         => Value(key, key => etcd.GetByteSize(key) ?? 0, size => size > 0 && size <= max, $"a size such as 16MiB, from 1 to {max} bytes");
 
-    private static TimeSpan Duration(Config etcd, string key)
+    private static TimeSpan Duration(Akka.Configuration.Config etcd, string key)
         => Value(key, key => etcd.GetTimeSpan(key, allowInfinite: false), static time => time >= TimeSpan.Zero, "a duration such as 10s");
 
     private static T Value<T>(string key, Func<string, T> read, Func<T, bool> isValid, string expected)

@@ -1,8 +1,8 @@
 using ActorEtcd.Auth;
-using ActorEtcd.Host.Runtime;
-using ActorEtcd.Persistence.Transport;
+using ActorEtcd.Host.Member.Runtime;
+using ActorEtcd.Host.Member.Transport;
 
-namespace ActorEtcd.Persistence.Embedding;
+namespace ActorEtcd.Host.Member.Embedding;
 
 /// <summary>
 /// What the optional package ActorEtcd.Server adds to an embedded node. <c>akka.etcd.server-plugin-class</c> names the class, whose

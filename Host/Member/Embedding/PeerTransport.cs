@@ -1,8 +1,10 @@
-using ActorEtcd.Host.Runtime;
+using ActorEtcd.Host.Member.Runtime;
+using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Persistence.Embedding;
 using Akka.Actor;
 using Akka.Configuration;
 
+#pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Persistence.Transport;
 
 /// <summary>

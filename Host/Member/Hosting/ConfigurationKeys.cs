@@ -1,7 +1,8 @@
 using System.Text;
 using System.Text.Unicode;
+using ActorEtcd.Client;
 
-namespace ActorEtcd.Client;
+namespace ActorEtcd.Host.Member.Hosting;
 
 /// <summary>A copy of the keys below a prefix, and the settings that they stand for.</summary>
 internal sealed class ConfigurationKeys(string prefix)

@@ -1,7 +1,9 @@
 using System.Runtime.CompilerServices;
+using ActorEtcd.Host.Member.Hosting;
 using ActorEtcd.Messages;
 using ActorEtcd.Watch;
 
+#pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Client;
 
 // List-then-watch, and the members of IEtcd whose signatures differ from the class's.

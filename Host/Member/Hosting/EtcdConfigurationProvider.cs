@@ -1,12 +1,13 @@
 using System.Text.Json;
-using ActorEtcd.Persistence.Transport;
+using ActorEtcd.Client;
+using ActorEtcd.Host.Member.Transport;
 using Akka.Actor;
 using Akka.Configuration;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace ActorEtcd.Client;
+namespace ActorEtcd.Host.Member.Hosting;
 
 /// <summary>Follows the keys of an <see cref="EtcdConfigurationSource"/>, and replaces all settings at once for each revision.</summary>
 internal sealed class EtcdConfigurationProvider(EtcdConfigurationSource source) : ConfigurationProvider, IDisposable

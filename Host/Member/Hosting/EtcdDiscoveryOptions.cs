@@ -1,5 +1,6 @@
 using System.Net;
-using ActorEtcd.Host.Runtime;
+using ActorEtcd.Host.Member.Hosting;
+using ActorEtcd.Host.Member.Runtime;
 using ActorEtcd.Nodes;
 using Akka.Actor;
 using Akka.Actor.Setup;
@@ -7,6 +8,7 @@ using Akka.Configuration;
 using Akka.Discovery;
 using Akka.Hosting;
 
+#pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Client;
 
 /// <summary>

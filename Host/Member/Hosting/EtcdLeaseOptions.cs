@@ -1,10 +1,11 @@
-using ActorEtcd.Host.Runtime;
+using ActorEtcd.Host.Member.Runtime;
 using ActorEtcd.Nodes;
 using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Hosting;
 using Akka.Hosting.Coordination;
 
+#pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Client;
 
 /// <summary>

@@ -1,5 +1,6 @@
 using Akka.Configuration;
 
+#pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Client;
 
 /// <summary>

@@ -1,3 +1,5 @@
+using ActorEtcd.Client;
+using ActorEtcd.Host.Member.Embedding;
 using ActorEtcd.Nodes;
 using ActorEtcd.Persistence.Embedding;
 using Akka.Actor;
@@ -8,7 +10,7 @@ using Akka.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
 
-namespace ActorEtcd.Client;
+namespace ActorEtcd.Host.Member.Hosting;
 
 /// <summary>What <c>WithEtcd</c> does when the host starts: it checks the settings, and loads the configuration from the store.</summary>
 internal static class EtcdStartup
@@ -31,7 +33,7 @@ internal static class EtcdStartup
     }
 
     // A misspelled key would leave its setting at the default. Sections are not checked: applications define their own for leases.
-    private static void CheckKeys(Config config, string section)
+    private static void CheckKeys(Akka.Configuration.Config config, string section)
     {
         var known = EtcdConfig.Default().GetConfig(section);
         foreach (var (key, value) in config.GetConfig(section).AsEnumerable())
@@ -63,7 +65,7 @@ internal static class EtcdStartup
     }
 
     // Akka reads these settings when an actor first asks for a lease, and then only that actor fails.
-    private static void CheckLease(Config config)
+    private static void CheckLease(Akka.Configuration.Config config)
     {
         var lease = config.GetConfig(EtcdLeaseOptions.Path)
             .SafeWithFallback(config.GetConfig("akka.coordination.lease"))

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 
+#pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Client;
 
 /// <summary>One step of <see cref="Etcd.ListAndWatchAsync"/>: all keys of the range, or all changes of one revision.</summary>

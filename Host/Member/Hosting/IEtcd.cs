@@ -3,6 +3,7 @@ using ActorEtcd.Members;
 using ActorEtcd.Messages;
 using Akka.Actor;
 
+#pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Client;
 
 /// <summary>

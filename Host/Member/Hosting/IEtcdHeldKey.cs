@@ -1,3 +1,4 @@
+#pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Client;
 
 /// <summary>A held lock, or the leadership of an election. Disposing it releases it. See <see cref="EtcdHeldKey"/>.</summary>

@@ -1,3 +1,4 @@
+#pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Client;
 
 /// <summary>A lease that is renewed in the background. Disposing it revokes it. See <see cref="EtcdKeptLease"/>.</summary>

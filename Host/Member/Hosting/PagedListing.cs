@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
+using ActorEtcd.Client;
 using ActorEtcd.Concurrency;
+using ActorEtcd.Host.Member.Api;
 using ActorEtcd.Messages;
 
-namespace ActorEtcd.Client;
+namespace ActorEtcd.Host.Member.Hosting;
 
 /// <summary>Reads a range in pages, all at one revision. It starts over if that revision is compacted meanwhile.</summary>
 /// <param name="terminated">Cancelled when the store has stopped permanently. Until then an unavailable store is retried.</param>

@@ -1,9 +1,10 @@
-using ActorEtcd.Persistence.Transport;
+using ActorEtcd.Client;
+using ActorEtcd.Host.Member.Transport;
 using Akka;
 using Akka.Actor;
 using Akka.Event;
 
-namespace ActorEtcd.Client;
+namespace ActorEtcd.Host.Member.Hosting;
 
 /// <summary>Keeps an instance's discovery key in the store, under a lease, until its actor system shuts down.</summary>
 internal sealed class SelfRegistration(IEtcd etcd, string key, string address, TimeSpan timeToLive)

@@ -5,7 +5,7 @@ using ActorEtcd.Persistence.Files;
 using ActorEtcd.Persistence.Import;
 using ActorEtcd.V2;
 
-namespace ActorEtcd.Host.Import;
+namespace ActorEtcd.Host.Member.Import;
 
 /// <summary>
 /// The start-up step that converts etcd's data directory, or a lone snapshot at <c>member/snap/db</c>, in place. etcd's files

@@ -1,14 +1,14 @@
 using System.Collections.Immutable;
 using ActorEtcd.Apply;
+using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Log;
 using ActorEtcd.Members;
 using ActorEtcd.Nodes;
 using ActorEtcd.Persistence.EtcdData;
 using ActorEtcd.Persistence.Import;
-using ActorEtcd.Persistence.Transport;
 using ActorEtcd.Wire;
 
-namespace ActorEtcd.Host.Import;
+namespace ActorEtcd.Host.Member.Import;
 
 /// <summary>
 /// Converts a stopped etcd member, keeping its ids, member list, revisions and Raft log position. Uncommitted entries stay in the log,

@@ -2,7 +2,7 @@ using System.Text;
 using ActorEtcd.Messages;
 using ActorEtcd.Wire;
 
-namespace ActorEtcd.Host.Import;
+namespace ActorEtcd.Host.Member.Import;
 
 /// <summary>
 /// Up to 3.4, etcd logs passwords in clear text and each member hashes them when applying. Our log holds hashes, so conversion hashes

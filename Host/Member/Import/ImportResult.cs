@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace ActorEtcd.Host.Import;
+namespace ActorEtcd.Host.Member.Import;
 
 /// <summary>What a new data directory holds, for the operator.</summary>
 internal sealed record ImportResult(

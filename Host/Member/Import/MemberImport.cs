@@ -7,7 +7,7 @@ using ActorEtcd.Persistence.Files;
 using ActorEtcd.Persistence.Import;
 using ActorEtcd.Persistence.Segments;
 
-namespace ActorEtcd.Host.Import;
+namespace ActorEtcd.Host.Member.Import;
 
 /// <summary>Writes a data directory from a <see cref="MemberSeed"/>, inside an <see cref="ImportTransaction"/>.</summary>
 internal static class MemberImport

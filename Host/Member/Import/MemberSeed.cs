@@ -3,7 +3,7 @@ using ActorEtcd.Apply;
 using ActorEtcd.Log;
 using ActorEtcd.Members;
 
-namespace ActorEtcd.Host.Import;
+namespace ActorEtcd.Host.Member.Import;
 
 /// <summary>The initial contents of an imported data directory.</summary>
 internal sealed record MemberSeed

@@ -1,6 +1,6 @@
 using ActorEtcd.Apply;
 
-namespace ActorEtcd.Host.Import;
+namespace ActorEtcd.Host.Member.Import;
 
 /// <summary>
 /// The id of a cluster that starts with data. Raft assumes that members at the same log position have the same state, and every new

@@ -5,7 +5,7 @@ using ActorEtcd.Persistence.EtcdData;
 using ActorEtcd.Store;
 using ActorEtcd.V2;
 
-namespace ActorEtcd.Host.Import;
+namespace ActorEtcd.Host.Member.Import;
 
 /// <summary>Builds the state of an imported member: copies records into new segments, and applies log entries to them.</summary>
 internal sealed class StateImport(ISegmentStorage storage, Action<string> progress)

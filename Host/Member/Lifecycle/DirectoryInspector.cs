@@ -4,7 +4,7 @@ using ActorEtcd.Persistence.Journal;
 using ActorEtcd.Raft;
 using ActorEtcd.Store;
 
-namespace ActorEtcd.Host.Lifecycle;
+namespace ActorEtcd.Host.Member.Lifecycle;
 
 /// <summary>The first step of start-up: verifies a locked data directory without changing it.</summary>
 internal static class DirectoryInspector

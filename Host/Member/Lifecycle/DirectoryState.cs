@@ -1,6 +1,6 @@
 using ActorEtcd.Members;
 
-namespace ActorEtcd.Host.Lifecycle;
+namespace ActorEtcd.Host.Member.Lifecycle;
 
 /// <summary>What <see cref="DirectoryInspector"/> found in a data directory.</summary>
 /// <param name="Condition">The verdict.</param>

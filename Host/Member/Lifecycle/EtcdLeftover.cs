@@ -1,6 +1,6 @@
 using ActorEtcd.Persistence.DataDir;
 
-namespace ActorEtcd.Host.Lifecycle;
+namespace ActorEtcd.Host.Member.Lifecycle;
 
 /// <summary>
 /// The empty database that etcd creates when it is started on one of our directories by mistake. It must not keep its name: backup

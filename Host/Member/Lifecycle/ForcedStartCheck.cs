@@ -1,8 +1,8 @@
+using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Log;
 using ActorEtcd.Members;
-using ActorEtcd.Persistence.Transport;
 
-namespace ActorEtcd.Host.Lifecycle;
+namespace ActorEtcd.Host.Member.Lifecycle;
 
 /// <summary>
 /// Refuses <c>--force-new-cluster</c> where the cluster has not lost its quorum, or the flag was only left on. Forcing there would

@@ -1,9 +1,9 @@
-using ActorEtcd.Host.Import;
+using ActorEtcd.Host.Member.Import;
 using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Persistence.Files;
 using ActorEtcd.Persistence.Import;
 
-namespace ActorEtcd.Host.Lifecycle;
+namespace ActorEtcd.Host.Member.Lifecycle;
 
 /// <summary>
 /// Refuses directories that would pass as empty or corrupt although their data is intact, only not where or what the member expects.

@@ -1,17 +1,17 @@
 using System.Collections.Immutable;
 using System.Net;
-using ActorEtcd.Host.Import;
+using ActorEtcd.Host.Member.Import;
+using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Members;
 using ActorEtcd.Persistence.Bbolt;
 using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Persistence.EtcdData;
 using ActorEtcd.Persistence.Files;
 using ActorEtcd.Persistence.Import;
-using ActorEtcd.Persistence.Transport;
 using ActorEtcd.Store;
 using Akka.Event;
 
-namespace ActorEtcd.Host.Lifecycle;
+namespace ActorEtcd.Host.Member.Lifecycle;
 
 /// <summary>
 /// How every member starts, server or embedded: inspect the data directory (<see cref="DirectoryInspector"/>), ask the peers, decide

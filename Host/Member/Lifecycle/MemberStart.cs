@@ -5,7 +5,7 @@ using ActorEtcd.Members;
 using ActorEtcd.Nodes;
 using ActorEtcd.Persistence.DataDir;
 
-namespace ActorEtcd.Host.Lifecycle;
+namespace ActorEtcd.Host.Member.Lifecycle;
 
 /// <summary>The result of start-up: a locked data directory, ready to be opened, and the identity of its member.</summary>
 /// <param name="Directory">Locked until this object is disposed.</param>

@@ -1,7 +1,7 @@
+using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Members;
-using ActorEtcd.Persistence.Transport;
 
-namespace ActorEtcd.Host.Lifecycle;
+namespace ActorEtcd.Host.Member.Lifecycle;
 
 /// <summary>
 /// Refusals for a member that another cluster lists, typically after a restore that was skipped on some members or used different

@@ -1,7 +1,7 @@
+using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Persistence.DataDir;
-using ActorEtcd.Persistence.Transport;
 
-namespace ActorEtcd.Host.Lifecycle;
+namespace ActorEtcd.Host.Member.Lifecycle;
 
 /// <summary>The reasons not to start, each with the next command. Where etcd has a message that scripts look for, it comes first.</summary>
 internal static class Refusals

@@ -3,7 +3,7 @@ using ActorEtcd.Members;
 using ActorEtcd.Persistence;
 using ActorEtcd.Persistence.DataDir;
 
-namespace ActorEtcd.Host.Lifecycle;
+namespace ActorEtcd.Host.Member.Lifecycle;
 
 /// <summary>
 /// The last step of start-up: carries out a decision. The recovery marker is written first and the metadata last, so after a crash

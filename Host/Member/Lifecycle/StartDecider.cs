@@ -1,10 +1,10 @@
 using System.Net;
+using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Log;
 using ActorEtcd.Members;
-using ActorEtcd.Persistence.Transport;
 using ActorEtcd.Raft;
 
-namespace ActorEtcd.Host.Lifecycle;
+namespace ActorEtcd.Host.Member.Lifecycle;
 
 /// <summary>Decides how a member starts: a pure function of its settings, its data directory and its peers' responses.</summary>
 internal sealed class StartDecider
@@ -167,14 +167,14 @@ internal sealed class StartDecider
             return null;
         }
 
-        var witnesses = _peers.Where(peer => peer.HasLeader == _peers[0].HasLeader).ToArray();
-        if (!KnowsItIsRemoved && witnesses.Any(peer => peer.Members.Any(member => member.Id == _state.Self)))
+        var bestInformed = _peers.Where(peer => peer.HasLeader == _peers[0].HasLeader).ToArray();
+        if (!KnowsItIsRemoved && bestInformed.Any(peer => peer.Members.Any(member => member.Id == _state.Self)))
         {
             return null;
         }
 
         // A lagging peer may still list this member's predecessor, so one peer's word is not enough for an id that already ran.
-        return FindSelf(witnesses) is { } listing && (KnowsItIsRemoved || !RanBefore(listing.Member.Id) || HasQuorumWithout(listing)) ? listing : null;
+        return FindSelf(bestInformed) is { } listing && (KnowsItIsRemoved || !RanBefore(listing.Member.Id) || HasQuorumWithout(listing)) ? listing : null;
     }
 
     private Listing? Find(MemberId id) => ListingsOf(_peers).FirstOrDefault(listing => listing.Member.Id == id);
@@ -186,7 +186,7 @@ internal sealed class StartDecider
         .ThenBy(listing => RanBefore(listing.Member.Id))
         .FirstOrDefault();
 
-    private bool HasOwnUrls(Member member) =>
+    private bool HasOwnUrls(ActorEtcd.Members.Member member) =>
         PeerUrls.AreSame(_settings.InitialCluster.GetValueOrDefault(_settings.Name, _settings.PeerUrls), member.PeerUrls, _resolve)
         || (member.Name == _settings.Name && PeerUrls.AreSame(_settings.PeerUrls, member.PeerUrls, _resolve));
 
@@ -214,7 +214,7 @@ internal sealed class StartDecider
         Version.TryParse(version, out var parsed) ? new Version(parsed.Major, parsed.Minor) : new Version(0, 0);
 
     /// <summary>A member as one peer lists it.</summary>
-    private sealed record Listing(PeerMemberList Peer, Member Member)
+    private sealed record Listing(PeerMemberList Peer, ActorEtcd.Members.Member Member)
     {
         public MemberTable Table => MemberTable.Of(Peer.ClusterId, Peer.Members);
     }

@@ -1,6 +1,6 @@
 using ActorEtcd.Members;
 
-namespace ActorEtcd.Host.Lifecycle;
+namespace ActorEtcd.Host.Member.Lifecycle;
 
 /// <summary>How a member starts.</summary>
 internal abstract record StartDecision

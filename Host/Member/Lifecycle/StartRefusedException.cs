@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Lifecycle;
+namespace ActorEtcd.Host.Member.Lifecycle;
 
 /// <summary>The member does not start and has not changed its data. The message names the cause and the next command.</summary>
 internal class StartRefusedException(string message) : Exception(message)

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Net;
 
-namespace ActorEtcd.Host.Lifecycle;
+namespace ActorEtcd.Host.Member.Lifecycle;
 
 /// <summary>The settings that decide how a member starts.</summary>
 internal sealed record StartupSettings

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Routes;
+namespace ActorEtcd.Host.Member.Routes;
 
 /// <summary>Which calls of a route are recorded.</summary>
 internal enum Auditing

@@ -1,7 +1,7 @@
-using static ActorEtcd.Host.Routes.Auditing;
-using static ActorEtcd.Host.Routes.Requirement;
+using static ActorEtcd.Host.Member.Routes.Auditing;
+using static ActorEtcd.Host.Member.Routes.Requirement;
 
-namespace ActorEtcd.Host.Routes;
+namespace ActorEtcd.Host.Member.Routes;
 
 /// <summary>Every HTTP route of a member's listeners, the dashboard and the proxies, with what it requires.</summary>
 internal static class HttpRoutes

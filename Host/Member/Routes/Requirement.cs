@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Routes;
+namespace ActorEtcd.Host.Member.Routes;
 
 /// <summary>What a caller needs for a route while auth is enabled.</summary>
 internal enum Requirement

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Routes;
+namespace ActorEtcd.Host.Member.Routes;
 
 /// <summary>An RPC or an HTTP path with its access rules. Nothing can be served without one; see <see cref="Rpcs"/> and <see cref="HttpRoutes"/>.</summary>
 /// <param name="Path">For an RPC, <c>/service/method</c>. An HTTP path that ends in a slash also matches everything below it.</param>

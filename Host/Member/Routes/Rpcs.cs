@@ -1,7 +1,7 @@
-using static ActorEtcd.Host.Routes.Auditing;
-using static ActorEtcd.Host.Routes.Requirement;
+using static ActorEtcd.Host.Member.Routes.Auditing;
+using static ActorEtcd.Host.Member.Routes.Requirement;
 
-namespace ActorEtcd.Host.Routes;
+namespace ActorEtcd.Host.Member.Routes;
 
 /// <summary>Every RPC of a member, with what it requires. The JSON gateway, the dashboard and the gRPC proxy call the same ones.</summary>
 internal static class Rpcs

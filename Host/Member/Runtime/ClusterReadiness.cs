@@ -1,23 +1,23 @@
 using System.Collections.Immutable;
+using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Log;
 using ActorEtcd.Members;
-using ActorEtcd.Persistence.Transport;
 
-namespace ActorEtcd.Host.Runtime;
+namespace ActorEtcd.Host.Member.Runtime;
 
 /// <summary>The result of a <see cref="ClusterSurvey"/>: which members are ready, and which can stop without a loss of quorum.</summary>
 internal sealed class ClusterReadiness
 {
     private readonly string? _unknownBecause;
 
-    private ClusterReadiness(ImmutableArray<(Member Member, string Problem)> members, string? unknownBecause)
+    private ClusterReadiness(ImmutableArray<(ActorEtcd.Members.Member Member, string Problem)> members, string? unknownBecause)
     {
         Members = members;
         _unknownBecause = unknownBecause;
     }
 
     /// <summary>Every member with its problem, which is empty if it is ready. No members if the state of the cluster is unknown.</summary>
-    public ImmutableArray<(Member Member, string Problem)> Members { get; }
+    public ImmutableArray<(ActorEtcd.Members.Member Member, string Problem)> Members { get; }
 
     public int Voters => Members.Count(static entry => !entry.Member.IsLearner);
 
@@ -33,10 +33,10 @@ internal sealed class ClusterReadiness
     public static ClusterReadiness Of(MemberTable table, IEnumerable<MemberReadiness> reports)
     {
         var byId = reports.ToDictionary(static report => new MemberId(report.Id));
-        Member[] readyVoters = [.. table.Voters.Where(voter => byId.GetValueOrDefault(voter.Id) is { IsReady: true })];
+        ActorEtcd.Members.Member[] readyVoters = [.. table.Voters.Where(voter => byId.GetValueOrDefault(voter.Id) is { IsReady: true })];
         return new([.. table.Members.Values.Select(member => (member, ProblemOf(member)))], unknownBecause: null);
 
-        string ProblemOf(Member member)
+        string ProblemOf(ActorEtcd.Members.Member member)
         {
             if (byId.GetValueOrDefault(member.Id) is not { } report)
             {
@@ -69,9 +69,9 @@ internal sealed class ClusterReadiness
         };
     }
 
-    private static string NameOf(Member member) => member.Name.Length > 0 ? member.Name : member.Id.ToString();
+    private static string NameOf(ActorEtcd.Members.Member member) => member.Name.Length > 0 ? member.Name : member.Id.ToString();
 
-    private StopVerdict Judge(Member member)
+    private StopVerdict Judge(ActorEtcd.Members.Member member)
     {
         var name = NameOf(member);
         if (member.IsLearner)

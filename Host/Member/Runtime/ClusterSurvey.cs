@@ -1,7 +1,7 @@
+using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Members;
-using ActorEtcd.Persistence.Transport;
 
-namespace ActorEtcd.Host.Runtime;
+namespace ActorEtcd.Host.Member.Runtime;
 
 /// <summary>
 /// Asks every member for its readiness. One survey runs at a time, which bounds the load that clients can put on the peers. Callers
@@ -10,7 +10,7 @@ namespace ActorEtcd.Host.Runtime;
 /// <param name="members">This member's current member list.</param>
 /// <param name="confirm">Brings that list up to date. Returns null on success, otherwise this member's problem.</param>
 /// <param name="readinessOf">Asks one member, within a timeout.</param>
-internal sealed class ClusterSurvey(Func<MemberTable> members, Func<Task<string?>> confirm, Func<Member, Task<MemberReadiness>> readinessOf)
+internal sealed class ClusterSurvey(Func<MemberTable> members, Func<Task<string?>> confirm, Func<ActorEtcd.Members.Member, Task<MemberReadiness>> readinessOf)
 {
     private readonly Lock _gate = new();
     private Task _running = Task.CompletedTask;

@@ -1,11 +1,11 @@
 using ActorEtcd.Client;
-using ActorEtcd.Host.Backup;
-using ActorEtcd.Host.Standby;
+using ActorEtcd.Host.Member.Backup;
+using ActorEtcd.Host.Member.Standby;
 using ActorEtcd.Members;
 using ActorEtcd.Nodes;
 using ActorEtcd.Persistence.Journal;
 
-namespace ActorEtcd.Host.Runtime;
+namespace ActorEtcd.Host.Member.Runtime;
 
 /// <summary>What the package ActorEtcd.Server adds to one run of a node: metrics and client listeners.</summary>
 internal interface IClientSurface : IAsyncDisposable

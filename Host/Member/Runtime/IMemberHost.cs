@@ -1,7 +1,7 @@
 using ActorEtcd.Client;
 using ActorEtcd.Persistence.Journal;
 
-namespace ActorEtcd.Host.Runtime;
+namespace ActorEtcd.Host.Member.Runtime;
 
 /// <summary>The server or application that runs a member. Notifications arrive on any thread and must not block.</summary>
 internal interface IMemberHost

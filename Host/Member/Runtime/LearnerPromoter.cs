@@ -1,8 +1,8 @@
+using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Members;
-using ActorEtcd.Persistence.Transport;
 using Akka.Event;
 
-namespace ActorEtcd.Host.Runtime;
+namespace ActorEtcd.Host.Member.Runtime;
 
 /// <summary>
 /// Implements <c>--auto-promote-learners</c>: checks each learner once per interval, and promotes one that was ready at every check
@@ -15,9 +15,9 @@ internal sealed class LearnerPromoter(TimeSpan interval, TimeProvider time, Memb
     private Dictionary<MemberId, long> _readySince = [];
 
     /// <summary>The learners while this member is the leader; otherwise none.</summary>
-    public required Func<IEnumerable<Member>> Learners { get; init; }
+    public required Func<IEnumerable<ActorEtcd.Members.Member>> Learners { get; init; }
 
-    public required Func<Member, Task<MemberReadiness>> ReadinessOf { get; init; }
+    public required Func<ActorEtcd.Members.Member, Task<MemberReadiness>> ReadinessOf { get; init; }
 
     public required Func<MemberId, Task> Promote { get; init; }
 

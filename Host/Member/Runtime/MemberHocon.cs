@@ -1,12 +1,12 @@
 using System.Globalization;
-using ActorEtcd.Host.Lifecycle;
+using ActorEtcd.Host.Member.Lifecycle;
 using ActorEtcd.Log;
 using ActorEtcd.Persistence;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
 
-namespace ActorEtcd.Host.Runtime;
+namespace ActorEtcd.Host.Member.Runtime;
 
 /// <summary>The settings of a member that Akka's plug-ins can only receive as HOCON.</summary>
 internal static class MemberHocon

@@ -1,10 +1,10 @@
 using ActorEtcd.Client;
+using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
-using ActorEtcd.Persistence.Transport;
 using ActorEtcd.Raft;
 
-namespace ActorEtcd.Host.Runtime;
+namespace ActorEtcd.Host.Member.Runtime;
 
 /// <content>
 /// Readiness: whether the cluster can rely on this member right now. Each check makes a linearizable read, which proves that the member
@@ -78,7 +78,7 @@ internal sealed partial class MemberRun
         }
     }
 
-    private Task<MemberReadiness> ReadinessOfAsync(Member other) => other.Id == member.Start.Self
+    private Task<MemberReadiness> ReadinessOfAsync(ActorEtcd.Members.Member other) => other.Id == member.Start.Self
         ? ReadinessAsync()
         : new RunningCluster(member.Settings.PeerTls, member.Settings.Startup.SourceAddress).AskReadinessAsync(member.Start.ClusterId, other, PeerReadinessTimeout);
 

@@ -1,9 +1,9 @@
 using ActorEtcd.Nodes;
 using Akka.Actor;
 using Akka.Event;
-using AkkaPersistence = Akka.Persistence.Persistence;
+using PersistenceProvider = Akka.Persistence.Persistence;
 
-namespace ActorEtcd.Host.Runtime;
+namespace ActorEtcd.Host.Member.Runtime;
 
 /// <content>Stopping, in this order: leadership, client listeners, standby and backup, actors, journal, background file writes.</content>
 internal sealed partial class MemberRun
@@ -76,8 +76,8 @@ internal sealed partial class MemberRun
         if (_root is not null)
         {
             await StopActorAsync(() => _root).ConfigureAwait(false);
-            await StopActorAsync(() => AkkaPersistence.Instance.Apply(system).SnapshotStoreFor(_plugins!.Snapshots)).ConfigureAwait(false);
-            await StopActorAsync(() => AkkaPersistence.Instance.Apply(system).JournalFor(_plugins!.Journal)).ConfigureAwait(false);
+            await StopActorAsync(() => PersistenceProvider.Instance.Apply(system).SnapshotStoreFor(_plugins!.Snapshots)).ConfigureAwait(false);
+            await StopActorAsync(() => PersistenceProvider.Instance.Apply(system).JournalFor(_plugins!.Journal)).ConfigureAwait(false);
         }
 
         if (!isGraceful)

@@ -1,9 +1,9 @@
 using System.Diagnostics.CodeAnalysis;
 using ActorEtcd.Client;
 using ActorEtcd.Dispatch;
-using ActorEtcd.Host.Backup;
-using ActorEtcd.Host.Lifecycle;
-using ActorEtcd.Host.Standby;
+using ActorEtcd.Host.Member.Backup;
+using ActorEtcd.Host.Member.Lifecycle;
+using ActorEtcd.Host.Member.Standby;
 using ActorEtcd.Log;
 using ActorEtcd.Members;
 using ActorEtcd.Nodes;
@@ -12,7 +12,7 @@ using ActorEtcd.Raft;
 using Akka.Actor;
 using Akka.Event;
 
-namespace ActorEtcd.Host.Runtime;
+namespace ActorEtcd.Host.Member.Runtime;
 
 /// <summary>
 /// One run of a member's node: its actors, its journal and its client listeners. Once it has stopped, no part of it touches the
@@ -24,7 +24,7 @@ internal sealed partial class MemberRun(MemberRuntime member, ActorSystem system
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan LeaveDelayMin = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan NameRetryInterval = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan MaintenanceInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan UpkeepInterval = TimeSpan.FromMilliseconds(250);
 
     private readonly CancellationTokenSource _stopping = new();
     private readonly MemberBackup _backup = new(member.Settings.Backup, system, (level, message) => member.Log(level, message));
@@ -151,7 +151,7 @@ internal sealed partial class MemberRun(MemberRuntime member, ActorSystem system
         while (true)
         {
             node.CompactIfNearQuota();
-            await Task.Delay(MaintenanceInterval, _stopping.Token).ConfigureAwait(false);
+            await Task.Delay(UpkeepInterval, _stopping.Token).ConfigureAwait(false);
         }
     }
 

@@ -1,6 +1,7 @@
 using ActorEtcd.Client;
-using ActorEtcd.Host.Lifecycle;
-using ActorEtcd.Host.Standby;
+using ActorEtcd.Host.Member.Lifecycle;
+using ActorEtcd.Host.Member.Standby;
+using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
 using ActorEtcd.Persistence;
@@ -8,10 +9,9 @@ using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Persistence.Files;
 using ActorEtcd.Persistence.Journal;
 using ActorEtcd.Persistence.Serialization;
-using ActorEtcd.Persistence.Transport;
 using Akka.Actor;
 
-namespace ActorEtcd.Host.Runtime;
+namespace ActorEtcd.Host.Member.Runtime;
 
 /// <summary>
 /// One member, in a server or in an application. It holds what lasts as long as the actor system (identity, data directory, peer

@@ -2,13 +2,13 @@ using System.Collections.Immutable;
 using ActorEtcd.Alarms;
 using ActorEtcd.Auth;
 using ActorEtcd.Compaction;
-using ActorEtcd.Host.Backup;
-using ActorEtcd.Host.Lifecycle;
-using ActorEtcd.Host.Standby;
+using ActorEtcd.Host.Member.Backup;
+using ActorEtcd.Host.Member.Lifecycle;
+using ActorEtcd.Host.Member.Standby;
+using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Persistence.Files;
-using ActorEtcd.Persistence.Transport;
 
-namespace ActorEtcd.Host.Runtime;
+namespace ActorEtcd.Host.Member.Runtime;
 
 /// <summary>
 /// The settings of one member. A server fills them from flags or YAML, an embedded node from HOCON or <c>EtcdOptions</c>. What a user

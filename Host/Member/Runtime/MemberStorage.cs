@@ -4,7 +4,7 @@ using ActorEtcd.Persistence.Files;
 using ActorEtcd.Persistence.Journal;
 using ActorEtcd.Persistence.Segments;
 
-namespace ActorEtcd.Host.Runtime;
+namespace ActorEtcd.Host.Member.Runtime;
 
 /// <summary>
 /// One run's access to the data directory: pinned directories, segments and the disk reserve. It is disposed after the journal has

@@ -1,10 +1,10 @@
 using ActorEtcd.Client;
+using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Members;
-using ActorEtcd.Persistence.Transport;
 using Akka.Configuration;
 using Akka.Event;
 
-namespace ActorEtcd.Host.Runtime;
+namespace ActorEtcd.Host.Member.Runtime;
 
 /// <summary>Connects a member to the peer transport, which outlives restarts of the node.</summary>
 internal static class MemberTransport

@@ -4,7 +4,7 @@ using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Persistence.Files;
 using Akka.Event;
 
-namespace ActorEtcd.Host.Runtime;
+namespace ActorEtcd.Host.Member.Runtime;
 
 /// <summary>
 /// Updates the members file on the thread pool, one write at a time, coalescing changes. A failed write is retried, because start-up

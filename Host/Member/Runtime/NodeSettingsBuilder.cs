@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using ActorEtcd.Apply;
-using ActorEtcd.Host.Lifecycle;
+using ActorEtcd.Host.Member.Lifecycle;
 using ActorEtcd.Lease;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
@@ -12,7 +12,7 @@ using ActorEtcd.Requests;
 using ActorEtcd.Store;
 using ActorEtcd.Watch;
 
-namespace ActorEtcd.Host.Runtime;
+namespace ActorEtcd.Host.Member.Runtime;
 
 /// <summary>Derives the settings of the node's actors from the member's settings, its start-up decision and the limits in HOCON.</summary>
 internal static class NodeSettingsBuilder

@@ -2,7 +2,7 @@ using ActorEtcd.Client;
 using ActorEtcd.Dispatch;
 using ActorEtcd.Nodes;
 
-namespace ActorEtcd.Host.Runtime;
+namespace ActorEtcd.Host.Member.Runtime;
 
 /// <summary>Completes a task with the outcome of a node's start.</summary>
 internal sealed class NodeStarter(Pending<EtcdNode> started, Action<EtcdNode>? onStarted = null) : INodeStarter

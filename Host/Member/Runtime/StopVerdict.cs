@@ -1,6 +1,6 @@
 using ActorEtcd.Members;
 
-namespace ActorEtcd.Host.Runtime;
+namespace ActorEtcd.Host.Member.Runtime;
 
 internal enum StopOutcome
 {
@@ -13,4 +13,4 @@ internal enum StopOutcome
 
 /// <summary>Whether a member can stop without a loss of quorum, and why.</summary>
 /// <param name="Member">Null if it could not be identified.</param>
-internal sealed record StopVerdict(StopOutcome Outcome, Member? Member, string Reason);
+internal sealed record StopVerdict(StopOutcome Outcome, ActorEtcd.Members.Member? Member, string Reason);

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Runtime;
+namespace ActorEtcd.Host.Member.Runtime;
 
 /// <summary>A periodic timer on a dedicated thread. .NET's timers fire through the thread pool, behind whatever is queued there.</summary>
 internal sealed class ThreadTimer : IDisposable

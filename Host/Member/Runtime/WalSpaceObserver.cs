@@ -2,7 +2,7 @@ using ActorEtcd.Apply;
 using ActorEtcd.Persistence.Journal;
 using Akka.Event;
 
-namespace ActorEtcd.Host.Runtime;
+namespace ActorEtcd.Host.Member.Runtime;
 
 /// <summary>Reports a full log disk to write admission and to the operator, and passes all events on to the metrics.</summary>
 internal sealed class WalSpaceObserver(DiskSpace diskSpace, MemberLog log, IWalObserver metrics) : IWalObserver

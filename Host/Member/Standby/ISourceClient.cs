@@ -1,7 +1,7 @@
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.GrpcClient;
 
-namespace ActorEtcd.Host.Standby;
+namespace ActorEtcd.Host.Member.Standby;
 
 /// <summary>A client of the source, with one connection and one login at a time.</summary>
 internal interface ISourceClient : IAsyncDisposable

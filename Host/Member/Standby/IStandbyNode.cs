@@ -4,7 +4,7 @@ using ActorEtcd.Members;
 using ActorEtcd.Messages;
 using ActorEtcd.Store;
 
-namespace ActorEtcd.Host.Standby;
+namespace ActorEtcd.Host.Member.Standby;
 
 /// <summary>This member's node, as following and promotion use it. Failures are <see cref="EtcdException"/>s.</summary>
 internal interface IStandbyNode

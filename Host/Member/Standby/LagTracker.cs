@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Standby;
+namespace ActorEtcd.Host.Member.Standby;
 
 /// <summary>
 /// Measures how stale a member is. Once it has the revision that a poll returned, it has every write that was acknowledged before that poll

@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using ActorEtcd.Client;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Lifecycle;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Member.Lifecycle;
 using ActorEtcd.Messages;
 using ActorEtcd.Nodes;
 using ActorEtcd.Persistence.DataDir;
@@ -9,7 +9,7 @@ using ActorEtcd.Persistence.EtcdData;
 using Akka.Actor;
 using Akka.Event;
 
-namespace ActorEtcd.Host.Standby;
+namespace ActorEtcd.Host.Member.Standby;
 
 /// <summary>One member's part in following another cluster, for one run of its node.</summary>
 [SuppressMessage("Reliability", "CA1001", Justification = "A token source without a timer holds no resources.")]

@@ -1,7 +1,7 @@
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Members;
 
-namespace ActorEtcd.Host.Standby;
+namespace ActorEtcd.Host.Member.Standby;
 
 /// <summary>
 /// Recognizes the standby behind the endpoints of its source, as after a gateway was switched. Its responses carry the source's cluster id, so

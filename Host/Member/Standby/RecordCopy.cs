@@ -1,6 +1,6 @@
 using ActorEtcd.Messages;
 
-namespace ActorEtcd.Host.Standby;
+namespace ActorEtcd.Host.Member.Standby;
 
 /// <summary>Sends any number of records through the log in bounded parts, which become visible together.</summary>
 /// <param name="submit">Completes when the command is applied.</param>

@@ -3,7 +3,7 @@ using ActorEtcd.Host.Protos.Mvccpb;
 using ActorEtcd.Messages;
 using ActorEtcd.Store;
 
-namespace ActorEtcd.Host.Standby;
+namespace ActorEtcd.Host.Member.Standby;
 
 /// <summary>
 /// Turns the responses of a watch over all keys into commands that each apply whole revisions. The watch starts at the store's own revision:

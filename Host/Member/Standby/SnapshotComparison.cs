@@ -1,7 +1,7 @@
 using ActorEtcd.Messages;
 using ActorEtcd.Store;
 
-namespace ActorEtcd.Host.Standby;
+namespace ActorEtcd.Host.Member.Standby;
 
 /// <summary>
 /// Compares a store with a later snapshot of its source, record by record, and derives the records that bring it up to date. The two may be

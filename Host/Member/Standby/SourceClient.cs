@@ -1,7 +1,7 @@
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.GrpcClient;
 
-namespace ActorEtcd.Host.Standby;
+namespace ActorEtcd.Host.Member.Standby;
 
 /// <summary>Reaches the source over gRPC.</summary>
 internal sealed class SourceClient(ClusterClient client) : ISourceClient

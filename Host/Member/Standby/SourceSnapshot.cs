@@ -1,10 +1,10 @@
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Persistence.EtcdData;
 using ActorEtcd.Persistence.Files;
 using ActorEtcd.Persistence.Platform;
 
-namespace ActorEtcd.Host.Standby;
+namespace ActorEtcd.Host.Member.Standby;
 
 /// <summary>Downloads and opens a snapshot of the source. It goes to a file, because etcd's database format cannot be read as a stream.</summary>
 internal static class SourceSnapshot

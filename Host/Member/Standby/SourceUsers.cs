@@ -1,10 +1,10 @@
 using ActorEtcd.Auth;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 
-namespace ActorEtcd.Host.Standby;
+namespace ActorEtcd.Host.Member.Standby;
 
 /// <summary>What the source's API reveals of its users and roles. It never includes password hashes.</summary>
 /// <param name="Revision">The auth revision; null for etcd 3.4, which does not report it.</param>

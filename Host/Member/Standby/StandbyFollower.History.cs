@@ -1,11 +1,11 @@
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Messages;
 using ActorEtcd.Persistence;
 using Akka.Event;
 
-namespace ActorEtcd.Host.Standby;
+namespace ActorEtcd.Host.Member.Standby;
 
 /// <content>The key-value history: one watch over all keys, and the source's compactions.</content>
 internal sealed partial class StandbyFollower

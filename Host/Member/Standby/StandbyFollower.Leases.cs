@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
 using ActorEtcd.Apply;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Lease;
 using ActorEtcd.Messages;
 
-namespace ActorEtcd.Host.Standby;
+namespace ActorEtcd.Host.Member.Standby;
 
 /// <content>Leases. The source has no events for them, so their ids are polled, and their TTLs looked up.</content>
 internal sealed partial class StandbyFollower

@@ -5,7 +5,7 @@ using ActorEtcd.Persistence.EtcdData;
 using ActorEtcd.Store;
 using Akka.Event;
 
-namespace ActorEtcd.Host.Standby;
+namespace ActorEtcd.Host.Member.Standby;
 
 /// <content>Snapshots of the source: the first copy, catching up after a compaction, and comparing record by record.</content>
 internal sealed partial class StandbyFollower

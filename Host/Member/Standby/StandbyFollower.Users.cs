@@ -1,7 +1,7 @@
 using ActorEtcd.Auth;
 using ActorEtcd.Messages;
 
-namespace ActorEtcd.Host.Standby;
+namespace ActorEtcd.Host.Member.Standby;
 
 /// <content>Users and roles. Only a snapshot has their password hashes, so one is fetched when they have changed.</content>
 internal sealed partial class StandbyFollower

@@ -2,12 +2,12 @@ using ActorEtcd.Alarms;
 using ActorEtcd.Apply;
 using ActorEtcd.Auth;
 using ActorEtcd.Client;
-using ActorEtcd.Host.Standby.Promotion;
+using ActorEtcd.Host.Member.Standby.Promotion;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
 using ActorEtcd.Store;
 
-namespace ActorEtcd.Host.Standby;
+namespace ActorEtcd.Host.Member.Standby;
 
 /// <summary>A running node. Its calls yield, because an actor completes them, and its thread must not continue with files or sockets.</summary>
 internal sealed class StandbyNode(EtcdNode node) : IStandbyNode

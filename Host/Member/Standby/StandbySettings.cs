@@ -1,7 +1,7 @@
-using ActorEtcd.Host.EtcdClient;
+using ActorEtcd.Host.Client.EtcdClient;
 using Akka.Configuration;
 
-namespace ActorEtcd.Host.Standby;
+namespace ActorEtcd.Host.Member.Standby;
 
 /// <summary>The settings of following another cluster. Not a record, because that would print the password.</summary>
 internal sealed class StandbySettings

@@ -1,7 +1,7 @@
 using ActorEtcd.Messages;
 using ActorEtcd.Store;
 
-namespace ActorEtcd.Host.Standby;
+namespace ActorEtcd.Host.Member.Standby;
 
 /// <summary>How one member stands relative to the source.</summary>
 /// <param name="State">Null unless the cluster is or was a standby.</param>

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Standby;
+namespace ActorEtcd.Host.Member.Standby;
 
 /// <summary>
 /// Waits that continue on the thread that ends them, where those of the framework move to the thread pool. A simulation can therefore run

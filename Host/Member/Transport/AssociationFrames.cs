@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using ActorEtcd.Wire;
 using Akka.Actor;
 
-namespace ActorEtcd.Persistence.Transport;
+namespace ActorEtcd.Host.Member.Transport;
 
 /// <summary>The control messages of Akka.Remote's association protocol. Field numbers are from its <c>WireFormats.proto</c>.</summary>
 internal static class AssociationFrames

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Persistence.Transport;
+namespace ActorEtcd.Host.Member.Transport;
 
 /// <summary>Runs the parallel steps of one dial, and reports their best result when the last has ended.</summary>
 internal sealed class DialAttempts(Action<DialResult> done)

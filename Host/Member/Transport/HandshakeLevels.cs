@@ -2,7 +2,7 @@ using System.Globalization;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
 
-namespace ActorEtcd.Persistence.Transport;
+namespace ActorEtcd.Host.Member.Transport;
 
 /// <summary>The feature levels that one side of a peer connection publishes in the handshake.</summary>
 internal readonly record struct HandshakeLevels(int Supported, int InUse)

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Security;
 
-namespace ActorEtcd.Persistence.Transport;
+namespace ActorEtcd.Host.Member.Transport;
 
 /// <summary>
 /// The TLS policy between members. It is consulted for every connection, so renewed certificates take effect. Methods may block, since

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Persistence.Transport;
+namespace ActorEtcd.Host.Member.Transport;
 
 /// <summary>An incoming connection whose handshake awaits a response.</summary>
 internal sealed record IncomingHandshake(HandshakeRequest Request, PeerLink Link, Action HandshakeDone)

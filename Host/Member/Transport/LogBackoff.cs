@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 
-namespace ActorEtcd.Persistence.Transport;
+namespace ActorEtcd.Host.Member.Transport;
 
 /// <summary>Decides when to log a repeated event: the first time, and then with exponential backoff.</summary>
 internal sealed class LogBackoff(TimeProvider time)

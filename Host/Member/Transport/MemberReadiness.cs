@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
-namespace ActorEtcd.Persistence.Transport;
+namespace ActorEtcd.Host.Member.Transport;
 
 /// <summary>A member's own report on whether the cluster can rely on it for a quorum, served at <see cref="Path"/> on peer URLs.</summary>
 /// <param name="Id">The member that reports.</param>

@@ -4,7 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using ActorEtcd.Members;
 
-namespace ActorEtcd.Persistence.Transport;
+namespace ActorEtcd.Host.Member.Transport;
 
 /// <summary>The member list served at <c>/members</c> on peer URLs, in etcd's format with numeric ids.</summary>
 internal static class MembersJson
@@ -22,7 +22,7 @@ internal static class MembersJson
         MembersJsonContext.Default.EntryArray);
 
     /// <exception cref="JsonException">The JSON is not a member list.</exception>
-    public static ImmutableArray<Member> Read(ReadOnlySpan<byte> json)
+    public static ImmutableArray<ActorEtcd.Members.Member> Read(ReadOnlySpan<byte> json)
     {
         var entries = JsonSerializer.Deserialize(json, MembersJsonContext.Default.EntryArray) ?? throw new JsonException("invalid member list");
         if (Array.Exists(entries, static entry => entry is null || (entry.PeerUrls ?? []).Concat(entry.ClientUrls ?? []).Any(static url => url is null)))
@@ -30,9 +30,9 @@ internal static class MembersJson
             throw new JsonException("the member list contains a null");
         }
 
-        ImmutableArray<Member> members =
+        ImmutableArray<ActorEtcd.Members.Member> members =
         [
-            .. entries.Select(static entry => new Member(
+            .. entries.Select(static entry => new ActorEtcd.Members.Member(
                 new MemberId(entry.Id),
                 entry.Name ?? string.Empty,
                 [.. entry.PeerUrls ?? []],

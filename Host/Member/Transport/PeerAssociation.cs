@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Remote.Transport;
 using Google.Protobuf;
 
-namespace ActorEtcd.Persistence.Transport;
+namespace ActorEtcd.Host.Member.Transport;
 
 /// <summary>
 /// An Akka.Remote association with a peer, independent of any connection. Its handshake and heartbeats are answered locally, so a

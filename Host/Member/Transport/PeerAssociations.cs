@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using ActorEtcd.Persistence.Serialization;
 
-namespace ActorEtcd.Persistence.Transport;
+namespace ActorEtcd.Host.Member.Transport;
 
 /// <summary>
 /// Joins Akka.Remote to the <see cref="PeerSession"/> of one peer. There is normally one association: outbound if this member sent

@@ -7,7 +7,7 @@ using ActorEtcd.Wire;
 using Akka.Dispatch;
 using Akka.Event;
 
-namespace ActorEtcd.Persistence.Transport;
+namespace ActorEtcd.Host.Member.Transport;
 
 /// <summary>
 /// An open peer connection. A dedicated thread reads, and runs the receiving actors through the relay; if they take long, a new thread
@@ -95,7 +95,7 @@ internal sealed class PeerConnection(MemberId member, PeerLink link, PeerContext
         }
 
         // After the turn that writes, so that all of its messages leave together.
-        Relay.Execute(StarvationGuard.Guard(this));
+        InlineExecutor.Execute(StarvationGuard.Guard(this));
         return true;
     }
 
@@ -167,7 +167,7 @@ internal sealed class PeerConnection(MemberId member, PeerLink link, PeerContext
         catch (Exception failure) when (failure is IOException or SocketException or ObjectDisposedException or InvalidDataException
             or MalformedMessageException)
         {
-            Relay.PassOn();
+            InlineExecutor.QueueToPool();
             reason = failure.Message;
         }
 
@@ -221,7 +221,7 @@ internal sealed class PeerConnection(MemberId member, PeerLink link, PeerContext
             session.Confirmed();
         }
 
-        Relay.Open(isNeeded: true);
+        InlineExecutor.Open(mustNotBlock: true);
         while (_inbox.Next() is { } frame)
         {
             Take(frame);
@@ -229,7 +229,7 @@ internal sealed class PeerConnection(MemberId member, PeerLink link, PeerContext
 
         var read = ++_reads;
         Volatile.Write(ref _busyWith, read);
-        Relay.Run();
+        InlineExecutor.Run();
         return Interlocked.CompareExchange(ref _busyWith, 0, read) == read;
     }
 

@@ -4,7 +4,7 @@ using Akka.Event;
 using Akka.Remote;
 using Akka.Remote.Transport;
 
-namespace ActorEtcd.Persistence.Transport;
+namespace ActorEtcd.Host.Member.Transport;
 
 /// <summary>What the sessions and connections of one transport share.</summary>
 internal sealed class PeerContext(ExtendedActorSystem system, PeerTransportSetup setup, PeerTransportSettings settings, ILoggingAdapter log)

@@ -5,7 +5,7 @@ using System.Security.Authentication;
 using ActorEtcd.Persistence.Platform;
 using Akka.Remote.Transport;
 
-namespace ActorEtcd.Persistence.Transport;
+namespace ActorEtcd.Host.Member.Transport;
 
 /// <summary>Dials all addresses of all of a member's peer URLs at once, each on its own thread, so that none can delay another.</summary>
 internal sealed class PeerDialer(PeerTransportSetup setup, PeerTransportSettings settings)

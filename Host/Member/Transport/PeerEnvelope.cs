@@ -1,6 +1,6 @@
 using ActorEtcd.Wire;
 
-namespace ActorEtcd.Persistence.Transport;
+namespace ActorEtcd.Host.Member.Transport;
 
 /// <summary>
 /// The recipient and serializer id of an Akka.Remote message. Field numbers are from Akka.Remote's <c>WireFormats.proto</c>.

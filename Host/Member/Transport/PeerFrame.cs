@@ -1,6 +1,6 @@
 using ActorEtcd.Persistence.Serialization;
 
-namespace ActorEtcd.Persistence.Transport;
+namespace ActorEtcd.Host.Member.Transport;
 
 /// <summary>An Akka.Remote message and its optional <see cref="PeerBulk"/> payload.</summary>
 internal readonly record struct PeerFrame(Memory<byte> Head, ReadOnlyMemory<byte> Bulk)

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace ActorEtcd.Persistence.Transport;
+namespace ActorEtcd.Host.Member.Transport;
 
 /// <summary>
 /// The framing between members: two ordered lanes, urgent and normal. Frames are split into chunks, so an urgent frame waits for at

@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Text;
-using ActorEtcd.Host.Routes;
+using ActorEtcd.Host.Member.Routes;
 using ActorEtcd.Members;
 
-namespace ActorEtcd.Persistence.Transport;
+namespace ActorEtcd.Host.Member.Transport;
 
 /// <summary>
 /// Serves <c>/version</c>, <c>/members</c> and <c>/health</c> on peer URLs, as etcd does, and <see cref="MemberReadiness"/>.

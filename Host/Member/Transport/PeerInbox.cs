@@ -1,4 +1,4 @@
-namespace ActorEtcd.Persistence.Transport;
+namespace ActorEtcd.Host.Member.Transport;
 
 /// <summary>Reassembles the chunks of <see cref="PeerFrames"/>. Single owner: the reading thread.</summary>
 internal sealed class PeerInbox(long frameBytesMax)

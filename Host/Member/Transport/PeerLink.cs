@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using ActorEtcd.Persistence.Platform;
 
-namespace ActorEtcd.Persistence.Transport;
+namespace ActorEtcd.Host.Member.Transport;
 
 /// <summary>A socket and its stream, plain or TLS.</summary>
 internal sealed record PeerLink(Socket Socket, Stream Stream) : IDisposable

@@ -1,6 +1,6 @@
 using Akka.Event;
 
-namespace ActorEtcd.Persistence.Transport;
+namespace ActorEtcd.Host.Member.Transport;
 
 /// <summary>Logs peer connections and disconnections. Repeated failures are logged with backoff.</summary>
 internal sealed class PeerLinkLog(ILoggingAdapter log, LogBackoff backoff, Action<MemberId>? onOtherCluster = null)

@@ -2,10 +2,9 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
-using ActorEtcd.Members;
 using Akka.Event;
 
-namespace ActorEtcd.Persistence.Transport;
+namespace ActorEtcd.Host.Member.Transport;
 
 /// <summary>
 /// Listens on the peer URLs. The first bytes distinguish a member, an HTTP client and an invalid connection, which is logged. Each

@@ -1,13 +1,13 @@
 using System.Collections.Immutable;
 using ActorEtcd.Members;
 
-namespace ActorEtcd.Persistence.Transport;
+namespace ActorEtcd.Host.Member.Transport;
 
 /// <summary>A peer's response to a request for its member list.</summary>
 /// <param name="ClusterId">The cluster.</param>
 /// <param name="Members">All members.</param>
 /// <param name="Version">The etcd version that the peer reports.</param>
-internal sealed record PeerMemberList(ulong ClusterId, ImmutableArray<Member> Members, string Version)
+internal sealed record PeerMemberList(ulong ClusterId, ImmutableArray<ActorEtcd.Members.Member> Members, string Version)
 {
     /// <summary>The reason that <c>/health</c> gives on a peer URL during log recovery.</summary>
     public const string RecoveryReason = "LOG RECOVERY";

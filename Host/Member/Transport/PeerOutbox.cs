@@ -1,4 +1,4 @@
-namespace ActorEtcd.Persistence.Transport;
+namespace ActorEtcd.Host.Member.Transport;
 
 /// <summary>A connection's send queue, chunked as in <see cref="PeerFrames"/>. The owner must lock it.</summary>
 internal sealed class PeerOutbox(long bytesMax)

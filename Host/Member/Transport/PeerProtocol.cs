@@ -1,6 +1,6 @@
 using ActorEtcd.Persistence.Serialization;
 
-namespace ActorEtcd.Persistence.Transport;
+namespace ActorEtcd.Host.Member.Transport;
 
 /// <summary>
 /// The allow list for peer messages: our serializers to the node's actors, and Akka.Cluster's to its own. Without it Akka.Remote would

@@ -1,7 +1,7 @@
 using ActorEtcd.Members;
 using Akka.Event;
 
-namespace ActorEtcd.Persistence.Transport;
+namespace ActorEtcd.Host.Member.Transport;
 
 /// <summary>
 /// Keeps a peer connected. The rules depend only on the connections that are open now, so no earlier fault can keep two members apart:

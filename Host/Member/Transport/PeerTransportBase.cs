@@ -5,7 +5,7 @@ using Akka.Configuration;
 using Akka.Event;
 using Akka.Remote.Transport;
 
-namespace ActorEtcd.Persistence.Transport;
+namespace ActorEtcd.Host.Member.Transport;
 
 /// <summary>
 /// The Akka.Remote transport between members. An address is a member id, such as <c>akka.etcd://etcd@98313dff83b8192d:1</c>, which
@@ -19,7 +19,7 @@ internal abstract class PeerTransportBase : Akka.Remote.Transport.Transport
     private readonly ConcurrentDictionary<MemberId, PeerSession> _sessions = new();
     private volatile bool _isStopping;
 
-    protected PeerTransportBase(ActorSystem system, Config config, PeerTransportSetup setup)
+    protected PeerTransportBase(ActorSystem system, Akka.Configuration.Config config, PeerTransportSetup setup)
     {
         System = system;
         Config = config;

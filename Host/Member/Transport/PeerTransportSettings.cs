@@ -1,11 +1,12 @@
+using ActorEtcd.Persistence;
 using Akka.Configuration;
 
-namespace ActorEtcd.Persistence.Transport;
+namespace ActorEtcd.Host.Member.Transport;
 
 /// <summary>The transport's section of the configuration, <c>akka.remote.etcd</c>.</summary>
 internal sealed record PeerTransportSettings(long FrameBytesMax, long WaitingBytesMax, TimeSpan HandshakeTimeout, int HandshakesMax, long BytesPerSecondMax)
 {
-    public static PeerTransportSettings From(Config config) => new(
+    public static PeerTransportSettings From(Akka.Configuration.Config config) => new(
         config.GetByteSize("frame-bytes-max") ?? throw Missing("frame-bytes-max"),
         HeapLimit.Fit(config.GetByteSize("waiting-bytes-max") ?? throw Missing("waiting-bytes-max"), 256L << 20, Math.Max(32L << 20, HeapLimit.Bytes / 8)),
         config.GetTimeSpan(config.HasPath("greet-within") ? "greet-within" : "handshake-timeout", allowInfinite: false),

@@ -3,7 +3,7 @@ using System.Net;
 using ActorEtcd.Members;
 using Akka.Actor.Setup;
 
-namespace ActorEtcd.Persistence.Transport;
+namespace ActorEtcd.Host.Member.Transport;
 
 /// <summary>The transport's dependencies that HOCON cannot express.</summary>
 internal sealed class PeerTransportSetup : Setup

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 
-namespace ActorEtcd.Persistence.Transport;
+namespace ActorEtcd.Host.Member.Transport;
 
 /// <summary>One of a member's peer URLs, taken apart: <c>http</c> and <c>https</c> with host and port, <c>unix</c> and <c>unixs</c> with the path of a socket.</summary>
 internal readonly record struct PeerUrl(bool IsTls, string Host, int Port, string? SocketPath)

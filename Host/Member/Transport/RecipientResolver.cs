@@ -2,7 +2,7 @@ using System.Text;
 using ActorEtcd.Wire;
 using Akka.Actor;
 
-namespace ActorEtcd.Persistence.Transport;
+namespace ActorEtcd.Host.Member.Transport;
 
 /// <summary>
 /// Addresses inbound messages to the current incarnation of an actor. Peers address actors by path alone, and Akka.Remote caches the

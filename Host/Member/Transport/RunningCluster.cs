@@ -3,7 +3,7 @@ using System.Net.Sockets;
 using System.Text.Json;
 using ActorEtcd.Members;
 
-namespace ActorEtcd.Persistence.Transport;
+namespace ActorEtcd.Host.Member.Transport;
 
 /// <summary>
 /// Queries the members of a running cluster over HTTP at their peer URLs: for their member list, before this member has an actor
@@ -40,7 +40,7 @@ internal sealed class RunningCluster(IPeerTls? tls, IPAddress? source = null)
     }
 
     /// <summary>Asks a member at all its peer URLs in parallel. A member that gives no valid report in time is not ready.</summary>
-    public async Task<MemberReadiness> AskReadinessAsync(ulong clusterId, Member member, TimeSpan within)
+    public async Task<MemberReadiness> AskReadinessAsync(ulong clusterId, ActorEtcd.Members.Member member, TimeSpan within)
     {
         await foreach (var attempt in Task.WhenEach(member.PeerUrls.Select(url => ReadinessAtAsync(url, clusterId, member.Id, within))).ConfigureAwait(false))
         {

@@ -2,7 +2,7 @@ using System.Text;
 using ActorEtcd.Persistence.Serialization;
 using ActorEtcd.Raft;
 
-namespace ActorEtcd.Persistence.Transport;
+namespace ActorEtcd.Host.Member.Transport;
 
 /// <summary>
 /// Forwarded proposals never wait for a connection, because only the request batcher knows whether their callers still do. They go back

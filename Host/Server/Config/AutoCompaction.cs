@@ -1,7 +1,8 @@
 using System.Globalization;
-using ActorEtcd.Host.Text;
+using ActorEtcd.Host.Client.Text;
+using ActorEtcd.Host.Config;
 
-namespace ActorEtcd.Host.Config;
+namespace ActorEtcd.Host.Server.Config;
 
 /// <summary>The retention of automatic compaction. At most one of the two values is set.</summary>
 internal sealed record AutoCompaction(TimeSpan? Period, long? Revisions)

@@ -1,6 +1,7 @@
-using ActorEtcd.Host.Backup;
+using ActorEtcd.Host.Config;
+using ActorEtcd.Host.Member.Backup;
 
-namespace ActorEtcd.Host.Config;
+namespace ActorEtcd.Host.Server.Config;
 
 /// <summary>Reads the flags of continuous backup.</summary>
 internal static class BackupFlags

@@ -1,6 +1,7 @@
 using System.Globalization;
+using ActorEtcd.Host.Config;
 
-namespace ActorEtcd.Host.Config;
+namespace ActorEtcd.Host.Server.Config;
 
 /// <summary>
 /// Reads etcd's configuration file: YAML, whose fields have the names of flags, or JSON, which is YAML too. Times are whole

@@ -1,4 +1,6 @@
-namespace ActorEtcd.Host.Config;
+using ActorEtcd.Host.Config;
+
+namespace ActorEtcd.Host.Server.Config;
 
 /// <summary>The settings of divergence checks between members.</summary>
 /// <param name="CheckAtStart">Whether a member compares itself with the others before it serves.</param>

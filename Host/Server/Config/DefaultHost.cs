@@ -1,7 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
+using ActorEtcd.Host.Config;
 
-namespace ActorEtcd.Host.Config;
+namespace ActorEtcd.Host.Server.Config;
 
 /// <summary>
 /// This machine's default route address. As in etcd, a member that listens on all interfaces advertises it by default.

@@ -1,4 +1,6 @@
-namespace ActorEtcd.Host.Config;
+using ActorEtcd.Host.Config;
+
+namespace ActorEtcd.Host.Server.Config;
 
 /// <summary>How the initial members are discovered. At most one of the three methods is set.</summary>
 internal sealed record DiscoveryOptions

@@ -1,4 +1,6 @@
-namespace ActorEtcd.Host.Config;
+using ActorEtcd.Host.Config;
+
+namespace ActorEtcd.Host.Server.Config;
 
 /// <summary>etcd's feature gates (<c>--feature-gates</c>), and the older flags that set individual gates.</summary>
 internal sealed class FeatureGates

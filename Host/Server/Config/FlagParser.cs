@@ -1,3 +1,6 @@
+using ActorEtcd.Host.Server.Config;
+
+#pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Host.Config;
 
 /// <summary>

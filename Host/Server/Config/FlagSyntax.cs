@@ -1,6 +1,7 @@
-using ActorEtcd.Host.Text;
+using ActorEtcd.Host.Client.Text;
+using ActorEtcd.Host.Config;
 
-namespace ActorEtcd.Host.Config;
+namespace ActorEtcd.Host.Server.Config;
 
 /// <summary>Checks values against their kind, with the words of Go's flag package and of etcd.</summary>
 internal static class FlagSyntax

@@ -1,5 +1,7 @@
-using ActorEtcd.Host.Text;
+using ActorEtcd.Host.Client.Text;
+using ActorEtcd.Host.Server.Config;
 
+#pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Host.Config;
 
 /// <summary>The values of all flags after command line and environment were read.</summary>

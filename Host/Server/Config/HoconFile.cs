@@ -1,7 +1,8 @@
 using System.Text.RegularExpressions;
+using ActorEtcd.Host.Config;
 using Akka.Configuration;
 
-namespace ActorEtcd.Host.Config;
+namespace ActorEtcd.Host.Server.Config;
 
 /// <summary>The operator's HOCON file with actor system settings.</summary>
 internal static partial class HoconFile

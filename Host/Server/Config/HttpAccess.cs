@@ -1,4 +1,6 @@
-namespace ActorEtcd.Host.Config;
+using ActorEtcd.Host.Config;
+
+namespace ActorEtcd.Host.Server.Config;
 
 /// <summary>Access restrictions for plain HTTP (etcd: <c>--cors</c>, <c>--host-whitelist</c>).</summary>
 /// <param name="Origins">Origins whose scripts may read responses; empty or <c>*</c> for all.</param>

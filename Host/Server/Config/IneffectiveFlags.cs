@@ -1,9 +1,10 @@
-using ActorEtcd.Host.Auth;
-using ActorEtcd.Host.EtcdClient;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Tls;
+using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Logging;
-using ActorEtcd.Host.Tls;
+using ActorEtcd.Host.Server.Api.Auth;
 
-namespace ActorEtcd.Host.Config;
+namespace ActorEtcd.Host.Server.Config;
 
 /// <summary>
 /// Finds supported flags that have no effect in combination with the others. etcd accepts these too, so they only warn. The options'

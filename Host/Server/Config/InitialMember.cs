@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 
+#pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Host.Config;
 
 /// <summary>One member of <c>--initial-cluster</c>.</summary>

@@ -1,6 +1,8 @@
+using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Logging;
+using ActorEtcd.Host.Server.Observability.Logging;
 
-namespace ActorEtcd.Host.Config;
+namespace ActorEtcd.Host.Server.Config;
 
 /// <summary>The flags of the log.</summary>
 internal static class LogFlags

@@ -1,4 +1,6 @@
-namespace ActorEtcd.Host.Config;
+using ActorEtcd.Host.Config;
+
+namespace ActorEtcd.Host.Server.Config;
 
 /// <summary>The flags of etcd 0.4 and 2.x that name addresses instead of URLs, as old guides still show them.</summary>
 internal static class OldSpellings

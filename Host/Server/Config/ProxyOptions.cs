@@ -1,3 +1,4 @@
+#pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Host.Config;
 
 /// <summary>A process that is a proxy of the v2 API instead of a member.</summary>

@@ -1,5 +1,7 @@
-using ActorEtcd.Host.Logging;
+using ActorEtcd.Host.Server.Config;
+using ActorEtcd.Host.Server.Observability.Logging;
 
+#pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Host.Config;
 
 /// <summary>Flags of logs, profiles, traces and features.</summary>

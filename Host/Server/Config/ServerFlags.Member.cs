@@ -1,3 +1,4 @@
+#pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Host.Config;
 
 /// <summary>Flags of one member, of how it finds the others, and of the proxy that it may be instead.</summary>

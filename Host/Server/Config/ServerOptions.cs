@@ -1,14 +1,16 @@
 using System.Collections.Immutable;
 using System.Net;
 using ActorEtcd.Auth;
-using ActorEtcd.Host.Audit;
-using ActorEtcd.Host.Auth;
-using ActorEtcd.Host.Backup;
+using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Host.Logging;
-using ActorEtcd.Host.Standby;
-using ActorEtcd.Host.Telemetry;
-using ActorEtcd.Host.Tls;
+using ActorEtcd.Host.Member.Backup;
+using ActorEtcd.Host.Member.Standby;
+using ActorEtcd.Host.Server.Api.Auth;
+using ActorEtcd.Host.Server.Config;
+using ActorEtcd.Host.Server.Observability.Audit;
+using ActorEtcd.Host.Server.Observability.Telemetry;
 
+#pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Host.Config;
 
 /// <summary>The server's configuration, checked.</summary>
@@ -93,7 +95,7 @@ public sealed record ServerOptions
     public uint ConcurrentStreamsMax { get; init; } = uint.MaxValue;
 
     /// <summary>The limits that flags set; zero where the default applies.</summary>
-    internal Budgets.ClientLimits ClientLimits { get; init; } = new(0, 0, 0, 0);
+    internal ActorEtcd.Host.Server.Net.Budgets.ClientLimits ClientLimits { get; init; } = new(0, 0, 0, 0);
 
     public TimeSpan KeepAliveMinTime { get; init; } = TimeSpan.FromSeconds(5);
 

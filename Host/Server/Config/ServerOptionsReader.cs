@@ -1,12 +1,14 @@
 using System.Net;
-using ActorEtcd.Host.Audit;
-using ActorEtcd.Host.Auth;
+using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Host.Logging;
-using ActorEtcd.Host.Tls;
-using ActorEtcd.Persistence.DataDir;
+using ActorEtcd.Host.Member.Transport;
+using ActorEtcd.Host.Server.Api.Auth;
+using ActorEtcd.Host.Server.Config;
+using ActorEtcd.Host.Server.Observability.Audit;
+using ActorEtcd.Host.Server.Observability.Logging;
 using ActorEtcd.Persistence.Files;
-using ActorEtcd.Persistence.Transport;
 
+#pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Host.Config;
 
 /// <summary>Builds validated options from flag values, with etcd's rules (<c>embed/config.go</c>).</summary>
@@ -84,7 +86,7 @@ public static class ServerOptionsReader
             TxnOpsMax = (int)flags.Number("max-txn-ops", max: int.MaxValue),
             RequestBytesMax = (int)flags.Number("max-request-bytes", max: int.MaxValue / 2),
             ConcurrentStreamsMax = flags.Number("max-concurrent-streams", max: uint.MaxValue) is > 0 and var streams ? (uint)streams : uint.MaxValue,
-            ClientLimits = new Budgets.ClientLimits(
+            ClientLimits = new ActorEtcd.Host.Server.Net.Budgets.ClientLimits(
                 Connections: flags.Number("max-client-connections", max: int.MaxValue),
                 Streams: flags.Number("max-client-streams", max: int.MaxValue),
                 Watchers: flags.Number("max-client-watchers", max: int.MaxValue),

@@ -1,10 +1,11 @@
 using System.Net.Sockets;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Standby;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Config;
+using ActorEtcd.Host.Member.Standby;
 using ActorEtcd.Persistence;
 using ActorEtcd.Persistence.Files;
 
-namespace ActorEtcd.Host.Config;
+namespace ActorEtcd.Host.Server.Config;
 
 /// <summary>Reads the flags of following another cluster.</summary>
 internal static class StandbyFlags

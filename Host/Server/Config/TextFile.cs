@@ -1,8 +1,9 @@
 using System.Text;
 using System.Text.Unicode;
+using ActorEtcd.Host.Config;
 using ActorEtcd.Persistence;
 
-namespace ActorEtcd.Host.Config;
+namespace ActorEtcd.Host.Server.Config;
 
 /// <summary>
 /// Reads a configuration file as UTF-8, or as UTF-16 with a byte-order mark. Other encodings are refused rather than misread.

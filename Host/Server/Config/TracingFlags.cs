@@ -1,6 +1,7 @@
-using ActorEtcd.Host.Telemetry;
+using ActorEtcd.Host.Config;
+using ActorEtcd.Host.Server.Observability.Telemetry;
 
-namespace ActorEtcd.Host.Config;
+namespace ActorEtcd.Host.Server.Config;
 
 /// <summary>The flags of traces.</summary>
 internal static class TracingFlags

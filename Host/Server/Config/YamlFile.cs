@@ -1,7 +1,8 @@
+using ActorEtcd.Host.Config;
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
 
-namespace ActorEtcd.Host.Config;
+namespace ActorEtcd.Host.Server.Config;
 
 /// <summary>
 /// Reads a YAML file whose top level has fields. YamlDotNet's own tree refuses a field that comes twice, which etcd takes, so

@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using ActorEtcd.Host.Text;
+using ActorEtcd.Host.Client.Text;
 
-namespace ActorEtcd.Host.Config;
+namespace ActorEtcd.Host.Server.Config;
 
 /// <summary>
 /// Whole numbers of a YAML file as etcd's reader takes them. Templates write large ones with an exponent (2.147483648e+09).

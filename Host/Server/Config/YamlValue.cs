@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Config;
+namespace ActorEtcd.Host.Server.Config;
 
 /// <summary>A value of a YAML file.</summary>
 internal abstract record YamlValue;

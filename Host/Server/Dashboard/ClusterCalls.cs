@@ -1,13 +1,14 @@
 using System.Globalization;
-using ActorEtcd.Host.Gateway;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.Http;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Server.Api.Gateway;
+using ActorEtcd.Host.Server.Api.Grpc;
+using ActorEtcd.Host.Server.Net.Http;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 
-namespace ActorEtcd.Host.Dashboard;
+namespace ActorEtcd.Host.Server.Dashboard;
 
 /// <summary>
 /// Makes gRPC calls on behalf of a dashboard viewer, using the viewer's auth token. The dashboard has no permissions of its own.

@@ -1,11 +1,11 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.Http;
+using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Host.Server.Net.Http;
 
-namespace ActorEtcd.Host.Dashboard;
+namespace ActorEtcd.Host.Server.Dashboard;
 
 /// <summary>Serves the member list together with each member's status. None of these calls goes through Raft.</summary>
 internal sealed class ClusterOverview(MemberConnections links, ClusterCalls calls, LeaderTracker leader, MetricSampler sampler)
@@ -74,7 +74,7 @@ internal sealed class ClusterOverview(MemberConnections links, ClusterCalls call
         json.WriteEndArray();
     }
 
-    private async Task<StatusResult> CallAsync(Member member, string token, CancellationToken cancellation)
+    private async Task<StatusResult> CallAsync(ActorEtcd.Host.Protos.Etcdserverpb.Member member, string token, CancellationToken cancellation)
     {
         if (links.Of(member.ID) is not { } methods)
         {
@@ -93,5 +93,5 @@ internal sealed class ClusterOverview(MemberConnections links, ClusterCalls call
         }
     }
 
-    private sealed record StatusResult(Member Member, StatusResponse? Status, TimeSpan Latency, string Error);
+    private sealed record StatusResult(ActorEtcd.Host.Protos.Etcdserverpb.Member Member, StatusResponse? Status, TimeSpan Latency, string Error);
 }

@@ -1,11 +1,11 @@
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.Http;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Protos.Actoretcdpb;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Host.Services;
+using ActorEtcd.Host.Server.Api.Services;
+using ActorEtcd.Host.Server.Net.Http;
 
-namespace ActorEtcd.Host.Dashboard;
+namespace ActorEtcd.Host.Server.Dashboard;
 
 /// <summary>Serves the usage of all members, in the format of <c>etcdctl top -w json</c>.</summary>
 internal sealed class ClusterUsage(MemberConnections links, ClusterCalls calls)

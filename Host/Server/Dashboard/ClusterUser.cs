@@ -1,7 +1,7 @@
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 
-namespace ActorEtcd.Host.Dashboard;
+namespace ActorEtcd.Host.Server.Dashboard;
 
 /// <summary>The etcd user given with <c>--user</c>. Viewers who have not signed in act as this user.</summary>
 internal sealed class ClusterUser(string name, string password, MemberConnections links, ClusterCalls calls, TimeProvider time)

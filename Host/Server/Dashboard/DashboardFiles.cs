@@ -1,10 +1,10 @@
 using System.Collections.Frozen;
 using System.IO.Compression;
 using System.Security.Cryptography;
-using ActorEtcd.Host.Http;
+using ActorEtcd.Host.Server.Net.Http;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorEtcd.Host.Dashboard;
+namespace ActorEtcd.Host.Server.Dashboard;
 
 /// <summary>Serves the dashboard's static files from embedded resources. Each file is loaded and compressed on first request.</summary>
 internal sealed class DashboardFiles

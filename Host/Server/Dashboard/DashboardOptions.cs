@@ -1,6 +1,6 @@
-using ActorEtcd.Host.EtcdClient;
+using ActorEtcd.Host.Client.EtcdClient;
 
-namespace ActorEtcd.Host.Dashboard;
+namespace ActorEtcd.Host.Server.Dashboard;
 
 /// <summary>Which cluster a dashboard shows, and how it reaches the members.</summary>
 internal sealed record DashboardOptions

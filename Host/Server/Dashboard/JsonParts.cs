@@ -1,11 +1,11 @@
 using System.Buffers;
 using System.Text.Json;
-using ActorEtcd.Host.Gateway;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.Http;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Server.Api.Gateway;
+using ActorEtcd.Host.Server.Net.Http;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorEtcd.Host.Dashboard;
+namespace ActorEtcd.Host.Server.Dashboard;
 
 /// <summary>Streams a response as newline-delimited JSON, in the JSON gateway's stream format.</summary>
 internal sealed class JsonParts(HttpCall http)

@@ -1,12 +1,12 @@
 using System.Buffers;
 using System.Text.Json;
-using ActorEtcd.Host.Gateway;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.Http;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Server.Api.Gateway;
+using ActorEtcd.Host.Server.Net.Http;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorEtcd.Host.Dashboard;
+namespace ActorEtcd.Host.Server.Dashboard;
 
 /// <summary>Reads requests and writes responses for the dashboard's <c>api/</c> endpoints, in the JSON gateway's format.</summary>
 internal static class JsonReply

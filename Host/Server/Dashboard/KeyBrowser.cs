@@ -1,12 +1,11 @@
 using System.Diagnostics;
 using System.Text.Json;
-using ActorEtcd.Host.Gateway;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.Http;
+using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Host.Server.Net.Http;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.Dashboard;
+namespace ActorEtcd.Host.Server.Dashboard;
 
 /// <summary>
 /// Lists the direct children of a prefix: keys and slash-separated folders, whose contents are skipped. The list view returns every key

@@ -1,10 +1,9 @@
 using System.Text.Json;
-using ActorEtcd.Host.Gateway;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Protos.Mvccpb;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.Dashboard;
+namespace ActorEtcd.Host.Server.Dashboard;
 
 /// <summary>Builds one page of the key browser from a series of range requests.</summary>
 internal sealed class KeyPage

@@ -1,6 +1,6 @@
 using ActorEtcd.Host.Protos.Etcdserverpb;
 
-namespace ActorEtcd.Host.Dashboard;
+namespace ActorEtcd.Host.Server.Dashboard;
 
 /// <summary>
 /// Tracks the current leader and when it was elected. The time is exact if the local member knows it or the dashboard observed the

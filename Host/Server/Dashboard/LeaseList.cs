@@ -1,9 +1,9 @@
 using System.Globalization;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.Http;
+using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Host.Server.Net.Http;
 
-namespace ActorEtcd.Host.Dashboard;
+namespace ActorEtcd.Host.Server.Dashboard;
 
 /// <summary>
 /// Serves pages of leases with their remaining TTL and attached keys. The Locks page derives locks and elections from them.

@@ -1,7 +1,7 @@
 using System.Buffers;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Server.Api.Grpc;
 
-namespace ActorEtcd.Host.Dashboard;
+namespace ActorEtcd.Host.Server.Dashboard;
 
 /// <summary>The member that hosts the dashboard. It is called in-process.</summary>
 /// <param name="Id">The member ID.</param>

@@ -1,12 +1,12 @@
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Gateway;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.GrpcProxy;
-using ActorEtcd.Host.Metrics;
-using ActorEtcd.Host.Routes;
-using ActorEtcd.Host.Services;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Member.Routes;
+using ActorEtcd.Host.Server.Api.Forwarding;
+using ActorEtcd.Host.Server.Api.Gateway;
+using ActorEtcd.Host.Server.Api.Grpc;
+using ActorEtcd.Host.Server.Api.Services;
+using ActorEtcd.Host.Server.Observability.Metrics;
 
-namespace ActorEtcd.Host.Dashboard;
+namespace ActorEtcd.Host.Server.Dashboard;
 
 /// <summary>Exposes remote endpoints as a gRPC method table, so that callers treat local and remote members alike.</summary>
 internal sealed class MemberConnection : IAsyncDisposable

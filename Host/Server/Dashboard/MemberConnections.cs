@@ -1,8 +1,9 @@
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Host.Server.Api.Grpc;
 
-namespace ActorEtcd.Host.Dashboard;
+namespace ActorEtcd.Host.Server.Dashboard;
 
 /// <summary>
 /// Holds the connections to the cluster and to each member. A configured endpoint takes precedence over the member's advertised URLs,
@@ -50,7 +51,7 @@ internal sealed class MemberConnections : IAsyncDisposable
         }));
 
     /// <summary>Updates the links from the current member list and closes those of removed members.</summary>
-    public async Task UpdateMembersAsync(IReadOnlyCollection<Member> members)
+    public async Task UpdateMembersAsync(IReadOnlyCollection<ActorEtcd.Host.Protos.Etcdserverpb.Member> members)
     {
         List<MemberConnection> left = [];
         lock (_gate)
@@ -100,7 +101,7 @@ internal sealed class MemberConnections : IAsyncDisposable
         }
     }
 
-    private static bool IsSame(MemberConnection link, Member member)
+    private static bool IsSame(MemberConnection link, ActorEtcd.Host.Protos.Etcdserverpb.Member member)
         => link.Endpoints.Select(static endpoint => endpoint.Text).SequenceEqual(member.ClientURLs);
 
     private MemberConnection? Given(ulong member) => _given.FirstOrDefault(link => link.Member == member);

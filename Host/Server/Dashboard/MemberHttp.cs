@@ -1,6 +1,6 @@
-using ActorEtcd.Host.EtcdClient;
+using ActorEtcd.Host.Client.EtcdClient;
 
-namespace ActorEtcd.Host.Dashboard;
+namespace ActorEtcd.Host.Server.Dashboard;
 
 /// <summary>Sets up HTTP requests to members with the same TLS settings as the gRPC calls.</summary>
 internal static class MemberHttp

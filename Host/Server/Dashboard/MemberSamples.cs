@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Dashboard;
+namespace ActorEtcd.Host.Server.Dashboard;
 
 /// <summary>A ring buffer with the last hour of one member's metric samples.</summary>
 internal sealed class MemberSamples(ulong id)

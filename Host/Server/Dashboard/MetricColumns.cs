@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace ActorEtcd.Host.Dashboard;
+namespace ActorEtcd.Host.Server.Dashboard;
 
 /// <summary>Maps the series of <c>/metrics</c> that the dashboard uses to the column names that its scripts expect.</summary>
 internal static class MetricColumns

@@ -3,10 +3,10 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
-using ActorEtcd.Host.Http;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Host.Server.Net.Http;
 
-namespace ActorEtcd.Host.Dashboard;
+namespace ActorEtcd.Host.Server.Dashboard;
 
 /// <summary>
 /// Scrapes the members' metrics every ten seconds and retains one hour. Sampling starts when the dashboard is first opened and stops an
@@ -29,7 +29,7 @@ internal sealed class MetricSampler(MemberConnections links, TimeProvider time) 
     private long _requestedAt;
 
     /// <summary>Updates the member list. A call counts as dashboard use, so it also starts or extends sampling.</summary>
-    public void UpdateMembers(IEnumerable<Member> members)
+    public void UpdateMembers(IEnumerable<ActorEtcd.Host.Protos.Etcdserverpb.Member> members)
     {
         lock (_gate)
         {

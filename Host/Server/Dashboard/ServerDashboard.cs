@@ -1,14 +1,14 @@
 using ActorEtcd.Client;
+using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Config;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.Http;
-using ActorEtcd.Host.Metrics;
-using ActorEtcd.Host.Routes;
+using ActorEtcd.Host.Member.Routes;
+using ActorEtcd.Host.Server.Api.Grpc;
+using ActorEtcd.Host.Server.Net.Http;
+using ActorEtcd.Host.Server.Observability.Metrics;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 
-namespace ActorEtcd.Host.Dashboard;
+namespace ActorEtcd.Host.Server.Dashboard;
 
 /// <summary>Serves the dashboard on a member's client URLs. The site is created on the first request.</summary>
 internal static class ServerDashboard

@@ -1,11 +1,12 @@
 using System.Globalization;
 using System.Security.Cryptography;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.Http;
+using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Host.Server.Api.Grpc;
+using ActorEtcd.Host.Server.Net.Http;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorEtcd.Host.Dashboard;
+namespace ActorEtcd.Host.Server.Dashboard;
 
 /// <summary>
 /// Streams a snapshot as a browser download. A link cannot carry an auth token, so an authorized viewer first obtains a short-lived,

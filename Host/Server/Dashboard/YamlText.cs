@@ -1,10 +1,10 @@
 using System.Text;
 using System.Text.RegularExpressions;
-using ActorEtcd.Host.Http;
+using ActorEtcd.Host.Server.Net.Http;
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
 
-namespace ActorEtcd.Host.Dashboard;
+namespace ActorEtcd.Host.Server.Dashboard;
 
 /// <summary>Validates YAML and converts JSON to readable YAML. Aliases are never resolved.</summary>
 internal static partial class YamlText

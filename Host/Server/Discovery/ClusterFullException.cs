@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using ActorEtcd.Host.Config;
 
-namespace ActorEtcd.Host.Discovery;
+namespace ActorEtcd.Host.Server.Discovery;
 
 /// <summary>The discovery token's cluster has reached its size without this member.</summary>
 internal sealed class ClusterFullException(ImmutableArray<InitialMember> members) : ConfigException("discovery: cluster is full")

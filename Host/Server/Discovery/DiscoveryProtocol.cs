@@ -3,7 +3,7 @@ using System.Globalization;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Logging;
 
-namespace ActorEtcd.Host.Discovery;
+namespace ActorEtcd.Host.Server.Discovery;
 
 /// <summary>
 /// The discovery protocol: each member registers under a shared token, and the first <c>size</c> registrations form the cluster (etcd:

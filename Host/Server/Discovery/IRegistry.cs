@@ -1,8 +1,8 @@
-namespace ActorEtcd.Host.Discovery;
+namespace ActorEtcd.Host.Server.Discovery;
 
 /// <summary>
 /// The registrations for one token in a discovery service. Every method throws <see cref="RegistryUnavailableException"/> for transient
-/// failures and <see cref="Config.ConfigException"/> for permanent ones.
+/// failures and <see cref="ActorEtcd.Host.Config.ConfigException"/> for permanent ones.
 /// </summary>
 internal interface IRegistry : IAsyncDisposable
 {

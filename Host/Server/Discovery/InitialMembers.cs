@@ -1,10 +1,11 @@
 using System.Collections.Immutable;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Logging;
+using ActorEtcd.Host.Server.Config;
 using ActorEtcd.Members;
 using ActorEtcd.Persistence.DataDir;
 
-namespace ActorEtcd.Host.Discovery;
+namespace ActorEtcd.Host.Server.Discovery;
 
 /// <summary>Discovers the initial cluster, through DNS or a discovery service, for a member that has no data yet.</summary>
 internal static class InitialMembers

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Discovery;
+namespace ActorEtcd.Host.Server.Discovery;
 
 /// <summary>A member's entry in the discovery service.</summary>
 /// <param name="Id">The member ID, in hex.</param>

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Discovery;
+namespace ActorEtcd.Host.Server.Discovery;
 
 /// <summary>A point-in-time view of a token in the discovery service.</summary>
 /// <param name="SizeText">The unparsed cluster size; null if the size key is missing.</param>

@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Net;
+using ActorEtcd.Host.Client.SrvRecords;
 using ActorEtcd.Host.Config;
-using ActorEtcd.Host.SrvRecords;
 
-namespace ActorEtcd.Host.Discovery;
+namespace ActorEtcd.Host.Server.Discovery;
 
 /// <summary>Discovers the initial members from DNS SRV records (etcd: <c>pkg/srv</c>).</summary>
 internal static class SrvMembers

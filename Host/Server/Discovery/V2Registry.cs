@@ -3,7 +3,7 @@ using System.Net;
 using System.Text.Json;
 using ActorEtcd.Host.Config;
 
-namespace ActorEtcd.Host.Discovery;
+namespace ActorEtcd.Host.Server.Discovery;
 
 /// <summary>Discovery through the v2 API. The token is a directory with <c>_config/size</c> and one key per member.</summary>
 internal sealed class V2Registry : IRegistry

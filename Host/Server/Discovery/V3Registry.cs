@@ -1,11 +1,11 @@
 using System.Text;
-using ActorEtcd.Host.Config;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Host.Server.Config;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.Discovery;
+namespace ActorEtcd.Host.Server.Discovery;
 
 /// <summary>Discovery through the v3 API, with keys under <c>/_etcd/registry</c> (etcd: <c>api/v3discovery</c>).</summary>
 internal sealed class V3Registry(DiscoveryOptions options) : IRegistry

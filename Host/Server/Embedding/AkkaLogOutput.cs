@@ -2,7 +2,7 @@ using System.Text;
 using ActorEtcd.Host.Logging;
 using Akka.Event;
 
-namespace ActorEtcd.Host.Embedding;
+namespace ActorEtcd.Host.Server.Embedding;
 
 /// <summary>Forwards log lines to an application's Akka loggers, which add their own time and level.</summary>
 internal sealed class AkkaLogOutput(ILoggingAdapter log) : LogOutput

@@ -1,16 +1,19 @@
 using System.Net;
 using ActorEtcd.Auth;
+using ActorEtcd.Host.Client.Text;
 using ActorEtcd.Host.Config;
-using ActorEtcd.Host.Http;
 using ActorEtcd.Host.Logging;
-using ActorEtcd.Host.Runtime;
+using ActorEtcd.Host.Member.Embedding;
+using ActorEtcd.Host.Member.Runtime;
+using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Host.Server;
-using ActorEtcd.Host.Text;
-using ActorEtcd.Persistence.Embedding;
-using ActorEtcd.Persistence.Transport;
+using ActorEtcd.Host.Server.Config;
+using ActorEtcd.Host.Server.Embedding;
+using ActorEtcd.Host.Server.Net.Http;
 using Akka.Actor;
 using Akka.Configuration;
 
+#pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Host.Embedding;
 
 /// <summary>
@@ -38,7 +41,7 @@ internal sealed class ServerPlugin : IServerPlugin
         try
         {
             _options = OptionsOf(etcd, member);
-            PeerTls = Startup.PeerTls.Of(_options, new HostLoggerFactory(CreateLog()).CreateLogger("peers"));
+            PeerTls = Server.Startup.PeerTls.Of(_options, new HostLoggerFactory(CreateLog()).CreateLogger("peers"));
         }
         catch (ConfigException refusal)
         {

@@ -5,7 +5,7 @@ using ActorEtcd.Nodes;
 using ActorEtcd.Persistence;
 using Akka.Configuration;
 
-namespace ActorEtcd.Host.Startup;
+namespace ActorEtcd.Host.Server.Startup;
 
 /// <summary>The actor system's configuration: the operator's own file, then what the flags decide, over <c>hocon/host.conf</c> and the libraries' defaults.</summary>
 internal static class AkkaConfig

@@ -1,9 +1,10 @@
+using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Host.Config;
-using ActorEtcd.Host.Http;
-using ActorEtcd.Host.Tls;
+using ActorEtcd.Host.Server.Net.Http;
+using ActorEtcd.Host.Server.Net.Tls;
 using Microsoft.Extensions.Logging;
 
-namespace ActorEtcd.Host.Startup;
+namespace ActorEtcd.Host.Server.Startup;
 
 /// <summary>The client listen endpoints and their TLS configuration.</summary>
 internal static class ClientPorts

@@ -1,11 +1,12 @@
 using System.Net;
 using System.Net.Security;
+using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Host.Config;
-using ActorEtcd.Host.Tls;
-using ActorEtcd.Persistence.Transport;
+using ActorEtcd.Host.Member.Transport;
+using ActorEtcd.Host.Server.Net.Tls;
 using Microsoft.Extensions.Logging;
 
-namespace ActorEtcd.Host.Startup;
+namespace ActorEtcd.Host.Server.Startup;
 
 /// <summary>Builds the peer transport's TLS configuration from the <c>--peer-*</c> flags.</summary>
 internal sealed class PeerTls(PeerTlsRules rules) : IPeerTls

@@ -1,3 +1,4 @@
+#pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Host.Server;
 
 /// <summary>Requests the server's exit with a code. The first request wins.</summary>

@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using ActorEtcd.Host.Config;
-using ActorEtcd.Host.Lifecycle;
+using ActorEtcd.Host.Member.Lifecycle;
 using ActorEtcd.Members;
 
-namespace ActorEtcd.Host.Startup;
+namespace ActorEtcd.Host.Server.Startup;
 
 /// <summary>Translates a server's flags into the lifecycle's settings.</summary>
 internal static class ServerStartup

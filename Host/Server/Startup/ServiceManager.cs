@@ -1,7 +1,7 @@
 using System.Net.Sockets;
 using System.Text;
 
-namespace ActorEtcd.Host.Startup;
+namespace ActorEtcd.Host.Server.Startup;
 
 /// <summary>Sends systemd notifications for <c>Type=notify</c> units. Does nothing without <c>NOTIFY_SOCKET</c>.</summary>
 internal static class ServiceManager

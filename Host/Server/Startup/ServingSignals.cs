@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using ActorEtcd.Persistence.Platform;
 
-namespace ActorEtcd.Host.Startup;
+namespace ActorEtcd.Host.Server.Startup;
 
 /// <summary>
 /// Signal handling for servers. SIGTERM and SIGINT request an exit, and so does SIGHUP if the process was started from a terminal.

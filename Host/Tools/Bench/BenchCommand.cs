@@ -1,7 +1,7 @@
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.GrpcClient;
 
-namespace ActorEtcd.Host.Cli.Bench;
+namespace ActorEtcd.Host.Tools.Bench;
 
 /// <summary><c>actor-etcd bench</c>: generates load against any etcd endpoint and reports throughput and latency.</summary>
 internal static class BenchCommand

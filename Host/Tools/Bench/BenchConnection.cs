@@ -1,6 +1,6 @@
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 
-namespace ActorEtcd.Host.Cli.Bench;
+namespace ActorEtcd.Host.Tools.Bench;
 
 /// <summary>A benchmark connection that fails over to the next endpoint when it is lost.</summary>
 internal sealed class BenchConnection : IAsyncDisposable

@@ -1,6 +1,6 @@
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 
-namespace ActorEtcd.Host.Cli.Bench;
+namespace ActorEtcd.Host.Tools.Bench;
 
 /// <summary>The benchmarked unary methods. Responses are not decoded; only their length is returned.</summary>
 internal sealed class BenchMethods

@@ -1,7 +1,7 @@
 using System.Globalization;
-using ActorEtcd.Host.EtcdClient;
+using ActorEtcd.Host.Client.EtcdClient;
 
-namespace ActorEtcd.Host.Cli.Bench;
+namespace ActorEtcd.Host.Tools.Bench;
 
 /// <summary>The options of a benchmark run. Names follow etcd's benchmark tool where it has an equivalent.</summary>
 internal sealed record BenchOptions

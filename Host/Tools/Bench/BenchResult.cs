@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
-using ActorEtcd.Host.Cli.Platform;
+using ActorEtcd.Host.Tools.Platform;
 
-namespace ActorEtcd.Host.Cli.Bench;
+namespace ActorEtcd.Host.Tools.Bench;
 
 /// <summary>The results of a run, formatted as "name: value" lines or as JSON.</summary>
 internal sealed class BenchResult

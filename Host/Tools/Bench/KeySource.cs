@@ -1,6 +1,6 @@
 using System.Buffers.Text;
 
-namespace ActorEtcd.Host.Cli.Bench;
+namespace ActorEtcd.Host.Tools.Bench;
 
 /// <summary>Chooses keys: decimal numbers below the size of the key space, padded with zeros to the key size.</summary>
 internal sealed class KeySource(BenchOptions options)

@@ -1,6 +1,6 @@
 using System.Numerics;
 
-namespace ActorEtcd.Host.Cli.Bench;
+namespace ActorEtcd.Host.Tools.Bench;
 
 /// <summary>
 /// Counts latencies in buckets whose width is at most 1/64 of their value, from one nanosecond up. Recording is

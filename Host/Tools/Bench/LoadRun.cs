@@ -1,9 +1,8 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using ActorEtcd.Host.Cli.Platform;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Tools.Platform;
 
-namespace ActorEtcd.Host.Cli.Bench;
+namespace ActorEtcd.Host.Tools.Bench;
 
 /// <summary>
 /// Coordinates the clients of one run: assigns request numbers, limits the rate and records results. Warm-up requests are sent but not

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace ActorEtcd.Host.Cli.Bench;
+namespace ActorEtcd.Host.Tools.Bench;
 
 /// <summary>Shows a run's progress on standard error, if that is a terminal.</summary>
 internal static class ProgressLine

@@ -1,6 +1,6 @@
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 
-namespace ActorEtcd.Host.Cli.Bench;
+namespace ActorEtcd.Host.Tools.Bench;
 
 /// <summary>The put, range, txn and lease-grant benchmarks. Each client has one request in flight.</summary>
 internal static class UnaryLoad

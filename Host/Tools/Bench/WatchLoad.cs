@@ -1,10 +1,10 @@
 using System.Buffers.Binary;
 using System.Diagnostics;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.Cli.Bench;
+namespace ActorEtcd.Host.Tools.Bench;
 
 /// <summary>
 /// The <c>watch</c> benchmark: creates watchers, then puts to their keys. Each value is tagged with its send time, from which event

@@ -1,6 +1,6 @@
-using ActorEtcd.Host.Cli.CommandLine;
+using ActorEtcd.Host.Tools.CommandLine;
 
-namespace ActorEtcd.Host.Cli;
+namespace ActorEtcd.Host.Tools.Cli;
 
 /// <summary>Shell completion for <c>actor-etcd</c>, covering the server flags and all subcommands.</summary>
 internal static class CompletionCommand

@@ -1,14 +1,14 @@
 using System.Text.RegularExpressions;
-using ActorEtcd.Host.Cli.Bench;
-using ActorEtcd.Host.Cli.CommandLine;
-using ActorEtcd.Host.Cli.Ctl;
-using ActorEtcd.Host.Cli.Utl;
 using ActorEtcd.Host.Config;
-using ActorEtcd.Host.Dashboard;
-using ActorEtcd.Host.GrpcProxy;
-using ActorEtcd.Host.Proxy;
+using ActorEtcd.Host.Tools.Bench;
+using ActorEtcd.Host.Tools.CommandLine;
+using ActorEtcd.Host.Tools.Ctl;
+using ActorEtcd.Host.Tools.Dashboard;
+using ActorEtcd.Host.Tools.GrpcProxy;
+using ActorEtcd.Host.Tools.Proxy;
+using ActorEtcd.Host.Tools.Utl;
 
-namespace ActorEtcd.Host.Cli;
+namespace ActorEtcd.Host.Tools.Cli;
 
 /// <summary>The tree of all commands and flags, for shell completion.</summary>
 internal static partial class ProgramTree

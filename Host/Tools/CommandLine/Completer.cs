@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Cli.CommandLine;
+namespace ActorEtcd.Host.Tools.CommandLine;
 
 /// <summary>Computes completion candidates for the last word of a command line.</summary>
 internal static class Completer

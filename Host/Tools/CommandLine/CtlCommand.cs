@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Cli.CommandLine;
+namespace ActorEtcd.Host.Tools.CommandLine;
 
 /// <summary>A command, or a group of commands when it cannot be run itself.</summary>
 internal sealed class CtlCommand

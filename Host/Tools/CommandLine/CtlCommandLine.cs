@@ -1,7 +1,7 @@
-using ActorEtcd.Host.Cli.Output;
-using ActorEtcd.Host.EtcdClient;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Tools.Output;
 
-namespace ActorEtcd.Host.Cli.CommandLine;
+namespace ActorEtcd.Host.Tools.CommandLine;
 
 /// <summary>Resolves the command on a command line and applies <c>ETCDCTL_*</c> environment variables.</summary>
 internal static class CtlCommandLine

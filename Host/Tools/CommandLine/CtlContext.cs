@@ -1,8 +1,8 @@
-using ActorEtcd.Host.Cli.Output;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Text;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Text;
+using ActorEtcd.Host.Tools.Output;
 
-namespace ActorEtcd.Host.Cli.CommandLine;
+namespace ActorEtcd.Host.Tools.CommandLine;
 
 /// <summary>The flags, arguments and console of one command invocation.</summary>
 internal sealed class CtlContext

@@ -1,6 +1,6 @@
 using ActorEtcd.Host.Config;
 
-namespace ActorEtcd.Host.Cli.CommandLine;
+namespace ActorEtcd.Host.Tools.CommandLine;
 
 /// <summary>A flag of a command.</summary>
 /// <param name="Name">Without dashes.</param>

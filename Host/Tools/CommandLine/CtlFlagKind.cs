@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Cli.CommandLine;
+namespace ActorEtcd.Host.Tools.CommandLine;
 
 /// <summary>How the value of a flag is read.</summary>
 internal enum CtlFlagKind

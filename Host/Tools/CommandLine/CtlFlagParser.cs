@@ -1,6 +1,6 @@
-using ActorEtcd.Host.EtcdClient;
+using ActorEtcd.Host.Client.EtcdClient;
 
-namespace ActorEtcd.Host.Cli.CommandLine;
+namespace ActorEtcd.Host.Tools.CommandLine;
 
 /// <summary>
 /// Parses a command line as etcdctl does: flags and arguments in any order, as <c>--name value</c>, <c>--name=value</c>, <c>-n

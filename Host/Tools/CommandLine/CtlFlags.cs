@@ -1,6 +1,6 @@
-using ActorEtcd.Host.Cli.Output;
+using ActorEtcd.Host.Tools.Output;
 
-namespace ActorEtcd.Host.Cli.CommandLine;
+namespace ActorEtcd.Host.Tools.CommandLine;
 
 /// <summary>etcdctl's global flags and their environment variables.</summary>
 internal static class CtlFlags

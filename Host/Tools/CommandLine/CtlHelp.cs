@@ -1,8 +1,8 @@
 using System.Text;
-using ActorEtcd.Host.Cli.Output;
-using ActorEtcd.Host.Text;
+using ActorEtcd.Host.Client.Text;
+using ActorEtcd.Host.Tools.Output;
 
-namespace ActorEtcd.Host.Cli.CommandLine;
+namespace ActorEtcd.Host.Tools.CommandLine;
 
 /// <summary>Formats a command's help: name, usage, subcommands and flags.</summary>
 internal static class CtlHelp

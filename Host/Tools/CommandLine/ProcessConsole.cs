@@ -1,9 +1,9 @@
 using System.Runtime.InteropServices;
 using System.Text;
-using ActorEtcd.Host.Cli.Output;
-using ActorEtcd.Host.Cli.Platform;
+using ActorEtcd.Host.Tools.Output;
+using ActorEtcd.Host.Tools.Platform;
 
-namespace ActorEtcd.Host.Cli.CommandLine;
+namespace ActorEtcd.Host.Tools.CommandLine;
 
 /// <summary>Connects a command to the real process: its standard streams, environment and signals.</summary>
 internal static class ProcessConsole

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Cli.CommandLine;
+namespace ActorEtcd.Host.Tools.CommandLine;
 
 /// <summary>
 /// Shell completion scripts. Each calls the hidden <c>__complete</c> command, which prints one candidate and its tab-separated

@@ -1,7 +1,7 @@
-using ActorEtcd.Host.Cli.CommandLine;
-using ActorEtcd.Host.Cli.Ctl.Commands;
+using ActorEtcd.Host.Tools.CommandLine;
+using ActorEtcd.Host.Tools.Ctl.Commands;
 
-namespace ActorEtcd.Host.Cli.Ctl;
+namespace ActorEtcd.Host.Tools.Ctl;
 
 /// <summary>Every command of the v3 API.</summary>
 internal static class CtlCommands

@@ -1,7 +1,7 @@
-using ActorEtcd.Host.Cli.CommandLine;
-using ActorEtcd.Host.Cli.Platform;
+using ActorEtcd.Host.Tools.CommandLine;
+using ActorEtcd.Host.Tools.Platform;
 
-namespace ActorEtcd.Host.Cli.Ctl;
+namespace ActorEtcd.Host.Tools.Ctl;
 
 /// <summary>Connects etcdctl to the real process.</summary>
 internal static class CtlProcess

@@ -1,9 +1,9 @@
-using ActorEtcd.Host.Cli.CommandLine;
-using ActorEtcd.Host.Cli.Ctl.V2;
-using ActorEtcd.Host.Cli.Output;
-using ActorEtcd.Host.EtcdClient;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Tools.CommandLine;
+using ActorEtcd.Host.Tools.Ctl.V2;
+using ActorEtcd.Host.Tools.Output;
 
-namespace ActorEtcd.Host.Cli.Ctl;
+namespace ActorEtcd.Host.Tools.Ctl;
 
 /// <summary>The entry point of <c>actor-etcd ctl</c>, also used when the program is invoked as <c>etcdctl</c>.</summary>
 internal static class CtlTool

@@ -1,7 +1,7 @@
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Text;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Text;
 
-namespace ActorEtcd.Host.Cli.Ctl;
+namespace ActorEtcd.Host.Tools.Ctl;
 
 /// <summary>
 /// Keys and values are bytes, but names, passwords and file names must be UTF-8. Replacing their invalid bytes would make different

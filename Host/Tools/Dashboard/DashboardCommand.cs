@@ -2,19 +2,22 @@ using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Host.Config;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.Http;
 using ActorEtcd.Host.Logging;
-using ActorEtcd.Host.Metrics;
-using ActorEtcd.Host.Routes;
+using ActorEtcd.Host.Member.Routes;
 using ActorEtcd.Host.Server;
-using ActorEtcd.Host.Startup;
-using ActorEtcd.Host.Tls;
+using ActorEtcd.Host.Server.Api.Grpc;
+using ActorEtcd.Host.Server.Config;
+using ActorEtcd.Host.Server.Dashboard;
+using ActorEtcd.Host.Server.Net.Http;
+using ActorEtcd.Host.Server.Net.Tls;
+using ActorEtcd.Host.Server.Observability.Metrics;
+using ActorEtcd.Host.Server.Startup;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorEtcd.Host.Dashboard;
+namespace ActorEtcd.Host.Tools.Dashboard;
 
 /// <summary><c>actor-etcd dashboard</c>: a standalone dashboard server for any etcd cluster.</summary>
 internal static class DashboardCommand

@@ -1,7 +1,7 @@
 using System.Text;
 using ActorEtcd.Host.Config;
 
-namespace ActorEtcd.Host.Dashboard;
+namespace ActorEtcd.Host.Tools.Dashboard;
 
 /// <summary>The flags of <c>actor-etcd dashboard</c>. The connection flags match etcdctl's.</summary>
 internal static class DashboardFlags

@@ -1,11 +1,12 @@
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Config;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.Http;
 using ActorEtcd.Host.Logging;
-using ActorEtcd.Host.Proxy;
+using ActorEtcd.Host.Server.Dashboard;
+using ActorEtcd.Host.Server.Net.Http;
+using ActorEtcd.Host.Tools.Proxy;
 
-namespace ActorEtcd.Host.Dashboard;
+namespace ActorEtcd.Host.Tools.Dashboard;
 
 /// <summary>Forwards the dashboard's <c>/v2/keys</c> requests to the cluster.</summary>
 internal sealed class V2KeysProxy : IDisposable

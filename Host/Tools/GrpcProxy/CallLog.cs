@@ -1,9 +1,10 @@
 using System.Diagnostics;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Logging;
-using ActorEtcd.Host.Routes;
+using ActorEtcd.Host.Member.Routes;
+using ActorEtcd.Host.Server.Api.Grpc;
 
-namespace ActorEtcd.Host.GrpcProxy;
+namespace ActorEtcd.Host.Tools.GrpcProxy;
 
 /// <summary>Logs one line per call. Message contents are omitted, because keys and values may be sensitive.</summary>
 internal sealed class CallLog(LogWriter log) : IGrpcGuard

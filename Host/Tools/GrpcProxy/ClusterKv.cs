@@ -1,9 +1,10 @@
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Host.Server.Api.Forwarding;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.GrpcProxy;
+namespace ActorEtcd.Host.Tools.GrpcProxy;
 
 /// <summary>Forwards KV requests to the cluster. Without a namespace, responses are returned without re-encoding.</summary>
 internal sealed class ClusterKv(Upstream upstream, KeyNamespace space, RevisionsSeen seen, bool ordersReads) : IClusterKv

@@ -1,10 +1,11 @@
 using System.Buffers;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Host.Member.Routes;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Host.Routes;
+using ActorEtcd.Host.Server.Api.Forwarding;
+using ActorEtcd.Host.Server.Api.Grpc;
 
-namespace ActorEtcd.Host.GrpcProxy;
+namespace ActorEtcd.Host.Tools.GrpcProxy;
 
 /// <summary>Serves <c>MemberList</c> with proxy addresses instead of member addresses, so that clients keep using the proxies.</summary>
 internal sealed class ClusterProxy(Upstream upstream, GrpcProxyOptions options, ProxyRegistration? registration)
@@ -28,7 +29,7 @@ internal sealed class ClusterProxy(Upstream upstream, GrpcProxyOptions options, 
         var list = new MemberListResponse();
         foreach (var (name, address) in known.Count > 0 ? known : [(Environment.MachineName, options.AdvertiseClientUrl)])
         {
-            list.Members.Add(new Member { Name = name, ClientURLs = { address } });
+            list.Members.Add(new ActorEtcd.Host.Protos.Etcdserverpb.Member { Name = name, ClientURLs = { address } });
         }
 
         call.Respond(list);

@@ -1,12 +1,12 @@
 using System.Net.Sockets;
 using ActorEtcd.Host.Config;
-using ActorEtcd.Host.Http;
 using ActorEtcd.Host.Logging;
 using ActorEtcd.Host.Server;
-using ActorEtcd.Host.Startup;
+using ActorEtcd.Host.Server.Net.Http;
+using ActorEtcd.Host.Server.Startup;
 using ActorEtcd.Persistence;
 
-namespace ActorEtcd.Host.GrpcProxy;
+namespace ActorEtcd.Host.Tools.GrpcProxy;
 
 /// <summary><c>actor-etcd grpc-proxy start</c>, with the flags of <c>etcd grpc-proxy start</c>.</summary>
 internal static class GrpcProxyCommand

@@ -1,7 +1,7 @@
 using System.Text;
 using ActorEtcd.Host.Config;
 
-namespace ActorEtcd.Host.GrpcProxy;
+namespace ActorEtcd.Host.Tools.GrpcProxy;
 
 /// <summary>The flags of <c>etcd grpc-proxy start</c>, 3.4 to 3.7.</summary>
 internal static class GrpcProxyFlags

@@ -1,7 +1,8 @@
 using System.Net;
-using ActorEtcd.Host.Tls;
+using ActorEtcd.Host.Client.Tls;
+using ActorEtcd.Host.Server.Api.Forwarding;
 
-namespace ActorEtcd.Host.GrpcProxy;
+namespace ActorEtcd.Host.Tools.GrpcProxy;
 
 /// <summary>The gRPC proxy's configuration (etcd: the flags of <c>grpc-proxy start</c>).</summary>
 internal sealed record GrpcProxyOptions : UpstreamOptions

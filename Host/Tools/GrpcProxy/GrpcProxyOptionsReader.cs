@@ -1,9 +1,11 @@
 using System.Security.Cryptography.X509Certificates;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Host.Config;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Tls;
+using ActorEtcd.Host.Server.Config;
+using ActorEtcd.Host.Server.Net.Tls;
 
-namespace ActorEtcd.Host.GrpcProxy;
+namespace ActorEtcd.Host.Tools.GrpcProxy;
 
 /// <summary>Builds <see cref="GrpcProxyOptions"/> from flags, with etcd's validation errors.</summary>
 internal static class GrpcProxyOptionsReader

@@ -1,20 +1,24 @@
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Config;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.GrpcClient;
-using ActorEtcd.Host.GrpcProxy.Leasing;
-using ActorEtcd.Host.Http;
 using ActorEtcd.Host.Logging;
-using ActorEtcd.Host.Metrics;
+using ActorEtcd.Host.Member.Routes;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Host.Routes;
-using ActorEtcd.Host.Services;
-using ActorEtcd.Host.Startup;
-using ActorEtcd.Host.Tls;
+using ActorEtcd.Host.Server.Api.Forwarding;
+using ActorEtcd.Host.Server.Api.Grpc;
+using ActorEtcd.Host.Server.Api.Services;
+using ActorEtcd.Host.Server.Config;
+using ActorEtcd.Host.Server.Net.Http;
+using ActorEtcd.Host.Server.Net.Tls;
+using ActorEtcd.Host.Server.Observability.Logging;
+using ActorEtcd.Host.Server.Observability.Metrics;
+using ActorEtcd.Host.Server.Startup;
+using ActorEtcd.Host.Tools.GrpcProxy.Leasing;
 using Akka.Actor;
 using Google.Protobuf.Reflection;
 
-namespace ActorEtcd.Host.GrpcProxy;
+namespace ActorEtcd.Host.Tools.GrpcProxy;
 
 /// <summary>A gRPC proxy in front of a cluster (etcd: <c>grpc-proxy</c>). Its only state is active calls and cached responses.</summary>
 internal sealed class GrpcProxyServer : IAsyncDisposable

@@ -1,6 +1,6 @@
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.GrpcProxy;
+namespace ActorEtcd.Host.Tools.GrpcProxy;
 
 /// <summary>Reads the header revision of an encoded response without decoding the rest.</summary>
 internal static class HeaderRevision

@@ -1,6 +1,6 @@
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.GrpcProxy;
+namespace ActorEtcd.Host.Tools.GrpcProxy;
 
 /// <summary>A key range in request form. An empty end means a single key; an end of one zero byte means no upper bound.</summary>
 internal readonly record struct KeyInterval(ByteString Key, ByteString End)

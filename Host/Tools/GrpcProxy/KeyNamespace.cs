@@ -1,10 +1,10 @@
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Protos.Mvccpb;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.GrpcProxy;
+namespace ActorEtcd.Host.Tools.GrpcProxy;
 
 /// <summary>
 /// Confines clients to a key prefix (etcd: <c>clientv3/namespace</c>). <c>In</c> adds the prefix to request keys, and <c>Out</c> strips

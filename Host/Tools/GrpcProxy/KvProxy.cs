@@ -1,11 +1,12 @@
 using System.Buffers;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Member.Routes;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Host.Routes;
+using ActorEtcd.Host.Server.Api.Forwarding;
+using ActorEtcd.Host.Server.Api.Grpc;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.GrpcProxy;
+namespace ActorEtcd.Host.Tools.GrpcProxy;
 
 /// <summary>The proxy's <c>KV</c> service. Serializable reads without credentials are served from a response cache.</summary>
 /// <param name="upstream">Handles compaction requests.</param>
@@ -107,7 +108,7 @@ internal sealed class KvProxy(
 
     private static TxnRequest ParseTxn(GrpcCall call, Google.Protobuf.MessageParser<TxnRequest> parser)
     {
-        Services.KvService.ReserveForTxn(call, call.Request.ToArray());
+        Server.Api.Services.KvService.ReserveForTxn(call, call.Request.ToArray());
         return call.ParseRequest(parser);
     }
 

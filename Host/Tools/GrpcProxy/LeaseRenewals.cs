@@ -1,9 +1,10 @@
 using System.Diagnostics;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Host.Server.Api.Forwarding;
 
-namespace ActorEtcd.Host.GrpcProxy;
+namespace ActorEtcd.Host.Tools.GrpcProxy;
 
 /// <summary>
 /// Multiplexes the keep-alives of one client identity over a single upstream stream. A request without credentials shares the response of

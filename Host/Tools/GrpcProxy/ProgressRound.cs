@@ -1,6 +1,6 @@
 using ActorEtcd.Host.Protos.Etcdserverpb;
 
-namespace ActorEtcd.Host.GrpcProxy;
+namespace ActorEtcd.Host.Tools.GrpcProxy;
 
 /// <summary>
 /// One client progress request. Once every watch of the stream has reported, it responds with their lowest revision. As in etcd, there

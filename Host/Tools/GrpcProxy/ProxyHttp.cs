@@ -1,15 +1,16 @@
 using System.IO.Pipelines;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.GrpcClient;
-using ActorEtcd.Host.Http;
-using ActorEtcd.Host.Metrics;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Host.Member.Routes;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Host.Routes;
+using ActorEtcd.Host.Server.Api.Forwarding;
+using ActorEtcd.Host.Server.Net.Http;
+using ActorEtcd.Host.Server.Observability.Metrics;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorEtcd.Host.GrpcProxy;
+namespace ActorEtcd.Host.Tools.GrpcProxy;
 
 /// <summary>
 /// The proxy's HTTP endpoints: <c>/health</c> and <c>/metrics</c> for the cluster, and the same paths under <c>/proxy</c> for the

@@ -1,6 +1,6 @@
-using ActorEtcd.Host.Metrics;
+using ActorEtcd.Host.Server.Observability.Metrics;
 
-namespace ActorEtcd.Host.GrpcProxy;
+namespace ActorEtcd.Host.Tools.GrpcProxy;
 
 /// <summary>The gRPC proxy's metrics, under etcd's names.</summary>
 internal sealed class ProxyMetrics(MetricRegistry registry)

@@ -1,6 +1,6 @@
 using Akka.Actor;
 
-namespace ActorEtcd.Host.GrpcProxy;
+namespace ActorEtcd.Host.Tools.GrpcProxy;
 
 /// <summary>
 /// Routes watches to one actor per key range and credentials, created for the first watch and stopped after the last. Clients with

@@ -1,7 +1,8 @@
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Protos.Mvccpb;
+using ActorEtcd.Host.Server.Api.Forwarding;
 
-namespace ActorEtcd.Host.GrpcProxy;
+namespace ActorEtcd.Host.Tools.GrpcProxy;
 
 /// <summary>
 /// One client watch. Only its range actor moves its cursor. Invariant: every matching event below <see cref="Next"/> has been posted to

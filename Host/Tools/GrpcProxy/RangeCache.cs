@@ -1,6 +1,6 @@
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.GrpcProxy;
+namespace ActorEtcd.Host.Tools.GrpcProxy;
 
 /// <summary>
 /// Caches range responses for serializable reads until an overlapping write passes through this proxy (etcd: <c>grpcproxy/cache</c>).

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.GrpcProxy;
+namespace ActorEtcd.Host.Tools.GrpcProxy;
 
 /// <summary>The highest revision seen in any cluster response. Thread-safe.</summary>
 internal sealed class RevisionsSeen

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.GrpcProxy;
+namespace ActorEtcd.Host.Tools.GrpcProxy;
 
 /// <summary>An upstream watch and the client watches that share it. Accessed only by their range actor.</summary>
 internal sealed class SharedWatch(UpstreamWatch upstream, long next)

@@ -1,7 +1,7 @@
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.GrpcProxy;
+namespace ActorEtcd.Host.Tools.GrpcProxy;
 
 /// <summary>The keys that a transaction may write, in either of its branches and at any depth.</summary>
 internal static class TxnKeys

@@ -1,10 +1,11 @@
 using ActorEtcd.Concurrency;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Host.Server.Api.Forwarding;
 
-namespace ActorEtcd.Host.GrpcProxy;
+namespace ActorEtcd.Host.Tools.GrpcProxy;
 
 /// <summary>Runs the proxy's own sessions over its upstream connections.</summary>
 internal sealed class UpstreamLease(Upstream upstream) : ILeaseStore

@@ -1,9 +1,10 @@
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Host.Server.Api.Forwarding;
 using Akka.Actor;
 
-namespace ActorEtcd.Host.GrpcProxy;
+namespace ActorEtcd.Host.Tools.GrpcProxy;
 
 /// <summary>
 /// A watch on the cluster, shared by any number of client watches. After a connection loss it resumes on another endpoint from the next

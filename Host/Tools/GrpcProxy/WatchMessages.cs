@@ -1,7 +1,7 @@
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 
-namespace ActorEtcd.Host.GrpcProxy;
+namespace ActorEtcd.Host.Tools.GrpcProxy;
 
 /// <summary>Starts a client watch.</summary>
 internal sealed record JoinWatch(ProxyWatcher Watcher);

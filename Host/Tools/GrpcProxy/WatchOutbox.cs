@@ -1,9 +1,9 @@
 using System.Threading.Channels;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Host.Services;
+using ActorEtcd.Host.Server.Api.Services;
 
-namespace ActorEtcd.Host.GrpcProxy;
+namespace ActorEtcd.Host.Tools.GrpcProxy;
 
 /// <summary>
 /// The queue between the range actors and one client's watch stream, bounded by event bytes. A watcher that finds it full is paused

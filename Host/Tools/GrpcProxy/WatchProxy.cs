@@ -1,10 +1,11 @@
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Member.Routes;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Host.Routes;
+using ActorEtcd.Host.Server.Api.Forwarding;
+using ActorEtcd.Host.Server.Api.Grpc;
 using Akka.Actor;
 
-namespace ActorEtcd.Host.GrpcProxy;
+namespace ActorEtcd.Host.Tools.GrpcProxy;
 
 /// <summary>The proxy's <c>Watch</c> service, which coalesces many client watches into few upstream watches.</summary>
 internal sealed class WatchProxy(Upstream upstream, KeyNamespace space, RevisionsSeen seen, IActorRef hub)

@@ -1,9 +1,10 @@
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Protos.Mvccpb;
+using ActorEtcd.Host.Server.Api.Forwarding;
 using Akka.Actor;
 
-namespace ActorEtcd.Host.GrpcProxy;
+namespace ActorEtcd.Host.Tools.GrpcProxy;
 
 /// <summary>
 /// Coalesces the client watches that have the same range and credentials. A live upstream watch serves every watcher that starts at or

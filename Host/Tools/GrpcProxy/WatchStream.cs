@@ -1,12 +1,13 @@
-using ActorEtcd.Host.Budgets;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Host.Services;
+using ActorEtcd.Host.Server.Api.Forwarding;
+using ActorEtcd.Host.Server.Api.Services;
+using ActorEtcd.Host.Server.Net.Budgets;
 using Akka.Actor;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.GrpcProxy;
+namespace ActorEtcd.Host.Tools.GrpcProxy;
 
 /// <summary>Handles the requests of one client watch stream: assigns watch IDs and routes the watches to the hub.</summary>
 internal sealed class WatchStream(

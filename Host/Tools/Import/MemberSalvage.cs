@@ -1,4 +1,5 @@
 using ActorEtcd.Apply;
+using ActorEtcd.Host.Member.Import;
 using ActorEtcd.Lease;
 using ActorEtcd.Log;
 using ActorEtcd.Members;
@@ -8,7 +9,7 @@ using ActorEtcd.Persistence.EtcdData;
 using ActorEtcd.Persistence.Salvage;
 using ActorEtcd.Store;
 
-namespace ActorEtcd.Host.Import;
+namespace ActorEtcd.Host.Tools.Import;
 
 /// <summary>Rebuilds the state of a dead member from whatever is intact, and lists what is not. The same files give the same state.</summary>
 internal sealed class MemberSalvage(SalvageSource source, StateImport import, Action<string> warn)

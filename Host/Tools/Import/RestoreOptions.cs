@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using ActorEtcd.Host.Config;
 
-namespace ActorEtcd.Host.Import;
+namespace ActorEtcd.Host.Tools.Import;
 
 /// <summary>The options of <c>etcdutl snapshot restore</c>.</summary>
 internal sealed record RestoreOptions

@@ -2,14 +2,15 @@ using System.Globalization;
 using ActorEtcd.Apply;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Logging;
-using ActorEtcd.Host.Startup;
+using ActorEtcd.Host.Member.Import;
+using ActorEtcd.Host.Server.Startup;
 using ActorEtcd.Members;
 using ActorEtcd.Persistence.EtcdData;
 using ActorEtcd.Persistence.Import;
 using ActorEtcd.Persistence.Salvage;
 using ActorEtcd.V2;
 
-namespace ActorEtcd.Host.Import;
+namespace ActorEtcd.Host.Tools.Import;
 
 /// <summary>
 /// Creates a member of a new cluster from a snapshot (of ActorEtcd, or of etcd 3.4 and later) or from a dead member's data

@@ -1,7 +1,7 @@
 using ActorEtcd.Apply;
-using ActorEtcd.Host.Standby.Promotion;
+using ActorEtcd.Host.Member.Standby.Promotion;
 
-namespace ActorEtcd.Host.Import;
+namespace ActorEtcd.Host.Tools.Import;
 
 /// <summary>Makes a standby's state that of an ordinary cluster.</summary>
 internal static class StandbyExit

@@ -2,7 +2,7 @@ using ActorEtcd.Host.Protos.Authpb;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.Cli.Output;
+namespace ActorEtcd.Host.Tools.Output;
 
 /// <summary>Formats member, alarm, user and role responses as JSON.</summary>
 internal static class AdminJson
@@ -136,7 +136,7 @@ internal static class AdminJson
             .End();
     }
 
-    private static void Members(JsonText json, IReadOnlyCollection<Member> members, bool isHex)
+    private static void Members(JsonText json, IReadOnlyCollection<ActorEtcd.Host.Protos.Etcdserverpb.Member> members, bool isHex)
     {
         if (isHex && members.Count == 0)
         {
@@ -147,7 +147,7 @@ internal static class AdminJson
         json.List("members", members, (json, member) => Member(json, null, member, isHex));
     }
 
-    private static void Member(JsonText json, string? name, Member member, bool isHex)
+    private static void Member(JsonText json, string? name, ActorEtcd.Host.Protos.Etcdserverpb.Member member, bool isHex)
     {
         json.Begin(name);
         _ = isHex ? json.Field("ID", CtlRows.Hex(member.ID), always: true) : json.Field("ID", member.ID);
@@ -159,7 +159,7 @@ internal static class AdminJson
     }
 
     // The --hex format before 3.7 keeps empty fields and omits isLearner. 3.5 spells one field "clientURLS".
-    private static void LegacyMember(JsonText json, Member member, CtlVersion version) => json.Begin()
+    private static void LegacyMember(JsonText json, ActorEtcd.Host.Protos.Etcdserverpb.Member member, CtlVersion version) => json.Begin()
         .Field("ID", CtlRows.Hex(member.ID), always: true)
         .Field("name", member.Name, always: true)
         .Raw("peerURLs", Urls(member.PeerURLs))

@@ -1,9 +1,9 @@
 using System.Diagnostics;
-using ActorEtcd.Host.Cli.Platform;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Text;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Text;
+using ActorEtcd.Host.Tools.Platform;
 
-namespace ActorEtcd.Host.Cli.Output;
+namespace ActorEtcd.Host.Tools.Output;
 
 /// <summary>Abstracts a command's standard streams, environment and terminal, so that specs can run commands in-process.</summary>
 internal sealed class CtlConsole

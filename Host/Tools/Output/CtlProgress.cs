@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace ActorEtcd.Host.Cli.Output;
+namespace ActorEtcd.Host.Tools.Output;
 
 /// <summary>A progress bar on standard error, shown only on a terminal.</summary>
 internal sealed class CtlProgress : IDisposable

@@ -1,7 +1,7 @@
 using System.Globalization;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 
-namespace ActorEtcd.Host.Cli.Output;
+namespace ActorEtcd.Host.Tools.Output;
 
 /// <summary>Converts responses to tables.</summary>
 internal static class CtlRows

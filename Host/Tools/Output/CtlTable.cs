@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 
-namespace ActorEtcd.Host.Cli.Output;
+namespace ActorEtcd.Host.Tools.Output;
 
 /// <summary>A table in etcdctl's style: centered headings and right-aligned values.</summary>
 internal sealed record CtlTable(string[] Headings, List<string[]> Rows)

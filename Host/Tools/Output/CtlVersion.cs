@@ -1,6 +1,6 @@
-using ActorEtcd.Host.EtcdClient;
+using ActorEtcd.Host.Client.EtcdClient;
 
-namespace ActorEtcd.Host.Cli.Output;
+namespace ActorEtcd.Host.Tools.Output;
 
 /// <summary>The etcdctl version whose output is emulated. Commands and flags of all versions are always available.</summary>
 internal sealed record CtlVersion(string Text, int Minor)

@@ -1,8 +1,8 @@
 using System.Text;
-using ActorEtcd.Host.Text;
+using ActorEtcd.Host.Client.Text;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.Cli.Output;
+namespace ActorEtcd.Host.Tools.Output;
 
 /// <summary>A buffered writer that interleaves text with raw key and value bytes, preserving their order.</summary>
 internal sealed class CtlWriter

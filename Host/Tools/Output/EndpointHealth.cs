@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Cli.Output;
+namespace ActorEtcd.Host.Tools.Output;
 
 /// <summary>The result of one endpoint's health check.</summary>
 internal sealed record EndpointHealth(string Endpoint, bool IsHealthy, string Took, string Error);

@@ -1,11 +1,11 @@
 using System.Globalization;
+using ActorEtcd.Host.Client.Text;
 using ActorEtcd.Host.Protos.Authpb;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Protos.Mvccpb;
-using ActorEtcd.Host.Text;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.Cli.Output;
+namespace ActorEtcd.Host.Tools.Output;
 
 /// <summary>The format "fields": one line for each field, with its name in quotes.</summary>
 internal sealed class FieldsPrinter(PrinterOptions options) : CtlPrinter("fields", options)

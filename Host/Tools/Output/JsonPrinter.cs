@@ -1,7 +1,7 @@
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.Cli.Output;
+namespace ActorEtcd.Host.Tools.Output;
 
 /// <summary>The format "json".</summary>
 internal sealed class JsonPrinter(PrinterOptions options) : CtlPrinter("json", options)

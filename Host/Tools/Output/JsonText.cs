@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.Cli.Output;
+namespace ActorEtcd.Host.Tools.Output;
 
 /// <summary>
 /// Writes JSON as Go's encoder does for etcd messages: no whitespace, fields in declaration order, zero values omitted by default and

@@ -1,7 +1,7 @@
 using System.Text;
-using ActorEtcd.Host.Text;
+using ActorEtcd.Host.Client.Text;
 
-namespace ActorEtcd.Host.Cli.Output;
+namespace ActorEtcd.Host.Tools.Output;
 
 /// <summary>Reads standard input as text, keeping every byte: see <see cref="LosslessUtf8"/>.</summary>
 #pragma warning disable CA1001 // The reader does not own the stream.

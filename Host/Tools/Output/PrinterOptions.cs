@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Cli.Output;
+namespace ActorEtcd.Host.Tools.Output;
 
 /// <summary>A printer's output streams and formatting options.</summary>
 /// <param name="Version">The etcdctl version to emulate.</param>

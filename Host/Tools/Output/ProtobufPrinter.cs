@@ -1,8 +1,8 @@
-using ActorEtcd.Host.EtcdClient;
+using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.Cli.Output;
+namespace ActorEtcd.Host.Tools.Output;
 
 /// <summary>The "protobuf" format: the encoded response.</summary>
 internal sealed class ProtobufPrinter(PrinterOptions options) : CtlPrinter("protobuf", options)

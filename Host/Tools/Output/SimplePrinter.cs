@@ -1,11 +1,11 @@
 using System.Globalization;
 using System.Text;
+using ActorEtcd.Host.Client.Text;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Protos.Mvccpb;
-using ActorEtcd.Host.Text;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.Cli.Output;
+namespace ActorEtcd.Host.Tools.Output;
 
 /// <summary>The format "simple", for people and scripts.</summary>
 internal sealed class SimplePrinter(PrinterOptions options) : CtlPrinter("simple", options)

@@ -1,6 +1,6 @@
 using ActorEtcd.Host.Protos.Etcdserverpb;
 
-namespace ActorEtcd.Host.Cli.Output;
+namespace ActorEtcd.Host.Tools.Output;
 
 /// <summary>The "table" format, supported only for member lists, endpoints and snapshot status.</summary>
 internal sealed class TablePrinter(PrinterOptions options) : CtlPrinter("table", options)

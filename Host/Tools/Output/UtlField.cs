@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace ActorEtcd.Host.Cli.Output;
+namespace ActorEtcd.Host.Tools.Output;
 
 /// <summary>One field of a result, with its name in each output format.</summary>
 /// <param name="Heading">The name in the table format.</param>

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Cli.Platform;
+namespace ActorEtcd.Host.Tools.Platform;
 
 /// <summary>How a child process ended.</summary>
 /// <param name="Code">The status as a shell reports it.</param>

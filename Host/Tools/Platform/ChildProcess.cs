@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Cli.Platform;
+namespace ActorEtcd.Host.Tools.Platform;
 
 /// <summary>A running command.</summary>
 internal sealed record ChildProcess(int Id, Task<ChildExit> Exited);

@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Text;
 
-namespace ActorEtcd.Host.Cli.Platform;
+namespace ActorEtcd.Host.Tools.Platform;
 
 /// <summary>
 /// Opens <c>/dev/null</c> in place of a closed stdin, stdout or stderr, as the Go runtime does. Otherwise the .NET runtime reuses those

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace ActorEtcd.Host.Cli.Platform;
+namespace ActorEtcd.Host.Tools.Platform;
 
 /// <summary>
 /// Makes <c>kill -INT</c> stop a background server, as it does with etcd. Shell scripts start background jobs with SIGINT ignored, and

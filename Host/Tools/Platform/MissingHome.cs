@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Cli.Platform;
+namespace ActorEtcd.Host.Tools.Platform;
 
 /// <summary>
 /// .NET looks for certificates below the user's home directory whenever it builds a chain, and fails if there is none. Containers often

@@ -1,8 +1,8 @@
 using System.ComponentModel;
 using System.Runtime.InteropServices;
-using ActorEtcd.Host.Text;
+using ActorEtcd.Host.Client.Text;
 
-namespace ActorEtcd.Host.Cli.Platform;
+namespace ActorEtcd.Host.Tools.Platform;
 
 /// <summary>
 /// Starts a command on Linux. .NET's <c>Process</c> replaces bytes that are not UTF-8 in arguments and variables, passes on ignored

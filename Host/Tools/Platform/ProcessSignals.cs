@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace ActorEtcd.Host.Cli.Platform;
+namespace ActorEtcd.Host.Tools.Platform;
 
 /// <summary>The signal dispositions of a command-line tool, where .NET's differ from those of a Go program.</summary>
 internal static partial class ProcessSignals

@@ -1,7 +1,7 @@
 using System.Collections;
-using ActorEtcd.Host.Text;
+using ActorEtcd.Host.Client.Text;
 
-namespace ActorEtcd.Host.Cli.Platform;
+namespace ActorEtcd.Host.Tools.Platform;
 
 /// <summary>The arguments and environment as the kernel passed them. The runtime replaces bytes that are not UTF-8.</summary>
 internal static class RawCommandLine

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace ActorEtcd.Host.Cli.Platform;
+namespace ActorEtcd.Host.Tools.Platform;
 
 /// <summary>CPU time and resident memory of local server processes, read from /proc.</summary>
 internal readonly record struct ServerUsage(double CpuMicroseconds, long ResidentBytes)

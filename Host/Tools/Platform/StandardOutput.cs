@@ -1,8 +1,8 @@
 using System.Runtime.InteropServices;
 using System.Text;
-using ActorEtcd.Host.EtcdClient;
+using ActorEtcd.Host.Client.EtcdClient;
 
-namespace ActorEtcd.Host.Cli.Platform;
+namespace ActorEtcd.Host.Tools.Platform;
 
 /// <summary>
 /// Standard output or standard error of a Unix tool. .NET's console stream ignores a closed pipe, so <c>watch | head</c> would never

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Cli.Platform;
+namespace ActorEtcd.Host.Tools.Platform;
 
 /// <summary>The operating system's command interpreter.</summary>
 internal static class SystemShell

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace ActorEtcd.Host.Cli.Platform;
+namespace ActorEtcd.Host.Tools.Platform;
 
 /// <summary>The mode of the terminal on standard input.</summary>
 internal static partial class TerminalMode

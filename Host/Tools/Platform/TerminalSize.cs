@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace ActorEtcd.Host.Cli.Platform;
+namespace ActorEtcd.Host.Tools.Platform;
 
 /// <summary>Asks the kernel directly, because <see cref="Console.WindowHeight"/> leaves the terminal in application keypad mode.</summary>
 internal static partial class TerminalSize

@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Runtime.Versioning;
 
-namespace ActorEtcd.Host.Cli.Platform;
+namespace ActorEtcd.Host.Tools.Platform;
 
 /// <summary>
 /// Keeps a signal from terminating this process, and with it the renewals of a lock, while the lock's command still runs. SIGSEGV and

@@ -1,7 +1,7 @@
+using ActorEtcd.Host.Client.SrvRecords;
 using ActorEtcd.Host.Config;
-using ActorEtcd.Host.SrvRecords;
 
-namespace ActorEtcd.Host.Proxy;
+namespace ActorEtcd.Host.Tools.Proxy;
 
 /// <summary>The gateway's <c>--endpoints-file</c>. It compares contents, because two writes can have one timestamp.</summary>
 internal sealed class EndpointsFile(string path, Func<string, SrvRecord> parse, Action<string> warn)

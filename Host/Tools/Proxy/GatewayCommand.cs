@@ -1,14 +1,14 @@
 using System.Net;
 using System.Net.Sockets;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.SrvRecords;
 using ActorEtcd.Host.Config;
-using ActorEtcd.Host.EtcdClient;
 using ActorEtcd.Host.Logging;
 using ActorEtcd.Host.Server;
-using ActorEtcd.Host.SrvRecords;
-using ActorEtcd.Host.Startup;
+using ActorEtcd.Host.Server.Startup;
 using ActorEtcd.Persistence;
 
-namespace ActorEtcd.Host.Proxy;
+namespace ActorEtcd.Host.Tools.Proxy;
 
 /// <summary><c>actor-etcd gateway start</c>: a TCP proxy in front of a cluster, with the flags of <c>etcd gateway start</c>.</summary>
 internal static class GatewayCommand

@@ -1,10 +1,10 @@
 using System.Net.Sockets;
 using System.Security.Authentication;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.SrvRecords;
-using ActorEtcd.Host.Tls;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.SrvRecords;
+using ActorEtcd.Host.Client.Tls;
 
-namespace ActorEtcd.Host.Proxy;
+namespace ActorEtcd.Host.Tools.Proxy;
 
 /// <summary>Discovers the TCP gateway's endpoints from DNS SRV records.</summary>
 /// <param name="domain">The domain to query.</param>

@@ -3,13 +3,13 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json.Nodes;
 using ActorEtcd.Host.Config;
-using ActorEtcd.Host.GrpcProxy;
-using ActorEtcd.Host.Http;
 using ActorEtcd.Host.Logging;
-using ActorEtcd.Host.Routes;
+using ActorEtcd.Host.Member.Routes;
+using ActorEtcd.Host.Server.Api.Forwarding;
+using ActorEtcd.Host.Server.Net.Http;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorEtcd.Host.Proxy;
+namespace ActorEtcd.Host.Tools.Proxy;
 
 /// <summary>Forwards HTTP requests to cluster members and streams their responses back (etcd 3.4: <c>proxy/httpproxy</c>).</summary>
 internal sealed class HttpProxy : IDisposable

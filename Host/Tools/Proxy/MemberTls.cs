@@ -1,7 +1,7 @@
+using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Host.Config;
-using ActorEtcd.Host.Tls;
 
-namespace ActorEtcd.Host.Proxy;
+namespace ActorEtcd.Host.Tools.Proxy;
 
 /// <summary>
 /// The v2 proxy's TLS settings for connections to members: its client TLS files, or else its peer TLS files (etcd 3.4:

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace ActorEtcd.Host.Proxy;
+namespace ActorEtcd.Host.Tools.Proxy;
 
 /// <summary>The v2 proxy's upstream members, in shuffled order. A failed member is skipped temporarily.</summary>
 internal sealed class ProxyEndpoints(TimeSpan failureWait, TimeProvider time, Random random)

@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Persistence.Files;
 
-namespace ActorEtcd.Host.Proxy;
+namespace ActorEtcd.Host.Tools.Proxy;
 
 /// <summary>A proxy's stored view of its cluster, as JSON in <c>proxy/cluster</c>: etcd's <c>PeerURLs</c>, and <c>ClientURLs</c>.</summary>
 internal sealed class ProxyFile(string dataDirectory)

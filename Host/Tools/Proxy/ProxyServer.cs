@@ -1,18 +1,19 @@
 using System.Net.Sockets;
 using System.Text.Json;
+using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Host.Config;
-using ActorEtcd.Host.Discovery;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.Http;
 using ActorEtcd.Host.Logging;
-using ActorEtcd.Host.Metrics;
-using ActorEtcd.Host.Routes;
-using ActorEtcd.Host.Startup;
-using ActorEtcd.Host.Tls;
-using ActorEtcd.Persistence.Transport;
+using ActorEtcd.Host.Member.Routes;
+using ActorEtcd.Host.Member.Transport;
+using ActorEtcd.Host.Server.Api.Grpc;
+using ActorEtcd.Host.Server.Config;
+using ActorEtcd.Host.Server.Discovery;
+using ActorEtcd.Host.Server.Net.Http;
+using ActorEtcd.Host.Server.Observability.Metrics;
+using ActorEtcd.Host.Server.Startup;
 using Microsoft.Extensions.Logging;
 
-namespace ActorEtcd.Host.Proxy;
+namespace ActorEtcd.Host.Tools.Proxy;
 
 /// <summary>
 /// The v2 proxy: forwards v2 API requests without joining the cluster (etcd 3.4: <c>startProxy</c>). It stores the cluster's URLs in

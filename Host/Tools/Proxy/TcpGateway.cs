@@ -2,11 +2,11 @@ using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using ActorEtcd.Host.Client.SrvRecords;
 using ActorEtcd.Host.Logging;
-using ActorEtcd.Host.SrvRecords;
 using ActorEtcd.Persistence.Platform;
 
-namespace ActorEtcd.Host.Proxy;
+namespace ActorEtcd.Host.Tools.Proxy;
 
 /// <summary>
 /// A protocol-agnostic TCP load balancer (etcd: <c>proxy/tcpproxy</c>). Unreachable endpoints are skipped until they recover.

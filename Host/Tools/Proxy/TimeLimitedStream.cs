@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Proxy;
+namespace ActorEtcd.Host.Tools.Proxy;
 
 /// <summary>
 /// Applies a timeout to each read and write, not to the whole request (etcd: <c>transport.NewTimeoutTransport</c>). Without a read

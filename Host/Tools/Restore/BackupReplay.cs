@@ -1,13 +1,15 @@
 using ActorEtcd.Apply;
 using ActorEtcd.Backup;
-using ActorEtcd.Host.Backup;
-using ActorEtcd.Host.Cli.Output;
-using ActorEtcd.Host.Import;
+using ActorEtcd.Host.Backup.Format;
+using ActorEtcd.Host.Backup.Reading;
+using ActorEtcd.Host.Member.Import;
+using ActorEtcd.Host.Tools.Import;
+using ActorEtcd.Host.Tools.Output;
 using ActorEtcd.Messages;
 using ActorEtcd.Store;
 using ActorEtcd.Wire;
 
-namespace ActorEtcd.Host.Restore;
+namespace ActorEtcd.Host.Tools.Restore;
 
 /// <summary>
 /// Rebuilds a state from a timeline: downloads a checkpoint into the storage of <paramref name="import"/>, which must be unused, and

@@ -1,10 +1,10 @@
 using ActorEtcd.Apply;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.Restore;
+namespace ActorEtcd.Host.Tools.Restore;
 
 /// <summary>What a running cluster cheaply reveals of the state that its hash does not cover.</summary>
 /// <param name="Index">A log index that it had applied before. Each fact was true at that entry or a later one.</param>

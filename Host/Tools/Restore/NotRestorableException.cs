@@ -1,6 +1,6 @@
 using ActorEtcd.Backup;
 
-namespace ActorEtcd.Host.Restore;
+namespace ActorEtcd.Host.Tools.Restore;
 
 /// <summary>The backup cannot give the requested state.</summary>
 internal sealed class NotRestorableException(string message, BackupPoint? lastRestorable) : Exception(message)

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace ActorEtcd.Host.Restore;
+namespace ActorEtcd.Host.Tools.Restore;
 
 /// <summary>Reports long work in whole lines, which suit a terminal as well as the log of a job. Thread-safe.</summary>
 internal sealed class RestoreProgress(Action<string> write)

@@ -1,7 +1,7 @@
 using ActorEtcd.Backup;
-using ActorEtcd.Host.Backup;
+using ActorEtcd.Host.Backup.Reading;
 
-namespace ActorEtcd.Host.Restore;
+namespace ActorEtcd.Host.Tools.Restore;
 
 /// <summary>
 /// Where a replay stops: after the last log entry that is not beyond the revision, time or index. A revision thus includes the users

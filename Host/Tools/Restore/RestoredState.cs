@@ -2,7 +2,7 @@ using ActorEtcd.Apply;
 using ActorEtcd.Backup;
 using ActorEtcd.Store;
 
-namespace ActorEtcd.Host.Restore;
+namespace ActorEtcd.Host.Tools.Restore;
 
 /// <summary>The replicated state after the log entry of <paramref name="Point"/>.</summary>
 internal sealed record RestoredState(Applier Applier, BackupPoint Point)

@@ -1,8 +1,8 @@
-using ActorEtcd.Host.Import;
+using ActorEtcd.Host.Member.Import;
 using ActorEtcd.Persistence.Platform;
 using ActorEtcd.Persistence.Segments;
 
-namespace ActorEtcd.Host.Restore;
+namespace ActorEtcd.Host.Tools.Restore;
 
 /// <summary>A private temporary directory for a restored store that no member will serve.</summary>
 internal sealed class ScratchStore : IDisposable

@@ -1,11 +1,11 @@
 using System.Security.Cryptography;
 using ActorEtcd.Apply;
-using ActorEtcd.Host.Cli.Output;
+using ActorEtcd.Host.Tools.Output;
 using ActorEtcd.Persistence.Bbolt;
 using ActorEtcd.Persistence.Files;
 using ActorEtcd.Persistence.Platform;
 
-namespace ActorEtcd.Host.Restore;
+namespace ActorEtcd.Host.Tools.Restore;
 
 /// <summary>Writes a restored state as the file that <c>etcdctl snapshot save</c> would have written then.</summary>
 internal static class SnapshotExport

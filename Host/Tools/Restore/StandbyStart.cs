@@ -1,9 +1,10 @@
-using ActorEtcd.Host.Backup;
+using ActorEtcd.Host.Backup.Format;
+using ActorEtcd.Host.Backup.Reading;
 using ActorEtcd.Log;
 using ActorEtcd.Messages;
 using ActorEtcd.Wire;
 
-namespace ActorEtcd.Host.Restore;
+namespace ActorEtcd.Host.Tools.Restore;
 
 /// <summary>Until it has reached its source, a standby looks like any empty cluster. Only its later log tells them apart.</summary>
 internal static class StandbyStart

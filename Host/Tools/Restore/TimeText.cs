@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Text;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Text;
 
-namespace ActorEtcd.Host.Restore;
+namespace ActorEtcd.Host.Tools.Restore;
 
 /// <summary>The spellings of <c>--to-time</c>. A time without a zone is refused: it would differ from machine to machine.</summary>
 internal static partial class TimeText

@@ -1,9 +1,10 @@
 using ActorEtcd.Backup;
-using ActorEtcd.Host.Backup;
-using ActorEtcd.Host.Cli.Output;
+using ActorEtcd.Host.Backup.Format;
+using ActorEtcd.Host.Backup.Reading;
+using ActorEtcd.Host.Tools.Output;
 using ActorEtcd.Store;
 
-namespace ActorEtcd.Host.Restore;
+namespace ActorEtcd.Host.Tools.Restore;
 
 /// <summary>
 /// Verifies one timeline. It reads every object, then replays each restorable range from its oldest checkpoint, comparing the archived

@@ -1,8 +1,8 @@
-using ActorEtcd.Host.Cli.Output;
+using ActorEtcd.Host.Tools.Output;
 using ActorEtcd.Persistence.EtcdData;
 using ActorEtcd.Store;
 
-namespace ActorEtcd.Host.Cli.Utl;
+namespace ActorEtcd.Host.Tools.Utl;
 
 /// <summary>HashKV of a database file, computed over the same store that a server would serve it from.</summary>
 internal static class KvHashOfFile

@@ -1,9 +1,8 @@
 using System.Globalization;
-using ActorEtcd.Host.Cli.Output;
-using ActorEtcd.Persistence;
+using ActorEtcd.Host.Tools.Output;
 using ActorEtcd.Persistence.EtcdData;
 
-namespace ActorEtcd.Host.Cli.Utl;
+namespace ActorEtcd.Host.Tools.Utl;
 
 /// <summary>
 /// The output of <c>snapshot status</c>. Up to etcd 3.5, the items of all buckets count as keys. Since 3.6 only live keys do, and the

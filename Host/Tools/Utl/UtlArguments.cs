@@ -1,7 +1,7 @@
-using ActorEtcd.Host.Cli.Output;
 using ActorEtcd.Host.Config;
+using ActorEtcd.Host.Tools.Output;
 
-namespace ActorEtcd.Host.Cli.Utl;
+namespace ActorEtcd.Host.Tools.Utl;
 
 /// <summary>A command line after the name of its command: flags and positional arguments, in any order.</summary>
 internal sealed class UtlArguments

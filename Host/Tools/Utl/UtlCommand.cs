@@ -1,6 +1,6 @@
 using ActorEtcd.Host.Config;
 
-namespace ActorEtcd.Host.Cli.Utl;
+namespace ActorEtcd.Host.Tools.Utl;
 
 /// <summary>One command of <c>actor-etcd utl</c>.</summary>
 /// <param name="Name">The words after <c>utl</c>.</param>

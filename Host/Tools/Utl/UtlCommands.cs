@@ -1,13 +1,14 @@
 using System.Globalization;
-using ActorEtcd.Host.Cli.Output;
+using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Config;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Import;
 using ActorEtcd.Host.Logging;
+using ActorEtcd.Host.Member.Import;
+using ActorEtcd.Host.Tools.Import;
+using ActorEtcd.Host.Tools.Output;
 using ActorEtcd.Persistence.EtcdData;
 using ActorEtcd.Persistence.Import;
 
-namespace ActorEtcd.Host.Cli.Utl;
+namespace ActorEtcd.Host.Tools.Utl;
 
 /// <summary>The implementations of the <c>actor-etcd utl</c> commands.</summary>
 internal static class UtlCommands

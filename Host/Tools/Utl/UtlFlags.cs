@@ -1,6 +1,6 @@
 using ActorEtcd.Host.Config;
 
-namespace ActorEtcd.Host.Cli.Utl;
+namespace ActorEtcd.Host.Tools.Utl;
 
 /// <summary>The flags of <c>actor-etcd utl</c>, with etcdutl's names and defaults.</summary>
 internal static class UtlFlags

@@ -1,17 +1,18 @@
-using ActorEtcd.Host.Backup;
-using ActorEtcd.Host.Cli.CommandLine;
-using ActorEtcd.Host.Cli.Output;
-using ActorEtcd.Host.Cli.Platform;
+using ActorEtcd.Host.Backup.Targets;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Config;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Tools.CommandLine;
+using ActorEtcd.Host.Tools.Output;
+using ActorEtcd.Host.Tools.Platform;
+using ActorEtcd.Host.Tools.Utl.Backup;
 using ActorEtcd.Persistence;
 using ActorEtcd.Persistence.Bbolt;
 using ActorEtcd.Persistence.EtcdData;
 using ActorEtcd.Persistence.Files;
 using ActorEtcd.Store;
 
-namespace ActorEtcd.Host.Cli.Utl;
+namespace ActorEtcd.Host.Tools.Utl;
 
 /// <summary>
 /// <c>actor-etcd utl</c>: etcdutl's offline commands for ActorEtcd's files, and conversion from etcd. Results go to standard output and

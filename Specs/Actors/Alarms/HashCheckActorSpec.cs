@@ -3,14 +3,14 @@ using ActorEtcd.Alarms;
 using ActorEtcd.Apply;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.Store;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Actors.Store;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.Store;
 using Akka.Actor;
 using Akka.TestKit;
 using Xunit;
 
-namespace ActorEtcd.Specs.Alarms;
+namespace ActorEtcd.Specs.Actors.Alarms;
 
 /// <summary>Three members' hash check actors, each over a store of its own, with this spec in the role of Raft.</summary>
 public sealed class HashCheckActorSpec : LongTimeoutTestKit

@@ -2,7 +2,7 @@ using ActorEtcd.Alarms;
 using ActorEtcd.Apply;
 using Xunit;
 
-namespace ActorEtcd.Specs.Alarms;
+namespace ActorEtcd.Specs.Actors.Alarms;
 
 public sealed class HashVerdictSpec
 {

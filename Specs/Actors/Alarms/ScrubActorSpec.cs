@@ -1,13 +1,13 @@
 using System.Diagnostics.CodeAnalysis;
 using ActorEtcd.Alarms;
 using ActorEtcd.Apply;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.Store;
 using Akka.Actor;
 using Akka.TestKit;
 using Xunit;
 
-namespace ActorEtcd.Specs.Alarms;
+namespace ActorEtcd.Specs.Actors.Alarms;
 
 public sealed class ScrubActorSpec : LongTimeoutTestKit
 {

@@ -2,14 +2,14 @@ using ActorEtcd.Alarms;
 using ActorEtcd.Apply;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.Apply;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Actors.Apply;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.Store;
 using Akka.Actor;
 using Akka.TestKit;
 using Xunit;
 
-namespace ActorEtcd.Specs.Alarms;
+namespace ActorEtcd.Specs.Actors.Alarms;
 
 public sealed class SpaceAlarmActorSpec : LongTimeoutTestKit
 {

@@ -2,7 +2,7 @@ using ActorEtcd.Apply;
 using ActorEtcd.Messages;
 using Xunit;
 
-namespace ActorEtcd.Specs.Apply;
+namespace ActorEtcd.Specs.Actors.Apply;
 
 public sealed class AlarmGuardSpec
 {

@@ -6,7 +6,7 @@ using ActorEtcd.Members;
 using ActorEtcd.Messages;
 using ActorEtcd.Store;
 
-namespace ActorEtcd.Specs.Apply;
+namespace ActorEtcd.Specs.Actors.Apply;
 
 /// <summary>An applier over segments in memory, fed with entries that it numbers itself.</summary>
 internal sealed class AppliedStore

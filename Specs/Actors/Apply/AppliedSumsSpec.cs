@@ -1,7 +1,7 @@
 using ActorEtcd.Apply;
 using Xunit;
 
-namespace ActorEtcd.Specs.Apply;
+namespace ActorEtcd.Specs.Actors.Apply;
 
 public sealed class AppliedSumsSpec
 {

@@ -3,7 +3,7 @@ using ActorEtcd.Log;
 using ActorEtcd.Messages;
 using Xunit;
 
-namespace ActorEtcd.Specs.Apply;
+namespace ActorEtcd.Specs.Actors.Apply;
 
 public sealed class ApplierSpec
 {

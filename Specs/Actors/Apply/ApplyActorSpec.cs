@@ -4,18 +4,18 @@ using ActorEtcd.Dispatch;
 using ActorEtcd.Lease;
 using ActorEtcd.Log;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.Store;
 using ActorEtcd.Watch;
 using Akka.Actor;
 using Akka.TestKit;
 using Xunit;
 
-namespace ActorEtcd.Specs.Apply;
+namespace ActorEtcd.Specs.Actors.Apply;
 
 public sealed class ApplyActorSpec : LongTimeoutTestKit
 {
-    private const int UpkeepTurns = 10;
+    private const int MaintenanceTurns = 10;
     private const int SnapshotCount = 10;
 
     private readonly AppliedStore _applied = new();
@@ -261,8 +261,8 @@ public sealed class ApplyActorSpec : LongTimeoutTestKit
 
     private void CheckpointIsQuiet()
     {
-        // Each slice of upkeep is a turn of its own, behind what is in the mailbox already.
-        for (var turn = 0; turn < UpkeepTurns; turn++)
+        // Each slice of maintenance is a turn of its own, behind what is in the mailbox already.
+        for (var turn = 0; turn < MaintenanceTurns; turn++)
         {
             Settle();
         }

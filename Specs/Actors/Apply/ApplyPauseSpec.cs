@@ -2,7 +2,7 @@ using ActorEtcd.Apply;
 using ActorEtcd.Dispatch;
 using ActorEtcd.Log;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.Store;
 using Akka.Actor;
 using Akka.Configuration;
@@ -10,9 +10,9 @@ using Akka.Event;
 using Akka.TestKit;
 using Xunit;
 
-namespace ActorEtcd.Specs.Apply;
+namespace ActorEtcd.Specs.Actors.Apply;
 
-/// <summary>The apply actor follows its <see cref="UpkeepPace"/>.</summary>
+/// <summary>The apply actor follows its <see cref="MaintenancePace"/>.</summary>
 public sealed class ApplyPauseSpec : LongTimeoutTestKit
 {
     private const int Versions = 8 * ApplySettings.UpkeepItems;
@@ -46,7 +46,7 @@ public sealed class ApplyPauseSpec : LongTimeoutTestKit
         var paused = CompactedOnceIdle();
         Assert.InRange(paused, 1, Versions / 4);
 
-        ((TestScheduler)Sys.Scheduler).Advance(UpkeepPace.Pause);
+        ((TestScheduler)Sys.Scheduler).Advance(MaintenancePace.Pause);
 
         Assert.InRange(CompactedOnceIdle(), paused + 1, Versions / 4);
     }
@@ -59,7 +59,7 @@ public sealed class ApplyPauseSpec : LongTimeoutTestKit
         _apply.Tell(new AwaitCompaction(done));
         CompactedOnceIdle();
 
-        ((TestScheduler)Sys.Scheduler).Advance(UpkeepPace.Pause);
+        ((TestScheduler)Sys.Scheduler).Advance(MaintenancePace.Pause);
 
         Assert.True(await done.Completion.AsTask().WaitAsync(TimeSpan.FromSeconds(60)));
     }
@@ -81,6 +81,6 @@ public sealed class ApplyPauseSpec : LongTimeoutTestKit
     {
         private long _ticks;
 
-        TimeSpan ITimeProvider.HighResMonotonicClock => TimeSpan.FromTicks(Interlocked.Add(ref _ticks, UpkeepPace.SliceMin.Ticks));
+        TimeSpan ITimeProvider.HighResMonotonicClock => TimeSpan.FromTicks(Interlocked.Add(ref _ticks, MaintenancePace.SliceMin.Ticks));
     }
 }

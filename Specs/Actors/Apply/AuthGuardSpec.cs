@@ -4,7 +4,7 @@ using ActorEtcd.Lease;
 using ActorEtcd.Messages;
 using Xunit;
 
-namespace ActorEtcd.Specs.Apply;
+namespace ActorEtcd.Specs.Actors.Apply;
 
 /// <summary>Permission checks for keys and leases at apply time.</summary>
 public sealed class AuthGuardSpec

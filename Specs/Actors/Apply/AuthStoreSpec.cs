@@ -1,10 +1,10 @@
 using ActorEtcd.Apply;
 using ActorEtcd.Auth;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.Auth;
+using ActorEtcd.Specs.Actors.Auth;
 using Xunit;
 
-namespace ActorEtcd.Specs.Apply;
+namespace ActorEtcd.Specs.Actors.Apply;
 
 public sealed class AuthStoreSpec
 {

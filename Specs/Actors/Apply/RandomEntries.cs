@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
 using ActorEtcd.Log;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.Auth;
-using ActorEtcd.Specs.Store;
+using ActorEtcd.Specs.Actors.Auth;
+using ActorEtcd.Specs.Actors.Store;
 
-namespace ActorEtcd.Specs.Apply;
+namespace ActorEtcd.Specs.Actors.Apply;
 
 /// <summary>Entries of all kinds, some of them malformed, void or refused, in the order of a log.</summary>
 internal sealed class RandomEntries(Random random)

@@ -7,7 +7,7 @@ using ActorEtcd.Store;
 using ActorEtcd.Wire;
 using Xunit;
 
-namespace ActorEtcd.Specs.Apply;
+namespace ActorEtcd.Specs.Actors.Apply;
 
 /// <summary>The standby commands in the state machine.</summary>
 public sealed class StandbySpec

@@ -2,7 +2,7 @@ using ActorEtcd.Auth;
 using ActorEtcd.Messages;
 using Xunit;
 
-namespace ActorEtcd.Specs.Apply;
+namespace ActorEtcd.Specs.Actors.Apply;
 
 /// <summary>The digest that members use to compare users, leases and v2 keys.</summary>
 public sealed class StateDigestSpec

@@ -8,7 +8,7 @@ using ActorEtcd.V2;
 using ActorEtcd.Wire;
 using Xunit;
 
-namespace ActorEtcd.Specs.Apply;
+namespace ActorEtcd.Specs.Actors.Apply;
 
 public sealed class StateSegmentsSpec
 {

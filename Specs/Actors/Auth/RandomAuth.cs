@@ -1,7 +1,7 @@
 using ActorEtcd.Auth;
 using ActorEtcd.Messages;
 
-namespace ActorEtcd.Specs.Auth;
+namespace ActorEtcd.Specs.Actors.Auth;
 
 /// <summary>Random auth requests over few users, roles and keys, so that they often collide.</summary>
 internal sealed class RandomAuth(Random random)

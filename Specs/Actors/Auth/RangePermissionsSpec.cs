@@ -1,7 +1,7 @@
 using ActorEtcd.Auth;
 using Xunit;
 
-namespace ActorEtcd.Specs.Auth;
+namespace ActorEtcd.Specs.Actors.Auth;
 
 /// <summary>Whether permissions cover a range, against a model that looks at every key there can be.</summary>
 public sealed class RangePermissionsSpec

@@ -1,6 +1,6 @@
 using ActorEtcd.Auth;
 
-namespace ActorEtcd.Specs.Auth;
+namespace ActorEtcd.Specs.Actors.Auth;
 
 /// <summary>Records the calls that it receives.</summary>
 internal sealed class RecordingTokens : IAuthTokens

@@ -3,11 +3,11 @@ using ActorEtcd.Apply;
 using ActorEtcd.Backup;
 using ActorEtcd.Log;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.Apply;
+using ActorEtcd.Specs.Actors.Apply;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
-namespace ActorEtcd.Specs.Backup;
+namespace ActorEtcd.Specs.Actors.Backup;
 
 public sealed class BackupFeedSpec
 {

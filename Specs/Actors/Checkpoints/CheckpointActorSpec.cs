@@ -2,14 +2,14 @@ using ActorEtcd.Apply;
 using ActorEtcd.Checkpoints;
 using ActorEtcd.Log;
 using ActorEtcd.Nodes;
-using ActorEtcd.Specs.Apply;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Actors.Apply;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.Store;
 using Akka.Actor;
 using Akka.TestKit;
 using Xunit;
 
-namespace ActorEtcd.Specs.Checkpoints;
+namespace ActorEtcd.Specs.Actors.Checkpoints;
 
 public sealed class CheckpointActorSpec : LongTimeoutTestKit
 {

@@ -3,14 +3,14 @@ using ActorEtcd.Checkpoints;
 using ActorEtcd.Log;
 using ActorEtcd.Messages;
 using ActorEtcd.Persistence.Segments;
-using ActorEtcd.Specs.Apply;
-using ActorEtcd.Specs.Store;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Actors.Apply;
+using ActorEtcd.Specs.Actors.Store;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.Store;
 using Akka.Actor;
 using Xunit;
 
-namespace ActorEtcd.Specs.Checkpoints;
+namespace ActorEtcd.Specs.Actors.Checkpoints;
 
 public sealed class SegmentsActorSpec : LongTimeoutTestKit
 {

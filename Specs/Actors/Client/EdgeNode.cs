@@ -3,12 +3,12 @@ using ActorEtcd.Client;
 using ActorEtcd.Nodes;
 using ActorEtcd.Raft;
 using ActorEtcd.Requests;
-using ActorEtcd.Specs.Apply;
+using ActorEtcd.Specs.Actors.Apply;
 using ActorEtcd.Store;
 using Akka.Actor;
 using Akka.TestKit;
 
-namespace ActorEtcd.Specs.Client;
+namespace ActorEtcd.Specs.Actors.Client;
 
 /// <summary>A node's client API with one probe in place of its actors, so that a spec controls the applied state.</summary>
 internal sealed class EdgeNode

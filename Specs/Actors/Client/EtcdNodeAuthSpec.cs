@@ -1,12 +1,11 @@
 using ActorEtcd.Auth;
-using ActorEtcd.Client;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.Apply;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Actors.Apply;
+using ActorEtcd.Specs.Support;
 using Akka.TestKit.Configs;
 using Xunit;
 
-namespace ActorEtcd.Specs.Client;
+namespace ActorEtcd.Specs.Actors.Client;
 
 /// <summary>Authentication and read authorization in the node's client API.</summary>
 public sealed class EtcdNodeAuthSpec : LongTimeoutTestKit

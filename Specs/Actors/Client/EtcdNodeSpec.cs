@@ -2,12 +2,12 @@ using System.Collections.Immutable;
 using ActorEtcd.Client;
 using ActorEtcd.Messages;
 using ActorEtcd.Nodes;
-using ActorEtcd.Specs.Watch;
+using ActorEtcd.Specs.Actors.Watch;
 using ActorEtcd.Watch;
 using Akka.Actor;
 using Xunit;
 
-namespace ActorEtcd.Specs.Client;
+namespace ActorEtcd.Specs.Actors.Client;
 
 public sealed class EtcdNodeSpec : NodeSpecBase
 {
@@ -177,7 +177,7 @@ public sealed class EtcdNodeSpec : NodeSpecBase
         var node = await StartAsync();
         await node.LinearizeAsync();
 
-        Assert.NotNull(await node.TransferLeadershipAsync(new MemberId(99), Patience));
+        Assert.NotNull(await node.TransferLeadershipAsync(new MemberId(99), WaitTimeout));
         Assert.Equal(Self, node.Status.Leader);
     }
 
@@ -201,7 +201,7 @@ public sealed class EtcdNodeSpec : NodeSpecBase
     {
         var node = await StartAsync();
         await node.LinearizeAsync();
-        await Sys.Terminate().WaitAsync(Patience);
+        await Sys.Terminate().WaitAsync(WaitTimeout);
 
         await RefusedAsync(EtcdError.Stopped, () => AskAsync(node, kind));
     }
@@ -222,7 +222,7 @@ public sealed class EtcdNodeSpec : NodeSpecBase
 
     private static async Task RefusedAsync<T>(EtcdError expected, Func<ValueTask<T>> request)
     {
-        var refusal = await Assert.ThrowsAsync<EtcdException>(() => request().AsTask().WaitAsync(Patience));
+        var refusal = await Assert.ThrowsAsync<EtcdException>(() => request().AsTask().WaitAsync(WaitTimeout));
         Assert.Equal(expected, refusal.Error);
     }
 }

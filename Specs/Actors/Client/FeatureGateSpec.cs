@@ -3,11 +3,11 @@ using ActorEtcd.Client;
 using ActorEtcd.Log;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.Apply;
+using ActorEtcd.Specs.Actors.Apply;
 using Akka.Actor;
 using Xunit;
 
-namespace ActorEtcd.Specs.Client;
+namespace ActorEtcd.Specs.Actors.Client;
 
 /// <summary>A node whose injected feature table makes a delete a command of level 2.</summary>
 public sealed class FeatureGateSpec : NodeSpecBase
@@ -112,7 +112,7 @@ public sealed class FeatureGateSpec : NodeSpecBase
         {
             Bootstrap = Settings.Bootstrap with { Members = Settings.Bootstrap.Members.Apply(new MemberChange.Add(Learner, 1)).Table },
             BootstrapEntries = [new LogEntry(1, 1, EntryKind.Command, UnknownCommand)],
-            HashCheck = new() { CheckAtStart = true, AnswerWithin = Patience },
+            HashCheck = new() { CheckAtStart = true, AnswerWithin = WaitTimeout },
         };
 
         var failure = await Assert.ThrowsAsync<NodeFailedException>(StartAsync);

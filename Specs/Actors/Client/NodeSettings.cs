@@ -10,7 +10,7 @@ using ActorEtcd.Requests;
 using ActorEtcd.Store;
 using ActorEtcd.Watch;
 
-namespace ActorEtcd.Specs.Client;
+namespace ActorEtcd.Specs.Actors.Client;
 
 /// <summary>Settings of nodes in specs: alone in their cluster, over segments in memory.</summary>
 internal static class NodeSettings

@@ -2,20 +2,21 @@ using System.Text;
 using ActorEtcd.Apply;
 using ActorEtcd.Client;
 using ActorEtcd.Dispatch;
+using ActorEtcd.Host.Member.Api;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
 using ActorEtcd.Nodes;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.Store;
 using Akka.Actor;
 using Akka.Configuration;
 
-namespace ActorEtcd.Specs.Client;
+namespace ActorEtcd.Specs.Actors.Client;
 
 /// <summary>Whole nodes, alone in their cluster, over a journal and segments in memory.</summary>
 public abstract class NodeSpecBase : LongTimeoutTestKit
 {
-    protected static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    protected static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
     private protected static readonly MemberId Self = new(0xabc);
 
     private static readonly Config InMemory = ConfigurationFactory.ParseString(
@@ -58,8 +59,8 @@ public abstract class NodeSpecBase : LongTimeoutTestKit
         var started = new Pending<EtcdNode>();
 
         // A stopped node's actor name becomes free shortly after Terminated is delivered.
-        AwaitAssert(() => Root = EtcdNode.Start(Sys, Settings, started), Patience);
-        var node = await started.Completion.AsTask().WaitAsync(Patience);
+        AwaitAssert(() => Root = EtcdNode.Start(Sys, Settings, started), WaitTimeout);
+        var node = await started.Completion.AsTask().WaitAsync(WaitTimeout);
 
         // A real publication would take a log index and change the member list.
         node.Serving.Published();
@@ -71,10 +72,10 @@ public abstract class NodeSpecBase : LongTimeoutTestKit
     {
         Watch(Root);
         Sys.Stop(Root);
-        ExpectTerminated(Root, Patience);
+        ExpectTerminated(Root, WaitTimeout);
     }
 
-    protected Task<string> FatalReasonAsync() => _fatal.Task.WaitAsync(Patience);
+    protected Task<string> FatalReasonAsync() => _fatal.Task.WaitAsync(WaitTimeout);
 
     protected static PutRequest PutOf(string key, string value, LeaseId lease = default)
         => new(Bytes.FromUtf8(key), Bytes.FromUtf8(value), lease);

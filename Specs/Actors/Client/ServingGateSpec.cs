@@ -1,19 +1,19 @@
 using ActorEtcd.Client;
-using ActorEtcd.Specs.Raft;
+using ActorEtcd.Specs.Actors.Raft;
 using Akka.Actor;
 using Xunit;
 
-namespace ActorEtcd.Specs.Client;
+namespace ActorEtcd.Specs.Actors.Client;
 
 /// <summary>Requests that arrive before the member serves.</summary>
 public sealed class ServingGateSpec
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
     [Fact]
     public async Task Request_waits_until_the_member_serves()
     {
-        var node = CatchingUp(Patience);
+        var node = CatchingUp(WaitTimeout);
         var waiting = WaitAsync(node);
         Assert.False(waiting.IsCompleted || node.IsServing);
 
@@ -30,7 +30,7 @@ public sealed class ServingGateSpec
     [Fact]
     public async Task Request_fails_when_the_node_stops()
     {
-        var node = CatchingUp(Patience);
+        var node = CatchingUp(WaitTimeout);
         var waiting = WaitAsync(node);
 
         node.Serving.Close();
@@ -42,7 +42,7 @@ public sealed class ServingGateSpec
     [Fact]
     public async Task Request_beyond_the_queue_limit_fails_at_once_and_a_cancelled_one_frees_its_place()
     {
-        var node = CatchingUp(Patience);
+        var node = CatchingUp(WaitTimeout);
         using var cancel = new CancellationTokenSource();
         var first = WaitAsync(node, cancel.Token);
         Assert.True(WaitAsync(node).IsFaulted);

@@ -1,14 +1,14 @@
 using ActorEtcd.Compaction;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.Apply;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Actors.Apply;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.Store;
 using Akka.Actor;
 using Akka.TestKit;
 using Xunit;
 
-namespace ActorEtcd.Specs.Compaction;
+namespace ActorEtcd.Specs.Actors.Compaction;
 
 public sealed class AutoCompactionActorSpec : LongTimeoutTestKit
 {

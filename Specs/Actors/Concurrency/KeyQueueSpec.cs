@@ -1,11 +1,11 @@
 using ActorEtcd.Auth;
-using ActorEtcd.Client;
 using ActorEtcd.Concurrency;
-using ActorEtcd.Specs.Persistence.Embedding;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Member.Api;
+using ActorEtcd.Specs.Host.Member.Embedding;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Concurrency;
+namespace ActorEtcd.Specs.Actors.Concurrency;
 
 /// <summary>What the clean-up of a call deletes when it arrives late, after another call with the same lease.</summary>
 public sealed class KeyQueueSpec
@@ -16,7 +16,7 @@ public sealed class KeyQueueSpec
         var never = CancellationToken.None;
         using var data = new TempDir();
         await using var application = Application.Start(data);
-        var store = new NodeStore(await application.Etcd.Node.WaitAsync(Application.Patience), Credentials.Internal);
+        var store = new NodeStore(await application.Etcd.Node.WaitAsync(Application.WaitTimeout), Credentials.Internal);
         var queue = new KeyQueue(store, "job");
         var (holder, _) = await queue.JoinAsync((await store.GrantAsync(600, never)).Id, value: null, never);
         var lease = (await store.GrantAsync(600, never)).Id;

@@ -1,11 +1,11 @@
 using System.Threading.Channels;
 using ActorEtcd.Concurrency;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
-namespace ActorEtcd.Specs.Concurrency;
+namespace ActorEtcd.Specs.Actors.Concurrency;
 
 /// <summary>A session with a TTL of 30 seconds in virtual time, over a store whose responses the spec controls.</summary>
 public sealed class SessionSpec

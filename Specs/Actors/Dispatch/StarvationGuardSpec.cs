@@ -2,7 +2,7 @@ using ActorEtcd.Dispatch;
 using Akka.Dispatch;
 using Xunit;
 
-namespace ActorEtcd.Specs.Dispatch;
+namespace ActorEtcd.Specs.Actors.Dispatch;
 
 public sealed class StarvationGuardSpec
 {
@@ -17,10 +17,10 @@ public sealed class StarvationGuardSpec
             () =>
             {
                 var hasRun = false;
-                Relay.Open();
-                Relay.Execute(new ActionRunnable(() =>
+                InlineExecutor.Open();
+                InlineExecutor.Execute(new ActionRunnable(() =>
                 {
-                    Relay.Execute(StarvationGuard.Guard(new ActionRunnable(() =>
+                    InlineExecutor.Execute(StarvationGuard.Guard(new ActionRunnable(() =>
                     {
                         Interlocked.Increment(ref runs);
 
@@ -29,7 +29,7 @@ public sealed class StarvationGuardSpec
                     })));
                     hasRun = followed.Wait(Timeout);
                 }));
-                Relay.Run();
+                InlineExecutor.Run();
                 return hasRun;
             },
             CancellationToken.None,

@@ -2,7 +2,7 @@ using ActorEtcd.Lease;
 using ActorEtcd.Messages;
 using Xunit;
 
-namespace ActorEtcd.Specs.Lease;
+namespace ActorEtcd.Specs.Actors.Lease;
 
 /// <summary>A renewal is acknowledged only if no later leader can expire the lease within its TTL.</summary>
 public sealed partial class LeaseActorSpec
@@ -72,7 +72,7 @@ public sealed partial class LeaseActorSpec
         Assert.False(_lastReply.IsCompleted);
         Apply(ExpectCheckpoint(0), 0);
 
-        Assert.Equal(new LeaseTtl(60, 60), renewal.WaitAsync(Patience).Result);
+        Assert.Equal(new LeaseTtl(60, 60), renewal.WaitAsync(WaitTimeout).Result);
         Assert.Equal(new LeaseTtl(60, 60), Confirmed(Renew()));
         _gateway.ExpectNoMsg(Quiet);
     }

@@ -3,12 +3,12 @@ using ActorEtcd.Dispatch;
 using ActorEtcd.Lease;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Akka.Actor;
 using Akka.TestKit;
 using Xunit;
 
-namespace ActorEtcd.Specs.Lease;
+namespace ActorEtcd.Specs.Actors.Lease;
 
 public sealed partial class LeaseActorSpec : LongTimeoutTestKit
 {
@@ -20,7 +20,7 @@ public sealed partial class LeaseActorSpec : LongTimeoutTestKit
     private static readonly TimeSpan ElectionTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(7);
     private static readonly TimeSpan Quiet = TimeSpan.FromMilliseconds(30);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
     private readonly TestProbe _gateway;
     private readonly TestProbe _leader;
@@ -193,7 +193,7 @@ public sealed partial class LeaseActorSpec : LongTimeoutTestKit
         Settle();
 
         Assert.Equal(new LeaseTtl(10, 10), first.Result);
-        Assert.Equal(new LeaseTtl(10, 10), Renew().WaitAsync(Patience).Result);
+        Assert.Equal(new LeaseTtl(10, 10), Renew().WaitAsync(WaitTimeout).Result);
     }
 
     [Fact]
@@ -444,7 +444,7 @@ public sealed partial class LeaseActorSpec : LongTimeoutTestKit
             PassBarrier();
         }
 
-        return call.WaitAsync(Patience).Result;
+        return call.WaitAsync(WaitTimeout).Result;
     }
 
     private void PassBarrier()

@@ -2,12 +2,12 @@ using System.Diagnostics;
 using ActorEtcd.Client;
 using ActorEtcd.Lease;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.Client;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Actors.Client;
+using ActorEtcd.Specs.Support;
 using Xunit;
 using Xunit.Abstractions;
 
-namespace ActorEtcd.Specs.Lease;
+namespace ActorEtcd.Specs.Actors.Lease;
 
 /// <summary>It measures how long others wait, so it does not run beside other specs.</summary>
 [Collection(AloneCollection.Name)]

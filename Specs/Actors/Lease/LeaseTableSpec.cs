@@ -1,7 +1,7 @@
 using ActorEtcd.Lease;
 using Xunit;
 
-namespace ActorEtcd.Specs.Lease;
+namespace ActorEtcd.Specs.Actors.Lease;
 
 public sealed class LeaseTableSpec
 {

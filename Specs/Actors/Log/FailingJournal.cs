@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
 
-namespace ActorEtcd.Specs.Log;
+namespace ActorEtcd.Specs.Actors.Log;
 
 /// <summary>A journal whose disk fails at the second batch.</summary>
 public sealed class FailingJournal : MemoryJournal

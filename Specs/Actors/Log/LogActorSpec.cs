@@ -1,11 +1,11 @@
 using ActorEtcd.Log;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.Store;
 using Akka.Actor;
 using Akka.TestKit;
 using Xunit;
 
-namespace ActorEtcd.Specs.Log;
+namespace ActorEtcd.Specs.Actors.Log;
 
 public sealed class LogActorSpec : LongTimeoutTestKit
 {

@@ -1,9 +1,9 @@
 using ActorEtcd.Log;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Akka.Actor;
 using Xunit;
 
-namespace ActorEtcd.Specs.Log;
+namespace ActorEtcd.Specs.Actors.Log;
 
 public sealed class LogFailureSpec : LongTimeoutTestKit
 {
@@ -13,7 +13,7 @@ public sealed class LogFailureSpec : LongTimeoutTestKit
             akka.persistence.journal.plugin = "failing-journal"
             akka.persistence.snapshot-store.plugin = "akka.persistence.snapshot-store.inmem"
             failing-journal {
-              class = "ActorEtcd.Specs.Log.FailingJournal, ASSEMBLY"
+              class = "ActorEtcd.Specs.Actors.Log.FailingJournal, ASSEMBLY"
               plugin-dispatcher = "akka.actor.default-dispatcher"
             }
             """.Replace("ASSEMBLY", typeof(FailingJournal).Assembly.GetName().Name, StringComparison.Ordinal))

@@ -2,7 +2,7 @@ using ActorEtcd.Log;
 using ActorEtcd.Store;
 using Xunit;
 
-namespace ActorEtcd.Specs.Log;
+namespace ActorEtcd.Specs.Actors.Log;
 
 public sealed class LogStateSpec
 {

@@ -1,7 +1,7 @@
 using ActorEtcd.Log;
 using Xunit;
 
-namespace ActorEtcd.Specs.Log;
+namespace ActorEtcd.Specs.Actors.Log;
 
 public sealed class WritePaceSpec
 {

@@ -1,10 +1,10 @@
 using ActorEtcd.Apply;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.Apply;
+using ActorEtcd.Specs.Actors.Apply;
 using Xunit;
 
-namespace ActorEtcd.Specs.Members;
+namespace ActorEtcd.Specs.Actors.Members;
 
 public sealed class ClusterVersionsSpec
 {

@@ -1,12 +1,12 @@
 using ActorEtcd.Dispatch;
 using ActorEtcd.Members;
 using ActorEtcd.Raft;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Akka.Actor;
 using Akka.TestKit;
 using Xunit;
 
-namespace ActorEtcd.Specs.Members;
+namespace ActorEtcd.Specs.Actors.Members;
 
 /// <summary>Scripts for etcd wait five seconds between membership changes.</summary>
 public sealed class HealthIntervalSpec() : LongTimeoutTestKit(VirtualTimeScheduler.Config)

@@ -1,7 +1,7 @@
 using ActorEtcd.Members;
 using Xunit;
 
-namespace ActorEtcd.Specs.Members;
+namespace ActorEtcd.Specs.Actors.Members;
 
 /// <summary>The effects and validation of membership changes.</summary>
 public sealed class MemberTableSpec

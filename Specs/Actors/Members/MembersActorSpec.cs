@@ -1,12 +1,12 @@
 using ActorEtcd.Dispatch;
 using ActorEtcd.Members;
 using ActorEtcd.Raft;
-using ActorEtcd.Specs.Raft;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Actors.Raft;
+using ActorEtcd.Specs.Support;
 using Akka.Actor;
 using Xunit;
 
-namespace ActorEtcd.Specs.Members;
+namespace ActorEtcd.Specs.Actors.Members;
 
 /// <summary>The members actor's responses, and which senders it accepts.</summary>
 public sealed class MembersActorSpec : LongTimeoutTestKit

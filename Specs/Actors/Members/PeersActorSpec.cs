@@ -1,5 +1,5 @@
 using ActorEtcd.Members;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.TestKit;
@@ -7,7 +7,7 @@ using Xunit;
 using AkkaCluster = Akka.Cluster.Cluster;
 using EtcdMember = ActorEtcd.Members.Member;
 
-namespace ActorEtcd.Specs.Members;
+namespace ActorEtcd.Specs.Actors.Members;
 
 /// <summary>Peers actors of several systems in this process, with everything of a member but its data.</summary>
 public sealed class PeersActorSpec : LongTimeoutTestKit
@@ -31,7 +31,7 @@ public sealed class PeersActorSpec : LongTimeoutTestKit
         }
         """;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
     private readonly EtcdMember[] _all = [PeerSystem.NewMember(1), PeerSystem.NewMember(2), PeerSystem.NewMember(3)];
     private readonly List<Peer> _peers = [];
@@ -68,7 +68,7 @@ public sealed class PeersActorSpec : LongTimeoutTestKit
     {
         Peer[] peers = [NewPeer(_all[0], members: 2), NewPeer(_all[1], members: 2, """akka.cluster.app-version = "3.6.1" """)];
         Lead(One, peers);
-        peers[0].MembersActor.FishForMessage<PeerVersion>(peer => peer == new PeerVersion(Two, "3.6.1"), Patience);
+        peers[0].MembersActor.FishForMessage<PeerVersion>(peer => peer == new PeerVersion(Two, "3.6.1"), WaitTimeout);
     }
 
     [Fact]
@@ -94,8 +94,8 @@ public sealed class PeersActorSpec : LongTimeoutTestKit
 
         await CutAsync(peers[1]);
 
-        Assert.Equal(new LeaderSuspected(Two), peers[0].Raft.ExpectMsg<LeaderSuspected>(Patience));
-        Assert.Equal(new LeaderSuspected(Two), peers[2].Raft.ExpectMsg<LeaderSuspected>(Patience));
+        Assert.Equal(new LeaderSuspected(Two), peers[0].Raft.ExpectMsg<LeaderSuspected>(WaitTimeout));
+        Assert.Equal(new LeaderSuspected(Two), peers[2].Raft.ExpectMsg<LeaderSuspected>(WaitTimeout));
         AwaitReachable(peers[0], (Two, false), (Three, true));
 
         await HealAsync(peers[1]);
@@ -157,11 +157,11 @@ public sealed class PeersActorSpec : LongTimeoutTestKit
     }
 
     private void AwaitThat(Func<bool> condition, Func<string> what)
-        => AwaitAssert(() => Assert.True(condition(), what()), Patience, TimeSpan.FromMilliseconds(50));
+        => AwaitAssert(() => Assert.True(condition(), what()), WaitTimeout, TimeSpan.FromMilliseconds(50));
 
     protected override void AfterAll()
     {
-        Task.WaitAll([.. _peers.Select(static peer => peer.System.System.Terminate())], Patience);
+        Task.WaitAll([.. _peers.Select(static peer => peer.System.System.Terminate())], WaitTimeout);
         base.AfterAll();
     }
 

@@ -1,14 +1,14 @@
 using System.Text.Json;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Members;
+namespace ActorEtcd.Specs.Actors.Members;
 
 /// <summary>What an operator sees of a member that is away: real processes.</summary>
 [Trait("Category", "Processes")]
 public sealed class ReachabilityMetricsSpec
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(120);
 
     [Fact]
     public async Task Member_that_is_killed_is_no_active_peer_until_it_is_back()
@@ -26,7 +26,7 @@ public sealed class ReachabilityMetricsSpec
             await victim.StartAndWaitAsync();
             await ActiveAsync(leader, 2);
             await ActiveAsync(victim, 2);
-            await Poll.UntilAsync("the leader to be told of it", Patience, async () =>
+            await Poll.UntilAsync("the leader to be told of it", WaitTimeout, async () =>
             {
                 await ToldOfAsync(leader, victim);
                 return true;
@@ -53,7 +53,7 @@ public sealed class ReachabilityMetricsSpec
     private static async Task ActiveAsync(MemberProcess member, int expected)
     {
         using var http = new HttpClient();
-        await Poll.UntilAsync($"{expected} active peers of {member.Endpoint}", Patience, async () =>
+        await Poll.UntilAsync($"{expected} active peers of {member.Endpoint}", WaitTimeout, async () =>
         {
             string metrics = await http.GetStringAsync($"http://{member.Endpoint}/metrics");
             return metrics.Split('\n').Count(static line =>

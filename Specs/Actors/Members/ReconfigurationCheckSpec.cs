@@ -1,7 +1,7 @@
 using ActorEtcd.Members;
 using Xunit;
 
-namespace ActorEtcd.Specs.Members;
+namespace ActorEtcd.Specs.Actors.Members;
 
 /// <summary>The strict reconfiguration check, case by case as in etcd's <c>cluster_test.go</c> and <c>server.go</c>.</summary>
 public sealed class ReconfigurationCheckSpec

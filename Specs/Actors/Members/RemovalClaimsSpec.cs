@@ -1,7 +1,7 @@
 using ActorEtcd.Members;
 using Xunit;
 
-namespace ActorEtcd.Specs.Members;
+namespace ActorEtcd.Specs.Actors.Members;
 
 /// <summary>When member 1 of three believes that it was removed.</summary>
 public sealed class RemovalClaimsSpec

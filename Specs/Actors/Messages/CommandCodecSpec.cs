@@ -4,7 +4,7 @@ using ActorEtcd.Wire;
 using Xunit;
 using Xunit.Abstractions;
 
-namespace ActorEtcd.Specs.Messages;
+namespace ActorEtcd.Specs.Actors.Messages;
 
 public sealed class CommandCodecSpec(ITestOutputHelper output)
 {

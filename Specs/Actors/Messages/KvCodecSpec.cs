@@ -1,11 +1,11 @@
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.Wire;
 using Google.Protobuf;
 using Xunit;
 using Proto = ActorEtcd.Host.Protos.Etcdserverpb;
 
-namespace ActorEtcd.Specs.Messages;
+namespace ActorEtcd.Specs.Actors.Messages;
 
 /// <summary>What the hand-written decoders read equals what the generated messages hold.</summary>
 public sealed class KvCodecSpec

@@ -1,6 +1,6 @@
 using Google.Protobuf;
 
-namespace ActorEtcd.Specs.Messages;
+namespace ActorEtcd.Specs.Actors.Messages;
 
 /// <summary>Values for the fields of random messages: short and long, absent and extreme.</summary>
 internal static class RandomFields

@@ -1,7 +1,7 @@
 using ActorEtcd.Messages;
 using Xunit;
 
-namespace ActorEtcd.Specs.Messages;
+namespace ActorEtcd.Specs.Actors.Messages;
 
 public sealed class RequestIdsSpec
 {

@@ -1,12 +1,12 @@
 using ActorEtcd.Client;
 using ActorEtcd.Log;
 using ActorEtcd.Raft;
-using ActorEtcd.Specs.Client;
+using ActorEtcd.Specs.Actors.Client;
 using ActorEtcd.Store;
 using Akka.Actor;
 using Xunit;
 
-namespace ActorEtcd.Specs.Nodes;
+namespace ActorEtcd.Specs.Actors.Nodes;
 
 public sealed class EtcdActorSpec : NodeSpecBase
 {
@@ -26,7 +26,7 @@ public sealed class EtcdActorSpec : NodeSpecBase
         foreach (var part in Parts)
         {
             Sys.ActorSelection($"/user/etcd/{part}").Tell(new Identify(part), TestActor);
-            Assert.NotNull(ExpectMsg<ActorIdentity>(Patience, part).Subject);
+            Assert.NotNull(ExpectMsg<ActorIdentity>(WaitTimeout, part).Subject);
         }
     }
 
@@ -134,10 +134,10 @@ public sealed class EtcdActorSpec : NodeSpecBase
         Settings = Settings with
         {
             Raft = Settings.Raft with { LostLogGroup = others },
-            Requests = Settings.Requests with { RequestTimeout = Patience },
+            Requests = Settings.Requests with { RequestTimeout = WaitTimeout },
         };
         var node = await StartAsync();
-        await node.Serving.WaitAsync(static state => state == ServingState.Recovering, CancellationToken.None).WaitAsync(Patience);
+        await node.Serving.WaitAsync(static state => state == ServingState.Recovering, CancellationToken.None).WaitAsync(WaitTimeout);
 
         var read = Etcd.HostedIn(Sys).ExecuteAsync(All with { Serializable = true }, CancellationToken.None).AsTask();
         Stop();
@@ -146,5 +146,5 @@ public sealed class EtcdActorSpec : NodeSpecBase
     }
 
     private void TakeCheckpoint(EtcdNode node)
-        => EventFilter.Info(start: "saved snapshot").ExpectOne(Patience, node.CheckpointNow);
+        => EventFilter.Info(start: "saved snapshot").ExpectOne(WaitTimeout, node.CheckpointNow);
 }

@@ -7,7 +7,7 @@ using ActorEtcd.Store;
 using Akka.Configuration;
 using Xunit;
 
-namespace ActorEtcd.Specs.Nodes;
+namespace ActorEtcd.Specs.Actors.Nodes;
 
 public sealed class EtcdConfigSpec
 {

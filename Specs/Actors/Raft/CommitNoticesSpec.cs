@@ -1,8 +1,8 @@
 using ActorEtcd.Raft;
 using Xunit;
-using static ActorEtcd.Specs.Raft.CoreMember;
+using static ActorEtcd.Specs.Actors.Raft.CoreMember;
 
-namespace ActorEtcd.Specs.Raft;
+namespace ActorEtcd.Specs.Actors.Raft;
 
 public sealed class CommitNoticesSpec
 {

@@ -5,7 +5,7 @@ using ActorEtcd.Raft;
 using ActorEtcd.Store;
 using Xunit;
 
-namespace ActorEtcd.Specs.Raft;
+namespace ActorEtcd.Specs.Actors.Raft;
 
 /// <summary>Member 1 of a group, on the pure core: the spec is its disk, its clock and its peers.</summary>
 internal sealed class CoreMember

@@ -2,7 +2,7 @@ using ActorEtcd.Log;
 using ActorEtcd.Raft;
 using Xunit;
 
-namespace ActorEtcd.Specs.Raft;
+namespace ActorEtcd.Specs.Actors.Raft;
 
 public sealed class ElectionSpec
 {

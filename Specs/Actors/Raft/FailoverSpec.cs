@@ -1,7 +1,7 @@
 using ActorEtcd.Raft;
 using Xunit;
 
-namespace ActorEtcd.Specs.Raft;
+namespace ActorEtcd.Specs.Actors.Raft;
 
 /// <summary>The core's rules for a leader that is reported down, and for the proposals that were in flight.</summary>
 public sealed class FailoverSpec

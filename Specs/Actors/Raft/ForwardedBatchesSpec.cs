@@ -1,7 +1,7 @@
 using ActorEtcd.Raft;
 using Xunit;
 
-namespace ActorEtcd.Specs.Raft;
+namespace ActorEtcd.Specs.Actors.Raft;
 
 public sealed class ForwardedBatchesSpec
 {

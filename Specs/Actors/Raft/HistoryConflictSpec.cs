@@ -1,7 +1,7 @@
 using ActorEtcd.Raft;
 using Xunit;
 
-namespace ActorEtcd.Specs.Raft;
+namespace ActorEtcd.Specs.Actors.Raft;
 
 /// <summary>What a member tells the operator when its directory conflicts with a peer's record.</summary>
 public sealed class HistoryConflictSpec

@@ -1,9 +1,9 @@
 using ActorEtcd.Log;
 using ActorEtcd.Raft;
 using Xunit;
-using static ActorEtcd.Specs.Raft.CoreMember;
+using static ActorEtcd.Specs.Actors.Raft.CoreMember;
 
-namespace ActorEtcd.Specs.Raft;
+namespace ActorEtcd.Specs.Actors.Raft;
 
 /// <summary>Detection of wiped, rolled-back and restored members, on the pure core.</summary>
 public sealed class IncarnationSpec
@@ -92,7 +92,7 @@ public sealed class IncarnationSpec
     [InlineData(false, 3, false, false)]
     [InlineData(true, 2, false, false)]
     [InlineData(true, 3, true, false)]
-    public void Older_copy_stops_only_if_it_has_elected_a_leader_and_committed_without_the_witness(bool votes, long commit, bool wasAccepted, bool stops)
+    public void Older_copy_stops_only_if_it_has_elected_a_leader_and_committed_without_the_informed_peer(bool votes, long commit, bool wasAccepted, bool stops)
     {
         var member = Start(WithData).After(2500);
         if (wasAccepted)

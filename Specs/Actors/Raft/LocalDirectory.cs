@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using ActorEtcd.Members;
 using Akka.Actor;
 
-namespace ActorEtcd.Specs.Raft;
+namespace ActorEtcd.Specs.Actors.Raft;
 
 /// <summary>Members of one actor system that come and go.</summary>
 internal sealed class LocalDirectory(ActorSystem system) : IPeerDirectory

@@ -1,16 +1,16 @@
 using ActorEtcd.Log;
 using ActorEtcd.Raft;
 using Xunit;
-using static ActorEtcd.Specs.Raft.CoreMember;
+using static ActorEtcd.Specs.Actors.Raft.CoreMember;
 
-namespace ActorEtcd.Specs.Raft;
+namespace ActorEtcd.Specs.Actors.Raft;
 
 /// <summary>When a member that has lost its log follows and votes again, on the pure core. Its peers report logs that end at 4 in term 2.</summary>
 public sealed class LogRecoverySpec
 {
     private static readonly MemberId Fourth = new(4);
     private static readonly MemberId Fifth = new(5);
-    private static readonly RecoveryDetails Details = new(LastTerm: 2, NextVoters: [], Witnesses: []);
+    private static readonly RecoveryDetails Details = new(LastTerm: 2, NextVoters: [], InformedPeers: []);
 
     [Theory]
     [InlineData(3, 2, false)]
@@ -93,7 +93,7 @@ public sealed class LogRecoverySpec
         var table = IncarnationTable.New(1) with { Own = new(DirectoryId: 1, Recoveries: 0, Starts: 5, Nonce: 50), Status = IncarnationStatus.Recovering };
         var first = Recovering(beganEmpty ? LogRecovered.Nothing : part, table);
         var member = Recovering(part, first.State.Incarnations!.Table);
-        Report(Report(member, Second, static reply => reply with { Status = RecoveryStatus.LogLost, Details = Details with { Witnesses = [Me] } }), Third);
+        Report(Report(member, Second, static reply => reply with { Status = RecoveryStatus.LogLost, Details = Details with { InformedPeers = [Me] } }), Third);
         Assert.Equal(continuesFromCopies, Votes(member, term: 2000));
     }
 

@@ -4,7 +4,7 @@ using ActorEtcd.Members;
 using ActorEtcd.Raft;
 using Akka.Actor;
 
-namespace ActorEtcd.Specs.Raft;
+namespace ActorEtcd.Specs.Actors.Raft;
 
 /// <summary>A member without a store: its log, its Raft, and an apply actor that keeps the commands.</summary>
 internal sealed class MemberActor : UntypedActor

@@ -4,7 +4,7 @@ using ActorEtcd.Nodes;
 using ActorEtcd.Raft;
 using Xunit;
 
-namespace ActorEtcd.Specs.Raft;
+namespace ActorEtcd.Specs.Actors.Raft;
 
 /// <summary>Changes of the group on the pure core.</summary>
 public sealed class MembershipSpec

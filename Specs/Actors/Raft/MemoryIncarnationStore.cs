@@ -1,6 +1,6 @@
 using ActorEtcd.Raft;
 
-namespace ActorEtcd.Specs.Raft;
+namespace ActorEtcd.Specs.Actors.Raft;
 
 /// <summary>An incarnation table that survives simulated restarts.</summary>
 internal sealed class MemoryIncarnationStore(IncarnationTable table) : IIncarnationStore

@@ -1,7 +1,7 @@
 using ActorEtcd.Members;
 using Akka.Actor;
 
-namespace ActorEtcd.Specs.Raft;
+namespace ActorEtcd.Specs.Actors.Raft;
 
 /// <summary>Members that live in the same actor system.</summary>
 internal sealed class ProbeDirectory(IReadOnlyDictionary<MemberId, IActorRef> members) : IPeerDirectory

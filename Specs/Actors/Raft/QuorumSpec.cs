@@ -4,7 +4,7 @@ using ActorEtcd.Raft;
 using ActorEtcd.Wire;
 using Xunit;
 
-namespace ActorEtcd.Specs.Raft;
+namespace ActorEtcd.Specs.Actors.Raft;
 
 public sealed class QuorumSpec
 {

@@ -3,12 +3,12 @@ using ActorEtcd.Checkpoints;
 using ActorEtcd.Log;
 using ActorEtcd.Members;
 using ActorEtcd.Raft;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Akka.Actor;
 using Akka.TestKit;
 using Xunit;
 
-namespace ActorEtcd.Specs.Raft;
+namespace ActorEtcd.Specs.Actors.Raft;
 
 /// <summary>One Raft actor; the spec is its log, its apply actor, its parent, its peers, and time itself.</summary>
 public sealed class RaftActorSpec : LongTimeoutTestKit
@@ -210,7 +210,7 @@ public sealed class RaftActorSpec : LongTimeoutTestKit
             _second.FishForMessage<PeerMessage.AppendEntries>(m => m.PrevIndex == index - 1);
             Settle(raft);
             Assert.False(_second.HasMessages);
-            Time.Advance(CommitPace.Closely);
+            Time.Advance(CommitPace.NoticeDelay);
             Assert.Equal(index, _second.ExpectMsg<PeerMessage.CommitNotice>().CommitIndex);
         }
     }

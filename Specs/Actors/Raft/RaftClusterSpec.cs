@@ -1,15 +1,15 @@
 using ActorEtcd.Log;
 using ActorEtcd.Raft;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Akka.Actor;
 using Xunit;
 
-namespace ActorEtcd.Specs.Raft;
+namespace ActorEtcd.Specs.Actors.Raft;
 
 /// <summary>Three members with real logs in memory, in one actor system and real time.</summary>
 public sealed class RaftClusterSpec : LongTimeoutTestKit
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
     private readonly Dictionary<MemberId, IActorRef> _members = [];
     private readonly Dictionary<MemberId, RaftStatusHolder> _status = [];
@@ -46,13 +46,13 @@ public sealed class RaftClusterSpec : LongTimeoutTestKit
         Propose(next, "d");
         AwaitApplied(rest, "a", "b", "c", "d");
         _members[rest.First(id => id != next)].Tell(new ReadIndex(9), TestActor);
-        Assert.Equal(9, ExpectMsg<ReadIndexReady>(Patience).RequestId);
+        Assert.Equal(9, ExpectMsg<ReadIndexReady>(WaitTimeout).RequestId);
 
         Start(leader, ids);
         AwaitApplied(ids, "a", "b", "c", "d");
-        AwaitAssert(() => Assert.Equal(next, _status[leader].Current.Leader), Patience);
+        AwaitAssert(() => Assert.Equal(next, _status[leader].Current.Leader), WaitTimeout);
         _members[next].Tell(new TransferLeadership(leader), TestActor);
-        Assert.Equal(leader, ExpectMsg<LeadershipTransferred>(Patience).Leader);
+        Assert.Equal(leader, ExpectMsg<LeadershipTransferred>(WaitTimeout).Leader);
         Propose(leader, "e");
         AwaitApplied(ids, "a", "b", "c", "d", "e");
     }
@@ -92,7 +92,7 @@ public sealed class RaftClusterSpec : LongTimeoutTestKit
     {
         Watch(_members[id]);
         Sys.Stop(_members[id]);
-        ExpectTerminated(_members[id], Patience);
+        ExpectTerminated(_members[id], WaitTimeout);
         LocalDirectory.Members.TryRemove((Sys, id), out _);
         _members.Remove(id);
     }
@@ -108,7 +108,7 @@ public sealed class RaftClusterSpec : LongTimeoutTestKit
         AwaitAssert(
             () => leader = Assert.Single(among, id => _status[id].Current is { Role: RaftRole.Leader, CommitIndex: > 0 } s
                 && among.All(other => _status[other].Current.Term == s.Term && _status[other].Current.Leader == id)),
-            Patience);
+            WaitTimeout);
         return leader;
     }
 
@@ -128,7 +128,7 @@ public sealed class RaftClusterSpec : LongTimeoutTestKit
                         Assert.Equal(payloads, _applied[id].Order());
                     }
                 },
-                Patience);
+                WaitTimeout);
         }
     }
 }

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using ActorEtcd.Log;
 using ActorEtcd.Raft;
 
-namespace ActorEtcd.Specs.Raft;
+namespace ActorEtcd.Specs.Actors.Raft;
 
 /// <summary>Messages with small random numbers, mostly near the given term, of every kind.</summary>
 internal static class RandomPeerMessage

@@ -1,6 +1,6 @@
 using ActorEtcd.Raft;
 
-namespace ActorEtcd.Specs.Raft;
+namespace ActorEtcd.Specs.Actors.Raft;
 
 /// <summary>Records checkpoint notifications.</summary>
 internal sealed class RecordingCheckpoints : ICheckpointObserver

@@ -1,9 +1,9 @@
 using ActorEtcd.Log;
 using ActorEtcd.Raft;
 using Xunit;
-using static ActorEtcd.Specs.Raft.CoreMember;
+using static ActorEtcd.Specs.Actors.Raft.CoreMember;
 
-namespace ActorEtcd.Specs.Raft;
+namespace ActorEtcd.Specs.Actors.Raft;
 
 /// <summary>What the voters report to a member in log recovery, and when that suffices.</summary>
 public sealed class RecoverySurveySpec
@@ -16,7 +16,7 @@ public sealed class RecoverySurveySpec
     public void Reports_suffice_only_if_the_wiped_voters_are_no_quorum(int voters, int wiped, bool suffices)
     {
         MemberId[] ids = [.. Enumerable.Range(1, voters).Select(static number => new MemberId((ulong)number))];
-        var empty = new RecoveryDetails(LastTerm: 0, NextVoters: [], Witnesses: []);
+        var empty = new RecoveryDetails(LastTerm: 0, NextVoters: [], InformedPeers: []);
         var survey = new RecoverySurvey(Me, RaftConfiguration.OfVoters(ids));
         foreach (var id in ids[1..wiped])
         {

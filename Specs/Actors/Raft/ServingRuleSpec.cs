@@ -1,9 +1,9 @@
 using ActorEtcd.Log;
 using ActorEtcd.Raft;
 using Xunit;
-using static ActorEtcd.Specs.Raft.CoreMember;
+using static ActorEtcd.Specs.Actors.Raft.CoreMember;
 
-namespace ActorEtcd.Specs.Raft;
+namespace ActorEtcd.Specs.Actors.Raft;
 
 /// <summary>When a member takes client requests, on the pure core.</summary>
 public sealed class ServingRuleSpec

@@ -1,6 +1,6 @@
 using ActorEtcd.Raft;
 
-namespace ActorEtcd.Specs.Raft;
+namespace ActorEtcd.Specs.Actors.Raft;
 
 /// <summary>Trackers in a known state, for specs of what depends on them.</summary>
 internal static class ServingTrackers

@@ -1,7 +1,7 @@
 using ActorEtcd.Raft;
 using Xunit;
 
-namespace ActorEtcd.Specs.Raft;
+namespace ActorEtcd.Specs.Actors.Raft;
 
 /// <summary>The effects and limits of a hint that the leader is unreachable.</summary>
 public sealed class SuspicionSpec

@@ -2,13 +2,13 @@ using ActorEtcd.Auth;
 using ActorEtcd.Messages;
 using ActorEtcd.Raft;
 using ActorEtcd.Requests;
-using ActorEtcd.Specs.Apply;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Actors.Apply;
+using ActorEtcd.Specs.Support;
 using Akka.Actor;
 using Akka.TestKit;
 using Xunit;
 
-namespace ActorEtcd.Specs.Requests;
+namespace ActorEtcd.Specs.Actors.Requests;
 
 /// <summary>What the request batcher tells the token provider about the age of entries.</summary>
 public sealed class CommitReportsSpec : LongTimeoutTestKit

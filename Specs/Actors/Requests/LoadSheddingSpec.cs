@@ -1,12 +1,11 @@
-using ActorEtcd.Client;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.Apply;
-using ActorEtcd.Specs.Client;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Actors.Apply;
+using ActorEtcd.Specs.Actors.Client;
+using ActorEtcd.Specs.Support;
 using Akka.TestKit.Configs;
 using Xunit;
 
-namespace ActorEtcd.Specs.Requests;
+namespace ActorEtcd.Specs.Actors.Requests;
 
 /// <summary>Requests that the client API rejects before they reach an actor.</summary>
 public sealed class LoadSheddingSpec() : LongTimeoutTestKit(TestConfigs.TestSchedulerConfig)

@@ -3,13 +3,13 @@ using ActorEtcd.Members;
 using ActorEtcd.Messages;
 using ActorEtcd.Raft;
 using ActorEtcd.Requests;
-using ActorEtcd.Specs.Apply;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Actors.Apply;
+using ActorEtcd.Specs.Support;
 using Akka.Actor;
 using Akka.TestKit;
 using Xunit;
 
-namespace ActorEtcd.Specs.Requests;
+namespace ActorEtcd.Specs.Actors.Requests;
 
 public sealed class RequestBatcherActorSpec : LongTimeoutTestKit
 {

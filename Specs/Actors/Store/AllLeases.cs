@@ -1,6 +1,6 @@
 using ActorEtcd.Store;
 
-namespace ActorEtcd.Specs.Store;
+namespace ActorEtcd.Specs.Actors.Store;
 
 /// <summary>Leases up to 99 exist.</summary>
 internal sealed class AllLeases : ILeaseSet

@@ -4,23 +4,23 @@ using ActorEtcd.Apply;
 using ActorEtcd.Dispatch;
 using ActorEtcd.Log;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.Apply;
-using ActorEtcd.Specs.TestKit;
-using ActorEtcd.Specs.Watch;
+using ActorEtcd.Specs.Actors.Apply;
+using ActorEtcd.Specs.Actors.Watch;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.Store;
 using ActorEtcd.Watch;
 using Akka.Actor;
 using Akka.TestKit;
 using Xunit;
 
-namespace ActorEtcd.Specs.Store;
+namespace ActorEtcd.Specs.Actors.Store;
 
 /// <summary>Actors that read a corrupt record notify the scrubber, wait for the repair and resume.</summary>
 public sealed class CorruptedRecordActorsSpec : LongTimeoutTestKit
 {
     private const int Keys = 40;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
     private static readonly MemberId Me = new(1);
 
     private readonly RottingStorage _storage = new();
@@ -68,16 +68,16 @@ public sealed class CorruptedRecordActorsSpec : LongTimeoutTestKit
         var txn = new TxnRequest([], [.. Enumerable.Range(0, Keys).Select(static key => (RequestOp)Put(key, "new"))], []);
         apply.Tell(new ApplyCommitted([Entry(Put(Keys, "sound")), Entry(txn)], _index), raft);
         apply.Tell(new ApplyCommitted([Entry(Put(0, "newest"))], _index), raft);
-        Assert.True(_scrub.ExpectMsg<VerifySegment>(Patience).Id > 0);
-        Assert.Equal(before + 1, raft.ExpectMsg<AppliedTo>(Patience).Index);
+        Assert.True(_scrub.ExpectMsg<VerifySegment>(WaitTimeout).Id > 0);
+        Assert.Equal(before + 1, raft.ExpectMsg<AppliedTo>(WaitTimeout).Index);
         Assert.Equal(revision + 1, _views.Current.Revision);
-        Assert.Single(_told.ExpectMsg<BatchApplied>(Patience).Outcomes);
+        Assert.Single(_told.ExpectMsg<BatchApplied>(WaitTimeout).Outcomes);
 
         Pass(apply, RepairRetryBudget.Interval);
-        _scrub.ExpectMsg<VerifySegment>(Patience);
+        _scrub.ExpectMsg<VerifySegment>(WaitTimeout);
         _storage.Mend();
         Pass(apply, RepairRetryBudget.Interval);
-        raft.FishForMessage<AppliedTo>(applied => applied.Index == before + 3, Patience);
+        raft.FishForMessage<AppliedTo>(applied => applied.Index == before + 3, WaitTimeout);
         Assert.Equal(revision + 3, _views.Current.Revision);
         var outcomes = ReceiveOutcomes(2);
         Assert.All(outcomes, static outcome => Assert.Equal(EtcdError.None, outcome.Error));
@@ -96,19 +96,19 @@ public sealed class CorruptedRecordActorsSpec : LongTimeoutTestKit
             _applier, manifest, new ApplyListeners(others, others, others, others), _views, _replicated, new ApplySettings(1_000_000)));
         var puts = Enumerable.Range(0, Keys).Where(static key => key % 4 != 0).Select(key => Entry(Put(key, "new"))).ToImmutableArray();
         apply.Tell(new ApplyCommitted(puts, _index), _told);
-        _told.FishForMessage<AppliedTo>(applied => applied.Index == _index, Patience);
+        _told.FishForMessage<AppliedTo>(applied => applied.Index == _index, WaitTimeout);
         _storage.RotLastRecords();
         apply.Tell(new ApplyCommitted([Entry(new CompactionRequest(_views.Current.Revision))], _index), _told);
         var done = new Pending<bool>();
         apply.Tell(new Defragment(done));
-        Assert.True(_scrub.ExpectMsg<VerifySegment>(Patience).Id > 0);
+        Assert.True(_scrub.ExpectMsg<VerifySegment>(WaitTimeout).Id > 0);
         Assert.False(done.IsCompleted);
 
         _storage.Mend();
         Pass(apply, ApplySettings.UpkeepInterval);
-        var taken = others.FishForMessage<TakeCheckpoint>(_ => true, Patience);
+        var taken = others.FishForMessage<TakeCheckpoint>(_ => true, WaitTimeout);
         apply.Tell(new CheckpointTaken(taken.Manifest.Index));
-        Assert.True(done.Completion.AsTask().Wait(Patience), "the defragmentation did not end");
+        Assert.True(done.Completion.AsTask().Wait(WaitTimeout), "the defragmentation did not end");
         Assert.Equal(Keys, _views.Current.KeyCount);
     }
 
@@ -119,14 +119,14 @@ public sealed class CorruptedRecordActorsSpec : LongTimeoutTestKit
         var sink = new RecordingSink();
         var stream = Sys.ActorOf(WatchStreamActor.Props(hub, _views, new WatchSettings(TimeSpan.FromMinutes(10), 1 << 20), sink));
         stream.Tell(new CreateWatch(new WatchRange(Bytes.FromUtf8("key/"), Bytes.FromUtf8("key0"))) { StartRevision = 2 });
-        _scrub.ExpectMsg<VerifySegment>(Patience);
+        _scrub.ExpectMsg<VerifySegment>(WaitTimeout);
         Pass(stream, RepairRetryBudget.Interval);
-        _scrub.ExpectMsg<VerifySegment>(Patience);
+        _scrub.ExpectMsg<VerifySegment>(WaitTimeout);
         hub.ExpectNoMsg(TimeSpan.FromMilliseconds(50));
 
         _storage.Mend();
         Pass(stream, RepairRetryBudget.Interval);
-        hub.ExpectMsg<JoinLive>(Patience);
+        hub.ExpectMsg<JoinLive>(WaitTimeout);
         var revisions = sink.Updates.SelectMany(static update => update.Events).Select(static e => e.Revision);
         Assert.Equal(Enumerable.Range(2, Keys).Select(static revision => (long)revision), revisions);
     }
@@ -139,7 +139,7 @@ public sealed class CorruptedRecordActorsSpec : LongTimeoutTestKit
         var stream = Sys.ActorOf(WatchStreamActor.Props(hub, _views, new WatchSettings(TimeSpan.FromMinutes(10), 1 << 20), sink));
         var keys = new WatchRange(Bytes.FromUtf8("key/"), Bytes.FromUtf8("key0"));
         stream.Tell(new CreateWatch(keys) { PrevKv = true });
-        var join = hub.ExpectMsg<JoinLive>(Patience);
+        var join = hub.ExpectMsg<JoinLive>(WaitTimeout);
         stream.Tell(new JoinedLive(join.Join, _views.Current.Revision), hub);
 
         for (var key = 0; key < Keys; key++)
@@ -150,12 +150,12 @@ public sealed class CorruptedRecordActorsSpec : LongTimeoutTestKit
         var batch = _applier.Publish(_index, AppliedStore.Term);
         _views.Current = batch.View;
         stream.Tell(new LiveEvents(batch.View, [new RangeEvents(join.Join, [.. batch.Changes.Select(WatchEvents.Of)])]), hub);
-        _scrub.ExpectMsg<VerifySegment>(Patience);
-        hub.ExpectMsg<LeaveLive>(Patience);
+        _scrub.ExpectMsg<VerifySegment>(WaitTimeout);
+        hub.ExpectMsg<LeaveLive>(WaitTimeout);
 
         _storage.Mend();
         Pass(stream, RepairRetryBudget.Interval);
-        hub.ExpectMsg<JoinLive>(Patience);
+        hub.ExpectMsg<JoinLive>(WaitTimeout);
         var events = sink.Updates.SelectMany(static update => update.Events).ToArray();
         Assert.Equal(Enumerable.Range(Keys + 2, Keys).Select(static revision => (long)revision), events.Select(static e => e.Revision));
         Assert.All(events, static e => Assert.True(KeyValue.Parse(e.PrevKv.Span).Value.SequenceEqual("old"u8)));
@@ -175,17 +175,17 @@ public sealed class CorruptedRecordActorsSpec : LongTimeoutTestKit
             requests,
             new RequestIds(Me, DateTimeOffset.UnixEpoch),
             new HashCheckCounters()));
-        requests.ExpectMsg<AwaitRead>(Patience).Read.TryComplete(true);
-        _scrub.ExpectMsg<VerifySegment>(Patience);
+        requests.ExpectMsg<AwaitRead>(WaitTimeout).Read.TryComplete(true);
+        _scrub.ExpectMsg<VerifySegment>(WaitTimeout);
         hashes.Tell(new AskKeyHash(_replicated.Members.ClusterId, 1, _views.Current.Revision), _told);
-        _scrub.ExpectMsg<VerifySegment>(Patience);
+        _scrub.ExpectMsg<VerifySegment>(WaitTimeout);
         _told.ExpectNoMsg(TimeSpan.FromMilliseconds(50));
 
         _storage.Mend();
         Pass(hashes, RepairRetryBudget.Interval);
-        Assert.False(_told.ExpectMsg<InitialHashCheck>(Patience).Differs);
+        Assert.False(_told.ExpectMsg<InitialHashCheck>(WaitTimeout).Differs);
         hashes.Tell(new AskKeyHash(_replicated.Members.ClusterId, 2, _views.Current.Revision), _told);
-        Assert.Equal(_views.Current.HashKv(0).Hash, _told.ExpectMsg<KeyHashReply>(Patience).Hash);
+        Assert.Equal(_views.Current.HashKv(0).Hash, _told.ExpectMsg<KeyHashReply>(WaitTimeout).Hash);
     }
 
     // Requesting the previous value forces a read of the previous record.
@@ -200,7 +200,7 @@ public sealed class CorruptedRecordActorsSpec : LongTimeoutTestKit
         var outcomes = new List<Outcome>();
         while (outcomes.Count < count)
         {
-            outcomes.AddRange(_told.FishForMessage<BatchApplied>(_ => true, Patience).Outcomes);
+            outcomes.AddRange(_told.FishForMessage<BatchApplied>(_ => true, WaitTimeout).Outcomes);
         }
 
         return outcomes;
@@ -210,7 +210,7 @@ public sealed class CorruptedRecordActorsSpec : LongTimeoutTestKit
     private void Pass(IActorRef actor, TimeSpan time)
     {
         actor.Tell(new Identify(null), TestActor);
-        ExpectMsg<ActorIdentity>(Patience);
+        ExpectMsg<ActorIdentity>(WaitTimeout);
         ((TestScheduler)Sys.Scheduler).Advance(time);
     }
 }

@@ -4,7 +4,7 @@ using ActorEtcd.Store;
 using Xunit;
 using Xunit.Abstractions;
 
-namespace ActorEtcd.Specs.Store;
+namespace ActorEtcd.Specs.Actors.Store;
 
 /// <summary>
 /// Compares a randomly corrupted store with an intact twin. An operation that reads a corrupt record fails without changing the store,

@@ -2,7 +2,7 @@ using ActorEtcd.Messages;
 using ActorEtcd.Store;
 using Xunit;
 
-namespace ActorEtcd.Specs.Store;
+namespace ActorEtcd.Specs.Actors.Store;
 
 public sealed class DefragmentSpec
 {
@@ -14,7 +14,7 @@ public sealed class DefragmentSpec
     [Fact]
     public void Defragmentation_leaves_live_records_alone_and_reads_as_before()
     {
-        // A few superseded records in every segment: too few for upkeep to care.
+        // A few superseded records in every segment: too few for maintenance to care.
         for (var i = 0; i < 200; i++)
         {
             Put(i % 10 == 0 ? "again" : $"key/{i:d3}", $"value {i}");

@@ -1,10 +1,10 @@
 using ActorEtcd.Messages;
 using ActorEtcd.Persistence.Segments;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.Store;
 using Xunit;
 
-namespace ActorEtcd.Specs.Store;
+namespace ActorEtcd.Specs.Actors.Store;
 
 /// <summary>Rewriting segments must not separate a put from the tombstone that deletes it.</summary>
 public sealed class DeletedKeysSpec : IDisposable

@@ -2,7 +2,7 @@ using ActorEtcd.Messages;
 using ActorEtcd.Store;
 using Xunit;
 
-namespace ActorEtcd.Specs.Store;
+namespace ActorEtcd.Specs.Actors.Store;
 
 /// <summary>Creation and version of a key, which the index keeps beside its revision as far as they are small.</summary>
 public sealed class GenerationSpec

@@ -1,10 +1,10 @@
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.Store;
 using Xunit;
 using Xunit.Abstractions;
 
-namespace ActorEtcd.Specs.Store;
+namespace ActorEtcd.Specs.Actors.Store;
 
 /// <summary>Lookahead runs on every member before apply, so an input that crashed it would crash the whole cluster.</summary>
 public sealed class KeyLookaheadSpec(ITestOutputHelper output)

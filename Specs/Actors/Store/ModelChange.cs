@@ -1,6 +1,6 @@
 using ActorEtcd.Store;
 
-namespace ActorEtcd.Specs.Store;
+namespace ActorEtcd.Specs.Actors.Store;
 
 internal sealed record ModelChange(
     Revision Revision, Bytes Key, bool Tombstone, Bytes Value, long Create, long Version, LeaseId Lease)

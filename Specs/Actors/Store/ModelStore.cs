@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using ActorEtcd.Messages;
 using ActorEtcd.Store;
 
-namespace ActorEtcd.Specs.Store;
+namespace ActorEtcd.Specs.Actors.Store;
 
 /// <summary>A reference model that serves every request by scanning the list of all changes. Compaction discards nothing.</summary>
 internal sealed class ModelStore

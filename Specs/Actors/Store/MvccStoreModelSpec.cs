@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.Store;
 using ActorEtcd.Watch;
 using Xunit;
 
-namespace ActorEtcd.Specs.Store;
+namespace ActorEtcd.Specs.Actors.Store;
 
 [Trait("Speed", "Slow")]
 public class MvccStoreModelSpec

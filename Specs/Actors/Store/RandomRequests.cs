@@ -1,6 +1,6 @@
 using ActorEtcd.Messages;
 
-namespace ActorEtcd.Specs.Store;
+namespace ActorEtcd.Specs.Actors.Store;
 
 /// <summary>Random requests over few keys, so that they collide.</summary>
 internal sealed class RandomRequests(Random random, int keys = 12)

@@ -2,7 +2,7 @@ using System.Buffers;
 using ActorEtcd.Store;
 using Xunit;
 
-namespace ActorEtcd.Specs.Store;
+namespace ActorEtcd.Specs.Actors.Store;
 
 public sealed class ReadAheadSpec
 {

@@ -2,7 +2,7 @@ using ActorEtcd.Messages;
 using ActorEtcd.Store;
 using Xunit;
 
-namespace ActorEtcd.Specs.Store;
+namespace ActorEtcd.Specs.Actors.Store;
 
 public class RequestValidationSpec
 {

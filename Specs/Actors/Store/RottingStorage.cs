@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using ActorEtcd.Store;
 
-namespace ActorEtcd.Specs.Store;
+namespace ActorEtcd.Specs.Actors.Store;
 
 /// <summary>In-memory segments whose sealed bytes can be corrupted and restored while in use.</summary>
 internal sealed class RottingStorage : ISegmentStorage

@@ -1,13 +1,13 @@
 using ActorEtcd.Checkpoints;
 using ActorEtcd.Messages;
 using ActorEtcd.Persistence.Segments;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.Store;
 using Akka.Actor;
 using Xunit;
 using Xunit.Abstractions;
 
-namespace ActorEtcd.Specs.Store;
+namespace ActorEtcd.Specs.Actors.Store;
 
 /// <summary>
 /// Corrupt segments are rebuilt from the records of peers, whose segment boundaries differ; more rounds with
@@ -15,7 +15,7 @@ namespace ActorEtcd.Specs.Store;
 /// </summary>
 public sealed class SegmentRepairSpec : LongTimeoutTestKit
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
     private static readonly StoreSettings OwnSettings = new() { SegmentCapacity = 3000 };
     private static readonly StoreSettings OtherSettings = new() { SegmentCapacity = 5000 };
 
@@ -88,7 +88,7 @@ public sealed class SegmentRepairSpec : LongTimeoutTestKit
         var empty = new MvccStore(new MemorySegmentStorage(), new AllLeases(), OwnSettings);
         StartRepair(info, [Segments(empty), Segments(_other)]);
 
-        var mended = ExpectMsg<SegmentRepaired>(Patience);
+        var mended = ExpectMsg<SegmentRepaired>(WaitTimeout);
         Assert.InRange(mended.Bytes, 1, info.Length);
         Verify(info);
         Assert.Equal(hash, _own.View.HashKv(0));
@@ -101,7 +101,7 @@ public sealed class SegmentRepairSpec : LongTimeoutTestKit
         Write(new Random(7), count: 200);
         var info = _storage.Flush(_own.Capture()).Segments[0];
         StartRepair(info, []);
-        Assert.Equal(info.Id, ExpectMsg<SegmentRepairFailed>(Patience).Segment.Id);
+        Assert.Equal(info.Id, ExpectMsg<SegmentRepairFailed>(WaitTimeout).Segment.Id);
     }
 
     protected override void AfterAll()

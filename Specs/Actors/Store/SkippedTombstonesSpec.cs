@@ -1,9 +1,9 @@
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.Apply;
+using ActorEtcd.Specs.Actors.Apply;
 using ActorEtcd.Store;
 using Xunit;
 
-namespace ActorEtcd.Specs.Store;
+namespace ActorEtcd.Specs.Actors.Store;
 
 /// <summary>Operations on the newest revision do not pay for deleted keys.</summary>
 public sealed class SkippedTombstonesSpec

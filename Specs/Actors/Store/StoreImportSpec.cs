@@ -1,10 +1,10 @@
 using ActorEtcd.Messages;
 using ActorEtcd.Persistence.Segments;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.Store;
 using Xunit;
 
-namespace ActorEtcd.Specs.Store;
+namespace ActorEtcd.Specs.Actors.Store;
 
 /// <summary>The records of one store as the beginning of another.</summary>
 public sealed class StoreImportSpec : IDisposable

@@ -4,7 +4,7 @@ using ActorEtcd.Store;
 using ActorEtcd.Watch;
 using Xunit;
 
-namespace ActorEtcd.Specs.Store;
+namespace ActorEtcd.Specs.Actors.Store;
 
 public class TxnSpec
 {

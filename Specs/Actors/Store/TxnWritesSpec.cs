@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.Store;
 using Xunit;
 
-namespace ActorEtcd.Specs.Store;
+namespace ActorEtcd.Specs.Actors.Store;
 
 /// <summary>The duplicate-key check: its verdicts against a naive model, and its cost in key comparisons.</summary>
 public sealed class TxnWritesSpec

@@ -1,6 +1,6 @@
 using ActorEtcd.V2;
 
-namespace ActorEtcd.Specs.V2;
+namespace ActorEtcd.Specs.Actors.V2;
 
 /// <summary>Forwards the hub's notifications to a probe.</summary>
 internal sealed class RecordingWatcher(global::Akka.Actor.IActorRef probe, int eventsMax = int.MaxValue) : IV2Watcher

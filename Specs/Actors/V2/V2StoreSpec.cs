@@ -3,7 +3,7 @@ using ActorEtcd.V2;
 using ActorEtcd.Wire;
 using Xunit;
 
-namespace ActorEtcd.Specs.V2;
+namespace ActorEtcd.Specs.Actors.V2;
 
 public sealed class V2StoreSpec
 {

@@ -1,10 +1,10 @@
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.V2;
 using Akka.Actor;
 using Xunit;
 
-namespace ActorEtcd.Specs.V2;
+namespace ActorEtcd.Specs.Actors.V2;
 
 public sealed class V2WatchHubActorSpec : LongTimeoutTestKit
 {

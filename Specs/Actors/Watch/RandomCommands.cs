@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.Store;
+using ActorEtcd.Specs.Actors.Store;
 using ActorEtcd.Store;
 
-namespace ActorEtcd.Specs.Watch;
+namespace ActorEtcd.Specs.Actors.Watch;
 
 /// <summary>Batches of puts, deletes, transactions and compactions.</summary>
 internal sealed class RandomCommands(Random random)

@@ -1,11 +1,11 @@
 using ActorEtcd.Watch;
 
-namespace ActorEtcd.Specs.Watch;
+namespace ActorEtcd.Specs.Actors.Watch;
 
 /// <summary>Records every update of a stream, and signals backpressure on demand.</summary>
 internal sealed class RecordingSink : IWatchSink
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
     private readonly object _gate = new();
     private readonly List<WatchUpdate> _updates = [];
@@ -63,7 +63,7 @@ internal sealed class RecordingSink : IWatchSink
 
     public void WaitUntil(Func<IReadOnlyList<WatchUpdate>, bool> isThere, string what)
     {
-        var deadline = Environment.TickCount64 + (long)Patience.TotalMilliseconds;
+        var deadline = Environment.TickCount64 + (long)WaitTimeout.TotalMilliseconds;
         lock (_gate)
         {
             while (!isThere(_updates))
@@ -72,7 +72,7 @@ internal sealed class RecordingSink : IWatchSink
                 if (left <= 0 || !Monitor.Wait(_gate, (int)left))
                 {
                     var seen = string.Join("\n  ", _updates.TakeLast(20).Select(Describe));
-                    throw new TimeoutException($"waited {Patience} for {what}; of {_updates.Count} updates the last are\n  {seen}");
+                    throw new TimeoutException($"waited {WaitTimeout} for {what}; of {_updates.Count} updates the last are\n  {seen}");
                 }
             }
         }

@@ -3,15 +3,14 @@ using ActorEtcd.Auth;
 using ActorEtcd.Dispatch;
 using ActorEtcd.Log;
 using ActorEtcd.Messages;
-using ActorEtcd.Raft;
-using ActorEtcd.Specs.Apply;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Actors.Apply;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.Store;
 using ActorEtcd.Watch;
 using Akka.Actor;
 using Xunit;
 
-namespace ActorEtcd.Specs.Watch;
+namespace ActorEtcd.Specs.Actors.Watch;
 
 /// <summary>Watchers of the user "u" on the key "k", under a real apply actor, while users and roles change.</summary>
 public sealed class WatchPermissionSpec : LongTimeoutTestKit

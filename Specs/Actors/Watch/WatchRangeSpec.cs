@@ -1,7 +1,7 @@
 using ActorEtcd.Watch;
 using Xunit;
 
-namespace ActorEtcd.Specs.Watch;
+namespace ActorEtcd.Specs.Actors.Watch;
 
 public sealed class WatchRangeSpec
 {

@@ -2,14 +2,14 @@ using System.Collections.Immutable;
 using ActorEtcd.Apply;
 using ActorEtcd.Dispatch;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.Apply;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Actors.Apply;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.Store;
 using ActorEtcd.Watch;
 using Akka.Actor;
 using Akka.Configuration;
 
-namespace ActorEtcd.Specs.Watch;
+namespace ActorEtcd.Specs.Actors.Watch;
 
 /// <summary>A hub over a real store, and what the store went through.</summary>
 public abstract class WatchSpecBase : LongTimeoutTestKit

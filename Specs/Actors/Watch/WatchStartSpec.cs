@@ -2,7 +2,7 @@ using ActorEtcd.Watch;
 using Akka.Actor;
 using Xunit;
 
-namespace ActorEtcd.Specs.Watch;
+namespace ActorEtcd.Specs.Actors.Watch;
 
 /// <summary>Start revisions and progress. The spec plays the hub, so that it decides the order of all messages.</summary>
 public sealed class WatchStartSpec : WatchSpecBase

@@ -1,12 +1,12 @@
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.Apply;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Actors.Apply;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.Watch;
 using Akka.Actor;
 using Akka.TestKit;
 using Xunit;
 
-namespace ActorEtcd.Specs.Watch;
+namespace ActorEtcd.Specs.Actors.Watch;
 
 public sealed class WatchStreamActorSpec() : WatchSpecBase(Quiet.WithFallback(VirtualTimeScheduler.Config))
 {

@@ -2,7 +2,7 @@ using ActorEtcd.Watch;
 using Akka.Actor;
 using Xunit;
 
-namespace ActorEtcd.Specs.Watch;
+namespace ActorEtcd.Specs.Actors.Watch;
 
 /// <summary>A watch stream that records its requests and verifies its responses.</summary>
 internal sealed class WatchedStream

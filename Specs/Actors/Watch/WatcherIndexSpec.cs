@@ -2,7 +2,7 @@ using ActorEtcd.Watch;
 using Xunit;
 using Xunit.Abstractions;
 
-namespace ActorEtcd.Specs.Watch;
+namespace ActorEtcd.Specs.Actors.Watch;
 
 public sealed class WatcherIndexSpec(ITestOutputHelper output)
 {

@@ -6,7 +6,7 @@ using Akka.Configuration;
 using Akka.Persistence;
 using Akka.Persistence.Sql;
 
-namespace ActorEtcd.Specs.Benchmarks;
+namespace ActorEtcd.Specs.Benchmarks.Journals;
 
 /// <summary>Measures one journal: each of 100 actors persists an event of 100 bytes as soon as its last one is stored.</summary>
 internal static class Program

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 using Xunit.Abstractions;
 

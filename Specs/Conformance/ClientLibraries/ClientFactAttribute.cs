@@ -1,6 +1,6 @@
 using Xunit;
 
-namespace ActorEtcd.Specs.ClientLibraries;
+namespace ActorEtcd.Specs.Conformance.ClientLibraries;
 
 /// <summary>A spec that drives a client library, skipped where the library is not installed.</summary>
 [AttributeUsage(AttributeTargets.Method)]

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Specs.ClientLibraries;
+namespace ActorEtcd.Specs.Conformance.ClientLibraries;
 
 /// <summary>Client libraries that others have written and many use, as they are installed from their registries.</summary>
 public enum ClientLibrary

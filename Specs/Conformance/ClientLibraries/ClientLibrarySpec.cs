@@ -1,7 +1,7 @@
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.ClientLibraries;
+namespace ActorEtcd.Specs.Conformance.ClientLibraries;
 
 /// <summary>
 /// Client libraries see the same of ActorEtcd as of a real etcd: keys, transactions, watches, leases, locks, elections

@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using ActorEtcd.Specs.Repo;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 
-namespace ActorEtcd.Specs.ClientLibraries;
+namespace ActorEtcd.Specs.Conformance.ClientLibraries;
 
 /// <summary>A script beside this file that drives a server with a client library and prints what it saw.</summary>
 internal sealed class ClientScript
@@ -11,7 +11,7 @@ internal sealed class ClientScript
     private const string Python = "/usr/bin/python3";
     private const string PythonModule = "/usr/lib/python3/dist-packages/etcd3gw";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(300);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(300);
 
     private readonly string? _interpreter;
     private readonly string _library;
@@ -40,7 +40,7 @@ internal sealed class ClientScript
         using Process process = Start(server);
         Task<string> output = process.StandardOutput.ReadToEndAsync();
         Task<string> errors = process.StandardError.ReadToEndAsync();
-        using var limit = new CancellationTokenSource(Patience);
+        using var limit = new CancellationTokenSource(WaitTimeout);
         try
         {
             await process.WaitForExitAsync(limit.Token);
@@ -48,7 +48,7 @@ internal sealed class ClientScript
         catch (OperationCanceledException)
         {
             process.Kill();
-            throw new TimeoutException($"{_script} against {server.GetType().Name} still ran after {Patience}; it said: {await output}{await errors}");
+            throw new TimeoutException($"{_script} against {server.GetType().Name} still ran after {WaitTimeout}; it said: {await output}{await errors}");
         }
 
         return process.ExitCode == 0

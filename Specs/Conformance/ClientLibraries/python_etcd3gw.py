@@ -11,7 +11,7 @@ import etcd3gw
 from etcd3gw import exceptions
 
 HOST, PORT = sys.argv[1].split(':')
-PATIENCE_SECONDS = 90
+TIMEOUT_SECONDS = 90
 
 
 def connect():
@@ -46,15 +46,15 @@ def watches(client):
     client.put('other', 'unseen')
     client.put('w/last', 'end')
     while True:
-        event = seen.get(timeout=PATIENCE_SECONDS)
+        event = seen.get(timeout=TIMEOUT_SECONDS)
         print('event', event.get('type', 'PUT'), event['kv']['key'], event['kv'].get('value'))
         if event['kv']['key'] == b'w/last':
             break
     cancel()
-    taker.join(PATIENCE_SECONDS)
+    taker.join(TIMEOUT_SECONDS)
 
     client.put('w/once', 'first')
-    print('once', client.watch_once('w/once', timeout=PATIENCE_SECONDS, start_revision=1)['kv']['value'])
+    print('once', client.watch_once('w/once', timeout=TIMEOUT_SECONDS, start_revision=1)['kv']['value'])
     try:
         client.watch_once('w/never', timeout=0.2)
     except exceptions.WatchTimedOut:
@@ -68,7 +68,7 @@ def leases(client):
 
     short = client.lease(ttl=2)
     client.put('l/short', 'x', lease=short)
-    gone = client.watch_once('l/short', timeout=PATIENCE_SECONDS, filters=['NOPUT'])
+    gone = client.watch_once('l/short', timeout=TIMEOUT_SECONDS, filters=['NOPUT'])
     print('expired', gone['type'], client.get('l/short'))
 
 

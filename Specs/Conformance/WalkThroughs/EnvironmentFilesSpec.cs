@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using ActorEtcd.Specs.Host.Server;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.WalkThroughs;
+namespace ActorEtcd.Specs.Conformance.WalkThroughs;
 
 /// <summary>
 /// The guide to three nodes that were installed by a package: each has an etcd.conf of variables, which its service reads,

@@ -1,14 +1,14 @@
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Config;
-using ActorEtcd.Host.GrpcClient;
 using ActorEtcd.Host.Logging;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Server;
 using ActorEtcd.Specs.Host.Server;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 
-namespace ActorEtcd.Specs.WalkThroughs;
+namespace ActorEtcd.Specs.Conformance.WalkThroughs;
 
 /// <summary>
 /// The guides' table of cluster sizes: with so many members down a cluster serves, with one more it refuses writes. The
@@ -19,7 +19,7 @@ namespace ActorEtcd.Specs.WalkThroughs;
 [StartsEarly]
 public sealed class FaultToleranceSpec
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(180);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(180);
     private static readonly TimeSpan RefusedWithin = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan TakenWithin = TimeSpan.FromSeconds(10);
 
@@ -83,7 +83,7 @@ public sealed class FaultToleranceSpec
     }
 
     // What was sent to a leader that has just gone is lost, as in etcd, and its client asks again.
-    private static Task PutAsync(Node node, string value) => Poll.UntilAsync($"a put of \"{value}\"", Patience, async () =>
+    private static Task PutAsync(Node node, string value) => Poll.UntilAsync($"a put of \"{value}\"", WaitTimeout, async () =>
     {
         await using EtcdChannel channel = await node.ConnectAsync();
         await channel.UnaryAsync(EtcdMethods.Put, PutOf(value), TakenWithin);
@@ -100,7 +100,7 @@ public sealed class FaultToleranceSpec
         await Assert.ThrowsAsync<GrpcCallException>(
             async () => await channel.UnaryAsync(EtcdMethods.Put, PutOf("too many down"), RefusedWithin));
         RangeResponse read = await channel.UnaryAsync(
-            EtcdMethods.Range, new RangeRequest { Key = ByteString.CopyFromUtf8("k"), Serializable = true }, Patience);
+            EtcdMethods.Range, new RangeRequest { Key = ByteString.CopyFromUtf8("k"), Serializable = true }, WaitTimeout);
         Assert.Equal("tolerated", read.Kvs.Single().Value.ToStringUtf8());
     }
 

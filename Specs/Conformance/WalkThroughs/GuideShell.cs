@@ -1,7 +1,7 @@
 using System.Diagnostics;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 
-namespace ActorEtcd.Specs.WalkThroughs;
+namespace ActorEtcd.Specs.Conformance.WalkThroughs;
 
 /// <summary>Types commands of the guides into a shell.</summary>
 /// <param name="directory">Where it stands.</param>

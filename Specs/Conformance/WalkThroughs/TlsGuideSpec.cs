@@ -1,9 +1,9 @@
 using System.Text.RegularExpressions;
 using ActorEtcd.Specs.Host.Server;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.WalkThroughs;
+namespace ActorEtcd.Specs.Conformance.WalkThroughs;
 
 /// <summary>
 /// The guide to TLS with cfssl: an authority, a certificate for each server, one for each member as a peer, one for clients;

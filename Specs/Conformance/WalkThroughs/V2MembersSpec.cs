@@ -1,7 +1,7 @@
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.WalkThroughs;
+namespace ActorEtcd.Specs.Conformance.WalkThroughs;
 
 /// <summary>
 /// The users' guide to a changing cluster with the v2 API: a member's address changes, a fourth member joins and is removed,

@@ -1,6 +1,6 @@
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 
-namespace ActorEtcd.Specs.WalkThroughs;
+namespace ActorEtcd.Specs.Conformance.WalkThroughs;
 
 /// <summary>Types commands of the guides into a shell, with etcdctl's v2 API.</summary>
 internal static class V2Shell

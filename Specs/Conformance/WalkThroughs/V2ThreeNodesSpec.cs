@@ -1,7 +1,7 @@
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.WalkThroughs;
+namespace ActorEtcd.Specs.Conformance.WalkThroughs;
 
 /// <summary>The users' guides to a cluster of three with the v2 API: their commands, as typed.</summary>
 [Trait("Category", "Processes")]

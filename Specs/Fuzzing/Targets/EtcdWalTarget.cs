@@ -1,11 +1,11 @@
 using ActorEtcd.Messages;
 using ActorEtcd.Persistence.EtcdData;
 using ActorEtcd.Specs.Persistence.Formats;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.Wire;
 using Xunit;
 
-namespace ActorEtcd.Specs.Fuzzing;
+namespace ActorEtcd.Specs.Fuzzing.Targets;
 
 /// <summary>etcd's WAL, as a conversion reads it. Every record that is returned has its checksum. A part is a record's type and data.</summary>
 internal sealed class EtcdWalTarget : FuzzTarget

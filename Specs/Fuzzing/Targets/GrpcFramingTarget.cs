@@ -1,11 +1,12 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Compression;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Specs.Host.Grpc;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Server.Api.Grpc;
+using ActorEtcd.Specs.Host.Server.Api.Grpc;
 using Xunit;
 
-namespace ActorEtcd.Specs.Fuzzing;
+namespace ActorEtcd.Specs.Fuzzing.Targets;
 
 /// <summary>
 /// gRPC messages, plain and in gzip, against a model that checks each gzip header and trailer itself (RFC 1952).

@@ -1,9 +1,9 @@
 using System.Reflection;
 using System.Text;
-using ActorEtcd.Host.Http2;
+using ActorEtcd.Host.Client.Http2;
 using Xunit;
 
-namespace ActorEtcd.Specs.Fuzzing;
+namespace ActorEtcd.Specs.Fuzzing.Targets;
 
 /// <summary>
 /// The HPACK decoder over the blocks of one connection, against a plain model of RFC 7541 that uses .NET's own Huffman decoder.

@@ -1,10 +1,12 @@
 using System.Buffers.Binary;
 using System.Collections.Concurrent;
-using ActorEtcd.Host.Config;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.Http;
-using ActorEtcd.Host.Http2;
-using ActorEtcd.Specs.Host.Grpc;
+using ActorEtcd.Host.Client.Http2;
+using ActorEtcd.Host.Server.Api.Grpc;
+using ActorEtcd.Host.Server.Config;
+using ActorEtcd.Host.Server.Net.Http;
+using ActorEtcd.Host.Server.Net.Http2;
+using ActorEtcd.Specs.Host.Server.Api.Grpc;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using Microsoft.AspNetCore.Http.Features;
@@ -12,7 +14,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
-namespace ActorEtcd.Specs.Fuzzing;
+namespace ActorEtcd.Specs.Fuzzing.Targets;
 
 /// <summary>
 /// A server connection with gRPC and HTTP handlers, in memory. No handler fails, handlers see only messages that the client sent, and

@@ -1,14 +1,14 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using ActorEtcd.Host.Gateway;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Server.Api.Gateway;
 using ActorEtcd.Specs.Conformance;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Xunit;
 
-namespace ActorEtcd.Specs.Fuzzing;
+namespace ActorEtcd.Specs.Fuzzing.Targets;
 
 /// <summary>
 /// The gateway's request bodies. Fragmentation does not change the result, every error can be reported, accepted messages survive a

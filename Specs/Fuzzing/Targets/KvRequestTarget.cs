@@ -1,13 +1,13 @@
 using ActorEtcd.Messages;
+using ActorEtcd.Specs.Actors.Messages;
 using ActorEtcd.Specs.Conformance;
-using ActorEtcd.Specs.Messages;
 using ActorEtcd.Store;
 using ActorEtcd.Wire;
 using Google.Protobuf;
 using Xunit;
 using Proto = ActorEtcd.Host.Protos.Etcdserverpb;
 
-namespace ActorEtcd.Specs.Fuzzing;
+namespace ActorEtcd.Specs.Fuzzing.Targets;
 
 /// <summary>
 /// Key-value requests, against Google.Protobuf. Ours may be stricter about the encoding, because like etcd it refuses a known field

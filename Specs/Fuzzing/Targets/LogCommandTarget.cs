@@ -2,12 +2,12 @@ using ActorEtcd.Apply;
 using ActorEtcd.Log;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.Apply;
+using ActorEtcd.Specs.Actors.Apply;
 using ActorEtcd.Specs.Persistence.Formats;
 using ActorEtcd.Wire;
 using Xunit;
 
-namespace ActorEtcd.Specs.Fuzzing;
+namespace ActorEtcd.Specs.Fuzzing.Targets;
 
 /// <summary>Log commands, membership changes and the state in a checkpoint. What is accepted survives a round trip.</summary>
 internal sealed class LogCommandTarget : FuzzTarget

@@ -1,11 +1,11 @@
 using System.Text;
-using ActorEtcd.Persistence.Transport;
+using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Wire;
 using Akka.Remote;
 using Google.Protobuf;
 using Xunit;
 
-namespace ActorEtcd.Specs.Fuzzing;
+namespace ActorEtcd.Specs.Fuzzing.Targets;
 
 /// <summary>
 /// The chunks and envelopes of a peer connection. The allow list must see the recipient and serializer that Akka.Remote's own

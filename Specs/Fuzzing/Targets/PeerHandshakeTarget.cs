@@ -1,11 +1,11 @@
 using System.Text;
 using System.Text.Json;
+using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Members;
-using ActorEtcd.Persistence.Transport;
-using ActorEtcd.Specs.Apply;
+using ActorEtcd.Specs.Actors.Apply;
 using Xunit;
 
-namespace ActorEtcd.Specs.Fuzzing;
+namespace ActorEtcd.Specs.Fuzzing.Targets;
 
 /// <summary>What members exchange before they trust each other: the handshake, and the HTTP endpoints of the peer port.</summary>
 internal sealed class PeerHandshakeTarget : FuzzTarget

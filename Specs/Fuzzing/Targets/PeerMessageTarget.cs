@@ -9,7 +9,7 @@ using ActorEtcd.Wire;
 using Akka.Serialization;
 using Xunit;
 
-namespace ActorEtcd.Specs.Fuzzing;
+namespace ActorEtcd.Specs.Fuzzing.Targets;
 
 /// <summary>
 /// Messages between members, and log events. What is accepted survives a round trip. The kind is the serializer and the manifest.

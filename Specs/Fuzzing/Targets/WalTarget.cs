@@ -2,7 +2,7 @@ using ActorEtcd.Persistence.Journal;
 using ActorEtcd.Specs.Persistence.Journal;
 using Xunit;
 
-namespace ActorEtcd.Specs.Fuzzing;
+namespace ActorEtcd.Specs.Fuzzing.Targets;
 
 /// <summary>
 /// A WAL segment. The scan returns exactly the records of the checksum chain, and reports anything behind them that is not blank.

@@ -1,5 +1,8 @@
-using ActorEtcd.Host.Backup;
-using ActorEtcd.Host.Restore;
+using ActorEtcd.Host.Backup.Format;
+using ActorEtcd.Host.Backup.Reading;
+using ActorEtcd.Host.Backup.Targets;
+using ActorEtcd.Host.Tools.Restore;
+using ActorEtcd.Specs.Host.Backup.Oracle;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Backup;

@@ -1,8 +1,11 @@
 using ActorEtcd.Backup;
-using ActorEtcd.Host.Backup;
+using ActorEtcd.Host.Backup.Format;
+using ActorEtcd.Host.Backup.Merging;
+using ActorEtcd.Host.Backup.Reading;
+using ActorEtcd.Host.Backup.Writing;
 using ActorEtcd.Log;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.Apply;
+using ActorEtcd.Specs.Actors.Apply;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 

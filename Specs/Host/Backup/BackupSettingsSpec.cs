@@ -1,5 +1,6 @@
-using ActorEtcd.Host.Backup;
 using ActorEtcd.Host.Config;
+using ActorEtcd.Host.Member.Backup;
+using ActorEtcd.Host.Server.Config;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Backup;

@@ -1,4 +1,5 @@
-using ActorEtcd.Host.Backup;
+using ActorEtcd.Host.Backup.Format;
+using ActorEtcd.Host.Backup.Reading;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Backup;

@@ -7,7 +7,8 @@ using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Web;
-using ActorEtcd.Host.Backup;
+using ActorEtcd.Host.Backup.Targets;
+using ActorEtcd.Host.Member.Backup;
 
 namespace ActorEtcd.Specs.Host.Backup;
 

@@ -1,5 +1,6 @@
-using ActorEtcd.Host.Backup;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Backup.Format;
+using ActorEtcd.Host.Backup.Targets;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Backup;

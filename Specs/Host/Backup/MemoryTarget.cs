@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using ActorEtcd.Host.Backup;
+using ActorEtcd.Host.Backup.Targets;
 
 namespace ActorEtcd.Specs.Host.Backup;
 

@@ -1,5 +1,9 @@
 using ActorEtcd.Backup;
-using ActorEtcd.Host.Backup;
+using ActorEtcd.Host.Backup.Format;
+using ActorEtcd.Host.Backup.Merging;
+using ActorEtcd.Host.Backup.Reading;
+using ActorEtcd.Host.Backup.Writing;
+using ActorEtcd.Host.Member.Backup;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Backup;

@@ -1,9 +1,11 @@
 using System.Buffers.Binary;
 using System.Text;
-using ActorEtcd.Host.Backup;
-using ActorEtcd.Host.Restore;
+using ActorEtcd.Host.Backup.Format;
+using ActorEtcd.Host.Backup.Targets;
+using ActorEtcd.Host.Tools.Restore;
+using ActorEtcd.Specs.Host.Backup.Oracle;
 using ActorEtcd.Specs.Repo;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Backup;

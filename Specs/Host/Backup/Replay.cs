@@ -1,7 +1,8 @@
 using ActorEtcd.Apply;
 using ActorEtcd.Backup;
-using ActorEtcd.Host.Backup;
-using ActorEtcd.Specs.Apply;
+using ActorEtcd.Host.Backup.Format;
+using ActorEtcd.Host.Backup.Reading;
+using ActorEtcd.Specs.Actors.Apply;
 using ActorEtcd.Store;
 using Xunit;
 

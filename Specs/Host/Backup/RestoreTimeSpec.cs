@@ -1,6 +1,6 @@
 using ActorEtcd.Backup;
-using ActorEtcd.Host.Backup;
-using ActorEtcd.Host.Restore;
+using ActorEtcd.Host.Tools.Restore;
+using ActorEtcd.Specs.Host.Backup.Oracle;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Backup;

@@ -1,4 +1,5 @@
-using ActorEtcd.Host.Backup;
+using ActorEtcd.Host.Backup.Reading;
+using ActorEtcd.Host.Backup.Targets;
 using ActorEtcd.Messages;
 using Xunit;
 

@@ -1,9 +1,11 @@
 using System.Collections.Concurrent;
 using ActorEtcd.Apply;
 using ActorEtcd.Backup;
-using ActorEtcd.Host.Backup;
+using ActorEtcd.Host.Backup.Format;
+using ActorEtcd.Host.Backup.Writing;
+using ActorEtcd.Host.Member.Backup;
 using ActorEtcd.Log;
-using ActorEtcd.Specs.Apply;
+using ActorEtcd.Specs.Actors.Apply;
 using ActorEtcd.Store;
 using Microsoft.Extensions.Time.Testing;
 

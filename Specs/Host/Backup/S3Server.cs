@@ -1,6 +1,7 @@
 using System.Diagnostics;
-using ActorEtcd.Host.Backup;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Backup.Targets;
+using ActorEtcd.Host.Member.Backup;
+using ActorEtcd.Specs.Support;
 
 namespace ActorEtcd.Specs.Host.Backup;
 

@@ -2,8 +2,9 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using System.Web;
-using ActorEtcd.Host.Backup;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Backup.Format;
+using ActorEtcd.Host.Backup.Targets;
+using ActorEtcd.Specs.Support;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 

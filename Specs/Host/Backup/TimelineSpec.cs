@@ -1,4 +1,4 @@
-using ActorEtcd.Host.Backup;
+using ActorEtcd.Host.Backup.Format;
 using ActorEtcd.Messages;
 using Xunit;
 

@@ -1,7 +1,9 @@
 using System.Text;
-using ActorEtcd.Host.Backup;
+using ActorEtcd.Host.Backup.Format;
+using ActorEtcd.Host.Backup.Reading;
+using ActorEtcd.Host.Backup.Writing;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.Apply;
+using ActorEtcd.Specs.Actors.Apply;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Backup;

@@ -1,22 +1,22 @@
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Protos.V3electionpb;
 using ActorEtcd.Host.Protos.V3lockpb;
 using ActorEtcd.Specs.Chaos;
-using ActorEtcd.Specs.Host.Services;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Host.Server.Api.Services;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.TestKit;
 using Google.Protobuf;
 using Xunit;
 
-namespace ActorEtcd.Specs.Cluster;
+namespace ActorEtcd.Specs.Host.Cluster;
 
 /// <summary>Clients give up at a member that is cut off and go on at another. Then the link returns.</summary>
 [Trait("Category", "Processes")]
 public sealed class AbandonedRequestsSpec
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan Impatience = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan ShortTimeout = TimeSpan.FromMilliseconds(500);
     private static readonly ChaosSettings Settings = new() { Seed = 1, Length = TimeSpan.Zero };
 
     [Fact]
@@ -30,19 +30,19 @@ public sealed class AbandonedRequestsSpec
         await other.UntilDoneAsync(EtcdMethods.Put, new PutRequest { Key = Text("kept"), Lease = lease });
         await CutOffAsync(cluster, apart);
 
-        using var cancel = new CancellationTokenSource(Impatience);
+        using var cancel = new CancellationTokenSource(ShortTimeout);
         using var json = new StringContent("""{"key":"Z2F0ZXdheQ=="}""");
         using var form = new FormUrlEncodedContent([new("value", "v")]);
         Task[] calls =
         [
-            apart.UnaryAsync(EtcdMethods.Put, new PutRequest { Key = Text("deadline") }, Impatience),
+            apart.UnaryAsync(EtcdMethods.Put, new PutRequest { Key = Text("deadline") }, ShortTimeout),
             apart.UnaryAsync(EtcdMethods.Put, new PutRequest { Key = Text("cancelled") }, cancellationToken: cancel.Token),
-            apart.UnaryAsync(EtcdMethods.Txn, new TxnRequest { Success = { new RequestOp { RequestPut = new PutRequest { Key = Text("txn") } } } }, Impatience),
-            apart.UnaryAsync(EtcdMethods.DeleteRange, new DeleteRangeRequest { Key = Text("kept") }, Impatience),
-            apart.UnaryAsync(EtcdMethods.LeaseRevoke, new LeaseRevokeRequest { ID = lease }, Impatience),
-            apart.UnaryAsync(EtcdMethods.Compact, new CompactionRequest { Revision = 2 }, Impatience),
-            apart.UnaryAsync(ConcurrencyMethods.Lock, new LockRequest { Name = Text("lock"), Lease = lease }, Impatience),
-            apart.UnaryAsync(ConcurrencyMethods.Unlock, new UnlockRequest { Key = Text("kept") }, Impatience),
+            apart.UnaryAsync(EtcdMethods.Txn, new TxnRequest { Success = { new RequestOp { RequestPut = new PutRequest { Key = Text("txn") } } } }, ShortTimeout),
+            apart.UnaryAsync(EtcdMethods.DeleteRange, new DeleteRangeRequest { Key = Text("kept") }, ShortTimeout),
+            apart.UnaryAsync(EtcdMethods.LeaseRevoke, new LeaseRevokeRequest { ID = lease }, ShortTimeout),
+            apart.UnaryAsync(EtcdMethods.Compact, new CompactionRequest { Revision = 2 }, ShortTimeout),
+            apart.UnaryAsync(ConcurrencyMethods.Lock, new LockRequest { Name = Text("lock"), Lease = lease }, ShortTimeout),
+            apart.UnaryAsync(ConcurrencyMethods.Unlock, new UnlockRequest { Key = Text("kept") }, ShortTimeout),
             http.PostAsync(new Uri("/v3/kv/put", UriKind.Relative), json, cancel.Token),
             http.PutAsync(new Uri("/v2/keys/late", UriKind.Relative), form, cancel.Token),
         ];
@@ -64,15 +64,15 @@ public sealed class AbandonedRequestsSpec
         var apart = cluster.Members.First(member => member != leader);
         var node = await apart.Etcd.Node;
         cluster.Partition(apart);
-        await Poll.UntilAsync("the member to lose its leader", Patience, () => Task.FromResult(node.Status.Leader.IsNone));
+        await Poll.UntilAsync("the member to lose its leader", WaitTimeout, () => Task.FromResult(node.Status.Leader.IsNone));
 
         using var cancel = new CancellationTokenSource();
         var abandoned = apart.Etcd.PutAsync("key", "abandoned", cancellationToken: cancel.Token);
         await cancel.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => abandoned);
-        await Poll.UntilAsync("the newer write", Patience, async () => await leader.Etcd.PutAsync("key", "newer") > 0);
+        await Poll.UntilAsync("the newer write", WaitTimeout, async () => await leader.Etcd.PutAsync("key", "newer") > 0);
         cluster.Heal();
-        await Poll.UntilAsync("the member to return", Patience, async () => await apart.Etcd.PutAsync("healed", "") > 0);
+        await Poll.UntilAsync("the member to return", WaitTimeout, async () => await apart.Etcd.PutAsync("healed", "") > 0);
 
         Assert.Equal("newer", (await apart.Etcd.GetAsync("key"))!.Value.ToString());
     }
@@ -92,7 +92,7 @@ public sealed class AbandonedRequestsSpec
         var waiting = Task.WhenAll(
             apart.UnaryAsync(ConcurrencyMethods.Lock, locking, cancellationToken: cancel.Token),
             apart.UnaryAsync(ConcurrencyMethods.Campaign, campaign, cancellationToken: cancel.Token));
-        await Poll.UntilAsync("both calls to wait", Patience, async () => (await KeysAsync(apart, "q/", "q0")).Length == 4);
+        await Poll.UntilAsync("both calls to wait", WaitTimeout, async () => (await KeysAsync(apart, "q/", "q0")).Length == 4);
         await CutOffAsync(cluster, apart);
 
         await cancel.CancelAsync();
@@ -122,14 +122,14 @@ public sealed class AbandonedRequestsSpec
             cluster.Links.Between(peer.Settings.Name, name).Block();
         }
 
-        await Poll.UntilAsync("the member to lose its leader", Patience, async () => (await apart.UnaryAsync(EtcdMethods.Status, new StatusRequest())).Leader == 0);
+        await Poll.UntilAsync("the member to lose its leader", WaitTimeout, async () => (await apart.UnaryAsync(EtcdMethods.Status, new StatusRequest())).Leader == 0);
     }
 
     // The member proposes in order, so whatever it still held is applied before this write.
     private static async Task HealAsync(ChaosCluster cluster, EtcdChannel apart)
     {
         cluster.Links.HealAll();
-        await Poll.UntilAsync("the member to find a leader", Patience, async () => (await apart.UnaryAsync(EtcdMethods.Status, new StatusRequest())).Leader != 0);
+        await Poll.UntilAsync("the member to find a leader", WaitTimeout, async () => (await apart.UnaryAsync(EtcdMethods.Status, new StatusRequest())).Leader != 0);
         await apart.UntilDoneAsync(EtcdMethods.Put, new PutRequest { Key = Text("healed") });
     }
 }

@@ -1,11 +1,11 @@
 using System.Diagnostics;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 
-namespace ActorEtcd.Specs.Cluster;
+namespace ActorEtcd.Specs.Host.Cluster;
 
 /// <summary>Auth on three members: tokens are valid on every member, and users and roles survive restarts and downtime.</summary>
 [Trait("Category", "Processes")]
@@ -14,7 +14,7 @@ public sealed class AuthClusterSpec
     private const int Puts = 400;
     private const int TokenSeconds = 4;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
     [Fact]
     public async Task Tokens_are_good_at_every_member_and_users_outlive_restarts()
@@ -101,7 +101,7 @@ public sealed class AuthClusterSpec
                 long issued = Stopwatch.GetTimestamp();
 
                 // Asking whether the token has expired would renew it.
-                await Poll.UntilAsync("the token to expire", Patience, () => Task.FromResult(Stopwatch.GetElapsedTime(issued).TotalSeconds > TokenSeconds * 1.3));
+                await Poll.UntilAsync("the token to expire", WaitTimeout, () => Task.FromResult(Stopwatch.GetElapsedTime(issued).TotalSeconds > TokenSeconds * 1.3));
                 if (absence == "wiped")
                 {
                     Directory.Delete(away.Settings.DataDir, recursive: true);
@@ -118,7 +118,7 @@ public sealed class AuthClusterSpec
                 }
 
                 await using EtcdChannel returned = await away.ConnectAsync();
-                await Poll.UntilAsync("a fresh token to work", Patience, async () => await AcceptsAsync(returned, await GuardedServer.LoginAsync(present, "u", "pw")));
+                await Poll.UntilAsync("a fresh token to work", WaitTimeout, async () => await AcceptsAsync(returned, await GuardedServer.LoginAsync(present, "u", "pw")));
                 Assert.False(await AcceptsAsync(returned, expired), $"the member that was {absence} accepts the expired token");
             }
         });

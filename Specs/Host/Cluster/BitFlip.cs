@@ -1,6 +1,6 @@
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 
-namespace ActorEtcd.Specs.Cluster;
+namespace ActorEtcd.Specs.Host.Cluster;
 
 /// <summary>A single flipped bit in a file of a stopped member.</summary>
 internal sealed record BitFlip(string Kind, string File, long Offset, int Bit)

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Specs.Cluster;
+namespace ActorEtcd.Specs.Host.Cluster;
 
 /// <summary>Busy-looping threads that create CPU contention.</summary>
 internal sealed class Burners : IDisposable

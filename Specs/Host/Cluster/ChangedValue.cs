@@ -5,12 +5,12 @@ using ActorEtcd.Log;
 using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Persistence.Journal;
 using ActorEtcd.Persistence.Serialization;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.Store;
 using Akka.Actor;
 using Xunit;
 
-namespace ActorEtcd.Specs.Cluster;
+namespace ActorEtcd.Specs.Host.Cluster;
 
 /// <summary>
 /// Replaces a value in a stopped member's files with one of equal length and recomputes the checksums, so that the member cannot detect

@@ -1,7 +1,7 @@
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Cluster;
+namespace ActorEtcd.Specs.Host.Cluster;
 
 /// <summary>A member's directory runs at another address than the registered one: as a clone, or after a move.</summary>
 [Trait("Category", "Processes")]

@@ -1,13 +1,13 @@
 using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 
-namespace ActorEtcd.Specs.Cluster;
+namespace ActorEtcd.Specs.Host.Cluster;
 
 /// <summary>
 /// Corrupts segment records just before a running member reads them for watch catch-up, apply or compaction. The member must repair
@@ -18,7 +18,7 @@ public sealed partial class CorruptedRecordSpec : IDisposable
 {
     private const int Keys = 200;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(180);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(180);
     private static readonly TimeSpan CallWithin = TimeSpan.FromSeconds(30);
 
     private readonly TempDir _dir = new();
@@ -45,7 +45,7 @@ public sealed partial class CorruptedRecordSpec : IDisposable
             int mended = await FlipAsync(member, "key/0050");
             await using (var watch = new ResumingWatch([member], 0, "key/", fromRevision: 2))
             {
-                await Poll.UntilAsync($"the watch to tell revision {revision}", Patience, () => Task.FromResult(watch.NextRevision > revision));
+                await Poll.UntilAsync($"the watch to tell revision {revision}", WaitTimeout, () => Task.FromResult(watch.NextRevision > revision));
                 Assert.Equal(0, watch.Resumptions);
             }
 
@@ -66,7 +66,7 @@ public sealed partial class CorruptedRecordSpec : IDisposable
                     EtcdMethods.Compact,
                     new CompactionRequest { Revision = revision, Physical = true },
                     "etcdserver: mvcc: required revision has been compacted");
-                await channel.UnaryAsync(EtcdMethods.Defragment, new DefragmentRequest(), Patience);
+                await channel.UnaryAsync(EtcdMethods.Defragment, new DefragmentRequest(), WaitTimeout);
             }
 
             await RepairedAsync(member, mended);
@@ -81,13 +81,13 @@ public sealed partial class CorruptedRecordSpec : IDisposable
     private static int RepairedBy(MemberProcess member) => Mended().Count(member.Log);
 
     private static Task RepairedAsync(MemberProcess member, int before) => Poll.UntilAsync(
-        $"{member.Settings.Name} to mend its segment", Patience, () => Task.FromResult(RepairedBy(member) > before));
+        $"{member.Settings.Name} to mend its segment", WaitTimeout, () => Task.FromResult(RepairedBy(member) > before));
 
     /// <summary>Flips a bit in the key's newest value in a sealed segment; returns the member's repair count so far.</summary>
     private static async Task<int> FlipAsync(MemberProcess member, string key)
     {
         int mended = RepairedBy(member);
-        await Poll.UntilAsync($"{key} to be in a sealed segment of {member.Settings.Name}", Patience, () =>
+        await Poll.UntilAsync($"{key} to be in a sealed segment of {member.Settings.Name}", WaitTimeout, () =>
         {
             string[] files = Directory.GetFiles(Path.Combine(member.Settings.DataDir, "member", "segments"), "*.seg");
             foreach (string file in files.OrderDescending(StringComparer.Ordinal).Skip(1))
@@ -115,7 +115,7 @@ public sealed partial class CorruptedRecordSpec : IDisposable
     }
 
     private static Task AppliedAsync(MemberProcess member, long revision) => Poll.UntilAsync(
-        $"{member.Settings.Name} to apply revision {revision}", Patience, async () =>
+        $"{member.Settings.Name} to apply revision {revision}", WaitTimeout, async () =>
         {
             await using EtcdChannel channel = await member.ConnectAsync();
             return (await channel.UnaryAsync(EtcdMethods.Status, new StatusRequest(), CallWithin)).Header.Revision >= revision;
@@ -143,7 +143,7 @@ public sealed partial class CorruptedRecordSpec : IDisposable
         return revision;
     }
 
-    private static Task AgreeAsync(ThreeNodeCluster cluster) => Poll.UntilAsync("the members to agree", Patience, async () =>
+    private static Task AgreeAsync(ThreeNodeCluster cluster) => Poll.UntilAsync("the members to agree", WaitTimeout, async () =>
     {
         HashKVResponse[] hashes = await Task.WhenAll(cluster.Members.Select(static async member =>
         {

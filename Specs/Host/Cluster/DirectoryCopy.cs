@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Xunit;
 
-namespace ActorEtcd.Specs.Cluster;
+namespace ActorEtcd.Specs.Host.Cluster;
 
 /// <summary>Copies a data directory as a volume snapshot would. File.Copy respects the locks that a member holds.</summary>
 internal static class DirectoryCopy

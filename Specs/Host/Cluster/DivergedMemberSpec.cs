@@ -1,16 +1,16 @@
 using System.Diagnostics;
 using System.Text;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 using Xunit.Abstractions;
 using AlarmAction = ActorEtcd.Host.Protos.Etcdserverpb.AlarmRequest.Types.AlarmAction;
 
-namespace ActorEtcd.Specs.Cluster;
+namespace ActorEtcd.Specs.Host.Cluster;
 
 /// <summary>A member whose state has diverged but whose checksums are valid: only comparison with its peers detects it.</summary>
 [Trait("Category", "Processes")]

@@ -1,10 +1,10 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Cluster;
+namespace ActorEtcd.Specs.Host.Cluster;
 
 /// <summary>The real etcdctl 3.4, command by command, on a three-node cluster.</summary>
 [Trait("Category", "Processes")]

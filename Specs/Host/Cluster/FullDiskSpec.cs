@@ -1,19 +1,19 @@
 using System.Text;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Specs.Chaos.Faults;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 
-namespace ActorEtcd.Specs.Cluster;
+namespace ActorEtcd.Specs.Host.Cluster;
 
 /// <summary>With a full disk, a member serves requests that need no space, and recovers fully when space is freed.</summary>
 [Trait("Category", "Processes")]
 public sealed class FullDiskSpec : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(180);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(180);
     private static readonly TimeSpan CallWithin = TimeSpan.FromSeconds(10);
 
     private readonly TempDir _dir = new();
@@ -43,7 +43,7 @@ public sealed class FullDiskSpec : IDisposable
         await ReadBackAsync(member, serializable: false);
         await ReadBackAsync(member, serializable: true);
         StatusResponse status = await Poll.UntilAsync<StatusResponse>(
-            "the member to say how it is", Patience, async () => await CallAsync(member, EtcdMethods.Status, new StatusRequest()));
+            "the member to say how it is", WaitTimeout, async () => await CallAsync(member, EtcdMethods.Status, new StatusRequest()));
         Assert.Contains("no space left", Assert.Single(status.Errors), StringComparison.Ordinal);
 
         _disks[0].IsFull = false;
@@ -76,13 +76,13 @@ public sealed class FullDiskSpec : IDisposable
         await PutAsync(_members[leader], 150);
         await ReadBackAsync(_members[leader], serializable: false);
         await Poll.UntilAsync<RangeResponse>(
-            "the full member to answer a read", Patience, async () => await CallAsync(_members[full], EtcdMethods.Range, Read("key/0", serializable: true)));
+            "the full member to answer a read", WaitTimeout, async () => await CallAsync(_members[full], EtcdMethods.Range, Read("key/0", serializable: true)));
         Assert.True(_members[full].IsRunning);
 
         _disks[full].IsFull = false;
         await PutAsync(_members[full], 20);
         await ReadBackAsync(_members[full], serializable: false);
-        await Poll.UntilAsync("the members to agree", Patience, async () =>
+        await Poll.UntilAsync("the members to agree", WaitTimeout, async () =>
         {
             var hashes = new List<HashKVResponse>();
             foreach (MemberProcess member in _members)
@@ -151,7 +151,7 @@ public sealed class FullDiskSpec : IDisposable
     {
         for (int end = _next + count; _next < end; _next++)
         {
-            await Poll.UntilAsync($"put {_next} through {member.Settings.Name}", Patience, async () =>
+            await Poll.UntilAsync($"put {_next} through {member.Settings.Name}", WaitTimeout, async () =>
             {
                 await PutOneAsync(member);
                 return true;
@@ -173,7 +173,7 @@ public sealed class FullDiskSpec : IDisposable
 
     /// <summary>Writes until the member reports that it is out of space; earlier writes may time out.</summary>
     private Task PutUntilRefusedAsync(MemberProcess member) => Poll.UntilAsync(
-        $"{member.Settings.Name} to say that it has no room", Patience, async () =>
+        $"{member.Settings.Name} to say that it has no room", WaitTimeout, async () =>
         {
             try
             {
@@ -190,7 +190,7 @@ public sealed class FullDiskSpec : IDisposable
         });
 
     private Task ReadBackAsync(MemberProcess member, bool serializable) => Poll.UntilAsync(
-        $"{member.Settings.Name} to answer reads", Patience, async () =>
+        $"{member.Settings.Name} to answer reads", WaitTimeout, async () =>
         {
             await using EtcdChannel channel = await member.ConnectAsync();
             foreach ((string key, string value) in _acknowledged)
@@ -205,7 +205,7 @@ public sealed class FullDiskSpec : IDisposable
     private Task<int> LeaderAsync(Func<int, bool> isMeant)
     {
         int found = -1;
-        return Poll.UntilAsync("a leader", Patience, async () =>
+        return Poll.UntilAsync("a leader", WaitTimeout, async () =>
         {
             StatusResponse[] all = await Task.WhenAll(_members.Select(static member => CallAsync(member, EtcdMethods.Status, new StatusRequest())));
             found = Array.FindIndex(all, status => status.Header.MemberId == status.Leader);

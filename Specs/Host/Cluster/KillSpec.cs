@@ -1,7 +1,7 @@
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Cluster;
+namespace ActorEtcd.Specs.Host.Cluster;
 
 /// <summary>kill -9 under load: acknowledged writes survive and the members converge.</summary>
 [Trait("Category", "Processes")]

@@ -1,11 +1,11 @@
 using System.Buffers.Binary;
 using System.Net;
 using System.Net.Http.Headers;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using RangeRequest = ActorEtcd.Host.Protos.Etcdserverpb.RangeRequest;
 
-namespace ActorEtcd.Specs.Cluster;
+namespace ActorEtcd.Specs.Host.Cluster;
 
 /// <summary>Slow clients that request large ranges concurrently, and only later read and discard the responses.</summary>
 internal sealed class LeisurelyReaders(IReadOnlyList<MemberProcess> members) : IAsyncDisposable

@@ -1,9 +1,9 @@
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 
-namespace ActorEtcd.Specs.Cluster;
+namespace ActorEtcd.Specs.Host.Cluster;
 
 /// <summary>Opens streams with many single-key watchers and counts their events.</summary>
 internal sealed class ManyWatchers(IReadOnlyList<MemberProcess> members) : IAsyncDisposable

@@ -1,7 +1,7 @@
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Cluster;
+namespace ActorEtcd.Specs.Host.Cluster;
 
 /// <summary>Adding, removing, updating and losing members, driven by the real etcdctl.</summary>
 [Trait("Category", "Processes")]
@@ -9,7 +9,7 @@ namespace ActorEtcd.Specs.Cluster;
 [StartsEarly]
 public sealed class MembershipSpec
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(2);
 
     /// <summary>etcd requires 5 s of cluster health between membership changes.</summary>
     private static readonly int MembersMax = SpecEnvironment.Length(brief: 3, full: 5);
@@ -20,7 +20,7 @@ public sealed class MembershipSpec
         await using ThreeNodeCluster cluster = await ThreeNodeCluster.StartAsync(ServerKind.ActorEtcd);
         await cluster.GuardAsync(async () =>
         {
-            await Poll.UntilAsync("an addition to be accepted", Patience, async () =>
+            await Poll.UntilAsync("an addition to be accepted", WaitTimeout, async () =>
             {
                 var results = await Task.WhenAll(Enumerable.Range(0, 8).Select(
                     number => Etcdctl.RunAsync(cluster.Members[number % 3].Endpoint, "member", "add", $"new{number}", $"--peer-urls=http://127.0.0.1:{FreePorts.Next()}")));
@@ -69,11 +69,11 @@ public sealed class MembershipSpec
             await cluster.ChangeAsync("put", "kept", "yes");
             MemberProcess first = cluster.Members[0];
             MemberProcess joining = await cluster.AddAsync(asLearner: true);
-            await Poll.UntilAsync("the member to know its cluster", Patience, () => Task.FromResult(File.Exists(Path.Combine(joining.Settings.DataDir, "member", "metadata.json"))));
+            await Poll.UntilAsync("the member to know its cluster", WaitTimeout, () => Task.FromResult(File.Exists(Path.Combine(joining.Settings.DataDir, "member", "metadata.json"))));
             first.Pause();
             try
             {
-                await Poll.UntilAsync("clients to wait", Patience, () => Task.FromResult(
+                await Poll.UntilAsync("clients to wait", WaitTimeout, () => Task.FromResult(
                     joining.Log.Contains("clients wait until this member has received the cluster's data", StringComparison.Ordinal)));
             }
             finally
@@ -81,7 +81,7 @@ public sealed class MembershipSpec
                 first.Resume();
             }
 
-            string answer = await Poll.UntilAsync("an answer", Patience, async () =>
+            string answer = await Poll.UntilAsync("an answer", WaitTimeout, async () =>
                 await Etcdctl.RunAsync(joining.Endpoint, "get", "kept", "--consistency=s") is { ExitCode: 0 } answered ? answered.Output : null);
             Assert.Equal("kept\nyes\n", answer);
         });

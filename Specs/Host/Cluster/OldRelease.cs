@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using ActorEtcd.Specs.Repo;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Cluster;
+namespace ActorEtcd.Specs.Host.Cluster;
 
 /// <summary>The executable of release 0.1.0, built once from the git history into <c>.cache</c>.</summary>
 internal static class OldRelease

@@ -1,14 +1,14 @@
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
 using ActorEtcd.Persistence.DataDir;
-using ActorEtcd.Persistence.Transport;
-using ActorEtcd.Specs.Persistence.Transport;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Host.Member.Transport;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Cluster;
+namespace ActorEtcd.Specs.Host.Cluster;
 
 /// <summary>Real servers meet a data directory and a peer that use the next feature level.</summary>
 [Trait("Category", "Processes")]

@@ -1,13 +1,13 @@
 using System.Collections.Concurrent;
 using System.Globalization;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 using Xunit.Abstractions;
 
-namespace ActorEtcd.Specs.Cluster;
+namespace ActorEtcd.Specs.Host.Cluster;
 
 /// <summary>
 /// Under overload the leader is stable, memory is bounded and the cluster recovers afterwards. Measurements go to the test output;

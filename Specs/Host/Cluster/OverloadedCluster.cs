@@ -1,8 +1,8 @@
 using System.Globalization;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Cluster;
+namespace ActorEtcd.Specs.Host.Cluster;
 
 /// <summary>
 /// Three members with default timeouts for the overload specs. Heaps are capped at 1 GiB, so a member that needs more crashes on any

@@ -1,16 +1,16 @@
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 
-namespace ActorEtcd.Specs.Cluster;
+namespace ActorEtcd.Specs.Host.Cluster;
 
 /// <summary>Members with several peer URLs: real processes.</summary>
 [Trait("Category", "Processes")]
 public sealed class PeerUrlsSpec
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(120);
 
     // Akka.Remote's stock transport dials only the first peer URL.
     [Fact]
@@ -33,7 +33,7 @@ public sealed class PeerUrlsSpec
         foreach (MemberProcess member in cluster.Members)
         {
             await using EtcdChannel channel = await member.ConnectAsync();
-            await Poll.UntilAsync($"a put through {member.Endpoint}", Patience, async () =>
+            await Poll.UntilAsync($"a put through {member.Endpoint}", WaitTimeout, async () =>
             {
                 try
                 {

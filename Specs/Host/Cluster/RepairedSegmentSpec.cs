@@ -1,14 +1,14 @@
 using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 
-namespace ActorEtcd.Specs.Cluster;
+namespace ActorEtcd.Specs.Host.Cluster;
 
 /// <summary>A bit flip in a segment of a running or stopped member is repaired by fetching only that record from a peer.</summary>
 [Trait("Category", "Processes")]
@@ -18,7 +18,7 @@ public sealed partial class RepairedSegmentSpec : IDisposable
     private const int SegmentHeaderBytes = 16;
     private const int Puts = 400;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(180);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(180);
     private static readonly TimeSpan CallWithin = TimeSpan.FromSeconds(60);
 
     private readonly TempDir _dir = new();
@@ -40,7 +40,7 @@ public sealed partial class RepairedSegmentSpec : IDisposable
             int process = running.ProcessId;
             Flip(await SealedSegmentAsync(running));
             await RefusedAsync(running);
-            await Poll.UntilAsync("the scrubber to find it and the others to mend it", Patience, () =>
+            await Poll.UntilAsync("the scrubber to find it and the others to mend it", WaitTimeout, () =>
             {
                 Assert.Equal(process, running.ProcessId);
                 return Task.FromResult(IsRepaired(running));
@@ -92,7 +92,7 @@ public sealed partial class RepairedSegmentSpec : IDisposable
 
     /// <summary>Waits until the oldest segment is sealed and referenced by a checkpoint.</summary>
     private static Task<string> SealedSegmentAsync(MemberProcess member) => Poll.UntilAsync<string>(
-        $"{member.Settings.Name} to have three segments and a checkpoint", Patience, () =>
+        $"{member.Settings.Name} to have three segments and a checkpoint", WaitTimeout, () =>
         {
             string[] files = Directory.GetFiles(Path.Combine(member.Settings.DataDir, "member", "segments"), "*.seg");
             bool isNamed = Checkpoint().Matches(member.Log).Any(static saved => int.Parse(saved.Groups[1].Value, CultureInfo.InvariantCulture) > Puts / 2);
@@ -104,7 +104,7 @@ public sealed partial class RepairedSegmentSpec : IDisposable
         await using EtcdChannel channel = await member.ConnectAsync();
         for (int put = 0; put < count; put++)
         {
-            await Poll.UntilAsync($"put {put}", Patience, async () => await channel.UnaryAsync(
+            await Poll.UntilAsync($"put {put}", WaitTimeout, async () => await channel.UnaryAsync(
                 EtcdMethods.Put,
                 new PutRequest
                 {
@@ -115,7 +115,7 @@ public sealed partial class RepairedSegmentSpec : IDisposable
         }
     }
 
-    private static Task AgreeAsync(ThreeNodeCluster cluster) => Poll.UntilAsync("the members to agree", Patience, async () =>
+    private static Task AgreeAsync(ThreeNodeCluster cluster) => Poll.UntilAsync("the members to agree", WaitTimeout, async () =>
     {
         HashKVResponse[] hashes = await Task.WhenAll(cluster.Members.Select(static async member =>
         {

@@ -1,9 +1,9 @@
 using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Raft;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Cluster;
+namespace ActorEtcd.Specs.Host.Cluster;
 
 /// <summary>A member starts on a directory that looks valid to it, so that only its peers can notice the loss.</summary>
 [Trait("Category", "Processes")]
@@ -21,14 +21,14 @@ public sealed class ReplacedDirectorySpec
         await cluster.GuardAsync(async () =>
         {
             var (intact, wiped, lagging) = (cluster.Members[0], cluster.Members[1], cluster.Members[2]);
-            await WitnessesAsync(lagging, peers: 2);
+            await RemembersAsync(lagging, peers: 2);
             await lagging.KillAsync();
             await PutAsync(intact);
             await Task.WhenAll(intact.KillAsync(), wiped.KillAsync());
             Directory.Delete(wiped.Settings.DataDir, recursive: true);
 
             wiped.Start();
-            await WitnessesAsync(wiped, peers: 0);
+            await RemembersAsync(wiped, peers: 0);
             lagging.Start();
             await LogsAsync(wiped, "the data directory was emptied");
             await LogsAsync(wiped, "log recovery is waiting for a response from member");
@@ -199,7 +199,7 @@ public sealed class ReplacedDirectorySpec
         {
             MemberProcess voter = cluster.Members[0];
             MemberProcess learner = await cluster.AddAsync(asLearner: true);
-            await WitnessesAsync(voter, peers: 1);
+            await RemembersAsync(voter, peers: 1);
             await voter.TerminateAsync();
             await CopyAsync(voter);
             voter.Start();
@@ -226,7 +226,7 @@ public sealed class ReplacedDirectorySpec
     private static Task LogsAsync(MemberProcess member, string text) =>
         Poll.UntilAsync($"{member.Settings.Name} to log '{text}'", Timeout, () => Task.FromResult(member.Log.Contains(text, StringComparison.Ordinal)));
 
-    private static Task WitnessesAsync(MemberProcess member, int peers) => Poll.UntilAsync(
+    private static Task RemembersAsync(MemberProcess member, int peers) => Poll.UntilAsync(
         $"{member.Settings.Name} to store the incarnations of {peers} peers",
         Timeout,
         async () => IncarnationFile.Decode(await File.ReadAllBytesAsync($"{member.Settings.DataDir}/member/incarnations"))?.Peers.Count == peers);

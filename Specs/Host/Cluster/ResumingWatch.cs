@@ -1,8 +1,8 @@
 using ActorEtcd.Host.Protos.Mvccpb;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 
-namespace ActorEtcd.Specs.Cluster;
+namespace ActorEtcd.Specs.Host.Cluster;
 
 /// <summary>Records the keys below a prefix and the revisions of their changes.</summary>
 internal sealed class ResumingWatch(IReadOnlyList<MemberProcess> members, int first, string prefix, long fromRevision)

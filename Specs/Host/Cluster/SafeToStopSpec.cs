@@ -1,10 +1,10 @@
 using System.Text;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Specs.Host.Cli.Ctl;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Specs.Host.Tools.Ctl;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Cluster;
+namespace ActorEtcd.Specs.Host.Cluster;
 
 /// <summary><c>etcdctl member safe-to-stop</c> and <c>--auto-promote-learners</c> with real processes.</summary>
 [Trait("Category", "Processes")]

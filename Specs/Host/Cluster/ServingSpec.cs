@@ -1,20 +1,20 @@
 using System.Net.Http.Headers;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Protos.V3electionpb;
-using ActorEtcd.Specs.Host.Services;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Host.Server.Api.Services;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 
-namespace ActorEtcd.Specs.Cluster;
+namespace ActorEtcd.Specs.Host.Cluster;
 
 /// <summary>What clients get from a server between its start and the moment that it has its data.</summary>
 [Trait("Category", "Processes")]
 public sealed class ServingSpec
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(90);
     private static readonly ByteString Everything = ByteString.CopyFrom(0);
     private static readonly ByteString Key = ByteString.CopyFromUtf8("key");
     private static readonly RangeRequest LocalRead = new() { Key = Key, Serializable = true };
@@ -46,7 +46,7 @@ public sealed class ServingSpec
             Assert.False(await listed);
             Assert.Equal((false, false), (await PassesAsync(emptied, "/readyz/serializable_read"), await PassesAsync(emptied, "/health?serializable=true")));
 
-            Task<WatchResponse> watched = Poll.UntilAsync<WatchResponse>("a response to the watch", Patience, async () => await WatchAsync(channel, from: 1));
+            Task<WatchResponse> watched = Poll.UntilAsync<WatchResponse>("a response to the watch", WaitTimeout, async () => await WatchAsync(channel, from: 1));
             await cluster.StartAllAsync();
 
             Assert.True((await watched).Canceled);
@@ -176,7 +176,7 @@ public sealed class ServingSpec
         {
             await (restart == 0 ? member.KillAsync() : member.TerminateAsync());
             member.Start();
-            var (read, watch) = await Poll.UntilAsync("the first responses", Patience, async () =>
+            var (read, watch) = await Poll.UntilAsync("the first responses", WaitTimeout, async () =>
             {
                 await using EtcdChannel channel = await member.ConnectAsync();
                 return Tuple.Create(await channel.UnaryAsync(EtcdMethods.Range, LocalRead), await WatchAsync(channel, from: 0));
@@ -237,7 +237,7 @@ public sealed class ServingSpec
     private static Task StartUntilLiveAsync(MemberProcess member)
     {
         member.Start();
-        return Poll.UntilAsync("/livez to pass", Patience, () => PassesAsync(member, "/livez"));
+        return Poll.UntilAsync("/livez to pass", WaitTimeout, () => PassesAsync(member, "/livez"));
     }
 
     private static async Task<bool> PassesAsync(MemberProcess member, string path)

@@ -1,8 +1,8 @@
 using System.Text.RegularExpressions;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Cluster;
+namespace ActorEtcd.Specs.Host.Cluster;
 
 /// <summary>The v2 store on three members: acknowledged writes reach every member despite faults.</summary>
 [Trait("Category", "Processes")]

@@ -1,7 +1,7 @@
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Specs.Chaos.Faults;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 using Xunit.Abstractions;
 using static ActorEtcd.Specs.Host.Durability.Workload;

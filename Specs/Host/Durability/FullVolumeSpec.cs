@@ -1,8 +1,8 @@
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Persistence.Segments;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 using static ActorEtcd.Specs.Host.Durability.Workload;
 
@@ -96,7 +96,7 @@ public sealed class FullVolumeSpec : IAsyncLifetime, IDisposable
     public async Task Member_with_space_refuses_puts_while_the_other_two_are_full(int mebibytes)
     {
         var spacious = await StartAsync([200, mebibytes, mebibytes], walMebibytes: 0);
-        await Poll.UntilAsync("a refusal", Patience, async () =>
+        await Poll.UntilAsync("a refusal", WaitTimeout, async () =>
         {
             // The first refusals end when a checkpoint deletes a WAL file.
             await PutUntilRefusedAsync(_members[1], static _ => "key");
@@ -137,7 +137,7 @@ public sealed class FullVolumeSpec : IAsyncLifetime, IDisposable
                     .Where(reserve => reserve.StartsWith(volume.Path, StringComparison.Ordinal)),
             ];
             bool IsReserveHeld() => reserves.All(static reserve => new FileInfo(reserve).Length >= twoSegments);
-            await Poll.UntilAsync("a full volume whose member holds its reserve", Patience, () =>
+            await Poll.UntilAsync("a full volume whose member holds its reserve", WaitTimeout, () =>
             {
                 volume.Free();
                 if (!IsReserveHeld())
@@ -170,7 +170,7 @@ public sealed class FullVolumeSpec : IAsyncLifetime, IDisposable
     private async Task PutUntilRefusedAsync(MemberProcess member, Func<int, string> key)
     {
         var next = 0;
-        await Poll.UntilAsync("the volume to fill", Patience, async () =>
+        await Poll.UntilAsync("the volume to fill", WaitTimeout, async () =>
         {
             while (!await IsRefusedAsync(member, key(next), ValueBytes))
             {

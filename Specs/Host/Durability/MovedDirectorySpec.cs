@@ -1,8 +1,7 @@
 using System.Security.Cryptography;
-using ActorEtcd.Persistence.Files;
 using ActorEtcd.Persistence.Platform;
-using ActorEtcd.Specs.Persistence.Embedding;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Host.Member.Embedding;
+using ActorEtcd.Specs.Support;
 using Xunit;
 using static ActorEtcd.Specs.Host.Durability.Workload;
 
@@ -70,7 +69,7 @@ public sealed class MovedDirectorySpec : IDisposable
             Directory.Move(data, $"{data}.old");
             Array.ForEach(["wal", "snap", "segments"], name => Directory.CreateDirectory($"{data}/member/{name}"));
 
-            await Poll.UntilAsync("the node to fail", Patience, () => Task.FromResult($"{application.Etcd.Health}".Contains(Message, StringComparison.Ordinal)));
+            await Poll.UntilAsync("the node to fail", WaitTimeout, () => Task.FromResult($"{application.Etcd.Health}".Contains(Message, StringComparison.Ordinal)));
             await Assert.ThrowsAnyAsync<Exception>(() => application.Etcd.PutAsync("a", "2"));
             Assert.False(application.System.WhenTerminated.IsCompleted);
         }

@@ -1,7 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using ActorEtcd.Persistence;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Durability;

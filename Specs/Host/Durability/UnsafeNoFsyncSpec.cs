@@ -1,8 +1,8 @@
 using System.Diagnostics;
-using ActorEtcd.Host.Runtime;
+using ActorEtcd.Host.Member.Runtime;
 using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Specs.Host.Server;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Durability;

@@ -1,8 +1,7 @@
 using System.Diagnostics;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 
@@ -11,7 +10,7 @@ namespace ActorEtcd.Specs.Host.Durability;
 /// <summary>A client that remembers which writes were acknowledged.</summary>
 internal sealed class Workload
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    public static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
     /// <summary>Null for a deleted key. A key whose last write has an unknown outcome is left out.</summary>
     private readonly Dictionary<string, string?> _acknowledged = [];
@@ -39,7 +38,7 @@ internal sealed class Workload
     public static async Task<TResponse> CallAsync<TRequest, TResponse>(MemberProcess member, GrpcMethod<TRequest, TResponse> method, TRequest request)
     {
         await using var channel = await member.ConnectAsync();
-        return await channel.UnaryAsync(method, request, Patience);
+        return await channel.UnaryAsync(method, request, WaitTimeout);
     }
 
     public static async Task CompactAsync(MemberProcess member)
@@ -61,7 +60,7 @@ internal sealed class Workload
         using var tool = Process.Start(start)!;
         try
         {
-            var output = await Task.WhenAll(tool.StandardOutput.ReadToEndAsync(), tool.StandardError.ReadToEndAsync()).WaitAsync(Patience);
+            var output = await Task.WhenAll(tool.StandardOutput.ReadToEndAsync(), tool.StandardError.ReadToEndAsync()).WaitAsync(WaitTimeout);
             await tool.WaitForExitAsync();
             return (tool.ExitCode, output[1]);
         }
@@ -85,7 +84,7 @@ internal sealed class Workload
         _acknowledged[key] = value;
     }
 
-    public Task PutEventuallyAsync(MemberProcess member, string key, int bytes = 10) => Poll.UntilAsync($"a put of {key}", Patience, async () =>
+    public Task PutEventuallyAsync(MemberProcess member, string key, int bytes = 10) => Poll.UntilAsync($"a put of {key}", WaitTimeout, async () =>
     {
         await PutAsync(member, key, bytes);
         return true;
@@ -105,7 +104,7 @@ internal sealed class Workload
         await using var channel = await member.ConnectAsync();
         foreach (var (key, value) in _acknowledged)
         {
-            var read = await channel.UnaryAsync(EtcdMethods.Range, new RangeRequest { Key = ByteString.CopyFromUtf8(key), Serializable = true }, Patience);
+            var read = await channel.UnaryAsync(EtcdMethods.Range, new RangeRequest { Key = ByteString.CopyFromUtf8(key), Serializable = true }, WaitTimeout);
             Assert.True(value == read.Kvs.SingleOrDefault()?.Value.ToStringUtf8(), $"the acknowledged write of {key} is lost\n{member.LastWords}");
         }
     }

@@ -3,7 +3,6 @@ using System.Text;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Logging;
 using ActorEtcd.Host.Server;
-using ActorEtcd.Specs.TestKit;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Server;

@@ -1,9 +1,9 @@
 using System.Net;
 using System.Net.Http.Headers;
 using System.Security.Cryptography.X509Certificates;
-using ActorEtcd.Specs.Host.Cli.Ctl;
-using ActorEtcd.Specs.Host.Tls;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Host.Server.Net.Tls;
+using ActorEtcd.Specs.Host.Tools.Ctl;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Server;

@@ -1,5 +1,4 @@
 using ActorEtcd.Host.Config;
-using ActorEtcd.Specs.TestKit;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Server;

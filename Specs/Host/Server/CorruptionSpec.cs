@@ -1,4 +1,3 @@
-using ActorEtcd.Specs.TestKit;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Server;

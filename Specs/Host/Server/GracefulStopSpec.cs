@@ -1,9 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Specs.Host.GrpcProxy;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Host.Tools.GrpcProxy;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
-using ActorEtcd.Persistence.Transport;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Member.Transport;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Server;

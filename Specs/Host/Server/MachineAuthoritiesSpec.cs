@@ -1,5 +1,5 @@
 using ActorEtcd.Specs.Host.Durability;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Server;

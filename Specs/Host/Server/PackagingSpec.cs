@@ -4,7 +4,7 @@ using System.Text;
 using System.Text.RegularExpressions;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Specs.Repo;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Server;

@@ -1,10 +1,11 @@
 using System.Net;
 using System.Net.Sockets;
-using ActorEtcd.Host.Startup;
-using ActorEtcd.Host.Tls;
+using ActorEtcd.Host.Client.Tls;
+using ActorEtcd.Host.Server.Net.Tls;
+using ActorEtcd.Host.Server.Startup;
 using ActorEtcd.Members;
-using ActorEtcd.Specs.Persistence.Transport;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Host.Member.Transport;
+using ActorEtcd.Specs.Support;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 using EtcdMember = ActorEtcd.Members.Member;

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Text.Json;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Server;

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using ActorEtcd.Specs.Repo;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Server;
@@ -12,7 +12,7 @@ namespace ActorEtcd.Specs.Host.Server;
 [Trait("Category", "Processes")]
 public sealed class PublishedFileSpec
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(15);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(15);
 
     [Fact]
     public async Task Copy_of_the_published_file_alone_is_server_and_tools()
@@ -46,8 +46,8 @@ public sealed class PublishedFileSpec
         var start = new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true };
         using Process process = Process.Start(start)!;
         Task<string> errors = process.StandardError.ReadToEndAsync();
-        string output = await process.StandardOutput.ReadToEndAsync().WaitAsync(Patience);
-        await process.WaitForExitAsync().WaitAsync(Patience);
+        string output = await process.StandardOutput.ReadToEndAsync().WaitAsync(WaitTimeout);
+        await process.WaitForExitAsync().WaitAsync(WaitTimeout);
         Assert.True(process.ExitCode == 0, $"{program} {string.Join(' ', arguments)}: {output}{await errors}");
         return output;
     }

@@ -1,7 +1,7 @@
 using System.Diagnostics;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 
@@ -136,14 +136,14 @@ public sealed class RestartSpec
         await cluster.GuardAsync(async () =>
         {
             MemberProcess leader = await cluster.LeaderAsync();
-            MemberProcess witness = await cluster.FollowerAsync();
-            await using EtcdChannel channel = await witness.ConnectAsync();
+            MemberProcess observer = await cluster.FollowerAsync();
+            await using EtcdChannel channel = await observer.ConnectAsync();
             StatusResponse before = await channel.UnaryAsync(EtcdMethods.Status, new StatusRequest());
 
             Assert.Equal(0, await leader.TerminateAsync());
 
-            // The term shows that leadership was transferred without an extra election; the witness learns of it from the new leader.
-            StatusResponse after = await Poll.UntilAsync("the witness to hear of the new leader", TimeSpan.FromSeconds(60), async () =>
+            // The term shows that leadership was transferred without an extra election; the observer learns of it from the new leader.
+            StatusResponse after = await Poll.UntilAsync("the observer to hear of the new leader", TimeSpan.FromSeconds(60), async () =>
             {
                 StatusResponse now = await channel.UnaryAsync(EtcdMethods.Status, new StatusRequest());
                 return now.Leader == 0 || now.Leader == before.Leader ? null : now;

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Runtime.InteropServices;
 using System.Threading.Channels;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 
 namespace ActorEtcd.Specs.Host.Server;
@@ -15,7 +15,7 @@ internal sealed class ServerRun : IAsyncDisposable
     public const int SignalUser1 = 10;
     public const int SignalTerminate = 15;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(120);
 
     private readonly Process _process;
     private readonly List<string> _output = [];
@@ -109,7 +109,7 @@ internal sealed class ServerRun : IAsyncDisposable
     /// <summary>Waits for the next unread line of standard error that contains the text.</summary>
     public async Task<string> SaysAsync(string text)
     {
-        using var timeout = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(WaitTimeout);
         try
         {
             await foreach (string line in _errorLines.Reader.ReadAllAsync(timeout.Token))
@@ -122,7 +122,7 @@ internal sealed class ServerRun : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            throw new TimeoutException($"waited {Patience} for \"{text}\"; it said:\n{Story()}");
+            throw new TimeoutException($"waited {WaitTimeout} for \"{text}\"; it said:\n{Story()}");
         }
 
         throw new ServerExitedException($"it ended without saying \"{text}\":\n{Story()}");
@@ -131,14 +131,14 @@ internal sealed class ServerRun : IAsyncDisposable
     /// <summary>Waits until the process has exited and all its output is captured.</summary>
     public async Task<int> ExitCodeAsync(TimeSpan? within = null)
     {
-        using var timeout = new CancellationTokenSource(within ?? Patience);
+        using var timeout = new CancellationTokenSource(within ?? WaitTimeout);
         try
         {
             await _process.WaitForExitAsync(timeout.Token);
         }
         catch (OperationCanceledException)
         {
-            throw new TimeoutException($"waited {within ?? Patience} for the server to end; it said:\n{Story()}");
+            throw new TimeoutException($"waited {within ?? WaitTimeout} for the server to end; it said:\n{Story()}");
         }
 
         await _reading;

@@ -1,6 +1,6 @@
 using System.Net.Sockets;
-using ActorEtcd.Specs.Host.Cli.Ctl;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Host.Tools.Ctl;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Server;

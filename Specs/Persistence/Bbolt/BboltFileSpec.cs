@@ -1,5 +1,5 @@
 using ActorEtcd.Persistence.Bbolt;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
 namespace ActorEtcd.Specs.Persistence.Bbolt;

@@ -2,8 +2,8 @@ using ActorEtcd.Messages;
 using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Persistence.Files;
 using ActorEtcd.Persistence.Segments;
-using ActorEtcd.Specs.Store;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Actors.Store;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.Store;
 using Xunit;
 

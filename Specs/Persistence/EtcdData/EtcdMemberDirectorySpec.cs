@@ -1,8 +1,8 @@
-using ActorEtcd.Host.Cli.Utl;
+using ActorEtcd.Host.Tools.Utl;
 using ActorEtcd.Persistence.Bbolt;
 using ActorEtcd.Persistence.EtcdData;
 using ActorEtcd.Specs.Persistence.Bbolt;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
 namespace ActorEtcd.Specs.Persistence.EtcdData;

@@ -1,7 +1,6 @@
-using ActorEtcd.Persistence;
 using ActorEtcd.Persistence.Files;
 using ActorEtcd.Persistence.Platform;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 using Xunit.Abstractions;
 

@@ -1,9 +1,9 @@
 using ActorEtcd.Messages;
 using ActorEtcd.Persistence.Serialization;
 using ActorEtcd.Raft;
-using ActorEtcd.Specs.Messages;
+using ActorEtcd.Specs.Actors.Messages;
 using ActorEtcd.Specs.Persistence.Serialization;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.Store;
 using Akka.Actor;
 using Akka.Serialization;

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using ActorEtcd.Host.Runtime;
+using ActorEtcd.Host.Member.Runtime;
 using ActorEtcd.Persistence;
 using ActorEtcd.Persistence.Files;
 using ActorEtcd.Persistence.Journal;
@@ -53,7 +53,7 @@ internal sealed class JournalHarness : IObserver<object>, IWalObserver, IDisposa
 
     public T Expect<T>()
     {
-        Assert.True(_reports.TryTake(out var report, WalHarness.Patience), $"waited for {typeof(T).Name}");
+        Assert.True(_reports.TryTake(out var report, WalHarness.WaitTimeout), $"waited for {typeof(T).Name}");
         return Assert.IsType<T>(report, exactMatch: false);
     }
 
@@ -96,13 +96,13 @@ internal sealed class JournalHarness : IObserver<object>, IWalObserver, IDisposa
 
     public void Dispose()
     {
-        Assert.True(System.Terminate().Wait(WalHarness.Patience), "waited for the actor system to end");
+        Assert.True(System.Terminate().Wait(WalHarness.WaitTimeout), "waited for the actor system to end");
         _reports.Dispose();
     }
 
     private static T Ask<T>(IActorRef actor, object message)
     {
-        var answer = actor.Ask<T>(message, WalHarness.Patience);
+        var answer = actor.Ask<T>(message, WalHarness.WaitTimeout);
         WalHarness.Finish(answer, $"an answer to {message}");
         return answer.Result;
     }

@@ -1,5 +1,5 @@
 using ActorEtcd.Persistence.Journal;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 using Xunit.Abstractions;
 

@@ -12,7 +12,7 @@ internal static class WalHarness
     public const byte Text = 9;
 
     public static readonly string Directory = Path.DirectorySeparatorChar + "wal";
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    public static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
     public static WalOptions Options(IWalFileSystem files, long segmentBytes = 1024) => new()
     {
@@ -55,7 +55,7 @@ internal static class WalHarness
         Finish(wal.Append(records), "an append to be durable");
 
     public static void Finish(Task task, string what) =>
-        Assert.True(Task.WhenAny(task, Task.Delay(Patience)).Result == task && Completed(task), $"waited for {what}");
+        Assert.True(Task.WhenAny(task, Task.Delay(WaitTimeout)).Result == task && Completed(task), $"waited for {what}");
 
     private static bool Completed(Task task)
     {

@@ -231,7 +231,7 @@ public sealed class WalJournalSpec : IDisposable
         var diaries = Enumerable.Range(0, Writers).Select(i => harness.Start($"diary {i}")).ToArray();
         var before = harness.Flushes;
         var answers = diaries.SelectMany(diary => Enumerable.Range(0, Writes).Select(i =>
-            diary.Ask<DiaryActor.Written>(new DiaryActor.Write($"{i}"), WalHarness.Patience))).ToArray();
+            diary.Ask<DiaryActor.Written>(new DiaryActor.Write($"{i}"), WalHarness.WaitTimeout))).ToArray();
         WalHarness.Finish(Task.WhenAll(answers), "all writes");
         Assert.InRange(harness.Flushes - before, 1, Writers * Writes / 2);
     }

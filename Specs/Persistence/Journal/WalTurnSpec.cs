@@ -31,10 +31,10 @@ public sealed class WalTurnSpec
     public void Append_on_a_thread_that_others_need_is_written_on_another()
     {
         using WalWriter wal = Open(mayWait: true);
-        Relay.Open(isNeeded: true);
+        InlineExecutor.Open(mustNotBlock: true);
         int thread = Environment.CurrentManagedThreadId;
         Task append = wal.Append("a");
-        Relay.Run();
+        InlineExecutor.Run();
 
         // Waits here: the pool could write on this thread once it is free.
         WalHarness.Finish(append, "the append");
@@ -59,11 +59,11 @@ public sealed class WalTurnSpec
                         appended.Set();
                         return append;
                     });
-                    Assert.True(appended.Wait(WalHarness.Patience), "waited for an append beside the flush");
+                    Assert.True(appended.Wait(WalHarness.WaitTimeout), "waited for an append beside the flush");
                 }
             };
             await InTurn(() => wal.Append("a"));
-            await second!.WaitAsync(WalHarness.Patience);
+            await second!.WaitAsync(WalHarness.WaitTimeout);
             Assert.NotEqual(_flushedBy[^2], _flushedBy[^1]);
         }
 
@@ -78,7 +78,7 @@ public sealed class WalTurnSpec
         {
             await InTurn(() => wal.Append(new string('x', 300)));
             Assert.True(
-                SpinWait.SpinUntil(() => _files.List(WalHarness.Directory).Any(path => path.EndsWith(WalSegment.PreparedName, StringComparison.Ordinal)), WalHarness.Patience),
+                SpinWait.SpinUntil(() => _files.List(WalHarness.Directory).Any(path => path.EndsWith(WalSegment.PreparedName, StringComparison.Ordinal)), WalHarness.WaitTimeout),
                 "waited for the next segment to be prepared");
         }
     }
@@ -86,8 +86,8 @@ public sealed class WalTurnSpec
     private static Task InTurn(Func<Task> turn)
     {
         var done = new TaskCompletionSource<Task>(TaskCreationOptions.RunContinuationsAsynchronously);
-        Relay.Execute(new ActionRunnable(() => done.SetResult(turn())));
-        return done.Task.Unwrap().WaitAsync(WalHarness.Patience);
+        InlineExecutor.Execute(new ActionRunnable(() => done.SetResult(turn())));
+        return done.Task.Unwrap().WaitAsync(WalHarness.WaitTimeout);
     }
 
     private WalWriter Open(bool mayWait)

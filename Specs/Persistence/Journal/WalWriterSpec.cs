@@ -1,4 +1,3 @@
-using ActorEtcd.Client;
 using ActorEtcd.Messages;
 using ActorEtcd.Persistence.Files;
 using ActorEtcd.Persistence.Journal;
@@ -75,11 +74,11 @@ public class WalWriterSpec
             if (operation == "flush")
             {
                 flushing.Set();
-                Assert.True(mayFlush.Wait(WalHarness.Patience), "waited for leave to flush");
+                Assert.True(mayFlush.Wait(WalHarness.WaitTimeout), "waited for leave to flush");
             }
         };
         var append = wal.Append("a");
-        Assert.True(flushing.Wait(WalHarness.Patience), "waited for the flush to begin");
+        Assert.True(flushing.Wait(WalHarness.WaitTimeout), "waited for the flush to begin");
         Assert.False(append.IsCompleted);
         Assert.Equal("write 32", _files.History()[^1]);
         mayFlush.Set();
@@ -98,11 +97,11 @@ public class WalWriterSpec
             if (operation == "flush")
             {
                 flushing.Set();
-                Assert.True(mayFlush.Wait(WalHarness.Patience), "waited for leave to flush");
+                Assert.True(mayFlush.Wait(WalHarness.WaitTimeout), "waited for leave to flush");
             }
         };
         var first = wal.Append("first");
-        Assert.True(flushing.Wait(WalHarness.Patience), "waited for the flush to begin");
+        Assert.True(flushing.Wait(WalHarness.WaitTimeout), "waited for the flush to begin");
         var rest = new Task[100];
         Parallel.For(0, rest.Length, i => rest[i] = wal.Append($"record {i}"));
         mayFlush.Set();
@@ -318,19 +317,19 @@ public class WalWriterSpec
                 append.Commit(completion);
             }
 
-            await entered.Task.WaitAsync(WalHarness.Patience);
+            await entered.Task.WaitAsync(WalHarness.WaitTimeout);
         }
 
         WalHarness.Finish(wal.Append("after"), "an append while three threads are held up");
         release.Set();
-        await Task.WhenAll(blocked).WaitAsync(WalHarness.Patience);
+        await Task.WhenAll(blocked).WaitAsync(WalHarness.WaitTimeout);
     }
 
     private static async Task Block(ValueTask<bool> read, TaskCompletionSource entered, ManualResetEventSlim release)
     {
         await read;
         entered.SetResult();
-        release.Wait(WalHarness.Patience);
+        release.Wait(WalHarness.WaitTimeout);
     }
 
     private sealed class CompletesRead : PendingAppend

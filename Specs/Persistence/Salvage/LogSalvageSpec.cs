@@ -1,7 +1,7 @@
 using ActorEtcd.Log;
 using ActorEtcd.Persistence.Import;
 using ActorEtcd.Persistence.Salvage;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.Store;
 using Xunit;
 

@@ -2,8 +2,8 @@ using System.Globalization;
 using ActorEtcd.Messages;
 using ActorEtcd.Persistence.Platform;
 using ActorEtcd.Persistence.Segments;
-using ActorEtcd.Specs.Store;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Actors.Store;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.Store;
 using Xunit;
 

@@ -1,6 +1,6 @@
 using ActorEtcd.Messages;
 using ActorEtcd.Persistence.Segments;
-using ActorEtcd.Specs.Store;
+using ActorEtcd.Specs.Actors.Store;
 using ActorEtcd.Store;
 using Microsoft.Win32.SafeHandles;
 using Xunit;

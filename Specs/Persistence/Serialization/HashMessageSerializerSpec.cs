@@ -1,7 +1,7 @@
 using System.Runtime.Serialization;
 using ActorEtcd.Alarms;
 using ActorEtcd.Persistence.Serialization;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Akka.Actor;
 using Xunit;
 

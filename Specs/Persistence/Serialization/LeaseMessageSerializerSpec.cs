@@ -1,6 +1,6 @@
 using ActorEtcd.Lease;
 using ActorEtcd.Persistence.Serialization;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Akka.Actor;
 using Xunit;
 

@@ -4,7 +4,7 @@ using ActorEtcd.Lease;
 using ActorEtcd.Persistence;
 using ActorEtcd.Persistence.Serialization;
 using ActorEtcd.Specs.Repo;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Akka.Configuration;
 using Xunit;
 

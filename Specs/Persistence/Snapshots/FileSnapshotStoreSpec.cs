@@ -140,7 +140,7 @@ public sealed class FileSnapshotStoreSpec : IDisposable
 
     private static T Ask<T>(IActorRef store, object message)
     {
-        var answer = store.Ask<T>(message, WalHarness.Patience);
+        var answer = store.Ask<T>(message, WalHarness.WaitTimeout);
         WalHarness.Finish(answer, $"an answer to {message}");
         return answer.Result;
     }

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>
 /// actor-etcd-sim: one run by its seed with its trace, or many runs with a table of what was done to them.

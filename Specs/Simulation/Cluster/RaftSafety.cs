@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using ActorEtcd.Log;
 using ActorEtcd.Raft;
 
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>The safety properties of Raft that both simulators check: election safety, log matching and durability of promises.</summary>
 /// <param name="check">Fails the run with the message unless the condition holds.</param>

@@ -3,7 +3,7 @@ using Akka.Actor.Internal;
 using Akka.Event;
 using Akka.Serialization;
 
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>
 /// In place of Akka.Remote: references to actors of other members lead into the simulated network. What is local is as

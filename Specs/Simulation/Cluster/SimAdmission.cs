@@ -4,7 +4,7 @@ using ActorEtcd.Auth;
 using ActorEtcd.Log;
 using ActorEtcd.Messages;
 
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>
 /// Derives from the log whether each write was blocked by a NOSPACE alarm or by permissions. Blocked writes must have no effect, and no

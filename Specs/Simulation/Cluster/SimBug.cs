@@ -1,4 +1,4 @@
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>Bugs that other implementations have had, planted around the actors to see whether they would be found.</summary>
 internal enum SimBug

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>A client that may stop waiting for its call.</summary>
 internal sealed class SimCaller() : Caller(CancellationToken.None)

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>One change of one key, as the first member that applied it told its watchers.</summary>
 internal sealed record SimChange(long Revision, string Key, bool IsDelete, string Value, long Lease, uint Crc);

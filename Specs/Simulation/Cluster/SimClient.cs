@@ -3,7 +3,7 @@ using ActorEtcd.Apply;
 using ActorEtcd.Lease;
 using ActorEtcd.Messages;
 
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>A sequential client that calls any member and checks each response against the history.</summary>
 internal sealed class SimClient(SimWorld world, int number)
@@ -51,7 +51,7 @@ internal sealed class SimClient(SimWorld world, int number)
 
     private Task UseAsync(SimMember member) => world.Random.Next(world.Settings.HasUsers ? 34 : 28) switch
     {
-        < 2 => PutImpatientlyAsync(member),
+        < 2 => PutAndAbandonAsync(member),
         < 7 => PutAsync(member, _kept),
         < 9 => DeleteAsync(member),
         < 12 => SwapAsync(member),
@@ -90,7 +90,7 @@ internal sealed class SimClient(SimWorld world, int number)
     }
 
     /// <summary>Gives up after a time that ranges from before the first proposal to after a failover.</summary>
-    private async Task PutImpatientlyAsync(SimMember member)
+    private async Task PutAndAbandonAsync(SimMember member)
     {
         (long told, string key, string value) = (world.History.Acknowledged, AnyKey(), world.Load.NewValue());
         var put = new PutRequest(Bytes.FromUtf8(key), Bytes.FromUtf8(value));
@@ -106,7 +106,7 @@ internal sealed class SimClient(SimWorld world, int number)
             }
         });
         SimOutcome<OpResult> outcome = await call;
-        Trace(member, $"impatient put {key} {value}", outcome);
+        Trace(member, $"abandoned put {key} {value}", outcome);
         if (outcome.IsSuccess)
         {
             world.History.PutAnswered(told, outcome.Result!.Revision, key, value);

@@ -3,7 +3,7 @@ using ActorEtcd.Nodes;
 using ActorEtcd.Persistence;
 using Akka.Configuration;
 
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>The configuration of every actor system in a simulation.</summary>
 internal static class SimConfig

@@ -1,6 +1,6 @@
 using ActorEtcd.Members;
 
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>
 /// Runs members at other addresses than their registered ones, and decides like the peer transport which process a peer takes for

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>At which operation on its disk a member is to crash next.</summary>
 internal enum SimCrashPoint

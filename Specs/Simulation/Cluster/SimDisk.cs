@@ -1,6 +1,6 @@
 using ActorEtcd.Log;
 
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>A member's WAL and checkpoint files, kept across restarts. Derives from the files what would survive a power failure.</summary>
 internal sealed class SimDisk(SimWorld world, SimMember owner)

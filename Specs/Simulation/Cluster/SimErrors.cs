@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>Receives logged errors. No simulated fault may cause one.</summary>
 internal sealed class SimErrors(SimMember member) : MinimalActorRef

@@ -1,6 +1,6 @@
 using Akka.Dispatch;
 
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>Gives every turn of every actor to the simulation, which decides when it runs.</summary>
 internal sealed class SimExecutor(string id, SimMember member, int life) : ExecutorService(id)

@@ -1,7 +1,7 @@
 using Akka.Configuration;
 using Akka.Dispatch;
 
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>Makes the executors of a member's dispatchers.</summary>
 public sealed class SimExecutorConfigurator(Config config, IDispatcherPrerequisites prerequisites)

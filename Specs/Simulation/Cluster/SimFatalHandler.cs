@@ -1,6 +1,6 @@
 using ActorEtcd.Persistence.Journal;
 
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>Power loss is the only simulated disk fault that may make the log fail.</summary>
 internal sealed class SimFatalHandler(SimMember member) : IFatalHandler

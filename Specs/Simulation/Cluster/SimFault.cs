@@ -1,4 +1,4 @@
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>What the simulation does to a cluster, to be counted.</summary>
 internal enum SimFault

@@ -1,7 +1,7 @@
 using ActorEtcd.Messages;
 using ActorEtcd.Raft;
 
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>Figure 8 of the Raft paper: an entry of an older term reaches a quorum and is then overwritten. Random faults rarely produce it.</summary>
 internal static class SimFigure8

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>What a file holds, and what of it would be there after a loss of power.</summary>
 internal sealed class SimFile

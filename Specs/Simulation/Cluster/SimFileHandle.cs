@@ -1,6 +1,6 @@
 using ActorEtcd.Persistence.Files;
 
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>An open file of a member's simulated disk.</summary>
 internal sealed class SimFileHandle(SimFileSystem files, SimFile file) : IWalFile

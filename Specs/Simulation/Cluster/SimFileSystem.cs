@@ -1,6 +1,6 @@
 using ActorEtcd.Persistence.Files;
 
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>
 /// The in-memory files of one incarnation. A crash may lose unsynced data and directory changes; the latter persist in order.

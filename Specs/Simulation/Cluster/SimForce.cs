@@ -1,6 +1,6 @@
 using ActorEtcd.Raft;
 
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>
 /// An operator who uses <c>--force-new-cluster</c>. Beside a working quorum it must be refused. Once in a run all members are lost but
@@ -17,7 +17,7 @@ internal sealed class SimForce(SimWorld world)
     public bool HasHappened => _forced is not null;
 
     /// <summary>The forced member has not committed an entry of its own yet. Until then the others stay down.</summary>
-    public bool IsUnderWay { get; private set; }
+    public bool IsInProgress { get; private set; }
 
     public bool HasFlag(SimMember member) => member == _flagged;
 
@@ -27,7 +27,7 @@ internal sealed class SimForce(SimWorld world)
     /// <summary>Called before every fault.</summary>
     public void Act(SimMember member)
     {
-        if (HasHappened && !IsUnderWay && world.Random.Next(6) == 0)
+        if (HasHappened && !IsInProgress && world.Random.Next(6) == 0)
         {
             // The removed members matter most while it replays the entries that remove them.
             Restart(_forced!);
@@ -90,7 +90,7 @@ internal sealed class SimForce(SimWorld world)
 
         world.Trace($"operator at {member.Number + 1}: --force-new-cluster");
         world.Count(SimFault.Forced);
-        (_forced, _flagged, IsUnderWay) = (member, member, true);
+        (_forced, _flagged, IsInProgress) = (member, member, true);
         _leftBehind.UnionWith(world.Members.Where(other => other != member && (other.WasStarted || world.Changes.WasAsked(other))));
         SimMember[] lost = [.. world.Members.Where(other => other != member && other.IsInGroup)];
         foreach (SimMember other in lost)
@@ -113,7 +113,7 @@ internal sealed class SimForce(SimWorld world)
             return;
         }
 
-        (_flagged, IsUnderWay) = (null, false);
+        (_flagged, IsInProgress) = (null, false);
         world.Check(s.Configuration.Members.Length == 1, $"member {s.Id} was forced and leads {s.Configuration}");
         foreach (SimMember other in lost.Where(_ => world.Random.Next(4) != 0))
         {

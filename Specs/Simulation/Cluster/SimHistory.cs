@@ -4,7 +4,7 @@ using ActorEtcd.Messages;
 using ActorEtcd.Store;
 using ActorEtcd.Watch;
 
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>
 /// The changes of each revision, on which all members and clients must agree. Every response is checked against this history and

@@ -2,9 +2,9 @@ using ActorEtcd.Apply;
 using ActorEtcd.Log;
 using ActorEtcd.Messages;
 using ActorEtcd.Raft;
-using static ActorEtcd.Specs.Sim.RaftSafety;
+using static ActorEtcd.Specs.Simulation.Cluster.RaftSafety;
 
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>What must hold of Raft and of the applied state at every step, whatever fails.</summary>
 internal sealed class SimInvariants(SimWorld world)
@@ -208,7 +208,7 @@ internal sealed class SimInvariants(SimWorld world)
     private void IsDurable(SimMember member, LogEntry entry)
     {
         // What a member that lost its log had acknowledged counts still: it does not vote until it has it again.
-        if (member.Raft is not { } s || entry.Index <= world.BootstrapEntries.Length || world.Force.IsUnderWay
+        if (member.Raft is not { } s || entry.Index <= world.BootstrapEntries.Length || world.Force.IsInProgress
             || world.Members.Any(other => (other.HasLostLog || other.Disk.IsRotten) && !world.Force.IsLeftBehind(other)))
         {
             return;

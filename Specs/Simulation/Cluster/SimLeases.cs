@@ -3,7 +3,7 @@ using ActorEtcd.Lease;
 using ActorEtcd.Log;
 using ActorEtcd.Messages;
 
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>What clients were promised about their leases, and when the leases ended.</summary>
 internal sealed class SimLeases(SimWorld world)

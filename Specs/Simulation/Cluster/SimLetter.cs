@@ -1,4 +1,4 @@
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>A message on its way: encoded, as on a wire.</summary>
 internal sealed record SimLetter(

@@ -1,6 +1,6 @@
 using ActorEtcd.Client;
 
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>The clients of a cluster, and what they have in common.</summary>
 internal sealed class SimLoad(SimWorld world)

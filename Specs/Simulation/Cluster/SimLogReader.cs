@@ -4,7 +4,7 @@ using System.Text;
 using ActorEtcd.Log;
 using ActorEtcd.Persistence.Serialization;
 
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>
 /// Reads the log as it would be found on the disk after a loss of power, and goes on where it stopped whenever more is there.

@@ -3,7 +3,7 @@ using Akka.Configuration;
 using Akka.Dispatch;
 using Akka.Dispatch.MessageQueues;
 
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>The mailbox of every actor, through which the simulation sees each message before its receiver does.</summary>
 public sealed class SimMailbox(Settings settings, Config config)

@@ -1,11 +1,11 @@
 using System.Globalization;
 using System.Reflection;
 using ActorEtcd.Apply;
-using ActorEtcd.Checkpoints;
 using ActorEtcd.Client;
 using ActorEtcd.Compaction;
 using ActorEtcd.Dispatch;
-using ActorEtcd.Host.Lifecycle;
+using ActorEtcd.Host.Member.Api;
+using ActorEtcd.Host.Member.Lifecycle;
 using ActorEtcd.Lease;
 using ActorEtcd.Log;
 using ActorEtcd.Members;
@@ -20,7 +20,7 @@ using ActorEtcd.Store;
 using ActorEtcd.Watch;
 using Akka.Actor;
 
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>A member: the product's actors in their own actor system, with a disk that survives restarts.</summary>
 internal sealed class SimMember

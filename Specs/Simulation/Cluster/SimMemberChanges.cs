@@ -4,7 +4,7 @@ using ActorEtcd.Members;
 using ActorEtcd.Messages;
 using ActorEtcd.Raft;
 
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>Requests membership changes, several at once at times. Starts the members that were added, and stops the removed ones.</summary>
 internal sealed class SimMemberChanges(SimWorld world)
@@ -21,7 +21,7 @@ internal sealed class SimMemberChanges(SimWorld world)
     public int Voters => Table.Voters.Count();
 
     /// <summary>Whether a change may be on its way, or is not in force at every member.</summary>
-    public bool IsUnderWay => world.Settings.Spares > 0
+    public bool IsInProgress => world.Settings.Spares > 0
         && (world.Now - _requestedAt < InFlightMax || !world.Members.Where(member => Table.Find(member.Id) is not null).All(HasSettled));
 
     public bool WasAsked(SimMember member) => _asked.Contains(member.Id);
@@ -38,7 +38,7 @@ internal sealed class SimMemberChanges(SimWorld world)
         int voters = table.Voters.Count();
         int started = world.Members.Count(member => member.WasStarted && table.Find(member.Id) is { IsLearner: false });
         world.Check(
-            !world.Settings.StrictReconfigurationCheck || world.Force.IsUnderWay || Voters == 1 || Voters == voters || started >= RaftConfiguration.Majority(voters),
+            !world.Settings.StrictReconfigurationCheck || world.Force.IsInProgress || Voters == 1 || Voters == voters || started >= RaftConfiguration.Majority(voters),
             $"a change passed the strict check and leaves {voters} voters, of which {started} have started");
         if (voters < Voters && world.Members.Any(member => member.HasLostLog && table.Find(member.Id) is not null))
         {

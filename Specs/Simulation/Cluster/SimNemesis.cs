@@ -1,10 +1,9 @@
 using ActorEtcd.Apply;
 using ActorEtcd.Members;
-using ActorEtcd.Messages;
 using ActorEtcd.Raft;
 using Akka.Actor;
 
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>Injects faults, then stops and checks that the cluster recovers.</summary>
 internal sealed class SimNemesis(SimWorld world)
@@ -100,7 +99,7 @@ internal sealed class SimNemesis(SimWorld world)
             world.Force.Act(member);
         }
 
-        if (world.Settings.Spares > 0 && world.Copies.Clone is null && !world.Force.IsUnderWay && world.Random.Next(2) == 0)
+        if (world.Settings.Spares > 0 && world.Copies.Clone is null && !world.Force.IsInProgress && world.Random.Next(2) == 0)
         {
             world.Changes.Request();
             return;

@@ -3,7 +3,7 @@ using ActorEtcd.Raft;
 using Akka.Actor;
 using Akka.Serialization;
 
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>
 /// The links between members. Each has a direction, loses, delays, repeats and reorders what it carries, and may be cut.

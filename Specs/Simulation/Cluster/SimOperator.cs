@@ -1,9 +1,9 @@
-using ActorEtcd.Host.Lifecycle;
+using ActorEtcd.Host.Member.Lifecycle;
 using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Raft;
 using ActorEtcd.Store;
 
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>
 /// An operator who crashes a member at any moment and then wipes its directory, rolls it back, or deletes, truncates or swaps some of
@@ -59,7 +59,7 @@ internal sealed class SimOperator(SimWorld world)
             return;
         }
 
-        bool isChanging = world.Changes.IsUnderWay;
+        bool isChanging = world.Changes.IsInProgress;
         if (!isChanging)
         {
             world.Changes.StopRemoved();
@@ -67,7 +67,7 @@ internal sealed class SimOperator(SimWorld world)
 
         if (IsAlone)
         {
-            // A single member has no witness of a wipe or a rollback.
+            // A single member has no peer to notice a wipe or a rollback.
             Damage(member, Mistakes[world.Random.Next(3)], backup);
         }
         else if (world.Changes.Voters < (isChanging ? 3 : 2) || IsSoleVoterOnDisk(member))
@@ -84,7 +84,7 @@ internal sealed class SimOperator(SimWorld world)
             // Without its data the member would not be found at its new URL, and the update of the URL needs its vote.
             return;
         }
-        else if (IsWitnessed(member, byLearners: HasGrown || backup.WasSoleVoter))
+        else if (IsRemembered(member, byLearners: HasGrown || backup.WasSoleVoter))
         {
             bool mayFork = HasGrown && member.Number == 0 && world.Random.Next(2) == 0;
             Damage(member, mayFork ? backup.WasSoleVoter ? SimFault.RolledBack : SimFault.Wiped : Mistakes[world.Random.Next(Mistakes.Length)], backup);
@@ -126,7 +126,7 @@ internal sealed class SimOperator(SimWorld world)
     }
 
     /// <summary>Whether the peers know a run of the clone that the member's own directory lacks.</summary>
-    public bool HasSuperseded(SimMember clone, SimMember member) => IsWitnessed(clone, byLearners: false) && !TableOf(member)!.Own.Follows(TableOf(clone)!.Own);
+    public bool HasSuperseded(SimMember clone, SimMember member) => IsRemembered(clone, byLearners: false) && !TableOf(member)!.Own.Follows(TableOf(clone)!.Own);
 
     /// <summary>The member is about to start from a directory that its clone has left behind.</summary>
     public void Outdated(SimMember member)
@@ -138,7 +138,7 @@ internal sealed class SimOperator(SimWorld world)
     private static bool IsSoleVoterOnDisk(SimMember member) => RaftSafety.ConfigurationOf(member.Disk.Durable.ToRecovered()).IsSoleVoter(member.Id);
 
     private bool HasRecovered(SimMember victim) => victim is { IsFork: false, Node: not null, Raft: { Recovery: null } s }
-        && s.Log.DurableIndex > _commitAtMistake && s.Log.AppliedIndex > _commitAtMistake && IsWitnessed(victim, byLearners: false);
+        && s.Log.DurableIndex > _commitAtMistake && s.Log.AppliedIndex > _commitAtMistake && IsRemembered(victim, byLearners: false);
 
     private void Displace(SimMember member)
     {
@@ -161,7 +161,7 @@ internal sealed class SimOperator(SimWorld world)
     private void Damage(SimMember member, SimFault mistake, Backup backup)
     {
         bool needsAllPeers = mistake == SimFault.FilesRolledBack || (mistake == SimFault.RolledBack && !IsFromEarlierRun(backup, member));
-        if (needsAllPeers && (backup.WasSoleVoter || world.Changes.IsUnderWay
+        if (needsAllPeers && (backup.WasSoleVoter || world.Changes.IsInProgress
             || !Peers(member).All(peer => peer.Raft is { Role: not RaftRole.Candidate } s && s.Term == member.Disk.Durable.Term)))
         {
             return;
@@ -212,7 +212,7 @@ internal sealed class SimOperator(SimWorld world)
         world.Members.Where(peer => peer.Id != member.Id && (peer.IsInGroup || world.Changes.Table.Find(peer.Id) is not null));
 
     /// <param name="byLearners">A member that may come back as the only voter leads at once, and a learner would follow it.</param>
-    private bool IsWitnessed(SimMember member, bool byLearners) => TableOf(member) is { } table && Peers(member).All(peer =>
+    private bool IsRemembered(SimMember member, bool byLearners) => TableOf(member) is { } table && Peers(member).All(peer =>
         TableOf(peer)?.Peers.GetValueOrDefault(member.Id) == table.Own || (!byLearners && world.Changes.Table.Find(peer.Id) is { IsLearner: true }));
 
     private Backup Change(Backup disk, SimFault mistake, Backup older)

@@ -7,7 +7,7 @@ using ActorEtcd.Raft;
 using ActorEtcd.Watch;
 using Akka.Actor;
 
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>Plants the configured bug by altering the messages that the product's actors receive.</summary>
 internal static class SimPlant

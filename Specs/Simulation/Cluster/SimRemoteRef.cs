@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Dispatch.SysMsg;
 
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>An actor of another member: what it is told is encoded and given to the network.</summary>
 internal sealed class SimRemoteRef(IActorRefProvider provider, SimMember member, int life, ActorPath path) : InternalActorRefBase

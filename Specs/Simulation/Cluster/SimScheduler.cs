@@ -3,7 +3,7 @@ using Akka.Configuration;
 using Akka.Dispatch;
 using Akka.Event;
 
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>The clock and the timers of one life of a member: the world's time at the rate of this member's clock.</summary>
 public sealed class SimScheduler : SchedulerBase

@@ -1,6 +1,6 @@
 using ActorEtcd.Raft;
 
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>
 /// What a member must have applied whenever it serves. It is checked after every turn and not for each response, because a request can

@@ -1,7 +1,7 @@
 using ActorEtcd.Watch;
 using Akka.Actor;
 
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>A watch response sink that randomly applies backpressure and requests progress.</summary>
 internal sealed class SimSink(SimWorld world, SimWatcher watcher, SimMember member, int life) : IWatchSink

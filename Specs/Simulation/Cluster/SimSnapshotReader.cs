@@ -3,7 +3,7 @@ using System.Text;
 using ActorEtcd.Log;
 using ActorEtcd.Persistence.Serialization;
 
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>Reads the newest checkpoint that a loss of power would leave, from the format of its file alone.</summary>
 internal static class SimSnapshotReader

@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
-using ActorEtcd.Host.Lifecycle;
+using ActorEtcd.Host.Member.Lifecycle;
+using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Persistence.DataDir;
-using ActorEtcd.Persistence.Transport;
 
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>Runs the product's member lifecycle on a simulated disk, with the responses of the peers that are reachable.</summary>
 internal sealed class SimStartup(SimWorld world, SimMember member)

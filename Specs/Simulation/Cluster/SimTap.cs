@@ -10,7 +10,7 @@ using ActorEtcd.V2;
 using ActorEtcd.Watch;
 using Akka.Actor;
 
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>Observes an actor's messages before delivery.</summary>
 internal sealed class SimTap
@@ -39,7 +39,7 @@ internal sealed class SimTap
         }
 
         _world.Mix(HashOf(message.GetType().Name) ^ _hash);
-        if (_world.IsTracing && message.GetType().Name is not ("Tick" or "Sweep" or "Flush" or "FlushTick" or "UpkeepDue"))
+        if (_world.IsTracing && message.GetType().Name is not ("Tick" or "Sweep" or "Flush" or "FlushTick" or "MaintenanceDue"))
         {
             _world.Trace($"{_member.Number + 1} {_actor} <- {TextOf(message)}");
         }

@@ -1,7 +1,7 @@
 using ActorEtcd.Persistence.Journal;
 using Akka.Dispatch;
 
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>The threads of one life's log: each turn of the writer takes the time of a flush and is an event like any other.</summary>
 internal sealed class SimThreads(SimMember member) : IWalThreads

@@ -1,7 +1,7 @@
 using ActorEtcd.Auth;
 using ActorEtcd.Messages;
 
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>The operator of users and roles, and the one user who is not allowed everything.</summary>
 internal sealed class SimUsers(SimWorld world)

@@ -2,7 +2,7 @@ using System.Globalization;
 using ActorEtcd.Messages;
 using ActorEtcd.V2;
 
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>
 /// The one order of events of the v2 store that all members and clients must agree on, and the tree that follows from it.

@@ -3,7 +3,7 @@ using ActorEtcd.Client;
 using ActorEtcd.Messages;
 using ActorEtcd.V2;
 
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>Calls of the v2 store.</summary>
 internal sealed class SimV2Client(SimWorld world)

@@ -1,7 +1,7 @@
 using ActorEtcd.Watch;
 using Akka.Actor;
 
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>One watcher: watches through any member for a while, and goes on where it was through another.</summary>
 internal sealed class SimWatcher(SimWorld world, int number)

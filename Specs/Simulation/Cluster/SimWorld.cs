@@ -5,7 +5,7 @@ using ActorEtcd.Log;
 using ActorEtcd.Members;
 using ActorEtcd.Nodes;
 
-namespace ActorEtcd.Specs.Sim;
+namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>
 /// A whole cluster on one thread: one queue of events in virtual time, one list of turns that are due now, one source of
@@ -115,7 +115,7 @@ internal sealed class SimWorld
     {
         var context = SynchronizationContext.Current;
         SynchronizationContext.SetSynchronizationContext(null);
-        Relay.CompleteBy(static completion => SimMember.Completing.Complete(completion));
+        InlineExecutor.CompleteBy(static completion => SimMember.Completing.Complete(completion));
         try
         {
             foreach (SimMember member in Members.Take(Settings.Members))
@@ -138,7 +138,7 @@ internal sealed class SimWorld
         }
         finally
         {
-            Relay.CompleteBy(null);
+            InlineExecutor.CompleteBy(null);
             SynchronizationContext.SetSynchronizationContext(context);
             FinalState = Describe();
             Copies.Clone?.Forget();

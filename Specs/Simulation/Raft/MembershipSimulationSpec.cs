@@ -1,7 +1,7 @@
 using Xunit;
 using Xunit.Abstractions;
 
-namespace ActorEtcd.Specs.Simulation;
+namespace ActorEtcd.Specs.Simulation.Raft;
 
 /// <summary>
 /// Whole clusters whose members are added, promoted and removed under faults. A failure

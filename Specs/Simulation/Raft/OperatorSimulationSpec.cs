@@ -1,8 +1,8 @@
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 using Xunit.Abstractions;
 
-namespace ActorEtcd.Specs.Simulation;
+namespace ActorEtcd.Specs.Simulation.Raft;
 
 /// <summary>Members are wiped and rolled back among all other faults. <see cref="RaftSimSeeds"/> says how to repeat a failing seed.</summary>
 [Trait("Speed", "Slow")]

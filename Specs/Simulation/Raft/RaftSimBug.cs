@@ -1,4 +1,4 @@
-namespace ActorEtcd.Specs.Simulation;
+namespace ActorEtcd.Specs.Simulation.Raft;
 
 /// <summary>Bugs that other implementations have had, planted around the core.</summary>
 public enum RaftSimBug

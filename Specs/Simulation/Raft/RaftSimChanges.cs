@@ -1,6 +1,6 @@
 using ActorEtcd.Log;
 
-namespace ActorEtcd.Specs.Simulation;
+namespace ActorEtcd.Specs.Simulation.Raft;
 
 /// <summary>Requests membership changes, starts the members that were added and stops those that were removed.</summary>
 internal sealed class RaftSimChanges(RaftSimWorld world)
@@ -19,7 +19,7 @@ internal sealed class RaftSimChanges(RaftSimWorld world)
     public IEnumerable<RaftSimMember> Removed => world.Members.Where(member => member.IsInGroup && !Group.Contains(member.Id));
 
     /// <summary>Whether a change may be on its way, or is not in force at every member.</summary>
-    public bool IsUnderWay => world.Now - _requestedAt < InFlightMax
+    public bool IsInProgress => world.Now - _requestedAt < InFlightMax
         || (world.Settings.Spares > 0 && world.Members.Except(Removed).Any(member => member.IsInGroup && (member.Group != Group || member.HasPendingChange)));
 
     /// <summary>A change was applied for the first time.</summary>

@@ -2,9 +2,9 @@ using System.Collections.Immutable;
 using ActorEtcd.Log;
 using ActorEtcd.Nodes;
 using ActorEtcd.Raft;
-using ActorEtcd.Specs.Raft;
+using ActorEtcd.Specs.Actors.Raft;
 
-namespace ActorEtcd.Specs.Simulation;
+namespace ActorEtcd.Specs.Simulation.Raft;
 
 /// <summary>
 /// The journal and snapshot store of one member: what is durable survives a crash, what was only asked for

@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using ActorEtcd.Log;
 using ActorEtcd.Raft;
-using ActorEtcd.Specs.Sim;
+using ActorEtcd.Specs.Simulation.Cluster;
 
-namespace ActorEtcd.Specs.Simulation;
+namespace ActorEtcd.Specs.Simulation.Raft;
 
 /// <summary>What must hold at every step of every run, whatever fails.</summary>
 internal sealed class RaftSimInvariants

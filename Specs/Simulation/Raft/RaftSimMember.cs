@@ -4,7 +4,7 @@ using ActorEtcd.Log;
 using ActorEtcd.Raft;
 using ActorEtcd.Store;
 
-namespace ActorEtcd.Specs.Simulation;
+namespace ActorEtcd.Specs.Simulation.Raft;
 
 /// <summary>One member: the real core and the real fold of its log, with everything around them simulated.</summary>
 internal sealed class RaftSimMember(RaftSimWorld world, int number)
@@ -391,8 +391,8 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
     {
         if (world.Now >= _entriesAwaitedUntil)
         {
-            _entriesAwaitedUntil = world.Now + CommitPace.Closely;
-            StepAfter(CommitPace.Closely, RaftCore.Flush);
+            _entriesAwaitedUntil = world.Now + CommitPace.NoticeDelay;
+            StepAfter(CommitPace.NoticeDelay, RaftCore.Flush);
         }
     }
 

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Specs.Simulation;
+namespace ActorEtcd.Specs.Simulation.Raft;
 
 /// <summary>What the <see cref="RaftSimOperator"/> does, and in which circumstances, to be counted.</summary>
 internal enum RaftSimMistake

@@ -1,8 +1,8 @@
 using ActorEtcd.Log;
 using ActorEtcd.Raft;
-using ActorEtcd.Specs.Sim;
+using ActorEtcd.Specs.Simulation.Cluster;
 
-namespace ActorEtcd.Specs.Simulation;
+namespace ActorEtcd.Specs.Simulation.Raft;
 
 /// <summary>
 /// An operator who wipes members or rolls them back, and does not tell them. The conditions are those of <c>Specs/Model/operator.pml</c>:
@@ -50,12 +50,12 @@ internal sealed class RaftSimOperator(RaftSimWorld world)
             return;
         }
 
-        if (!world.Changes.IsUnderWay)
+        if (!world.Changes.IsInProgress)
         {
             world.Changes.StopRemoved();
         }
 
-        // Both are judged before either loses what it has witnessed.
+        // Both are judged before either loses what it remembers.
         var second = AnyMember();
         var isPair = second != member && MayLose(second, member);
         if (MayLose(member, member) && Lose(member, backup, mayBeHot: !isPair) && isPair)
@@ -81,11 +81,11 @@ internal sealed class RaftSimOperator(RaftSimWorld world)
 
     private IEnumerable<RaftSimMember> Peers(RaftSimMember member) => world.Members.Where(peer => peer != member && peer.IsInGroup);
 
-    /// <summary>A removed member that still runs is a voter of the older lists, so it must be a witness too.</summary>
-    private bool IsWitnessed(RaftSimMember member) => Peers(member).All(peer => Group.IsLearner(peer.Id) || HasSeen(peer, member));
+    /// <summary>A removed member that still runs is a voter of the older lists, so it must remember the member too.</summary>
+    private bool IsRemembered(RaftSimMember member) => Peers(member).All(peer => Group.IsLearner(peer.Id) || HasSeen(peer, member));
 
     private bool MayLose(RaftSimMember member, RaftSimMember together) =>
-        member.IsInGroup && !member.HasLostLog && IsWitnessed(member) && !IsQuorum(Lost.Union([member, together]), Group);
+        member.IsInGroup && !member.HasLostLog && IsRemembered(member) && !IsQuorum(Lost.Union([member, together]), Group);
 
     private bool Lose(RaftSimMember member, RaftSimDisk.Backup? backup, bool mayBeHot)
     {
@@ -117,7 +117,7 @@ internal sealed class RaftSimOperator(RaftSimWorld world)
         }
 
         // Such a copy looks like a crash. It is survived only if all peers are reachable.
-        if (!mayBeHot || Lost.Any() || world.Changes.IsUnderWay || world.IsAnyPaused
+        if (!mayBeHot || Lost.Any() || world.Changes.IsInProgress || world.IsAnyPaused
             || !Peers(member).All(peer => peer.State is { Role: not RaftRole.Candidate } s && s.Term == member.Disk.Durable.Term))
         {
             return false;
@@ -127,7 +127,7 @@ internal sealed class RaftSimOperator(RaftSimWorld world)
         return Make(RaftSimMistake.RollbackWithinLastRun, member, backup);
     }
 
-    /// <summary>A fork leads at once, so a learner that is no witness would follow it. Only a peer that knows the group calls it.</summary>
+    /// <summary>A fork leads at once, so a learner that does not remember it would follow it. Only a peer that knows the group calls it.</summary>
     private bool MayFork(RaftSimMember member) => member.Group == Group && !Group.IsSoleVoter(member.Id)
         && member.State?.Incarnations is { IsRenewed: true } known && known.Table == known.Durable
         && Peers(member).All(peer => HasSeen(peer, member) && RaftSafety.ConfigurationOf(peer.Disk.Durable.ToRecovered()).Contains(peer.Id));
@@ -164,7 +164,7 @@ internal sealed class RaftSimOperator(RaftSimWorld world)
         {
             var next = world.Members[taken];
             if (!Lost.Any() && next.Disk.Copy().LastTerm > RaftLog.BootstrapTerm
-                && (taken == 0 || (IsFromEarlierRun(_coldCopies[^1], world.Members[taken - 1]) && IsWitnessed(world.Members[taken - 1]))))
+                && (taken == 0 || (IsFromEarlierRun(_coldCopies[^1], world.Members[taken - 1]) && IsRemembered(world.Members[taken - 1]))))
             {
                 world.Trace($"cold copy of {next.Id}");
                 next.Crash();

@@ -1,7 +1,7 @@
 using System.Globalization;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 
-namespace ActorEtcd.Specs.Simulation;
+namespace ActorEtcd.Specs.Simulation.Raft;
 
 /// <summary>The seeds of a spec that finds more the more it runs; <c>ACTOR_ETCD_SPECS_SEED=n</c> runs one alone, <c>RAFT_SIM_RUNS=n</c> so many.</summary>
 internal static class RaftSimSeeds

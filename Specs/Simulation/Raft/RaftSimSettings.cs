@@ -1,4 +1,4 @@
-namespace ActorEtcd.Specs.Simulation;
+namespace ActorEtcd.Specs.Simulation.Raft;
 
 /// <summary>The world of one simulated run; everything else follows from the seed.</summary>
 public sealed record RaftSimSettings

@@ -4,7 +4,7 @@ using ActorEtcd.Members;
 using ActorEtcd.Nodes;
 using ActorEtcd.Raft;
 
-namespace ActorEtcd.Specs.Simulation;
+namespace ActorEtcd.Specs.Simulation.Raft;
 
 /// <summary>
 /// A whole cluster in one thread: one queue of events in virtual time, one source of randomness. The same

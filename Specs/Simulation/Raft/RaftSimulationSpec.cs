@@ -2,7 +2,7 @@ using System.Diagnostics;
 using Xunit;
 using Xunit.Abstractions;
 
-namespace ActorEtcd.Specs.Simulation;
+namespace ActorEtcd.Specs.Simulation.Raft;
 
 /// <summary>
 /// Many runs of a whole cluster under faults. A failure prints its seed; run it alone with

@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 
-namespace ActorEtcd.Host.Tls;
+namespace ActorEtcd.Host.Client.Tls.Platform;
 
 /// <summary>OpenSSL's functions, all of which every version 3 has.</summary>
 internal static unsafe partial class OpenSslHandshake

@@ -4,7 +4,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using ActorEtcd.Persistence.Platform;
 
-namespace ActorEtcd.Host.Tls;
+namespace ActorEtcd.Host.Client.Tls.Platform;
 
 /// <summary>
 /// Hooks into the OpenSSL handshakes that .NET performs on Linux. .NET 10 verifies certificates only after the handshake, too late to

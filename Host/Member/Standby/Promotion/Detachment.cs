@@ -1,6 +1,6 @@
 using ActorEtcd.Messages;
 
-namespace ActorEtcd.Host.Standby.Promotion;
+namespace ActorEtcd.Host.Member.Standby.Promotion;
 
 /// <summary>Makes a standby an independent cluster. It has no access to the source, and can be repeated.</summary>
 internal static class Detachment

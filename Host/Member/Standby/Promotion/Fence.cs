@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using ActorEtcd.Messages;
 
-namespace ActorEtcd.Host.Standby.Promotion;
+namespace ActorEtcd.Host.Member.Standby.Promotion;
 
 /// <summary>
 /// Stops writes at the source with alarms. Their member id, in decimal, is 777, seven digits for the standby and nine for the attempt.

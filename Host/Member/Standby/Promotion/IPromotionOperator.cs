@@ -1,6 +1,6 @@
 using ActorEtcd.Host.Protos.Actoretcdpb;
 
-namespace ActorEtcd.Host.Standby.Promotion;
+namespace ActorEtcd.Host.Member.Standby.Promotion;
 
 /// <summary>The client that runs a promotion. Calls of one method never overlap.</summary>
 internal interface IPromotionOperator

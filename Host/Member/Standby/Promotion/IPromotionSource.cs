@@ -1,6 +1,6 @@
 using ActorEtcd.Messages;
 
-namespace ActorEtcd.Host.Standby.Promotion;
+namespace ActorEtcd.Host.Member.Standby.Promotion;
 
 /// <summary>The source cluster as a promotion uses it. Failures are <see cref="PromotionException"/>s.</summary>
 internal interface IPromotionSource

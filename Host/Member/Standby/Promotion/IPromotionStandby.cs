@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Standby.Promotion;
+namespace ActorEtcd.Host.Member.Standby.Promotion;
 
 /// <summary>The standby cluster as a promotion uses it. Failures are <see cref="PromotionException"/>s.</summary>
 internal interface IPromotionStandby

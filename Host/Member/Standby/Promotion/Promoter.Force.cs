@@ -1,7 +1,7 @@
 using ActorEtcd.Messages;
 using Kind = ActorEtcd.Host.Protos.Actoretcdpb.PromoteEvent.Types.Kind;
 
-namespace ActorEtcd.Host.Standby.Promotion;
+namespace ActorEtcd.Host.Member.Standby.Promotion;
 
 /// <summary><c>--force</c>: does what the source still allows, and promotes without proof that it has stopped.</summary>
 internal sealed partial class Promoter

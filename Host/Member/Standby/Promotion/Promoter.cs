@@ -2,7 +2,7 @@ using ActorEtcd.Host.Protos.Actoretcdpb;
 using ActorEtcd.Messages;
 using Kind = ActorEtcd.Host.Protos.Actoretcdpb.PromoteEvent.Types.Kind;
 
-namespace ActorEtcd.Host.Standby.Promotion;
+namespace ActorEtcd.Host.Member.Standby.Promotion;
 
 /// <summary>
 /// One run of <c>etcdctl standby promote</c>. It may end at any step, and several may run at once. At most one side is writable,

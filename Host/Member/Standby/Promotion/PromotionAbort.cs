@@ -1,6 +1,6 @@
 using ActorEtcd.Messages;
 
-namespace ActorEtcd.Host.Standby.Promotion;
+namespace ActorEtcd.Host.Member.Standby.Promotion;
 
 /// <summary>
 /// Ends an unfinished promotion and makes the source writable again. It lifts only the fences of recorded attempts, and forgets them last,

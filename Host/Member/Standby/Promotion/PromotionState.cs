@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using ActorEtcd.Messages;
 
-namespace ActorEtcd.Host.Standby.Promotion;
+namespace ActorEtcd.Host.Member.Standby.Promotion;
 
 /// <summary>What the standby's log says about its promotion.</summary>
 /// <param name="Drained">The source's last revision, once the standby has it and the source may be stopped; otherwise 0.</param>

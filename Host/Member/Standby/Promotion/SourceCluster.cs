@@ -1,11 +1,11 @@
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
 using Google.Protobuf;
 using Rpc = ActorEtcd.Host.Protos.Etcdserverpb;
 
-namespace ActorEtcd.Host.Standby.Promotion;
+namespace ActorEtcd.Host.Member.Standby.Promotion;
 
 /// <summary>The source, reached through its client port with the standby's credentials.</summary>
 /// <param name="clusterId">The id of the cluster that the standby follows. Another cluster at these endpoints is never fenced.</param>

@@ -1,10 +1,10 @@
 using System.Globalization;
 using ActorEtcd.Apply;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Messages;
 
-namespace ActorEtcd.Host.Standby.Promotion;
+namespace ActorEtcd.Host.Member.Standby.Promotion;
 
 /// <summary>The standby cluster, reached through any of its members. Steps are repeated through leader changes on either side.</summary>
 internal sealed class StandbyCluster(IStandbyNode node, StandbyFollower follower, TimeSpan timeout, TimeProvider time) : IPromotionStandby

@@ -1,6 +1,6 @@
 using ActorEtcd.Messages;
 
-namespace ActorEtcd.Host.Standby.Promotion;
+namespace ActorEtcd.Host.Member.Standby.Promotion;
 
 /// <summary>What <c>etcdctl standby status</c> reports of an unpromoted standby. Each problem says what to do.</summary>
 internal static class StandbyProblems

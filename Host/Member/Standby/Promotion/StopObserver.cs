@@ -1,11 +1,11 @@
 using System.Diagnostics;
 using System.Net.Sockets;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.Standby.Promotion;
+namespace ActorEtcd.Host.Member.Standby.Promotion;
 
 /// <summary>
 /// Decides whether a source member has stopped serving. A timeout proves nothing, because the member may be paused or partitioned.

@@ -1,15 +1,15 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Net;
-using ActorEtcd.Host.Audit;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.Http;
-using ActorEtcd.Host.Http.V2;
-using ActorEtcd.Host.Routes;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Member.Routes;
+using ActorEtcd.Host.Server.Api.V2;
+using ActorEtcd.Host.Server.Net.Http;
+using ActorEtcd.Host.Server.Observability.Audit;
 using ActorEtcd.V2;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorEtcd.Host.Access;
+namespace ActorEtcd.Host.Server.Api.Access;
 
 /// <summary>Enforces what each HTTP route of a member requires, before its body is read, and records the call.</summary>
 internal sealed class HttpGuard(MemberGate gate, HttpLogin login, V2Access v2, AuditTrail trail) : IHttpGuard

@@ -1,7 +1,7 @@
 using ActorEtcd.Client;
-using ActorEtcd.Host.Routes;
+using ActorEtcd.Host.Member.Routes;
 
-namespace ActorEtcd.Host.Access;
+namespace ActorEtcd.Host.Server.Api.Access;
 
 /// <summary>What every route and RPC of a member waits for before its permission is checked: users that are recent enough to decide.</summary>
 internal sealed class MemberGate(EtcdNode node)

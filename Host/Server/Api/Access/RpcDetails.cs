@@ -1,8 +1,9 @@
 using System.Buffers;
-using ActorEtcd.Host.Audit;
-using ActorEtcd.Host.Auth;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.Routes;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Member.Routes;
+using ActorEtcd.Host.Server.Api.Auth;
+using ActorEtcd.Host.Server.Api.Grpc;
+using ActorEtcd.Host.Server.Observability.Audit;
 using ActorEtcd.Messages;
 using ActorEtcd.Wire;
 using Google.Protobuf;
@@ -10,7 +11,7 @@ using Election = ActorEtcd.Host.Protos.V3electionpb;
 using Etcd = ActorEtcd.Host.Protos.Etcdserverpb;
 using Locks = ActorEtcd.Host.Protos.V3lockpb;
 
-namespace ActorEtcd.Host.Access;
+namespace ActorEtcd.Host.Server.Api.Access;
 
 /// <summary>Picks what an audit record says about an RPC. Fields are named one by one, so that no value or password can slip in.</summary>
 internal static class RpcDetails

@@ -1,16 +1,17 @@
 using System.Diagnostics;
 using ActorEtcd.Auth;
 using ActorEtcd.Client;
-using ActorEtcd.Host.Audit;
-using ActorEtcd.Host.Auth;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Member.Routes;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Host.Routes;
-using ActorEtcd.Host.Usage;
+using ActorEtcd.Host.Server.Api.Auth;
+using ActorEtcd.Host.Server.Api.Grpc;
+using ActorEtcd.Host.Server.Observability.Audit;
+using ActorEtcd.Host.Server.Observability.Usage;
 using ActorEtcd.Watch;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.Access;
+namespace ActorEtcd.Host.Server.Api.Access;
 
 /// <summary>Enforces what each RPC of a member requires, and records it. With auth and the audit log off, that is a few field reads.</summary>
 internal sealed class RpcGuard(EtcdNode node, MemberGate gate, AuditTrail trail) : IGrpcGuard

@@ -3,10 +3,10 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.RegularExpressions;
 using ActorEtcd.Client;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.Grpc;
 using BCryptNet = BCrypt.Net.BCrypt;
 
-namespace ActorEtcd.Host.Auth;
+namespace ActorEtcd.Host.Server.Api.Auth;
 
 /// <summary>
 /// Password hashing as in etcd: bcrypt with the prefix <c>$2a$</c>. A hash takes a large fraction of a CPU second, so at most half

@@ -1,7 +1,7 @@
 using ActorEtcd.Auth;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Server.Api.Grpc;
 
-namespace ActorEtcd.Host.Auth;
+namespace ActorEtcd.Host.Server.Api.Auth;
 
 /// <summary>Extracts a call's credentials: the token in its metadata, or the common name of the client certificate.</summary>
 internal static class CallCredentials

@@ -1,11 +1,11 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Host.Config;
-using ActorEtcd.Host.Tls;
 using NSec.Cryptography;
 
-namespace ActorEtcd.Host.Auth;
+namespace ActorEtcd.Host.Server.Api.Auth;
 
 /// <summary>
 /// A key of one of the signature methods of JSON web tokens (RFC 7518 and RFC 8037), from PEM as etcd takes it.

@@ -4,7 +4,7 @@ using System.Text;
 using System.Text.Json;
 using ActorEtcd.Auth;
 
-namespace ActorEtcd.Host.Auth;
+namespace ActorEtcd.Host.Server.Api.Auth;
 
 /// <summary>
 /// Signed JSON web tokens (etcd: <c>auth/jwt.go</c>). They are stateless, and valid until they expire or the auth revision changes.

@@ -1,7 +1,7 @@
 using System.Collections.Frozen;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.Grpc;
 
-namespace ActorEtcd.Host.Auth;
+namespace ActorEtcd.Host.Server.Api.Auth;
 
 /// <summary>The errors that refuse a caller for who it is.</summary>
 internal static class Refusals

@@ -4,7 +4,7 @@ using System.Globalization;
 using System.Security.Cryptography;
 using ActorEtcd.Auth;
 
-namespace ActorEtcd.Host.Auth;
+namespace ActorEtcd.Host.Server.Api.Auth;
 
 /// <summary>
 /// Random tokens that every member keeps for a while after their last use: letters, a dot, and the index of the log

@@ -1,9 +1,9 @@
 using ActorEtcd.Auth;
+using ActorEtcd.Host.Client.Text;
 using ActorEtcd.Host.Config;
-using ActorEtcd.Host.Text;
 using ActorEtcd.Persistence;
 
-namespace ActorEtcd.Host.Auth;
+namespace ActorEtcd.Host.Server.Api.Auth;
 
 /// <summary>Parses <c>--auth-token</c>: <c>simple</c>, or <c>jwt,pub-key=…,priv-key=…,sign-method=…,ttl=…</c>.</summary>
 internal static class TokenOptions

@@ -1,8 +1,9 @@
 using System.Text;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Server.Api.Grpc;
 using Microsoft.Extensions.Primitives;
 
-namespace ActorEtcd.Host.GrpcProxy;
+namespace ActorEtcd.Host.Server.Api.Forwarding;
 
 /// <summary>The credentials, deadline and cancellation of a client's call, forwarded to the cluster.</summary>
 internal sealed class CallContext

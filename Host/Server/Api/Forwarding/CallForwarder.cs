@@ -1,10 +1,11 @@
 using System.Buffers;
 using System.Collections.Concurrent;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Host.Server.Api.Grpc;
 using Google.Protobuf.Reflection;
 
-namespace ActorEtcd.Host.GrpcProxy;
+namespace ActorEtcd.Host.Server.Api.Forwarding;
 
 /// <summary>Forwards calls unchanged: messages in both directions, cancellation, deadline and status.</summary>
 internal sealed class CallForwarder(Upstream upstream)

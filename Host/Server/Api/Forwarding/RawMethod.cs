@@ -1,6 +1,6 @@
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 
-namespace ActorEtcd.Host.GrpcProxy;
+namespace ActorEtcd.Host.Server.Api.Forwarding;
 
 /// <summary>Methods whose messages pass through as they are on the wire.</summary>
 internal static class RawMethod

@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Client.GrpcClient;
 
-namespace ActorEtcd.Host.GrpcProxy;
+namespace ActorEtcd.Host.Server.Api.Forwarding;
 
 /// <summary>
 /// The cluster behind the proxy: one connection per endpoint, used round-robin, skipping unreachable ones. Reads fail over to the next

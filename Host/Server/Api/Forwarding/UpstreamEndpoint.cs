@@ -1,8 +1,8 @@
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.GrpcClient;
-using ActorEtcd.Host.Tls;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Host.Client.Tls;
 
-namespace ActorEtcd.Host.GrpcProxy;
+namespace ActorEtcd.Host.Server.Api.Forwarding;
 
 /// <summary>One endpoint of the cluster and its single connection, which is re-established when it is lost.</summary>
 /// <param name="tls">Null for clear text. Called for each connection, so that changed files take effect.</param>

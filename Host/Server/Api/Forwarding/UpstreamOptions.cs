@@ -1,6 +1,6 @@
-using ActorEtcd.Host.EtcdClient;
+using ActorEtcd.Host.Client.EtcdClient;
 
-namespace ActorEtcd.Host.GrpcProxy;
+namespace ActorEtcd.Host.Server.Api.Forwarding;
 
 /// <summary>How to connect to the members that calls are forwarded to.</summary>
 internal record UpstreamOptions

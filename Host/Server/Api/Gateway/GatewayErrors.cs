@@ -1,9 +1,9 @@
 using System.Text;
 using System.Text.Json;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.Grpc;
 using Microsoft.AspNetCore.WebUtilities;
 
-namespace ActorEtcd.Host.Gateway;
+namespace ActorEtcd.Host.Server.Api.Gateway;
 
 /// <summary>
 /// Maps gRPC errors to HTTP responses for the emulated etcd version. etcd 3.6 moved to grpc-gateway v2; in that format, the fields that

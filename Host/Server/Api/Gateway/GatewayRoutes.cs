@@ -1,8 +1,8 @@
 using System.Collections.Frozen;
-using ActorEtcd.Host.Services;
+using ActorEtcd.Host.Server.Api.Services;
 using Google.Protobuf.Reflection;
 
-namespace ActorEtcd.Host.Gateway;
+namespace ActorEtcd.Host.Server.Api.Gateway;
 
 /// <summary>etcd's table of gateway paths; everything else about a method is in its descriptor.</summary>
 internal static class GatewayRoutes

@@ -1,11 +1,11 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Text.Json;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.Grpc;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 
-namespace ActorEtcd.Host.Gateway;
+namespace ActorEtcd.Host.Server.Api.Gateway;
 
 /// <summary>Reads JSON messages from a request body. For a streaming call, each message is returned as soon as it is complete.</summary>
 internal sealed class JsonBodyReader(PipeReader body, MethodDescriptor method, ProtoJsonReader messages, long maxBytes)

@@ -1,6 +1,6 @@
 using System.Buffers;
 
-namespace ActorEtcd.Host.Gateway;
+namespace ActorEtcd.Host.Server.Api.Gateway;
 
 /// <summary>
 /// Finds where a JSON object ends while its bytes arrive, looking at each byte once. It does not validate. The JSON parser cannot do

@@ -2,7 +2,7 @@ using System.IO.Pipelines;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
-namespace ActorEtcd.Host.Gateway;
+namespace ActorEtcd.Host.Server.Api.Gateway;
 
 /// <summary>Presents a pair of pipes as the HTTP features of an in-process call.</summary>
 internal sealed class LoopbackFeatures(PipeReader request, PipeWriter response, CancellationToken aborted)

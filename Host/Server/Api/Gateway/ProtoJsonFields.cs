@@ -3,7 +3,7 @@ using System.Collections.Frozen;
 using System.Text.Json;
 using Google.Protobuf.Reflection;
 
-namespace ActorEtcd.Host.Gateway;
+namespace ActorEtcd.Host.Server.Api.Gateway;
 
 /// <summary>The JSON field names of a message type, cached per type.</summary>
 internal sealed class ProtoJsonFields

@@ -6,7 +6,7 @@ using System.Text.Json;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 
-namespace ActorEtcd.Host.Gateway;
+namespace ActorEtcd.Host.Server.Api.Gateway;
 
 /// <summary>
 /// Parses proto3 JSON as leniently as etcd's gateway. It ignores unknown fields and accepts both spellings of a field name, integers as

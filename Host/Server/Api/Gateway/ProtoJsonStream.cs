@@ -1,11 +1,11 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Text.Json;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.Grpc;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 
-namespace ActorEtcd.Host.Gateway;
+namespace ActorEtcd.Host.Server.Api.Gateway;
 
 /// <summary>
 /// Transcodes a protobuf message to JSON field by field, with backpressure. Large nested messages are streamed recursively, and large

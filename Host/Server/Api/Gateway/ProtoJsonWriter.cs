@@ -4,7 +4,7 @@ using System.Text.Json;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 
-namespace ActorEtcd.Host.Gateway;
+namespace ActorEtcd.Host.Server.Api.Gateway;
 
 /// <summary>
 /// Writes proto3 JSON as etcd's gateway does: .proto field names, no whitespace, default values omitted, 64-bit integers as strings,

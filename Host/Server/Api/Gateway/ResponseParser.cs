@@ -1,10 +1,10 @@
 using System.Buffers;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 
-namespace ActorEtcd.Host.Gateway;
+namespace ActorEtcd.Host.Server.Api.Gateway;
 
 /// <summary>Parses the responses that the gateway transcodes, including those of the deepest transactions.</summary>
 internal static class ResponseParser

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Text.Json;
 using Google.Protobuf.Reflection;
 
-namespace ActorEtcd.Host.Gateway;
+namespace ActorEtcd.Host.Server.Api.Gateway;
 
 /// <summary>
 /// Writes the Swagger 2.0 description of gateway paths from the descriptors of their methods, with the names of etcd's

@@ -1,10 +1,10 @@
-using ActorEtcd.Host.Http;
-using ActorEtcd.Host.Routes;
-using ActorEtcd.Host.Services;
+using ActorEtcd.Host.Member.Routes;
+using ActorEtcd.Host.Server.Api.Services;
+using ActorEtcd.Host.Server.Net.Http;
 using Google.Protobuf.Reflection;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorEtcd.Host.Gateway;
+namespace ActorEtcd.Host.Server.Api.Gateway;
 
 /// <summary>
 /// Serves the gateway's Swagger documents under <c>/swagger/</c>, with the file names used in etcd's repository. etcd itself does not

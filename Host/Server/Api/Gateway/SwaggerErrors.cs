@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace ActorEtcd.Host.Gateway;
+namespace ActorEtcd.Host.Server.Api.Gateway;
 
 /// <summary>The Swagger schemas of error responses, which depend on the grpc-gateway version.</summary>
 internal sealed record SwaggerErrors(string Unary, string Stream, ImmutableArray<SwaggerErrors.Schema> Schemas)

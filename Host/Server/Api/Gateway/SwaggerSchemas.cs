@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Google.Protobuf.Reflection;
 
-namespace ActorEtcd.Host.Gateway;
+namespace ActorEtcd.Host.Server.Api.Gateway;
 
 /// <summary>Collects and writes the Swagger definitions of all transitively referenced messages and enums.</summary>
 internal sealed class SwaggerSchemas(Utf8JsonWriter json)

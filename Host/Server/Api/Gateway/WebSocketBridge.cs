@@ -1,12 +1,12 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Net.WebSockets;
-using ActorEtcd.Host.Http;
+using ActorEtcd.Host.Server.Net.Http;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
 
-namespace ActorEtcd.Host.Gateway;
+namespace ActorEtcd.Host.Server.Api.Gateway;
 
 /// <summary>
 /// Bridges a WebSocket to a gateway path, like etcd's WebSocket proxy. Client messages become lines of a POST body, and each response

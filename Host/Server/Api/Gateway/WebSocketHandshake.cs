@@ -1,11 +1,11 @@
 using System.Security.Cryptography;
 using System.Text;
-using ActorEtcd.Host.Http;
+using ActorEtcd.Host.Server.Net.Http;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Primitives;
 using Microsoft.Net.Http.Headers;
 
-namespace ActorEtcd.Host.Gateway;
+namespace ActorEtcd.Host.Server.Api.Gateway;
 
 /// <summary>Performs the WebSocket opening handshake (RFC 6455) and derives the headers of the bridged call.</summary>
 internal static class WebSocketHandshake

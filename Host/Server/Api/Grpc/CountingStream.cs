@@ -1,6 +1,6 @@
 using System.Buffers;
 
-namespace ActorEtcd.Host.Grpc;
+namespace ActorEtcd.Host.Server.Api.Grpc;
 
 /// <summary>Counts the bytes written, and forwards them if there is an output.</summary>
 internal sealed class CountingStream(IBufferWriter<byte>? output) : Stream

@@ -1,12 +1,13 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Pipelines;
-using ActorEtcd.Host.Budgets;
-using ActorEtcd.Host.Grpc.Wire;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Server.Api.Grpc.Wire;
+using ActorEtcd.Host.Server.Net.Budgets;
 using Google.Protobuf;
 using Microsoft.Extensions.Primitives;
 
-namespace ActorEtcd.Host.Grpc;
+namespace ActorEtcd.Host.Server.Api.Grpc;
 
 /// <summary>The writing half of a call.</summary>
 internal sealed partial class GrpcCall

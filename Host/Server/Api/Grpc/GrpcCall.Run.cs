@@ -1,11 +1,11 @@
 using System.Diagnostics;
-using ActorEtcd.Host.Budgets;
-using ActorEtcd.Host.Telemetry;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Server.Net.Budgets;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Primitives;
 
-namespace ActorEtcd.Host.Grpc;
+namespace ActorEtcd.Host.Server.Api.Grpc;
 
 /// <summary>Runs a call: parses the headers, invokes the handler and writes the status.</summary>
 internal sealed partial class GrpcCall

@@ -2,13 +2,14 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Net;
 using ActorEtcd.Client;
-using ActorEtcd.Host.Audit;
-using ActorEtcd.Host.Budgets;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Server.Net.Budgets;
+using ActorEtcd.Host.Server.Observability.Audit;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
-namespace ActorEtcd.Host.Grpc;
+namespace ActorEtcd.Host.Server.Api.Grpc;
 
 /// <summary>
 /// One call, as its handler sees it. One reader and one writer may work at the same time; two writers may not.

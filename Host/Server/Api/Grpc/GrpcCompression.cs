@@ -1,8 +1,9 @@
 using System.Buffers;
 using System.IO.Compression;
+using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Wire;
 
-namespace ActorEtcd.Host.Grpc;
+namespace ActorEtcd.Host.Server.Api.Grpc;
 
 /// <summary>gzip, the one compression that gRPC clients use.</summary>
 internal static class GrpcCompression

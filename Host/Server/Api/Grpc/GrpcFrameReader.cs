@@ -2,10 +2,11 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
-using ActorEtcd.Host.Budgets;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Server.Net.Budgets;
 using ActorEtcd.Persistence;
 
-namespace ActorEtcd.Host.Grpc;
+namespace ActorEtcd.Host.Server.Api.Grpc;
 
 /// <summary>
 /// Takes length-prefixed messages off a request body. The payload is a view of the connection's buffers, valid until

@@ -1,9 +1,10 @@
 using System.Collections.Frozen;
-using ActorEtcd.Host.Metrics;
-using ActorEtcd.Host.Routes;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Member.Routes;
+using ActorEtcd.Host.Server.Observability.Metrics;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.Grpc;
+namespace ActorEtcd.Host.Server.Api.Grpc;
 
 /// <summary>
 /// Maps method paths to handlers. Filled at start and frozen by the first request. Hot-path handlers

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Grpc;
+namespace ActorEtcd.Host.Server.Api.Grpc;
 
 /// <summary>Which sides of a call stream.</summary>
 internal enum GrpcMethodType

@@ -1,7 +1,8 @@
 using System.Collections.Concurrent;
-using ActorEtcd.Host.Metrics;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Server.Observability.Metrics;
 
-namespace ActorEtcd.Host.Grpc;
+namespace ActorEtcd.Host.Server.Api.Grpc;
 
 /// <summary>The counters that go-grpc-prometheus gives etcd, and etcd's own count of bytes from and to clients.</summary>
 internal sealed class GrpcMetrics

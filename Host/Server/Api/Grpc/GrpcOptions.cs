@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Grpc;
+namespace ActorEtcd.Host.Server.Api.Grpc;
 
 /// <summary>Limits of the gRPC layer.</summary>
 internal sealed record GrpcOptions

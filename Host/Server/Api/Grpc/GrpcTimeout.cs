@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Grpc;
+namespace ActorEtcd.Host.Server.Api.Grpc;
 
 /// <summary>The header <c>grpc-timeout</c>: at most eight digits and a unit.</summary>
 internal static class GrpcTimeout

@@ -1,6 +1,6 @@
-using ActorEtcd.Host.Routes;
+using ActorEtcd.Host.Member.Routes;
 
-namespace ActorEtcd.Host.Grpc;
+namespace ActorEtcd.Host.Server.Api.Grpc;
 
 /// <summary>Adds access checks to methods as they are registered.</summary>
 internal interface IGrpcGuard

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Grpc;
+namespace ActorEtcd.Host.Server.Api.Grpc;
 
 /// <summary>Called for every message of every call, on the hot path and from any thread.</summary>
 internal interface IMessageObserver

@@ -1,7 +1,8 @@
+using ActorEtcd.Host.Client.Grpc;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Primitives;
 
-namespace ActorEtcd.Host.Grpc;
+namespace ActorEtcd.Host.Server.Api.Grpc;
 
 /// <summary>
 /// Implements the <c>hasleader: true</c> metadata. Without a leader, new calls are refused immediately. Open streams are cancelled only

@@ -4,7 +4,7 @@ using System.Diagnostics;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.Grpc;
+namespace ActorEtcd.Host.Server.Api.Grpc;
 
 /// <summary>The operation span that etcd 3.7 records inside a call's span.</summary>
 internal sealed class OperationSpan

@@ -1,6 +1,7 @@
 using System.Diagnostics;
+using ActorEtcd.Host.Client.Grpc;
 
-namespace ActorEtcd.Host.Grpc;
+namespace ActorEtcd.Host.Server.Api.Grpc;
 
 /// <summary>
 /// Creates OpenTelemetry RPC server spans, as children of the client's span if the metadata has one. Without a listener the cost is one

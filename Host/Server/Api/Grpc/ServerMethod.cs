@@ -1,6 +1,7 @@
-using ActorEtcd.Host.Metrics;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Server.Observability.Metrics;
 
-namespace ActorEtcd.Host.Grpc;
+namespace ActorEtcd.Host.Server.Api.Grpc;
 
 /// <summary>One row of the method table, with its counters.</summary>
 internal sealed class ServerMethod

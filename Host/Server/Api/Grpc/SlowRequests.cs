@@ -6,7 +6,7 @@ using ActorEtcd.Messages;
 using ActorEtcd.Store;
 using ActorEtcd.Wire;
 
-namespace ActorEtcd.Host.Grpc;
+namespace ActorEtcd.Host.Server.Api.Grpc;
 
 /// <summary>
 /// Logs slow unary calls (<c>--warning-unary-request-duration</c>) and slow reads (<c>--warning-apply-duration</c>) with etcd's

@@ -1,13 +1,13 @@
 using ActorEtcd.Auth;
 using ActorEtcd.Client;
-using ActorEtcd.Host.Auth;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Member.Routes;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Host.Routes;
+using ActorEtcd.Host.Server.Api.Auth;
+using ActorEtcd.Host.Server.Api.Grpc;
 using ActorEtcd.Messages;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.Services;
+namespace ActorEtcd.Host.Server.Api.Services;
 
 /// <summary>etcd's <c>Auth</c> service. Passwords never reach the log, only their hashes or the fact that one was verified.</summary>
 internal sealed class AuthService(EtcdNode node, ResponseHeaders headers, Bcrypt bcrypt)

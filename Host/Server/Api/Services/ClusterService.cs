@@ -1,16 +1,16 @@
 using System.Collections.Immutable;
 using ActorEtcd.Client;
-using ActorEtcd.Host.Auth;
+using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Config;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.Metrics;
+using ActorEtcd.Host.Member.Routes;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Host.Routes;
+using ActorEtcd.Host.Server.Api.Auth;
+using ActorEtcd.Host.Server.Api.Grpc;
+using ActorEtcd.Host.Server.Observability.Metrics;
 using ActorEtcd.Members;
 using Google.Protobuf.Collections;
-using Member = ActorEtcd.Members.Member;
 
-namespace ActorEtcd.Host.Services;
+namespace ActorEtcd.Host.Server.Api.Services;
 
 /// <summary>etcd's <c>Cluster</c> service: the member list and its changes.</summary>
 internal sealed class ClusterService(EtcdNode node, ResponseHeaders headers, MetricRegistry registry, TimeProvider time)
@@ -28,7 +28,7 @@ internal sealed class ClusterService(EtcdNode node, ResponseHeaders headers, Met
     private static void Fill(RepeatedField<Protos.Etcdserverpb.Member> list, MemberTable members)
         => list.Add(members.Members.Values.Select(ToMessage));
 
-    private static Protos.Etcdserverpb.Member ToMessage(Member member)
+    private static Protos.Etcdserverpb.Member ToMessage(Members.Member member)
     {
         var message = new Protos.Etcdserverpb.Member { ID = member.Id.Value, Name = member.Name, IsLearner = member.IsLearner };
         message.PeerURLs.Add(member.PeerUrls);
@@ -75,7 +75,7 @@ internal sealed class ClusterService(EtcdNode node, ResponseHeaders headers, Met
     {
         var urls = Urls(request.PeerURLs);
         var id = ClusterIdentity.AddedMemberId(urls, time.GetUtcNow());
-        var member = new Member(id, Name: string.Empty, urls, ClientUrls: [], request.IsLearner);
+        var member = new Members.Member(id, Name: string.Empty, urls, ClientUrls: [], request.IsLearner);
         var result = await ChangeAsync(new MemberChange.Add(member, node.Settings.LearnersMax), call);
         var response = new MemberAddResponse { Header = Header(), Member = ToMessage(member) };
         Fill(response.Members, result.Members);

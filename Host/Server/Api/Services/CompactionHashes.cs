@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using ActorEtcd.Store;
 
-namespace ActorEtcd.Host.Services;
+namespace ActorEtcd.Host.Server.Api.Services;
 
 /// <summary>
 /// The hashes at the latest compact revisions, as they were before each compaction. etcd remembers them too, so that a hash that was

@@ -2,7 +2,7 @@ using ActorEtcd.Apply;
 using ActorEtcd.Client;
 using ActorEtcd.Store;
 
-namespace ActorEtcd.Host.Services;
+namespace ActorEtcd.Host.Server.Api.Services;
 
 /// <summary>The equivalent of etcd's database size, which counts members, alarms, users and roles as well as keys.</summary>
 internal static class DatabaseSize

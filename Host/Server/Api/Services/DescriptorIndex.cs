@@ -1,7 +1,7 @@
 using System.Collections.Frozen;
 using Google.Protobuf.Reflection;
 
-namespace ActorEtcd.Host.Services;
+namespace ActorEtcd.Host.Server.Api.Services;
 
 /// <summary>Files by their names and by the full names of everything that they define.</summary>
 internal sealed class DescriptorIndex

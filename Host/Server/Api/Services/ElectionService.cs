@@ -1,12 +1,14 @@
 using ActorEtcd.Client;
 using ActorEtcd.Concurrency;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Member.Api;
+using ActorEtcd.Host.Member.Routes;
 using ActorEtcd.Host.Protos.Mvccpb;
 using ActorEtcd.Host.Protos.V3electionpb;
-using ActorEtcd.Host.Routes;
+using ActorEtcd.Host.Server.Api.Grpc;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.Services;
+namespace ActorEtcd.Host.Server.Api.Services;
 
 /// <summary>etcd's <c>v3election.Election</c> service: candidates queue up with a value; the first one leads.</summary>
 internal sealed class ElectionService(EtcdNode node, ResponseHeaders headers)

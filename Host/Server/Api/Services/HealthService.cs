@@ -1,9 +1,10 @@
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Member.Routes;
 using ActorEtcd.Host.Protos.Health;
-using ActorEtcd.Host.Routes;
+using ActorEtcd.Host.Server.Api.Grpc;
 using ActorEtcd.Raft;
 
-namespace ActorEtcd.Host.Services;
+namespace ActorEtcd.Host.Server.Api.Services;
 
 /// <summary>The gRPC health service. As in etcd it has only the empty service name, which is SERVING while the member takes requests.</summary>
 internal sealed class HealthService(ServingTracker member)

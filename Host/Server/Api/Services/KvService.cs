@@ -1,14 +1,15 @@
 using System.Buffers;
 using ActorEtcd.Client;
-using ActorEtcd.Host.Auth;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.Grpc.Wire;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Member.Routes;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Host.Routes;
+using ActorEtcd.Host.Server.Api.Auth;
+using ActorEtcd.Host.Server.Api.Grpc;
+using ActorEtcd.Host.Server.Api.Grpc.Wire;
 using ActorEtcd.Messages;
 using ActorEtcd.Wire;
 
-namespace ActorEtcd.Host.Services;
+namespace ActorEtcd.Host.Server.Api.Services;
 
 /// <summary>etcd's <c>KV</c> service. Requests are decoded in place, and responses are written from stored records.</summary>
 internal sealed class KvService(EtcdNode node, ResponseHeaders headers)

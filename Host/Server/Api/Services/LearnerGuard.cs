@@ -1,10 +1,10 @@
 using ActorEtcd.Client;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Member.Routes;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Host.Routes;
+using ActorEtcd.Host.Server.Api.Grpc;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.Services;
+namespace ActorEtcd.Host.Server.Api.Services;
 
 /// <summary>
 /// A learner serves only local requests: serializable ranges, its status, usage and snapshots (etcd:

@@ -1,11 +1,11 @@
 using ActorEtcd.Client;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Member.Routes;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Host.Routes;
-using ActorEtcd.Members;
+using ActorEtcd.Host.Server.Api.Grpc;
 using ActorEtcd.Messages;
 
-namespace ActorEtcd.Host.Services;
+namespace ActorEtcd.Host.Server.Api.Services;
 
 /// <summary>etcd's <c>Maintenance</c> service but for the snapshot, which <see cref="SnapshotService"/> serves.</summary>
 internal sealed class MaintenanceService(EtcdNode node, ResponseHeaders headers, HashMetrics metrics, StorageMetrics storage, string version)

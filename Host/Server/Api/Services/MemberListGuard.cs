@@ -1,7 +1,7 @@
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.Routes;
+using ActorEtcd.Host.Member.Routes;
+using ActorEtcd.Host.Server.Api.Grpc;
 
-namespace ActorEtcd.Host.Services;
+namespace ActorEtcd.Host.Server.Api.Services;
 
 /// <summary>
 /// With auth enabled, listing members requires a user, as in etcd since 3.4.42, 3.5.28 and 3.6.9. An earlier compatibility version

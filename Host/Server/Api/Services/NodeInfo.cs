@@ -1,11 +1,11 @@
 using ActorEtcd.Auth;
 using ActorEtcd.Client;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.Http;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Server.Net.Http;
 using ActorEtcd.Messages;
 using ActorEtcd.Raft;
 
-namespace ActorEtcd.Host.Services;
+namespace ActorEtcd.Host.Server.Api.Services;
 
 /// <summary>Provides the node's state to the plain HTTP endpoints.</summary>
 internal sealed class NodeInfo(EtcdNode node, string version) : IServerInfo

@@ -1,10 +1,12 @@
 using ActorEtcd.Auth;
 using ActorEtcd.Client;
 using ActorEtcd.Concurrency;
-using ActorEtcd.Host.Auth;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Member.Api;
+using ActorEtcd.Host.Server.Api.Auth;
+using ActorEtcd.Host.Server.Api.Grpc;
 
-namespace ActorEtcd.Host.Services;
+namespace ActorEtcd.Host.Server.Api.Services;
 
 /// <summary>What the Lock and Election services share. They have no <see cref="Session"/>: the client renews its lease.</summary>
 internal static class QueueCalls

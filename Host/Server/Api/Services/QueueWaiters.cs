@@ -1,9 +1,10 @@
 using ActorEtcd.Auth;
 using ActorEtcd.Client;
 using ActorEtcd.Concurrency;
+using ActorEtcd.Host.Member.Api;
 using ActorEtcd.Messages;
 
-namespace ActorEtcd.Host.Services;
+namespace ActorEtcd.Host.Server.Api.Services;
 
 /// <summary>
 /// The Lock or Campaign calls that wait at this member. Calls with one lease share one key, at any member, so a call that gives up must

@@ -1,13 +1,14 @@
 using System.Buffers;
 using ActorEtcd.Client;
-using ActorEtcd.Host.Auth;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.Grpc.Wire;
-using ActorEtcd.Host.Routes;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Member.Routes;
+using ActorEtcd.Host.Server.Api.Auth;
+using ActorEtcd.Host.Server.Api.Grpc;
+using ActorEtcd.Host.Server.Api.Grpc.Wire;
 using ActorEtcd.Messages;
 using ActorEtcd.Wire;
 
-namespace ActorEtcd.Host.Services;
+namespace ActorEtcd.Host.Server.Api.Services;
 
 /// <summary>
 /// etcd 3.7's <c>KV.RangeStream</c>: a range response in pieces, all read from one view of the store. A piece

@@ -1,9 +1,10 @@
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Member.Routes;
 using ActorEtcd.Host.Protos.ReflectionV1;
-using ActorEtcd.Host.Routes;
+using ActorEtcd.Host.Server.Api.Grpc;
 using Google.Protobuf.Reflection;
 
-namespace ActorEtcd.Host.Services;
+namespace ActorEtcd.Host.Server.Api.Services;
 
 /// <summary>
 /// gRPC's server reflection, under both of its names: tools such as grpcurl ask the server itself how to call it.

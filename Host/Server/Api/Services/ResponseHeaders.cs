@@ -1,8 +1,8 @@
 using ActorEtcd.Client;
-using ActorEtcd.Host.Grpc.Wire;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Host.Server.Api.Grpc.Wire;
 
-namespace ActorEtcd.Host.Services;
+namespace ActorEtcd.Host.Server.Api.Services;
 
 /// <summary>Fills the header that every response has.</summary>
 internal sealed class ResponseHeaders(EtcdNode node)

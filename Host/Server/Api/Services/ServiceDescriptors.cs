@@ -2,7 +2,7 @@ using Google.Protobuf.Reflection;
 using Etcd = ActorEtcd.Host.Protos.Etcdserverpb;
 using Proto = ActorEtcd.Host.Protos;
 
-namespace ActorEtcd.Host.Services;
+namespace ActorEtcd.Host.Server.Api.Services;
 
 /// <summary>The descriptors of the files that define the server's services.</summary>
 internal static class ServiceDescriptors

@@ -1,15 +1,15 @@
 using ActorEtcd.Client;
-using ActorEtcd.Host.Auth;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Member.Routes;
+using ActorEtcd.Host.Member.Standby;
+using ActorEtcd.Host.Member.Standby.Promotion;
 using ActorEtcd.Host.Protos.Actoretcdpb;
-using ActorEtcd.Host.Routes;
-using ActorEtcd.Host.Standby;
-using ActorEtcd.Host.Standby.Promotion;
+using ActorEtcd.Host.Server.Api.Auth;
+using ActorEtcd.Host.Server.Api.Grpc;
 using ActorEtcd.Messages;
 using Akka.Event;
 
-namespace ActorEtcd.Host.Services;
+namespace ActorEtcd.Host.Server.Api.Services;
 
 /// <summary>The RPCs behind <c>etcdctl standby</c>. Any member serves them; with auth enabled, only to root.</summary>
 internal sealed class StandbyService(EtcdNode node, ResponseHeaders headers, MemberStandby standby)

@@ -1,7 +1,7 @@
 using System.Diagnostics;
-using ActorEtcd.Host.Metrics;
+using ActorEtcd.Host.Server.Observability.Metrics;
 
-namespace ActorEtcd.Host.Services;
+namespace ActorEtcd.Host.Server.Api.Services;
 
 /// <summary>Metrics of store-wide maintenance operations, under etcd's names.</summary>
 internal sealed class StorageMetrics(MetricRegistry registry)

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Services;
+namespace ActorEtcd.Host.Server.Api.Services;
 
 /// <summary>
 /// Counts the control responses that a watch client has not read. Unlike events they cannot be reread from the store, so, as in etcd,

@@ -1,13 +1,13 @@
 using ActorEtcd.Alarms;
 using ActorEtcd.Client;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Member.Routes;
 using ActorEtcd.Host.Protos.Actoretcdpb;
-using ActorEtcd.Host.Routes;
-using ActorEtcd.Host.Usage;
+using ActorEtcd.Host.Server.Api.Grpc;
+using ActorEtcd.Host.Server.Observability.Usage;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.Services;
+namespace ActorEtcd.Host.Server.Api.Services;
 
 /// <summary>The <c>Usage</c> service behind <c>etcdctl top</c>. It reads only this member's state, so it works without a leader.</summary>
 internal sealed class UsageService(EtcdNode node, ResponseHeaders headers, SizeCache sizes, LoadMeter meter)

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 using ActorEtcd.Client;
 using ActorEtcd.Members;
 
-namespace ActorEtcd.Host.Services;
+namespace ActorEtcd.Host.Server.Api.Services;
 
 /// <summary>Formats and parses versions as etcd does.</summary>
 internal static partial class VersionTexts

@@ -1,6 +1,6 @@
-using ActorEtcd.Host.Metrics;
+using ActorEtcd.Host.Server.Observability.Metrics;
 
-namespace ActorEtcd.Host.Services;
+namespace ActorEtcd.Host.Server.Api.Services;
 
 /// <summary>Counts watch streams, their watchers and the events they were sent, under etcd's names.</summary>
 internal sealed class WatchMetrics(MetricRegistry registry)

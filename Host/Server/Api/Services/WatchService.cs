@@ -2,15 +2,16 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using ActorEtcd.Auth;
 using ActorEtcd.Client;
-using ActorEtcd.Host.Auth;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Member.Routes;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Host.Routes;
-using ActorEtcd.Host.Usage;
+using ActorEtcd.Host.Server.Api.Auth;
+using ActorEtcd.Host.Server.Api.Grpc;
+using ActorEtcd.Host.Server.Observability.Usage;
 using ActorEtcd.Watch;
 using Akka.Actor;
 
-namespace ActorEtcd.Host.Services;
+namespace ActorEtcd.Host.Server.Api.Services;
 
 /// <summary>etcd's <c>Watch</c> service: one stream actor per call.</summary>
 internal sealed class WatchService(EtcdNode node, ResponseHeaders headers, WatchMetrics metrics, LoadMeter meter)
@@ -241,7 +242,7 @@ internal sealed class WatchService(EtcdNode node, ResponseHeaders headers, Watch
         return change;
     }
 
-    private Grpc.Wire.WatchResponse ResponseOf(WatchUpdate update) => new()
+    private ActorEtcd.Host.Server.Api.Grpc.Wire.WatchResponse ResponseOf(WatchUpdate update) => new()
     {
         Header = headers.At(update.HeaderRevision),
         WatchId = update.WatchId,

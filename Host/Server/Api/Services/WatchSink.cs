@@ -1,10 +1,10 @@
 using System.Threading.Channels;
-using ActorEtcd.Host.Budgets;
-using ActorEtcd.Host.Metrics;
+using ActorEtcd.Host.Server.Net.Budgets;
+using ActorEtcd.Host.Server.Observability.Metrics;
 using ActorEtcd.Watch;
 using Akka.Actor;
 
-namespace ActorEtcd.Host.Services;
+namespace ActorEtcd.Host.Server.Api.Services;
 
 /// <summary>
 /// The queue between a stream's actor and the connection. Holds a bounded number of bytes: above the high mark, or the

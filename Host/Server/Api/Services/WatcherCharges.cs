@@ -1,7 +1,7 @@
-using ActorEtcd.Host.Budgets;
+using ActorEtcd.Host.Server.Net.Budgets;
 using ActorEtcd.Watch;
 
-namespace ActorEtcd.Host.Services;
+namespace ActorEtcd.Host.Server.Api.Services;
 
 /// <summary>
 /// Charges the watchers of one stream to its connection, from the create request until the response that cancels them. The stream's

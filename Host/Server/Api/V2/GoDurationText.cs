@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace ActorEtcd.Host.Http.V2;
+namespace ActorEtcd.Host.Server.Api.V2;
 
 /// <summary>Durations as Go prints them.</summary>
 internal static class GoDurationText

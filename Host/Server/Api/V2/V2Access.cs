@@ -1,9 +1,10 @@
 using ActorEtcd.Auth;
 using ActorEtcd.Client;
+using ActorEtcd.Host.Server.Net.Http;
 using ActorEtcd.Messages;
 using ActorEtcd.V2;
 
-namespace ActorEtcd.Host.Http.V2;
+namespace ActorEtcd.Host.Server.Api.V2;
 
 /// <summary>
 /// Authorizes v2 requests (etcd: <c>v2http/client_auth.go</c>). Unlike in etcd, v3's root stands in while v2 auth is disabled, so that

@@ -1,8 +1,9 @@
 using ActorEtcd.Client;
-using ActorEtcd.Host.Metrics;
-using ActorEtcd.Host.Routes;
+using ActorEtcd.Host.Member.Routes;
+using ActorEtcd.Host.Server.Net.Http;
+using ActorEtcd.Host.Server.Observability.Metrics;
 
-namespace ActorEtcd.Host.Http.V2;
+namespace ActorEtcd.Host.Server.Api.V2;
 
 /// <summary>etcd's v2 HTTP API, served on the client listeners. Its keys, users and permissions are separate from v3's.</summary>
 internal static class V2Api

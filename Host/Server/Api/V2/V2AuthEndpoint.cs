@@ -1,12 +1,13 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using ActorEtcd.Client;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.Routes;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Member.Routes;
+using ActorEtcd.Host.Server.Net.Http;
 using ActorEtcd.Messages;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorEtcd.Host.Http.V2;
+namespace ActorEtcd.Host.Server.Api.V2;
 
 /// <summary>Serves <c>/v2/auth</c>: v2 users and roles.</summary>
 internal sealed class V2AuthEndpoint(EtcdNode node, V2AuthStore store)

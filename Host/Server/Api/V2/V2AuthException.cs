@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Http.V2;
+namespace ActorEtcd.Host.Server.Api.V2;
 
 /// <summary>A failed v2 user or role operation, with etcd's HTTP status and message.</summary>
 internal sealed class V2AuthException(int status, string message) : Exception("auth: " + message)

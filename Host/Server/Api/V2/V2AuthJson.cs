@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
 
-namespace ActorEtcd.Host.Http.V2;
+namespace ActorEtcd.Host.Server.Api.V2;
 
 /// <summary>The JSON context for stored and requested v2 users and roles. Property names are case-insensitive, as in Go.</summary>
 [JsonSourceGenerationOptions(PropertyNameCaseInsensitive = true)]

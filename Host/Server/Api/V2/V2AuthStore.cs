@@ -3,11 +3,12 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using ActorEtcd.Client;
-using ActorEtcd.Host.Auth;
+using ActorEtcd.Host.Server.Api.Auth;
+using ActorEtcd.Host.Server.Net.Http;
 using ActorEtcd.Messages;
 using ActorEtcd.V2;
 
-namespace ActorEtcd.Host.Http.V2;
+namespace ActorEtcd.Host.Server.Api.V2;
 
 /// <summary>
 /// Stores v2 users and roles as JSON in a hidden part of the v2 store (etcd: <c>v2auth</c>), so they are replicated and restored with

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Http.V2;
+namespace ActorEtcd.Host.Server.Api.V2;
 
 /// <summary>An invalid v2 user, role or member request. Reported as HTTP 400 with etcd's message.</summary>
 internal sealed class V2BadRequestException(string message) : Exception(message);

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace ActorEtcd.Host.Http.V2;
+namespace ActorEtcd.Host.Server.Api.V2;
 
 /// <summary>Round trips to one follower, as this leader measured them (etcd: <c>v2stats.FollowerStats</c>).</summary>
 internal sealed class V2FollowerStats

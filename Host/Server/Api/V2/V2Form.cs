@@ -1,10 +1,11 @@
 using System.Globalization;
 using System.Text;
+using ActorEtcd.Host.Server.Net.Http;
 using ActorEtcd.V2;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Net.Http.Headers;
 
-namespace ActorEtcd.Host.Http.V2;
+namespace ActorEtcd.Host.Server.Api.V2;
 
 /// <summary>
 /// Request parameters, parsed like Go's <c>Request.ParseForm</c>: the body takes precedence over the query, and the first of duplicate

@@ -1,7 +1,8 @@
 using ActorEtcd.Auth;
+using ActorEtcd.Host.Server.Net.Http;
 using ActorEtcd.V2;
 
-namespace ActorEtcd.Host.Http.V2;
+namespace ActorEtcd.Host.Server.Api.V2;
 
 /// <summary>A request's permission for its key. It is checked again whenever the users have changed.</summary>
 internal sealed class V2Grant(V2Access access, HttpCall call, V2KeyRequest request)

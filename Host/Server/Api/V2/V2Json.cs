@@ -3,7 +3,7 @@ using System.Text;
 using ActorEtcd.Messages;
 using ActorEtcd.V2;
 
-namespace ActorEtcd.Host.Http.V2;
+namespace ActorEtcd.Host.Server.Api.V2;
 
 /// <summary>
 /// Writes JSON like Go's encoder: no whitespace, etcd's field order, and HTML- and JavaScript-sensitive characters escaped.

@@ -1,7 +1,7 @@
 using ActorEtcd.Messages;
 using ActorEtcd.V2;
 
-namespace ActorEtcd.Host.Http.V2;
+namespace ActorEtcd.Host.Server.Api.V2;
 
 /// <summary>A request on <c>/v2/keys</c>, checked as etcd checks it (<c>v2http.parseKeyRequest</c>).</summary>
 internal sealed record V2KeyRequest

@@ -1,11 +1,12 @@
 using System.Text;
 using ActorEtcd.Client;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Server.Net.Http;
 using ActorEtcd.Messages;
 using ActorEtcd.V2;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorEtcd.Host.Http.V2;
+namespace ActorEtcd.Host.Server.Api.V2;
 
 /// <summary><c>/v2/keys</c>: reads, changes and watches of the v2 store.</summary>
 internal sealed class V2KeysEndpoint(

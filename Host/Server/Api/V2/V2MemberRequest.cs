@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace ActorEtcd.Host.Http.V2;
+namespace ActorEtcd.Host.Server.Api.V2;
 
 /// <summary>Parses the body of a member add or update request. Error messages match those of Go's JSON decoder.</summary>
 internal static class V2MemberRequest

@@ -1,13 +1,14 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using ActorEtcd.Client;
-using ActorEtcd.Host.Auth;
 using ActorEtcd.Host.Config;
-using ActorEtcd.Host.Routes;
+using ActorEtcd.Host.Member.Routes;
+using ActorEtcd.Host.Server.Api.Auth;
+using ActorEtcd.Host.Server.Net.Http;
 using ActorEtcd.Members;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorEtcd.Host.Http.V2;
+namespace ActorEtcd.Host.Server.Api.V2;
 
 /// <summary><c>/v2/members</c>: the member list and its changes; <c>/v2/machines</c>: the client URLs of all members.</summary>
 internal sealed class V2MembersEndpoint(EtcdNode node, TimeProvider time)
@@ -99,7 +100,7 @@ internal sealed class V2MembersEndpoint(EtcdNode node, TimeProvider time)
             return;
         }
 
-        var member = new Member(ClusterIdentity.AddedMemberId(urls, time.GetUtcNow()), string.Empty, urls, ClientUrls: []);
+        var member = new ActorEtcd.Members.Member(ClusterIdentity.AddedMemberId(urls, time.GetUtcNow()), string.Empty, urls, ClientUrls: []);
         call.Audit?.Details.AddRange(("member_id", Hex(member.Id)), ("peer_urls", urls));
         await node.ReconfigureAsync(new MemberChange.Add(member, node.Settings.LearnersMax), call.Credentials);
         await V2Responses.JsonAsync(call, Json(member) + "\n", StatusCodes.Status201Created);
@@ -186,7 +187,7 @@ internal sealed class V2MembersEndpoint(EtcdNode node, TimeProvider time)
         }
     }
 
-    private static string Json(Member member)
+    private static string Json(ActorEtcd.Members.Member member)
         => $"{{\"id\":\"{Hex(member.Id)}\",\"name\":{V2Json.Text(member.Name)},\"peerURLs\":{V2Json.List(member.PeerUrls)},\"clientURLs\":{V2Json.List(member.ClientUrls)}}}";
 
     private static string Hex(MemberId id) => id.Value.ToString("x", CultureInfo.InvariantCulture);

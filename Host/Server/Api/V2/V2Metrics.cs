@@ -1,10 +1,10 @@
 using System.Diagnostics;
 using System.Globalization;
 using ActorEtcd.Client;
-using ActorEtcd.Host.Metrics;
+using ActorEtcd.Host.Server.Observability.Metrics;
 using ActorEtcd.V2;
 
-namespace ActorEtcd.Host.Http.V2;
+namespace ActorEtcd.Host.Server.Api.V2;
 
 /// <summary>Metrics of the v2 API and store, under etcd's names.</summary>
 internal sealed class V2Metrics

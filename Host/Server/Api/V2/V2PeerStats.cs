@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using ActorEtcd.Persistence.Serialization;
 
-namespace ActorEtcd.Host.Http.V2;
+namespace ActorEtcd.Host.Server.Api.V2;
 
 /// <summary>Peer statistics for <c>/v2/stats</c>. Updated from the transport and Raft actor threads.</summary>
 /// <param name="next">The next observer in the chain.</param>

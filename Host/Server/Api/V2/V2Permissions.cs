@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Http.V2;
+namespace ActorEtcd.Host.Server.Api.V2;
 
 /// <summary>A v2 role's permissions (etcd: <c>v2auth.Permissions</c>).</summary>
 internal sealed record V2Permissions(V2KeyPatterns? Kv)

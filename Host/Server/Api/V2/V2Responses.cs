@@ -1,11 +1,12 @@
 using System.Globalization;
 using System.Text;
 using ActorEtcd.Client;
-using ActorEtcd.Host.Budgets;
+using ActorEtcd.Host.Server.Net.Budgets;
+using ActorEtcd.Host.Server.Net.Http;
 using ActorEtcd.V2;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorEtcd.Host.Http.V2;
+namespace ActorEtcd.Host.Server.Api.V2;
 
 /// <summary>Response helpers shared by the v2 endpoints.</summary>
 internal static class V2Responses

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Http.V2;
+namespace ActorEtcd.Host.Server.Api.V2;
 
 /// <summary>A v2 role, in both its stored and its request form (etcd: <c>v2auth.Role</c>).</summary>
 internal sealed record V2Role(string? Role, V2Permissions? Permissions, V2Permissions? Grant, V2Permissions? Revoke)

@@ -1,11 +1,12 @@
 using System.Globalization;
 using ActorEtcd.Client;
-using ActorEtcd.Host.Routes;
+using ActorEtcd.Host.Member.Routes;
+using ActorEtcd.Host.Server.Net.Http;
 using ActorEtcd.Raft;
 using ActorEtcd.V2;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorEtcd.Host.Http.V2;
+namespace ActorEtcd.Host.Server.Api.V2;
 
 /// <summary>Serves <c>/v2/stats</c>: statistics for this member, its followers (on the leader) and the v2 store.</summary>
 internal sealed class V2StatsEndpoint(EtcdNode node, string name, V2PeerStats peers, TimeProvider time)

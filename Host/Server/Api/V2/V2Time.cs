@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Http.V2;
+namespace ActorEtcd.Host.Server.Api.V2;
 
 /// <summary>Time in the unit of the v2 store.</summary>
 internal static class V2Time

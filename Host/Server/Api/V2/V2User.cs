@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Http.V2;
+namespace ActorEtcd.Host.Server.Api.V2;
 
 /// <summary>A v2 user, in both its stored and its request form (etcd: <c>v2auth.User</c>).</summary>
 /// <param name="User">The user name.</param>

@@ -1,7 +1,7 @@
 using System.Threading.Channels;
 using ActorEtcd.V2;
 
-namespace ActorEtcd.Host.Http.V2;
+namespace ActorEtcd.Host.Server.Api.V2;
 
 /// <summary>Buffers the events of one v2 watch between the hub and the HTTP response.</summary>
 internal sealed class V2Watcher : IV2Watcher

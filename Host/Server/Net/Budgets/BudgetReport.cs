@@ -1,8 +1,8 @@
 using System.Net;
-using ActorEtcd.Host.Metrics;
+using ActorEtcd.Host.Server.Observability.Metrics;
 using Microsoft.Extensions.Logging;
 
-namespace ActorEtcd.Host.Budgets;
+namespace ActorEtcd.Host.Server.Net.Budgets;
 
 /// <summary>The metrics and log lines of the client budgets. Each kind of event is logged at most every ten seconds.</summary>
 internal sealed class BudgetReport

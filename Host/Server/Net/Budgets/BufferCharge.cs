@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Budgets;
+namespace ActorEtcd.Host.Server.Net.Budgets;
 
 /// <summary>
 /// The size of one buffer, charged to a connection. Sizes are rounded down, so that small requests and responses, which the stream

@@ -1,7 +1,7 @@
 using System.Net;
 using ActorEtcd.Client;
 
-namespace ActorEtcd.Host.Budgets;
+namespace ActorEtcd.Host.Server.Net.Budgets;
 
 /// <summary>What one connection consumes. Every amount also counts for its address and for the member. Thread-safe.</summary>
 internal sealed class ClientAccount(ClientBudgets budgets, EndPoint? remote, Tally address)

@@ -1,8 +1,8 @@
 using System.Net;
-using ActorEtcd.Host.Metrics;
+using ActorEtcd.Host.Server.Observability.Metrics;
 using Microsoft.Extensions.Logging;
 
-namespace ActorEtcd.Host.Budgets;
+namespace ActorEtcd.Host.Server.Net.Budgets;
 
 /// <summary>
 /// Bounds what the clients of a member consume together. There are three defences, in this order: a connection beyond its

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Budgets;
+namespace ActorEtcd.Host.Server.Net.Budgets;
 
 /// <summary>
 /// How long a member waits for a client, in seconds. Seconds are counted by the periodic check rather than read from a clock, so

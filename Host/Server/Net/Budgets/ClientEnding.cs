@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Budgets;
+namespace ActorEtcd.Host.Server.Net.Budgets;
 
 /// <summary>Why a member ended a client's stream or connection.</summary>
 internal enum ClientEnding

@@ -1,7 +1,7 @@
 using ActorEtcd.Persistence;
 using ActorEtcd.Persistence.Platform;
 
-namespace ActorEtcd.Host.Budgets;
+namespace ActorEtcd.Host.Server.Net.Budgets;
 
 /// <summary>The most that all clients of a member may consume together.</summary>
 internal sealed record ClientLimits(long Connections, long Streams, long Watchers, long BufferedBytes)

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Budgets;
+namespace ActorEtcd.Host.Server.Net.Budgets;
 
 /// <summary>What clients consume on a member.</summary>
 internal enum ClientResource

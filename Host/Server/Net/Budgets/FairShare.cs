@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Budgets;
+namespace ActorEtcd.Host.Server.Net.Budgets;
 
 /// <summary>
 /// Decides who may consume more of a limited resource, by dynamic thresholds (Choudhury and Hahne, 1998): a client's allowance is

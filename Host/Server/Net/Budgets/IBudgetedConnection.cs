@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Budgets;
+namespace ActorEtcd.Host.Server.Net.Budgets;
 
 /// <summary>The protocol side of a client connection, which knows what it is waiting for.</summary>
 internal interface IBudgetedConnection

@@ -1,7 +1,7 @@
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 
-namespace ActorEtcd.Host.Budgets;
+namespace ActorEtcd.Host.Server.Net.Budgets;
 
 /// <summary>How a request's handler reaches the budgets and deadlines of its connection.</summary>
 internal static class RequestFeatures

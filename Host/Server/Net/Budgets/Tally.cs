@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Budgets;
+namespace ActorEtcd.Host.Server.Net.Budgets;
 
 /// <summary>What a connection, an address or all clients currently consume. Thread-safe.</summary>
 internal sealed class Tally

@@ -1,9 +1,9 @@
 using System.Net;
-using ActorEtcd.Host.Budgets;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.Metrics;
-using ActorEtcd.Host.Polling;
-using ActorEtcd.Host.Tls;
+using ActorEtcd.Host.Server.Api.Grpc;
+using ActorEtcd.Host.Server.Net.Budgets;
+using ActorEtcd.Host.Server.Net.Polling;
+using ActorEtcd.Host.Server.Net.Tls;
+using ActorEtcd.Host.Server.Observability.Metrics;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -12,7 +12,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
-namespace ActorEtcd.Host.Http;
+namespace ActorEtcd.Host.Server.Net.Http;
 
 /// <summary>
 /// The client listener: gRPC and plain HTTP on the same ports. <see cref="Http2Server"/> serves HTTP/2, and Kestrel, without the

@@ -1,13 +1,14 @@
-using ActorEtcd.Host.Budgets;
-using ActorEtcd.Host.Config;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.Http2;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Server.Api.Grpc;
+using ActorEtcd.Host.Server.Config;
+using ActorEtcd.Host.Server.Net.Budgets;
+using ActorEtcd.Host.Server.Net.Http2;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
 
-namespace ActorEtcd.Host.Http;
+namespace ActorEtcd.Host.Server.Net.Http;
 
 /// <summary>Routes client requests: to gRPC by content type over HTTP/2, and otherwise by path.</summary>
 internal sealed class ClientListenerApplication(

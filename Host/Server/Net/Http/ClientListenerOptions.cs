@@ -1,8 +1,8 @@
-using ActorEtcd.Host.Budgets;
-using ActorEtcd.Host.Config;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Server.Api.Grpc;
+using ActorEtcd.Host.Server.Config;
+using ActorEtcd.Host.Server.Net.Budgets;
 
-namespace ActorEtcd.Host.Http;
+namespace ActorEtcd.Host.Server.Net.Http;
 
 /// <summary>The options of a client listener.</summary>
 internal sealed record ClientListenerOptions

@@ -1,7 +1,7 @@
 using System.Net;
 using Microsoft.AspNetCore.Connections;
 
-namespace ActorEtcd.Host.Http;
+namespace ActorEtcd.Host.Server.Net.Http;
 
 /// <summary>Gives Kestrel the listeners of ports that are already bound. Other addresses go to the default socket transport.</summary>
 internal sealed class ClientListenerTransport : IConnectionListenerFactory, IConnectionListenerFactorySelector

@@ -2,14 +2,14 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
-using ActorEtcd.Host.Budgets;
-using ActorEtcd.Host.Polling;
-using ActorEtcd.Host.Tls;
+using ActorEtcd.Host.Server.Net.Budgets;
+using ActorEtcd.Host.Server.Net.Polling;
+using ActorEtcd.Host.Server.Net.Tls;
 using ActorEtcd.Persistence.Platform;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
 
-namespace ActorEtcd.Host.Http;
+namespace ActorEtcd.Host.Server.Net.Http;
 
 /// <summary>
 /// A bound socket that detects each connection's protocol from its first bytes and passes it, unconsumed, to that protocol's listener.

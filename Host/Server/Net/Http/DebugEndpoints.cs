@@ -1,10 +1,10 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json.Nodes;
-using ActorEtcd.Host.Routes;
+using ActorEtcd.Host.Member.Routes;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorEtcd.Host.Http;
+namespace ActorEtcd.Host.Server.Net.Http;
 
 /// <summary>
 /// Runtime diagnostics: <c>/debug/vars</c> in Go's expvar format, and <c>/debug/pprof/</c>. Go's profiles have no equivalent, and their

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 
-namespace ActorEtcd.Host.Http;
+namespace ActorEtcd.Host.Server.Net.Http;
 
 /// <summary>URL handling of Go's <c>net/url</c> and <c>net/http</c>, where it differs from .NET's.</summary>
 internal static class GoUrl

@@ -1,9 +1,10 @@
+using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Host.Logging;
-using ActorEtcd.Host.Tls;
+using ActorEtcd.Host.Server.Net.Tls;
 using ActorEtcd.Persistence;
 using Microsoft.Extensions.Logging;
 
-namespace ActorEtcd.Host.Http;
+namespace ActorEtcd.Host.Server.Net.Http;
 
 /// <summary>Lets Kestrel and the gRPC layer write to the server's log.</summary>
 internal sealed class HostLoggerFactory(LogWriter writer) : ILoggerFactory

@@ -1,12 +1,12 @@
 using System.Net;
-using ActorEtcd.Host.Http2;
+using ActorEtcd.Host.Server.Net.Http2;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 
-namespace ActorEtcd.Host.Http;
+namespace ActorEtcd.Host.Server.Net.Http;
 
 /// <summary>Serves HTTP/2 on connections that Kestrel has accepted, after any TLS handshake.</summary>
 internal sealed class Http2Server(IRequestHandler requests, ClientListenerOptions options, ListenerDrain drain)

@@ -3,15 +3,15 @@ using System.IO.Pipelines;
 using System.Text;
 using ActorEtcd.Auth;
 using ActorEtcd.Client;
-using ActorEtcd.Host.Audit;
-using ActorEtcd.Host.Budgets;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Server.Net.Budgets;
+using ActorEtcd.Host.Server.Observability.Audit;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.WebUtilities;
 using Microsoft.Extensions.Primitives;
 
-namespace ActorEtcd.Host.Http;
+namespace ActorEtcd.Host.Server.Net.Http;
 
 /// <summary>One plain HTTP request and its response.</summary>
 internal sealed class HttpCall : IRemoteCaller

@@ -2,9 +2,9 @@ using System.Net.Http.Headers;
 using System.Text;
 using ActorEtcd.Auth;
 using ActorEtcd.Client;
-using ActorEtcd.Host.Auth;
+using ActorEtcd.Host.Server.Api.Auth;
 
-namespace ActorEtcd.Host.Http;
+namespace ActorEtcd.Host.Server.Net.Http;
 
 /// <summary>
 /// Identifies the v3 user of a plain HTTP request: by Basic credentials or a token in the <c>Authorization</c> header, and only without

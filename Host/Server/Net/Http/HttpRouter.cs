@@ -1,7 +1,7 @@
-using ActorEtcd.Host.Routes;
+using ActorEtcd.Host.Member.Routes;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorEtcd.Host.Http;
+namespace ActorEtcd.Host.Server.Net.Http;
 
 /// <summary>
 /// Paths of plain HTTP, matched as Go's ServeMux does: exactly, or, when the pattern ends in a slash, every path below

@@ -1,6 +1,6 @@
-using ActorEtcd.Host.Routes;
+using ActorEtcd.Host.Member.Routes;
 
-namespace ActorEtcd.Host.Http;
+namespace ActorEtcd.Host.Server.Net.Http;
 
 /// <summary>Adds access checks to HTTP routes as they are registered.</summary>
 internal interface IHttpGuard

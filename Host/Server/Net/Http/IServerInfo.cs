@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Http;
+namespace ActorEtcd.Host.Server.Net.Http;
 
 /// <summary>The server state that the plain HTTP endpoints report.</summary>
 internal interface IServerInfo

@@ -1,9 +1,8 @@
-using ActorEtcd.Host.Budgets;
-using ActorEtcd.Host.Http2;
-using ActorEtcd.Host.Tls;
+using ActorEtcd.Host.Server.Net.Budgets;
+using ActorEtcd.Host.Server.Net.Http2;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 
-namespace ActorEtcd.Host.Http;
+namespace ActorEtcd.Host.Server.Net.Http;
 
 /// <summary>Kestrel's settings. Header sizes and deadlines are as for HTTP/2; otherwise it limits no more than etcd does.</summary>
 internal static class KestrelSettings

@@ -1,7 +1,7 @@
 using System.Net;
-using ActorEtcd.Host.Tls;
+using ActorEtcd.Host.Server.Net.Tls;
 
-namespace ActorEtcd.Host.Http;
+namespace ActorEtcd.Host.Server.Net.Http;
 
 /// <summary>
 /// A listen address, in clear text if <paramref name="Tls"/> is null. Clear text and TLS may share an address: the first byte of

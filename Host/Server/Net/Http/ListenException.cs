@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 
-namespace ActorEtcd.Host.Http;
+namespace ActorEtcd.Host.Server.Net.Http;
 
 /// <summary>A listen address cannot be bound: it is in use, not local, or not permitted.</summary>
 internal sealed class ListenException(EndPoint endPoint, Exception inner)

@@ -1,9 +1,9 @@
 using System.Diagnostics.CodeAnalysis;
-using ActorEtcd.Host.Budgets;
+using ActorEtcd.Host.Server.Net.Budgets;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 
-namespace ActorEtcd.Host.Http;
+namespace ActorEtcd.Host.Server.Net.Http;
 
 /// <summary>Tells the connections of a listener that it is draining, and counts those that are still open.</summary>
 [SuppressMessage("Reliability", "CA1001", Justification = "A token source without a timer holds no resources.")]

@@ -1,10 +1,10 @@
 using System.Text;
-using ActorEtcd.Host.Metrics;
-using ActorEtcd.Host.Routes;
+using ActorEtcd.Host.Member.Routes;
+using ActorEtcd.Host.Server.Observability.Metrics;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Primitives;
 
-namespace ActorEtcd.Host.Http;
+namespace ActorEtcd.Host.Server.Net.Http;
 
 /// <summary>
 /// <c>/livez</c> and <c>/readyz</c>: named checks, each also under a path of its own. A check returns null when it

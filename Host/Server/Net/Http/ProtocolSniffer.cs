@@ -1,6 +1,6 @@
 using System.Buffers;
 
-namespace ActorEtcd.Host.Http;
+namespace ActorEtcd.Host.Server.Net.Http;
 
 /// <summary>
 /// Detects a connection's protocol. HTTP/2 starts with the request line "PRI * HTTP/2.0", TLS with the handshake record

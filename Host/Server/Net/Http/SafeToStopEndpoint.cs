@@ -1,10 +1,10 @@
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Metrics;
-using ActorEtcd.Host.Routes;
-using ActorEtcd.Host.Runtime;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Member.Routes;
+using ActorEtcd.Host.Member.Runtime;
+using ActorEtcd.Host.Server.Observability.Metrics;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorEtcd.Host.Http;
+namespace ActorEtcd.Host.Server.Net.Http;
 
 /// <summary><c>/safe-to-stop</c>: the cluster's failure tolerance, and whether a member can stop. The default is this member.</summary>
 internal sealed class SafeToStopEndpoint

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 using ActorEtcd.Persistence.Platform;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 
-namespace ActorEtcd.Host.Http;
+namespace ActorEtcd.Host.Server.Net.Http;
 
 /// <summary>Sockets on ports that others may listen on too; the kernel shares out the connections (etcd: <c>--socket-reuse-port</c>).</summary>
 internal static class SharedPort

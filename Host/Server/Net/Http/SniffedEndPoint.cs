@@ -1,6 +1,6 @@
 using System.Net;
 
-namespace ActorEtcd.Host.Http;
+namespace ActorEtcd.Host.Server.Net.Http;
 
 /// <summary>The connections of one port that speak one protocol; Kestrel sees it as an address.</summary>
 internal sealed class SniffedEndPoint(ClientPort port, SniffedProtocol protocol) : EndPoint

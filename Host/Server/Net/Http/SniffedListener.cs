@@ -2,7 +2,7 @@ using System.Net;
 using System.Threading.Channels;
 using Microsoft.AspNetCore.Connections;
 
-namespace ActorEtcd.Host.Http;
+namespace ActorEtcd.Host.Server.Net.Http;
 
 /// <summary>One protocol's share of a <see cref="ClientPort"/>.</summary>
 internal sealed class SniffedListener(SniffedEndPoint endPoint) : IConnectionListener

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Http;
+namespace ActorEtcd.Host.Server.Net.Http;
 
 /// <summary>The protocol detected from a connection's first bytes.</summary>
 internal enum SniffedProtocol

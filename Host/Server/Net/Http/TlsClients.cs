@@ -1,6 +1,7 @@
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.Polling;
-using ActorEtcd.Host.Tls;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Client.Tls;
+using ActorEtcd.Host.Server.Net.Polling;
+using ActorEtcd.Host.Server.Net.Tls;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http.Features;
@@ -8,7 +9,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 
-namespace ActorEtcd.Host.Http;
+namespace ActorEtcd.Host.Server.Net.Http;
 
 /// <summary>TLS handshakes on client listeners.</summary>
 internal static class TlsClients

@@ -1,6 +1,6 @@
 using System.IO.Pipelines;
 
-namespace ActorEtcd.Host.Http;
+namespace ActorEtcd.Host.Server.Net.Http;
 
 /// <summary>
 /// Discards the rest of a refused request before the response. A response that overtakes its request resets the HTTP/2 stream, and

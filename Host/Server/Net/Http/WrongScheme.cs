@@ -1,10 +1,11 @@
 using System.Buffers.Binary;
 using System.Text;
-using ActorEtcd.Host.Tls;
+using ActorEtcd.Host.Client.Tls;
+using ActorEtcd.Host.Server.Net.Tls;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
 
-namespace ActorEtcd.Host.Http;
+namespace ActorEtcd.Host.Server.Net.Http;
 
 /// <summary>Handles clients that use http:// on a TLS port or the reverse, with an error for the client and a log line.</summary>
 internal static class WrongScheme

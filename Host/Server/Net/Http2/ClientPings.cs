@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Http2;
+namespace ActorEtcd.Host.Server.Net.Http2;
 
 /// <summary>
 /// gRPC's keepalive enforcement. A ping is a strike if it comes sooner than the minimum interval, or within two hours while no stream

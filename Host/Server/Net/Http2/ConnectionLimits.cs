@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Http2;
+namespace ActorEtcd.Host.Server.Net.Http2;
 
 /// <summary>The limits and keepalive settings of one connection.</summary>
 /// <param name="StreamsMax">The maximum number of concurrent streams.</param>

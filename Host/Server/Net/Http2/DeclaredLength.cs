@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Http2;
+namespace ActorEtcd.Host.Server.Net.Http2;
 
 /// <summary>Compares a request's DATA frames with its content-length (RFC 9113, section 8.1.1). Used only by the connection's reader.</summary>
 internal sealed class DeclaredLength(long length)

@@ -1,4 +1,6 @@
-namespace ActorEtcd.Host.Http2;
+using ActorEtcd.Host.Client.Http2;
+
+namespace ActorEtcd.Host.Server.Net.Http2;
 
 /// <summary>
 /// Limits the frames that cost the server work without being a request. Requests and response data earn an allowance, so a busy

@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Primitives;
 using Microsoft.Net.Http.Headers;
 
-namespace ActorEtcd.Host.Http2;
+namespace ActorEtcd.Host.Server.Net.Http2;
 
 /// <summary>An ordered list of headers. A call has few, so a linear search is faster and smaller than a hash table.</summary>
 internal sealed class HeaderList : IHeaderDictionary

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Http2;
+namespace ActorEtcd.Host.Server.Net.Http2;
 
 /// <summary>The bytes of a connection. One reader and one writer may work at the same time.</summary>
 internal interface IByteStream

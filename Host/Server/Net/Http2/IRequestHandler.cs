@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Http2;
+namespace ActorEtcd.Host.Server.Net.Http2;
 
 /// <summary>Handles HTTP/2 requests.</summary>
 internal interface IRequestHandler

@@ -3,7 +3,7 @@ using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
 using Microsoft.AspNetCore.Connections;
 
-namespace ActorEtcd.Host.Http2;
+namespace ActorEtcd.Host.Server.Net.Http2;
 
 /// <summary>A byte stream over a Kestrel connection's pipes.</summary>
 internal abstract class PipeBytes(ConnectionContext connection) : IByteStream

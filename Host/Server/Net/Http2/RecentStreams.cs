@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Http2;
+namespace ActorEtcd.Host.Server.Net.Http2;
 
 /// <summary>
 /// Remembers how the client closed its side of recent streams, to tell a protocol error from frames that were in flight when the

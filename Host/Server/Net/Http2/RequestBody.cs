@@ -1,10 +1,10 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Threading.Tasks.Sources;
-using ActorEtcd.Host.Budgets;
+using ActorEtcd.Host.Server.Net.Budgets;
 using ActorEtcd.Persistence;
 
-namespace ActorEtcd.Host.Http2;
+namespace ActorEtcd.Host.Server.Net.Http2;
 
 /// <summary>
 /// The unread bytes of a request. The connection's reader appends and one handler reads; bytes that the handler holds are never moved.

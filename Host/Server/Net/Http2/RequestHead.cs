@@ -1,8 +1,9 @@
 using System.Buffers;
 using System.Globalization;
+using ActorEtcd.Host.Client.Http2;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorEtcd.Host.Http2;
+namespace ActorEtcd.Host.Server.Net.Http2;
 
 /// <summary>The immutable method, path and headers of a request. Clients repeat them, so calls share one instance.</summary>
 internal sealed class RequestHead

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
+using ActorEtcd.Host.Client.Http2;
 
-namespace ActorEtcd.Host.Http2;
+namespace ActorEtcd.Host.Server.Net.Http2;
 
 /// <summary>Reads the header blocks that a client sends on one connection.</summary>
 internal sealed class RequestHeadReader : IHeaderReceiver

@@ -3,7 +3,7 @@ using System.IO.Pipelines;
 using System.Threading.Tasks.Sources;
 using ActorEtcd.Persistence;
 
-namespace ActorEtcd.Host.Http2;
+namespace ActorEtcd.Host.Server.Net.Http2;
 
 /// <summary>The response bytes that a handler has written since its last flush.</summary>
 internal sealed class ResponseBody(ServerStream stream) : PipeWriter, IValueTaskSource<FlushResult>

@@ -1,9 +1,10 @@
 using System.Collections.Frozen;
 using System.Globalization;
 using System.Text;
+using ActorEtcd.Host.Client.Http2;
 using Microsoft.Extensions.Primitives;
 
-namespace ActorEtcd.Host.Http2;
+namespace ActorEtcd.Host.Server.Net.Http2;
 
 /// <summary>
 /// Encodes response headers. Common fields are added to the client's dynamic table on first use, and take one byte afterwards.

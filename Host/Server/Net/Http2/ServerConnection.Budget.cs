@@ -1,8 +1,9 @@
-using ActorEtcd.Host.Budgets;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Client.Http2;
+using ActorEtcd.Host.Server.Net.Budgets;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorEtcd.Host.Http2;
+namespace ActorEtcd.Host.Server.Net.Http2;
 
 /// <content>
 /// The connection's part in the member's budgets. A stream object is charged from its creation until it is discarded, so a request that

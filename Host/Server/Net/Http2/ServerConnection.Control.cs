@@ -1,8 +1,9 @@
 using System.Buffers.Binary;
 using System.Net.Sockets;
 using System.Text;
+using ActorEtcd.Host.Client.Http2;
 
-namespace ActorEtcd.Host.Http2;
+namespace ActorEtcd.Host.Server.Net.Http2;
 
 /// <content>Connection-level frames: settings, send windows, pings, GOAWAY.</content>
 internal sealed partial class ServerConnection

@@ -1,4 +1,6 @@
-namespace ActorEtcd.Host.Http2;
+using ActorEtcd.Host.Client.Http2;
+
+namespace ActorEtcd.Host.Server.Net.Http2;
 
 /// <content>
 /// Graceful shutdown (RFC 9113, section 6.8). The first GOAWAY tells the client to open no more streams. The acknowledgement of the

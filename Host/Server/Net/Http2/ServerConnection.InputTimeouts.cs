@@ -1,4 +1,6 @@
-namespace ActorEtcd.Host.Http2;
+using ActorEtcd.Host.Client.Http2;
+
+namespace ActorEtcd.Host.Server.Net.Http2;
 
 /// <content>
 /// Timeouts for the preface, the SETTINGS acknowledgement and an unfinished frame or header block. A timer ticks only while one of

@@ -1,7 +1,8 @@
 using ActorEtcd.Dispatch;
+using ActorEtcd.Host.Client.Http2;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorEtcd.Host.Http2;
+namespace ActorEtcd.Host.Server.Net.Http2;
 
 /// <content>Receiving: one loop reads, takes frames apart and then starts the handlers of all requests that came together.</content>
 internal sealed partial class ServerConnection
@@ -122,7 +123,7 @@ internal sealed partial class ServerConnection
         _lastStarted = _lastStream;
 
         // Run the actors that these requests activate on this thread, which is cheaper than waking another.
-        Relay.Open(isNeeded: true);
+        InlineExecutor.Open(mustNotBlock: true);
         try
         {
             foreach (ServerStream stream in _ready)
@@ -132,7 +133,7 @@ internal sealed partial class ServerConnection
         }
         finally
         {
-            Relay.Run();
+            InlineExecutor.Run();
         }
 
         _ready.Clear();

@@ -1,4 +1,6 @@
-namespace ActorEtcd.Host.Http2;
+using ActorEtcd.Host.Client.Http2;
+
+namespace ActorEtcd.Host.Server.Net.Http2;
 
 /// <content>DATA frames and the flow-control windows of requests.</content>
 internal sealed partial class ServerConnection

@@ -1,11 +1,12 @@
 using System.Buffers.Binary;
 using System.IO.Pipelines;
 using System.Net.Sockets;
-using ActorEtcd.Host.Budgets;
+using ActorEtcd.Host.Client.Http2;
+using ActorEtcd.Host.Server.Net.Budgets;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Net.Http.Headers;
 
-namespace ActorEtcd.Host.Http2;
+namespace ActorEtcd.Host.Server.Net.Http2;
 
 /// <content>
 /// Sending: responses are framed into <c>_filling</c>. A thread that finds no send in progress sends until the buffer is empty.

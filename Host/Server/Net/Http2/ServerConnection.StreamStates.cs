@@ -1,4 +1,6 @@
-namespace ActorEtcd.Host.Http2;
+using ActorEtcd.Host.Client.Http2;
+
+namespace ActorEtcd.Host.Server.Net.Http2;
 
 /// <content>What a client may send on a stream that it has opened (RFC 9113, sections 5.1 and 8.1), and stream errors.</content>
 internal sealed partial class ServerConnection

@@ -1,8 +1,9 @@
 using System.Net.Sockets;
-using ActorEtcd.Host.Budgets;
+using ActorEtcd.Host.Client.Http2;
+using ActorEtcd.Host.Server.Net.Budgets;
 using Microsoft.AspNetCore.Http.Features;
 
-namespace ActorEtcd.Host.Http2;
+namespace ActorEtcd.Host.Server.Net.Http2;
 
 /// <summary>
 /// The server side of one HTTP/2 connection (RFC 9113). One loop reads and starts handlers; asynchronous handlers respond from any

@@ -1,13 +1,14 @@
 using System.Collections;
 using System.Diagnostics.CodeAnalysis;
 using System.IO.Pipelines;
-using ActorEtcd.Host.Budgets;
+using ActorEtcd.Host.Client.Http2;
+using ActorEtcd.Host.Server.Net.Budgets;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 
-namespace ActorEtcd.Host.Http2;
+namespace ActorEtcd.Host.Server.Net.Http2;
 
 /// <summary>
 /// One request and its response, as handlers see them. The object belongs to its connection and serves later requests too.

@@ -1,7 +1,7 @@
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 
-namespace ActorEtcd.Host.Http2;
+namespace ActorEtcd.Host.Server.Net.Http2;
 
 /// <summary>A clear-text connection that writes to its socket on the calling thread.</summary>
 internal sealed class SocketBytes(ConnectionContext connection, Socket socket) : PipeBytes(connection)

@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 
-namespace ActorEtcd.Host.Http2;
+namespace ActorEtcd.Host.Server.Net.Http2;
 
 /// <summary>Socket operations for clear-text connections.</summary>
 internal static class SocketExtensions

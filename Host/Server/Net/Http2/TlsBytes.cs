@@ -1,7 +1,7 @@
 using System.Net.Security;
 using Microsoft.AspNetCore.Connections;
 
-namespace ActorEtcd.Host.Http2;
+namespace ActorEtcd.Host.Server.Net.Http2;
 
 /// <summary>A TLS connection, which half-closes with a close_notify alert.</summary>
 internal sealed class TlsBytes(ConnectionContext connection, SslStream tls) : PipeBytes(connection)

@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Logging;
 
-namespace ActorEtcd.Host.Polling;
+namespace ActorEtcd.Host.Server.Net.Polling;
 
 /// <summary>Creates Kestrel connections for sockets that Kestrel did not accept.</summary>
 /// <param name="blocks">Kestrel's block pool. Chunked responses fail with the shared pool, which such connections get by default.</param>

@@ -1,9 +1,9 @@
 using System.Net.Sockets;
-using ActorEtcd.Host.Http2;
+using ActorEtcd.Host.Server.Net.Http2;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 
-namespace ActorEtcd.Host.Polling;
+namespace ActorEtcd.Host.Server.Net.Polling;
 
 /// <summary>A client's socket with no pipes around it. Kestrel only keeps track of it, and ends it when the server stops.</summary>
 internal sealed class PolledConnection : DefaultConnectionContext, IByteStream

@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Logging;
 
-namespace ActorEtcd.Host.Polling;
+namespace ActorEtcd.Host.Server.Net.Polling;
 
 /// <summary>
 /// Accepts client connections. Kestrel's own listener cannot be used: it immediately starts reading every socket, and spins when the

@@ -1,7 +1,7 @@
 using System.Net.Sockets;
 using System.Threading.Tasks.Sources;
 
-namespace ActorEtcd.Host.Polling;
+namespace ActorEtcd.Host.Server.Net.Polling;
 
 /// <summary>
 /// Reads a socket when its <see cref="SocketPoller"/> reports it readable. A read never completes synchronously, so the caller always

@@ -1,9 +1,9 @@
 using System.IO.Pipelines;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
-using ActorEtcd.Host.Http2;
+using ActorEtcd.Host.Server.Net.Http2;
 
-namespace ActorEtcd.Host.Polling;
+namespace ActorEtcd.Host.Server.Net.Polling;
 
 /// <summary>
 /// A polled socket as the transport under TLS. Unlike Kestrel's transport, it passes no bytes between threads: the polling thread

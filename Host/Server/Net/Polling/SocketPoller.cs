@@ -3,7 +3,7 @@ using System.Net.Sockets;
 using ActorEtcd.Dispatch;
 using ActorEtcd.Persistence.Platform;
 
-namespace ActorEtcd.Host.Polling;
+namespace ActorEtcd.Host.Server.Net.Polling;
 
 /// <summary>
 /// Polls client sockets. If one is ready, the woken thread serves it; if several are, they go to the thread pool. .NET's poller either
@@ -78,7 +78,7 @@ internal sealed class SocketPoller
         bool mayServe = Interlocked.Increment(ref _serving) <= ServingMax;
         if (mayServe)
         {
-            Relay.Lend(reader);
+            InlineExecutor.RunOnBorrowedThread(reader);
         }
 
         Interlocked.Decrement(ref _serving);

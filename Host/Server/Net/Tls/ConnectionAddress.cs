@@ -1,6 +1,6 @@
 using System.Net;
 
-namespace ActorEtcd.Host.Tls;
+namespace ActorEtcd.Host.Server.Net.Tls;
 
 /// <summary>The remote address of the connection in the current execution context, for logging.</summary>
 internal static class ConnectionAddress

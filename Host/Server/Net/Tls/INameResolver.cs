@@ -1,6 +1,6 @@
 using System.Net;
 
-namespace ActorEtcd.Host.Tls;
+namespace ActorEtcd.Host.Server.Net.Tls;
 
 /// <summary>Resolves names through DNS and the hosts file. An unknown name or address throws <see cref="System.Net.Sockets.SocketException"/>.</summary>
 internal interface INameResolver

@@ -2,9 +2,11 @@ using System.Net;
 using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
+using ActorEtcd.Host.Client.Tls;
+using ActorEtcd.Host.Client.Tls.Platform;
 using Microsoft.Extensions.Logging;
 
-namespace ActorEtcd.Host.Tls;
+namespace ActorEtcd.Host.Server.Net.Tls;
 
 /// <summary>
 /// TLS between members, following etcd's <c>--peer-*</c> flags. Options are built for each connection, so changed files take effect.
@@ -19,7 +21,7 @@ internal sealed class PeerTlsRules
 
     /// <param name="isAutomatic">Certificates are self-signed and not verified (etcd: <c>--peer-auto-tls</c>).</param>
     /// <param name="skipsAddresses">Whether <see cref="CheckAddressAsync"/> accepts all (etcd: <c>--peer-skip-client-san-verification</c>).</param>
-    /// <exception cref="Config.ConfigException">A file is missing or invalid.</exception>
+    /// <exception cref="ActorEtcd.Host.Config.ConfigException">A file is missing or invalid.</exception>
     public PeerTlsRules(TlsFiles files, bool isAutomatic, bool skipsAddresses, INameResolver resolver, ILogger logger)
     {
         _files = files;

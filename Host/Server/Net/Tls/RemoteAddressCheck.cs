@@ -1,8 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
+using ActorEtcd.Host.Client.Tls;
 
-namespace ActorEtcd.Host.Tls;
+namespace ActorEtcd.Host.Server.Net.Tls;
 
 /// <summary>
 /// Checks a certificate's SANs against the connection's source address, so that a certificate stolen from one host is useless on

@@ -6,7 +6,7 @@ using ActorEtcd.Host.Config;
 using ActorEtcd.Persistence.Files;
 using ActorEtcd.Persistence.Platform;
 
-namespace ActorEtcd.Host.Tls;
+namespace ActorEtcd.Host.Server.Net.Tls;
 
 /// <summary>Certificates that a server makes for itself (etcd: <c>--auto-tls</c>, <c>transport.SelfCert</c>).</summary>
 internal static class SelfSignedCertificate

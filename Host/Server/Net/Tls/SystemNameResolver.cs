@@ -1,6 +1,6 @@
 using System.Net;
 
-namespace ActorEtcd.Host.Tls;
+namespace ActorEtcd.Host.Server.Net.Tls;
 
 /// <summary>Asks the machine's resolver.</summary>
 internal sealed class SystemNameResolver : INameResolver

@@ -1,8 +1,10 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
+using ActorEtcd.Host.Client.Tls;
+using ActorEtcd.Host.Client.Tls.Platform;
 using Microsoft.Extensions.Logging;
 
-namespace ActorEtcd.Host.Tls;
+namespace ActorEtcd.Host.Server.Net.Tls;
 
 /// <summary>
 /// The TLS configuration of a listener: its certificate, reloaded when the files change, and client certificate verification.
@@ -14,7 +16,7 @@ internal sealed class TlsServer
     private readonly CertificateVerifier? _clients;
     private readonly ILogger _logger;
 
-    /// <exception cref="Config.ConfigException">A file is missing or invalid.</exception>
+    /// <exception cref="ActorEtcd.Host.Config.ConfigException">A file is missing or invalid.</exception>
     public TlsServer(TlsFiles files, ILogger logger)
     {
         _files = files;

@@ -4,7 +4,7 @@ using System.Text.Json;
 using System.Text.Unicode;
 using ActorEtcd.Host.Logging;
 
-namespace ActorEtcd.Host.Audit;
+namespace ActorEtcd.Host.Server.Observability.Audit;
 
 /// <summary>Formats audit records as JSON lines.</summary>
 internal static class AuditJson

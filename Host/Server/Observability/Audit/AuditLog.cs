@@ -1,8 +1,8 @@
 using System.Buffers;
 using ActorEtcd.Host.Logging;
-using ActorEtcd.Host.Metrics;
+using ActorEtcd.Host.Server.Observability.Metrics;
 
-namespace ActorEtcd.Host.Audit;
+namespace ActorEtcd.Host.Server.Observability.Audit;
 
 /// <summary>
 /// Queues audit lines and writes them on a thread of its own, so that a full or blocked output never delays a request. Lines that are

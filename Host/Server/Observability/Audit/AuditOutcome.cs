@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Audit;
+namespace ActorEtcd.Host.Server.Observability.Audit;
 
 internal enum AuditOutcome
 {

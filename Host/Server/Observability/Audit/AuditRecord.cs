@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Net;
 
-namespace ActorEtcd.Host.Audit;
+namespace ActorEtcd.Host.Server.Observability.Audit;
 
 /// <summary>What is known about one request. The guard and the handler fill it in while the request runs.</summary>
 /// <param name="address">Null for a Unix socket.</param>

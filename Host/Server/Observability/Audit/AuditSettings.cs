@@ -1,6 +1,6 @@
-using ActorEtcd.Host.Logging;
+using ActorEtcd.Host.Server.Observability.Logging;
 
-namespace ActorEtcd.Host.Audit;
+namespace ActorEtcd.Host.Server.Observability.Audit;
 
 /// <summary>The values of <c>--audit-log</c> and its rotation.</summary>
 internal sealed record AuditSettings(string Output, LogRotation Rotation)

@@ -1,9 +1,10 @@
 using System.Text;
 using ActorEtcd.Host.Logging;
-using ActorEtcd.Host.Metrics;
-using ActorEtcd.Host.Routes;
+using ActorEtcd.Host.Member.Routes;
+using ActorEtcd.Host.Server.Observability.Logging;
+using ActorEtcd.Host.Server.Observability.Metrics;
 
-namespace ActorEtcd.Host.Audit;
+namespace ActorEtcd.Host.Server.Observability.Audit;
 
 /// <summary>Decides where a request is recorded: failed logins and administration in the member's log, more in the optional audit log.</summary>
 internal sealed class AuditTrail(AuditLog? audit, LogWriter log, TimeProvider time) : IAsyncDisposable

@@ -1,8 +1,8 @@
 using ActorEtcd.Client;
-using ActorEtcd.Host.Metrics;
+using ActorEtcd.Host.Server.Observability.Metrics;
 using ActorEtcd.Messages;
 
-namespace ActorEtcd.Host.Server;
+namespace ActorEtcd.Host.Server.Observability.Instruments;
 
 /// <summary>The cluster's alarms, read from the replicated state, so that they also show after a restart.</summary>
 internal static class AlarmMetrics

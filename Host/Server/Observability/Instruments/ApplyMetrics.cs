@@ -1,8 +1,8 @@
 using System.Globalization;
 using ActorEtcd.Apply;
-using ActorEtcd.Host.Metrics;
+using ActorEtcd.Host.Server.Observability.Metrics;
 
-namespace ActorEtcd.Host.Server;
+namespace ActorEtcd.Host.Server.Observability.Instruments;
 
 /// <summary>Measures how long commands take to be applied, under etcd's names. Used by the apply actor alone.</summary>
 internal sealed class ApplyMetrics(MetricRegistry registry) : IApplyObserver

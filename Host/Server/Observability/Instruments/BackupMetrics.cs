@@ -1,7 +1,7 @@
-using ActorEtcd.Host.Backup;
-using ActorEtcd.Host.Metrics;
+using ActorEtcd.Host.Member.Backup;
+using ActorEtcd.Host.Server.Observability.Metrics;
 
-namespace ActorEtcd.Host.Server;
+namespace ActorEtcd.Host.Server.Observability.Instruments;
 
 /// <summary>Metrics of continuous backup.</summary>
 internal static class BackupMetrics

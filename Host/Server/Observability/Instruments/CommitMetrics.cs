@@ -1,6 +1,6 @@
-using ActorEtcd.Host.Metrics;
+using ActorEtcd.Host.Server.Observability.Metrics;
 
-namespace ActorEtcd.Host.Server;
+namespace ActorEtcd.Host.Server.Observability.Instruments;
 
 /// <summary>
 /// Measures the fsyncs that make the store's data durable, as etcd's backend commits. Between two checkpoints that is the write-ahead

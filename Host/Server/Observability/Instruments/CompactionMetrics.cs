@@ -1,7 +1,7 @@
 using ActorEtcd.Apply;
-using ActorEtcd.Host.Metrics;
+using ActorEtcd.Host.Server.Observability.Metrics;
 
-namespace ActorEtcd.Host.Server;
+namespace ActorEtcd.Host.Server.Observability.Instruments;
 
 /// <summary>Measures compaction, under etcd's names.</summary>
 internal sealed class CompactionMetrics(MetricRegistry registry) : ICompactionObserver

@@ -1,7 +1,7 @@
-using ActorEtcd.Host.Metrics;
+using ActorEtcd.Host.Server.Observability.Metrics;
 using ActorEtcd.Lease;
 
-namespace ActorEtcd.Host.Server;
+namespace ActorEtcd.Host.Server.Observability.Instruments;
 
 /// <summary>Lease metrics, under etcd's names.</summary>
 internal sealed class LeaseMetrics(MetricRegistry registry) : ILeaseObserver

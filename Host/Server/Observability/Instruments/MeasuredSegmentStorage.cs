@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 using ActorEtcd.Store;
 
-namespace ActorEtcd.Host.Server;
+namespace ActorEtcd.Host.Server.Observability.Instruments;
 
 /// <summary>Measures the fsync latency of a segment storage.</summary>
 internal sealed class MeasuredSegmentStorage(ISegmentStorage inner, CommitMetrics commits) : ISegmentStorage

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
-using ActorEtcd.Host.Metrics;
+using ActorEtcd.Host.Server.Observability.Metrics;
 using ActorEtcd.Members;
 
-namespace ActorEtcd.Host.Server;
+namespace ActorEtcd.Host.Server.Observability.Instruments;
 
 /// <summary>Metrics of known peers and learner promotions, under etcd's names.</summary>
 /// <param name="met">Called for each peer when it first appears.</param>
@@ -14,7 +14,7 @@ internal sealed class MemberMetrics(MetricRegistry registry, MemberId self, Func
     private readonly Counter _promoted = registry.Counter(
         "etcd_server_learner_promote_successes", "Successful learner promotions while this member was the leader.");
 
-    private ImmutableSortedDictionary<MemberId, Member> _members = ImmutableSortedDictionary<MemberId, Member>.Empty;
+    private ImmutableSortedDictionary<MemberId, ActorEtcd.Members.Member> _members = ImmutableSortedDictionary<MemberId, ActorEtcd.Members.Member>.Empty;
 
     /// <summary>The member list has changed. Calls must not overlap.</summary>
     public void Changed(MemberTable table)

@@ -1,9 +1,9 @@
 using ActorEtcd.Client;
-using ActorEtcd.Host.Config;
-using ActorEtcd.Host.Metrics;
-using ActorEtcd.Host.Services;
+using ActorEtcd.Host.Server.Api.Services;
+using ActorEtcd.Host.Server.Config;
+using ActorEtcd.Host.Server.Observability.Metrics;
 
-namespace ActorEtcd.Host.Server;
+namespace ActorEtcd.Host.Server.Observability.Instruments;
 
 /// <summary>The metrics of a node under etcd's names, read at each scrape.</summary>
 internal static class NodeMetrics

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
-using ActorEtcd.Host.Metrics;
+using ActorEtcd.Host.Server.Observability.Metrics;
 using ActorEtcd.Persistence.Serialization;
 
-namespace ActorEtcd.Host.Server;
+namespace ActorEtcd.Host.Server.Observability.Instruments;
 
 /// <summary>Peer traffic metrics, under etcd's names.</summary>
 internal sealed class PeerMetrics(MetricRegistry registry) : IPeerTrafficObserver

@@ -1,6 +1,6 @@
-using ActorEtcd.Host.Metrics;
+using ActorEtcd.Host.Server.Observability.Metrics;
 
-namespace ActorEtcd.Host.Server;
+namespace ActorEtcd.Host.Server.Observability.Instruments;
 
 /// <summary>
 /// Metrics of etcd components that do not exist here: bbolt, snapshot database files and the in-process proxy. They are always zero, so

@@ -1,8 +1,8 @@
 using System.Diagnostics;
-using ActorEtcd.Host.Metrics;
+using ActorEtcd.Host.Server.Observability.Metrics;
 using ActorEtcd.Requests;
 
-namespace ActorEtcd.Host.Server;
+namespace ActorEtcd.Host.Server.Observability.Instruments;
 
 /// <summary>Measures how long ranges take in the store, under etcd's names.</summary>
 internal sealed class ReadMetrics : IReadObserver

@@ -1,8 +1,8 @@
 using System.Diagnostics;
-using ActorEtcd.Host.Metrics;
+using ActorEtcd.Host.Server.Observability.Metrics;
 using ActorEtcd.Raft;
 
-namespace ActorEtcd.Host.Server;
+namespace ActorEtcd.Host.Server.Observability.Instruments;
 
 /// <summary>Checkpoint transfer metrics, under etcd's names. Used only by the Raft actor.</summary>
 internal sealed class SnapshotMetrics(MetricRegistry registry) : ICheckpointObserver

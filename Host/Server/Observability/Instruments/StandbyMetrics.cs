@@ -1,8 +1,8 @@
-using ActorEtcd.Host.Metrics;
-using ActorEtcd.Host.Standby;
+using ActorEtcd.Host.Member.Standby;
+using ActorEtcd.Host.Server.Observability.Metrics;
 using ActorEtcd.Messages;
 
-namespace ActorEtcd.Host.Server;
+namespace ActorEtcd.Host.Server.Observability.Instruments;
 
 /// <summary>Metrics of following another cluster. All are 0 on an ordinary one.</summary>
 internal static class StandbyMetrics

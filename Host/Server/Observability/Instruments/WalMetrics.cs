@@ -1,7 +1,7 @@
-using ActorEtcd.Host.Metrics;
+using ActorEtcd.Host.Server.Observability.Metrics;
 using ActorEtcd.Persistence.Journal;
 
-namespace ActorEtcd.Host.Server;
+namespace ActorEtcd.Host.Server.Observability.Instruments;
 
 /// <summary>Write-ahead log metrics, under etcd's names.</summary>
 internal sealed class WalMetrics(MetricRegistry registry, CommitMetrics commits) : IWalObserver

@@ -1,5 +1,7 @@
+using ActorEtcd.Host.Server.Observability.Logging;
 using Akka.Event;
 
+#pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Host.Logging;
 
 /// <summary>Receives an actor system's log events after its loggers have stopped.</summary>

@@ -1,9 +1,10 @@
-using ActorEtcd.Host.Config;
+using ActorEtcd.Host.Server.Observability.Logging;
 using ActorEtcd.Persistence;
 using Akka.Actor;
 using Akka.Dispatch;
 using Akka.Event;
 
+#pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Host.Logging;
 
 /// <summary>Passes the log events of the actor system to the server's log.</summary>

@@ -1,6 +1,7 @@
+using ActorEtcd.Host.Logging;
 using Akka.Actor.Setup;
 
-namespace ActorEtcd.Host.Logging;
+namespace ActorEtcd.Host.Server.Observability.Logging;
 
 /// <summary>Gives the loggers of an actor system, which Akka creates by type name, their server's log.</summary>
 internal sealed class AkkaLogSetup : Setup

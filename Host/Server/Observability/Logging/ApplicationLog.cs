@@ -1,6 +1,7 @@
+using ActorEtcd.Host.Logging;
 using Microsoft.Extensions.Logging;
 
-namespace ActorEtcd.Host.Logging;
+namespace ActorEtcd.Host.Server.Observability.Logging;
 
 /// <summary>Writes a server's log to the logger of the application that hosts it.</summary>
 internal sealed class ApplicationLog(ILogger logger)

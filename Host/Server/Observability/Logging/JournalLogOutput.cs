@@ -1,8 +1,9 @@
 using System.Buffers;
 using System.Net.Sockets;
 using System.Text;
+using ActorEtcd.Host.Logging;
 
-namespace ActorEtcd.Host.Logging;
+namespace ActorEtcd.Host.Server.Observability.Logging;
 
 /// <summary>Lines to systemd's journal by its own protocol: a datagram of fields, with the severity as syslog numbers it.</summary>
 internal sealed class JournalLogOutput : LogOutput

@@ -1,6 +1,7 @@
+using ActorEtcd.Host.Logging;
 using ActorEtcd.Persistence.Platform;
 
-namespace ActorEtcd.Host.Logging;
+namespace ActorEtcd.Host.Server.Observability.Logging;
 
 /// <summary>
 /// Appends whole lines to the file that a path names at the time of each write, so that other programs may truncate, move or delete it.

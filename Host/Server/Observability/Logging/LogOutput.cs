@@ -1,3 +1,4 @@
+#pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Host.Logging;
 
 /// <summary>A destination for log lines. Calls do not overlap, and each line is flushed before the call returns.</summary>

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using ActorEtcd.Host.Config;
 
-namespace ActorEtcd.Host.Logging;
+namespace ActorEtcd.Host.Server.Observability.Logging;
 
 /// <summary>The log rotation settings (etcd: <c>--log-rotation-config-json</c>).</summary>
 /// <param name="MegabytesMax">Size at which the next file begins.</param>

@@ -1,3 +1,6 @@
+using ActorEtcd.Host.Server.Observability.Logging;
+
+#pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Host.Logging;
 
 /// <summary>The log level, format and outputs (etcd: <c>embed/config_logging.go</c>).</summary>

@@ -1,8 +1,9 @@
 using System.Globalization;
 using System.IO.Compression;
+using ActorEtcd.Host.Logging;
 using ActorEtcd.Persistence.Platform;
 
-namespace ActorEtcd.Host.Logging;
+namespace ActorEtcd.Host.Server.Observability.Logging;
 
 /// <summary>
 /// A log file that is rotated by size, to names such as <c>etcd-2026-01-02T15-04-05.000.log</c>. Lines are never split. Rotated files

@@ -1,4 +1,6 @@
-namespace ActorEtcd.Host.Logging;
+using ActorEtcd.Host.Logging;
+
+namespace ActorEtcd.Host.Server.Observability.Logging;
 
 /// <summary>Lines into a stream, such as standard error.</summary>
 internal sealed class StreamLogOutput(Stream stream) : LogOutput

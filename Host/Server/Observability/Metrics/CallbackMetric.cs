@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Metrics;
+namespace ActorEtcd.Host.Server.Observability.Metrics;
 
 /// <summary>A value that is read from a callback at each scrape.</summary>
 internal sealed class CallbackMetric(Func<double> read) : Metric

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Metrics;
+namespace ActorEtcd.Host.Server.Observability.Metrics;
 
 /// <summary>Series that come and go: their label values and values are read at each scrape.</summary>
 internal sealed class CallbackSeries(string[] labelNames, Func<IEnumerable<(string[] Labels, double Value)>> read) : Metric

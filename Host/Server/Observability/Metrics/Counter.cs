@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Metrics;
+namespace ActorEtcd.Host.Server.Observability.Metrics;
 
 /// <summary>A count that only grows. Thread-safe and lock-free.</summary>
 internal sealed class Counter : Metric

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Metrics;
+namespace ActorEtcd.Host.Server.Observability.Metrics;
 
 /// <summary>A value that rises and falls. Thread-safe and lock-free.</summary>
 internal sealed class Gauge : Metric

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Metrics;
+namespace ActorEtcd.Host.Server.Observability.Metrics;
 
 /// <summary>Counts observations in buckets. Thread-safe and lock-free; a scrape may see an observation half recorded.</summary>
 internal sealed class Histogram : Metric

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Metrics;
+namespace ActorEtcd.Host.Server.Observability.Metrics;
 
 /// <summary>Receives the samples of a scrape, family by family.</summary>
 internal interface IMetricOutput

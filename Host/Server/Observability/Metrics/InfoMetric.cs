@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Metrics;
+namespace ActorEtcd.Host.Server.Observability.Metrics;
 
 /// <summary>An info metric: always 1, with a label that is read at each scrape.</summary>
 internal sealed class InfoMetric(string label, Func<string> read) : Metric

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Metrics;
+namespace ActorEtcd.Host.Server.Observability.Metrics;
 
 /// <summary>One time series, or one histogram's series.</summary>
 internal abstract class Metric

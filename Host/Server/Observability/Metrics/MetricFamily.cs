@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 
-namespace ActorEtcd.Host.Metrics;
+namespace ActorEtcd.Host.Server.Observability.Metrics;
 
 /// <summary>All series of one name, distinguished by their label values.</summary>
 internal abstract class MetricFamily(string name, string help, MetricType type, IReadOnlyList<string> labelNames)

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Metrics;
+namespace ActorEtcd.Host.Server.Observability.Metrics;
 
 /// <summary>
 /// A family of counters, gauges or histograms. <see cref="With"/> looks the series up; keep what it returns when the

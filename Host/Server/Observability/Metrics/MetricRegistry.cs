@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Collections.Concurrent;
 
-namespace ActorEtcd.Host.Metrics;
+namespace ActorEtcd.Host.Server.Observability.Metrics;
 
 /// <summary>
 /// The metrics of one server. Registering a name again returns the family that exists, so that parts of the server

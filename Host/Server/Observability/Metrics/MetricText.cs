@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using System.Text;
 
-namespace ActorEtcd.Host.Metrics;
+namespace ActorEtcd.Host.Server.Observability.Metrics;
 
 /// <summary>Prometheus' text form 0.0.4.</summary>
 internal sealed class MetricText(IBufferWriter<byte> output) : IMetricOutput

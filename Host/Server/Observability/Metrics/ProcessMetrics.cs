@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using ActorEtcd.Persistence.Platform;
 
-namespace ActorEtcd.Host.Metrics;
+namespace ActorEtcd.Host.Server.Observability.Metrics;
 
 /// <summary>The metrics that Prometheus' own client libraries give every process.</summary>
 internal static class ProcessMetrics

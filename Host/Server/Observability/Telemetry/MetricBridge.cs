@@ -1,7 +1,7 @@
 using System.Diagnostics.Metrics;
-using ActorEtcd.Host.Metrics;
+using ActorEtcd.Host.Server.Observability.Metrics;
 
-namespace ActorEtcd.Host.Telemetry;
+namespace ActorEtcd.Host.Server.Observability.Telemetry;
 
 /// <summary>
 /// The server's metrics as observable instruments under their own names, so that one definition serves Prometheus and

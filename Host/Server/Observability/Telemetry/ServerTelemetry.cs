@@ -1,12 +1,12 @@
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.Metrics;
+using ActorEtcd.Host.Server.Api.Grpc;
+using ActorEtcd.Host.Server.Observability.Metrics;
 using OpenTelemetry;
 using OpenTelemetry.Exporter;
 using OpenTelemetry.Metrics;
 using OpenTelemetry.Resources;
 using OpenTelemetry.Trace;
 
-namespace ActorEtcd.Host.Telemetry;
+namespace ActorEtcd.Host.Server.Observability.Telemetry;
 
 /// <summary>
 /// Exports request spans, and every metric of <c>/metrics</c>, to a collector over OTLP. Disposal

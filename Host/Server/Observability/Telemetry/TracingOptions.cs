@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Telemetry;
+namespace ActorEtcd.Host.Server.Observability.Telemetry;
 
 /// <summary>Where spans of requests go, and how many of them (etcd: <c>embed/config_tracing.go</c>).</summary>
 /// <param name="Address">The collector's address for OTLP over gRPC in clear text, as host:port (etcd: <c>--distributed-tracing-address</c>).</param>

@@ -1,8 +1,8 @@
 using ActorEtcd.Client;
-using ActorEtcd.Host.Auth;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Server.Api.Auth;
+using ActorEtcd.Host.Server.Api.Grpc;
 
-namespace ActorEtcd.Host.Usage;
+namespace ActorEtcd.Host.Server.Observability.Usage;
 
 /// <summary>Names the user of a call for accounting. It grants nothing, never waits and does not extend the life of a token.</summary>
 internal static class CallUsers

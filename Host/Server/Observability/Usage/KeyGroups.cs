@@ -1,6 +1,6 @@
 using System.Buffers;
 
-namespace ActorEtcd.Host.Usage;
+namespace ActorEtcd.Host.Server.Observability.Usage;
 
 /// <summary>Splits keys into the levels by which usage is grouped.</summary>
 internal static class KeyGroups

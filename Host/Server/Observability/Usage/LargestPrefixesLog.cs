@@ -1,8 +1,8 @@
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Client.Text;
 using ActorEtcd.Host.Logging;
-using ActorEtcd.Host.Text;
 
-namespace ActorEtcd.Host.Usage;
+namespace ActorEtcd.Host.Server.Observability.Usage;
 
 /// <summary>Logs what fills the quota when this member raises the NOSPACE alarm.</summary>
 internal sealed class LargestPrefixesLog(SizeCache sizes, Func<long> v2Bytes, LogWriter log)

@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Collections.Concurrent;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Server.Api.Grpc;
 
-namespace ActorEtcd.Host.Usage;
+namespace ActorEtcd.Host.Server.Observability.Usage;
 
 /// <summary>Observes the load of a member's clients: samples of their messages, and their open watchers.</summary>
 /// <param name="identify">Returns a call's user, or an empty string.</param>

@@ -1,6 +1,6 @@
 using System.Net;
 
-namespace ActorEtcd.Host.Usage;
+namespace ActorEtcd.Host.Server.Observability.Usage;
 
 /// <summary>A sampled message and the share of the rates that it stands for.</summary>
 /// <param name="Key">Empty if the message names none.</param>

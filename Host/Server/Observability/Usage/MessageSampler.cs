@@ -1,6 +1,6 @@
 using System.Net;
 
-namespace ActorEtcd.Host.Usage;
+namespace ActorEtcd.Host.Server.Observability.Usage;
 
 /// <summary>
 /// Estimates message and byte rates from a random sample in a ring of fixed size. A message is sampled with probability

@@ -1,8 +1,8 @@
-using ActorEtcd.Host.EtcdClient;
+using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Store;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.Usage;
+namespace ActorEtcd.Host.Server.Observability.Usage;
 
 /// <summary>
 /// Groups keys in one pass and in bounded memory. Keys arrive in order, so only the groups of the current key are open, and each keeps

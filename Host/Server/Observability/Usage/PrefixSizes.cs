@@ -1,6 +1,6 @@
 using ActorEtcd.Store;
 
-namespace ActorEtcd.Host.Usage;
+namespace ActorEtcd.Host.Server.Observability.Usage;
 
 /// <summary>The sizes of the keys with one prefix, in disjoint rows that add up to the total.</summary>
 /// <param name="Expanded">The nested prefixes that are split into rows, outermost first. Their own rows hold what remains.</param>

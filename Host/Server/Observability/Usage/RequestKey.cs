@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Usage;
+namespace ActorEtcd.Host.Server.Observability.Usage;
 
 /// <summary>
 /// Finds the first key in the beginning of an encoded request. The input is truncated and not validated yet, so the protobuf readers

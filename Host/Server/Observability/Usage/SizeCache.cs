@@ -1,8 +1,8 @@
 using System.Diagnostics.CodeAnalysis;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Store;
 
-namespace ActorEtcd.Host.Usage;
+namespace ActorEtcd.Host.Server.Observability.Usage;
 
 /// <summary>
 /// Runs scans one at a time and limits their CPU time. Each scan is charged about a hundred times its duration: its result is reused for

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using System.Net;
 using ActorEtcd.Watch;
 
-namespace ActorEtcd.Host.Usage;
+namespace ActorEtcd.Host.Server.Observability.Usage;
 
 /// <summary>The open watchers of one stream. Only the stream's actor changes them, and any thread may read them.</summary>
 internal sealed class StreamWatchers(string user, IPAddress? address, Action<StreamWatchers> closed) : IWatcherObserver, IDisposable

@@ -1,11 +1,11 @@
 using System.Net;
 using System.Text;
-using ActorEtcd.Host.EtcdClient;
+using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Protos.Actoretcdpb;
 using ActorEtcd.Store;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.Usage;
+namespace ActorEtcd.Host.Server.Observability.Usage;
 
 /// <summary>Sums sizes, samples and watchers into the three tables of a response.</summary>
 internal sealed class UsageTables(Bytes prefix, IReadOnlyList<Bytes> expanded)

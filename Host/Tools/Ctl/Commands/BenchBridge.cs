@@ -1,8 +1,8 @@
-using ActorEtcd.Host.Cli.Bench;
-using ActorEtcd.Host.Cli.CommandLine;
-using ActorEtcd.Host.EtcdClient;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Tools.Bench;
+using ActorEtcd.Host.Tools.CommandLine;
 
-namespace ActorEtcd.Host.Cli.Ctl.Commands;
+namespace ActorEtcd.Host.Tools.Ctl.Commands;
 
 /// <summary>The <c>bench</c> command: passes its arguments to <c>actor-etcd bench</c>.</summary>
 internal static class BenchBridge

@@ -1,10 +1,10 @@
 using System.Diagnostics;
 using System.Globalization;
-using ActorEtcd.Host.Cli.CommandLine;
-using ActorEtcd.Host.Cli.Output;
-using ActorEtcd.Host.EtcdClient;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Tools.CommandLine;
+using ActorEtcd.Host.Tools.Output;
 
-namespace ActorEtcd.Host.Cli.Ctl.Commands;
+namespace ActorEtcd.Host.Tools.Ctl.Commands;
 
 /// <summary>The <c>check perf</c> and <c>check datascale</c> commands, which measure write performance and memory use.</summary>
 internal static class CheckCommands

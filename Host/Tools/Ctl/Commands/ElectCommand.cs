@@ -1,11 +1,11 @@
 using ActorEtcd.Concurrency;
-using ActorEtcd.Host.Cli.CommandLine;
-using ActorEtcd.Host.EtcdClient;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Text;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Protos.Mvccpb;
-using ActorEtcd.Host.Text;
+using ActorEtcd.Host.Tools.CommandLine;
 
-namespace ActorEtcd.Host.Cli.Ctl.Commands;
+namespace ActorEtcd.Host.Tools.Ctl.Commands;
 
 /// <summary>The <c>elect</c> command: campaigns and leads until interrupted, or observes the leader.</summary>
 internal static class ElectCommand

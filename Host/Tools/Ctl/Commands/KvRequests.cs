@@ -1,11 +1,11 @@
-using ActorEtcd.Host.Cli.CommandLine;
-using ActorEtcd.Host.Cli.Output;
-using ActorEtcd.Host.EtcdClient;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Text;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Host.Text;
+using ActorEtcd.Host.Tools.CommandLine;
+using ActorEtcd.Host.Tools.Output;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.Cli.Ctl.Commands;
+namespace ActorEtcd.Host.Tools.Ctl.Commands;
 
 /// <summary>Builds get, put and del requests from flags and arguments, for the commands and for txn lines.</summary>
 internal static class KvRequests

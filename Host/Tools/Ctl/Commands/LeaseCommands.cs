@@ -1,12 +1,12 @@
 using System.Globalization;
 using ActorEtcd.Concurrency;
-using ActorEtcd.Host.Cli.CommandLine;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Host.Tools.CommandLine;
 
-namespace ActorEtcd.Host.Cli.Ctl.Commands;
+namespace ActorEtcd.Host.Tools.Ctl.Commands;
 
 /// <summary>lease grant, revoke, timetolive, list, keep-alive.</summary>
 internal static class LeaseCommands

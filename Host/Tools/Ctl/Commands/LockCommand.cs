@@ -1,15 +1,14 @@
 using System.Globalization;
 using ActorEtcd.Concurrency;
-using ActorEtcd.Host.Cli.CommandLine;
-using ActorEtcd.Host.Cli.Output;
-using ActorEtcd.Host.Cli.Platform;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Host.Client.Text;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Host.Text;
+using ActorEtcd.Host.Tools.CommandLine;
+using ActorEtcd.Host.Tools.Platform;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.Cli.Ctl.Commands;
+namespace ActorEtcd.Host.Tools.Ctl.Commands;
 
 /// <summary>lock: holds a lock while a command runs, or until interrupted.</summary>
 internal static class LockCommand

@@ -1,13 +1,13 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
-using ActorEtcd.Host.Cli.CommandLine;
-using ActorEtcd.Host.Cli.Output;
-using ActorEtcd.Host.Dashboard;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Tls;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Tls;
+using ActorEtcd.Host.Server.Dashboard;
+using ActorEtcd.Host.Tools.CommandLine;
+using ActorEtcd.Host.Tools.Output;
 
-namespace ActorEtcd.Host.Cli.Ctl.Commands;
+namespace ActorEtcd.Host.Tools.Ctl.Commands;
 
 /// <summary><c>member safe-to-stop</c>. It succeeds only if a member has confirmed that the stop keeps the quorum.</summary>
 internal static class SafeToStopCommand

@@ -1,12 +1,12 @@
 using System.ComponentModel;
-using ActorEtcd.Host.Cli.CommandLine;
-using ActorEtcd.Host.Cli.Platform;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Actoretcdpb;
+using ActorEtcd.Host.Tools.CommandLine;
+using ActorEtcd.Host.Tools.Platform;
 using Kind = ActorEtcd.Host.Protos.Actoretcdpb.PromoteEvent.Types.Kind;
 
-namespace ActorEtcd.Host.Cli.Ctl.Commands;
+namespace ActorEtcd.Host.Tools.Ctl.Commands;
 
 /// <summary><c>standby promote</c>. A member of the standby runs the steps; this prints them, asks, and runs the stop command.</summary>
 internal static class StandbyPromoteCommand

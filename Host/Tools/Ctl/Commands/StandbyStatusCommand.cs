@@ -1,11 +1,11 @@
 using System.Globalization;
-using ActorEtcd.Host.Cli.CommandLine;
-using ActorEtcd.Host.Cli.Output;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Protos.Actoretcdpb;
+using ActorEtcd.Host.Tools.CommandLine;
+using ActorEtcd.Host.Tools.Output;
 
-namespace ActorEtcd.Host.Cli.Ctl.Commands;
+namespace ActorEtcd.Host.Tools.Ctl.Commands;
 
 /// <summary><c>standby status</c>. It fails if there is a problem, so that scripts can wait for it.</summary>
 internal static class StandbyStatusCommand

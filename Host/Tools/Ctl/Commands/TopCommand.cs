@@ -1,14 +1,14 @@
 using System.Buffers;
 using System.Text.Json;
-using ActorEtcd.Host.Cli.CommandLine;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Host.Client.Text;
 using ActorEtcd.Host.Protos.Actoretcdpb;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Host.Text;
+using ActorEtcd.Host.Tools.CommandLine;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.Cli.Ctl.Commands;
+namespace ActorEtcd.Host.Tools.Ctl.Commands;
 
 /// <summary>The <c>top</c> command: usage by prefix and by client.</summary>
 internal sealed class TopCommand(CtlContext context, ClusterClientOptions options) : IAsyncDisposable

@@ -1,12 +1,12 @@
 using System.Globalization;
 using System.Text;
-using ActorEtcd.Host.Cli.Output;
-using ActorEtcd.Host.EtcdClient;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Text;
 using ActorEtcd.Host.Protos.Actoretcdpb;
-using ActorEtcd.Host.Text;
+using ActorEtcd.Host.Tools.Output;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.Cli.Ctl.Commands;
+namespace ActorEtcd.Host.Tools.Ctl.Commands;
 
 /// <summary>Formats the report of <c>top</c> for people.</summary>
 internal static class TopText

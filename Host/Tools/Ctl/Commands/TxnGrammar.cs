@@ -1,13 +1,13 @@
 using System.Text;
-using ActorEtcd.Host.Cli.CommandLine;
-using ActorEtcd.Host.Cli.Ctl.Text;
-using ActorEtcd.Host.Cli.Output;
-using ActorEtcd.Host.EtcdClient;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Text;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Host.Text;
+using ActorEtcd.Host.Tools.CommandLine;
+using ActorEtcd.Host.Tools.Ctl.Text;
+using ActorEtcd.Host.Tools.Output;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.Cli.Ctl.Commands;
+namespace ActorEtcd.Host.Tools.Ctl.Commands;
 
 /// <summary>Parses txn input: comparisons of the form <c>target("key") op "value"</c>, and get, put and del requests.</summary>
 internal static class TxnGrammar

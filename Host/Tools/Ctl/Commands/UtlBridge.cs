@@ -1,8 +1,8 @@
-using ActorEtcd.Host.Cli.CommandLine;
-using ActorEtcd.Host.Cli.Utl;
-using ActorEtcd.Host.EtcdClient;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Tools.CommandLine;
+using ActorEtcd.Host.Tools.Utl;
 
-namespace ActorEtcd.Host.Cli.Ctl.Commands;
+namespace ActorEtcd.Host.Tools.Ctl.Commands;
 
 /// <summary>
 /// Delegates the commands that moved from etcdctl to etcdutl. A separate class, so that the utl code is loaded only when needed.

@@ -1,10 +1,10 @@
-using ActorEtcd.Host.Cli.CommandLine;
-using ActorEtcd.Host.Cli.Output;
-using ActorEtcd.Host.EtcdClient;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Text;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Host.Text;
+using ActorEtcd.Host.Tools.CommandLine;
+using ActorEtcd.Host.Tools.Output;
 
-namespace ActorEtcd.Host.Cli.Ctl.Commands;
+namespace ActorEtcd.Host.Tools.Ctl.Commands;
 
 /// <summary>The parsed arguments of <c>watch</c>: the request, and an optional command to run for each event.</summary>
 internal sealed record WatchArguments(WatchCreateRequest Request, IReadOnlyList<string> Command)

@@ -1,11 +1,11 @@
-using ActorEtcd.Host.Cli.CommandLine;
-using ActorEtcd.Host.Cli.Ctl.Text;
-using ActorEtcd.Host.Cli.Output;
-using ActorEtcd.Host.EtcdClient;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Text;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Host.Text;
+using ActorEtcd.Host.Tools.CommandLine;
+using ActorEtcd.Host.Tools.Ctl.Text;
+using ActorEtcd.Host.Tools.Output;
 
-namespace ActorEtcd.Host.Cli.Ctl.Commands;
+namespace ActorEtcd.Host.Tools.Ctl.Commands;
 
 /// <summary>The <c>watch</c> command: prints events and optionally runs a command for each.</summary>
 internal static class WatchCommand
@@ -126,7 +126,7 @@ internal static class WatchCommand
     {
         KeyValuePair<string, string>[] variables =
         [
-            new("ETCD_WATCH_REVISION", Output.CtlRows.Number(revision)),
+            new("ETCD_WATCH_REVISION", CtlRows.Number(revision)),
             new("ETCD_WATCH_EVENT_TYPE", GoText.Quote(FieldsPrinter.NameOf(happened.Type))),
             new("ETCD_WATCH_KEY", GoText.Quote(happened.Kv.Key.Span)),
             new("ETCD_WATCH_VALUE", GoText.Quote(happened.Kv.Value.Span)),

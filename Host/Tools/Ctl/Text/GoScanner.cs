@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text;
-using ActorEtcd.Host.Text;
+using ActorEtcd.Host.Client.Text;
 
-namespace ActorEtcd.Host.Cli.Ctl.Text;
+namespace ActorEtcd.Host.Tools.Ctl.Text;
 
 /// <summary>Scans a line like Go's <c>Sscanf</c> with <c>%q</c> and <c>%s</c>.</summary>
 internal sealed class GoScanner

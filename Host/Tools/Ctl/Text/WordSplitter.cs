@@ -1,7 +1,7 @@
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Text;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Text;
 
-namespace ActorEtcd.Host.Cli.Ctl.Text;
+namespace ActorEtcd.Host.Tools.Ctl.Text;
 
 /// <summary>Splits an interactive command line at whitespace, honoring quotes.</summary>
 internal static class WordSplitter

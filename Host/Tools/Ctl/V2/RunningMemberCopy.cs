@@ -1,12 +1,11 @@
-using ActorEtcd.Host.Lifecycle;
-using ActorEtcd.Persistence;
+using ActorEtcd.Host.Member.Lifecycle;
 using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Persistence.Files;
 using ActorEtcd.Persistence.Platform;
 using ActorEtcd.Persistence.Segments;
 using Microsoft.Win32.SafeHandles;
 
-namespace ActorEtcd.Host.Cli.Ctl.V2;
+namespace ActorEtcd.Host.Tools.Ctl.V2;
 
 /// <summary>
 /// Copies the files of a running member, which it only reads. The copy is what a power failure could have left, and has every write that

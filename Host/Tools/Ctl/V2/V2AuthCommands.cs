@@ -1,7 +1,7 @@
 using System.Text.Json;
-using ActorEtcd.Host.Cli.Output;
+using ActorEtcd.Host.Tools.Output;
 
-namespace ActorEtcd.Host.Cli.Ctl.V2;
+namespace ActorEtcd.Host.Tools.Ctl.V2;
 
 /// <summary>auth, user and role of the v2 API.</summary>
 internal static class V2AuthCommands

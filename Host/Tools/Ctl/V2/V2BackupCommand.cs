@@ -4,7 +4,7 @@ using ActorEtcd.Persistence.EtcdData;
 using ActorEtcd.Persistence.Files;
 using ActorEtcd.Persistence.Platform;
 
-namespace ActorEtcd.Host.Cli.Ctl.V2;
+namespace ActorEtcd.Host.Tools.Ctl.V2;
 
 /// <summary>
 /// <c>backup</c>: copies the data of a member, or of a stopped member of etcd. A server that is started on the copy with

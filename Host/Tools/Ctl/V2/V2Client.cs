@@ -2,12 +2,12 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Text;
 using System.Text.Json;
-using ActorEtcd.Host.Cli.CommandLine;
-using ActorEtcd.Host.Cli.Output;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Text;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Text;
+using ActorEtcd.Host.Tools.CommandLine;
+using ActorEtcd.Host.Tools.Output;
 
-namespace ActorEtcd.Host.Cli.Ctl.V2;
+namespace ActorEtcd.Host.Tools.Ctl.V2;
 
 /// <summary>An HTTP client for the v2 API that tries each endpoint in turn.</summary>
 internal sealed class V2Client : IDisposable

@@ -1,6 +1,6 @@
-using ActorEtcd.Host.Cli.CommandLine;
+using ActorEtcd.Host.Tools.CommandLine;
 
-namespace ActorEtcd.Host.Cli.Ctl.V2;
+namespace ActorEtcd.Host.Tools.Ctl.V2;
 
 /// <summary>Every command of the v2 API.</summary>
 internal static class V2Commands

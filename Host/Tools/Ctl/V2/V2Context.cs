@@ -1,6 +1,6 @@
-using ActorEtcd.Host.Cli.Output;
+using ActorEtcd.Host.Tools.Output;
 
-namespace ActorEtcd.Host.Cli.Ctl.V2;
+namespace ActorEtcd.Host.Tools.Ctl.V2;
 
 /// <summary>The flags, arguments and console of one v2 command invocation.</summary>
 internal sealed class V2Context

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Cli.Ctl.V2;
+namespace ActorEtcd.Host.Tools.Ctl.V2;
 
 /// <summary>A failed v2 command, with its exit code. The message is written verbatim to standard error.</summary>
 internal sealed class V2Exception : Exception

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Cli.Ctl.V2;
+namespace ActorEtcd.Host.Tools.Ctl.V2;
 
 /// <summary>Exit codes of etcdctl's v2 API.</summary>
 internal static class V2Exit

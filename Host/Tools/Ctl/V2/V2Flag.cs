@@ -1,6 +1,6 @@
-using ActorEtcd.Host.Cli.CommandLine;
+using ActorEtcd.Host.Tools.CommandLine;
 
-namespace ActorEtcd.Host.Cli.Ctl.V2;
+namespace ActorEtcd.Host.Tools.Ctl.V2;
 
 /// <summary>A flag of the v2 commands.</summary>
 /// <param name="Names">Its names without dashes, the long one first.</param>

@@ -1,7 +1,7 @@
-using ActorEtcd.Host.Cli.CommandLine;
-using ActorEtcd.Host.Text;
+using ActorEtcd.Host.Client.Text;
+using ActorEtcd.Host.Tools.CommandLine;
 
-namespace ActorEtcd.Host.Cli.Ctl.V2;
+namespace ActorEtcd.Host.Tools.Ctl.V2;
 
 /// <summary>Parses flags like Go's flag package: one or two dashes, stopping at the first positional argument.</summary>
 internal sealed class V2Flags

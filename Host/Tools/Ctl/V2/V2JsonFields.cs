@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace ActorEtcd.Host.Cli.Ctl.V2;
+namespace ActorEtcd.Host.Tools.Ctl.V2;
 
 /// <summary>Reads fields that may be missing or null.</summary>
 internal static class V2JsonFields

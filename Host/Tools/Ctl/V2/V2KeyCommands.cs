@@ -1,6 +1,6 @@
-using ActorEtcd.Host.Text;
+using ActorEtcd.Host.Client.Text;
 
-namespace ActorEtcd.Host.Cli.Ctl.V2;
+namespace ActorEtcd.Host.Tools.Ctl.V2;
 
 /// <summary>The commands for keys and directories.</summary>
 internal static class V2KeyCommands

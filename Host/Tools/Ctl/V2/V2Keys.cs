@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Text.Json;
-using ActorEtcd.Host.Cli.Output;
-using ActorEtcd.Host.Text;
+using ActorEtcd.Host.Client.Text;
+using ActorEtcd.Host.Tools.Output;
 
-namespace ActorEtcd.Host.Cli.Ctl.V2;
+namespace ActorEtcd.Host.Tools.Ctl.V2;
 
 /// <summary>Builds and sends <c>/v2/keys</c> requests.</summary>
 internal static class V2Keys

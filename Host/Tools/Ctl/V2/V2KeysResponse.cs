@@ -1,7 +1,7 @@
 using System.Text.Json;
-using ActorEtcd.Host.Cli.Output;
+using ActorEtcd.Host.Tools.Output;
 
-namespace ActorEtcd.Host.Cli.Ctl.V2;
+namespace ActorEtcd.Host.Tools.Ctl.V2;
 
 /// <summary>A parsed <c>/v2/keys</c> response or watch event.</summary>
 internal sealed record V2KeysResponse(string Action, V2ResponseNode Node, V2ResponseNode? Previous, string Index)

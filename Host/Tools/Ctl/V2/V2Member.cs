@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace ActorEtcd.Host.Cli.Ctl.V2;
+namespace ActorEtcd.Host.Tools.Ctl.V2;
 
 /// <summary>A member in a <c>/v2/members</c> response.</summary>
 internal sealed record V2Member(string Id, string Name, string[] PeerUrls, string[] ClientUrls)

@@ -1,10 +1,10 @@
 using System.Text.Json;
-using ActorEtcd.Host.Cli.Ctl.Commands;
-using ActorEtcd.Host.Cli.Output;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Text;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Text;
+using ActorEtcd.Host.Tools.Ctl.Commands;
+using ActorEtcd.Host.Tools.Output;
 
-namespace ActorEtcd.Host.Cli.Ctl.V2;
+namespace ActorEtcd.Host.Tools.Ctl.V2;
 
 /// <summary>member list, add, remove, update; cluster-health.</summary>
 internal static class V2MemberCommands

@@ -1,6 +1,6 @@
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.GrpcProxy.Leasing;
+namespace ActorEtcd.Host.Tools.GrpcProxy.Leasing;
 
 /// <summary>An in-flight attempt to acquire ownership of a key. There is at most one per key.</summary>
 internal sealed class Acquisition(ByteString key, long lease)

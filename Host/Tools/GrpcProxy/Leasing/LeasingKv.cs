@@ -1,9 +1,10 @@
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Protos.Mvccpb;
+using ActorEtcd.Host.Server.Api.Forwarding;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.GrpcProxy.Leasing;
+namespace ActorEtcd.Host.Tools.GrpcProxy.Leasing;
 
 /// <summary>
 /// Serves reads from keys that this proxy owns (etcd: <c>clientv3/leasing</c>). A single-key read acquires ownership by creating a

@@ -1,7 +1,7 @@
 using ActorEtcd.Host.Protos.Mvccpb;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.GrpcProxy.Leasing;
+namespace ActorEtcd.Host.Tools.GrpcProxy.Leasing;
 
 /// <summary>Tracks this proxy's writes and other proxies' revocations.</summary>
 internal sealed partial class LeasingTable

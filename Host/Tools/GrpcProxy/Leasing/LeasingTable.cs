@@ -1,7 +1,7 @@
 using ActorEtcd.Host.Protos.Mvccpb;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.GrpcProxy.Leasing;
+namespace ActorEtcd.Host.Tools.GrpcProxy.Leasing;
 
 /// <summary>
 /// The cache of keys that this proxy owns; other proxies cannot write them until they are released. Thread-safe, and performs no I/O.

@@ -1,7 +1,7 @@
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.GrpcProxy.Leasing;
+namespace ActorEtcd.Host.Tools.GrpcProxy.Leasing;
 
 /// <summary>
 /// The transactions of etcd's leasing protocol, so that etcd's proxies and ours can share a prefix. A key is owned by the session whose

@@ -1,7 +1,7 @@
 using ActorEtcd.Host.Protos.Mvccpb;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.GrpcProxy.Leasing;
+namespace ActorEtcd.Host.Tools.GrpcProxy.Leasing;
 
 /// <summary>
 /// A cached key that only this proxy may change. Guarded by the table's lock. Invariant: while no write is in flight,

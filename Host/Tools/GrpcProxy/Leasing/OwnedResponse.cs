@@ -2,7 +2,7 @@ using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Protos.Mvccpb;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.GrpcProxy.Leasing;
+namespace ActorEtcd.Host.Tools.GrpcProxy.Leasing;
 
 /// <summary>Builds the response that a member would send, from owned keys.</summary>
 internal static class OwnedResponse

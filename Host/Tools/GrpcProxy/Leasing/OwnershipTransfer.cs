@@ -1,9 +1,10 @@
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Protos.Mvccpb;
+using ActorEtcd.Host.Server.Api.Forwarding;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.GrpcProxy.Leasing;
+namespace ActorEtcd.Host.Tools.GrpcProxy.Leasing;
 
 /// <summary>Transfers key ownership: releases this proxy's keys and revokes those of other proxies.</summary>
 internal sealed class OwnershipTransfer(ClusterKv kv, LeasingTable table, KeyNamespace leasingKeys)

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.GrpcProxy.Leasing;
+namespace ActorEtcd.Host.Tools.GrpcProxy.Leasing;
 
 /// <summary>A write that is about to be sent.</summary>
 /// <param name="Touched">The owned keys that the write names. They remain owned.</param>

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.GrpcProxy.Leasing;
+namespace ActorEtcd.Host.Tools.GrpcProxy.Leasing;
 
 /// <summary>Keys about to be written through this proxy. They cannot be acquired until the write completes.</summary>
 /// <param name="Written">The client-visible keys.</param>

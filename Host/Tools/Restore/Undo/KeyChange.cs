@@ -1,6 +1,6 @@
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.Restore;
+namespace ActorEtcd.Host.Tools.Restore.Undo;
 
 /// <summary>A write that puts one key back.</summary>
 /// <param name="Value">The value to put; null to delete the key.</param>

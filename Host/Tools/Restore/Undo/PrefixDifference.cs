@@ -1,12 +1,12 @@
 using System.Collections.Immutable;
-using ActorEtcd.Host.EtcdClient;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Text;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Host.Text;
 using ActorEtcd.Store;
 using Google.Protobuf;
 using LiveKey = ActorEtcd.Host.Protos.Mvccpb.KeyValue;
 
-namespace ActorEtcd.Host.Restore;
+namespace ActorEtcd.Host.Tools.Restore.Undo;
 
 /// <summary>
 /// Compares a prefix of a restored store with that of a running cluster, and shows one line for each key that differs. A key that has

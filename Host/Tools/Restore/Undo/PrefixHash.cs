@@ -1,12 +1,12 @@
 using System.Security.Cryptography;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Store;
 using Google.Protobuf;
 using LiveKey = ActorEtcd.Host.Protos.Mvccpb.KeyValue;
 
-namespace ActorEtcd.Host.Restore;
+namespace ActorEtcd.Host.Tools.Restore.Undo;
 
 /// <summary>Hashes the keys of a prefix with their values, revisions, versions and leases. Unlike HashKV, that needs no root role.</summary>
 internal sealed class PrefixHash(ByteString prefix, RangeReader read)

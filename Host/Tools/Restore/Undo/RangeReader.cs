@@ -1,7 +1,7 @@
 using ActorEtcd.Host.Protos.Etcdserverpb;
 
-namespace ActorEtcd.Host.Restore;
+namespace ActorEtcd.Host.Tools.Restore.Undo;
 
 /// <summary>Reads from the running cluster.</summary>
-/// <exception cref="EtcdClient.ClientRpcException">The cluster refused, or did not respond.</exception>
+/// <exception cref="ActorEtcd.Host.Client.EtcdClient.ClientRpcException">The cluster refused, or did not respond.</exception>
 internal delegate Task<RangeResponse> RangeReader(RangeRequest request);

@@ -1,7 +1,7 @@
-using ActorEtcd.Host.Cli.CommandLine;
 using ActorEtcd.Host.Config;
+using ActorEtcd.Host.Tools.CommandLine;
 
-namespace ActorEtcd.Host.Cli.Utl;
+namespace ActorEtcd.Host.Tools.Utl.Backup;
 
 /// <summary>The commands below <c>etcdutl backup</c>, and their flags.</summary>
 internal static class BackupCommands

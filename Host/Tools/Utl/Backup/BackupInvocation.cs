@@ -1,13 +1,14 @@
 using System.Diagnostics;
 using System.Globalization;
-using ActorEtcd.Host.Backup;
-using ActorEtcd.Host.Cli.CommandLine;
-using ActorEtcd.Host.Cli.Output;
+using ActorEtcd.Host.Backup.Format;
+using ActorEtcd.Host.Backup.Reading;
+using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Config;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Restore;
+using ActorEtcd.Host.Tools.CommandLine;
+using ActorEtcd.Host.Tools.Output;
+using ActorEtcd.Host.Tools.Restore;
 
-namespace ActorEtcd.Host.Cli.Utl;
+namespace ActorEtcd.Host.Tools.Utl.Backup;
 
 /// <summary>What the backup commands share: the archive, the flags that they have in common, and the console.</summary>
 internal sealed class BackupInvocation : ITimelineSource

@@ -1,11 +1,12 @@
 using System.Buffers;
 using System.Text.Json;
 using ActorEtcd.Backup;
-using ActorEtcd.Host.Backup;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Restore;
+using ActorEtcd.Host.Backup.Format;
+using ActorEtcd.Host.Backup.Reading;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Tools.Restore;
 
-namespace ActorEtcd.Host.Cli.Utl;
+namespace ActorEtcd.Host.Tools.Utl.Backup;
 
 /// <summary><c>backup list</c>. It finds missing objects by listing; only <c>backup verify</c> finds all corrupt ones.</summary>
 internal static class BackupListCommand

@@ -1,11 +1,11 @@
-using ActorEtcd.Host.Backup;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Import;
-using ActorEtcd.Host.Restore;
-using ActorEtcd.Host.Startup;
+using ActorEtcd.Host.Backup.Reading;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Member.Import;
+using ActorEtcd.Host.Server.Startup;
+using ActorEtcd.Host.Tools.Restore;
 using ActorEtcd.Persistence.Import;
 
-namespace ActorEtcd.Host.Cli.Utl;
+namespace ActorEtcd.Host.Tools.Utl.Backup;
 
 /// <summary><c>backup restore</c>, into a data directory or a snapshot file.</summary>
 internal static class BackupRestoreCommand

@@ -1,12 +1,13 @@
-using ActorEtcd.Host.Backup;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Backup.Reading;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Host.Client.Text;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Host.Restore;
-using ActorEtcd.Host.Text;
+using ActorEtcd.Host.Tools.Restore;
+using ActorEtcd.Host.Tools.Restore.Undo;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.Cli.Utl;
+namespace ActorEtcd.Host.Tools.Utl.Backup;
 
 /// <summary>
 /// <c>backup undo</c>. It keeps no state of its own: a second run finds the difference that the first one left, which is how an

@@ -1,14 +1,14 @@
 using System.Diagnostics;
-using ActorEtcd.Host.Backup;
-using ActorEtcd.Host.Cli.Output;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Backup.Reading;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Host.Restore;
+using ActorEtcd.Host.Tools.Output;
+using ActorEtcd.Host.Tools.Restore;
 using ActorEtcd.Store;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.Cli.Utl;
+namespace ActorEtcd.Host.Tools.Utl.Backup;
 
 /// <summary><c>backup verify</c>: of every timeline, unless <c>--timeline</c> or the cluster at <c>--endpoints</c> selects one.</summary>
 internal static class BackupVerifyCommand

@@ -1,8 +1,8 @@
-using ActorEtcd.Host.Backup;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Restore;
+using ActorEtcd.Host.Backup.Reading;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Tools.Restore;
 
-namespace ActorEtcd.Host.Cli.Utl;
+namespace ActorEtcd.Host.Tools.Utl.Backup;
 
 /// <summary>The timelines at a URL, as a command chooses among them and waits for them.</summary>
 internal interface ITimelineSource

@@ -1,7 +1,7 @@
 using System.Globalization;
-using ActorEtcd.Host.Text;
+using ActorEtcd.Host.Client.Text;
 
-namespace ActorEtcd.Host.Cli.Utl;
+namespace ActorEtcd.Host.Tools.Utl.Backup;
 
 /// <summary>Quotes an argument of a command that is printed for the operator to paste.</summary>
 internal static class ShellWord

@@ -1,10 +1,10 @@
 using System.Globalization;
 using ActorEtcd.Backup;
-using ActorEtcd.Host.Backup;
-using ActorEtcd.Host.Cli.Output;
-using ActorEtcd.Host.Restore;
+using ActorEtcd.Host.Backup.Reading;
+using ActorEtcd.Host.Tools.Output;
+using ActorEtcd.Host.Tools.Restore;
 
-namespace ActorEtcd.Host.Cli.Utl;
+namespace ActorEtcd.Host.Tools.Utl.Backup;
 
 /// <summary>Timelines as a table, with a row for each restorable range and each gap.</summary>
 internal static class TimelineTable

@@ -1,9 +1,10 @@
-using ActorEtcd.Host.Backup;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Restore;
+using ActorEtcd.Host.Backup.Reading;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Tools.Restore;
+using ActorEtcd.Host.Tools.Restore.Undo;
 using Google.Protobuf;
 
-namespace ActorEtcd.Host.Cli.Utl;
+namespace ActorEtcd.Host.Tools.Utl.Backup;
 
 /// <summary>Decides what an undo writes, or refuses. It only reads.</summary>
 /// <param name="restore">Replays a timeline into storage of its own, which stays readable.</param>

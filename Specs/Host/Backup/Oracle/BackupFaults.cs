@@ -1,4 +1,4 @@
-namespace ActorEtcd.Specs.Host.Backup;
+namespace ActorEtcd.Specs.Host.Backup.Oracle;
 
 /// <summary>What may go wrong in a generated history. Each seed enables a few, so that no fault hides behind the others.</summary>
 [Flags]

@@ -1,9 +1,9 @@
 using ActorEtcd.Backup;
-using ActorEtcd.Host.Backup;
-using ActorEtcd.Host.Restore;
+using ActorEtcd.Host.Backup.Reading;
+using ActorEtcd.Host.Tools.Restore;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Backup;
+namespace ActorEtcd.Specs.Host.Backup.Oracle;
 
 /// <summary>An undo overwrites live keys, so no warning excuses a wrong one, unless the operator has named the timeline.</summary>
 internal sealed partial class BackupOracle

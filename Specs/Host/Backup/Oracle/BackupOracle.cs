@@ -2,11 +2,14 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text.RegularExpressions;
 using ActorEtcd.Backup;
-using ActorEtcd.Host.Backup;
-using ActorEtcd.Host.Restore;
+using ActorEtcd.Host.Backup.Format;
+using ActorEtcd.Host.Backup.Reading;
+using ActorEtcd.Host.Backup.Targets;
+using ActorEtcd.Host.Member.Backup;
+using ActorEtcd.Host.Tools.Restore;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Backup;
+namespace ActorEtcd.Specs.Host.Backup.Oracle;
 
 /// <summary>Compares restores, undos, listings and metrics with the reference. It never asks the archive what is right.</summary>
 internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<string> count)

@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 using Xunit.Abstractions;
 
-namespace ActorEtcd.Specs.Host.Backup;
+namespace ActorEtcd.Specs.Host.Backup.Oracle;
 
 /// <summary>
 /// The invariants of <c>docs/internals/backup.md</c> on generated histories. ACTOR_ETCD_SPECS_SEED replays one, and

@@ -1,9 +1,12 @@
-using ActorEtcd.Host.Backup;
+using ActorEtcd.Host.Backup.Format;
+using ActorEtcd.Host.Backup.Merging;
+using ActorEtcd.Host.Backup.Writing;
+using ActorEtcd.Host.Member.Backup;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.Apply;
+using ActorEtcd.Specs.Actors.Apply;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Backup;
+namespace ActorEtcd.Specs.Host.Backup.Oracle;
 
 /// <summary>Runs a cluster through random writes and faults, and has the oracle judge it on the way and at the end.</summary>
 internal sealed class GeneratedHistory

@@ -1,9 +1,10 @@
-using ActorEtcd.Host.Backup;
-using ActorEtcd.Host.Import;
-using ActorEtcd.Host.Restore;
+using ActorEtcd.Host.Backup.Format;
+using ActorEtcd.Host.Backup.Reading;
+using ActorEtcd.Host.Member.Import;
+using ActorEtcd.Host.Tools.Restore;
 using ActorEtcd.Store;
 
-namespace ActorEtcd.Specs.Host.Backup;
+namespace ActorEtcd.Specs.Host.Backup.Oracle;
 
 /// <summary>The outcome of the tools' own restore, into memory.</summary>
 /// <param name="State">Null if it refused.</param>

@@ -2,7 +2,7 @@ using ActorEtcd.Apply;
 using ActorEtcd.Backup;
 using ActorEtcd.Messages;
 
-namespace ActorEtcd.Specs.Host.Backup;
+namespace ActorEtcd.Specs.Host.Backup.Oracle;
 
 /// <summary>The state after one entry, and what is known about its way into the archive.</summary>
 /// <param name="Committed">The true time, which no member's clock need show.</param>

@@ -1,13 +1,14 @@
-using ActorEtcd.Host.Backup;
-using ActorEtcd.Host.Cli.Utl;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Backup.Reading;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Host.Restore;
+using ActorEtcd.Host.Tools.Restore;
+using ActorEtcd.Host.Tools.Restore.Undo;
+using ActorEtcd.Host.Tools.Utl.Backup;
 using Google.Protobuf;
 using LiveKey = ActorEtcd.Host.Protos.Mvccpb.KeyValue;
 
-namespace ActorEtcd.Specs.Host.Backup;
+namespace ActorEtcd.Specs.Host.Backup.Oracle;
 
 /// <summary>The tools' own plan of an undo, for the rig's running cluster. Nothing is written, and no upload happens while it waits.</summary>
 internal sealed class UndoAttempt : ITimelineSource

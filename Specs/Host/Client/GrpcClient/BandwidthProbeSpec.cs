@@ -1,7 +1,7 @@
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using Xunit;
 
-namespace ActorEtcd.Specs.GrpcClient;
+namespace ActorEtcd.Specs.Host.Client.GrpcClient;
 
 /// <summary>
 /// <c>bench</c> imitates grpc-go: concurrent requests share a packet, and each batch of responses triggers a WINDOW_UPDATE and a PING.

@@ -3,7 +3,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 
-namespace ActorEtcd.Specs.GrpcClient;
+namespace ActorEtcd.Specs.Host.Client.GrpcClient;
 
 /// <summary>A minimal HTTP/2 server that can be configured to acknowledge pings and to respond to calls with an empty message.</summary>
 internal sealed class BareServer : IAsyncDisposable

@@ -1,13 +1,13 @@
 using System.Buffers.Binary;
 using System.Globalization;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging;
 
-namespace ActorEtcd.Specs.GrpcClient;
+namespace ActorEtcd.Specs.Host.Client.GrpcClient;
 
 /// <summary>An HTTP/2 server whose behaviour is selected by the method name.</summary>
 internal sealed class EchoServer : IAsyncDisposable

@@ -1,19 +1,19 @@
 using System.Net.NetworkInformation;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Specs.Host.Grpc;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Host.Server.Api.Grpc;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.GrpcClient;
+namespace ActorEtcd.Specs.Host.Client.GrpcClient;
 
 /// <summary>Writes of our own client while the server that it is connected to drains.</summary>
 public sealed class GoAwaySpec
 {
     private const long Held = 1;
 
-    private static readonly TimeSpan Timeout = GrpcTestClient.Patience;
+    private static readonly TimeSpan Timeout = GrpcTestClient.WaitTimeout;
 
     private readonly TaskCompletionSource _entered = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _released = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -1,9 +1,9 @@
-using ActorEtcd.Host.GrpcClient;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Specs.Support;
 using Xunit;
-using StatusCode = ActorEtcd.Host.Grpc.StatusCode;
+using StatusCode = ActorEtcd.Host.Client.Grpc.StatusCode;
 
-namespace ActorEtcd.Specs.GrpcClient;
+namespace ActorEtcd.Specs.Host.Client.GrpcClient;
 
 /// <summary>The client against Kestrel's HTTP/2.</summary>
 public sealed class GrpcChannelSpec

@@ -1,8 +1,8 @@
 using System.Net.Sockets;
-using ActorEtcd.Host.GrpcClient;
-using StatusCode = ActorEtcd.Host.Grpc.StatusCode;
+using ActorEtcd.Host.Client.GrpcClient;
+using StatusCode = ActorEtcd.Host.Client.Grpc.StatusCode;
 
-namespace ActorEtcd.Specs.GrpcClient;
+namespace ActorEtcd.Specs.Host.Client.GrpcClient;
 
 /// <summary>A call that only collects headers; it belongs to a connection that is never opened.</summary>
 internal sealed class HeaderProbe

@@ -1,9 +1,9 @@
 using System.Text;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.Http2;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Client.Http2;
 using Xunit;
 
-namespace ActorEtcd.Specs.GrpcClient;
+namespace ActorEtcd.Specs.Host.Client.GrpcClient;
 
 /// <summary>The examples of RFC 7541, appendix C.6: three responses on one connection, table of 256 bytes.</summary>
 public sealed class HpackSpec

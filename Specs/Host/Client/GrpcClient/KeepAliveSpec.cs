@@ -1,9 +1,9 @@
-using ActorEtcd.Host.GrpcClient;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Specs.Support;
 using Xunit;
-using StatusCode = ActorEtcd.Host.Grpc.StatusCode;
+using StatusCode = ActorEtcd.Host.Client.Grpc.StatusCode;
 
-namespace ActorEtcd.Specs.GrpcClient;
+namespace ActorEtcd.Specs.Host.Client.GrpcClient;
 
 /// <summary>Keep-alive pings detect a dead server and keep the connection to an idle one.</summary>
 public sealed class KeepAliveSpec

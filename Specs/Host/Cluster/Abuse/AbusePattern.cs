@@ -1,13 +1,13 @@
 using System.IO.Compression;
 using System.Text;
-using ActorEtcd.Host.Http2;
+using ActorEtcd.Host.Client.Http2;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Specs.Host.Grpc;
+using ActorEtcd.Specs.Host.Server.Api.Grpc;
 using Google.Protobuf;
-using static ActorEtcd.Specs.Cluster.SmallHeapCluster;
-using static ActorEtcd.Specs.Host.Http2.Http2Client;
+using static ActorEtcd.Specs.Host.Cluster.Abuse.SmallHeapCluster;
+using static ActorEtcd.Specs.Host.Server.Net.Http2.Http2Client;
 
-namespace ActorEtcd.Specs.Cluster;
+namespace ActorEtcd.Specs.Host.Cluster.Abuse;
 
 /// <summary>A way in which a faulty client asks for more than a <see cref="SmallHeapCluster"/> has.</summary>
 /// <param name="Connections">How many connections send the bytes.</param>

@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 
-namespace ActorEtcd.Specs.Cluster;
+namespace ActorEtcd.Specs.Host.Cluster.Abuse;
 
 /// <summary>Sends the same bytes on several connections, from a loopback address of its own, and never reads.</summary>
 internal sealed class Abuser : IAsyncDisposable

@@ -1,11 +1,11 @@
 using System.Diagnostics;
-using ActorEtcd.Host.GrpcClient;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Specs.Support;
 using Xunit;
 using Xunit.Abstractions;
-using static ActorEtcd.Specs.Cluster.SmallHeapCluster;
+using static ActorEtcd.Specs.Host.Cluster.Abuse.SmallHeapCluster;
 
-namespace ActorEtcd.Specs.Cluster;
+namespace ActorEtcd.Specs.Host.Cluster.Abuse;
 
 /// <summary>
 /// Under each <see cref="AbusePattern"/> the leader stays up, serves another client, and releases everything afterwards. The long form

@@ -1,12 +1,12 @@
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
-using static ActorEtcd.Specs.Cluster.SmallHeapCluster;
+using static ActorEtcd.Specs.Host.Cluster.Abuse.SmallHeapCluster;
 
-namespace ActorEtcd.Specs.Cluster;
+namespace ActorEtcd.Specs.Host.Cluster.Abuse;
 
 /// <summary>Reaches the bounds of a member's queues and tables on a 256 MiB heap.</summary>
 [Trait("Category", "Processes")]
@@ -130,11 +130,11 @@ public sealed class BackpressureSpec
     /// <summary>Keeps a number of calls in flight until one is refused.</summary>
     private static async Task<Outcomes> UntilRefusedAsync(int atOnce, Func<Task> call)
     {
-        using var patience = new CancellationTokenSource(Within);
+        using var deadline = new CancellationTokenSource(Within);
         (int acknowledged, int unknown, int refused) = (0, 0, 0);
         await Task.WhenAll(Enumerable.Range(0, atOnce).Select(async _ =>
         {
-            while (Volatile.Read(ref refused) == 0 && !patience.IsCancellationRequested)
+            while (Volatile.Read(ref refused) == 0 && !deadline.IsCancellationRequested)
             {
                 try
                 {

@@ -5,15 +5,15 @@ using System.Net.Sockets;
 using System.Runtime.Versioning;
 using System.Security.Authentication;
 using System.Text;
-using ActorEtcd.Host.GrpcClient;
-using ActorEtcd.Host.Http2;
-using ActorEtcd.Specs.Host.Http2;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Host.Client.Http2;
+using ActorEtcd.Specs.Host.Server.Net.Http2;
+using ActorEtcd.Specs.Support;
 using Xunit;
-using static ActorEtcd.Specs.Cluster.SmallHeapCluster;
-using static ActorEtcd.Specs.Host.Http2.Http2Client;
+using static ActorEtcd.Specs.Host.Cluster.Abuse.SmallHeapCluster;
+using static ActorEtcd.Specs.Host.Server.Net.Http2.Http2Client;
 
-namespace ActorEtcd.Specs.Cluster;
+namespace ActorEtcd.Specs.Host.Cluster.Abuse;
 
 /// <summary>Exceeds the limits and deadlines of a client's connection on a 256 MiB heap.</summary>
 [Trait("Category", "Processes")]

@@ -1,14 +1,14 @@
 using System.Text.Json.Nodes;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Specs.Host.GrpcProxy;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Host.Tools.GrpcProxy;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
-using static ActorEtcd.Specs.Cluster.SmallHeapCluster;
+using static ActorEtcd.Specs.Host.Cluster.Abuse.SmallHeapCluster;
 
-namespace ActorEtcd.Specs.Cluster;
+namespace ActorEtcd.Specs.Host.Cluster.Abuse;
 
 /// <summary>Exceeds the rows of the limits page on a 256 MiB heap. Its neighbours cover the budgets, queues and deadlines.</summary>
 [Trait("Category", "Processes")]

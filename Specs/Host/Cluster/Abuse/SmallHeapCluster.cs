@@ -1,11 +1,11 @@
 using System.Globalization;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 
-namespace ActorEtcd.Specs.Cluster;
+namespace ActorEtcd.Specs.Host.Cluster.Abuse;
 
 /// <summary>Three members with default settings and heaps of 256 MiB. They hold large values, also in the v2 store, and many small keys.</summary>
 public sealed class SmallHeapCluster : IAsyncLifetime

@@ -1,9 +1,9 @@
 using System.Net;
-using ActorEtcd.Host.GrpcClient;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Cluster;
+namespace ActorEtcd.Specs.Host.Cluster.Abuse;
 
 /// <summary>A single member with the heap of a <see cref="SmallHeapCluster"/> and settings of its own.</summary>
 internal sealed class SmallHeapMember(TempDir directory, MemberProcess process) : IAsyncDisposable

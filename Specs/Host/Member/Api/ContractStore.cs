@@ -1,13 +1,13 @@
 using ActorEtcd.Auth;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.Persistence.Embedding;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Host.Member.Embedding;
+using ActorEtcd.Specs.Support;
 using Akka.Actor;
 using Xunit;
 using Rpc = ActorEtcd.Host.Protos.Etcdserverpb;
 
-namespace ActorEtcd.Specs.Client;
+namespace ActorEtcd.Specs.Host.Member.Api;
 
 /// <summary>A back end for <see cref="EtcdContract"/>, and the means to act on it from outside the application.</summary>
 public abstract class ContractStore : IAsyncLifetime
@@ -42,8 +42,8 @@ public abstract class ContractStore : IAsyncLifetime
         public override async Task InterruptAsync()
         {
             Instance.System.ActorSelection("/user/etcd/apply").Tell(PoisonPill.Instance);
-            await Poll.UntilAsync("the end of the node", Application.Patience, () => Task.FromResult(Instance.Etcd.Node.IsFaulted));
-            await Instance.Etcd.RestartAsync().WaitAsync(Application.Patience);
+            await Poll.UntilAsync("the end of the node", Application.WaitTimeout, () => Task.FromResult(Instance.Etcd.Node.IsFaulted));
+            await Instance.Etcd.RestartAsync().WaitAsync(Application.WaitTimeout);
         }
 
         public void Dispose() => _data.Dispose();

@@ -3,14 +3,14 @@ using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using ActorEtcd.Client;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.Persistence.Embedding;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Host.Member.Embedding;
+using ActorEtcd.Specs.Support;
 using Akka.Actor;
 using Akka.Coordination;
 using Akka.Discovery;
 using Xunit;
 
-namespace ActorEtcd.Specs.Client;
+namespace ActorEtcd.Specs.Host.Member.Api;
 
 /// <summary>The store as applications use it, whatever the back end. Each spec begins without keys.</summary>
 public abstract class EtcdContract(ContractStore store) : IAsyncLifetime
@@ -126,7 +126,7 @@ public abstract class EtcdContract(ContractStore store) : IAsyncLifetime
         await store.RevokeAsync(lease.Id);
         var lost = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var told = lease.Lost.Register(lost.SetResult);
-        await lost.Task.WaitAsync(Application.Patience);
+        await lost.Task.WaitAsync(Application.WaitTimeout);
     }
 
     [Fact]
@@ -134,19 +134,19 @@ public abstract class EtcdContract(ContractStore store) : IAsyncLifetime
     {
         var first = await Etcd.LockAsync("job");
         var second = Etcd.LockAsync("job");
-        await Poll.UntilAsync("the second one's key", Application.Patience, async () => await Etcd.CountAsync(EtcdRange.Prefix("job/")) == 2);
+        await Poll.UntilAsync("the second one's key", Application.WaitTimeout, async () => await Etcd.CountAsync(EtcdRange.Prefix("job/")) == 2);
         var third = Etcd.LockAsync("job");
-        await Poll.UntilAsync("the third one's key", Application.Patience, async () => await Etcd.CountAsync(EtcdRange.Prefix("job/")) == 3);
+        await Poll.UntilAsync("the third one's key", Application.WaitTimeout, async () => await Etcd.CountAsync(EtcdRange.Prefix("job/")) == 3);
         Assert.False(second.IsCompleted);
 
         await first.DisposeAsync();
-        await using (var next = await second.WaitAsync(Application.Patience))
+        await using (var next = await second.WaitAsync(Application.WaitTimeout))
         {
             Assert.False(third.IsCompleted);
             Assert.True((await Etcd.Transaction().IfExists(next.Key).ThenPut("done", "1").CommitAsync()).Succeeded);
         }
 
-        await (await third.WaitAsync(Application.Patience)).DisposeAsync();
+        await (await third.WaitAsync(Application.WaitTimeout)).DisposeAsync();
         Assert.Equal(0, await Etcd.CountAsync(EtcdRange.Prefix("job/")));
     }
 
@@ -161,10 +161,10 @@ public abstract class EtcdContract(ContractStore store) : IAsyncLifetime
         Assert.Equal("anna", await NextAsync(leaders));
 
         var second = Etcd.CampaignAsync("office", "bob");
-        await Poll.UntilAsync("bob's key", Application.Patience, async () => await Etcd.CountAsync(EtcdRange.Prefix("office/")) == 2);
+        await Poll.UntilAsync("bob's key", Application.WaitTimeout, async () => await Etcd.CountAsync(EtcdRange.Prefix("office/")) == 2);
         await first.DisposeAsync();
         Assert.Equal("bob", await NextAsync(leaders));
-        await (await second.WaitAsync(Application.Patience)).DisposeAsync();
+        await (await second.WaitAsync(Application.WaitTimeout)).DisposeAsync();
     }
 
     [Fact]
@@ -179,7 +179,7 @@ public abstract class EtcdContract(ContractStore store) : IAsyncLifetime
         await store.InterruptAsync();
         await Etcd.PutAsync("config/b", "2");
         await Etcd.DeleteAsync("config/a");
-        await Poll.UntilAsync("the events", Application.Patience, () => Task.FromResult(seen.Count >= 3));
+        await Poll.UntilAsync("the events", Application.WaitTimeout, () => Task.FromResult(seen.Count >= 3));
         Assert.Equal(["config/a = 1", "config/b = 2", "config/a deleted"], seen);
     }
 
@@ -196,7 +196,7 @@ public abstract class EtcdContract(ContractStore store) : IAsyncLifetime
         await Etcd.DeleteRangeAsync(EtcdRange.Prefix("big/"));
         await Etcd.PutAsync("big/end", "1");
 
-        var events = await watch.Take(5).ToArrayAsync().AsTask().WaitAsync(Application.Patience);
+        var events = await watch.Take(5).ToArrayAsync().AsTask().WaitAsync(Application.WaitTimeout);
         Assert.Equal([.. keys.Select(static key => $"{key} deleted"), "big/end = 1"], events.Select(static change => change.ToString()));
         Assert.All(events[..4], change => Assert.Equal((events[0].Revision, 1 << 20), (change.Revision, change.Previous!.Value.Length)));
     }
@@ -230,7 +230,7 @@ public abstract class EtcdContract(ContractStore store) : IAsyncLifetime
 
         async Task<(bool, int)> NextAsync()
         {
-            Assert.True(await updates.MoveNextAsync().AsTask().WaitAsync(Application.Patience));
+            Assert.True(await updates.MoveNextAsync().AsTask().WaitAsync(Application.WaitTimeout));
             return (updates.Current.IsListing, updates.Current.Events.Length);
         }
     }
@@ -241,7 +241,7 @@ public abstract class EtcdContract(ContractStore store) : IAsyncLifetime
         await Etcd.PutAsync("a", "1");
         await using var events = Etcd.WatchAsync("a", new EtcdWatchOptions { WithPrevious = true }).GetAsyncEnumerator();
         await Etcd.PutAsync("a", "2");
-        Assert.True(await events.MoveNextAsync().AsTask().WaitAsync(Application.Patience));
+        Assert.True(await events.MoveNextAsync().AsTask().WaitAsync(Application.WaitTimeout));
         Assert.Equal("1", events.Current.Previous);
     }
 
@@ -277,7 +277,7 @@ public abstract class EtcdContract(ContractStore store) : IAsyncLifetime
         var discovery = (EtcdServiceDiscovery)Akka.Discovery.Discovery.Get(store.Instance.System).LoadServiceDiscovery("etcd");
         await discovery.RegisterAsync("store", "a", new ServiceDiscovery.ResolvedTarget("store.example", 2379));
 
-        var found = Assert.Single((await discovery.Lookup("store", Application.Patience)).Addresses);
+        var found = Assert.Single((await discovery.Lookup("store", Application.WaitTimeout)).Addresses);
 
         Assert.Equal(("store.example", 2379), (found.Host, found.Port));
     }
@@ -307,7 +307,7 @@ public abstract class EtcdContract(ContractStore store) : IAsyncLifetime
 
     [Fact]
     public Task Store_that_serves_is_healthy()
-        => Poll.UntilAsync("health", Application.Patience, () => Task.FromResult(Etcd.Health == new EtcdHealth(IsHealthy: true, string.Empty)));
+        => Poll.UntilAsync("health", Application.WaitTimeout, () => Task.FromResult(Etcd.Health == new EtcdHealth(IsHealthy: true, string.Empty)));
 
     [Fact]
     public async Task Requests_have_spans_under_the_callers()
@@ -385,7 +385,7 @@ public abstract class EtcdContract(ContractStore store) : IAsyncLifetime
 
     private static async Task<string?> NextAsync(IAsyncEnumerator<EtcdEntry?> leaders)
     {
-        Assert.True(await leaders.MoveNextAsync().AsTask().WaitAsync(Application.Patience));
+        Assert.True(await leaders.MoveNextAsync().AsTask().WaitAsync(Application.WaitTimeout));
         return leaders.Current;
     }
 

@@ -1,12 +1,12 @@
 using System.Security;
 using ActorEtcd.Client;
 using ActorEtcd.Specs.Persistence.Formats;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Akka.Actor;
 using Hyperion;
 using Xunit;
 
-namespace ActorEtcd.Specs.Client;
+namespace ActorEtcd.Specs.Host.Member.Api;
 
 public sealed class EtcdEventSerializerSpec : LongTimeoutTestKit
 {

@@ -1,10 +1,11 @@
 using ActorEtcd.Client;
 using ActorEtcd.Messages;
+using ActorEtcd.Specs.Actors.Client;
 using Akka.Coordination;
 using Xunit;
 using AkkaLease = Akka.Coordination.Lease;
 
-namespace ActorEtcd.Specs.Client;
+namespace ActorEtcd.Specs.Host.Member.Api;
 
 public sealed class EtcdLeaseSpec : NodeSpecBase
 {
@@ -62,7 +63,7 @@ public sealed class EtcdLeaseSpec : NodeSpecBase
 
         await node.DeleteRangeAsync(new DeleteRangeRequest(Bytes.FromUtf8("/akka/leases/job")));
 
-        Assert.Null(await lost.Task.WaitAsync(Patience));
+        Assert.Null(await lost.Task.WaitAsync(WaitTimeout));
         Assert.False(lease.CheckLease());
         Assert.True(await lease.Acquire());
     }
@@ -75,7 +76,7 @@ public sealed class EtcdLeaseSpec : NodeSpecBase
         var both = Task.WhenAll(lease.Acquire(_ => isLost = true), lease.Release());
         var node = await StartAsync();
 
-        await both.WaitAsync(Patience);
+        await both.WaitAsync(WaitTimeout);
 
         Assert.False(lease.CheckLease() || isLost);
         Assert.Empty(await ContentAsync(node));
@@ -87,7 +88,7 @@ public sealed class EtcdLeaseSpec : NodeSpecBase
         var acquired = LeaseOf("me").Acquire();
         await StartAsync();
 
-        Assert.True(await acquired.WaitAsync(Patience));
+        Assert.True(await acquired.WaitAsync(WaitTimeout));
     }
 
     private AkkaLease LeaseOf(string owner) => LeaseProvider.Get(Sys).GetLease("job", "akka.etcd.coordination", owner);

@@ -1,10 +1,11 @@
 using ActorEtcd.Client;
+using ActorEtcd.Specs.Actors.Client;
 using Akka.Discovery;
 using Xunit;
 using AkkaDiscovery = Akka.Discovery.Discovery;
 using Target = Akka.Discovery.ServiceDiscovery.ResolvedTarget;
 
-namespace ActorEtcd.Specs.Client;
+namespace ActorEtcd.Specs.Host.Member.Api;
 
 public sealed class EtcdServiceDiscoverySpec : NodeSpecBase
 {
@@ -24,8 +25,8 @@ public sealed class EtcdServiceDiscoverySpec : NodeSpecBase
         await node.PutAsync(PutOf("/akka/discovery/store/d", "no host:at all"));
         await node.PutAsync(PutOf("/akka/discovery/storehouse/e", "10.0.0.5:1"));
 
-        var all = await discovery.Lookup("store", Patience);
-        var peers = await discovery.Lookup(new Lookup("store", "peer"), Patience);
+        var all = await discovery.Lookup("store", WaitTimeout);
+        var peers = await discovery.Lookup(new Lookup("store", "peer"), WaitTimeout);
 
         Assert.Equal("store", all.ServiceName);
         Assert.Equal(
@@ -33,6 +34,6 @@ public sealed class EtcdServiceDiscoverySpec : NodeSpecBase
             all.Addresses.Select(target => (target.Host, target.Port)));
         Assert.Equal([("10.0.0.2", (int?)2380)], peers.Addresses.Select(target => (target.Host, target.Port)));
         Assert.Equal("10.0.0.2", peers.Addresses[0].Address.ToString());
-        Assert.Empty((await discovery.Lookup("nobody", Patience)).Addresses);
+        Assert.Empty((await discovery.Lookup("nobody", WaitTimeout)).Addresses);
     }
 }

@@ -1,11 +1,11 @@
 using ActorEtcd.Client;
-using ActorEtcd.Specs.Persistence.Embedding;
+using ActorEtcd.Specs.Host.Member.Embedding;
 using Akka.Actor;
 using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
-namespace ActorEtcd.Specs.Client;
+namespace ActorEtcd.Specs.Host.Member.Api;
 
 /// <summary>One instance of an application on Akka.Hosting, with a node or a client.</summary>
 internal sealed class Instance(IHost host) : IAsyncDisposable
@@ -48,8 +48,8 @@ internal sealed class Instance(IHost host) : IAsyncDisposable
 internal static class WatchReading
 {
     /// <summary>Reads one event, and ends the watch.</summary>
-    public static Task<EtcdEvent> NextAsync(this IAsyncEnumerable<EtcdEvent> watch) => watch.FirstAsync().AsTask().WaitAsync(Application.Patience);
+    public static Task<EtcdEvent> NextAsync(this IAsyncEnumerable<EtcdEvent> watch) => watch.FirstAsync().AsTask().WaitAsync(Application.WaitTimeout);
 
     public static async Task<EtcdEvent> NextAsync(this IAsyncEnumerator<EtcdEvent> watch)
-        => await watch.MoveNextAsync().AsTask().WaitAsync(Application.Patience) ? watch.Current : throw new InvalidOperationException("the watch ended");
+        => await watch.MoveNextAsync().AsTask().WaitAsync(Application.WaitTimeout) ? watch.Current : throw new InvalidOperationException("the watch ended");
 }

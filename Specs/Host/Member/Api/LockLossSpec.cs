@@ -1,15 +1,15 @@
 using ActorEtcd.Auth;
 using ActorEtcd.Client;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.Persistence.Embedding;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Host.Member.Embedding;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.TestKit;
 using Akka.Actor;
 using Akka.Coordination;
 using Akka.Hosting;
 using Xunit;
 
-namespace ActorEtcd.Specs.Client;
+namespace ActorEtcd.Specs.Host.Member.Api;
 
 /// <summary>Each way in which the holder of an embedded lock or an Akka lease loses it.</summary>
 public sealed class LockLossSpec : IDisposable

@@ -1,19 +1,19 @@
 using System.Security.Cryptography.X509Certificates;
 using ActorEtcd.Client;
-using ActorEtcd.Host.GrpcClient;
-using ActorEtcd.Specs.Persistence.Embedding;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Specs.Host.Member.Embedding;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 using Rpc = ActorEtcd.Host.Protos.Etcdserverpb;
 
-namespace ActorEtcd.Specs.Client;
+namespace ActorEtcd.Specs.Host.Member.Api;
 
 /// <summary>A client of servers that die, lose their quorum, or demand TLS and tokens.</summary>
 [Trait("Category", "Processes")]
 public sealed class RemoteClusterSpec
 {
-    private static readonly TimeSpan Timeout = Application.Patience;
+    private static readonly TimeSpan Timeout = Application.WaitTimeout;
 
     [Theory]
     [Trait("Speed", "Slow")]

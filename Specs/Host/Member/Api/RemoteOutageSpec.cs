@@ -1,19 +1,19 @@
 using System.Threading.Channels;
 using ActorEtcd.Client;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.GrpcClient;
-using ActorEtcd.Specs.Persistence.Embedding;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Specs.Host.Member.Embedding;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 using Rpc = ActorEtcd.Host.Protos.Etcdserverpb;
 
-namespace ActorEtcd.Specs.Client;
+namespace ActorEtcd.Specs.Host.Member.Api;
 
 /// <summary>A client whose first endpoint is a proxy that the spec cuts or freezes. The second endpoint is the server itself.</summary>
 public abstract class RemoteOutage(ContractStore.Remote store) : IAsyncLifetime
 {
-    private static readonly TimeSpan Timeout = Application.Patience;
+    private static readonly TimeSpan Timeout = Application.WaitTimeout;
 
     private SingleServer Server => store.Server;
 
@@ -62,7 +62,7 @@ public abstract class RemoteOutage(ContractStore.Remote store) : IAsyncLifetime
     {
         using var proxy = NewProxy();
         proxy.Cut();
-        await using var app = await StartImpatientAsync(UrlOf(proxy));
+        await using var app = await StartWithShortTimeoutAsync(UrlOf(proxy));
         var watch = app.Etcd.WatchAsync("a").NextAsync();
 
         await Task.WhenAll(
@@ -80,7 +80,7 @@ public abstract class RemoteOutage(ContractStore.Remote store) : IAsyncLifetime
     public async Task Idle_watch_leaves_a_silent_member_and_misses_nothing()
     {
         using var proxy = NewProxy();
-        await using var app = await StartImpatientAsync(UrlOf(proxy), Direct);
+        await using var app = await StartWithShortTimeoutAsync(UrlOf(proxy), Direct);
         var first = await Other.PutAsync("a", "1");
         await using var watch = app.Etcd.WatchAsync("a", new EtcdWatchOptions { FromRevision = first }).GetAsyncEnumerator();
         Assert.Equal("a = 1", (await watch.NextAsync()).ToString());
@@ -227,7 +227,7 @@ public abstract class RemoteOutage(ContractStore.Remote store) : IAsyncLifetime
 
     private static Task UntilAsync(string what, Func<bool> condition) => Poll.UntilAsync(what, Timeout, () => Task.FromResult(condition()));
 
-    private static Task<Instance> StartImpatientAsync(params string[] endpoints) => Instance.StartAsync(etcd =>
+    private static Task<Instance> StartWithShortTimeoutAsync(params string[] endpoints) => Instance.StartAsync(etcd =>
     {
         etcd.Endpoints = string.Join(',', endpoints);
         etcd.Remote.RequestTimeout = TimeSpan.FromSeconds(1);

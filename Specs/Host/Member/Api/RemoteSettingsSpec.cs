@@ -1,6 +1,7 @@
 using ActorEtcd.Client;
-using ActorEtcd.Specs.Persistence.Embedding;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Member.Api;
+using ActorEtcd.Specs.Host.Member.Embedding;
+using ActorEtcd.Specs.Support;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Coordination;
@@ -8,7 +9,7 @@ using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
 
-namespace ActorEtcd.Specs.Client;
+namespace ActorEtcd.Specs.Host.Member.Api;
 
 /// <summary>The choice between a node and a client, and the client's settings.</summary>
 public sealed class RemoteSettingsSpec
@@ -80,7 +81,7 @@ public sealed class RemoteSettingsSpec
     public void List_of_endpoints_in_hocon_is_refused() => Assert.Contains(
         "akka.etcd.endpoints",
         Assert.Throws<ConfigurationException>(static () => RemoteSettings.Read(
-            ActorEtcd.Persistence.Embedding.EmbeddedSettings.SectionOf("""akka.etcd.endpoints = ["http://a:2379", "http://b:2379"]"""))).Message,
+            ActorEtcd.Host.Member.Embedding.EmbeddedSettings.SectionOf("""akka.etcd.endpoints = ["http://a:2379", "http://b:2379"]"""))).Message,
         StringComparison.Ordinal);
 
     [Fact]
@@ -132,7 +133,7 @@ public sealed class RemoteSettingsSpec
         var (a, b) = ($"http://127.0.0.1:{FreePorts.Next()}", $"http://127.0.0.1:{FreePorts.Next()}");
         await using (var alone = await StartAsync("a", cluster: null))
         {
-            await Poll.UntilAsync("a write", Application.Patience, async () => await alone.Etcd.PutAsync("k", "1") > 0);
+            await Poll.UntilAsync("a write", Application.WaitTimeout, async () => await alone.Etcd.PutAsync("k", "1") > 0);
         }
 
         await using var first = await StartAsync("a", $"a={a}");
@@ -140,8 +141,8 @@ public sealed class RemoteSettingsSpec
 
         Assert.Equal([$"a={a}", $"b={b}"], cluster.Split(',').Order(StringComparer.Ordinal));
         await using var second = await StartAsync("b", cluster);
-        await Poll.UntilAsync("the promotion", Application.Patience, async () => (await first.Etcd.MembersAsync()).All(static member => !member.IsLearner));
-        await Poll.UntilAsync("the value", Application.Patience, async () => await second.Etcd.GetAsync("k") == "1");
+        await Poll.UntilAsync("the promotion", Application.WaitTimeout, async () => (await first.Etcd.MembersAsync()).All(static member => !member.IsLearner));
+        await Poll.UntilAsync("the value", Application.WaitTimeout, async () => await second.Etcd.GetAsync("k") == "1");
 
         Task<Instance> StartAsync(string name, string? cluster) => Instance.StartAsync(etcd =>
         {

@@ -1,14 +1,14 @@
 using ActorEtcd.Client;
-using ActorEtcd.Specs.Persistence.Embedding;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Host.Member.Embedding;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Client;
+namespace ActorEtcd.Specs.Host.Member.Api;
 
 /// <summary>The shape that <c>docs/embedding/remote.md</c> describes, with the page's code.</summary>
 public sealed class TwentyInstancesSpec : IAsyncLifetime, IDisposable
 {
-    private static readonly TimeSpan Timeout = 2 * Application.Patience;
+    private static readonly TimeSpan Timeout = 2 * Application.WaitTimeout;
 
     private readonly TempDir _data = new();
     private readonly List<Instance> _instances = [];

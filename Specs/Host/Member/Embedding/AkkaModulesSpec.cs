@@ -1,5 +1,5 @@
 using ActorEtcd.Client;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.TestKit;
 using Akka.Actor;
 using Akka.Cluster;
@@ -10,7 +10,7 @@ using Akka.Remote.Hosting;
 using Xunit;
 using AkkaCluster = Akka.Cluster.Cluster;
 
-namespace ActorEtcd.Specs.Persistence.Embedding;
+namespace ActorEtcd.Specs.Host.Member.Embedding;
 
 /// <summary>An application's Akka cluster, whose singleton and split-brain resolver hold leases of the store in its own nodes.</summary>
 public sealed class AkkaModulesSpec : IAsyncLifetime

@@ -1,15 +1,15 @@
 using ActorEtcd.Client;
-using ActorEtcd.Host.Runtime;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Member.Runtime;
+using ActorEtcd.Specs.Support;
 using Akka.Actor;
 using Akka.Configuration;
 
-namespace ActorEtcd.Specs.Persistence.Embedding;
+namespace ActorEtcd.Specs.Host.Member.Embedding;
 
 /// <summary>An application's actor system with an embedded node, by default a single-member cluster.</summary>
 internal sealed class Application : IAsyncDisposable
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    public static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
     private Application(ActorSystem system) => System = system;
 

@@ -1,11 +1,11 @@
 using ActorEtcd.Auth;
 using ActorEtcd.Client;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Akka.Coordination;
 using Xunit;
 
-namespace ActorEtcd.Specs.Persistence.Embedding;
+namespace ActorEtcd.Specs.Host.Member.Embedding;
 
 /// <summary>With auth enabled the application keeps the rights of root, and no client gains them.</summary>
 public sealed class EmbeddedAuthSpec : IDisposable
@@ -17,7 +17,7 @@ public sealed class EmbeddedAuthSpec : IDisposable
     {
         await using var application = Application.Start(_data);
         var etcd = application.Etcd;
-        var node = await etcd.Node.WaitAsync(Application.Patience);
+        var node = await etcd.Node.WaitAsync(Application.WaitTimeout);
         await using var earlier = await etcd.GrantLeaseAsync(TimeSpan.FromMinutes(1));
         await node.AuthAsync(new AuthRequest.UserAdd("root", "", true), Credentials.Internal);
         await node.AuthAsync(new AuthRequest.UserGrantRole("root", "root"), Credentials.Internal);
@@ -28,7 +28,7 @@ public sealed class EmbeddedAuthSpec : IDisposable
             await Task.WhenAll(node.AuthAsync(change, Credentials.Internal).AsTask(), etcd.PutAsync("raced", "1"));
         }
 
-        using var deadline = new CancellationTokenSource(Application.Patience);
+        using var deadline = new CancellationTokenSource(Application.WaitTimeout);
         await using var events = etcd.WatchAsync(EtcdRange.Key("k"), cancellationToken: deadline.Token).GetAsyncEnumerator();
         await etcd.PutAsync("k", "v", earlier.Id);
         Assert.True(await events.MoveNextAsync());
@@ -44,7 +44,7 @@ public sealed class EmbeddedAuthSpec : IDisposable
         Assert.Equal(EtcdError.PermissionDenied, (await Assert.ThrowsAsync<EtcdException>(() => node.PutAsync(put, new Credentials(null, "ann")).AsTask())).Error);
 
         // Replaying the log decides the same way.
-        await etcd.RestartAsync().WaitAsync(Application.Patience);
+        await etcd.RestartAsync().WaitAsync(Application.WaitTimeout);
         Assert.Equal("1", await etcd.GetAsync("raced"));
     }
 

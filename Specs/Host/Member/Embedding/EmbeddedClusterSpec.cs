@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using ActorEtcd.Client;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
@@ -11,7 +11,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Xunit;
 
-namespace ActorEtcd.Specs.Persistence.Embedding;
+namespace ActorEtcd.Specs.Host.Member.Embedding;
 
 /// <summary>Applications of different names that form one cluster, configured by Akka.Hosting.</summary>
 public sealed class EmbeddedClusterSpec : IDisposable
@@ -28,18 +28,18 @@ public sealed class EmbeddedClusterSpec : IDisposable
         try
         {
             await Task.WhenAll(hosts.Values.Select(static host => host.StartAsync()));
-            await EtcdOf(hosts["shop"]).PutAsync("a", "1").WaitAsync(Application.Patience);
+            await EtcdOf(hosts["shop"]).PutAsync("a", "1").WaitAsync(Application.WaitTimeout);
             Assert.Equal("1", await EtcdOf(hosts["office"]).GetAsync("a"));
             var health = await hosts["warehouse"].Services.GetRequiredService<HealthCheckService>().CheckHealthAsync();
             Assert.Equal(HealthStatus.Healthy, health.Entries[EtcdHosting.HealthCheckName].Status);
 
             await hosts["shop"].StopAsync();
             hosts["shop"].Dispose();
-            await Poll.UntilAsync("a put without the shop", Application.Patience, () => WrittenAsync(EtcdOf(hosts["office"])));
+            await Poll.UntilAsync("a put without the shop", Application.WaitTimeout, () => WrittenAsync(EtcdOf(hosts["office"])));
 
             hosts["shop"] = Start("shop");
             await hosts["shop"].StartAsync();
-            Assert.Equal("2", await EtcdOf(hosts["shop"]).GetAsync("a").WaitAsync(Application.Patience));
+            Assert.Equal("2", await EtcdOf(hosts["shop"]).GetAsync("a").WaitAsync(Application.WaitTimeout));
         }
         finally
         {
@@ -58,13 +58,13 @@ public sealed class EmbeddedClusterSpec : IDisposable
         try
         {
             await Task.WhenAll(hosts.Values.Select(static host => host.StartAsync()));
-            await EtcdOf(hosts["shop"]).PutAsync("a", "1").WaitAsync(Application.Patience);
+            await EtcdOf(hosts["shop"]).PutAsync("a", "1").WaitAsync(Application.WaitTimeout);
             Assert.Equal("1", await EtcdOf(hosts["office"]).GetAsync("a"));
 
             var cluster = Akka.Cluster.Cluster.Get(SystemOf(hosts["office"]));
             await Poll.UntilAsync(
                 "the application's cluster",
-                Application.Patience,
+                Application.WaitTimeout,
                 () => Task.FromResult(cluster.State.Members.Count(static member => member.Status == Akka.Cluster.MemberStatus.Up) == Names.Length));
             Assert.All(cluster.State.Members, static member => Assert.Equal("akka.tcp", member.Address.Protocol));
 
@@ -72,10 +72,10 @@ public sealed class EmbeddedClusterSpec : IDisposable
             var told = new TaskCompletionSource<EtcdEvent>(TaskCreationOptions.RunContinuationsAsynchronously);
             var listener = SystemOf(hosts["shop"]).ActorOf(Props.Create(() => new Listener(told)), "listener");
             var address = $"akka.tcp://bazaar@127.0.0.1:{port}{listener.Path.ToStringWithoutAddress()}";
-            var remote = await SystemOf(hosts["office"]).ActorSelection(address).ResolveOne(Application.Patience);
+            var remote = await SystemOf(hosts["office"]).ActorSelection(address).ResolveOne(Application.WaitTimeout);
             using var watch = EtcdOf(hosts["office"]).Watch("a", remote);
             await EtcdOf(hosts["warehouse"]).PutAsync("a", "2");
-            Assert.Equal("a = 2", (await told.Task.WaitAsync(Application.Patience)).ToString());
+            Assert.Equal("a = 2", (await told.Task.WaitAsync(Application.WaitTimeout)).ToString());
         }
         finally
         {
@@ -89,7 +89,7 @@ public sealed class EmbeddedClusterSpec : IDisposable
         using var other = new TcpListener(IPAddress.Loopback, new Uri(_cluster.Split(',')[0].Split('=')[1]).Port);
         other.Start();
         using var host = Start(Names[0]);
-        var failure = await Assert.ThrowsAnyAsync<Exception>(() => host.StartAsync().WaitAsync(Application.Patience));
+        var failure = await Assert.ThrowsAnyAsync<Exception>(() => host.StartAsync().WaitAsync(Application.WaitTimeout));
         Assert.Contains("Address already in use", failure.ToString(), StringComparison.Ordinal);
     }
 

@@ -1,7 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using ActorEtcd.Client;
-using ActorEtcd.Persistence.Embedding;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Member.Embedding;
+using ActorEtcd.Specs.Support;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
@@ -9,7 +9,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Xunit;
 
-namespace ActorEtcd.Specs.Persistence.Embedding;
+namespace ActorEtcd.Specs.Host.Member.Embedding;
 
 /// <summary>An embedded node's security settings are judged on the listeners that it really opens.</summary>
 public sealed class EmbeddedListenersSpec : IDisposable
@@ -123,7 +123,7 @@ public sealed class EmbeddedListenersSpec : IDisposable
         try
         {
             var system = host.Services.GetRequiredService<ActorSystem>();
-            await Etcd.Get(system).PutAsync("a", "1").WaitAsync(Application.Patience);
+            await Etcd.Get(system).PutAsync("a", "1").WaitAsync(Application.WaitTimeout);
             await (meanwhile?.Invoke() ?? Task.CompletedTask);
             return await RecordingLogger.WarningsOfAsync(system);
         }

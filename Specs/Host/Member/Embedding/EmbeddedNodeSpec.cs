@@ -2,14 +2,14 @@ using System.Collections.Concurrent;
 using ActorEtcd.Client;
 using ActorEtcd.Persistence.Serialization;
 using ActorEtcd.Raft;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Persistence;
 using Akka.Serialization;
 using Xunit;
 
-namespace ActorEtcd.Specs.Persistence.Embedding;
+namespace ActorEtcd.Specs.Host.Member.Embedding;
 
 /// <summary>An embedded node leaves the application in control of its actor system.</summary>
 public sealed class EmbeddedNodeSpec : IDisposable
@@ -39,7 +39,7 @@ public sealed class EmbeddedNodeSpec : IDisposable
 
         Assert.IsType<NewtonSoftJsonSerializer>(application.System.Serialization.FindSerializerForType(typeof(Uri)));
         Assert.IsType<RaftMessageSerializer>(application.System.Serialization.FindSerializerForType(typeof(PeerMessage)));
-        var journal = await application.System.ActorOf(Props.Create(() => new OwnActor())).Ask<string>("which", Application.Patience);
+        var journal = await application.System.ActorOf(Props.Create(() => new OwnActor())).Ask<string>("which", Application.WaitTimeout);
         Assert.EndsWith("inmem", journal, StringComparison.Ordinal);
     }
 
@@ -47,7 +47,7 @@ public sealed class EmbeddedNodeSpec : IDisposable
     public async Task Node_without_its_data_directory_fails_and_leaves_the_application_alone()
     {
         await using var owner = Application.Start(_data);
-        await owner.Etcd.Node.WaitAsync(Application.Patience);
+        await owner.Etcd.Node.WaitAsync(Application.WaitTimeout);
 
         await using var other = Application.Start(_data);
         var failure = await Assert.ThrowsAsync<NodeFailedException>(() => other.Etcd.PutAsync("a", "1"));
@@ -67,11 +67,11 @@ public sealed class EmbeddedNodeSpec : IDisposable
             application.System.ActorOf(Props.Create(() => new Told<EtcdNodeFailed>(failed))), typeof(EtcdNodeFailed));
 
         application.Break();
-        Assert.Contains("apply", (await failed.Task.WaitAsync(Application.Patience)).Reason, StringComparison.Ordinal);
+        Assert.Contains("apply", (await failed.Task.WaitAsync(Application.WaitTimeout)).Reason, StringComparison.Ordinal);
         Assert.False(etcd.Health.IsHealthy);
         await Assert.ThrowsAsync<NodeFailedException>(() => etcd.GetAsync("a"));
 
-        await etcd.RestartAsync().WaitAsync(Application.Patience);
+        await etcd.RestartAsync().WaitAsync(Application.WaitTimeout);
         Assert.Equal("1", (await etcd.GetAsync("a"))?.ToString());
         Assert.True(etcd.Health.IsHealthy);
     }

@@ -3,10 +3,10 @@ using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Logging;
 using ActorEtcd.Host.Server;
 using ActorEtcd.Specs.Host.Server;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Persistence.Embedding;
+namespace ActorEtcd.Specs.Host.Member.Embedding;
 
 /// <summary>History alone never exhausts the quota of an embedded node.</summary>
 public sealed class EmbeddedQuotaSpec : IDisposable
@@ -64,9 +64,9 @@ public sealed class EmbeddedQuotaSpec : IDisposable
         }
 
         Assert.Equal(EtcdError.NoSpace, (await Assert.ThrowsAsync<EtcdException>(() => etcd.PutAsync("more", new byte[100_000]))).Error);
-        await Poll.UntilAsync("the alarm", Application.Patience, () => Task.FromResult(!etcd.Health.IsHealthy));
+        await Poll.UntilAsync("the alarm", Application.WaitTimeout, () => Task.FromResult(!etcd.Health.IsHealthy));
         await etcd.DeleteRangeAsync(EtcdRange.All);
-        await Poll.UntilAsync("the alarm to clear", Application.Patience, () => Task.FromResult(etcd.Health.IsHealthy));
+        await Poll.UntilAsync("the alarm to clear", Application.WaitTimeout, () => Task.FromResult(etcd.Health.IsHealthy));
         await etcd.PutAsync("more", new byte[100_000]);
     }
 
@@ -108,17 +108,17 @@ public sealed class EmbeddedQuotaSpec : IDisposable
         var options = ServerOptionsReader.Read(FlagParser.Parse(ServerFlags.All, arguments, new Dictionary<string, string>(), static _ => { }));
         using var log = new LogWriter(Stream.Null, LogSeverity.Fatal, json: true, TimeProvider.System);
         await using var server = await EtcdServer.StartAsync(options, log, new ServerExit());
-        var node = await etcd.Node.WaitAsync(Application.Patience);
+        var node = await etcd.Node.WaitAsync(Application.WaitTimeout);
         if (node.Status.Leader == node.Settings.Raft.Id)
         {
-            Assert.Null(await node.TransferLeadershipAsync(MemberId.None, Application.Patience));
+            Assert.Null(await node.TransferLeadershipAsync(MemberId.None, Application.WaitTimeout));
         }
 
         await OverwriteAsync(etcd, 60);
         Assert.NotEqual(node.Settings.Raft.Id, node.Status.Leader);
         Assert.Empty(node.Alarms);
 
-        await Poll.UntilAsync("the server's metrics at the embedded node", Application.Patience, async () =>
+        await Poll.UntilAsync("the server's metrics at the embedded node", Application.WaitTimeout, async () =>
         {
             // Only a leader measures round trips.
             var missing = (await MetricsOfAsync(serverPorts)).Except(await MetricsOfAsync(ports)).Except(["etcd_network_peer_round_trip_time_seconds"]).ToArray();

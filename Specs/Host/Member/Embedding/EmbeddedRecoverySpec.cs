@@ -1,19 +1,19 @@
 using ActorEtcd.Client;
 using ActorEtcd.Persistence.Embedding;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.TestKit;
 using Akka.Actor;
 using Akka.Hosting;
 using Xunit;
 
-namespace ActorEtcd.Specs.Persistence.Embedding;
+namespace ActorEtcd.Specs.Host.Member.Embedding;
 
 /// <summary>An embedded node restarts and recovers its data inside the application's actor system.</summary>
 public sealed class EmbeddedRecoverySpec
 {
     private const string SmallLog = "akka.persistence.journal.etcd-wal.segment-bytes = 1048576";
 
-    private static readonly TimeSpan Timeout = Application.Patience;
+    private static readonly TimeSpan Timeout = Application.WaitTimeout;
 
     [Fact]
     public async Task Restart_of_each_member_in_place_keeps_writes_and_watches()

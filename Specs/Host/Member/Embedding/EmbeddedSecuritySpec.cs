@@ -1,5 +1,5 @@
 using ActorEtcd.Client;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
@@ -7,7 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Xunit;
 
-namespace ActorEtcd.Specs.Persistence.Embedding;
+namespace ActorEtcd.Specs.Host.Member.Embedding;
 
 /// <summary>TLS and authentication of embedded nodes, configured like the server's flags.</summary>
 public sealed class EmbeddedSecuritySpec : IDisposable
@@ -34,7 +34,7 @@ public sealed class EmbeddedSecuritySpec : IDisposable
         using var one = Start("one", cluster, _client);
         using var two = Start("two", cluster, clients: null);
         await Task.WhenAll(one.StartAsync(), two.StartAsync());
-        await EtcdOf(two).PutAsync("a", "1").WaitAsync(Application.Patience);
+        await EtcdOf(two).PutAsync("a", "1").WaitAsync(Application.WaitTimeout);
         Assert.Equal("1", await EtcdOf(one).GetAsync("a"));
 
         Assert.NotEqual(0, (await Etcdctl.RunAsync(_client, "get", "a", "--dial-timeout=2s", "--command-timeout=2s")).ExitCode);

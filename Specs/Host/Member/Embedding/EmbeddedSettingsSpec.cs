@@ -2,15 +2,15 @@ using System.Text.Json;
 using ActorEtcd.Client;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Embedding;
+using ActorEtcd.Host.Member.Embedding;
 using ActorEtcd.Host.Server;
-using ActorEtcd.Persistence.Embedding;
 using ActorEtcd.Specs.Host.Server;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Akka.Configuration;
 using Xunit;
-using MemberSettings = ActorEtcd.Host.Runtime.MemberSettings;
+using MemberSettings = ActorEtcd.Host.Member.Runtime.MemberSettings;
 
-namespace ActorEtcd.Specs.Persistence.Embedding;
+namespace ActorEtcd.Specs.Host.Member.Embedding;
 
 /// <summary>Flags, HOCON and <see cref="EtcdOptions"/> configure the same member.</summary>
 public sealed class EmbeddedSettingsSpec : IDisposable
@@ -103,7 +103,7 @@ public sealed class EmbeddedSettingsSpec : IDisposable
         };
         await using var application = Application.Start(_data, options.ToHocon());
         await application.Etcd.PutAsync("a", "1");
-        await application.Etcd.RestartAsync().WaitAsync(Application.Patience);
+        await application.Etcd.RestartAsync().WaitAsync(Application.WaitTimeout);
 
         Assert.Equal("1", await application.Etcd.GetAsync("a"));
         Assert.NotEmpty(Directory.GetFiles(options.WalDirectory, "*.wal"));
@@ -126,7 +126,7 @@ public sealed class EmbeddedSettingsSpec : IDisposable
               request-batcher.pending-bytes-max = 7MiB
             }
             """);
-        var requests = (await application.Etcd.Node.WaitAsync(Application.Patience)).Settings.Requests;
+        var requests = (await application.Etcd.Node.WaitAsync(Application.WaitTimeout)).Settings.Requests;
         Assert.Equal(77, requests.PendingMax);
         Assert.Equal(7 << 20, requests.PendingBytesMax);
         Assert.Equal(200, (await clients.GetAsync("/version")).Status);
@@ -140,7 +140,7 @@ public sealed class EmbeddedSettingsSpec : IDisposable
             akka.etcd.client-urls = "{{clients.ClientUrl}}"
             akka.etcd.server { max-client-connections = 11, max-client-streams = 12, max-client-watchers = 13, max-client-buffer-bytes = 60000000 }
             """);
-        await application.Etcd.Node.WaitAsync(Application.Patience);
+        await application.Etcd.Node.WaitAsync(Application.WaitTimeout);
 
         var (_, metrics) = await clients.GetAsync("/metrics");
 

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using ActorEtcd.Client;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.TestKit;
 using Akka.Actor;
 using Akka.Configuration;
@@ -8,7 +8,7 @@ using Akka.Hosting;
 using Akka.Remote.Hosting;
 using Xunit;
 
-namespace ActorEtcd.Specs.Persistence.Embedding;
+namespace ActorEtcd.Specs.Host.Member.Embedding;
 
 /// <summary>The test kit's control over whole instances: their own remoting, their start without a quorum, and those without a node.</summary>
 public sealed class EtcdClusterInstancesSpec

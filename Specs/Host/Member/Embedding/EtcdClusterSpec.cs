@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using ActorEtcd.Client;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.TestKit;
 using Akka.Actor;
 using Akka.Hosting;
@@ -8,7 +8,7 @@ using Akka.Remote;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
 
-namespace ActorEtcd.Specs.Persistence.Embedding;
+namespace ActorEtcd.Specs.Host.Member.Embedding;
 
 /// <summary>The public test kit: each injected fault takes effect and can be healed.</summary>
 public sealed class EtcdClusterSpec : IAsyncLifetime

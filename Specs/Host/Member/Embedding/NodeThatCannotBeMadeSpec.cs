@@ -1,9 +1,9 @@
 using ActorEtcd.Client;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Akka.Persistence.Journal;
 using Xunit;
 
-namespace ActorEtcd.Specs.Persistence.Embedding;
+namespace ActorEtcd.Specs.Host.Member.Embedding;
 
 /// <summary>If Akka.NET cannot create a component, start-up fails with the cause instead of hanging.</summary>
 public sealed class NodeThatCannotBeMadeSpec : IDisposable
@@ -18,7 +18,7 @@ public sealed class NodeThatCannotBeMadeSpec : IDisposable
     [InlineData("akka.etcd.dispatcher.executor = \"No.Such, ActorEtcd.Persistence\"", "No.Such")]
     [InlineData("akka.etcd.blocking-io-dispatcher.type = \"No.Such, ActorEtcd.Persistence\"", "No.Such")]
     [InlineData("akka.persistence.journal.etcd-wal.dispatcher.executor = \"No.Such, ActorEtcd.Persistence\"", "No.Such")]
-    [InlineData("akka.persistence.journal.etcd-wal.class = \"ActorEtcd.Specs.Persistence.Embedding.NodeThatCannotBeMadeSpec+BrokenJournal, ActorEtcd.Specs\"", "journal")]
+    [InlineData("akka.persistence.journal.etcd-wal.class = \"ActorEtcd.Specs.Host.Member.Embedding.NodeThatCannotBeMadeSpec+BrokenJournal, ActorEtcd.Specs\"", "journal")]
     public async Task Missing_part_fails_the_start_by_its_name(string setting, string named)
     {
         await using var application = Application.Start(_data, setting);

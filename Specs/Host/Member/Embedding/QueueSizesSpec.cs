@@ -1,10 +1,10 @@
 using ActorEtcd.Apply;
-using ActorEtcd.Host.Runtime;
+using ActorEtcd.Host.Member.Runtime;
 using ActorEtcd.Members;
-using ActorEtcd.Specs.Client;
+using ActorEtcd.Specs.Actors.Client;
 using Xunit;
 
-namespace ActorEtcd.Specs.Persistence.Embedding;
+namespace ActorEtcd.Specs.Host.Member.Embedding;
 
 public sealed class QueueSizesSpec
 {

@@ -1,7 +1,7 @@
 using System.Threading.Channels;
 using ActorEtcd.Client;
-using ActorEtcd.Specs.Persistence.Embedding;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Host.Member.Embedding;
+using ActorEtcd.Specs.Support;
 using Akka.Configuration;
 using Akka.Hosting;
 using Microsoft.Extensions.Configuration;
@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Xunit;
 
-namespace ActorEtcd.Specs.Client;
+namespace ActorEtcd.Specs.Host.Member.Hosting;
 
 public sealed class EtcdConfigurationSpec : IDisposable
 {
@@ -33,7 +33,7 @@ public sealed class EtcdConfigurationSpec : IDisposable
 
         string? seenByActors = null;
         var builder = TestHosts.WithNode(data, akka => akka.WithActors((_, _, resolver) => { seenByActors = resolver.GetService<IConfiguration>()["Limits:Low"]; }));
-        builder.Configuration.AddEtcd("config", static source => source.LoadTimeout = Application.Patience);
+        builder.Configuration.AddEtcd("config", static source => source.LoadTimeout = Application.WaitTimeout);
         builder.Services.Configure<Limits>(builder.Configuration.GetSection("Limits"));
         await builder.RunAsync(async services =>
         {
@@ -168,7 +168,7 @@ public sealed class EtcdConfigurationSpec : IDisposable
 
     private void Add(Action<EtcdConfigurationSource>? configure = null) => _configuration.AddEtcd("c/", source =>
     {
-        (source.Store, source.LoggerFactory, source.LoadTimeout) = (_store, _log, Application.Patience);
+        (source.Store, source.LoggerFactory, source.LoadTimeout) = (_store, _log, Application.WaitTimeout);
         configure?.Invoke(source);
     });
 

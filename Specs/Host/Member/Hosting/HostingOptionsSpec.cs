@@ -1,11 +1,11 @@
 using ActorEtcd.Client;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Akka.Configuration;
 using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
 
-namespace ActorEtcd.Specs.Client;
+namespace ActorEtcd.Specs.Host.Member.Hosting;
 
 public sealed class HostingOptionsSpec
 {

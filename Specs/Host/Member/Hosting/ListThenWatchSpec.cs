@@ -1,12 +1,13 @@
 using System.Collections.Immutable;
 using ActorEtcd.Client;
-using ActorEtcd.Specs.Persistence.Embedding;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Member.Hosting;
+using ActorEtcd.Specs.Host.Member.Embedding;
+using ActorEtcd.Specs.Support;
 using Akka.Streams;
 using Akka.Streams.Dsl;
 using Xunit;
 
-namespace ActorEtcd.Specs.Client;
+namespace ActorEtcd.Specs.Host.Member.Hosting;
 
 public sealed class ListThenWatchSpec : IAsyncLifetime, IDisposable
 {
@@ -65,7 +66,7 @@ public sealed class ListThenWatchSpec : IAsyncLifetime, IDisposable
             await (compacts ? Etcd.CompactAllAsync() : Task.CompletedTask);
         });
 
-        var listing = await new PagedListing(store, Keys, default) { PageSize = 1 }.ReadAsync(default).WaitAsync(Application.Patience);
+        var listing = await new PagedListing(store, Keys, default) { PageSize = 1 }.ReadAsync(default).WaitAsync(Application.WaitTimeout);
 
         Assert.Equal(expected, Describe(listing));
     }
@@ -76,7 +77,7 @@ public sealed class ListThenWatchSpec : IAsyncLifetime, IDisposable
     public async Task Failed_listing_is_retried_only_if_the_store_was_unavailable(EtcdError error, bool isRetried)
     {
         var store = new BeforeSecondPage(Etcd, () => throw new EtcdException(error));
-        var listing = new PagedListing(store, Keys, default) { PageSize = 2 }.ReadAsync(default).WaitAsync(Application.Patience);
+        var listing = new PagedListing(store, Keys, default) { PageSize = 2 }.ReadAsync(default).WaitAsync(Application.WaitTimeout);
 
         var failure = await Record.ExceptionAsync(async () => Assert.Equal("listing 2: k/a = 1, k/b = 1, k/c = 1", Describe(await listing)));
 
@@ -105,8 +106,8 @@ public sealed class ListThenWatchSpec : IAsyncLifetime, IDisposable
         {
             await (update.IsListing ? Etcd.DeleteAsync("k/a") : Task.CompletedTask);
             return update;
-        }).Take(2).RunWith(Sink.Seq<EtcdUpdate>(), materializer).WaitAsync(Application.Patience);
-        var second = await source.RunWith(Sink.First<EtcdUpdate>(), materializer).WaitAsync(Application.Patience);
+        }).Take(2).RunWith(Sink.Seq<EtcdUpdate>(), materializer).WaitAsync(Application.WaitTimeout);
+        var second = await source.RunWith(Sink.First<EtcdUpdate>(), materializer).WaitAsync(Application.WaitTimeout);
 
         Assert.Equal(["listing 2: k/a = 1, k/b = 1, k/c = 1", "changes 3: k/a deleted"], first.Select(Describe));
         Assert.Equal("listing 3: k/b = 1, k/c = 1", Describe(second));
@@ -129,7 +130,7 @@ public sealed class ListThenWatchSpec : IAsyncLifetime, IDisposable
         await Etcd.Transaction().ThenDelete("office/1").ThenPut("office/2", "ben").CommitAsync();
         await Etcd.CompactAllAsync();
         var seen = 0;
-        while (await leaders.MoveNextAsync().AsTask().WaitAsync(Application.Patience) && leaders.Current?.Key != "office/2")
+        while (await leaders.MoveNextAsync().AsTask().WaitAsync(Application.WaitTimeout) && leaders.Current?.Key != "office/2")
         {
             seen++;
         }
@@ -140,7 +141,7 @@ public sealed class ListThenWatchSpec : IAsyncLifetime, IDisposable
 
     private static async Task<string> NextAsync(IAsyncEnumerator<EtcdUpdate> updates)
     {
-        Assert.True(await updates.MoveNextAsync().AsTask().WaitAsync(Application.Patience));
+        Assert.True(await updates.MoveNextAsync().AsTask().WaitAsync(Application.WaitTimeout));
         return Describe(updates.Current);
     }
 

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 
-namespace ActorEtcd.Specs.Client;
+namespace ActorEtcd.Specs.Host.Member.Hosting;
 
 /// <summary>A logger factory that keeps the lines of all categories.</summary>
 internal sealed class RecordedLog : ILoggerFactory, ILogger

@@ -1,6 +1,6 @@
 using ActorEtcd.Client;
-using ActorEtcd.Specs.Persistence.Embedding;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Host.Member.Embedding;
+using ActorEtcd.Specs.Support;
 using Akka;
 using Akka.Actor;
 using Akka.Configuration;
@@ -9,7 +9,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Xunit;
 using AkkaDiscovery = Akka.Discovery.Discovery;
 
-namespace ActorEtcd.Specs.Client;
+namespace ActorEtcd.Specs.Host.Member.Hosting;
 
 public sealed class SelfRegistrationSpec
 {
@@ -27,10 +27,10 @@ public sealed class SelfRegistrationSpec
         await builder.RunAsync(async services =>
         {
             var (system, etcd) = (services.GetRequiredService<ActorSystem>(), services.GetRequiredService<Etcd>());
-            Task<EtcdEntry> RegisteredAsync() => Poll.UntilAsync("the registration", Application.Patience, () => etcd.GetAsync(Key));
+            Task<EtcdEntry> RegisteredAsync() => Poll.UntilAsync("the registration", Application.WaitTimeout, () => etcd.GetAsync(Key));
 
             var first = await RegisteredAsync();
-            var found = Assert.Single((await AkkaDiscovery.Get(system).Default.Lookup("web-shop", Application.Patience)).Addresses);
+            var found = Assert.Single((await AkkaDiscovery.Get(system).Default.Lookup("web-shop", Application.WaitTimeout)).Addresses);
             Assert.Equal(("::1", 8080), (found.Host, found.Port));
 
             await etcd.DeleteAsync(Key);

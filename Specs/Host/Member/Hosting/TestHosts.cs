@@ -1,12 +1,12 @@
 using ActorEtcd.Client;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.Persistence.Embedding;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Host.Member.Embedding;
+using ActorEtcd.Specs.Support;
 using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
-namespace ActorEtcd.Specs.Client;
+namespace ActorEtcd.Specs.Host.Member.Hosting;
 
 /// <summary>Applications on the generic host.</summary>
 internal static class TestHosts
@@ -36,7 +36,7 @@ internal static class TestHosts
         await host.StartAsync();
         try
         {
-            await (test?.Invoke(host.Services) ?? Task.CompletedTask).WaitAsync(2 * Application.Patience);
+            await (test?.Invoke(host.Services) ?? Task.CompletedTask).WaitAsync(2 * Application.WaitTimeout);
         }
         finally
         {
@@ -44,7 +44,7 @@ internal static class TestHosts
         }
     }
 
-    public static Task UntilAsync(string what, Func<bool> condition) => Poll.UntilAsync(what, Application.Patience, () => Task.FromResult(condition()));
+    public static Task UntilAsync(string what, Func<bool> condition) => Poll.UntilAsync(what, Application.WaitTimeout, () => Task.FromResult(condition()));
 
     /// <summary>Compacts all history, including the latest change so far.</summary>
     public static async Task CompactAllAsync(this Etcd etcd)

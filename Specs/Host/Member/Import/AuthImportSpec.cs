@@ -1,10 +1,10 @@
-using ActorEtcd.Host.Import;
+using ActorEtcd.Host.Member.Import;
 using ActorEtcd.Persistence.EtcdData;
 using ActorEtcd.Persistence.Import;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Import;
+namespace ActorEtcd.Specs.Host.Member.Import;
 
 /// <summary>Users, roles and passwords of a real etcd, in its database and in the tail of its log.</summary>
 [Trait("Category", "Processes")]

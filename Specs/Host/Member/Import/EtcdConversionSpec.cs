@@ -1,13 +1,14 @@
 using ActorEtcd.Client;
-using ActorEtcd.Host.Import;
+using ActorEtcd.Host.Member.Import;
+using ActorEtcd.Host.Tools.Import;
 using ActorEtcd.Persistence.EtcdData;
 using ActorEtcd.Persistence.Import;
-using ActorEtcd.Specs.Host.Lifecycle;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Host.Member.Lifecycle;
+using ActorEtcd.Specs.Support;
 using Akka.Actor;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Import;
+namespace ActorEtcd.Specs.Host.Member.Import;
 
 /// <summary>Conversion at start-up, and restore, survive a crash or an error at every step.</summary>
 [Trait("Category", "Processes")]

@@ -1,8 +1,8 @@
 using ActorEtcd.Persistence.Import;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Import;
+namespace ActorEtcd.Specs.Host.Member.Import;
 
 /// <summary>The ways in which operators lay out a member's directories.</summary>
 internal sealed class ImportLayout : IDisposable

@@ -1,11 +1,11 @@
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Persistence.Import;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Import;
+namespace ActorEtcd.Specs.Host.Member.Import;
 
 /// <summary>
 /// The data directory of a member that was killed. A checkpoint holds a lease, a user and the values "early-N"; only the WAL

@@ -1,15 +1,15 @@
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.GrpcClient;
-using ActorEtcd.Host.Import;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Host.Member.Import;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Persistence.EtcdData;
 using ActorEtcd.Persistence.Import;
 using ActorEtcd.Specs.Persistence.Bbolt;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Import;
+namespace ActorEtcd.Specs.Host.Member.Import;
 
 /// <summary>Migration of real etcd data directories, including WAL entries not yet in the database.</summary>
 [Trait("Category", "Processes")]

@@ -1,18 +1,19 @@
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Config;
-using ActorEtcd.Host.GrpcClient;
-using ActorEtcd.Host.Import;
+using ActorEtcd.Host.Member.Import;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Host.Startup;
+using ActorEtcd.Host.Server.Startup;
+using ActorEtcd.Host.Tools.Import;
 using ActorEtcd.Persistence.Bbolt;
 using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Persistence.EtcdData;
 using ActorEtcd.Persistence.Import;
 using ActorEtcd.Specs.Persistence.Bbolt;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Import;
+namespace ActorEtcd.Specs.Host.Member.Import;
 
 /// <summary>Restoring new clusters from etcd and ActorEtcd snapshots.</summary>
 [Trait("Category", "Processes")]

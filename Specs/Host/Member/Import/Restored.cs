@@ -1,13 +1,14 @@
 using ActorEtcd.Apply;
 using ActorEtcd.Host.Config;
-using ActorEtcd.Host.Import;
+using ActorEtcd.Host.Member.Import;
+using ActorEtcd.Host.Tools.Import;
 using ActorEtcd.Persistence.Import;
 using ActorEtcd.Persistence.Salvage;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.Store;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Import;
+namespace ActorEtcd.Specs.Host.Member.Import;
 
 /// <summary>Helpers for specs that create data directories from etcd's files.</summary>
 internal static class Restored

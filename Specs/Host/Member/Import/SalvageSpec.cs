@@ -1,14 +1,15 @@
 using System.Diagnostics;
 using System.Text;
-using ActorEtcd.Host.Import;
+using ActorEtcd.Host.Member.Import;
+using ActorEtcd.Host.Tools.Import;
 using ActorEtcd.Persistence.EtcdData;
 using ActorEtcd.Persistence.Files;
 using ActorEtcd.Persistence.Import;
 using ActorEtcd.Specs.Host.Server;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Import;
+namespace ActorEtcd.Specs.Host.Member.Import;
 
 /// <summary><c>snapshot restore</c> from a dead member's data directory: complete, or explicit about what is lost.</summary>
 [Trait("Category", "Processes")]

@@ -1,7 +1,7 @@
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Import;
+namespace ActorEtcd.Specs.Host.Member.Import;
 
 /// <summary>The data directory and a snapshot of an etcd that holds k=v.</summary>
 public sealed class StoppedEtcd : IAsyncLifetime, IDisposable

@@ -1,8 +1,8 @@
 using System.Text.RegularExpressions;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Import;
+namespace ActorEtcd.Specs.Host.Member.Import;
 
 /// <summary>Migration keeps the v2 keys from both etcd's snapshot and its WAL.</summary>
 [Trait("Category", "Processes")]

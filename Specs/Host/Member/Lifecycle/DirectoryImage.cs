@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography;
 
-namespace ActorEtcd.Specs.Host.Lifecycle;
+namespace ActorEtcd.Specs.Host.Member.Lifecycle;
 
 /// <summary>The files of a stopped member, by path relative to <c>member</c>.</summary>
 internal sealed record DirectoryImage(ImmutableSortedDictionary<string, byte[]> Files)

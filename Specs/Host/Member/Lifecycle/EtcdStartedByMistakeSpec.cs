@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 using ActorEtcd.Specs.Host.Server;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Lifecycle;
+namespace ActorEtcd.Specs.Host.Member.Lifecycle;
 
 /// <summary>An operator starts etcd on a member's directory, or as its peer. The specs imitate etcd 3.5, which CI does not have.</summary>
 [Trait("Category", "Processes")]

@@ -1,11 +1,11 @@
-using ActorEtcd.Host.Lifecycle;
+using ActorEtcd.Host.Member.Lifecycle;
 using ActorEtcd.Members;
 using ActorEtcd.Specs.Persistence.Journal;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
-using static ActorEtcd.Specs.Host.Lifecycle.ExampleCluster;
+using static ActorEtcd.Specs.Host.Member.Lifecycle.ExampleCluster;
 
-namespace ActorEtcd.Specs.Host.Lifecycle;
+namespace ActorEtcd.Specs.Host.Member.Lifecycle;
 
 /// <summary><c>--force-new-cluster</c> takes effect only where the quorum is lost.</summary>
 [Trait("Category", "Processes")]

@@ -1,11 +1,11 @@
-using ActorEtcd.Host.Lifecycle;
+using ActorEtcd.Host.Member.Lifecycle;
 using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Persistence.Files;
 using ActorEtcd.Specs.Persistence.Journal;
 using Xunit;
-using static ActorEtcd.Specs.Host.Lifecycle.MemoryMember;
+using static ActorEtcd.Specs.Host.Member.Lifecycle.MemoryMember;
 
-namespace ActorEtcd.Specs.Host.Lifecycle;
+namespace ActorEtcd.Specs.Host.Member.Lifecycle;
 
 /// <summary>The mark is only a lower bound: nothing that a member can legitimately leave behind falls short of it.</summary>
 public sealed class HighWaterMarkSpec

@@ -1,13 +1,13 @@
 using System.Collections.Immutable;
-using ActorEtcd.Host.Import;
-using ActorEtcd.Host.Lifecycle;
+using ActorEtcd.Host.Member.Lifecycle;
+using ActorEtcd.Host.Tools.Import;
 using ActorEtcd.Persistence.Files;
 using ActorEtcd.Persistence.Import;
-using ActorEtcd.Specs.Host.Import;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Host.Member.Import;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Lifecycle;
+namespace ActorEtcd.Specs.Host.Member.Lifecycle;
 
 /// <summary>Data that is not where the flags say is neither taken for an empty directory nor called corrupt.</summary>
 [Trait("Category", "Processes")]

@@ -1,10 +1,10 @@
-using ActorEtcd.Host.Lifecycle;
+using ActorEtcd.Host.Member.Lifecycle;
+using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Persistence.Journal;
-using ActorEtcd.Persistence.Transport;
 using ActorEtcd.Specs.Persistence.Journal;
 
-namespace ActorEtcd.Specs.Host.Lifecycle;
+namespace ActorEtcd.Specs.Host.Member.Lifecycle;
 
 /// <summary>Start-up and a WAL on files in memory.</summary>
 internal static class MemoryMember

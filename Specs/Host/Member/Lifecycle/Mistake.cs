@@ -1,6 +1,6 @@
 using ActorEtcd.Persistence.Journal;
 
-namespace ActorEtcd.Specs.Host.Lifecycle;
+namespace ActorEtcd.Specs.Host.Member.Lifecycle;
 
 /// <summary>One thing that an operator or a script may do to a data directory.</summary>
 internal sealed record Mistake(string Name, Func<DirectoryImage, DirectoryImage> Apply)

@@ -1,10 +1,10 @@
-using ActorEtcd.Host.Lifecycle;
+using ActorEtcd.Host.Member.Lifecycle;
 using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Persistence.Files;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Lifecycle;
+namespace ActorEtcd.Specs.Host.Member.Lifecycle;
 
 public sealed class QuarantineSpec : IDisposable
 {

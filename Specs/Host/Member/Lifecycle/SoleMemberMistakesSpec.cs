@@ -1,11 +1,11 @@
 using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Persistence.Import;
-using ActorEtcd.Specs.Host.Import;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Host.Member.Import;
+using ActorEtcd.Specs.Support;
 using Xunit;
 using Xunit.Abstractions;
 
-namespace ActorEtcd.Specs.Host.Lifecycle;
+namespace ActorEtcd.Specs.Host.Member.Lifecycle;
 
 /// <summary>Whatever is done to its files, a sole member serves every acknowledged write, or refuses and changes nothing.</summary>
 [Trait("Category", "Processes")]

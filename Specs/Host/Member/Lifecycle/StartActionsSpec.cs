@@ -1,13 +1,13 @@
-using ActorEtcd.Host.Lifecycle;
+using ActorEtcd.Host.Member.Lifecycle;
+using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Persistence.Files;
-using ActorEtcd.Persistence.Transport;
 using ActorEtcd.Specs.Persistence.Journal;
 using Xunit;
-using static ActorEtcd.Specs.Host.Lifecycle.ExampleCluster;
-using static ActorEtcd.Specs.Host.Lifecycle.MemoryMember;
+using static ActorEtcd.Specs.Host.Member.Lifecycle.ExampleCluster;
+using static ActorEtcd.Specs.Host.Member.Lifecycle.MemoryMember;
 
-namespace ActorEtcd.Specs.Host.Lifecycle;
+namespace ActorEtcd.Specs.Host.Member.Lifecycle;
 
 /// <summary>A kill or a power cut at every file operation of start-up.</summary>
 public sealed class StartActionsSpec

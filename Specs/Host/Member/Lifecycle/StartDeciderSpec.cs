@@ -1,10 +1,10 @@
-using ActorEtcd.Host.Lifecycle;
+using ActorEtcd.Host.Member.Lifecycle;
+using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Members;
-using ActorEtcd.Persistence.Transport;
 using Xunit;
-using static ActorEtcd.Specs.Host.Lifecycle.ExampleCluster;
+using static ActorEtcd.Specs.Host.Member.Lifecycle.ExampleCluster;
 
-namespace ActorEtcd.Specs.Host.Lifecycle;
+namespace ActorEtcd.Specs.Host.Member.Lifecycle;
 
 /// <summary>The decision table of start-up.</summary>
 public sealed class StartDeciderSpec
@@ -13,8 +13,8 @@ public sealed class StartDeciderSpec
     private const string Empties = "^refuse.*bad file. To get its data back, move the data directory away.*--initial-cluster-state=existing";
     private const string Splits = "^refuse.*would split.*Start without the flag";
 
-    private static readonly Member Unstarted = A with { Name = string.Empty };
-    private static readonly Member Predecessor = Successor with { Name = "a" };
+    private static readonly ActorEtcd.Members.Member Unstarted = A with { Name = string.Empty };
+    private static readonly ActorEtcd.Members.Member Predecessor = Successor with { Name = "a" };
     private static readonly StartupSettings Forced = New with { ForceNewCluster = true };
     private static readonly DirectoryState Empty = new(DirectoryCondition.Empty);
     private static readonly DirectoryState Remnants = new(DirectoryCondition.Remnants);

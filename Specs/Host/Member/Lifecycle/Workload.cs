@@ -1,14 +1,14 @@
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Config;
-using ActorEtcd.Host.GrpcClient;
-using ActorEtcd.Host.Lifecycle;
+using ActorEtcd.Host.Member.Lifecycle;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Host.Startup;
+using ActorEtcd.Host.Server.Startup;
 using ActorEtcd.Specs.Host.Server;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Lifecycle;
+namespace ActorEtcd.Specs.Host.Member.Lifecycle;
 
 /// <summary>Writes numbered keys to a server whose files are small enough to be many, and checks the two allowed outcomes of a start.</summary>
 internal static class Workload

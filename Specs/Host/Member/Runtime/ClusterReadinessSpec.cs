@@ -1,10 +1,11 @@
-using ActorEtcd.Host.Runtime;
+using ActorEtcd.Host.Member.Runtime;
+using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Members;
-using ActorEtcd.Persistence.Transport;
-using ActorEtcd.Specs.Host.Grpc;
+using ActorEtcd.Specs.Host.Server.Api.Grpc;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Runtime;
+namespace ActorEtcd.Specs.Host.Member.Runtime;
 
 /// <summary>Which member is safe to stop. A cluster is written with one letter per member: R a ready voter, D one that is down, L a learner.</summary>
 public sealed class ClusterReadinessSpec
@@ -105,15 +106,15 @@ public sealed class ClusterReadinessSpec
             call.ResponseHeaders[MembersJson.ClusterIdHeader] = cluster;
             return call.RespondAsync(status, "application/json", body);
         }));
-        var member = new Member(new MemberId(1), "m1", [$"http://{peer.EndPoint}"], []);
+        var member = new ActorEtcd.Members.Member(new MemberId(1), "m1", [$"http://{peer.EndPoint}"], []);
 
-        Assert.Equal(problem, (await new RunningCluster(tls: null).AskReadinessAsync(ClusterId, member, GrpcTestClient.Patience)).Problem);
+        Assert.Equal(problem, (await new RunningCluster(tls: null).AskReadinessAsync(ClusterId, member, GrpcTestClient.WaitTimeout)).Problem);
     }
 
     private static MemberReadiness Ready(ulong id) => new(id, string.Empty, [1, 2, 3, 4, 5]);
 
     private static MemberTable TableOf(string cluster)
-        => MemberTable.Of(ClusterId, cluster.Select(static (kind, i) => new Member(new MemberId((ulong)i + 1), $"m{i + 1}", [], [], kind == 'L')));
+        => MemberTable.Of(ClusterId, cluster.Select(static (kind, i) => new ActorEtcd.Members.Member(new MemberId((ulong)i + 1), $"m{i + 1}", [], [], kind == 'L')));
 
     private static IEnumerable<MemberReadiness> ReportsOf(string cluster)
         => cluster.Select(static (kind, i) => kind == 'D' ? MemberReadiness.NotReady(new MemberId((ulong)i + 1), "does not respond") : Ready((ulong)i + 1));

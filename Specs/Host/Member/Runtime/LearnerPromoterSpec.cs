@@ -1,16 +1,16 @@
-using ActorEtcd.Host.Runtime;
+using ActorEtcd.Host.Member.Runtime;
+using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Members;
-using ActorEtcd.Persistence.Transport;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Runtime;
+namespace ActorEtcd.Specs.Host.Member.Runtime;
 
 /// <summary>When a learner is promoted. A history has one character per check: + ready, - not ready, f while this member follows.</summary>
 public sealed class LearnerPromoterSpec
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
-    private static readonly Member Learner = new(new MemberId(7), "learner", [], [], IsLearner: true);
+    private static readonly ActorEtcd.Members.Member Learner = new(new MemberId(7), "learner", [], [], IsLearner: true);
 
     [Theory]
     [InlineData("+++++", "")]

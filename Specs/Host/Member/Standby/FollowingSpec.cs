@@ -1,14 +1,14 @@
+using ActorEtcd.Host.Member.Standby;
 using ActorEtcd.Host.Protos.Mvccpb;
-using ActorEtcd.Host.Standby;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.Apply;
-using ActorEtcd.Specs.Store;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Actors.Apply;
+using ActorEtcd.Specs.Actors.Store;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.Store;
 using Xunit;
 using WatchResponse = ActorEtcd.Host.Protos.Etcdserverpb.WatchResponse;
 
-namespace ActorEtcd.Specs.Host.Standby;
+namespace ActorEtcd.Specs.Host.Member.Standby;
 
 /// <summary>Feeds the events and snapshots of one state machine to another, without a network.</summary>
 public sealed class FollowingSpec

@@ -1,10 +1,10 @@
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
-using static ActorEtcd.Specs.Host.Standby.StandbyChecks;
+using static ActorEtcd.Specs.Host.Member.Standby.StandbyChecks;
 
-namespace ActorEtcd.Specs.Host.Standby;
+namespace ActorEtcd.Specs.Host.Member.Standby;
 
 [Trait("Category", "Processes")]
 public sealed class StandbyAccessSpec
@@ -38,7 +38,7 @@ public sealed class StandbyAccessSpec
 
         async Task<long> PutAsync() => (await atSource.UntilDoneAsync(EtcdMethods.Put, new PutRequest { Key = Text("k") })).Header.Revision;
 
-        Task<double> RevisionAsync() => Cluster.SmallHeapCluster.MetricAsync(standby, "etcd_debugging_mvcc_current_revision");
+        Task<double> RevisionAsync() => Cluster.Abuse.SmallHeapCluster.MetricAsync(standby, "etcd_debugging_mvcc_current_revision");
 
         Task UntilCopiedAsync(long revision) => standby.UntilAsync($"revision {revision}", async () => await RevisionAsync() >= revision);
 

@@ -1,11 +1,11 @@
 using System.Globalization;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Standby;
+namespace ActorEtcd.Specs.Host.Member.Standby;
 
 /// <summary>Calls and waits that the process specs of a standby share.</summary>
 internal static class StandbyChecks

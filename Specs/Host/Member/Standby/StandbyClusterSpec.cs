@@ -1,10 +1,10 @@
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
-using static ActorEtcd.Specs.Host.Standby.StandbyChecks;
+using static ActorEtcd.Specs.Host.Member.Standby.StandbyChecks;
 
-namespace ActorEtcd.Specs.Host.Standby;
+namespace ActorEtcd.Specs.Host.Member.Standby;
 
 /// <summary>Members fail on both sides while a standby follows.</summary>
 [Trait("Category", "Processes")]

@@ -1,8 +1,9 @@
 using ActorEtcd.Host.Config;
-using ActorEtcd.Host.Standby;
+using ActorEtcd.Host.Member.Standby;
+using ActorEtcd.Host.Server.Config;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Standby;
+namespace ActorEtcd.Specs.Host.Member.Standby;
 
 public sealed class StandbyFlagsSpec
 {

@@ -1,11 +1,11 @@
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
-using static ActorEtcd.Specs.Host.Standby.StandbyChecks;
+using static ActorEtcd.Specs.Host.Member.Standby.StandbyChecks;
 
-namespace ActorEtcd.Specs.Host.Standby;
+namespace ActorEtcd.Specs.Host.Member.Standby;
 
 /// <summary>A real server follows a real etcd or ActorEtcd.</summary>
 [Trait("Category", "Processes")]
@@ -46,9 +46,9 @@ public sealed class StandbyServerSpec : IDisposable
         standby.Start();
 
         var learner = new MemberAddRequest { PeerURLs = { $"http://127.0.0.1:{FreePorts.Next()}" }, IsLearner = true };
-        await standby.AssertRefusedAsync("etcdserver: standby is still copying its source", channel => channel.UnaryAsync(ActorEtcd.Host.EtcdClient.AdminMethods.MemberAdd, learner));
+        await standby.AssertRefusedAsync("etcdserver: standby is still copying its source", channel => channel.UnaryAsync(AdminMethods.MemberAdd, learner));
         await standby.AssertRefusedAsync("etcdserver: standby is still copying its source", static channel => channel.UnaryAsync(
-            ActorEtcd.Host.GrpcClient.EtcdMethods.Alarm, new AlarmRequest { Action = AlarmRequest.Types.AlarmAction.Activate, Alarm = AlarmType.Corrupt }));
+            EtcdMethods.Alarm, new AlarmRequest { Action = AlarmRequest.Types.AlarmAction.Activate, Alarm = AlarmType.Corrupt }));
     }
 
     [Fact]

@@ -1,13 +1,13 @@
 using ActorEtcd.Apply;
 using ActorEtcd.Log;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.Apply;
-using ActorEtcd.Specs.Host.Standby.Histories;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Actors.Apply;
+using ActorEtcd.Specs.Host.Member.Standby.Histories;
+using ActorEtcd.Specs.Support;
 using Xunit;
-using static ActorEtcd.Specs.Host.Standby.StandbyChecks;
+using static ActorEtcd.Specs.Host.Member.Standby.StandbyChecks;
 
-namespace ActorEtcd.Specs.Host.Standby;
+namespace ActorEtcd.Specs.Host.Member.Standby;
 
 /// <summary>A real etcd as the source, which is restored, or whose tokens expire.</summary>
 [Trait("Category", "Processes")]

@@ -1,13 +1,12 @@
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Member.Standby;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Host.Standby;
 using ActorEtcd.Persistence.EtcdData;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Akka.Configuration;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Standby;
+namespace ActorEtcd.Specs.Host.Member.Standby;
 
 /// <summary><c>--standby-of</c> where it cannot take effect.</summary>
 [Trait("Category", "Processes")]

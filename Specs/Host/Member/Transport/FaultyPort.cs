@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 
-namespace ActorEtcd.Specs.Persistence.Transport;
+namespace ActorEtcd.Specs.Host.Member.Transport;
 
 /// <summary>A forwarder in front of a peer port. Unlike with a partition that heals, a connection that it breaks stays broken.</summary>
 internal sealed class FaultyPort : IDisposable

@@ -2,11 +2,11 @@ using System.Collections.Concurrent;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
 using ActorEtcd.Raft;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Akka.Actor;
 using Xunit;
 
-namespace ActorEtcd.Specs.Persistence.Transport;
+namespace ActorEtcd.Specs.Host.Member.Transport;
 
 /// <summary>Feature levels over real peer connections, with injected feature tables.</summary>
 public sealed class HandshakeLevelsSpec

@@ -1,6 +1,6 @@
 using Akka.Remote.Transport;
 
-namespace ActorEtcd.Specs.Persistence.Transport;
+namespace ActorEtcd.Specs.Host.Member.Transport;
 
 /// <summary>
 /// Limits bandwidth by keeping the link busy for each message's transmission time. Once in debt, Akka.NET's <see cref="TokenBucket"/>

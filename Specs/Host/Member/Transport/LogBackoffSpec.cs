@@ -1,8 +1,8 @@
-using ActorEtcd.Persistence.Transport;
+using ActorEtcd.Host.Member.Transport;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
-namespace ActorEtcd.Specs.Persistence.Transport;
+namespace ActorEtcd.Specs.Host.Member.Transport;
 
 /// <summary>Repeated errors are logged with backoff.</summary>
 public sealed class LogBackoffSpec

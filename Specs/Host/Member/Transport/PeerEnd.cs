@@ -1,20 +1,20 @@
 using System.Collections.Concurrent;
 using System.Threading.Channels;
+using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Members;
-using ActorEtcd.Persistence.Transport;
 using ActorEtcd.Raft;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Akka.Actor;
 using Akka.Event;
 
-namespace ActorEtcd.Specs.Persistence.Transport;
+namespace ActorEtcd.Specs.Host.Member.Transport;
 
 /// <summary>A member's actor system that records received peer messages and logged warnings.</summary>
 internal sealed class PeerEnd : IAsyncDisposable
 {
     private const string Child = "raft";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan ResendAfter = TimeSpan.FromMilliseconds(100);
 
     private readonly Channel<PeerMessage> _heard = Channel.CreateUnbounded<PeerMessage>();
@@ -50,7 +50,7 @@ internal sealed class PeerEnd : IAsyncDisposable
     {
         // Only the last message counts, so that none is still in flight afterwards. The wait for it grows for slow machines.
         var wait = ResendAfter;
-        await Poll.UntilAsync($"{other.Id} to hear {Id}", Patience, async () =>
+        await Poll.UntilAsync($"{other.Id} to hear {Id}", WaitTimeout, async () =>
         {
             ActorOf(other).Tell(new PeerMessage.CommitNotice(Id, other.Id, 1, ++_sent));
             using var soon = new CancellationTokenSource(wait *= 1.2);
@@ -71,7 +71,7 @@ internal sealed class PeerEnd : IAsyncDisposable
     {
         var hold = new Hold();
         Root.Tell(hold);
-        await Poll.UntilAsync("a reading thread to be held", Patience, () =>
+        await Poll.UntilAsync("a reading thread to be held", WaitTimeout, () =>
         {
             other.ActorOf(this, $"{MemberAddresses.RootPath}/{nameof(Hold)}").Tell(new PeerMessage.CommitNotice(other.Id, Id, 1, 1));
             return Task.FromResult(hold.IsHolding);
@@ -80,7 +80,7 @@ internal sealed class PeerEnd : IAsyncDisposable
     }
 
     public Task WarnsAsync(string text) => Poll.UntilAsync(
-        $"a warning of '{text}'", Patience, () => Task.FromResult(_warnings.Any(line => line.Contains(text, StringComparison.Ordinal))));
+        $"a warning of '{text}'", WaitTimeout, () => Task.FromResult(_warnings.Any(line => line.Contains(text, StringComparison.Ordinal))));
 
     public async ValueTask DisposeAsync() => await Peer.System.Terminate();
 

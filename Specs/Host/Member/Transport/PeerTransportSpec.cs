@@ -2,23 +2,23 @@ using System.Collections.Immutable;
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
+using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Log;
 using ActorEtcd.Members;
-using ActorEtcd.Persistence.Transport;
 using ActorEtcd.Raft;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Akka.Actor;
 using Xunit;
 using EtcdMember = ActorEtcd.Members.Member;
 
-namespace ActorEtcd.Specs.Persistence.Transport;
+namespace ActorEtcd.Specs.Host.Member.Transport;
 
 /// <summary>Two members' systems in this process, over real sockets.</summary>
 public sealed class PeerTransportSpec : IAsyncLifetime
 {
     private const string Loopback = "127.0.0.1";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
     private readonly EtcdMember _one = PeerSystem.NewMember(1);
     private readonly EtcdMember _two = PeerSystem.NewMember(2);
@@ -147,7 +147,7 @@ public sealed class PeerTransportSpec : IAsyncLifetime
         var two = Start(
             _two, BookOf(_one), config: $"akka.remote {{ handshake-timeout = 10m, etcd.handshake-timeout = {(comes ? "1m" : "500ms")} }}");
         Tell(two, _one);
-        using (var caller = new NetworkStream(await listener.AcceptSocketAsync().WaitAsync(Patience), ownsSocket: true))
+        using (var caller = new NetworkStream(await listener.AcceptSocketAsync().WaitAsync(WaitTimeout), ownsSocket: true))
         {
             await caller.ReadExactlyAsync(new byte[HandshakeRequest.Size]);
             await caller.WriteAsync(HandshakeResponse.Crossed.ToBytes());
@@ -181,7 +181,7 @@ public sealed class PeerTransportSpec : IAsyncLifetime
         // The failure detector ends associations on demand, as after a long pause of the process.
         const string Failing = """
             akka.remote.transport-failure-detector {
-              implementation-class = "ActorEtcd.Specs.Persistence.Transport.SwitchedFailureDetector, ActorEtcd.Specs"
+              implementation-class = "ActorEtcd.Specs.Host.Member.Transport.SwitchedFailureDetector, ActorEtcd.Specs"
               heartbeat-interval = 20ms
             }
             """;
@@ -190,7 +190,7 @@ public sealed class PeerTransportSpec : IAsyncLifetime
         for (var round = 0; round < SpecEnvironment.Length(brief: 5, full: 100); round++)
         {
             var failures = SwitchedFailureDetector.Fail(times: 1 + (round % 4));
-            await Poll.UntilAsync("the associations to fail", Patience, () =>
+            await Poll.UntilAsync("the associations to fail", WaitTimeout, () =>
             {
                 Tell(one, _two);
                 Tell(two, _one);
@@ -211,7 +211,7 @@ public sealed class PeerTransportSpec : IAsyncLifetime
 
         await two.DisposeAsync();
         Tell(one, _two);
-        Assert.Equal(new PeerDown(_two.Id), await reports.ReceiveAsync(Patience));
+        Assert.Equal(new PeerDown(_two.Id), await reports.ReceiveAsync(WaitTimeout));
     }
 
     [Fact]
@@ -287,10 +287,10 @@ public sealed class PeerTransportSpec : IAsyncLifetime
         one.ActorOf(two).Tell(new PeerMessage.CommitNotice(_one.Id, _two.Id, 1, 1));
         one.ActorOf(two).Tell(new PeerMessage.Heartbeat(_one.Id, _two.Id, 1, 0, 0, 0));
 
-        using var patience = new CancellationTokenSource(Patience);
-        Assert.IsType<PeerMessage.Heartbeat>(await two.Heard.ReadAsync(patience.Token));
-        Assert.IsType<PeerMessage.AppendEntries>(await two.Heard.ReadAsync(patience.Token));
-        Assert.IsType<PeerMessage.CommitNotice>(await two.Heard.ReadAsync(patience.Token));
+        using var deadline = new CancellationTokenSource(WaitTimeout);
+        Assert.IsType<PeerMessage.Heartbeat>(await two.Heard.ReadAsync(deadline.Token));
+        Assert.IsType<PeerMessage.AppendEntries>(await two.Heard.ReadAsync(deadline.Token));
+        Assert.IsType<PeerMessage.CommitNotice>(await two.Heard.ReadAsync(deadline.Token));
     }
 
     [Theory]
@@ -309,10 +309,10 @@ public sealed class PeerTransportSpec : IAsyncLifetime
             one.ActorOf(two).Tell(AppendOf(size));
         }
 
-        using var patience = new CancellationTokenSource(Patience);
+        using var deadline = new CancellationTokenSource(WaitTimeout);
         foreach (var size in sizes)
         {
-            var append = Assert.IsType<PeerMessage.AppendEntries>(await two.Heard.ReadAsync(patience.Token));
+            var append = Assert.IsType<PeerMessage.AppendEntries>(await two.Heard.ReadAsync(deadline.Token));
             Assert.Equal(AppendOf(size).Entries.Single().Data.ToArray(), append.Entries.Single().Data.ToArray());
         }
     }
@@ -327,8 +327,8 @@ public sealed class PeerTransportSpec : IAsyncLifetime
         one.ActorOf(two).Tell(AppendOf(100_000));
         one.ActorOf(two).Tell(AppendOf(99_000));
 
-        using var patience = new CancellationTokenSource(Patience);
-        var append = Assert.IsType<PeerMessage.AppendEntries>(await two.Heard.ReadAsync(patience.Token));
+        using var deadline = new CancellationTokenSource(WaitTimeout);
+        var append = Assert.IsType<PeerMessage.AppendEntries>(await two.Heard.ReadAsync(deadline.Token));
         Assert.Equal(99_000, append.Entries.Single().Data.Length);
     }
 
@@ -365,10 +365,10 @@ public sealed class PeerTransportSpec : IAsyncLifetime
     /// <summary>Waits until the peer closes the connection.</summary>
     private static async Task EndAsync(Socket socket)
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var deadline = new CancellationTokenSource(WaitTimeout);
         try
         {
-            while (await socket.ReceiveAsync(new byte[256], patience.Token) > 0)
+            while (await socket.ReceiveAsync(new byte[256], deadline.Token) > 0)
             {
             }
         }

@@ -1,12 +1,12 @@
 using System.Diagnostics;
 using ActorEtcd.Members;
 using ActorEtcd.Raft;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Akka.Actor;
 using Xunit;
 using Xunit.Abstractions;
 
-namespace ActorEtcd.Specs.Persistence.Transport;
+namespace ActorEtcd.Specs.Host.Member.Transport;
 
 /// <summary>Connection set-up between two members under seeded schedules of faults, over real sockets.</summary>
 [Trait("Speed", "Slow")]

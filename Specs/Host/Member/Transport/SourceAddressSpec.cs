@@ -1,16 +1,16 @@
 using System.Net;
 using System.Net.Sockets;
+using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Members;
-using ActorEtcd.Persistence.Transport;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Persistence.Transport;
+namespace ActorEtcd.Specs.Host.Member.Transport;
 
 /// <summary>The gate <c>SetMemberLocalAddr</c>: connections to peers come from the member's own address.</summary>
 public sealed class SourceAddressSpec : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
     private static readonly IPAddress Source = IPAddress.Parse("127.0.0.2");
 
     private readonly TcpListener _peer = new(IPAddress.Loopback, 0);
@@ -24,7 +24,7 @@ public sealed class SourceAddressSpec : IDisposable
     [Fact]
     public async Task Transport_dials_from_the_source_address()
     {
-        var (self, other) = (PeerSystem.NewMember(1), new Member(new MemberId(2), "m2", [PeerUrl], []));
+        var (self, other) = (PeerSystem.NewMember(1), new ActorEtcd.Members.Member(new MemberId(2), "m2", [PeerUrl], []));
         await using var end = new PeerEnd(new PeerTransportSetup
         {
             Self = self.Id,
@@ -43,7 +43,7 @@ public sealed class SourceAddressSpec : IDisposable
     public async Task Start_up_query_comes_from_the_source_address()
     {
         using var stop = new CancellationTokenSource();
-        var asking = new RunningCluster(tls: null, Source).AskAllAsync([PeerUrl], Patience, stop.Token);
+        var asking = new RunningCluster(tls: null, Source).AskAllAsync([PeerUrl], WaitTimeout, stop.Token);
 
         Assert.Equal(Source, await CallerAsync());
         await stop.CancelAsync();
@@ -52,7 +52,7 @@ public sealed class SourceAddressSpec : IDisposable
 
     private async Task<IPAddress> CallerAsync()
     {
-        using var connection = await _peer.AcceptSocketAsync().WaitAsync(Patience);
+        using var connection = await _peer.AcceptSocketAsync().WaitAsync(WaitTimeout);
         return ((IPEndPoint)connection.RemoteEndPoint!).Address;
     }
 }

@@ -2,7 +2,7 @@ using Akka.Configuration;
 using Akka.Event;
 using Akka.Remote;
 
-namespace ActorEtcd.Specs.Persistence.Transport;
+namespace ActorEtcd.Specs.Host.Member.Transport;
 
 /// <summary>A transport failure detector that fails on demand. Akka.Remote creates it by name, so one spec at a time can use it.</summary>
 internal sealed class SwitchedFailureDetector : FailureDetector

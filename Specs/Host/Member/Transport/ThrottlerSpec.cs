@@ -2,12 +2,12 @@ using System.Diagnostics;
 using ActorEtcd.Log;
 using ActorEtcd.Members;
 using ActorEtcd.Raft;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Akka.Actor;
 using Akka.Remote.Transport;
 using Xunit;
 
-namespace ActorEtcd.Specs.Persistence.Transport;
+namespace ActorEtcd.Specs.Host.Member.Transport;
 
 /// <summary>Akka.Remote's fault injection adapter <c>trttl</c> on top of the peer transport.</summary>
 public sealed class ThrottlerSpec : IAsyncLifetime
@@ -21,14 +21,14 @@ public sealed class ThrottlerSpec : IAsyncLifetime
         """;
 
     private static readonly TimeSpan Silence = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
     private readonly PeerEnd[] _ends;
     private long _number;
 
     public ThrottlerSpec()
     {
-        Member[] members = [PeerSystem.NewMember(1), PeerSystem.NewMember(2)];
+        ActorEtcd.Members.Member[] members = [PeerSystem.NewMember(1), PeerSystem.NewMember(2)];
         var book = new PeerBook(MemberTable.Of(PeerSystem.ClusterId, members));
         _ends = [.. members.Select(member => new PeerEnd(PeerSystem.SetupOf(member, book), Config))];
     }
@@ -72,10 +72,10 @@ public sealed class ThrottlerSpec : IAsyncLifetime
         var start = Stopwatch.GetTimestamp();
         One.ActorOf(Two).Tell(new PeerMessage.AppendEntries(One.Id, Two.Id, 1, 0, 0, 0, [new LogEntry(1, 1, EntryKind.Command, new byte[100_000])]));
         var last = Tell(One, Two);
-        using var patience = new CancellationTokenSource(Patience);
-        Assert.IsType<PeerMessage.AppendEntries>(await Two.Heard.ReadAsync(patience.Token));
-        Assert.Equal(last, await Two.Heard.ReadAsync(patience.Token));
-        Assert.InRange(Stopwatch.GetElapsedTime(start), TimeSpan.FromSeconds(0.3), Patience);
+        using var deadline = new CancellationTokenSource(WaitTimeout);
+        Assert.IsType<PeerMessage.AppendEntries>(await Two.Heard.ReadAsync(deadline.Token));
+        Assert.Equal(last, await Two.Heard.ReadAsync(deadline.Token));
+        Assert.InRange(Stopwatch.GetElapsedTime(start), TimeSpan.FromSeconds(0.3), WaitTimeout);
     }
 
     private PeerMessage Tell(PeerEnd from, PeerEnd to)

@@ -1,9 +1,9 @@
 using System.Text;
 using ActorEtcd.Host.Config;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Config;
+namespace ActorEtcd.Specs.Host.Server.Config;
 
 public sealed class ConfigFileSpec : IDisposable
 {

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Specs.Host.Config;
+namespace ActorEtcd.Specs.Host.Server.Config;
 
 /// <summary>The flags of etcd's last 3.4, 3.5, 3.6 and 3.7, as its sources define them.</summary>
 internal static class EtcdFlags

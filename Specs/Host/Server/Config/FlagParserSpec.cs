@@ -1,9 +1,10 @@
 using ActorEtcd.Host.Config;
-using ActorEtcd.Host.Proxy;
-using ActorEtcd.Host.Startup;
+using ActorEtcd.Host.Server.Config;
+using ActorEtcd.Host.Server.Startup;
+using ActorEtcd.Host.Tools.Proxy;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Config;
+namespace ActorEtcd.Specs.Host.Server.Config;
 
 public sealed class FlagParserSpec
 {

@@ -1,11 +1,10 @@
 using System.Text.RegularExpressions;
 using ActorEtcd.Host.Config;
-using ActorEtcd.Specs.Host.Server;
-using ActorEtcd.Specs.Persistence.Embedding;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Host.Member.Embedding;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Config;
+namespace ActorEtcd.Specs.Host.Server.Config;
 
 /// <summary>A TLS or auth flag that cannot take effect is refused or reported by name.</summary>
 public sealed partial class IneffectiveSecuritySpec : IDisposable

@@ -1,7 +1,8 @@
 using ActorEtcd.Host.Config;
+using ActorEtcd.Host.Server.Config;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Config;
+namespace ActorEtcd.Specs.Host.Server.Config;
 
 public sealed class ServerOptionsSpec
 {

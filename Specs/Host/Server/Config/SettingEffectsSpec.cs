@@ -1,10 +1,11 @@
 using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Server;
+using ActorEtcd.Host.Server.Config;
 using ActorEtcd.Specs.Repo;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Config;
+namespace ActorEtcd.Specs.Host.Server.Config;
 
 /// <summary>Each setting either reaches the member, or is reported as having no effect.</summary>
 public sealed class SettingEffectsSpec : IDisposable

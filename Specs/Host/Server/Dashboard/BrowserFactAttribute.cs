@@ -1,6 +1,6 @@
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Dashboard;
+namespace ActorEtcd.Specs.Host.Server.Dashboard;
 
 /// <summary>A fact that needs a real browser and is skipped without one.</summary>
 [AttributeUsage(AttributeTargets.Method)]

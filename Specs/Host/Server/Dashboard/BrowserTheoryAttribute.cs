@@ -1,6 +1,6 @@
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Dashboard;
+namespace ActorEtcd.Specs.Host.Server.Dashboard;
 
 /// <summary>The theory counterpart of <see cref="BrowserFactAttribute"/>.</summary>
 [AttributeUsage(AttributeTargets.Method)]

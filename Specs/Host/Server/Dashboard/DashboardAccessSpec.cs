@@ -1,10 +1,10 @@
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Specs.Support;
 using Microsoft.Playwright;
 using Xunit;
 using static Microsoft.Playwright.Assertions;
 
-namespace ActorEtcd.Specs.Host.Dashboard;
+namespace ActorEtcd.Specs.Host.Server.Dashboard;
 
 /// <summary>Managing users and roles in the dashboard of a TLS cluster.</summary>
 [Trait("Category", "Processes")]

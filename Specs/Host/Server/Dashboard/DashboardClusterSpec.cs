@@ -1,9 +1,9 @@
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Microsoft.Playwright;
 using Xunit;
 using static Microsoft.Playwright.Assertions;
 
-namespace ActorEtcd.Specs.Host.Dashboard;
+namespace ActorEtcd.Specs.Host.Server.Dashboard;
 
 /// <summary>
 /// The dashboard during membership changes, leader changes and failures. <see cref="EtcdDashboardSpec"/> is the shorter equivalent for

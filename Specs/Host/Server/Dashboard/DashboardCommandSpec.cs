@@ -1,16 +1,16 @@
 using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Microsoft.Playwright;
 using Xunit;
 using static Microsoft.Playwright.Assertions;
 
-namespace ActorEtcd.Specs.Host.Dashboard;
+namespace ActorEtcd.Specs.Host.Server.Dashboard;
 
 /// <summary>The standalone dashboard in front of a real etcd.</summary>
 [Trait("Category", "Processes")]

@@ -1,14 +1,14 @@
 using System.Diagnostics;
 using System.Globalization;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Microsoft.Playwright;
 using Xunit;
 using static Microsoft.Playwright.Assertions;
 
-namespace ActorEtcd.Specs.Host.Dashboard;
+namespace ActorEtcd.Specs.Host.Server.Dashboard;
 
 /// <summary>A store of a million keys; in the short form, of a hundred thousand.</summary>
 [Trait("Category", "Processes")]

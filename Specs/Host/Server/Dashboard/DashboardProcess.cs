@@ -2,9 +2,9 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 
-namespace ActorEtcd.Specs.Host.Dashboard;
+namespace ActorEtcd.Specs.Host.Server.Dashboard;
 
 /// <summary>A process of <c>actor-etcd dashboard</c>.</summary>
 internal sealed class DashboardProcess : IAsyncDisposable

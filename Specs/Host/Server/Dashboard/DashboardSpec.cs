@@ -1,14 +1,14 @@
 using System.Text.RegularExpressions;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Deque.AxeCore.Commons;
 using Google.Protobuf;
 using Microsoft.Playwright;
 using Xunit;
 using static Microsoft.Playwright.Assertions;
 
-namespace ActorEtcd.Specs.Host.Dashboard;
+namespace ActorEtcd.Specs.Host.Server.Dashboard;
 
 /// <summary>Drives the dashboard in a real browser while other clients change the same keys.</summary>
 [Trait("Category", "Processes")]

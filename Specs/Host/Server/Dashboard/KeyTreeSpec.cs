@@ -1,11 +1,11 @@
-using ActorEtcd.Host.Dashboard;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Protos.Mvccpb;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Server.Dashboard;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Dashboard;
+namespace ActorEtcd.Specs.Host.Server.Dashboard;
 
 /// <summary>Compares the key tree's entries with a full scan of the keys.</summary>
 public sealed class KeyTreeSpec

@@ -1,10 +1,10 @@
 using System.Text.Json.Nodes;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Microsoft.Playwright;
 using Xunit;
 using static Microsoft.Playwright.Assertions;
 
-namespace ActorEtcd.Specs.Host.Dashboard;
+namespace ActorEtcd.Specs.Host.Server.Dashboard;
 
 /// <summary>Continuous backup and standby in the dashboard's verdict.</summary>
 [Trait("Category", "Processes")]

@@ -1,9 +1,9 @@
 using ActorEtcd.Host.Config;
-using ActorEtcd.Host.Discovery;
 using ActorEtcd.Host.Logging;
+using ActorEtcd.Host.Server.Discovery;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Discovery;
+namespace ActorEtcd.Specs.Host.Server.Discovery;
 
 public sealed class DiscoveryProtocolSpec : IDisposable
 {

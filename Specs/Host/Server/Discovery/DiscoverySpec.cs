@@ -1,13 +1,13 @@
 using System.Net;
 using System.Text.Json;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Host.Client.SrvRecords;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Host.SrvRecords;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Discovery;
+namespace ActorEtcd.Specs.Host.Server.Discovery;
 
 /// <summary>Cluster discovery by v2 token, v3 token and DNS.</summary>
 [Trait("Category", "Processes")]

@@ -3,7 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 
-namespace ActorEtcd.Specs.Host.Discovery;
+namespace ActorEtcd.Specs.Host.Server.Discovery;
 
 /// <summary>A loopback DNS server for SRV records. It can truncate UDP responses to force TCP, or fail every query.</summary>
 internal sealed class DnsServer : IDisposable

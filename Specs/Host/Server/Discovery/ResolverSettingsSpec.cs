@@ -1,7 +1,7 @@
-using ActorEtcd.Host.SrvRecords;
+using ActorEtcd.Host.Client.SrvRecords;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Discovery;
+namespace ActorEtcd.Specs.Host.Server.Discovery;
 
 public sealed class ResolverSettingsSpec
 {

@@ -1,9 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
-using ActorEtcd.Host.SrvRecords;
+using ActorEtcd.Host.Client.SrvRecords;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Discovery;
+namespace ActorEtcd.Specs.Host.Server.Discovery;
 
 public sealed class SrvQuerySpec
 {

@@ -1,9 +1,9 @@
 using System.Text.Json;
 using ActorEtcd.Specs.Host.Server;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Cli;
+namespace ActorEtcd.Specs.Host.Tools.Cli;
 
 /// <summary>The load generator against servers with and without TLS and authentication.</summary>
 [Trait("Category", "Processes")]

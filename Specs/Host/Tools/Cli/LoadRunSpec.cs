@@ -1,8 +1,8 @@
 using System.Diagnostics;
-using ActorEtcd.Host.Cli.Bench;
+using ActorEtcd.Host.Tools.Bench;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Cli;
+namespace ActorEtcd.Specs.Host.Tools.Cli;
 
 public sealed class LoadRunSpec
 {

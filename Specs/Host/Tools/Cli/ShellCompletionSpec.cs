@@ -1,8 +1,8 @@
 using System.Diagnostics;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Cli;
+namespace ActorEtcd.Specs.Host.Tools.Cli;
 
 /// <summary>Runs the completion scripts in each shell that is installed.</summary>
 [Trait("Category", "Processes")]

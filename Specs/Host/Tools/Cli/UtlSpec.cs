@@ -1,11 +1,11 @@
 using System.Text.Json;
-using ActorEtcd.Specs.Host.Import;
+using ActorEtcd.Specs.Host.Member.Import;
 using ActorEtcd.Specs.Host.Server;
 using ActorEtcd.Specs.Persistence.Bbolt;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Cli;
+namespace ActorEtcd.Specs.Host.Tools.Cli;
 
 /// <summary>The command line of <c>actor-etcd utl</c>, compared with Debian's etcdctl where that has the command.</summary>
 [Trait("Category", "Processes")]

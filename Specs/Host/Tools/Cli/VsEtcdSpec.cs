@@ -2,10 +2,10 @@ using System.Diagnostics;
 using System.Globalization;
 using ActorEtcd.Specs.Host.Server;
 using ActorEtcd.Specs.Repo;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Cli;
+namespace ActorEtcd.Specs.Host.Tools.Cli;
 
 /// <summary>Smoke test of the benchmark against etcd: each kind of case fills its table.</summary>
 [Trait("Category", "Processes")]

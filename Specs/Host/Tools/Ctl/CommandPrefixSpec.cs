@@ -1,7 +1,7 @@
-using ActorEtcd.Host.Cli.Ctl;
+using ActorEtcd.Host.Tools.Ctl;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Cli.Ctl;
+namespace ActorEtcd.Specs.Host.Tools.Ctl;
 
 public sealed class CommandPrefixSpec
 {

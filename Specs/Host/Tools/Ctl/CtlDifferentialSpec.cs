@@ -1,11 +1,10 @@
 using System.Globalization;
 using System.Text;
 using ActorEtcd.Specs.Conformance;
-using ActorEtcd.Specs.TestKit;
 using Xunit;
 using Xunit.Abstractions;
 
-namespace ActorEtcd.Specs.Host.Cli.Ctl;
+namespace ActorEtcd.Specs.Host.Tools.Ctl;
 
 /// <summary>
 /// The real etcdctl and ours give the same output and exit codes against a real etcd. <see cref="EtcdctlDifferentialSpec"/> covers more

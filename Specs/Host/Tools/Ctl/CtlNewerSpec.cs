@@ -1,9 +1,9 @@
 using System.Globalization;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Cli.Ctl;
+namespace ActorEtcd.Specs.Host.Tools.Ctl;
 
 /// <summary>Commands added after 3.4. Debian's etcdctl lacks them, so they are tested against our server only.</summary>
 [Trait("Category", "Processes")]

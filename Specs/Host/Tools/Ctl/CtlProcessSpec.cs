@@ -1,8 +1,8 @@
 using System.Diagnostics;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Cli.Ctl;
+namespace ActorEtcd.Specs.Host.Tools.Ctl;
 
 /// <summary>etcdctl as a process, invoked by its own name and as a subcommand.</summary>
 [Trait("Category", "Processes")]

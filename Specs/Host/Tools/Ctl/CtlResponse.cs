@@ -1,7 +1,7 @@
 using ActorEtcd.Specs.Conformance;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 
-namespace ActorEtcd.Specs.Host.Cli.Ctl;
+namespace ActorEtcd.Specs.Host.Tools.Ctl;
 
 /// <summary>The output of an etcdctl invocation, normalised for comparison.</summary>
 internal sealed record CtlResponse(EtcdctlCase Call, EtcdctlResult Result)

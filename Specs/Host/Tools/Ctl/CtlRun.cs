@@ -1,10 +1,10 @@
 using System.IO.Pipelines;
 using System.Text;
-using ActorEtcd.Host.Cli.Ctl;
-using ActorEtcd.Host.Cli.Output;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Tools.Ctl;
+using ActorEtcd.Host.Tools.Output;
+using ActorEtcd.Specs.Support;
 
-namespace ActorEtcd.Specs.Host.Cli.Ctl;
+namespace ActorEtcd.Specs.Host.Tools.Ctl;
 
 /// <summary>Runs our etcdctl in-process.</summary>
 internal static class CtlRun
@@ -19,7 +19,7 @@ internal static class CtlRun
         using var errors = new MemoryStream();
         using var limit = new CancellationTokenSource(Timeout);
         var console = Console(new MemoryStream(Encoding.UTF8.GetBytes(input)), output, errors, environment, limit.Token);
-        int exitCode = await Finished(CtlTool.RunAsync(Patiently(arguments, environment), console), arguments, Timeout);
+        int exitCode = await Finished(CtlTool.RunAsync(WithLongTimeout(arguments, environment), console), arguments, Timeout);
         return new EtcdctlResult(exitCode, Encoding.Latin1.GetString(output.ToArray()), Encoding.UTF8.GetString(errors.ToArray()));
     }
 
@@ -37,7 +37,7 @@ internal static class CtlRun
             ErrorIsTerminal = static () => true,
             CheckDuration = checkDuration,
         };
-        int exitCode = await Finished(CtlTool.RunAsync(Patiently(arguments, environment: null), console), arguments, within);
+        int exitCode = await Finished(CtlTool.RunAsync(WithLongTimeout(arguments, environment: null), console), arguments, within);
         return new EtcdctlResult(exitCode, Encoding.Latin1.GetString(output.ToArray()), Encoding.UTF8.GetString(errors.ToArray()));
     }
 
@@ -51,7 +51,7 @@ internal static class CtlRun
         await inputPipe.Writer.WriteAsync(Encoding.UTF8.GetBytes(input));
         using var errors = new MemoryStream();
         var console = Console(inputPipe.Reader.AsStream(), output.Writer.AsStream(), errors, environment, interruption.Token);
-        Task<int> run = CtlTool.RunAsync(Patiently(arguments, environment), console);
+        Task<int> run = CtlTool.RunAsync(WithLongTimeout(arguments, environment), console);
         using var reader = new StreamReader(output.Reader.AsStream(), Encoding.Latin1);
         using var limit = new CancellationTokenSource(timeout);
         var lines = new StringBuilder();
@@ -74,7 +74,7 @@ internal static class CtlRun
     }
 
     /// <summary>Gives commands that start with endpoints the same timeouts that these specs give the real etcdctl.</summary>
-    private static IReadOnlyList<string> Patiently(IReadOnlyList<string> arguments, IReadOnlyDictionary<string, string>? environment)
+    private static IReadOnlyList<string> WithLongTimeout(IReadOnlyList<string> arguments, IReadOnlyDictionary<string, string>? environment)
         => arguments.Count > 0 && arguments[0].StartsWith("--endpoints", StringComparison.Ordinal)
             ? [.. Etcdctl.TimeoutOf(environment?.GetValueOrDefault("ETCDCTL_API") ?? "3"), .. arguments]
             : arguments;

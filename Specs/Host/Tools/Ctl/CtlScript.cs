@@ -1,4 +1,4 @@
-namespace ActorEtcd.Specs.Host.Cli.Ctl;
+namespace ActorEtcd.Specs.Host.Tools.Ctl;
 
 /// <summary>Cases for command-line parsing. EtcdctlScript covers server behaviour.</summary>
 internal static class CtlScript

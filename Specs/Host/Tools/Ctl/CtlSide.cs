@@ -2,12 +2,12 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Specs.Conformance;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 
-namespace ActorEtcd.Specs.Host.Cli.Ctl;
+namespace ActorEtcd.Specs.Host.Tools.Ctl;
 
 /// <summary>A server and one of the two etcdctls that talks to it.</summary>
 internal sealed partial class CtlSide : IAsyncDisposable

@@ -1,8 +1,8 @@
 using System.Globalization;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Cli.Ctl;
+namespace ActorEtcd.Specs.Host.Tools.Ctl;
 
 /// <summary>Signals and the commands that etcdctl starts.</summary>
 [Trait("Category", "Processes")]

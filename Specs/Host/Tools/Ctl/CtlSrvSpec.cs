@@ -1,10 +1,10 @@
 using System.Diagnostics;
-using ActorEtcd.Host.SrvRecords;
-using ActorEtcd.Specs.Host.Discovery;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Client.SrvRecords;
+using ActorEtcd.Specs.Host.Server.Discovery;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Cli.Ctl;
+namespace ActorEtcd.Specs.Host.Tools.Ctl;
 
 /// <summary>DNS SRV endpoint discovery for v2 and v3 commands.</summary>
 [Trait("Category", "Processes")]

@@ -1,10 +1,10 @@
-using ActorEtcd.Host.Cli.Ctl.Text;
-using ActorEtcd.Host.Cli.Output;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Text;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Text;
+using ActorEtcd.Host.Tools.Ctl.Text;
+using ActorEtcd.Host.Tools.Output;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Cli.Ctl;
+namespace ActorEtcd.Specs.Host.Tools.Ctl;
 
 /// <summary>Features that need no server: formatting, tables, versions, completion and help.</summary>
 public sealed class CtlTextSpec

@@ -1,11 +1,11 @@
 using System.Diagnostics;
 using System.Text;
-using ActorEtcd.Host.Text;
-using ActorEtcd.Specs.Host.Services;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Client.Text;
+using ActorEtcd.Specs.Host.Server.Api.Services;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Cli.Ctl;
+namespace ActorEtcd.Specs.Host.Tools.Ctl;
 
 /// <summary>etcdctl in shell scripts: bytes, pipes, signals, the PATH and time zones. Output is compared as Latin-1.</summary>
 [Trait("Category", "Processes")]

@@ -1,11 +1,11 @@
-using ActorEtcd.Host.Cli.Ctl.Commands;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Protos.Actoretcdpb;
+using ActorEtcd.Host.Tools.Ctl.Commands;
 using Google.Protobuf;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Cli.Ctl;
+namespace ActorEtcd.Specs.Host.Tools.Ctl;
 
 /// <summary>How <c>top</c> combines and prints the responses of members.</summary>
 public sealed class TopReportSpec

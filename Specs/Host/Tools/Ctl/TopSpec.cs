@@ -1,17 +1,17 @@
 using System.IO.Pipelines;
 using System.Text;
 using System.Text.Json.Nodes;
-using ActorEtcd.Host.Cli.Ctl;
-using ActorEtcd.Host.Cli.Output;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Specs.Host.Services;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Tools.Ctl;
+using ActorEtcd.Host.Tools.Output;
+using ActorEtcd.Specs.Host.Server.Api.Services;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Cli.Ctl;
+namespace ActorEtcd.Specs.Host.Tools.Ctl;
 
 /// <summary><c>etcdctl top</c> against real servers. Rates expire, so each attempt of a poll sends its own requests.</summary>
 [Trait("Category", "Processes")]

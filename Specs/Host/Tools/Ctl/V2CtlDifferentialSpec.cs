@@ -1,11 +1,11 @@
 using System.Globalization;
 using System.Text;
 using ActorEtcd.Specs.Conformance;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 using Xunit.Abstractions;
 
-namespace ActorEtcd.Specs.Host.Cli.Ctl;
+namespace ActorEtcd.Specs.Host.Tools.Ctl;
 
 /// <summary>
 /// With ETCDCTL_API=2, the real etcdctl and ours give the same output against a real etcd with --enable-v2. <see

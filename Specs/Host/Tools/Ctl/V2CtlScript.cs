@@ -1,4 +1,4 @@
-namespace ActorEtcd.Specs.Host.Cli.Ctl;
+namespace ActorEtcd.Specs.Host.Tools.Ctl;
 
 /// <summary>How the v2 commands read command lines, and what they do without a server.</summary>
 internal static class V2CtlScript

@@ -1,12 +1,12 @@
 using System.Security.Cryptography;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.GrpcProxy;
+namespace ActorEtcd.Specs.Host.Tools.GrpcProxy;
 
 /// <summary>Grpc.Net.Client, which shares no code with our client, against a server and the proxy.</summary>
 [Trait("Category", "Processes")]

@@ -1,14 +1,15 @@
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.GrpcClient;
-using ActorEtcd.Host.GrpcProxy;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Protos.Mvccpb;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Server.Api.Forwarding;
+using ActorEtcd.Host.Tools.GrpcProxy;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
-using ClientMethod = ActorEtcd.Host.GrpcClient.GrpcMethod;
+using ClientMethod = ActorEtcd.Host.Client.GrpcClient.GrpcMethod;
 
-namespace ActorEtcd.Specs.Host.GrpcProxy;
+namespace ActorEtcd.Specs.Host.Tools.GrpcProxy;
 
 /// <summary>Our gRPC proxy and etcd's, both in front of an ActorEtcd server.</summary>
 [Trait("Category", "Processes")]

@@ -1,16 +1,17 @@
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.GrpcClient;
-using ActorEtcd.Host.GrpcProxy;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Protos.V3electionpb;
 using ActorEtcd.Host.Protos.V3lockpb;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Tools.GrpcProxy;
+using ActorEtcd.Specs.Host.Server.Api.Forwarding;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Xunit;
-using ClientMethod = ActorEtcd.Host.GrpcClient.GrpcMethod;
+using ClientMethod = ActorEtcd.Host.Client.GrpcClient.GrpcMethod;
 
-namespace ActorEtcd.Specs.Host.GrpcProxy;
+namespace ActorEtcd.Specs.Host.Tools.GrpcProxy;
 
 /// <summary>A namespace confines every RPC or refuses it.</summary>
 [Trait("Category", "Processes")]

@@ -1,15 +1,15 @@
 using System.Net;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.GrpcClient;
-using ActorEtcd.Host.GrpcProxy;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Logging;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Specs.Host.Grpc;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Tools.GrpcProxy;
+using ActorEtcd.Specs.Host.Server.Api.Grpc;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.GrpcProxy;
+namespace ActorEtcd.Specs.Host.Tools.GrpcProxy;
 
 /// <summary>Serializable reads through a proxy when one member lags.</summary>
 public sealed class OrderingSpec : IAsyncLifetime, IDisposable

@@ -1,11 +1,11 @@
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Specs.Host.Discovery;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Host.Server.Discovery;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.GrpcProxy;
+namespace ActorEtcd.Specs.Host.Tools.GrpcProxy;
 
 /// <summary>The proxy discovers endpoints from DNS and from the member list.</summary>
 [Trait("Category", "Processes")]

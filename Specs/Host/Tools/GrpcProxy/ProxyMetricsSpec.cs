@@ -1,10 +1,10 @@
 using System.Net;
 using System.Net.Http;
 using System.Net.Sockets;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.GrpcProxy;
+namespace ActorEtcd.Specs.Host.Tools.GrpcProxy;
 
 /// <summary>The proxy's <c>/metrics</c>, which anybody may request.</summary>
 [Trait("Category", "Processes")]

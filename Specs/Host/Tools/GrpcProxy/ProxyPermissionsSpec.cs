@@ -1,14 +1,14 @@
 using System.Diagnostics;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.GrpcClient;
-using ActorEtcd.Host.GrpcProxy;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Tools.GrpcProxy;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 using Metadata = System.Collections.Generic.IReadOnlyList<System.Collections.Generic.KeyValuePair<string, string>>;
 
-namespace ActorEtcd.Specs.Host.GrpcProxy;
+namespace ActorEtcd.Specs.Host.Tools.GrpcProxy;
 
 /// <summary>What the proxy caches and shares follows changes of permissions.</summary>
 [Trait("Category", "Processes")]

@@ -2,14 +2,14 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Net.Http;
 using System.Text.RegularExpressions;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Host.Client.SrvRecords;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Host.SrvRecords;
-using ActorEtcd.Specs.Host.Discovery;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Host.Server.Discovery;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 
-namespace ActorEtcd.Specs.Host.GrpcProxy;
+namespace ActorEtcd.Specs.Host.Tools.GrpcProxy;
 
 /// <summary>A process of <c>grpc-proxy start</c>, etcd's or ours.</summary>
 internal sealed partial class ProxyProcess : IAsyncDisposable

@@ -1,11 +1,11 @@
 using System.Diagnostics;
 using System.Net.Http;
 using ActorEtcd.Host.Config;
-using ActorEtcd.Host.GrpcProxy;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Tools.GrpcProxy;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.GrpcProxy;
+namespace ActorEtcd.Specs.Host.Tools.GrpcProxy;
 
 /// <summary>TLS on both sides of the proxy, and its flags.</summary>
 [Trait("Category", "Processes")]

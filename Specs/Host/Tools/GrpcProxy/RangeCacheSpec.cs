@@ -1,8 +1,8 @@
-using ActorEtcd.Host.GrpcProxy;
+using ActorEtcd.Host.Tools.GrpcProxy;
 using Google.Protobuf;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.GrpcProxy;
+namespace ActorEtcd.Specs.Host.Tools.GrpcProxy;
 
 public sealed class RangeCacheSpec
 {

@@ -5,12 +5,12 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
-using ActorEtcd.Host.SrvRecords;
-using ActorEtcd.Specs.Host.Discovery;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Client.SrvRecords;
+using ActorEtcd.Specs.Host.Server.Discovery;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Proxy;
+namespace ActorEtcd.Specs.Host.Tools.Proxy;
 
 /// <summary>The TCP gateway's endpoint discovery from DNS SRV records.</summary>
 [Trait("Category", "Processes")]

@@ -1,9 +1,9 @@
 using System.Net;
 using System.Text;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Proxy;
+namespace ActorEtcd.Specs.Host.Tools.Proxy;
 
 /// <summary>A process started with --proxy forwards requests to any available member.</summary>
 [Trait("Category", "Processes")]

@@ -1,15 +1,15 @@
 using System.Net;
 using System.Net.Sockets;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Host.Client.SrvRecords;
 using ActorEtcd.Host.Logging;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Host.Proxy;
-using ActorEtcd.Host.SrvRecords;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Tools.Proxy;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Proxy;
+namespace ActorEtcd.Specs.Host.Tools.Proxy;
 
 public sealed class TcpGatewaySpec : IDisposable
 {

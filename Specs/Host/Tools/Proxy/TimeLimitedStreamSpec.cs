@@ -1,9 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
-using ActorEtcd.Host.Proxy;
+using ActorEtcd.Host.Tools.Proxy;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Proxy;
+namespace ActorEtcd.Specs.Host.Tools.Proxy;
 
 public sealed class TimeLimitedStreamSpec : IDisposable
 {

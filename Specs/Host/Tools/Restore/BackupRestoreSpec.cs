@@ -1,14 +1,14 @@
 using ActorEtcd.Apply;
-using ActorEtcd.Host.Restore;
+using ActorEtcd.Host.Tools.Restore;
 using ActorEtcd.Messages;
 using ActorEtcd.Persistence.Import;
-using ActorEtcd.Specs.Apply;
-using ActorEtcd.Specs.Host.Import;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Actors.Apply;
+using ActorEtcd.Specs.Host.Member.Import;
+using ActorEtcd.Specs.Support;
 using Xunit;
-using static ActorEtcd.Specs.Host.Restoring.ScriptedBackup;
+using static ActorEtcd.Specs.Host.Tools.Restore.ScriptedBackup;
 
-namespace ActorEtcd.Specs.Host.Restoring;
+namespace ActorEtcd.Specs.Host.Tools.Restore;
 
 /// <summary><c>etcdutl backup list</c>, <c>verify</c> and <c>restore</c> on scripted archives, intact and broken.</summary>
 public sealed class BackupRestoreSpec : IDisposable

@@ -2,17 +2,17 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using ActorEtcd.Host.Cli.Output;
-using ActorEtcd.Host.Cli.Utl;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Tools.Output;
+using ActorEtcd.Host.Tools.Utl;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Restoring;
+namespace ActorEtcd.Specs.Host.Tools.Restore;
 
 /// <summary>Runs <c>etcdutl backup</c> in-process.</summary>
 internal static partial class BackupTool
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(180);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(180);
 
     private static readonly Dictionary<string, string> Timeouts = new() { ["ETCDCTL_DIAL_TIMEOUT"] = "60s", ["ETCDCTL_COMMAND_TIMEOUT"] = "60s" };
 
@@ -23,7 +23,7 @@ internal static partial class BackupTool
         using var output = new MemoryStream();
         using var errors = new MemoryStream();
         var console = new CtlConsole { In = input, Out = new CtlWriter(output), Error = new CtlWriter(errors), Environment = Timeouts };
-        var exitCode = await Task.Run(() => UtlTool.RunAsync(["backup", .. arguments], "etcdutl", console)).WaitAsync(Patience);
+        var exitCode = await Task.Run(() => UtlTool.RunAsync(["backup", .. arguments], "etcdutl", console)).WaitAsync(WaitTimeout);
         return new EtcdctlResult(exitCode, Encoding.UTF8.GetString(output.ToArray()), Encoding.UTF8.GetString(errors.ToArray()));
     }
 
@@ -57,7 +57,7 @@ internal static partial class BackupTool
     public static async Task UntilArchivedAsync(MemberProcess member, long revision)
     {
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
-        await Poll.UntilAsync($"the backup of revision {revision}", Patience, async () =>
+        await Poll.UntilAsync($"the backup of revision {revision}", WaitTimeout, async () =>
         {
             var archived = ArchivedRevision().Match(await http.GetStringAsync(new Uri($"{member.Settings.ClientUrl}/metrics"))).Groups[1].Value;
             return double.Parse(archived, CultureInfo.InvariantCulture) >= revision;

@@ -1,11 +1,11 @@
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Specs.Host.Standby;
-using ActorEtcd.Specs.Host.Standby.Promotion;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Host.Member.Standby;
+using ActorEtcd.Specs.Host.Member.Standby.Promotion;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Restoring;
+namespace ActorEtcd.Specs.Host.Tools.Restore;
 
 /// <summary><c>backup undo</c> and <c>verify</c> with a timeline that is not the running cluster's whole history.</summary>
 [Trait("Category", "Processes")]

@@ -1,13 +1,13 @@
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Specs.Host.Server;
 using ActorEtcd.Specs.Persistence.Bbolt;
 using ActorEtcd.Specs.Repo;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Restoring;
+namespace ActorEtcd.Specs.Host.Tools.Restore;
 
 /// <summary>Servers that are restored from the continuous backup of a running one.</summary>
 [Trait("Category", "Processes")]
@@ -124,7 +124,7 @@ public sealed class RestoredClusterSpec : IDisposable
 
         var settings = MemberSettings.Alone(_dir.Path, "restored");
         var id = (await BackupTool.RunAsync(["restore", Url, .. BackupTool.FlagsOf(settings)])).RestoredClusterId();
-        var salvaged = await Import.Restored.RestoreAsync(settings with { DataDir = Path.Combine(_dir.Path, "salvaged") }, standby.DataDir);
+        var salvaged = await Member.Import.Restored.RestoreAsync(settings with { DataDir = Path.Combine(_dir.Path, "salvaged") }, standby.DataDir);
         Assert.Equal(id, $"{salvaged.ClusterId:x}");
         await using var restored = new ActorEtcdProcess(settings);
         await restored.StartAndWaitAsync();

@@ -1,11 +1,13 @@
 using ActorEtcd.Apply;
 using ActorEtcd.Backup;
-using ActorEtcd.Host.Backup;
+using ActorEtcd.Host.Backup.Format;
+using ActorEtcd.Host.Backup.Writing;
+using ActorEtcd.Host.Member.Backup;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.Apply;
+using ActorEtcd.Specs.Actors.Apply;
 using ActorEtcd.Store;
 
-namespace ActorEtcd.Specs.Host.Restoring;
+namespace ActorEtcd.Specs.Host.Tools.Restore;
 
 /// <summary>Writes a timeline with the uploader's own parts, object by object as a spec dictates. Each log entry takes one second.</summary>
 internal sealed class ScriptedBackup : IBackupSource, IDisposable

@@ -1,15 +1,15 @@
-using ActorEtcd.Host.Import;
+using ActorEtcd.Host.Member.Import;
 using ActorEtcd.Log;
 using ActorEtcd.Messages;
 using ActorEtcd.Persistence.EtcdData;
 using ActorEtcd.Persistence.Import;
-using ActorEtcd.Specs.Apply;
-using ActorEtcd.Specs.Host.Import;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Actors.Apply;
+using ActorEtcd.Specs.Host.Member.Import;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.Store;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Restoring;
+namespace ActorEtcd.Specs.Host.Tools.Restore;
 
 /// <summary>The salvage of a standby that died while it copied its source.</summary>
 public sealed class StandbySalvageSpec : IDisposable

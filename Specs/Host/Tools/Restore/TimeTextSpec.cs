@@ -1,8 +1,8 @@
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Restore;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Tools.Restore;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Restoring;
+namespace ActorEtcd.Specs.Host.Tools.Restore;
 
 /// <summary>The spellings of <c>--to-time</c>.</summary>
 public sealed class TimeTextSpec

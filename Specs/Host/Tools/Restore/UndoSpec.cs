@@ -1,16 +1,16 @@
 using System.Diagnostics;
 using System.Text;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Host.Restore;
+using ActorEtcd.Host.Tools.Restore;
 using ActorEtcd.Specs.Host.Server;
 using ActorEtcd.Specs.Persistence.Bbolt;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Restoring;
+namespace ActorEtcd.Specs.Host.Tools.Restore;
 
 /// <summary><c>etcdutl backup undo</c>, against a member with low request limits. Each spec has a prefix of its own.</summary>
 [Trait("Category", "Processes")]

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Grpc.Wire;
+namespace ActorEtcd.Host.Server.Api.Grpc.Wire;
 
 /// <summary>
 /// etcd: <c>mvccpb.Event</c>. <paramref name="Kv"/> and <paramref name="PrevKv"/> are encoded <c>mvccpb.KeyValue</c>s;

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Grpc.Wire;
+namespace ActorEtcd.Host.Server.Api.Grpc.Wire;
 
 /// <summary>
 /// A message that encodes itself into the output buffer. Implemented by small structs over results whose parts are

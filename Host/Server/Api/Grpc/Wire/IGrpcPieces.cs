@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Grpc.Wire;
+namespace ActorEtcd.Host.Server.Api.Grpc.Wire;
 
 /// <summary>A message that can also be written in pieces, so that a large one is never fully buffered.</summary>
 internal interface IGrpcPieces : IGrpcPayload

@@ -1,7 +1,7 @@
 using System.Buffers;
 using ActorEtcd.Messages;
 
-namespace ActorEtcd.Host.Grpc.Wire;
+namespace ActorEtcd.Host.Server.Api.Grpc.Wire;
 
 /// <summary>RangeResponse, PutResponse, DeleteRangeResponse or TxnResponse, by the kind of the result.</summary>
 internal readonly struct OpResponse(ResponseHeaderFields header, OpResult result) : IGrpcPieces

@@ -1,6 +1,6 @@
 using ActorEtcd.Messages;
 
-namespace ActorEtcd.Host.Grpc.Wire;
+namespace ActorEtcd.Host.Server.Api.Grpc.Wire;
 
 /// <summary>A piece of a streamed range. Only the last piece carries the header, <c>more</c> and <c>count</c>.</summary>
 internal readonly struct RangeStreamResponse : IGrpcPayload

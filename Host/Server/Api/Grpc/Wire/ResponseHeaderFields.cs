@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Grpc.Wire;
+namespace ActorEtcd.Host.Server.Api.Grpc.Wire;
 
 /// <summary>etcd: <c>ResponseHeader</c>.</summary>
 internal readonly record struct ResponseHeaderFields(ulong ClusterId, ulong MemberId, long Revision, ulong RaftTerm)

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Collections.Immutable;
 using ActorEtcd.Messages;
 
-namespace ActorEtcd.Host.Grpc.Wire;
+namespace ActorEtcd.Host.Server.Api.Grpc.Wire;
 
 /// <summary>
 /// The encoding of the store's results as etcd's responses. Records are encoded <c>mvccpb.KeyValue</c>s and are copied

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Text;
 using ActorEtcd.Watch;
 
-namespace ActorEtcd.Host.Grpc.Wire;
+namespace ActorEtcd.Host.Server.Api.Grpc.Wire;
 
 /// <summary>etcd: <c>WatchResponse</c>.</summary>
 internal readonly struct WatchResponse : IGrpcPieces

@@ -1,6 +1,6 @@
 using System.Numerics;
 
-namespace ActorEtcd.Host.Grpc.Wire;
+namespace ActorEtcd.Host.Server.Api.Grpc.Wire;
 
 /// <summary>Sizes of protobuf's wire forms. Fields with the default value are not written and count zero.</summary>
 internal static class WireSize

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
 
-namespace ActorEtcd.Host.Grpc.Wire;
+namespace ActorEtcd.Host.Server.Api.Grpc.Wire;
 
 /// <summary>
 /// Writes protobuf's wire form into a buffer writer, large runs piecewise, so that no message needs contiguous memory.

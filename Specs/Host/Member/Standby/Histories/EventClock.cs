@@ -1,4 +1,4 @@
-namespace ActorEtcd.Specs.Host.Standby.Histories;
+namespace ActorEtcd.Specs.Host.Member.Standby.Histories;
 
 /// <summary>Virtual time that jumps from timer to timer, and runs each on the calling thread.</summary>
 internal sealed class EventClock : TimeProvider

@@ -1,4 +1,4 @@
-namespace ActorEtcd.Specs.Host.Standby.Histories;
+namespace ActorEtcd.Specs.Host.Member.Standby.Histories;
 
 /// <summary>What may happen in a history. Each seed enables about half, so that no kind hides the others.</summary>
 [Flags]

@@ -4,10 +4,10 @@ using ActorEtcd.Apply;
 using ActorEtcd.Log;
 using ActorEtcd.Messages;
 using ActorEtcd.Persistence.Bbolt;
-using ActorEtcd.Specs.Apply;
+using ActorEtcd.Specs.Actors.Apply;
 using ActorEtcd.Store;
 
-namespace ActorEtcd.Specs.Host.Standby.Histories;
+namespace ActorEtcd.Specs.Host.Member.Standby.Histories;
 
 /// <summary>A cluster that a standby can follow: the real state machine, without Raft.</summary>
 internal abstract class SimCluster(string name)

@@ -1,14 +1,14 @@
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.GrpcClient;
-using ActorEtcd.Host.Standby;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Host.Member.Standby;
 using ActorEtcd.Messages;
 using ActorEtcd.Store;
 using Google.Protobuf;
 using Mvcc = ActorEtcd.Host.Protos.Mvccpb;
 using Rpc = ActorEtcd.Host.Protos.Etcdserverpb;
 
-namespace ActorEtcd.Specs.Host.Standby.Histories;
+namespace ActorEtcd.Specs.Host.Member.Standby.Histories;
 
 /// <summary>The network between a member of a standby and its source, and the source's client API.</summary>
 internal sealed class SimLink(StandbyHistory world, SimMember member) : ISourceClient

@@ -1,13 +1,13 @@
 using System.Diagnostics.CodeAnalysis;
 using ActorEtcd.Apply;
 using ActorEtcd.Auth;
-using ActorEtcd.Host.Standby;
+using ActorEtcd.Host.Member.Standby;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
 using ActorEtcd.Store;
 using Akka.Event;
 
-namespace ActorEtcd.Specs.Host.Standby.Histories;
+namespace ActorEtcd.Specs.Host.Member.Standby.Histories;
 
 /// <summary>One process of a standby, with the real follower. All members share one state machine.</summary>
 [SuppressMessage("Reliability", "CA1001", Justification = "A token source without a timer holds no resources.")]

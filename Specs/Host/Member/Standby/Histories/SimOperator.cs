@@ -1,14 +1,14 @@
 using System.Globalization;
 using ActorEtcd.Apply;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Host.Member.Standby;
+using ActorEtcd.Host.Member.Standby.Promotion;
 using ActorEtcd.Host.Protos.Actoretcdpb;
-using ActorEtcd.Host.Standby;
-using ActorEtcd.Host.Standby.Promotion;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.Apply;
+using ActorEtcd.Specs.Actors.Apply;
 using Kind = ActorEtcd.Host.Protos.Actoretcdpb.PromoteEvent.Types.Kind;
 
-namespace ActorEtcd.Specs.Host.Standby.Histories;
+namespace ActorEtcd.Specs.Host.Member.Standby.Histories;
 
 /// <summary>One <c>etcdctl standby</c> command at a member, run by the real code. It checks each statement of the output.</summary>
 internal sealed class SimOperator(StandbyHistory world, SimMember member) : IPromotionOperator, IPromotionSource

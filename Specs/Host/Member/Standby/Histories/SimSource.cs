@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.Apply;
+using ActorEtcd.Specs.Actors.Apply;
 
-namespace ActorEtcd.Specs.Host.Standby.Histories;
+namespace ActorEtcd.Specs.Host.Member.Standby.Histories;
 
 /// <summary>The cluster that clients write to. It keeps the reference, from the writes that it has acknowledged.</summary>
 internal sealed class SimSource(StandbyHistory world) : SimCluster("source")

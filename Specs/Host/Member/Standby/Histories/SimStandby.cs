@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.Apply;
+using ActorEtcd.Specs.Actors.Apply;
 
-namespace ActorEtcd.Specs.Host.Standby.Histories;
+namespace ActorEtcd.Specs.Host.Member.Standby.Histories;
 
 /// <summary>A standby cluster. Every command that it applies is checked against the reference.</summary>
 internal sealed class SimStandby(StandbyHistory world, string name, SimCluster source) : SimCluster(name)

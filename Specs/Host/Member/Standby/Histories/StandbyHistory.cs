@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
-using ActorEtcd.Host.Standby.Promotion;
+using ActorEtcd.Host.Member.Standby.Promotion;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.Apply;
+using ActorEtcd.Specs.Actors.Apply;
 
-namespace ActorEtcd.Specs.Host.Standby.Histories;
+namespace ActorEtcd.Specs.Host.Member.Standby.Histories;
 
 /// <summary>
 /// One generated history of a source, its standbys and their operators, on one thread and in virtual time. Faults happen for a while. Then

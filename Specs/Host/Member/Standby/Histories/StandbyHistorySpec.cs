@@ -1,8 +1,8 @@
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 using Xunit.Abstractions;
 
-namespace ActorEtcd.Specs.Host.Standby.Histories;
+namespace ActorEtcd.Specs.Host.Member.Standby.Histories;
 
 /// <summary>
 /// The invariants of <c>docs/internals/standby.md</c> in generated histories. A failure names its seeds; <c>ACTOR_ETCD_SPECS_SEED</c> runs one

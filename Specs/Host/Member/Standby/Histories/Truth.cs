@@ -3,7 +3,7 @@ using System.Text;
 using ActorEtcd.Messages;
 using ActorEtcd.Store;
 
-namespace ActorEtcd.Specs.Host.Standby.Histories;
+namespace ActorEtcd.Specs.Host.Member.Standby.Histories;
 
 /// <summary>A key of the reference. No value but a heartbeat's is written twice.</summary>
 internal readonly record struct TrueKey(string Value, long LeaseId, long Created, long Modified);

@@ -1,10 +1,10 @@
 using System.Diagnostics;
 using ActorEtcd.Specs.Repo;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 using Xunit.Abstractions;
 
-namespace ActorEtcd.Specs.Host.Standby.Promotion;
+namespace ActorEtcd.Specs.Host.Member.Standby.Promotion;
 
 /// <summary>Runs <c>Specs/Benchmarks/migrate.sh</c>. It prints the write pause, which only an idle machine can judge.</summary>
 [Trait("Category", "Processes")]

@@ -1,10 +1,10 @@
-using ActorEtcd.Host.Standby.Promotion;
+using ActorEtcd.Host.Member.Standby.Promotion;
 using ActorEtcd.Messages;
 using Xunit;
-using Fault = ActorEtcd.Specs.Host.Standby.Promotion.PromotionModel.Fault;
-using Run = ActorEtcd.Specs.Host.Standby.Promotion.PromotionModel.Run;
+using Fault = ActorEtcd.Specs.Host.Member.Standby.Promotion.PromotionModel.Fault;
+using Run = ActorEtcd.Specs.Host.Member.Standby.Promotion.PromotionModel.Run;
 
-namespace ActorEtcd.Specs.Host.Standby.Promotion;
+namespace ActorEtcd.Specs.Host.Member.Standby.Promotion;
 
 /// <summary>The order of a promotion's steps. <see cref="PromotionModel"/> checks after each that at most one side is writable.</summary>
 public sealed class PromoterSpec

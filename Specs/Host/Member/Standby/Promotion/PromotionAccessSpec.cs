@@ -1,11 +1,11 @@
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Actoretcdpb;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Standby.Promotion;
+namespace ActorEtcd.Specs.Host.Member.Standby.Promotion;
 
 /// <summary>A promotion is a stream, so its client can lose the root role between its messages.</summary>
 [Trait("Category", "Processes")]

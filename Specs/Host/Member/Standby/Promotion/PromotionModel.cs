@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
+using ActorEtcd.Host.Member.Standby.Promotion;
 using ActorEtcd.Host.Protos.Actoretcdpb;
-using ActorEtcd.Host.Standby.Promotion;
 using ActorEtcd.Messages;
 using Xunit;
 using Kind = ActorEtcd.Host.Protos.Actoretcdpb.PromoteEvent.Types.Kind;
 
-namespace ActorEtcd.Specs.Host.Standby.Promotion;
+namespace ActorEtcd.Specs.Host.Member.Standby.Promotion;
 
 /// <summary>
 /// A standby and its source in memory. The source applies alarms as etcd 3.4 does. After every step, a client tries to write to both

@@ -1,17 +1,17 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Protos.Mvccpb;
 using ActorEtcd.Host.Protos.V3lockpb;
-using ActorEtcd.Specs.Host.Services;
+using ActorEtcd.Specs.Host.Server.Api.Services;
 using ActorEtcd.Specs.Repo;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 using Xunit.Abstractions;
 
-namespace ActorEtcd.Specs.Host.Standby.Promotion;
+namespace ActorEtcd.Specs.Host.Member.Standby.Promotion;
 
 /// <summary><c>etcdctl standby</c> with real processes on both sides.</summary>
 [Trait("Category", "Processes")]
@@ -280,7 +280,7 @@ public sealed class PromotionSpec(ITestOutputHelper output) : IAsyncLifetime, ID
         await As(standby, "root:secret").UntilHealthyAsync();
         Assert.Contains("permission denied", (await As(standby, "app:old").PromoteAsync("--yes")).Errors, StringComparison.Ordinal);
         Assert.Contains("permission denied", (await As(standby, "app:old").PromoteAsync("--abort")).Errors, StringComparison.Ordinal);
-        (await Cli.Ctl.CtlRun.RunAsync(
+        (await Tools.Ctl.CtlRun.RunAsync(
             [$"--endpoints={source.Settings.ClientUrl}", "--cacert", authority.Path, "--user", "root:secret", "user", "passwd", "app", "--interactive=false"], "new\n")).Succeeded();
 
         string said = await As(standby, "root:secret").UntilPromotedAsync("--stop-command", StandbyCtl.KillCommand(source));

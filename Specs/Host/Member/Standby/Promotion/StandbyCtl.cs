@@ -1,7 +1,7 @@
-using ActorEtcd.Specs.Host.Cli.Ctl;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Host.Tools.Ctl;
+using ActorEtcd.Specs.Support;
 
-namespace ActorEtcd.Specs.Host.Standby.Promotion;
+namespace ActorEtcd.Specs.Host.Member.Standby.Promotion;
 
 /// <summary><c>etcdctl standby</c> at the given endpoints, with timeouts for a busy machine.</summary>
 internal sealed class StandbyCtl(string endpoints, params string[] flags)

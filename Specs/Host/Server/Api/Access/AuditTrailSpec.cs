@@ -1,14 +1,15 @@
 using System.Text;
 using System.Text.Json.Nodes;
-using ActorEtcd.Host.Audit;
 using ActorEtcd.Host.Logging;
-using ActorEtcd.Host.Metrics;
-using ActorEtcd.Host.Routes;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Member.Routes;
+using ActorEtcd.Host.Server.Observability.Audit;
+using ActorEtcd.Host.Server.Observability.Logging;
+using ActorEtcd.Host.Server.Observability.Metrics;
+using ActorEtcd.Specs.Support;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Access;
+namespace ActorEtcd.Specs.Host.Server.Api.Access;
 
 [Trait("Category", "Processes")]
 public sealed class AuditTrailSpec

@@ -1,11 +1,11 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using ActorEtcd.Host.Server;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Access;
+namespace ActorEtcd.Specs.Host.Server.Api.Access;
 
 /// <summary>A member in this process with every API on and auth enabled. The key "secret" and its lease 7 are beyond the user "u".</summary>
 public sealed class GuardedMember : IAsyncLifetime, IDisposable

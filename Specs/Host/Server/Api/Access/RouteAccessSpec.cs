@@ -2,19 +2,19 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using System.Text.RegularExpressions;
-using ActorEtcd.Host.Gateway;
-using ActorEtcd.Host.GrpcClient;
-using ActorEtcd.Host.GrpcProxy;
-using ActorEtcd.Host.Routes;
-using ActorEtcd.Host.Services;
-using ActorEtcd.Persistence.Transport;
+using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Host.Member.Routes;
+using ActorEtcd.Host.Member.Transport;
+using ActorEtcd.Host.Server.Api.Forwarding;
+using ActorEtcd.Host.Server.Api.Gateway;
+using ActorEtcd.Host.Server.Api.Services;
 using ActorEtcd.Specs.Repo;
 using Google.Protobuf;
 using Xunit;
 using Etcdserverpb = ActorEtcd.Host.Protos.Etcdserverpb;
-using GrpcCall = ActorEtcd.Host.Grpc.GrpcCall;
+using GrpcCall = ActorEtcd.Host.Server.Api.Grpc.GrpcCall;
 
-namespace ActorEtcd.Specs.Host.Access;
+namespace ActorEtcd.Specs.Host.Server.Api.Access;
 
 /// <summary>
 /// Calls everything that a member has registered as an anonymous client, a narrow user and root. What is expected does not come from the
@@ -144,7 +144,7 @@ public sealed partial class RouteAccessSpec(GuardedMember member) : IClassFixtur
 
     [Fact]
     public void Route_for_root_cannot_be_registered_where_nothing_checks_users()
-        => Assert.Throws<InvalidOperationException>(() => new ActorEtcd.Host.Http.HttpRouter().Map(HttpRoutes.Profiles, static _ => ValueTask.CompletedTask));
+        => Assert.Throws<InvalidOperationException>(() => new ActorEtcd.Host.Server.Net.Http.HttpRouter().Map(HttpRoutes.Profiles, static _ => ValueTask.CompletedTask));
 
     [Fact]
     public async Task Anonymous_write_never_reaches_the_log()

@@ -1,10 +1,10 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Access;
+namespace ActorEtcd.Specs.Host.Server.Api.Access;
 
 /// <summary>The v2 API and the dashboard beside v3 auth and the flags that switch APIs on and off.</summary>
 [Trait("Category", "Processes")]

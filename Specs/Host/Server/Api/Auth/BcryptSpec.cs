@@ -1,9 +1,9 @@
 using System.Text;
-using ActorEtcd.Host.Auth;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Server.Api.Auth;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Auth;
+namespace ActorEtcd.Specs.Host.Server.Api.Auth;
 
 public sealed class BcryptSpec
 {

@@ -2,13 +2,13 @@ using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Text;
 using ActorEtcd.Auth;
-using ActorEtcd.Host.Auth;
 using ActorEtcd.Host.Config;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Server.Api.Auth;
+using ActorEtcd.Specs.Support;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Auth;
+namespace ActorEtcd.Specs.Host.Server.Api.Auth;
 
 public sealed class JwtTokensSpec : IDisposable
 {

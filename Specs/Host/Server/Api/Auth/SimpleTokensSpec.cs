@@ -1,9 +1,9 @@
 using ActorEtcd.Auth;
-using ActorEtcd.Host.Auth;
+using ActorEtcd.Host.Server.Api.Auth;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Auth;
+namespace ActorEtcd.Specs.Host.Server.Api.Auth;
 
 public sealed class SimpleTokensSpec
 {

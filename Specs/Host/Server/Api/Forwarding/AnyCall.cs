@@ -1,14 +1,14 @@
-using ActorEtcd.Host.GrpcClient;
-using ActorEtcd.Host.GrpcProxy;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Authpb;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Protos.V3electionpb;
-using ActorEtcd.Host.Services;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Server.Api.Forwarding;
+using ActorEtcd.Host.Server.Api.Services;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 
-namespace ActorEtcd.Specs.Host.GrpcProxy;
+namespace ActorEtcd.Specs.Host.Server.Api.Forwarding;
 
 /// <summary>Calls any RPC from its descriptor.</summary>
 internal static class AnyCall

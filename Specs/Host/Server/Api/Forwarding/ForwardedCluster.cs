@@ -1,10 +1,11 @@
 using System.Net.Http;
 using System.Text;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Specs.Host.Dashboard;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Specs.Host.Server.Dashboard;
+using ActorEtcd.Specs.Host.Tools.GrpcProxy;
+using ActorEtcd.Specs.Support;
 
-namespace ActorEtcd.Specs.Host.GrpcProxy;
+namespace ActorEtcd.Specs.Host.Server.Api.Forwarding;
 
 /// <summary>Two members that take certificates as users, and every kind of forwarder in front of the first, with a certificate named root.</summary>
 internal sealed class ForwardedCluster : IAsyncDisposable

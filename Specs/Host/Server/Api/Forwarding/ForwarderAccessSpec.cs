@@ -1,15 +1,16 @@
 using System.Text.RegularExpressions;
-using ActorEtcd.Host.Gateway;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Host.Member.Routes;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Host.Routes;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Server.Api.Gateway;
+using ActorEtcd.Specs.Host.Tools.GrpcProxy;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Xunit;
 using Metadata = System.Collections.Generic.IReadOnlyList<System.Collections.Generic.KeyValuePair<string, string>>;
 
-namespace ActorEtcd.Specs.Host.GrpcProxy;
+namespace ActorEtcd.Specs.Host.Server.Api.Forwarding;
 
 /// <summary>No forwarder lends its certificate to a client. The reference is what a member does with the same call, made directly.</summary>
 [Trait("Category", "Processes")]

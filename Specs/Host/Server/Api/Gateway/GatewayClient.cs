@@ -1,15 +1,15 @@
 using System.Text;
 using System.Text.Json;
-using ActorEtcd.Host.Gateway;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Server.Api.Gateway;
 using Google.Protobuf;
 
-namespace ActorEtcd.Specs.Host.Gateway;
+namespace ActorEtcd.Specs.Host.Server.Api.Gateway;
 
 /// <summary>Sends requests to a server in any of the valid JSON encodings.</summary>
 internal sealed class GatewayClient(string url) : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
     private static readonly JsonParser Parser = new(JsonParser.Settings.Default.WithIgnoreUnknownFields(false));
 
     private static readonly JsonFormatter[] Spellings =
@@ -19,7 +19,7 @@ internal sealed class GatewayClient(string url) : IDisposable
         new(JsonFormatter.Settings.Default.WithPreserveProtoFieldNames(true).WithFormatEnumsAsIntegers(true).WithFormatDefaultValues(true)),
     ];
 
-    private readonly HttpClient _http = new() { Timeout = Patience };
+    private readonly HttpClient _http = new() { Timeout = WaitTimeout };
 
     /// <summary>Returns the parsed response, or null and the error as a gRPC client would report it.</summary>
     /// <param name="spelling">Chooses the spelling of the request.</param>

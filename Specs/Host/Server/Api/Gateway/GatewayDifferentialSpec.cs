@@ -1,15 +1,15 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Gateway;
+namespace ActorEtcd.Specs.Host.Server.Api.Gateway;
 
 /// <summary>Sends the same JSON requests to a real etcd and to the server under test, configured to report the same version.</summary>
 [Trait("Category", "Processes")]
 public sealed partial class GatewayDifferentialSpec
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
     private static readonly (string Path, string Body)[] Requests =
     [
@@ -147,7 +147,7 @@ public sealed partial class GatewayDifferentialSpec
     private static async Task<string> VersionAsync(SingleServer server)
     {
         using var http = new HttpClient();
-        using var told = JsonDocument.Parse(await http.GetStringAsync(server.Process.Settings.ClientUrl + "/version").WaitAsync(Patience));
+        using var told = JsonDocument.Parse(await http.GetStringAsync(server.Process.Settings.ClientUrl + "/version").WaitAsync(WaitTimeout));
         return told.RootElement.GetProperty("etcdserver").GetString()!;
     }
 
@@ -155,7 +155,7 @@ public sealed partial class GatewayDifferentialSpec
     {
         using var http = new HttpClient();
         using HttpResponseMessage response =
-            await http.PostAsync(server.Process.Settings.ClientUrl + path, new StringContent(body)).WaitAsync(Patience);
+            await http.PostAsync(server.Process.Settings.ClientUrl + path, new StringContent(body)).WaitAsync(WaitTimeout);
         string text = await response.Content.ReadAsStringAsync();
         return $"{(int)response.StatusCode} {response.Content.Headers.ContentType} {Normalised(text)}";
     }
@@ -166,10 +166,10 @@ public sealed partial class GatewayDifferentialSpec
         using var request = new HttpRequestMessage(HttpMethod.Post, server.Process.Settings.ClientUrl + "/v3/watch");
         request.Content = new StringContent(body);
         using HttpResponseMessage response =
-            await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead).WaitAsync(Patience);
+            await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead).WaitAsync(WaitTimeout);
         using var lines = new StreamReader(await response.Content.ReadAsStreamAsync());
-        string? created = await lines.ReadLineAsync().WaitAsync(Patience);
-        string? events = await lines.ReadLineAsync().WaitAsync(Patience);
+        string? created = await lines.ReadLineAsync().WaitAsync(WaitTimeout);
+        string? events = await lines.ReadLineAsync().WaitAsync(WaitTimeout);
         return Normalised($"{created}\n{events}");
     }
 

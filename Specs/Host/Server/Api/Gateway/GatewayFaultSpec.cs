@@ -2,12 +2,13 @@ using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using ActorEtcd.Host.Gateway;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.Grpc.Wire;
-using ActorEtcd.Host.Http;
+using ActorEtcd.Host.Server.Api.Gateway;
+using ActorEtcd.Host.Server.Api.Grpc;
+using ActorEtcd.Host.Server.Api.Grpc.Wire;
+using ActorEtcd.Host.Server.Net.Http;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.Host.Grpc;
+using ActorEtcd.Specs.Host.Server.Api.Grpc;
+using ActorEtcd.Specs.Support;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -15,7 +16,7 @@ using Microsoft.Extensions.Time.Testing;
 using Xunit;
 using Proto = ActorEtcd.Host.Protos.Etcdserverpb;
 
-namespace ActorEtcd.Specs.Host.Gateway;
+namespace ActorEtcd.Specs.Host.Server.Api.Gateway;
 
 /// <summary>Malformed, oversized and extreme requests get a complete response, and a failure never looks like a success.</summary>
 public sealed class GatewayFaultSpec
@@ -74,7 +75,7 @@ public sealed class GatewayFaultSpec
 
         using var lines = new StreamReader(client.GetStream());
 
-        Assert.Equal("HTTP/1.1 400 Bad Request", await lines.ReadLineAsync().WaitAsync(GrpcTestClient.Patience));
+        Assert.Equal("HTTP/1.1 400 Bad Request", await lines.ReadLineAsync().WaitAsync(GrpcTestClient.WaitTimeout));
     }
 
     [Fact]
@@ -101,7 +102,7 @@ public sealed class GatewayFaultSpec
         Task serving = ServeAsync(path, request.Reader, bytes + 1, response);
         Assert.False(serving.IsCompleted);
         await request.Writer.CompleteAsync();
-        await serving.WaitAsync(GrpcTestClient.Patience);
+        await serving.WaitAsync(GrpcTestClient.WaitTimeout);
 
         Assert.Equal(status, response.StatusCode);
     }
@@ -111,7 +112,7 @@ public sealed class GatewayFaultSpec
     {
         var response = new HttpResponseFeature();
 
-        await ServeAsync("auth/status", PipeReader.Create(Stream.Null), 0, response).WaitAsync(GrpcTestClient.Patience);
+        await ServeAsync("auth/status", PipeReader.Create(Stream.Null), 0, response).WaitAsync(GrpcTestClient.WaitTimeout);
 
         Assert.Equal(501, response.StatusCode);
     }
@@ -125,7 +126,7 @@ public sealed class GatewayFaultSpec
 
         time.Advance(UnreadBody.Timeout);
 
-        await discarding.WaitAsync(GrpcTestClient.Patience);
+        await discarding.WaitAsync(GrpcTestClient.WaitTimeout);
     }
 
     [Fact]
@@ -136,10 +137,10 @@ public sealed class GatewayFaultSpec
         byte[] chunk = new byte[1 << 20];
         for (long sent = 0; sent < UnreadBody.BytesMax; sent += chunk.Length)
         {
-            await pipe.Writer.WriteAsync(chunk).AsTask().WaitAsync(GrpcTestClient.Patience);
+            await pipe.Writer.WriteAsync(chunk).AsTask().WaitAsync(GrpcTestClient.WaitTimeout);
         }
 
-        await discarding.WaitAsync(GrpcTestClient.Patience);
+        await discarding.WaitAsync(GrpcTestClient.WaitTimeout);
     }
 
     [Fact]
@@ -154,7 +155,7 @@ public sealed class GatewayFaultSpec
             await pipe.Writer.WriteAsync(fragment);
         }
 
-        Assert.Equal(new Proto.LeaseKeepAliveRequest { ID = 7 }, await reading.WaitAsync(GrpcTestClient.Patience));
+        Assert.Equal(new Proto.LeaseKeepAliveRequest { ID = 7 }, await reading.WaitAsync(GrpcTestClient.WaitTimeout));
         Assert.InRange(requests.ParsedBytes, body.Length, 2 * body.Length);
     }
 

@@ -1,11 +1,11 @@
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Specs.Conformance;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 using Xunit.Abstractions;
 
-namespace ActorEtcd.Specs.Host.Gateway;
+namespace ActorEtcd.Specs.Host.Server.Api.Gateway;
 
 /// <summary>
 /// Sends random JSON requests in all encodings to a real etcd and the server under test, and compares responses, errors, HTTP status

@@ -1,13 +1,13 @@
 using System.IO.Pipelines;
 using System.Net;
 using System.Text;
-using ActorEtcd.Host.Gateway;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Specs.Host.Grpc;
+using ActorEtcd.Host.Server.Api.Gateway;
+using ActorEtcd.Specs.Host.Server.Api.Grpc;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Gateway;
+namespace ActorEtcd.Specs.Host.Server.Api.Gateway;
 
 public sealed class JsonGatewaySpec
 {
@@ -143,16 +143,16 @@ public sealed class JsonGatewaySpec
         await upload.WriteAsync(Encoding.UTF8.GetBytes("""{"create_request":{}}"""));
         await upload.FlushAsync();
 
-        HttpResponseMessage response = await sent.WaitAsync(GrpcTestClient.Patience);
+        HttpResponseMessage response = await sent.WaitAsync(GrpcTestClient.WaitTimeout);
         using var lines = new StreamReader(await response.Content.ReadAsStreamAsync());
-        Assert.Equal("""{"result":{"created":true}}""", await lines.ReadLineAsync().WaitAsync(GrpcTestClient.Patience));
+        Assert.Equal("""{"result":{"created":true}}""", await lines.ReadLineAsync().WaitAsync(GrpcTestClient.WaitTimeout));
         await upload.WriteAsync(Encoding.UTF8.GetBytes("""{"progressRequest":{}}"""));
         await upload.FlushAsync();
-        Assert.Equal("""{"result":{"watch_id":"-1"}}""", await lines.ReadLineAsync().WaitAsync(GrpcTestClient.Patience));
+        Assert.Equal("""{"result":{"watch_id":"-1"}}""", await lines.ReadLineAsync().WaitAsync(GrpcTestClient.WaitTimeout));
 
         response.Dispose();
         body.Close();
-        await ended.Task.WaitAsync(GrpcTestClient.Patience);
+        await ended.Task.WaitAsync(GrpcTestClient.WaitTimeout);
     }
 
     private static Task<(int Status, string Type, string Body)> PostAsync(GrpcTestServer server, string path, string body)
@@ -168,7 +168,7 @@ public sealed class JsonGatewaySpec
             request.Content = new StringContent(body);
         }
 
-        using HttpResponseMessage response = await http.SendAsync(request).WaitAsync(GrpcTestClient.Patience);
+        using HttpResponseMessage response = await http.SendAsync(request).WaitAsync(GrpcTestClient.WaitTimeout);
         string type = response.Content.Headers.ContentType?.MediaType ?? string.Empty;
         return ((int)response.StatusCode, type, await response.Content.ReadAsStringAsync());
     }

@@ -2,17 +2,18 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.IO.Compression;
 using System.IO.Pipelines;
-using ActorEtcd.Host.Gateway;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.Grpc.Wire;
+using ActorEtcd.Host.Server.Api.Gateway;
+using ActorEtcd.Host.Server.Api.Grpc;
+using ActorEtcd.Host.Server.Api.Grpc.Wire;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.Host.Grpc;
+using ActorEtcd.Specs.Host.Server.Api.Grpc;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 using Proto = ActorEtcd.Host.Protos.Etcdserverpb;
 
-namespace ActorEtcd.Specs.Host.Gateway;
+namespace ActorEtcd.Specs.Host.Server.Api.Gateway;
 
 /// <summary>Large JSON and compressed responses are streamed with bounded buffering.</summary>
 public sealed class LargeResponseSpec
@@ -172,7 +173,7 @@ public sealed class LargeResponseSpec
             await body.ReadExactlyAsync(new byte[10_000]);
         }
 
-        Assert.IsType<OperationCanceledException>(await ended.Task.WaitAsync(GrpcTestClient.Patience));
+        Assert.IsType<OperationCanceledException>(await ended.Task.WaitAsync(GrpcTestClient.WaitTimeout));
     }
 
     [Fact]

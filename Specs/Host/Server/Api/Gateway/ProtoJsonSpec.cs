@@ -1,12 +1,12 @@
 using System.Text;
 using System.Text.Json;
-using ActorEtcd.Host.Gateway;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Protos.Mvccpb;
+using ActorEtcd.Host.Server.Api.Gateway;
 using Google.Protobuf;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Gateway;
+namespace ActorEtcd.Specs.Host.Server.Api.Gateway;
 
 public sealed class ProtoJsonSpec
 {

@@ -1,11 +1,11 @@
 using System.Text.Json;
-using ActorEtcd.Host.Gateway;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Specs.Host.Grpc;
+using ActorEtcd.Host.Server.Api.Gateway;
+using ActorEtcd.Host.Server.Api.Grpc;
+using ActorEtcd.Specs.Host.Server.Api.Grpc;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Gateway;
+namespace ActorEtcd.Specs.Host.Server.Api.Gateway;
 
 public sealed class SwaggerSpec
 {

@@ -1,18 +1,17 @@
 using System.Net;
 using System.Net.WebSockets;
 using System.Text;
-using ActorEtcd.Host.Gateway;
-using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Specs.Host.Grpc;
+using ActorEtcd.Host.Server.Api.Gateway;
+using ActorEtcd.Specs.Host.Server.Api.Grpc;
 using Microsoft.AspNetCore.Http;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Gateway;
+namespace ActorEtcd.Specs.Host.Server.Api.Gateway;
 
 public sealed class WebSocketSpec
 {
-    private static readonly TimeSpan Patience = GrpcTestClient.Patience;
+    private static readonly TimeSpan WaitTimeout = GrpcTestClient.WaitTimeout;
 
     [Fact]
     public async Task Messages_become_requests_and_lines_become_messages()
@@ -63,7 +62,7 @@ public sealed class WebSocketSpec
             socket.Options.AddSubProtocol(token);
         }
 
-        await socket.ConnectAsync(new Uri($"ws://{server.EndPoint}/v3/kv/put"), CancellationToken.None).WaitAsync(Patience);
+        await socket.ConnectAsync(new Uri($"ws://{server.EndPoint}/v3/kv/put"), CancellationToken.None).WaitAsync(WaitTimeout);
         await SendAsync(socket, """{"key":"YQ==","prev_kv":true}""");
 
         string said = Convert.ToBase64String("Bearer abc abc"u8);
@@ -101,7 +100,7 @@ public sealed class WebSocketSpec
             socket.Abort();
         }
 
-        await ended.Task.WaitAsync(Patience);
+        await ended.Task.WaitAsync(WaitTimeout);
     }
 
     [Fact]
@@ -126,7 +125,7 @@ public sealed class WebSocketSpec
         request.Headers.Add("Sec-WebSocket-Version", version);
         request.Headers.Add("Sec-WebSocket-Key", key);
 
-        using HttpResponseMessage response = await http.SendAsync(request).WaitAsync(Patience);
+        using HttpResponseMessage response = await http.SendAsync(request).WaitAsync(WaitTimeout);
 
         Assert.Equal(HttpStatusCode.BadRequest, response.StatusCode);
     }
@@ -134,18 +133,18 @@ public sealed class WebSocketSpec
     private static async Task<ClientWebSocket> ConnectAsync(GrpcTestServer server, string path)
     {
         var socket = new ClientWebSocket();
-        await socket.ConnectAsync(new Uri($"ws://{server.EndPoint}{path}"), CancellationToken.None).WaitAsync(Patience);
+        await socket.ConnectAsync(new Uri($"ws://{server.EndPoint}{path}"), CancellationToken.None).WaitAsync(WaitTimeout);
         return socket;
     }
 
     private static Task SendAsync(ClientWebSocket socket, string text)
-        => socket.SendAsync(Encoding.UTF8.GetBytes(text), WebSocketMessageType.Text, endOfMessage: true, CancellationToken.None).WaitAsync(Patience);
+        => socket.SendAsync(Encoding.UTF8.GetBytes(text), WebSocketMessageType.Text, endOfMessage: true, CancellationToken.None).WaitAsync(WaitTimeout);
 
     // Returns null if the server closed the socket.
     private static async Task<string?> ReceiveAsync(ClientWebSocket socket)
     {
         byte[] buffer = new byte[4096];
-        WebSocketReceiveResult received = await socket.ReceiveAsync(buffer, CancellationToken.None).WaitAsync(Patience);
+        WebSocketReceiveResult received = await socket.ReceiveAsync(buffer, CancellationToken.None).WaitAsync(WaitTimeout);
         return received.MessageType == WebSocketMessageType.Close ? null : Encoding.UTF8.GetString(buffer, 0, received.Count);
     }
 }

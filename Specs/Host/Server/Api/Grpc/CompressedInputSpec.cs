@@ -1,12 +1,13 @@
 using System.Buffers;
 using System.IO.Compression;
 using ActorEtcd.Apply;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Server.Api.Grpc;
 using ActorEtcd.Wire;
 using Google.Protobuf;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Grpc;
+namespace ActorEtcd.Specs.Host.Server.Api.Grpc;
 
 public sealed class CompressedInputSpec
 {

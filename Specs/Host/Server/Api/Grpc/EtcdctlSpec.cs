@@ -1,8 +1,8 @@
 using System.Diagnostics;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Grpc;
+namespace ActorEtcd.Specs.Host.Server.Api.Grpc;
 
 /// <summary>The gRPC layer interoperates with the real etcdctl, which uses grpc-go.</summary>
 public sealed class EtcdctlSpec
@@ -40,8 +40,8 @@ public sealed class EtcdctlSpec
             }
 
             Assert.Equal("PUT", await first);
-            Assert.Equal("a", await watch.StandardOutput.ReadLineAsync().WaitAsync(GrpcTestClient.Patience));
-            Assert.Equal("one", await watch.StandardOutput.ReadLineAsync().WaitAsync(GrpcTestClient.Patience));
+            Assert.Equal("a", await watch.StandardOutput.ReadLineAsync().WaitAsync(GrpcTestClient.WaitTimeout));
+            Assert.Equal("one", await watch.StandardOutput.ReadLineAsync().WaitAsync(GrpcTestClient.WaitTimeout));
         }
         finally
         {

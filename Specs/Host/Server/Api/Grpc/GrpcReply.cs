@@ -1,4 +1,4 @@
-namespace ActorEtcd.Specs.Host.Grpc;
+namespace ActorEtcd.Specs.Host.Server.Api.Grpc;
 
 /// <summary>A finished call, as it was on the wire.</summary>
 public sealed record GrpcReply(

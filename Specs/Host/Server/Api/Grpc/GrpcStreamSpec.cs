@@ -1,17 +1,18 @@
 using System.Text;
 using System.Threading.Channels;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Server.Api.Grpc;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Grpc;
+namespace ActorEtcd.Specs.Host.Server.Api.Grpc;
 
 public sealed class GrpcStreamSpec
 {
     private const string Service = "spec.Stream";
-    private static readonly TimeSpan Patience = GrpcTestClient.Patience;
+    private static readonly TimeSpan WaitTimeout = GrpcTestClient.WaitTimeout;
 
     [Fact]
     public async Task Bidi_stream_echoes_one_by_one()
@@ -145,7 +146,7 @@ public sealed class GrpcStreamSpec
             Assert.NotNull(await stream.ReceiveAsync());
         }
 
-        await ended.Task.WaitAsync(Patience);
+        await ended.Task.WaitAsync(WaitTimeout);
         Assert.InRange(Volatile.Read(ref written), 1, 9_000);
     }
 
@@ -167,8 +168,8 @@ public sealed class GrpcStreamSpec
             Assert.NotNull(await stream.ReceiveAsync());
         }
 
-        await cancelled.Task.WaitAsync(Patience);
-        Assert.NotNull(await read.Task.WaitAsync(Patience));
+        await cancelled.Task.WaitAsync(WaitTimeout);
+        Assert.NotNull(await read.Task.WaitAsync(WaitTimeout));
     }
 
     [Fact]
@@ -219,7 +220,7 @@ public sealed class GrpcStreamSpec
         using var client = new GrpcTestClient(server.EndPoint);
         using GrpcTestStream stream = await client.OpenAsync("/spec.Stream/Hang");
 
-        GrpcCall call = await calls.Reader.ReadAsync().AsTask().WaitAsync(Patience);
+        GrpcCall call = await calls.Reader.ReadAsync().AsTask().WaitAsync(WaitTimeout);
         call.Cancel(EtcdErrors.NoLeader);
 
         GrpcReply reply = await stream.EndAsync();
@@ -282,9 +283,9 @@ public sealed class GrpcStreamSpec
         using GrpcTestStream stream = await client.OpenAsync("/spec.Stream/Hang");
         Assert.NotNull(await stream.ReceiveAsync());
 
-        await server.StopAsync(TimeSpan.FromMilliseconds(200)).WaitAsync(Patience);
+        await server.StopAsync(TimeSpan.FromMilliseconds(200)).WaitAsync(WaitTimeout);
 
-        await aborted.Task.WaitAsync(Patience);
+        await aborted.Task.WaitAsync(WaitTimeout);
         await server.DisposeAsync();
     }
 

@@ -2,12 +2,12 @@ using System.Buffers.Binary;
 using System.Net;
 using System.Net.Http.Headers;
 
-namespace ActorEtcd.Specs.Host.Grpc;
+namespace ActorEtcd.Specs.Host.Server.Api.Grpc;
 
 /// <summary>A raw gRPC client over HTTP/2 with prior knowledge that exposes frames, headers and trailers.</summary>
 public sealed class GrpcTestClient : IDisposable
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    public static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
     private readonly HttpClient _http;
 
@@ -16,7 +16,7 @@ public sealed class GrpcTestClient : IDisposable
         BaseAddress = new Uri($"http://{server}"),
         DefaultRequestVersion = HttpVersion.Version20,
         DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
-        Timeout = Patience,
+        Timeout = WaitTimeout,
     };
 
     public HttpClient Http => _http;
@@ -45,7 +45,7 @@ public sealed class GrpcTestClient : IDisposable
         var content = new HeldContent();
         HttpRequestMessage request = Request(path, content, "application/grpc", headers);
         Task<HttpResponseMessage> response = _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
-        Stream upload = await content.Opened.WaitAsync(Patience);
+        Stream upload = await content.Opened.WaitAsync(WaitTimeout);
         return new GrpcTestStream(upload, content, response);
     }
 

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace ActorEtcd.Specs.Host.Grpc;
+namespace ActorEtcd.Specs.Host.Server.Api.Grpc;
 
 /// <summary>The client's end of a streaming call.</summary>
 public sealed class GrpcTestStream : IDisposable
@@ -42,14 +42,14 @@ public sealed class GrpcTestStream : IDisposable
         Stream download = await DownloadAsync();
         byte[] prefix = new byte[5];
         int read = await download.ReadAtLeastAsync(prefix, 5, throwOnEndOfStream: false)
-            .AsTask().WaitAsync(GrpcTestClient.Patience);
+            .AsTask().WaitAsync(GrpcTestClient.WaitTimeout);
         if (read == 0)
         {
             return null;
         }
 
         byte[] message = new byte[BinaryPrimitives.ReadInt32BigEndian(prefix.AsSpan(1))];
-        await download.ReadExactlyAsync(message).AsTask().WaitAsync(GrpcTestClient.Patience);
+        await download.ReadExactlyAsync(message).AsTask().WaitAsync(GrpcTestClient.WaitTimeout);
         return message;
     }
 
@@ -76,7 +76,7 @@ public sealed class GrpcTestStream : IDisposable
 
     private async Task<Stream> DownloadAsync()
     {
-        HttpResponseMessage response = await _response.WaitAsync(GrpcTestClient.Patience);
+        HttpResponseMessage response = await _response.WaitAsync(GrpcTestClient.WaitTimeout);
         return _download ??= await response.Content.ReadAsStreamAsync();
     }
 }

@@ -1,10 +1,12 @@
 using System.IO.Compression;
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Host.Server.Api.Grpc;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Grpc;
+namespace ActorEtcd.Specs.Host.Server.Api.Grpc;
 
 public sealed class GrpcUnarySpec
 {
@@ -266,7 +268,7 @@ public sealed class GrpcUnarySpec
         new() { Key = ByteString.CopyFromUtf8(key), Value = ByteString.CopyFromUtf8(value) };
 
     private static Task<GrpcTestServer> EchoAsync(
-        Func<ActorEtcd.Host.Http.ClientListenerOptions, ActorEtcd.Host.Http.ClientListenerOptions>? configure = null) =>
+        Func<ActorEtcd.Host.Server.Net.Http.ClientListenerOptions, ActorEtcd.Host.Server.Net.Http.ClientListenerOptions>? configure = null) =>
         GrpcTestServer.StartAsync(
             table => table.Unary(Service, "Put", PutRequest.Parser, (put, _) => ValueTask.FromResult(new PutResponse
             {

@@ -1,9 +1,9 @@
-using ActorEtcd.Host.Grpc;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Server.Api.Grpc;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Grpc;
+namespace ActorEtcd.Specs.Host.Server.Api.Grpc;
 
 public sealed class LeaderRequirementSpec
 {
@@ -50,13 +50,13 @@ public sealed class LeaderRequirementSpec
         using GrpcTestStream other = await client.OpenAsync(path);
         await wanting.SendAsync(Array.Empty<byte>());
         await other.SendAsync(Array.Empty<byte>());
-        await Poll.UntilAsync("both streams to be open", GrpcTestClient.Patience, () => Task.FromResult(_open == 2));
+        await Poll.UntilAsync("both streams to be open", GrpcTestClient.WaitTimeout, () => Task.FromResult(_open == 2));
 
         _hasLeader = false;
 
         GrpcReply ended = await wanting.EndAsync();
         Assert.Equal(("14", NoLeader), (ended.Status, ended.Message));
-        await Poll.UntilAsync("the one that wants none to be open alone", GrpcTestClient.Patience, () => Task.FromResult(_open == 1));
+        await Poll.UntilAsync("the one that wants none to be open alone", GrpcTestClient.WaitTimeout, () => Task.FromResult(_open == 1));
     }
 
     private Task<GrpcTestServer> StartAsync(LeaderRequirement leader) => GrpcTestServer.StartAsync(

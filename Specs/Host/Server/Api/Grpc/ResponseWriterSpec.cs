@@ -1,16 +1,16 @@
 using System.Buffers;
 using System.Collections.Immutable;
-using ActorEtcd.Host.Grpc.Wire;
+using ActorEtcd.Host.Server.Api.Grpc.Wire;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.Messages;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Actors.Messages;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 using Mvcc = ActorEtcd.Host.Protos.Mvccpb;
 using Proto = ActorEtcd.Host.Protos.Etcdserverpb;
-using RangeStreamResponse = ActorEtcd.Host.Grpc.Wire.RangeStreamResponse;
+using RangeStreamResponse = ActorEtcd.Host.Server.Api.Grpc.Wire.RangeStreamResponse;
 
-namespace ActorEtcd.Specs.Host.Grpc;
+namespace ActorEtcd.Specs.Host.Server.Api.Grpc;
 
 /// <summary>The hand-written encoders produce the same bytes as the generated protobuf code.</summary>
 public sealed class ResponseWriterSpec

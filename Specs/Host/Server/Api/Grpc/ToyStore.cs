@@ -1,14 +1,16 @@
 using System.Buffers;
 using System.Collections.Immutable;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.Grpc.Wire;
+using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Protos.Mvccpb;
+using ActorEtcd.Host.Server.Api.Grpc;
+using ActorEtcd.Host.Server.Api.Grpc.Wire;
 using ActorEtcd.Messages;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Proto = ActorEtcd.Host.Protos.Etcdserverpb;
-using WatchResponse = ActorEtcd.Host.Grpc.Wire.WatchResponse;
+using WatchResponse = ActorEtcd.Host.Server.Api.Grpc.Wire.WatchResponse;
 
-namespace ActorEtcd.Specs.Host.Grpc;
+namespace ActorEtcd.Specs.Host.Server.Api.Grpc;
 
 /// <summary>A minimal in-memory store for the real etcdctl to call.</summary>
 internal sealed class ToyStore

@@ -1,12 +1,12 @@
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Protos.V3electionpb;
 using ActorEtcd.Host.Protos.V3lockpb;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Services;
+namespace ActorEtcd.Specs.Host.Server.Api.Services;
 
 /// <summary>Regression specs for etcd's 2026 security advisories, as a restricted user and as an anonymous client.</summary>
 [Trait("Category", "Processes")]
@@ -15,7 +15,7 @@ public sealed class AuthAdvisoriesSpec(GuardedFixture fixture) : IClassFixture<G
     private const string Denied = "PermissionDenied: etcdserver: permission denied";
     private const string Nobody = "InvalidArgument: etcdserver: user name is empty";
     private const string DeniedAsText = "Unknown: etcdserver: permission denied";
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
     private EtcdChannel Channel => fixture.Server.Channel;
 
@@ -100,7 +100,7 @@ public sealed class AuthAdvisoriesSpec(GuardedFixture fixture) : IClassFixture<G
     {
         var lease = (await AsUserAsync(EtcdMethods.LeaseGrant, new LeaseGrantRequest { TTL = 1 })).ID;
         await AsUserAsync(EtcdMethods.Put, new PutRequest { Key = Key("own/expires"), Lease = lease });
-        await Poll.UntilAsync("the key of the expired lease to vanish", Patience, async () =>
+        await Poll.UntilAsync("the key of the expired lease to vanish", WaitTimeout, async () =>
             (await AsUserAsync(EtcdMethods.Range, new RangeRequest { Key = Key("own/expires") })).Count == 0);
     }
 
@@ -171,16 +171,16 @@ public sealed class AuthAdvisoriesSpec(GuardedFixture fixture) : IClassFixture<G
         => AsRootAsync(EtcdMethods.Put, new PutRequest { Key = Key(key), Value = Key(value) });
 
     private async Task<TResponse> AsUserAsync<TRequest, TResponse>(GrpcMethod<TRequest, TResponse> method, TRequest request)
-        => await Channel.UnaryAsync(method, request, Patience, metadata: fixture.User);
+        => await Channel.UnaryAsync(method, request, WaitTimeout, metadata: fixture.User);
 
     private async Task<TResponse> AsRootAsync<TRequest, TResponse>(GrpcMethod<TRequest, TResponse> method, TRequest request)
-        => await Channel.UnaryAsync(method, request, Patience, metadata: fixture.Root);
+        => await Channel.UnaryAsync(method, request, WaitTimeout, metadata: fixture.Root);
 
     private async Task RefusedAsync<TRequest, TResponse>(
         string error, GrpcMethod<TRequest, TResponse> method, TRequest request, IReadOnlyList<KeyValuePair<string, string>> user)
     {
         var refusal = await Assert.ThrowsAsync<GrpcCallException>(
-            async () => await Channel.UnaryAsync(method, request, Patience, metadata: user));
+            async () => await Channel.UnaryAsync(method, request, WaitTimeout, metadata: user));
         Assert.True(error == refusal.Message, $"{method.Path} {request}: {refusal.Message}");
     }
 
@@ -189,7 +189,7 @@ public sealed class AuthAdvisoriesSpec(GuardedFixture fixture) : IClassFixture<G
         await using var watch = Channel.Duplex(EtcdMethods.Watch, metadata: user);
         await watch.WriteAsync(new WatchRequest { CreateRequest = new WatchCreateRequest { Key = Key(key), RangeEnd = Key(end) } });
         await using var answers = watch.ReadAllAsync().GetAsyncEnumerator();
-        Assert.True(await answers.MoveNextAsync().AsTask().WaitAsync(Patience));
+        Assert.True(await answers.MoveNextAsync().AsTask().WaitAsync(WaitTimeout));
         var answer = answers.Current;
         Assert.Equal(
             (true, reason.Length > 0, reason, reason.Length > 0 ? -1 : 0),

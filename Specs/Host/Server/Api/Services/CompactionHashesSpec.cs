@@ -1,10 +1,10 @@
-using ActorEtcd.Host.Services;
+using ActorEtcd.Host.Server.Api.Services;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.Store;
+using ActorEtcd.Specs.Actors.Store;
 using ActorEtcd.Store;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Services;
+namespace ActorEtcd.Specs.Host.Server.Api.Services;
 
 public sealed class CompactionHashesSpec
 {

@@ -1,8 +1,8 @@
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.V3electionpb;
 using ActorEtcd.Host.Protos.V3lockpb;
 
-namespace ActorEtcd.Specs.Host.Services;
+namespace ActorEtcd.Specs.Host.Server.Api.Services;
 
 /// <summary>The RPCs of the lock and election services.</summary>
 internal static class ConcurrencyMethods

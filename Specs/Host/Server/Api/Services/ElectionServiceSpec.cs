@@ -1,19 +1,19 @@
 using System.Diagnostics;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Protos.V3electionpb;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Services;
+namespace ActorEtcd.Specs.Host.Server.Api.Services;
 
 /// <summary>Elections between clients of the election service and etcdctl.</summary>
 [Trait("Category", "Processes")]
 public sealed class ElectionServiceSpec(ServerFixture fixture) : IClassFixture<ServerFixture>
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
     private EtcdChannel Channel => fixture.Server.Channel;
 
@@ -28,7 +28,7 @@ public sealed class ElectionServiceSpec(ServerFixture fixture) : IClassFixture<S
 
         await Channel.UnaryAsync(ConcurrencyMethods.Resign, new ResignRequest { Leader = first.Leader });
 
-        CampaignResponse second = await waiting.WaitAsync(Patience);
+        CampaignResponse second = await waiting.WaitAsync(WaitTimeout);
         Assert.Equal("two", await LeaderOfAsync("office"));
         Assert.Equal($"office/{second.Leader.Lease:x}", second.Leader.Key.ToStringUtf8());
         Assert.Equal(second.Header.Revision, second.Leader.Rev);
@@ -55,7 +55,7 @@ public sealed class ElectionServiceSpec(ServerFixture fixture) : IClassFixture<S
         await Channel.UnaryAsync(EtcdMethods.LeaseRevoke, new LeaseRevokeRequest { ID = lease });
         await Channel.UnaryAsync(ConcurrencyMethods.Resign, new ResignRequest { Leader = first.Leader });
 
-        Assert.Equal("election: not leader", (await Assert.ThrowsAsync<GrpcCallException>(() => waiting.WaitAsync(Patience))).Detail);
+        Assert.Equal("election: not leader", (await Assert.ThrowsAsync<GrpcCallException>(() => waiting.WaitAsync(WaitTimeout))).Detail);
     }
 
     [Fact]
@@ -86,7 +86,7 @@ public sealed class ElectionServiceSpec(ServerFixture fixture) : IClassFixture<S
         await UntilQueuedAsync("seen", 2);
         await Channel.UnaryAsync(ConcurrencyMethods.Resign, new ResignRequest { Leader = first.Leader });
         Assert.Equal("two", await HeardAsync(observer));
-        await second.WaitAsync(Patience);
+        await second.WaitAsync(WaitTimeout);
     }
 
     [Fact]
@@ -109,9 +109,9 @@ public sealed class ElectionServiceSpec(ServerFixture fixture) : IClassFixture<S
             await UntilQueuedAsync("mixed", 2);
             await Channel.UnaryAsync(ConcurrencyMethods.Resign, new ResignRequest { Leader = first.Leader });
 
-            string? key = await etcdctl.StandardOutput.ReadLineAsync().WaitAsync(Patience);
+            string? key = await etcdctl.StandardOutput.ReadLineAsync().WaitAsync(WaitTimeout);
             Assert.StartsWith("mixed/", key, StringComparison.Ordinal);
-            Assert.Equal("etcdctl", await etcdctl.StandardOutput.ReadLineAsync().WaitAsync(Patience));
+            Assert.Equal("etcdctl", await etcdctl.StandardOutput.ReadLineAsync().WaitAsync(WaitTimeout));
             Assert.Equal("etcdctl", await LeaderOfAsync("mixed"));
         }
         finally
@@ -123,7 +123,7 @@ public sealed class ElectionServiceSpec(ServerFixture fixture) : IClassFixture<S
     private static LeaderRequest NameOf(string name) => new() { Name = ByteString.CopyFromUtf8(name) };
 
     private static async Task<string> HeardAsync(EtcdStream<LeaderRequest, LeaderResponse> observer)
-        => (await observer.ReadAsync().WaitAsync(Patience)).Kv.Value.ToStringUtf8();
+        => (await observer.ReadAsync().WaitAsync(WaitTimeout)).Kv.Value.ToStringUtf8();
 
     private static async Task<string> RefusalAsync(Func<Task> call)
     {
@@ -153,7 +153,7 @@ public sealed class ElectionServiceSpec(ServerFixture fixture) : IClassFixture<S
 
     private Task UntilQueuedAsync(string name, int count) => Poll.UntilAsync(
         $"{count} keys under {name}",
-        Patience,
+        WaitTimeout,
         async () => (await Channel.UnaryAsync(
             EtcdMethods.Range,
             new RangeRequest

@@ -1,7 +1,7 @@
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Services;
+namespace ActorEtcd.Specs.Host.Server.Api.Services;
 
 /// <summary>A server process with auth enabled, and tokens for root and a restricted user.</summary>
 public sealed class GuardedFixture : IAsyncLifetime

@@ -1,13 +1,13 @@
 using ActorEtcd.Host.Protos.Health;
-using ActorEtcd.Host.Services;
+using ActorEtcd.Host.Server.Api.Services;
 using ActorEtcd.Raft;
-using ActorEtcd.Specs.Host.Grpc;
-using ActorEtcd.Specs.Raft;
+using ActorEtcd.Specs.Actors.Raft;
+using ActorEtcd.Specs.Host.Server.Api.Grpc;
 using Google.Protobuf;
 using Xunit;
 using ServingStatus = ActorEtcd.Host.Protos.Health.HealthCheckResponse.Types.ServingStatus;
 
-namespace ActorEtcd.Specs.Host.Services;
+namespace ActorEtcd.Specs.Host.Server.Api.Services;
 
 public sealed class HealthServiceSpec
 {

@@ -1,8 +1,8 @@
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Services;
+namespace ActorEtcd.Specs.Host.Server.Api.Services;
 
 [Trait("Category", "Processes")]
 public sealed class LeaseServiceSpec(ServerFixture fixture) : IClassFixture<ServerFixture>

@@ -1,20 +1,20 @@
 using System.Diagnostics;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Protos.V3lockpb;
-using ActorEtcd.Specs.Cluster;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Host.Cluster.Abuse;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Services;
+namespace ActorEtcd.Specs.Host.Server.Api.Services;
 
 /// <summary>Contention among clients of the lock service, and with <c>etcdctl lock</c>.</summary>
 [Trait("Category", "Processes")]
 public sealed class LockServiceSpec(ServerFixture fixture) : IClassFixture<ServerFixture>
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
     private EtcdChannel Channel => fixture.Server.Channel;
 
@@ -42,11 +42,11 @@ public sealed class LockServiceSpec(ServerFixture fixture) : IClassFixture<Serve
         Assert.False(second.IsCompleted);
 
         await UnlockAsync(first.Key);
-        LockResponse next = await second.WaitAsync(Patience);
+        LockResponse next = await second.WaitAsync(WaitTimeout);
         Assert.False(third.IsCompleted);
 
         await UnlockAsync(next.Key);
-        Assert.Equal((await third.WaitAsync(Patience)).Key, Assert.Single((await KeysAsync("order")).Kvs).Key);
+        Assert.Equal((await third.WaitAsync(WaitTimeout)).Key, Assert.Single((await KeysAsync("order")).Kvs).Key);
     }
 
     [Fact]
@@ -77,10 +77,10 @@ public sealed class LockServiceSpec(ServerFixture fixture) : IClassFixture<Serve
         double ended = await CancelledLocksAsync();
 
         await cancel.CancelAsync();
-        await Poll.UntilAsync("the call to end", Patience, async () => await CancelledLocksAsync() > ended);
+        await Poll.UntilAsync("the call to end", WaitTimeout, async () => await CancelledLocksAsync() > ended);
         await UnlockAsync(held.Key);
 
-        Assert.Equal((await calls[1 - leaving].WaitAsync(Patience)).Key, Assert.Single((await KeysAsync(name)).Kvs).Key);
+        Assert.Equal((await calls[1 - leaving].WaitAsync(WaitTimeout)).Key, Assert.Single((await KeysAsync(name)).Kvs).Key);
     }
 
     [Fact]
@@ -110,8 +110,8 @@ public sealed class LockServiceSpec(ServerFixture fixture) : IClassFixture<Serve
 
         await UnlockAsync(held.Key);
 
-        await next.WaitAsync(Patience);
-        Assert.Equal("mutex: session is expired", (await Assert.ThrowsAsync<GrpcCallException>(() => stale.WaitAsync(Patience))).Detail);
+        await next.WaitAsync(WaitTimeout);
+        Assert.Equal("mutex: session is expired", (await Assert.ThrowsAsync<GrpcCallException>(() => stale.WaitAsync(WaitTimeout))).Detail);
     }
 
     [Fact]
@@ -125,7 +125,7 @@ public sealed class LockServiceSpec(ServerFixture fixture) : IClassFixture<Serve
         await Channel.UnaryAsync(EtcdMethods.LeaseRevoke, new LeaseRevokeRequest { ID = lease });
         await UnlockAsync(held.Key);
 
-        GrpcCallException failure = await Assert.ThrowsAsync<GrpcCallException>(() => waiting.WaitAsync(Patience));
+        GrpcCallException failure = await Assert.ThrowsAsync<GrpcCallException>(() => waiting.WaitAsync(WaitTimeout));
         Assert.Equal((StatusCode.Unknown, "mutex: session is expired"), (failure.Code, failure.Detail));
     }
 
@@ -149,12 +149,12 @@ public sealed class LockServiceSpec(ServerFixture fixture) : IClassFixture<Serve
             await UntilQueuedAsync("shared", 3);
 
             await UnlockAsync(held.Key);
-            string? printed = await etcdctl.StandardOutput.ReadLineAsync().WaitAsync(Patience);
+            string? printed = await etcdctl.StandardOutput.ReadLineAsync().WaitAsync(WaitTimeout);
             Assert.StartsWith("shared/", printed, StringComparison.Ordinal);
             Assert.False(waiting.IsCompleted);
 
             await UnlockAsync(ByteString.CopyFromUtf8(printed!));
-            await waiting.WaitAsync(Patience);
+            await waiting.WaitAsync(WaitTimeout);
         }
         finally
         {
@@ -173,7 +173,7 @@ public sealed class LockServiceSpec(ServerFixture fixture) : IClassFixture<Serve
         Task<LockResponse> earlier = LockAsync(name, lease, first);
         await UntilQueuedAsync(name, 2);
         Task<LockResponse> later = LockAsync(name, lease, second);
-        await Poll.UntilAsync("the second call to join", Patience, async () => (await KeysAsync(name)).Kvs.Any(static key => key.Version == 2));
+        await Poll.UntilAsync("the second call to join", WaitTimeout, async () => (await KeysAsync(name)).Kvs.Any(static key => key.Version == 2));
         return [earlier, later];
     }
 
@@ -191,5 +191,5 @@ public sealed class LockServiceSpec(ServerFixture fixture) : IClassFixture<Serve
         new RangeRequest { Key = ByteString.CopyFromUtf8(name + "/"), RangeEnd = ByteString.CopyFromUtf8(name + "0") });
 
     private Task UntilQueuedAsync(string name, int count) => Poll.UntilAsync(
-        $"{count} keys under {name}", Patience, async () => (await KeysAsync(name)).Kvs.Count == count);
+        $"{count} keys under {name}", WaitTimeout, async () => (await KeysAsync(name)).Kvs.Count == count);
 }

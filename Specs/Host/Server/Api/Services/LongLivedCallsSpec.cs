@@ -1,16 +1,16 @@
 using System.Net.WebSockets;
 using System.Text;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Authpb;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Protos.V3electionpb;
 using ActorEtcd.Host.Protos.V3lockpb;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 using Metadata = System.Collections.Generic.IReadOnlyList<System.Collections.Generic.KeyValuePair<string, string>>;
 
-namespace ActorEtcd.Specs.Host.Services;
+namespace ActorEtcd.Specs.Host.Server.Api.Services;
 
 /// <summary>Calls that stay open last as long as their user's permission: neither longer nor shorter.</summary>
 [Trait("Category", "Processes")]
@@ -19,7 +19,7 @@ public sealed class LongLivedCallsSpec(GuardedFixture fixture) : IClassFixture<G
     private const string Denied = "etcdserver: permission denied";
     private const string Reason = "rpc error: code = PermissionDenied desc = " + Denied;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
     private EtcdChannel Channel => fixture.Server.Channel;
 
@@ -30,37 +30,37 @@ public sealed class LongLivedCallsSpec(GuardedFixture fixture) : IClassFixture<G
         await using var watch = await WatchAsync(server.Channel, "k", GuardedServer.Nobody);
         await GuardedServer.EnableAsync(server.Channel);
         await server.Channel.UntilDoneAsync(EtcdMethods.Put, new PutRequest { Key = Key("k") }, await GuardedServer.LoginAsync(server.Channel, "root", "root"));
-        Assert.Equal("rpc error: code = InvalidArgument desc = etcdserver: user name is empty", (await watch.ReadAsync().WaitAsync(Patience)).CancelReason);
+        Assert.Equal("rpc error: code = InvalidArgument desc = etcdserver: user name is empty", (await watch.ReadAsync().WaitAsync(WaitTimeout)).CancelReason);
     }
 
     [Fact]
     public async Task Watches_over_grpc_json_and_websocket_end_with_the_reason_of_a_refused_one()
     {
         const string Create = """{"create_request":{"key":"b3duL3c="}}""";
-        using var patience = new CancellationTokenSource(Patience);
+        using var deadline = new CancellationTokenSource(WaitTimeout);
         var user = await AddUserAsync("watcher", "r");
         await using var watch = await WatchAsync(Channel, "own/w", user);
 
         using var http = new HttpClient();
         using var post = new HttpRequestMessage(HttpMethod.Post, $"http://{fixture.Server.Process.Endpoint}/v3/watch") { Content = new StringContent(Create) };
         post.Headers.TryAddWithoutValidation("Authorization", user[0].Value);
-        using var response = await http.SendAsync(post, HttpCompletionOption.ResponseHeadersRead, patience.Token);
-        using var lines = new StreamReader(await response.Content.ReadAsStreamAsync(patience.Token));
-        Assert.DoesNotContain("canceled", await lines.ReadLineAsync(patience.Token), StringComparison.Ordinal);
+        using var response = await http.SendAsync(post, HttpCompletionOption.ResponseHeadersRead, deadline.Token);
+        using var lines = new StreamReader(await response.Content.ReadAsStreamAsync(deadline.Token));
+        Assert.DoesNotContain("canceled", await lines.ReadLineAsync(deadline.Token), StringComparison.Ordinal);
 
         using var socket = new ClientWebSocket();
         socket.Options.AddSubProtocol("Bearer");
         socket.Options.AddSubProtocol(user[0].Value);
-        await socket.ConnectAsync(new Uri($"ws://{fixture.Server.Process.Endpoint}/v3/watch"), patience.Token);
-        await socket.SendAsync(Encoding.UTF8.GetBytes(Create), WebSocketMessageType.Text, endOfMessage: true, patience.Token);
+        await socket.ConnectAsync(new Uri($"ws://{fixture.Server.Process.Endpoint}/v3/watch"), deadline.Token);
+        await socket.SendAsync(Encoding.UTF8.GetBytes(Create), WebSocketMessageType.Text, endOfMessage: true, deadline.Token);
         Assert.DoesNotContain("canceled", await ReceiveAsync(), StringComparison.Ordinal);
 
         await RevokeAsync("watcher", "r");
         await AsRootAsync(EtcdMethods.Put, new PutRequest { Key = Key("own/w") });
 
-        var canceled = await watch.ReadAsync(patience.Token);
+        var canceled = await watch.ReadAsync(deadline.Token);
         Assert.Equal((false, true, 0, Reason), (canceled.Created, canceled.Canceled, canceled.WatchId, canceled.CancelReason));
-        Assert.Contains(Reason, await lines.ReadLineAsync(patience.Token), StringComparison.Ordinal);
+        Assert.Contains(Reason, await lines.ReadLineAsync(deadline.Token), StringComparison.Ordinal);
         Assert.Contains(Reason, await ReceiveAsync(), StringComparison.Ordinal);
 
         async Task<string> ReceiveAsync()
@@ -69,7 +69,7 @@ public sealed class LongLivedCallsSpec(GuardedFixture fixture) : IClassFixture<G
             var length = 0;
             for (var isWhole = false; !isWhole;)
             {
-                var part = await socket.ReceiveAsync(buffer.AsMemory(length), patience.Token);
+                var part = await socket.ReceiveAsync(buffer.AsMemory(length), deadline.Token);
                 (length, isWhole) = (length + part.Count, part.EndOfMessage);
             }
 
@@ -83,9 +83,9 @@ public sealed class LongLivedCallsSpec(GuardedFixture fixture) : IClassFixture<G
         var user = await AddUserAsync("waiter", "r");
         var leader = (await AsRootAsync(ConcurrencyMethods.Campaign, new CampaignRequest { Name = Key("own/lost") })).Leader;
         await using var observer = Channel.ServerStreaming(ConcurrencyMethods.Observe, new LeaderRequest { Name = Key("own/lost") }, metadata: user);
-        await observer.ReadAsync().WaitAsync(Patience);
-        var locking = Channel.UnaryAsync(ConcurrencyMethods.Lock, new LockRequest { Name = Key("own/lost") }, Patience, metadata: user);
-        var campaigning = Channel.UnaryAsync(ConcurrencyMethods.Campaign, new CampaignRequest { Name = Key("own/lost") }, Patience, metadata: user);
+        await observer.ReadAsync().WaitAsync(WaitTimeout);
+        var locking = Channel.UnaryAsync(ConcurrencyMethods.Lock, new LockRequest { Name = Key("own/lost") }, WaitTimeout, metadata: user);
+        var campaigning = Channel.UnaryAsync(ConcurrencyMethods.Campaign, new CampaignRequest { Name = Key("own/lost") }, WaitTimeout, metadata: user);
         await QueuedAsync("own/lost", 3);
 
         await RevokeAsync("waiter", "r");
@@ -105,8 +105,8 @@ public sealed class LongLivedCallsSpec(GuardedFixture fixture) : IClassFixture<G
         await AsRootAsync(AuthMethods.RoleGrantPermission, new AuthRoleGrantPermissionRequest { Name = "demoted", Perm = permission });
         var user = await AddUserAsync("demoted", "demoted");
         var held = await AsRootAsync(ConcurrencyMethods.Lock, new LockRequest { Name = Key("demoted") });
-        var locking = Channel.UnaryAsync(ConcurrencyMethods.Lock, new LockRequest { Name = Key("demoted") }, Patience, metadata: user);
-        var campaigning = Channel.UnaryAsync(ConcurrencyMethods.Campaign, new CampaignRequest { Name = Key("demoted") }, Patience, metadata: user);
+        var locking = Channel.UnaryAsync(ConcurrencyMethods.Lock, new LockRequest { Name = Key("demoted") }, WaitTimeout, metadata: user);
+        var campaigning = Channel.UnaryAsync(ConcurrencyMethods.Campaign, new CampaignRequest { Name = Key("demoted") }, WaitTimeout, metadata: user);
         await QueuedAsync("demoted", 3);
 
         permission.PermType = Permission.Types.Type.Read;
@@ -125,8 +125,8 @@ public sealed class LongLivedCallsSpec(GuardedFixture fixture) : IClassFixture<G
         var leader = (await AsRootAsync(ConcurrencyMethods.Campaign, new CampaignRequest { Name = Key("own/kept") })).Leader;
         await using var watch = await WatchAsync(Channel, "own/k", user);
         await using var observer = Channel.ServerStreaming(ConcurrencyMethods.Observe, new LeaderRequest { Name = Key("own/kept") }, metadata: user);
-        await observer.ReadAsync().WaitAsync(Patience);
-        var campaigning = Channel.UnaryAsync(ConcurrencyMethods.Campaign, new CampaignRequest { Name = Key("own/kept"), Value = Key("next") }, Patience, metadata: user);
+        await observer.ReadAsync().WaitAsync(WaitTimeout);
+        var campaigning = Channel.UnaryAsync(ConcurrencyMethods.Campaign, new CampaignRequest { Name = Key("own/kept"), Value = Key("next") }, WaitTimeout, metadata: user);
         await QueuedAsync("own/kept", 2);
 
         await AsRootAsync(AuthMethods.UserChangePassword, new AuthUserChangePasswordRequest { Name = "patient", Password = "new" });
@@ -134,8 +134,8 @@ public sealed class LongLivedCallsSpec(GuardedFixture fixture) : IClassFixture<G
         await AsRootAsync(EtcdMethods.Put, new PutRequest { Key = Key("own/k") });
         await AsRootAsync(ConcurrencyMethods.Resign, new ResignRequest { Leader = leader });
 
-        Assert.Single((await watch.ReadAsync().WaitAsync(Patience)).Events);
-        Assert.Equal(Key("next"), (await observer.ReadAsync().WaitAsync(Patience)).Kv.Value);
+        Assert.Single((await watch.ReadAsync().WaitAsync(WaitTimeout)).Events);
+        Assert.Equal(Key("next"), (await observer.ReadAsync().WaitAsync(WaitTimeout)).Kv.Value);
         await campaigning;
     }
 
@@ -147,7 +147,7 @@ public sealed class LongLivedCallsSpec(GuardedFixture fixture) : IClassFixture<G
         await AsRootAsync(EtcdMethods.Put, new PutRequest { Key = Key("own/leased"), Lease = lease });
         await using var renewals = Channel.Duplex(EtcdMethods.LeaseKeepAlive, metadata: user);
         await renewals.WriteAsync(new LeaseKeepAliveRequest { ID = lease });
-        await renewals.ReadAsync().WaitAsync(Patience);
+        await renewals.ReadAsync().WaitAsync(WaitTimeout);
         await RevokeAsync("renewer", "r");
         await renewals.WriteAsync(new LeaseKeepAliveRequest { ID = lease });
         await RefusedAsync(renewals.ReadAsync());
@@ -167,8 +167,8 @@ public sealed class LongLivedCallsSpec(GuardedFixture fixture) : IClassFixture<G
             new RangeRequest { Key = Key("large/"), RangeEnd = Key("large0") },
             metadata: user);
         await using var snapshot = second.ServerStreaming(EtcdMethods.Snapshot, new SnapshotRequest(), metadata: user);
-        await pieces.ReadAsync().WaitAsync(Patience);
-        await snapshot.ReadAsync().WaitAsync(Patience);
+        await pieces.ReadAsync().WaitAsync(WaitTimeout);
+        await snapshot.ReadAsync().WaitAsync(WaitTimeout);
 
         await RevokeAsync("reader", "root");
 
@@ -179,18 +179,18 @@ public sealed class LongLivedCallsSpec(GuardedFixture fixture) : IClassFixture<G
     private static ByteString Key(string text) => ByteString.CopyFromUtf8(text);
 
     private static async Task RefusedAsync(Task call, string error = Denied)
-        => Assert.Equal(error, (await Assert.ThrowsAsync<GrpcCallException>(() => call.WaitAsync(Patience))).Detail);
+        => Assert.Equal(error, (await Assert.ThrowsAsync<GrpcCallException>(() => call.WaitAsync(WaitTimeout))).Detail);
 
     private static async Task<EtcdStream<WatchRequest, WatchResponse>> WatchAsync(EtcdChannel channel, string key, Metadata user)
     {
         var watch = channel.Duplex(EtcdMethods.Watch, metadata: user);
         await watch.WriteAsync(new WatchRequest { CreateRequest = new WatchCreateRequest { Key = Key(key) } });
-        Assert.False((await watch.ReadAsync().WaitAsync(Patience)).Canceled);
+        Assert.False((await watch.ReadAsync().WaitAsync(WaitTimeout)).Canceled);
         return watch;
     }
 
     private Task<TResponse> AsRootAsync<TRequest, TResponse>(GrpcMethod<TRequest, TResponse> method, TRequest request)
-        => Channel.UnaryAsync(method, request, Patience, metadata: fixture.Root);
+        => Channel.UnaryAsync(method, request, WaitTimeout, metadata: fixture.Root);
 
     private async Task<Metadata> AddUserAsync(string name, string role)
     {
@@ -202,6 +202,6 @@ public sealed class LongLivedCallsSpec(GuardedFixture fixture) : IClassFixture<G
     private async Task RevokeAsync(string name, string role)
         => await AsRootAsync(AuthMethods.UserRevokeRole, new AuthUserRevokeRoleRequest { Name = name, Role = role });
 
-    private Task QueuedAsync(string name, int count) => Poll.UntilAsync("the waiters to join the queue", Patience, async () =>
+    private Task QueuedAsync(string name, int count) => Poll.UntilAsync("the waiters to join the queue", WaitTimeout, async () =>
         (await AsRootAsync(EtcdMethods.Range, new RangeRequest { Key = Key(name + "/"), RangeEnd = Key(name + "0") })).Count == count);
 }

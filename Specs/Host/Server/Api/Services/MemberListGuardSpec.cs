@@ -1,9 +1,9 @@
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.Routes;
-using ActorEtcd.Host.Services;
+using ActorEtcd.Host.Member.Routes;
+using ActorEtcd.Host.Server.Api.Grpc;
+using ActorEtcd.Host.Server.Api.Services;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Services;
+namespace ActorEtcd.Specs.Host.Server.Api.Services;
 
 public sealed class MemberListGuardSpec
 {

@@ -1,12 +1,12 @@
 using System.Globalization;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Host.Services;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Server.Api.Services;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Services;
+namespace ActorEtcd.Specs.Host.Server.Api.Services;
 
 /// <summary>The RangeStream RPC, added in etcd 3.7.</summary>
 [Trait("Category", "Processes")]

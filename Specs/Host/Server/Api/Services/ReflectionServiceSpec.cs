@@ -1,12 +1,12 @@
-using ActorEtcd.Host.Grpc;
+using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Protos.ReflectionV1;
-using ActorEtcd.Host.Services;
-using ActorEtcd.Specs.Host.Grpc;
+using ActorEtcd.Host.Server.Api.Services;
+using ActorEtcd.Specs.Host.Server.Api.Grpc;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Services;
+namespace ActorEtcd.Specs.Host.Server.Api.Services;
 
 public sealed class ReflectionServiceSpec
 {

@@ -1,7 +1,7 @@
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Services;
+namespace ActorEtcd.Specs.Host.Server.Api.Services;
 
 /// <summary>One server process, shared by the specs of a class, which use keys of their own.</summary>
 public sealed class ServerFixture : IAsyncLifetime

@@ -5,7 +5,7 @@ using System.Text;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using Google.Protobuf;
 
-namespace ActorEtcd.Specs.Host.Services;
+namespace ActorEtcd.Specs.Host.Server.Api.Services;
 
 /// <summary>A client that opens a watch with maximum flow-control windows and never reads from its socket.</summary>
 internal sealed class SilentWatchClient : IDisposable

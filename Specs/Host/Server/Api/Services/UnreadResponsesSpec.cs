@@ -1,19 +1,19 @@
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Host.Services;
-using ActorEtcd.Specs.Host.GrpcProxy;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Server.Api.Services;
+using ActorEtcd.Specs.Host.Tools.GrpcProxy;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Services;
+namespace ActorEtcd.Specs.Host.Server.Api.Services;
 
 [Trait("Category", "Processes")]
 public sealed class UnreadResponsesSpec
 {
     private const int Requests = 3 * UnreadResponses.CountMax;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(3);
 
     [Theory]
     [InlineData(false)]
@@ -26,13 +26,13 @@ public sealed class UnreadResponsesSpec
         await using EtcdStream<WatchRequest, WatchResponse> watch = channel.Duplex(EtcdMethods.Watch);
         await using EtcdStream<WatchRequest, WatchResponse> other = channel.Duplex(EtcdMethods.Watch);
 
-        await AskAsync(watch, UnreadResponses.CountMax).WaitAsync(Patience);
+        await AskAsync(watch, UnreadResponses.CountMax).WaitAsync(WaitTimeout);
         Task asking = AskAsync(watch, Requests - UnreadResponses.CountMax);
 
         // Another stream on the same connection, whose responses are read, is not blocked.
-        await Task.WhenAll(AskAsync(other, Requests), ReadAllAsync(other)).WaitAsync(Patience);
+        await Task.WhenAll(AskAsync(other, Requests), ReadAllAsync(other)).WaitAsync(WaitTimeout);
         Assert.False(asking.IsCompleted, "all requests were taken");
-        await Task.WhenAll(asking, ReadAllAsync(watch)).WaitAsync(Patience);
+        await Task.WhenAll(asking, ReadAllAsync(watch)).WaitAsync(WaitTimeout);
     }
 
     [Fact]
@@ -50,7 +50,7 @@ public sealed class UnreadResponsesSpec
 
         sending.SetResult();
 
-        await room.WaitAsync(Patience);
+        await room.WaitAsync(WaitTimeout);
     }
 
     // An empty range is rejected, so only the response is retained. Long keys limit how many requests fit in the stream window.

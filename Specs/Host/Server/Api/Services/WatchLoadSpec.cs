@@ -1,13 +1,13 @@
 using System.Diagnostics;
 using System.Globalization;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 using Xunit.Abstractions;
 
-namespace ActorEtcd.Specs.Host.Services;
+namespace ActorEtcd.Specs.Host.Server.Api.Services;
 
 /// <summary>Many watchers, and clients that do not read their events.</summary>
 [Trait("Category", "Processes")]
@@ -23,7 +23,7 @@ public sealed class WatchLoadSpec(ITestOutputHelper output)
     /// <summary>Tolerates isolated delays from a shared disk; blocking on stalled clients would delay every put.</summary>
     private const int SlowMax = 2;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(120);
     private static readonly TimeSpan LatencyMax = TimeSpan.FromSeconds(1);
     private static readonly ByteString Key = ByteString.CopyFromUtf8("k");
 
@@ -45,7 +45,7 @@ public sealed class WatchLoadSpec(ITestOutputHelper output)
 
             using var http = new HttpClient();
             var metrics = new Uri($"http://{server.Process.Endpoint}/metrics");
-            await Poll.UntilAsync("all watchers to be there", Patience, async () =>
+            await Poll.UntilAsync("all watchers to be there", WaitTimeout, async () =>
                 (await http.GetStringAsync(metrics)).Contains($"etcd_debugging_mvcc_watcher_total {SilentClients}\n", StringComparison.Ordinal));
             (long actual, TimeSpan[] waits) = await LoadAsync(server, stalls);
             int slow = waits.Count(static wait => wait > LatencyMax);
@@ -153,5 +153,5 @@ public sealed class WatchLoadSpec(ITestOutputHelper output)
     }
 
     private static Task<WatchResponse> ReadAsync(EtcdStream<WatchRequest, WatchResponse> stream)
-        => stream.ReadAsync().WaitAsync(Patience);
+        => stream.ReadAsync().WaitAsync(WaitTimeout);
 }

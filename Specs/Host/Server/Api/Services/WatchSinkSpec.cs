@@ -1,18 +1,18 @@
 using System.Collections.Concurrent;
-using ActorEtcd.Host.Metrics;
-using ActorEtcd.Host.Services;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Server.Api.Services;
+using ActorEtcd.Host.Server.Observability.Metrics;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.Watch;
 using Akka.Actor;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Services;
+namespace ActorEtcd.Specs.Host.Server.Api.Services;
 
 /// <summary>The queue between a watch stream's actor and its connection, and its backpressure signals.</summary>
 public sealed class WatchSinkSpec : LongTimeoutTestKit
 {
     private const int Mebibyte = 1024 * 1024;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
     private static readonly WatchUpdate Small = UpdateOf(100);
     private static readonly WatchUpdate Large = UpdateOf(5 * Mebibyte);
 
@@ -34,7 +34,7 @@ public sealed class WatchSinkSpec : LongTimeoutTestKit
         }
 
         Assert.Equal(written, read);
-        Assert.False(_sink.WaitAsync(CancellationToken.None).AsTask().WaitAsync(Patience).GetAwaiter().GetResult());
+        Assert.False(_sink.WaitAsync(CancellationToken.None).AsTask().WaitAsync(WaitTimeout).GetAwaiter().GetResult());
         ExpectNoMsg(TimeSpan.FromMilliseconds(30));
     }
 
@@ -90,9 +90,9 @@ public sealed class WatchSinkSpec : LongTimeoutTestKit
             {
                 for (int written = 0; written < updates; written++)
                 {
-                    if (!_sink.Write(Large) && !drained.TryTake(out _, Patience))
+                    if (!_sink.Write(Large) && !drained.TryTake(out _, WaitTimeout))
                     {
-                        throw new TimeoutException($"waited {Patience} for room after {written} of {updates} updates");
+                        throw new TimeoutException($"waited {WaitTimeout} for room after {written} of {updates} updates");
                     }
                 }
 
@@ -102,7 +102,7 @@ public sealed class WatchSinkSpec : LongTimeoutTestKit
             TaskCreationOptions.LongRunning,
             TaskScheduler.Default);
 
-        Assert.Equal(updates, await reading.WaitAsync(Patience));
+        Assert.Equal(updates, await reading.WaitAsync(WaitTimeout));
         Assert.Empty(drained);
     }
 

@@ -1,20 +1,20 @@
 using System.Buffers.Binary;
 using System.Net.Sockets;
 using System.Text;
-using ActorEtcd.Host.Budgets;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.Grpc.Wire;
-using ActorEtcd.Host.Http2;
-using ActorEtcd.Host.Metrics;
-using ActorEtcd.Specs.Host.Grpc;
-using ActorEtcd.Specs.Host.Http2;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Client.Http2;
+using ActorEtcd.Host.Server.Api.Grpc;
+using ActorEtcd.Host.Server.Api.Grpc.Wire;
+using ActorEtcd.Host.Server.Net.Budgets;
+using ActorEtcd.Host.Server.Observability.Metrics;
+using ActorEtcd.Specs.Host.Server.Api.Grpc;
+using ActorEtcd.Specs.Host.Server.Net.Http2;
+using ActorEtcd.Specs.Support;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
-using static ActorEtcd.Specs.Host.Http2.Http2Client;
+using static ActorEtcd.Specs.Host.Server.Net.Http2.Http2Client;
 
-namespace ActorEtcd.Specs.Host.Budgets;
+namespace ActorEtcd.Specs.Host.Server.Net.Budgets;
 
 /// <summary>What clients see at a listener's budgets and deadlines. The deadlines run on a fake clock.</summary>
 public sealed class BudgetedListenerSpec : IAsyncLifetime
@@ -78,7 +78,7 @@ public sealed class BudgetedListenerSpec : IAsyncLifetime
         }
 
         using Socket refused = await SocketAsync();
-        Assert.Equal(0, await refused.ReceiveAsync(new byte[1]).WaitAsync(GrpcTestClient.Patience));
+        Assert.Equal(0, await refused.ReceiveAsync(new byte[1]).WaitAsync(GrpcTestClient.WaitTimeout));
 
         foreach (Http2Client client in clients)
         {
@@ -268,7 +268,7 @@ public sealed class BudgetedListenerSpec : IAsyncLifetime
     [Fact]
     public async Task Http1_body_beyond_the_budget_gets_429_and_a_smaller_one_is_served()
     {
-        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { Timeout = GrpcTestClient.Patience };
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { Timeout = GrpcTestClient.WaitTimeout };
         using ByteArrayContent large = new(new byte[4 * LargeBytes]), small = new(Large);
 
         using HttpResponseMessage refused = await http.PostAsync($"http://{_server.EndPoint}/read", large);
@@ -286,7 +286,7 @@ public sealed class BudgetedListenerSpec : IAsyncLifetime
         using Socket socket = await SocketAsync();
         string ends = $":{_server.EndPoint.Port:X4} 0100007F:{((System.Net.IPEndPoint)socket.LocalEndPoint!).Port:X4} ";
 
-        await Poll.UntilAsync("the keepalive timer", GrpcTestClient.Patience, async () => (await File.ReadAllLinesAsync("/proc/net/tcp"))
+        await Poll.UntilAsync("the keepalive timer", GrpcTestClient.WaitTimeout, async () => (await File.ReadAllLinesAsync("/proc/net/tcp"))
             .Any(line => line.Contains(ends, StringComparison.Ordinal)
                 && line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[5].StartsWith(KeepAliveTimer, StringComparison.Ordinal)));
     }
@@ -327,9 +327,9 @@ public sealed class BudgetedListenerSpec : IAsyncLifetime
     }
 
     private Task UntilUsedAsync(ClientResource resource, Func<long, bool> condition)
-        => Poll.UntilAsync($"the use of {resource}", GrpcTestClient.Patience, () => Task.FromResult(condition(_budgets.Used[resource])));
+        => Poll.UntilAsync($"the use of {resource}", GrpcTestClient.WaitTimeout, () => Task.FromResult(condition(_budgets.Used[resource])));
 
-    private Task PassUntilAsync(Func<bool> condition, int secondsAtOnce = 1) => Poll.UntilAsync("a deadline", GrpcTestClient.Patience, () =>
+    private Task PassUntilAsync(Func<bool> condition, int secondsAtOnce = 1) => Poll.UntilAsync("a deadline", GrpcTestClient.WaitTimeout, () =>
     {
         Pass(secondsAtOnce);
         return Task.FromResult(condition());

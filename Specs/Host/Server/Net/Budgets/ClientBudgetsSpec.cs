@@ -1,11 +1,11 @@
 using System.Net;
-using ActorEtcd.Host.Budgets;
-using ActorEtcd.Host.Metrics;
+using ActorEtcd.Host.Server.Net.Budgets;
+using ActorEtcd.Host.Server.Observability.Metrics;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Budgets;
+namespace ActorEtcd.Specs.Host.Server.Net.Budgets;
 
 /// <summary>How a member divides its budgets among connections and addresses.</summary>
 public sealed class ClientBudgetsSpec

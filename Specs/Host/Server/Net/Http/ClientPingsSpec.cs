@@ -1,19 +1,21 @@
 using System.Buffers.Binary;
 using System.Net;
 using System.Text;
-using ActorEtcd.Host.Http;
-using ActorEtcd.Host.Http2;
+using ActorEtcd.Host.Client.Http2;
+using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Host.Tls;
-using ActorEtcd.Specs.Host.Grpc;
-using ActorEtcd.Specs.Host.Http2;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Server.Net.Http;
+using ActorEtcd.Host.Server.Net.Http2;
+using ActorEtcd.Host.Server.Net.Tls;
+using ActorEtcd.Specs.Host.Server.Api.Grpc;
+using ActorEtcd.Specs.Host.Server.Net.Http2;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Http;
+namespace ActorEtcd.Specs.Host.Server.Net.Http;
 
 public sealed class ClientPingsSpec
 {

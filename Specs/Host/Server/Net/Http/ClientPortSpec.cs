@@ -2,20 +2,20 @@ using System.Buffers;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.Http;
-using ActorEtcd.Host.Metrics;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Specs.Host.Grpc;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Server.Api.Grpc;
+using ActorEtcd.Host.Server.Net.Http;
+using ActorEtcd.Host.Server.Observability.Metrics;
+using ActorEtcd.Specs.Host.Server.Api.Grpc;
+using ActorEtcd.Specs.Support;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Http;
+namespace ActorEtcd.Specs.Host.Server.Net.Http;
 
 public sealed class ClientPortSpec
 {
-    private static readonly TimeSpan Patience = GrpcTestClient.Patience;
+    private static readonly TimeSpan WaitTimeout = GrpcTestClient.WaitTimeout;
 
     [Fact]
     public async Task Port_serves_grpc_http2_and_http1()
@@ -48,7 +48,7 @@ public sealed class ClientPortSpec
         }
 
         byte[] frame = new byte[9];
-        int read = await slow.ReceiveAsync(frame).WaitAsync(Patience);
+        int read = await slow.ReceiveAsync(frame).WaitAsync(WaitTimeout);
         Assert.Equal((9, 4), (read, frame[3]));
     }
 
@@ -62,7 +62,7 @@ public sealed class ClientPortSpec
         {
             await socket.SendAsync(Encoding.ASCII.GetBytes(start));
             socket.Shutdown(SocketShutdown.Send);
-            Assert.Equal(0, await socket.ReceiveAsync(new byte[1]).WaitAsync(Patience));
+            Assert.Equal(0, await socket.ReceiveAsync(new byte[1]).WaitAsync(WaitTimeout));
         }
 
         using var http1 = new HttpClient();
@@ -76,7 +76,7 @@ public sealed class ClientPortSpec
             options with { SniffTimeout = TimeSpan.FromMilliseconds(50) });
         using Socket socket = await ConnectAsync(server.EndPoint);
 
-        Assert.Equal(0, await socket.ReceiveAsync(new byte[1]).WaitAsync(Patience));
+        Assert.Equal(0, await socket.ReceiveAsync(new byte[1]).WaitAsync(WaitTimeout));
     }
 
     [Fact]
@@ -100,7 +100,7 @@ public sealed class ClientPortSpec
         await socket.SendAsync("NT /hello HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n"u8.ToArray());
 
         using var reader = new StreamReader(new NetworkStream(socket));
-        string response = await reader.ReadToEndAsync().WaitAsync(Patience);
+        string response = await reader.ReadToEndAsync().WaitAsync(WaitTimeout);
 
         Assert.StartsWith("HTTP/1.1 200 OK", response, StringComparison.Ordinal);
     }
@@ -112,7 +112,7 @@ public sealed class ClientPortSpec
         using Socket socket = await ConnectAsync(server.EndPoint);
         await socket.SendAsync("not a preface\r\n\r\n"u8.ToArray());
 
-        Assert.Equal(0, await socket.ReceiveAsync(new byte[1]).WaitAsync(Patience));
+        Assert.Equal(0, await socket.ReceiveAsync(new byte[1]).WaitAsync(WaitTimeout));
     }
 
     [Theory]

@@ -1,8 +1,8 @@
 using System.Net;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Http;
+namespace ActorEtcd.Specs.Host.Server.Net.Http;
 
 /// <summary>etcd and ActorEtcd send the same GOAWAY after the same number of excessive pings.</summary>
 [Trait("Category", "Processes")]

@@ -1,9 +1,9 @@
 using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
-using ActorEtcd.Specs.Host.Grpc;
+using ActorEtcd.Specs.Host.Server.Api.Grpc;
 
-namespace ActorEtcd.Specs.Host.Http;
+namespace ActorEtcd.Specs.Host.Server.Net.Http;
 
 /// <summary>An HTTP/2 connection on which a spec sends and inspects individual frames.</summary>
 internal sealed class RawHttp2 : IAsyncDisposable
@@ -55,7 +55,7 @@ internal sealed class RawHttp2 : IAsyncDisposable
         while (await ReadAsync(header))
         {
             byte[] payload = new byte[(header[0] << 16) | BinaryPrimitives.ReadUInt16BigEndian(header.AsSpan(1))];
-            await _stream.ReadExactlyAsync(payload).AsTask().WaitAsync(GrpcTestClient.Patience);
+            await _stream.ReadExactlyAsync(payload).AsTask().WaitAsync(GrpcTestClient.WaitTimeout);
             if (types.Contains(header[3]))
             {
                 return (header[3], header[4], payload);
@@ -72,7 +72,7 @@ internal sealed class RawHttp2 : IAsyncDisposable
         try
         {
             int read = await _stream.ReadAtLeastAsync(header, HeaderBytes, throwOnEndOfStream: false)
-                .AsTask().WaitAsync(GrpcTestClient.Patience);
+                .AsTask().WaitAsync(GrpcTestClient.WaitTimeout);
             return read == HeaderBytes;
         }
         catch (IOException)

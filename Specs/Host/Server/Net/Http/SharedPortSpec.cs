@@ -2,14 +2,15 @@ using System.Net;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Text;
-using ActorEtcd.Host.Http;
-using ActorEtcd.Host.Tls;
-using ActorEtcd.Specs.Host.Grpc;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Client.Tls;
+using ActorEtcd.Host.Server.Net.Http;
+using ActorEtcd.Host.Server.Net.Tls;
+using ActorEtcd.Specs.Host.Server.Api.Grpc;
+using ActorEtcd.Specs.Support;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Http;
+namespace ActorEtcd.Specs.Host.Server.Net.Http;
 
 /// <summary>Clear text and TLS on one port, and clients that use the wrong scheme.</summary>
 public sealed class SharedPortSpec : IDisposable
@@ -84,6 +85,6 @@ public sealed class SharedPortSpec : IDisposable
         await socket.ConnectAsync(server.EndPoint);
         await socket.SendAsync(Encoding.ASCII.GetBytes(request));
         using var reader = new StreamReader(new NetworkStream(socket), Encoding.ASCII);
-        return await reader.ReadToEndAsync().WaitAsync(GrpcTestClient.Patience);
+        return await reader.ReadToEndAsync().WaitAsync(GrpcTestClient.WaitTimeout);
     }
 }

@@ -1,11 +1,12 @@
 using System.IO.Compression;
 using System.Net;
-using ActorEtcd.Host.Http;
-using ActorEtcd.Host.Metrics;
-using ActorEtcd.Specs.Host.Grpc;
+using ActorEtcd.Host.Server.Net.Http;
+using ActorEtcd.Host.Server.Observability.Metrics;
+using ActorEtcd.Specs.Host.Server.Api.Grpc;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Http;
+namespace ActorEtcd.Specs.Host.Server.Net.Http;
 
 public sealed class StandardEndpointsSpec
 {

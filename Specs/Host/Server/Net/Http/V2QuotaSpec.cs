@@ -1,12 +1,12 @@
 using System.Net.Http.Headers;
 using System.Text;
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Http;
+namespace ActorEtcd.Specs.Host.Server.Net.Http;
 
 /// <summary>The quota counts the keys of the v2 API too.</summary>
 [Trait("Category", "Processes")]

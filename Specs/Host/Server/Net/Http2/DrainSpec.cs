@@ -2,19 +2,21 @@ using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.Http;
-using ActorEtcd.Host.Http2;
-using ActorEtcd.Host.Tls;
-using ActorEtcd.Specs.Host.Grpc;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Client.Http2;
+using ActorEtcd.Host.Client.Tls;
+using ActorEtcd.Host.Server.Api.Grpc;
+using ActorEtcd.Host.Server.Net.Http;
+using ActorEtcd.Host.Server.Net.Http2;
+using ActorEtcd.Host.Server.Net.Tls;
+using ActorEtcd.Specs.Host.Server.Api.Grpc;
+using ActorEtcd.Specs.Support;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
-using static ActorEtcd.Specs.Host.Http2.Http2Client;
+using static ActorEtcd.Specs.Host.Server.Net.Http2.Http2Client;
 
-namespace ActorEtcd.Specs.Host.Http2;
+namespace ActorEtcd.Specs.Host.Server.Net.Http2;
 
 /// <summary>A client listener that stops gracefully, as its clients see it on the wire.</summary>
 public sealed class DrainSpec
@@ -23,7 +25,7 @@ public sealed class DrainSpec
     private const int LargeBytes = 2_000_000;
     private const uint LargeWindow = 4 << 20;
 
-    private static readonly TimeSpan Timeout = GrpcTestClient.Patience;
+    private static readonly TimeSpan Timeout = GrpcTestClient.WaitTimeout;
 
     private readonly TaskCompletionSource _entered = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _released = new(TaskCreationOptions.RunContinuationsAsynchronously);

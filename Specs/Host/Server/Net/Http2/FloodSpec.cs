@@ -1,10 +1,11 @@
-using ActorEtcd.Host.Http2;
+using ActorEtcd.Host.Client.Http2;
+using ActorEtcd.Host.Server.Net.Http2;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
-using static ActorEtcd.Specs.Host.Http2.Http2Client;
-using static ActorEtcd.Specs.Host.Http2.MemoryConnection;
+using static ActorEtcd.Specs.Host.Server.Net.Http2.Http2Client;
+using static ActorEtcd.Specs.Host.Server.Net.Http2.MemoryConnection;
 
-namespace ActorEtcd.Specs.Host.Http2;
+namespace ActorEtcd.Specs.Host.Server.Net.Http2;
 
 /// <summary>Floods close the connection, and busy clients do not. The clock stands still, which is the hardest case for a busy client.</summary>
 public sealed class FloodSpec

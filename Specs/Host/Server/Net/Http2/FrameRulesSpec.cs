@@ -1,9 +1,10 @@
-using ActorEtcd.Host.Http2;
+using ActorEtcd.Host.Client.Http2;
+using ActorEtcd.Host.Server.Net.Http2;
 using Xunit;
-using static ActorEtcd.Specs.Host.Http2.Http2Client;
-using static ActorEtcd.Specs.Host.Http2.MemoryConnection;
+using static ActorEtcd.Specs.Host.Server.Net.Http2.Http2Client;
+using static ActorEtcd.Specs.Host.Server.Net.Http2.MemoryConnection;
 
-namespace ActorEtcd.Specs.Host.Http2;
+namespace ActorEtcd.Specs.Host.Server.Net.Http2;
 
 /// <summary>The server's answer to each sequence of frames. A case's name starts with its section of RFC 9113 or RFC 7541 (HPACK).</summary>
 public sealed class FrameRulesSpec

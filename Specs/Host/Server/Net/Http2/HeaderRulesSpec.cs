@@ -1,9 +1,10 @@
-using ActorEtcd.Host.Http2;
+using ActorEtcd.Host.Client.Http2;
+using ActorEtcd.Host.Server.Net.Http2;
 using Xunit;
-using static ActorEtcd.Specs.Host.Http2.Http2Client;
-using static ActorEtcd.Specs.Host.Http2.MemoryConnection;
+using static ActorEtcd.Specs.Host.Server.Net.Http2.Http2Client;
+using static ActorEtcd.Specs.Host.Server.Net.Http2.MemoryConnection;
 
-namespace ActorEtcd.Specs.Host.Http2;
+namespace ActorEtcd.Specs.Host.Server.Net.Http2;
 
 /// <summary>Which request headers are valid (RFC 9113, sections 8.2 and 8.3), and the limits on their number and size.</summary>
 public sealed class HeaderRulesSpec

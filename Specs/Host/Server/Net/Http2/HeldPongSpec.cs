@@ -1,16 +1,17 @@
 using System.Threading.Channels;
-using ActorEtcd.Host.Http2;
+using ActorEtcd.Host.Client.Http2;
+using ActorEtcd.Host.Server.Net.Http2;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
-using static ActorEtcd.Specs.Host.Http2.Http2Client;
+using static ActorEtcd.Specs.Host.Server.Net.Http2.Http2Client;
 
-namespace ActorEtcd.Specs.Host.Http2;
+namespace ActorEtcd.Specs.Host.Server.Net.Http2;
 
 /// <summary>The timing of the ack for a ping that arrives with a request, as grpc-go's pings do.</summary>
 public sealed class HeldPongSpec
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan HoldMax = TimeSpan.FromMilliseconds(10);
 
     private static readonly byte[] Ping = Frame(Frames.Ping, 0, 0, new byte[8]);
@@ -24,7 +25,7 @@ public sealed class HeldPongSpec
 
     public HeldPongSpec()
     {
-        var limits = new ConnectionLimits(StreamsMax: 100, PingMinTime: Patience, Timeout.InfiniteTimeSpan, Patience);
+        var limits = new ConnectionLimits(StreamsMax: 100, PingMinTime: WaitTimeout, Timeout.InfiniteTimeSpan, WaitTimeout);
         _run = new ServerConnection(_client, new FeatureCollection(), _handler, limits, _time).RunAsync();
     }
 
@@ -70,7 +71,7 @@ public sealed class HeldPongSpec
     private async Task EndAsync()
     {
         _client.Close();
-        await _run.WaitAsync(Patience);
+        await _run.WaitAsync(WaitTimeout);
     }
 
     private sealed class Handler : IRequestHandler
@@ -88,14 +89,14 @@ public sealed class HeldPongSpec
 
         public void Send(byte[] bytes) => _toServer.Writer.TryWrite(bytes);
 
-        public Task<byte[]> SentAsync() => _fromServer.Reader.ReadAsync().AsTask().WaitAsync(Patience);
+        public Task<byte[]> SentAsync() => _fromServer.Reader.ReadAsync().AsTask().WaitAsync(WaitTimeout);
 
         /// <summary>Waits for the server's third read, which shows that it has handled the preface and one more packet.</summary>
         public async Task TakenAsync()
         {
             for (int i = 0; i < 3; i++)
             {
-                await _asked.Reader.ReadAsync().AsTask().WaitAsync(Patience);
+                await _asked.Reader.ReadAsync().AsTask().WaitAsync(WaitTimeout);
             }
         }
 

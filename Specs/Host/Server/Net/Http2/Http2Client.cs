@@ -3,11 +3,11 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Text;
-using ActorEtcd.Host.Http2;
-using ActorEtcd.Host.Tls;
-using ActorEtcd.Specs.Host.Grpc;
+using ActorEtcd.Host.Client.Http2;
+using ActorEtcd.Host.Client.Tls;
+using ActorEtcd.Specs.Host.Server.Api.Grpc;
 
-namespace ActorEtcd.Specs.Host.Http2;
+namespace ActorEtcd.Specs.Host.Server.Net.Http2;
 
 /// <summary>A raw HTTP/2 client that sends arbitrary frames or bytes and exposes received frames.</summary>
 internal sealed class Http2Client : IHeaderReceiver, IAsyncDisposable
@@ -68,7 +68,7 @@ internal sealed class Http2Client : IHeaderReceiver, IAsyncDisposable
         {
             try
             {
-                int read = await _stream.ReadAtLeastAsync(header, header.Length, throwOnEndOfStream: false).AsTask().WaitAsync(GrpcTestClient.Patience);
+                int read = await _stream.ReadAtLeastAsync(header, header.Length, throwOnEndOfStream: false).AsTask().WaitAsync(GrpcTestClient.WaitTimeout);
                 if (read < header.Length)
                 {
                     return null;
@@ -80,7 +80,7 @@ internal sealed class Http2Client : IHeaderReceiver, IAsyncDisposable
             }
 
             byte[] payload = new byte[BinaryPrimitives.ReadInt32BigEndian(header) >>> 8];
-            await _stream.ReadExactlyAsync(payload).AsTask().WaitAsync(GrpcTestClient.Patience);
+            await _stream.ReadExactlyAsync(payload).AsTask().WaitAsync(GrpcTestClient.WaitTimeout);
             if (header[3] is not (Frames.Settings or Frames.WindowUpdate))
             {
                 return (header[3], header[4], BinaryPrimitives.ReadInt32BigEndian(header.AsSpan(5)), payload);

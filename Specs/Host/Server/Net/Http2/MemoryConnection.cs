@@ -4,13 +4,14 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using System.IO.Pipelines;
 using System.Threading.Channels;
-using ActorEtcd.Host.Http2;
-using ActorEtcd.Specs.Host.Grpc;
+using ActorEtcd.Host.Client.Http2;
+using ActorEtcd.Host.Server.Net.Http2;
+using ActorEtcd.Specs.Host.Server.Api.Grpc;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Time.Testing;
-using static ActorEtcd.Specs.Host.Http2.Http2Client;
+using static ActorEtcd.Specs.Host.Server.Net.Http2.Http2Client;
 
-namespace ActorEtcd.Specs.Host.Http2;
+namespace ActorEtcd.Specs.Host.Server.Net.Http2;
 
 /// <summary>
 /// A <see cref="ServerConnection"/> in memory, with a fake clock. Its frames are described as text, such as "RST 1 PROTOCOL_ERROR";
@@ -140,7 +141,7 @@ internal sealed class MemoryConnection : IByteStream, IRequestHandler, IHeaderRe
     {
         var handled = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _input.Writer.TryWrite((bytes, handled));
-        return Task.WhenAny(handled.Task, _run).WaitAsync(GrpcTestClient.Patience);
+        return Task.WhenAny(handled.Task, _run).WaitAsync(GrpcTestClient.WaitTimeout);
     }
 
     /// <summary>Sends each packet as a read of its own, and describes all frames that the server has sent until it handled them.</summary>
@@ -173,7 +174,7 @@ internal sealed class MemoryConnection : IByteStream, IRequestHandler, IHeaderRe
         return string.Join("; ", frames);
     }
 
-    public Task<string> NextAsync() => _output.Reader.ReadAsync().AsTask().WaitAsync(GrpcTestClient.Patience);
+    public Task<string> NextAsync() => _output.Reader.ReadAsync().AsTask().WaitAsync(GrpcTestClient.WaitTimeout);
 
     /// <summary>Lets seconds pass one by one, and describes the frames that were not yet taken. The server must be idle.</summary>
     public string Pass(int seconds)
@@ -202,7 +203,7 @@ internal sealed class MemoryConnection : IByteStream, IRequestHandler, IHeaderRe
         _input.Writer.TryComplete();
         ResumeReading();
         _released.TrySetResult();
-        await _run.WaitAsync(GrpcTestClient.Patience);
+        await _run.WaitAsync(GrpcTestClient.WaitTimeout);
     }
 
     private static ReadOnlySpan<byte> Barrier => "barrier!"u8;

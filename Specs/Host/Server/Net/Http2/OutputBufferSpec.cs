@@ -1,7 +1,7 @@
-using ActorEtcd.Host.Http2;
+using ActorEtcd.Host.Client.Http2;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Http2;
+namespace ActorEtcd.Specs.Host.Server.Net.Http2;
 
 public sealed class OutputBufferSpec
 {

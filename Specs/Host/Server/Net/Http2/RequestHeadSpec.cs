@@ -1,8 +1,8 @@
-using ActorEtcd.Host.Http2;
+using ActorEtcd.Host.Server.Net.Http2;
 using Xunit;
-using static ActorEtcd.Specs.Host.Http2.Http2Client;
+using static ActorEtcd.Specs.Host.Server.Net.Http2.Http2Client;
 
-namespace ActorEtcd.Specs.Host.Http2;
+namespace ActorEtcd.Specs.Host.Server.Net.Http2;
 
 public sealed class RequestHeadSpec
 {

@@ -1,16 +1,16 @@
 using System.Buffers.Binary;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.Http;
-using ActorEtcd.Host.Http2;
+using ActorEtcd.Host.Client.Http2;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Specs.Host.Grpc;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Server.Api.Grpc;
+using ActorEtcd.Host.Server.Net.Http;
+using ActorEtcd.Specs.Host.Server.Api.Grpc;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 using Xunit.Abstractions;
-using static ActorEtcd.Specs.Host.Http2.Http2Client;
+using static ActorEtcd.Specs.Host.Server.Net.Http2.Http2Client;
 
-namespace ActorEtcd.Specs.Host.Http2;
+namespace ActorEtcd.Specs.Host.Server.Net.Http2;
 
 /// <summary>Valid client input in any fragmentation, stream errors and connection errors (RFC 9113).</summary>
 public sealed class ServerConnectionSpec(ITestOutputHelper output)
@@ -200,8 +200,8 @@ public sealed class ServerConnectionSpec(ITestOutputHelper output)
         }));
         Http2Client client = await ConnectAsync(server.EndPoint);
         await client.SendAsync(Call(1, "/spec.Echo/Wait"));
-        await asked.Task.WaitAsync(GrpcTestClient.Patience);
-        Task stopping = server.StopAsync(GrpcTestClient.Patience);
+        await asked.Task.WaitAsync(GrpcTestClient.WaitTimeout);
+        Task stopping = server.StopAsync(GrpcTestClient.WaitTimeout);
         Assert.Equal(Frames.GoAway, (await client.ReceiveAsync()).GetValueOrDefault().Type);
 
         answer.SetResult();

@@ -1,9 +1,9 @@
-using ActorEtcd.Host.Http2;
+using ActorEtcd.Host.Server.Net.Http2;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Http2;
+namespace ActorEtcd.Specs.Host.Server.Net.Http2;
 
 /// <summary>A client whose host has died: it neither responds nor reads.</summary>
 public sealed class SilentClientSpec

@@ -2,15 +2,15 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
-using ActorEtcd.Host.Polling;
+using ActorEtcd.Host.Server.Net.Polling;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Polling;
+namespace ActorEtcd.Specs.Host.Server.Net.Polling;
 
 public sealed class PolledConnectionSpec : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
     private readonly SocketPoller _poller = new();
     private readonly KestrelPipes _pipes = new(MemoryPool<byte>.Shared, NullLogger.Instance);
@@ -35,7 +35,7 @@ public sealed class PolledConnectionSpec : IDisposable
                 var isOnPool = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
                 _ = HoldAsync(server, isOnPool, mayHold ? released.Task : Task.CompletedTask);
                 await client.SendAsync(new byte[1]);
-                Assert.Equal(!mayHold, await isOnPool.Task.WaitAsync(Patience));
+                Assert.Equal(!mayHold, await isOnPool.Task.WaitAsync(WaitTimeout));
             }
         }
         finally
@@ -59,7 +59,7 @@ public sealed class PolledConnectionSpec : IDisposable
 
             client.Shutdown(SocketShutdown.Send);
             Assert.Equal(sent, await received);
-        })).WaitAsync(Patience);
+        })).WaitAsync(WaitTimeout);
     }
 
     [Fact]
@@ -71,7 +71,7 @@ public sealed class PolledConnectionSpec : IDisposable
 
         server.Close();
 
-        Assert.Empty(await received.WaitAsync(Patience));
+        Assert.Empty(await received.WaitAsync(WaitTimeout));
         await server.DisposeAsync();
         Assert.Equal((3, 0), (await client.ReceiveAsync(new byte[9]), await client.ReceiveAsync(new byte[9])));
     }
@@ -85,8 +85,8 @@ public sealed class PolledConnectionSpec : IDisposable
 
         server.Abort();
 
-        Assert.Empty(await received.WaitAsync(Patience));
-        await Assert.ThrowsAsync<SocketException>(() => sent.WaitAsync(Patience));
+        Assert.Empty(await received.WaitAsync(WaitTimeout));
+        await Assert.ThrowsAsync<SocketException>(() => sent.WaitAsync(WaitTimeout));
     }
 
     [Fact]
@@ -97,7 +97,7 @@ public sealed class PolledConnectionSpec : IDisposable
 
         client.Close(timeout: 0);
 
-        await Assert.ThrowsAsync<SocketException>(() => received.WaitAsync(Patience));
+        await Assert.ThrowsAsync<SocketException>(() => received.WaitAsync(WaitTimeout));
     }
 
     [Fact]
@@ -112,7 +112,7 @@ public sealed class PolledConnectionSpec : IDisposable
         {
             Task<ReadResult> silent = input.ReadAsync().AsTask();
             input.CancelPendingRead();
-            Assert.True((await silent.WaitAsync(Patience)).IsCanceled);
+            Assert.True((await silent.WaitAsync(WaitTimeout)).IsCanceled);
 
             // This cancellation races with the bytes.
             await client.SendAsync(piece);
@@ -120,7 +120,7 @@ public sealed class PolledConnectionSpec : IDisposable
             input.CancelPendingRead();
             for (int wanted = received.Count + piece.Length; received.Count < wanted;)
             {
-                ReadOnlySequence<byte> bytes = (await read.WaitAsync(Patience)).Buffer;
+                ReadOnlySequence<byte> bytes = (await read.WaitAsync(WaitTimeout)).Buffer;
                 received.AddRange(bytes.ToArray());
                 input.AdvanceTo(bytes.End);
                 read = received.Count < wanted ? input.ReadAsync().AsTask() : read;

@@ -4,26 +4,27 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Host.Config;
-using ActorEtcd.Host.Gateway;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.Http;
 using ActorEtcd.Host.Logging;
-using ActorEtcd.Host.Tls;
-using ActorEtcd.Specs.Host.Grpc;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Server.Api.Gateway;
+using ActorEtcd.Host.Server.Api.Grpc;
+using ActorEtcd.Host.Server.Net.Http;
+using ActorEtcd.Host.Server.Net.Tls;
+using ActorEtcd.Specs.Host.Server.Api.Grpc;
+using ActorEtcd.Specs.Support;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Tls;
+namespace ActorEtcd.Specs.Host.Server.Net.Tls;
 
 /// <summary>A TLS listener and its clients, with certificates from a test CA.</summary>
 public sealed class ClientTlsSpec : IDisposable
 {
     private const string NoSuchPath = """{"code":5,"message":"Not Found","details":[],"error":"Not Found"}""";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
     private readonly TempDir _dir = new();
     private readonly TestAuthority _authority;
@@ -73,11 +74,11 @@ public sealed class ClientTlsSpec : IDisposable
             await socket.ConnectAsync(server.EndPoint);
             await using SslStream stream = await ClientHandshake.MakeAsync(socket.GetStream(), caller.OptionsFor("localhost"), CancellationToken.None);
             await stream.WriteAsync("GET /wait HTTP/1.1\r\nHost: x\r\n\r\n"u8.ToArray());
-            await started.Task.WaitAsync(Patience);
+            await started.Task.WaitAsync(WaitTimeout);
             Assert.False(aborted.Task.IsCompleted);
         }
 
-        await aborted.Task.WaitAsync(Patience);
+        await aborted.Task.WaitAsync(WaitTimeout);
     }
 
     [Fact]
@@ -248,7 +249,7 @@ public sealed class ClientTlsSpec : IDisposable
         var caller = new TlsClientContext(files, skipsVerification: false);
         using var handler = new SocketsHttpHandler { PooledConnectionLifetime = TimeSpan.Zero };
         HttpTls.Use(handler, host => caller.OptionsFor(host));
-        using var http = new HttpClient(handler) { Timeout = Patience };
+        using var http = new HttpClient(handler) { Timeout = WaitTimeout };
         Assert.Equal("before", await http.GetStringAsync(new Uri($"https://{server.EndPoint}/name")));
         _authority.Issue("after", fileName: "client");
         Assert.Equal("after", await http.GetStringAsync(new Uri($"https://{server.EndPoint}/name")));
@@ -286,12 +287,12 @@ public sealed class ClientTlsSpec : IDisposable
             options.EnabledSslProtocols = version;
             return options;
         });
-        using var http = new HttpClient(handler) { Timeout = Patience };
+        using var http = new HttpClient(handler) { Timeout = WaitTimeout };
         var failure = await Assert.ThrowsAsync<HttpRequestException>(() => http.GetStringAsync(new Uri($"https://{server.EndPoint}/hello")));
         Assert.Contains("x509: certificate signed by unknown authority", failure.ToString(), StringComparison.Ordinal);
         await ToldAsync(times: 2);
 
-        Task ToldAsync(int times) => Poll.UntilAsync("the server to log the cause", Patience, () => Task.FromResult(
+        Task ToldAsync(int times) => Poll.UntilAsync("the server to log the cause", WaitTimeout, () => Task.FromResult(
             Encoding.UTF8.GetString(lines.ToArray()).Split('\n').Count(static line => line.Contains("rejected connection on client endpoint", StringComparison.Ordinal)
                 && line.EndsWith("\"error\":\"remote error: tls: bad certificate\"}", StringComparison.Ordinal)) == times));
     }
@@ -350,7 +351,7 @@ public sealed class ClientTlsSpec : IDisposable
         {
             DefaultRequestVersion = version,
             DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
-            Timeout = Patience,
+            Timeout = WaitTimeout,
         };
         using HttpResponseMessage answer = await http.GetAsync(new Uri($"https://{server.EndPoint}{path}"));
         return $"HTTP/{answer.Version} {await answer.Content.ReadAsStringAsync()}";
@@ -372,12 +373,12 @@ public sealed class ClientTlsSpec : IDisposable
     {
         using var socket = new TcpClient();
         await socket.ConnectAsync(server.EndPoint);
-        using var limit = new CancellationTokenSource(Patience);
+        using var limit = new CancellationTokenSource(WaitTimeout);
         await using SslStream tls = await ClientHandshake.MakeAsync(socket.GetStream(), options, limit.Token);
         if (asks)
         {
             await tls.WriteAsync("GET /hello HTTP/1.1\r\nHost: x\r\n\r\n"u8.ToArray());
-            Assert.NotEqual(0, await tls.ReadAsync(new byte[256]).AsTask().WaitAsync(Patience));
+            Assert.NotEqual(0, await tls.ReadAsync(new byte[256]).AsTask().WaitAsync(WaitTimeout));
         }
 
         return tls.RemoteCertificate!.Subject;

@@ -1,11 +1,11 @@
 using System.Formats.Asn1;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using ActorEtcd.Host.Tls;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Client.Tls;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Tls;
+namespace ActorEtcd.Specs.Host.Server.Net.Tls;
 
 /// <summary>A certificate names the same user as it does in etcd.</summary>
 public sealed class CommonNameSpec

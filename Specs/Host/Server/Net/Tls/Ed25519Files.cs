@@ -2,13 +2,12 @@ using System.Formats.Asn1;
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using ActorEtcd.Host.Auth;
-using ActorEtcd.Host.Tls;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Client.Tls;
+using ActorEtcd.Specs.Support;
 using NSec.Cryptography;
 using X509PublicKey = System.Security.Cryptography.X509Certificates.PublicKey;
 
-namespace ActorEtcd.Specs.Host.Tls;
+namespace ActorEtcd.Specs.Host.Server.Net.Tls;
 
 /// <summary>Certificates with Ed25519 keys, which .NET cannot issue natively.</summary>
 internal static class Ed25519Files

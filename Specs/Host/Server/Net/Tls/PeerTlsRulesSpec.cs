@@ -3,14 +3,15 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
+using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Host.Config;
-using ActorEtcd.Host.Tls;
-using ActorEtcd.Persistence.Transport;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Member.Transport;
+using ActorEtcd.Host.Server.Net.Tls;
+using ActorEtcd.Specs.Support;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Tls;
+namespace ActorEtcd.Specs.Host.Server.Net.Tls;
 
 /// <summary>TLS handshakes between two members, each with its own rules and certificates.</summary>
 public sealed class PeerTlsRulesSpec : IDisposable
@@ -22,7 +23,7 @@ public sealed class PeerTlsRulesSpec : IDisposable
     private const string AnyUsage = "2.5.29.37.0";
     private const string CodeSigning = "1.3.6.1.5.5.7.3.3";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
     private readonly TempDir _dir = new();
     private readonly TestAuthority _root;
@@ -205,7 +206,7 @@ public sealed class PeerTlsRulesSpec : IDisposable
             // In TLS 1.3 the client's handshake completes before the server verifies its certificate.
             Assert.Equal(1, client.ReadByte());
         });
-        return (await accepted.WaitAsync(Patience), await connected.WaitAsync(Patience));
+        return (await accepted.WaitAsync(WaitTimeout), await connected.WaitAsync(WaitTimeout));
     }
 
     // Runs the blocking handshake on another thread, as the peer transport does.

@@ -2,10 +2,11 @@ using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using ActorEtcd.Host.Tls;
+using ActorEtcd.Host.Client.Tls;
+using ActorEtcd.Host.Server.Net.Tls;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Tls;
+namespace ActorEtcd.Specs.Host.Server.Net.Tls;
 
 public sealed class RemoteAddressCheckSpec
 {

@@ -1,6 +1,6 @@
-using ActorEtcd.Host.Tls;
+using ActorEtcd.Host.Client.Tls;
 
-namespace ActorEtcd.Specs.Host.Tls;
+namespace ActorEtcd.Specs.Host.Server.Net.Tls;
 
 /// <summary>Simulates the symlink that Kubernetes swaps to update the files of a Secret.</summary>
 internal static class SecretLink

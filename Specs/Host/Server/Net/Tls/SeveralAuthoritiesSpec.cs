@@ -1,10 +1,10 @@
 using System.Security.Cryptography.X509Certificates;
+using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Host.Config;
-using ActorEtcd.Host.Tls;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Tls;
+namespace ActorEtcd.Specs.Host.Server.Net.Tls;
 
 /// <summary>CA and revocation files while a CA is being replaced. Every authority here counts its serial numbers from the same start.</summary>
 public sealed class SeveralAuthoritiesSpec : IDisposable

@@ -1,9 +1,9 @@
 using System.Security.Authentication;
+using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Host.Config;
-using ActorEtcd.Host.Tls;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Tls;
+namespace ActorEtcd.Specs.Host.Server.Net.Tls;
 
 public sealed class TlsProtocolSpec
 {

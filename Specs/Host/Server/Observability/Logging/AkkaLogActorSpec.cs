@@ -3,7 +3,7 @@ using Akka.Actor;
 using Akka.Event;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Logging;
+namespace ActorEtcd.Specs.Host.Server.Observability.Logging;
 
 public sealed class AkkaLogActorSpec
 {

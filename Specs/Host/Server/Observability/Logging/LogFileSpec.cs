@@ -1,10 +1,11 @@
 using System.Text;
 using ActorEtcd.Host.Logging;
+using ActorEtcd.Host.Server.Observability.Logging;
 using ActorEtcd.Specs.Host.Durability;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Logging;
+namespace ActorEtcd.Specs.Host.Server.Observability.Logging;
 
 /// <summary>Log and audit files beside logrotate, operators and other writers.</summary>
 public sealed class LogFileSpec : IDisposable

@@ -2,11 +2,12 @@ using System.IO.Compression;
 using System.Net.Sockets;
 using System.Text;
 using ActorEtcd.Host.Logging;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Server.Observability.Logging;
+using ActorEtcd.Specs.Support;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Logging;
+namespace ActorEtcd.Specs.Host.Server.Observability.Logging;
 
 public sealed class RotatingLogFileSpec : IDisposable
 {

@@ -1,9 +1,9 @@
 using System.Buffers;
 using System.Text;
-using ActorEtcd.Host.Metrics;
+using ActorEtcd.Host.Server.Observability.Metrics;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Metrics;
+namespace ActorEtcd.Specs.Host.Server.Observability.Metrics;
 
 public sealed class MetricRegistrySpec
 {

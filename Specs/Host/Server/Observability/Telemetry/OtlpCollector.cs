@@ -1,11 +1,12 @@
 using System.Buffers;
 using System.Collections.Concurrent;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Specs.Host.Grpc;
+using ActorEtcd.Host.Server.Api.Grpc;
+using ActorEtcd.Specs.Host.Server.Api.Grpc;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.Wire;
 using Google.Protobuf.WellKnownTypes;
 
-namespace ActorEtcd.Specs.Host.Telemetry;
+namespace ActorEtcd.Specs.Host.Server.Observability.Telemetry;
 
 /// <summary>An OTLP collector that records the fields that specs check.</summary>
 internal sealed class OtlpCollector : IAsyncDisposable

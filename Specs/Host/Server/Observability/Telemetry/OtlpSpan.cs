@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text;
 using ActorEtcd.Wire;
 
-namespace ActorEtcd.Specs.Host.Telemetry;
+namespace ActorEtcd.Specs.Host.Server.Observability.Telemetry;
 
 /// <summary>A span as a collector gets it (opentelemetry-proto: <c>trace.proto</c>).</summary>
 internal sealed record OtlpSpan(

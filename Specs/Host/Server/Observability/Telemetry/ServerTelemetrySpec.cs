@@ -1,14 +1,15 @@
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.GrpcClient;
-using ActorEtcd.Host.Metrics;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Host.Telemetry;
-using ActorEtcd.Specs.Host.Grpc;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Server.Api.Grpc;
+using ActorEtcd.Host.Server.Observability.Metrics;
+using ActorEtcd.Host.Server.Observability.Telemetry;
+using ActorEtcd.Specs.Host.Server.Api.Grpc;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Telemetry;
+namespace ActorEtcd.Specs.Host.Server.Observability.Telemetry;
 
 // Runs in isolation: the activity source is process-wide, so other specs' servers would add their spans.
 [Collection(AloneCollection.Name)]
@@ -125,7 +126,7 @@ public sealed class ServerTelemetrySpec
             "--distributed-tracing-sampling-rate=1000000"))
         {
             await server.Channel.UnaryAsync(EtcdMethods.Put, new PutRequest { Key = ByteString.CopyFromUtf8("foo") });
-            await Poll.UntilAsync("the span of the put", GrpcTestClient.Patience, () => Task.FromResult(collector.Spans.Any(
+            await Poll.UntilAsync("the span of the put", GrpcTestClient.WaitTimeout, () => Task.FromResult(collector.Spans.Any(
                 static span => span.Name == "put" && span.Tags["key"] == "foo")));
         }
 

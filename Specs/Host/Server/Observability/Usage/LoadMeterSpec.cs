@@ -1,17 +1,18 @@
 using System.Net;
-using ActorEtcd.Host.Gateway;
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.Metrics;
 using ActorEtcd.Host.Protos.Actoretcdpb;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Host.Usage;
+using ActorEtcd.Host.Server.Api.Gateway;
+using ActorEtcd.Host.Server.Api.Grpc;
+using ActorEtcd.Host.Server.Observability.Metrics;
+using ActorEtcd.Host.Server.Observability.Usage;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Usage;
+namespace ActorEtcd.Specs.Host.Server.Observability.Usage;
 
 /// <summary>The seed is fixed, because the estimates are only very likely to be within the asserted ranges.</summary>
 public sealed class LoadMeterSpec

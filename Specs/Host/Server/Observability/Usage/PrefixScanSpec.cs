@@ -1,10 +1,10 @@
-using ActorEtcd.Host.Usage;
+using ActorEtcd.Host.Server.Observability.Usage;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.Store;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Usage;
+namespace ActorEtcd.Specs.Host.Server.Observability.Usage;
 
 public sealed class PrefixScanSpec
 {

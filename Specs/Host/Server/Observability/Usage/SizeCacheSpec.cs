@@ -1,9 +1,9 @@
-using ActorEtcd.Host.Grpc;
-using ActorEtcd.Host.Usage;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Server.Observability.Usage;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Usage;
+namespace ActorEtcd.Specs.Host.Server.Observability.Usage;
 
 public sealed class SizeCacheSpec
 {

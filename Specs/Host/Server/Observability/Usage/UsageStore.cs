@@ -1,8 +1,8 @@
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.Store;
+using ActorEtcd.Specs.Actors.Store;
 using ActorEtcd.Store;
 
-namespace ActorEtcd.Specs.Host.Usage;
+namespace ActorEtcd.Specs.Host.Server.Observability.Usage;
 
 /// <summary>A store in memory to scan.</summary>
 internal sealed class UsageStore(int segmentCapacity = 1 << 20)

@@ -1,10 +1,10 @@
 using System.Diagnostics;
 using ActorEtcd.Specs.Chaos.Checker;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Xunit;
 using Xunit.Abstractions;
 
-namespace ActorEtcd.Specs.Host.GrpcProxy.Leasing;
+namespace ActorEtcd.Specs.Host.Tools.GrpcProxy.Leasing;
 
 /// <summary>
 /// The history of two leasing proxies' clients and a direct reader is linearizable while the proxies' links are cut or stalled,

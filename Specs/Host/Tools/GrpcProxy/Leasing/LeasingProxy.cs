@@ -1,10 +1,10 @@
 using System.Net;
-using ActorEtcd.Host.EtcdClient;
-using ActorEtcd.Host.GrpcProxy;
+using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Logging;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Host.Tools.GrpcProxy;
+using ActorEtcd.Specs.Support;
 
-namespace ActorEtcd.Specs.Host.GrpcProxy.Leasing;
+namespace ActorEtcd.Specs.Host.Tools.GrpcProxy.Leasing;
 
 /// <summary>An in-process leasing proxy whose link to the cluster can be cut or stalled.</summary>
 internal sealed class LeasingProxy : IAsyncDisposable

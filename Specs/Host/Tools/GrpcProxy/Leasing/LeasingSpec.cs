@@ -1,12 +1,12 @@
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Protos.Mvccpb;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 using Xunit.Abstractions;
 
-namespace ActorEtcd.Specs.Host.GrpcProxy.Leasing;
+namespace ActorEtcd.Specs.Host.Tools.GrpcProxy.Leasing;
 
 /// <summary>Two leasing proxies in front of one server: key ownership, and no stale reads.</summary>
 [Trait("Category", "Processes")]

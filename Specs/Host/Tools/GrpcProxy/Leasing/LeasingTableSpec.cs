@@ -1,11 +1,11 @@
-using ActorEtcd.Host.GrpcProxy;
-using ActorEtcd.Host.GrpcProxy.Leasing;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Protos.Mvccpb;
+using ActorEtcd.Host.Tools.GrpcProxy;
+using ActorEtcd.Host.Tools.GrpcProxy.Leasing;
 using Google.Protobuf;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.GrpcProxy.Leasing;
+namespace ActorEtcd.Specs.Host.Tools.GrpcProxy.Leasing;
 
 public sealed class LeasingTableSpec
 {

@@ -1,9 +1,9 @@
-using ActorEtcd.Host.GrpcClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Specs.TestKit;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 
-namespace ActorEtcd.Specs.Host.GrpcProxy.Leasing;
+namespace ActorEtcd.Specs.Host.Tools.GrpcProxy.Leasing;
 
 /// <summary>Random requests over a few keys, with server-specific fields removed from the responses.</summary>
 internal static class RandomLeasing

@@ -1,0 +1,146 @@
+using System.Buffers.Binary;
+using System.Collections.Immutable;
+using ActorEtcd.Client;
+using ActorEtcd.Messages;
+
+namespace ActorEtcd.Host.Member.AkkaPersistence;
+
+/// <summary>
+/// Records of one persistence id that are written by one nested transaction. It applies only if the id's head is below its first
+/// sequence number and no recovery has written the id's fence after <see cref="Revision"/>.
+/// </summary>
+internal sealed class Append
+{
+    private const int HeadBytes = 24;
+
+    private readonly KeyLayout _keys;
+    private readonly string _id;
+    private readonly long _first;
+    private readonly Bytes _head;
+    private readonly Bytes _fence;
+    private readonly Func<bool> _isWriterAlive;
+    private readonly List<Encoded> _records = [];
+    private readonly TaskCompletionSource _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>The highest sequence number, then a GUID by which a retry recognizes that an earlier attempt was applied.</summary>
+    private readonly byte[] _headValue = new byte[HeadBytes];
+    private bool _isNew;
+
+    public Append(KeyLayout keys, string id, long first, Func<bool> isWriterAlive)
+    {
+        (_keys, _id, _first, _isWriterAlive, _isNew) = (keys, id, first, isWriterAlive, first == 1);
+        (_head, _fence) = (keys.Head(id), keys.Fence(id));
+        Size = (4 * _head.Length) + _fence.Length + (8 * PluginSettings.OpBytes);
+        Guid.NewGuid().TryWriteBytes(_headValue.AsSpan(sizeof(long)));
+    }
+
+    /// <summary>The operations of the widest branch, including the head and the id.</summary>
+    public int Ops { get; private set; } = 2;
+
+    public long Size { get; private set; }
+
+    public bool HasTags { get; private set; }
+
+    /// <summary>A revision that the store had before this append was sent.</summary>
+    public long Revision { get; set; }
+
+    /// <summary>In <see cref="Environment.TickCount64"/>.</summary>
+    public long Deadline { get; set; }
+
+    public Task Done => _done.Task;
+
+    public static long HighestOf(EtcdEntry? head) => head is null ? 0
+        : head.Value.Length == HeadBytes ? BinaryPrimitives.ReadInt64BigEndian(head.Value.Span)
+        : throw StoredValue.Corrupt(head.Key);
+
+    /// <summary>Adds a record, unless the append would exceed the limits.</summary>
+    public bool TryAdd(Encoded record, int opsMax, int bytesMax)
+    {
+        var ops = Ops + 1 + record.Tags.Length;
+        var size = Size + record.Value.Length + _keys.Record(record.Name).Length + PluginSettings.OpBytes
+            + record.Tags.Sum(tag => (long)_keys.TagEntry(tag, 0, record.Name).Length + PluginSettings.OpBytes);
+        if (ops > opsMax || size > bytesMax)
+        {
+            return false;
+        }
+
+        (Ops, Size, HasTags) = (ops, size, HasTags || record.Tags.Length > 0);
+        _records.Add(record);
+        return true;
+    }
+
+    /// <summary>Raises the head. Rejected events count too: a second writer could otherwise pass the comparison through their gap.</summary>
+    public void ExtendTo(long highest) => BinaryPrimitives.WriteInt64BigEndian(_headValue, highest);
+
+    /// <param name="bucket">The bucket of the tag entries.</param>
+    /// <param name="position">The number of events in the transaction so far.</param>
+    public TxnRequest ToRequest(long bucket, ref long position)
+    {
+        var puts = ImmutableArray.CreateBuilder<RequestOp>(Ops);
+        puts.Add(new PutRequest(_head, _headValue));
+        if (_isNew)
+        {
+            puts.Add(new PutRequest(_keys.Id(_id), Bytes.Empty));
+        }
+
+        foreach (var record in _records)
+        {
+            position += record.Count;
+            puts.Add(new PutRequest(_keys.Record(record.Name), record.Tags.Length > 0 ? EventRecord.InBucket(record.Value, bucket) : record.Value));
+            foreach (var tag in record.Tags)
+            {
+                puts.Add(new PutRequest(_keys.TagEntry(tag, bucket, record.Name), KeyLayout.Number(position - 1)));
+            }
+        }
+
+        // A comparison of values fails for a missing key, so a new id needs another one.
+        var first = new byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64BigEndian(first, _first);
+        var isNext = _isNew
+            ? new Compare(CompareResult.Equal, CompareTarget.Create, _head)
+            : new Compare(CompareResult.Less, CompareTarget.Value, _head, Value: first);
+        return new TxnRequest(
+            [isNext, new Compare(CompareResult.Less, CompareTarget.Mod, _fence, Revision + 1)], puts.DrainToImmutable(), [new RangeRequest { Key = _head }]);
+    }
+
+    /// <summary>Completes the append, or prepares its next attempt.</summary>
+    public void Resolve(TxnResult result, long revision)
+    {
+        var head = result.Succeeded ? null : new EtcdTransactionResult(Succeeded: false, revision, result.Responses).Entries.FirstOrDefault();
+        if (result.Succeeded || (head is not null && head.Value.Span.SequenceEqual(_headValue)))
+        {
+            _done.TrySetResult();
+        }
+        else if (HighestOf(head) is var highest && highest >= _first)
+        {
+            Fail(new InvalidOperationException(
+                $"another writer of the persistence id {KeyLayout.Escape(_id)} has reached sequence number {highest}, and this one is at {_first}; "
+                + "run only one actor for each persistence id"));
+        }
+        else if (_isNew != (head is null))
+        {
+            _isNew = head is null;
+        }
+        else if (_isWriterAlive())
+        {
+            // A recovery that began after the writer had stopped is later than this revision, so it still fences the next attempt.
+            Revision = revision;
+        }
+        else
+        {
+            Fail(new InvalidOperationException("the write was dropped, because its actor has stopped and may have recovered elsewhere"));
+        }
+    }
+
+    public void Fail(Exception failure) => _done.TrySetException(failure);
+
+    /// <summary>A record that is ready to be written.</summary>
+    internal sealed record Encoded(string Name, byte[] Value, int Count, string[] Tags)
+    {
+        public static Encoded Of(string id, EventRecord record)
+        {
+            var value = record.Encode();
+            return new Encoded(KeyLayout.RecordName(id, record.Last, value.Length), value, record.Events.Length, [.. record.Tags]);
+        }
+    }
+}

@@ -1,0 +1,129 @@
+using System.Collections.Immutable;
+using System.Diagnostics;
+using ActorEtcd.Host.Member.AkkaPersistence;
+using ActorEtcd.Persistence.Journal;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Event;
+using Akka.Persistence;
+using Akka.Persistence.Journal;
+
+#pragma warning disable IDE0130 // The namespace is part of a released name.
+namespace ActorEtcd.Plugin;
+
+/// <summary>The journal of an application's persistent actors, in the store of their actor system.</summary>
+internal sealed class EtcdJournal : AsyncWriteJournal
+{
+    private readonly ExtendedActorSystem _system = (ExtendedActorSystem)Context.System;
+    private readonly KeyedQueue _queue = new();
+    private readonly PluginStore _store;
+    private readonly ActorEtcd.Host.Member.AkkaPersistence.EventLog _events;
+    private readonly EventWriter _writer;
+
+    public EtcdJournal(Config config)
+    {
+        _store = new PluginStore(_system, PluginSettings.Read(config));
+        _events = new ActorEtcd.Host.Member.AkkaPersistence.EventLog(_store);
+        _writer = new EventWriter(_store);
+    }
+
+    public override Task<long> ReadHighestSequenceNrAsync(string persistenceId, long fromSequenceNr, CancellationToken cancellationToken)
+        => _queue.RunAsync(persistenceId, () => _events.FenceAsync(persistenceId, cancellationToken));
+
+    public override async Task ReplayMessagesAsync(
+        IActorContext context, string persistenceId, long fromSequenceNr, long toSequenceNr, long max, Action<IPersistentRepresentation> recoveryCallback)
+    {
+        var (highest, _) = await _events.HeadAsync(persistenceId, CancellationToken.None).ConfigureAwait(false);
+        await foreach (var page in _events.PagesAsync(persistenceId, fromSequenceNr, toSequenceNr, highest, CancellationToken.None).ConfigureAwait(false))
+        {
+            foreach (var record in page.Select(EventRecord.Decode))
+            {
+                foreach (var (sequenceNr, stored) in record.Between(fromSequenceNr, toSequenceNr))
+                {
+                    if (max-- <= 0)
+                    {
+                        return;
+                    }
+
+                    recoveryCallback(new Persistent(
+                        stored.Payload.Deserialize(_system), sequenceNr, persistenceId, stored.Manifest, false, ActorRefs.NoSender, record.WriterGuid, stored.Timestamp));
+                }
+            }
+        }
+    }
+
+    /// <summary>
+    /// Handles writes in place of the base class, which hides the writing actor and the failures of event adapters. Fencing needs both.
+    /// </summary>
+    protected override bool AroundReceive(Receive receive, object message)
+    {
+        switch (message)
+        {
+            case WriteMessages request:
+                Write(request);
+                return true;
+            case Written written:
+                WriteResponses.Send(written.Request, Self, written.Rejected, written.Failure);
+                return true;
+            default:
+                return base.AroundReceive(receive, message);
+        }
+    }
+
+    protected override Task<IImmutableList<Exception>> WriteMessagesAsync(IEnumerable<AtomicWrite> messages, CancellationToken cancellationToken)
+        => throw new UnreachableException($"{nameof(AroundReceive)} handles all writes");
+
+    // A long deletion must not hold up the actor's next writes, so it only waits for the earlier ones and deletes nothing beyond them.
+    protected override async Task DeleteMessagesToAsync(string persistenceId, long toSequenceNr, CancellationToken cancellationToken)
+    {
+        var (highest, _) = await _queue.RunAsync(persistenceId, () => _events.HeadAsync(persistenceId, cancellationToken)).ConfigureAwait(false);
+        await _events.DeleteAsync(persistenceId, toSequenceNr, highest, cancellationToken).ConfigureAwait(false);
+    }
+
+    protected override void PostStop()
+    {
+        _writer.Stop();
+        base.PostStop();
+    }
+
+    private void Write(WriteMessages request)
+    {
+        var writes = request.Messages.OfType<AtomicWrite>().ToList();
+        if (writes is not [{ PersistenceId: var id }, ..])
+        {
+            WriteResponses.Send(request, Self, rejected: null, failure: null);
+            return;
+        }
+
+        var (self, revision) = (Self, _store.Revision);
+        var batch = new WriteBatch(_store.Settings, id, () => request.PersistentActor is not ActorRefWithCell { Underlying.IsTerminated: true });
+        try
+        {
+            writes.ForEach(write => batch.Add(write, Serialize));
+        }
+        catch (Exception failure)
+        {
+            WriteResponses.Send(request, self, rejected: null, failure);
+            return;
+        }
+
+        _ = _queue.RunAsync(id, async () =>
+        {
+            try
+            {
+                await _writer.WriteAsync(batch.Appends, revision).ConfigureAwait(false);
+                self.Tell(new Written(request, batch.Rejected, Failure: null));
+            }
+            catch (Exception failure)
+            {
+                self.Tell(new Written(request, batch.Rejected, failure));
+            }
+        });
+    }
+
+    private EventRecord Serialize(AtomicWrite write) => EventRecord.Of(_system, PreparePersistentBatch([write]).Single());
+
+    /// <summary>The journal sends all responses itself, so that those of an actor's next request cannot overtake them.</summary>
+    private sealed record Written(WriteMessages Request, Dictionary<AtomicWrite, Exception>? Rejected, Exception? Failure)
+        : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+}

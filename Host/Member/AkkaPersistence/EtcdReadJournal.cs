@@ -1,0 +1,84 @@
+using ActorEtcd.Host.Member.AkkaPersistence;
+using Akka;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Persistence.Journal;
+using Akka.Persistence.Query;
+using Akka.Streams.Dsl;
+using PersistenceProvider = Akka.Persistence.Persistence;
+
+#pragma warning disable IDE0130 // The namespace is part of a released name.
+namespace ActorEtcd.Client;
+
+/// <summary>
+/// Akka.Persistence.Query over the journal of <see cref="EtcdPersistence"/>, from
+/// <c>system.ReadJournalFor&lt;EtcdReadJournal&gt;(EtcdReadJournal.Identifier)</c>. A current query returns what was acknowledged before
+/// it started, and fails if the store is unavailable for the journal's timeout. A live query also delivers later events, and waits through
+/// outages. Neither has gaps or duplicates.
+/// </summary>
+public sealed class EtcdReadJournal : IPersistenceIdsQuery, ICurrentPersistenceIdsQuery, IEventsByPersistenceIdQuery,
+    ICurrentEventsByPersistenceIdQuery, IEventsByTagQuery, ICurrentEventsByTagQuery
+{
+    /// <summary>The configuration path of the read journal.</summary>
+    public const string Identifier = "akka.persistence.query.journal.etcd";
+
+    private readonly ActorSystem _system;
+    private readonly EventAdapters _adapters;
+    private readonly EventQueries _current;
+    private readonly EventQueries _live;
+
+    internal EtcdReadJournal(ActorSystem system, Config config)
+    {
+        var journal = config.GetString("write-plugin", EtcdPersistence.JournalPluginId);
+        _system = system;
+        _adapters = PersistenceProvider.Instance.Apply(system).AdaptersFor(journal);
+        var settings = PluginSettings.Read(system.Settings.Config.GetConfig(journal));
+        _current = new EventQueries(new PluginStore(system, settings), isLive: false);
+        _live = new EventQueries(new PluginStore(system, settings with { Timeout = Timeout.InfiniteTimeSpan }), isLive: true);
+    }
+
+    /// <summary>Each id that has persisted an event, once and in no particular order, and then new ids as they appear.</summary>
+    public Source<string, NotUsed> PersistenceIds() => Source.From(() => _live.IdsAsync());
+
+    /// <summary>Each id that has persisted an event, once and in no particular order. Deleting its events does not remove an id.</summary>
+    public Source<string, NotUsed> CurrentPersistenceIds() => Source.From(() => _current.IdsAsync());
+
+    /// <summary>The events of an id in an inclusive interval of sequence numbers. It completes when it has reached the end of the interval.</summary>
+    public Source<EventEnvelope, NotUsed> EventsByPersistenceId(string persistenceId, long fromSequenceNr, long toSequenceNr)
+        => Envelopes(() => _live.ByIdAsync(persistenceId, fromSequenceNr, toSequenceNr));
+
+    /// <summary>The stored events of an id in an inclusive interval of sequence numbers. An event's offset is its sequence number.</summary>
+    public Source<EventEnvelope, NotUsed> CurrentEventsByPersistenceId(string persistenceId, long fromSequenceNr, long toSequenceNr)
+        => Envelopes(() => _current.ByIdAsync(persistenceId, fromSequenceNr, toSequenceNr));
+
+    /// <summary>The stored and future events with a tag, in commit order, which is the same for every reader.</summary>
+    /// <param name="tag">The tag.</param>
+    /// <param name="offset"><see cref="NoOffset"/> for all events, or the offset of the last event that was processed.</param>
+    /// <exception cref="ArgumentException">The offset is of another type.</exception>
+    public Source<EventEnvelope, NotUsed> EventsByTag(string tag, Offset offset) => ByTag(_live, tag, offset);
+
+    /// <summary>The stored events with a tag, in commit order, which is the same for every reader.</summary>
+    /// <inheritdoc cref="EventsByTag"/>
+    public Source<EventEnvelope, NotUsed> CurrentEventsByTag(string tag, Offset offset) => ByTag(_current, tag, offset);
+
+    private Source<EventEnvelope, NotUsed> ByTag(EventQueries queries, string tag, Offset? offset)
+    {
+        var after = offset switch
+        {
+            null or NoOffset => 0,
+            Sequence sequence => Math.Max(0, sequence.Value),
+            _ => throw new ArgumentException($"{offset.GetType().Name} is not supported; pass NoOffset or the offset of an event", nameof(offset)),
+        };
+        return Envelopes(() => queries.ByTagAsync(tag, after));
+    }
+
+    private Source<EventEnvelope, NotUsed> Envelopes(Func<IAsyncEnumerable<FoundEvent>> query) => Source.From(query).SelectMany(Adapt);
+
+    private IEnumerable<EventEnvelope> Adapt(FoundEvent found)
+    {
+        var (offset, id, sequenceNr, stored) = found;
+        var payload = stored.Payload.Deserialize(_system);
+        return _adapters.Get(payload.GetType()).FromJournal(payload, stored.Manifest).Events
+            .Select(adapted => new EventEnvelope(Offset.Sequence(offset), id, sequenceNr, adapted, stored.Timestamp, stored.Tags));
+    }
+}

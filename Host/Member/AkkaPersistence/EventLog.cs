@@ -1,0 +1,113 @@
+using System.Runtime.CompilerServices;
+using ActorEtcd.Client;
+
+namespace ActorEtcd.Host.Member.AkkaPersistence;
+
+/// <summary>Reads and deletes the events of a persistence id.</summary>
+internal sealed class EventLog(PluginStore store)
+{
+    private KeyLayout Keys => store.Keys;
+
+    /// <summary>Returns the highest sequence number, and invalidates every write of the id that is still in flight, from any node.</summary>
+    public async Task<long> FenceAsync(string id, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var fence = store.Transaction().ThenPut(Keys.Fence(id), Bytes.Empty).ThenGet(Keys.Head(id));
+            return Append.HighestOf((await store.CommitAsync(fence, cancellationToken).ConfigureAwait(false)).Entries.FirstOrDefault());
+        }
+        catch (EtcdException full) when (full.Error == EtcdError.NoSpace)
+        {
+            // A full store refuses delayed writes too, and only an actor that has recovered can delete its events.
+            return (await HeadAsync(id, cancellationToken).ConfigureAwait(false)).Highest;
+        }
+    }
+
+    public async Task<(long Highest, long Revision)> HeadAsync(string id, CancellationToken cancellationToken)
+    {
+        var result = await store.GetAsync(Keys.Head(id), cancellationToken).ConfigureAwait(false);
+        return (Append.HighestOf(result.Entries.FirstOrDefault()), result.Revision);
+    }
+
+    /// <summary>
+    /// The records with events from <paramref name="from"/> to <paramref name="to"/>, in pages of bounded size. A record is keyed by its
+    /// last event, so the search may have to continue up to <paramref name="highest"/>.
+    /// </summary>
+    public async IAsyncEnumerable<EtcdEntry[]> PagesAsync(
+        string id, long from, long to, long highest, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var (first, last, size) = (string.Empty, string.Empty, 0L);
+        await foreach (var entry in store.ScanAsync(Keys.Records(id), Math.Max(1, from), highest, keysOnly: true, cancellationToken).ConfigureAwait(false))
+        {
+            var key = entry.Key.ToString();
+            var bytes = KeyLayout.SizeOf(key) + key.Length + PluginSettings.OpBytes;
+            if (size > 0 && size + bytes > store.Settings.RequestBytesMax)
+            {
+                yield return await ReadAsync(first, last, cancellationToken).ConfigureAwait(false);
+                size = 0;
+            }
+
+            (first, last, size) = (size == 0 ? key : first, key, size + bytes);
+            if (KeyLayout.LastOf(key) >= to)
+            {
+                break;
+            }
+        }
+
+        if (size > 0)
+        {
+            yield return await ReadAsync(first, last, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Deletes events, oldest first, with their tag entries. The head stays.</summary>
+    public async Task DeleteAsync(string id, long to, long highest, CancellationToken cancellationToken)
+    {
+        await foreach (var page in PagesAsync(id, from: 1, to, highest, cancellationToken).ConfigureAwait(false))
+        {
+            EtcdEntry[] whole = [.. page.Where(entry => KeyLayout.LastOf(entry.Key.ToString()) <= to)];
+            if (whole.Length > 0)
+            {
+                // Tag entries go first: only their record says which there are.
+                var tags = whole.SelectMany(entry => TagEntries(entry, EventRecord.Decode(entry), kept: []));
+                await DeleteAllAsync(tags.Append(EtcdRange.Between(whole[0].Key, $"{whole[^1].Key}\0")), cancellationToken).ConfigureAwait(false);
+            }
+
+            if (whole.Length < page.Length)
+            {
+                await TrimAsync(page[^1], to, cancellationToken).ConfigureAwait(false);
+            }
+        }
+    }
+
+    // Rewrites a record without its first events. Offsets count back from its last event, so they do not change.
+    private async Task TrimAsync(EtcdEntry? entry, long to, CancellationToken cancellationToken)
+    {
+        while (entry is not null && EventRecord.Decode(entry) is var record && record.First <= to)
+        {
+            var rest = record with { Events = record.Events[(int)(to - record.First + 1)..] };
+            var rewrite = TagEntries(entry, record, rest.Tags).Aggregate(
+                store.Transaction().IfUnchanged(entry.Key, entry.ModRevision).ThenPut(entry.Key, rest.Encode()).ElseGet(entry.Key),
+                static (transaction, tag) => transaction.ThenDelete(tag));
+            entry = (await store.CommitAsync(rewrite, cancellationToken).ConfigureAwait(false)).Entries.FirstOrDefault();
+        }
+    }
+
+    private IEnumerable<EtcdRange> TagEntries(EtcdEntry entry, EventRecord record, IEnumerable<string> kept)
+    {
+        var name = entry.Key.ToString()[Keys.Record(string.Empty).Length..];
+        return record.Tags.Except(kept).Select(tag => EtcdRange.Key(Keys.TagEntry(tag, record.Bucket, name)));
+    }
+
+    private async Task DeleteAllAsync(IEnumerable<EtcdRange> ranges, CancellationToken cancellationToken)
+    {
+        foreach (var batch in Batches.Of(ranges, static range => range.Start.Length + range.End.Length, store.Settings))
+        {
+            var deletion = batch.Aggregate(store.Transaction(), static (transaction, range) => transaction.ThenDelete(range));
+            await store.CommitAsync(deletion, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<EtcdEntry[]> ReadAsync(string first, string last, CancellationToken cancellationToken)
+        => [.. (await store.GetAsync(EtcdRange.Between(first, $"{last}\0"), cancellationToken).ConfigureAwait(false)).Entries];
+}
