@@ -44,15 +44,15 @@ internal sealed class ChaosChecks
 
     /// <summary>A watch must deliver exactly the history's events in its range, up to its last revision.</summary>
     /// <param name="whole">The events of the watch on all keys.</param>
-    /// <param name="told">The events of the watch under test.</param>
+    /// <param name="delivered">The events of the watch under test.</param>
     /// <param name="prefix">Of what it was asked for; null for everything.</param>
-    public static IEnumerable<string> Compare(IReadOnlyList<HistoryEvent> whole, IReadOnlyList<HistoryEvent> told, string? prefix)
+    public static IEnumerable<string> Compare(IReadOnlyList<HistoryEvent> whole, IReadOnlyList<HistoryEvent> delivered, string? prefix)
     {
         HistoryEvent[] expected = [.. whole.Where(change => prefix == null || change.Key.StartsWith(prefix, StringComparison.Ordinal))];
-        int same = expected.Zip(told).TakeWhile(pair => pair.First == pair.Second).Count();
-        if (same != told.Count)
+        int same = expected.Zip(delivered).TakeWhile(pair => pair.First == pair.Second).Count();
+        if (same != delivered.Count)
         {
-            yield return $"two watches differ from event {same}: {(same < expected.Length ? expected[same] : "nothing")}, {told[same]}";
+            yield return $"two watches differ from event {same}: {(same < expected.Length ? expected[same] : "nothing")}, {delivered[same]}";
         }
     }
 
@@ -64,7 +64,7 @@ internal sealed class ChaosChecks
         {
             if (change.Revision != expected && change.Revision != expected - 1)
             {
-                _violations.Add($"the watch told revision {change.Revision} where {expected} was to come");
+                _violations.Add($"the watch delivered revision {change.Revision} where {expected} was to come");
             }
 
             expected = change.Revision + 1;
@@ -80,7 +80,7 @@ internal sealed class ChaosChecks
             (string, string) put = (change.Key, change.Value!);
             if (!asked.Contains(put))
             {
-                _violations.Add($"nobody asked for {change}, or it was refused");
+                _violations.Add($"no client asked for {change}, or it was refused");
             }
             else if (!seen.TryAdd(put, change.Revision))
             {
@@ -149,7 +149,7 @@ internal sealed class ChaosChecks
             if (!expected.SequenceEqual(read.Found))
             {
                 _violations.Add($"at revision {read.HeaderRevision} the history has [{string.Join(' ', expected)}] below "
-                    + $"{read.Prefix}, {read.Member} answered [{string.Join(' ', read.Found)}]");
+                    + $"{read.Prefix}, {read.Member} returned [{string.Join(' ', read.Found)}]");
             }
         }
     }

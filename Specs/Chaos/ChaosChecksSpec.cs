@@ -44,7 +44,7 @@ public sealed class ChaosChecksSpec
     public void Write_that_happened_twice_or_was_never_requested_is_reported()
     {
         Finds("happened before, at revision 2", [.. History, new(6, "a", "1")]);
-        Finds("nobody asked for", [.. History, new(6, "b", "9")]);
+        Finds("no client asked for", [.. History, new(6, "b", "9")]);
     }
 
     [Fact]

@@ -33,13 +33,13 @@ internal sealed class ChaosClient : IAsyncDisposable
 
     public int Any(Random random) => random.Next(_members.Count);
 
-    public async Task<Answer<TResponse>> AskAsync<TRequest, TResponse>(
+    public async Task<CallResult<TResponse>> AskAsync<TRequest, TResponse>(
         string operation, int member, GrpcMethod<TRequest, TResponse> method, TRequest request)
         where TResponse : class
     {
-        Answer<TResponse> answer = await AskAsync(member, method, request);
-        _log.Count(operation, answer.Outcome);
-        return answer;
+        CallResult<TResponse> result = await AskAsync(member, method, request);
+        _log.Count(operation, result.Outcome);
+        return result;
     }
 
     /// <summary>The time to live that a keep-alive gave, or null without a response.</summary>
@@ -78,12 +78,12 @@ internal sealed class ChaosClient : IAsyncDisposable
             Key = ByteString.CopyFromUtf8(key),
             Serializable = !linearizable || _log.ReadsAreStale,
         };
-        if ((await AskAsync(operation, member, EtcdMethods.Range, request)).Value is not { } answer)
+        if ((await AskAsync(operation, member, EtcdMethods.Range, request)).Value is not { } result)
         {
             return null;
         }
 
-        Read read = ReadOf(member, key, linearizable, answer, start);
+        Read read = ReadOf(member, key, linearizable, result, start);
         _log.Reads.Enqueue(read);
         return read;
     }
@@ -99,53 +99,53 @@ internal sealed class ChaosClient : IAsyncDisposable
             RangeEnd = ByteString.CopyFromUtf8(end),
             Serializable = !linearizable || _log.ReadsAreStale,
         };
-        if ((await AskAsync(operation, member, EtcdMethods.Range, request)).Value is not { } answer)
+        if ((await AskAsync(operation, member, EtcdMethods.Range, request)).Value is not { } result)
         {
             return null;
         }
 
-        (string, string, long)[] found = [.. answer.Kvs.Select(kv => (kv.Key.ToStringUtf8(), kv.Value.ToStringUtf8(), kv.ModRevision))];
+        (string, string, long)[] found = [.. result.Kvs.Select(kv => (kv.Key.ToStringUtf8(), kv.Value.ToStringUtf8(), kv.ModRevision))];
         var read = new RangeRead(
-            NameOf(member), prefix, linearizable, answer.Header.Revision, found, start, Stopwatch.GetTimestamp());
+            NameOf(member), prefix, linearizable, result.Header.Revision, found, start, Stopwatch.GetTimestamp());
         _log.RangeReads.Enqueue(read);
         return read;
     }
 
-    public async Task<Answer<PutResponse>> PutAsync(int member, string key, string value, long lease = 0)
+    public async Task<CallResult<PutResponse>> PutAsync(int member, string key, string value, long lease = 0)
     {
         long start = Stopwatch.GetTimestamp();
-        Answer<PutResponse> answer = await AskAsync("put", member, EtcdMethods.Put, new PutRequest
+        CallResult<PutResponse> result = await AskAsync("put", member, EtcdMethods.Put, new PutRequest
         {
             Key = ByteString.CopyFromUtf8(key),
             Value = ByteString.CopyFromUtf8(value),
             Lease = lease,
         });
-        if (answer.MayHaveHappened)
+        if (result.MayHaveHappened)
         {
-            long revision = answer.Value?.Header.Revision ?? 0;
+            long revision = result.Value?.Header.Revision ?? 0;
             _log.Add(new Write(Number, key, value, NoComparison, null, start, Stopwatch.GetTimestamp(), revision));
         }
 
-        return answer;
+        return result;
     }
 
-    public async Task<Answer<DeleteRangeResponse>> DeleteAsync(int member, string key)
+    public async Task<CallResult<DeleteRangeResponse>> DeleteAsync(int member, string key)
     {
         long start = Stopwatch.GetTimestamp();
-        Answer<DeleteRangeResponse> answer = await AskAsync(
+        CallResult<DeleteRangeResponse> result = await AskAsync(
             "delete", member, EtcdMethods.DeleteRange, new DeleteRangeRequest { Key = ByteString.CopyFromUtf8(key) });
         long end = Stopwatch.GetTimestamp();
-        if (answer.Value is { Deleted: 0 } nothing)
+        if (result.Value is { Deleted: 0 } nothing)
         {
             _log.Reads.Enqueue(new Read(Number, NameOf(member), key, true, nothing.Header.Revision, null, 0, start, end));
         }
-        else if (answer.MayHaveHappened)
+        else if (result.MayHaveHappened)
         {
-            long revision = answer.Value?.Header.Revision ?? 0;
+            long revision = result.Value?.Header.Revision ?? 0;
             _log.Add(new Write(Number, key, null, NoComparison, null, start, end, revision));
         }
 
-        return answer;
+        return result;
     }
 
     /// <summary>Puts the value if the key still is as it was read; what the key has instead is a read.</summary>
@@ -153,14 +153,14 @@ internal sealed class ChaosClient : IAsyncDisposable
     {
         var name = ByteString.CopyFromUtf8(seen.Key);
         long start = Stopwatch.GetTimestamp();
-        Answer<TxnResponse> answer = await AskAsync("compare and set", member, EtcdMethods.Txn, new TxnRequest
+        CallResult<TxnResponse> result = await AskAsync("compare and set", member, EtcdMethods.Txn, new TxnRequest
         {
             Compare = { ModRevisionIs(seen.Key, seen.ModRevision) },
             Success = { new RequestOp { RequestPut = new PutRequest { Key = name, Value = ByteString.CopyFromUtf8(value) } } },
             Failure = { new RequestOp { RequestRange = new RangeRequest { Key = name } } },
         });
         long end = Stopwatch.GetTimestamp();
-        if (answer.Value is { Succeeded: false } refused)
+        if (result.Value is { Succeeded: false } refused)
         {
             RangeResponse found = refused.Responses[0].ResponseRange;
             found.Header = refused.Header;
@@ -171,9 +171,9 @@ internal sealed class ChaosClient : IAsyncDisposable
                 _log.Violation($"comparison of {seen.Key} with revision {seen.ModRevision} failed although it has it");
             }
         }
-        else if (answer.MayHaveHappened)
+        else if (result.MayHaveHappened)
         {
-            long revision = answer.Value?.Header.Revision ?? 0;
+            long revision = result.Value?.Header.Revision ?? 0;
             _log.Add(new Write(Number, seen.Key, value, seen.ModRevision, seen.Value, start, end, revision));
         }
     }
@@ -193,7 +193,7 @@ internal sealed class ChaosClient : IAsyncDisposable
         }
     }
 
-    private async Task<Answer<TResponse>> AskAsync<TRequest, TResponse>(
+    private async Task<CallResult<TResponse>> AskAsync<TRequest, TResponse>(
         int member, GrpcMethod<TRequest, TResponse> method, TRequest request)
         where TResponse : class
     {
@@ -205,31 +205,31 @@ internal sealed class ChaosClient : IAsyncDisposable
         catch (GrpcCallException failure)
         {
             await FailedAsync(member, failure);
-            return new Answer<TResponse>(Outcome.Failed, null);
+            return new CallResult<TResponse>(Outcome.Failed, null);
         }
 
         try
         {
-            return new Answer<TResponse>(Outcome.Acknowledged, await channel.UnaryAsync(method, request, Deadline));
+            return new CallResult<TResponse>(Outcome.Acknowledged, await channel.UnaryAsync(method, request, Deadline));
         }
         catch (GrpcCallException failure)
         {
             await FailedAsync(member, failure);
-            return new Answer<TResponse>(IsRefusal(failure.Code) ? Outcome.Failed : Outcome.Unknown, null);
+            return new CallResult<TResponse>(IsRefusal(failure.Code) ? Outcome.Failed : Outcome.Unknown, null);
         }
     }
 
     private static bool IsRefusal(StatusCode code) => code is StatusCode.InvalidArgument or StatusCode.NotFound
         or StatusCode.AlreadyExists or StatusCode.FailedPrecondition or StatusCode.OutOfRange or StatusCode.PermissionDenied;
 
-    private Read ReadOf(int member, string key, bool linearizable, RangeResponse answer, long start) => new(
+    private Read ReadOf(int member, string key, bool linearizable, RangeResponse result, long start) => new(
         Number,
         NameOf(member),
         key,
         linearizable,
-        answer.Header.Revision,
-        answer.Kvs.Count == 0 ? null : answer.Kvs[0].Value.ToStringUtf8(),
-        answer.Kvs.Count == 0 ? 0 : answer.Kvs[0].ModRevision,
+        result.Header.Revision,
+        result.Kvs.Count == 0 ? null : result.Kvs[0].Value.ToStringUtf8(),
+        result.Kvs.Count == 0 ? 0 : result.Kvs[0].ModRevision,
         start,
         Stopwatch.GetTimestamp());
 

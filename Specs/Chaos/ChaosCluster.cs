@@ -115,7 +115,7 @@ internal sealed class ChaosCluster : IAsyncDisposable
             member.Start();
             try
             {
-                await (isLearner ? AnswersAsync(member) : member.WaitUntilReadyAsync(ReadyWithin));
+                await (isLearner ? RespondsAsync(member) : member.WaitUntilReadyAsync(ReadyWithin));
                 return;
             }
             catch (ServerExitedException) when (Stopwatch.GetElapsedTime(start) < ReadyWithin)
@@ -281,7 +281,7 @@ internal sealed class ChaosCluster : IAsyncDisposable
         }
     }
 
-    private static Task AnswersAsync(MemberProcess member) => Poll.UntilAsync(
+    private static Task RespondsAsync(MemberProcess member) => Poll.UntilAsync(
         $"{member.Settings.Name} to say how it is",
         ReadyWithin,
         async () => member.IsRunning

@@ -112,14 +112,14 @@ internal sealed class ChaosRun(ChaosSettings settings)
         Read last = await Poll.UntilAsync("a last read", DrainWithin, () => client.ReadAsync(0, "own/0/0", linearizable: true));
         if (Array.Find(watches, watch => watch.NextRevision > last.HeaderRevision + 1) is { } ahead)
         {
-            Report.Violations.Add($"a watch was told of revision {ahead.NextRevision - 1}, and the store is at {last.HeaderRevision}");
+            Report.Violations.Add($"a watch received revision {ahead.NextRevision - 1}, and the store is at {last.HeaderRevision}");
             return;
         }
 
         long GoalOf(HistoryWatch watch) => watch.Prefix == null
             ? last.HeaderRevision
             : watches[0].Events.LastOrDefault(change => change.Key.StartsWith(watch.Prefix, StringComparison.Ordinal))?.Revision ?? 0;
-        await Poll.UntilAsync($"all watches to tell revision {last.HeaderRevision}", DrainWithin, () =>
+        await Poll.UntilAsync($"all watches to deliver revision {last.HeaderRevision}", DrainWithin, () =>
             watches.All(watch => watch.NextRevision > GoalOf(watch))
                 ? Task.FromResult(true)
                 : throw new InvalidOperationException(string.Join(", ", watches.Select(watch => watch.NextRevision))));

@@ -207,37 +207,37 @@ public sealed class CorruptedHistorySpec(ITestOutputHelper output)
 
     private static List<HistoryEvent> Changed(List<HistoryEvent> history, string how, Random random, out int at)
     {
-        List<HistoryEvent> told = [.. history];
-        int place = random.Next(1, told.Count - 1);
+        List<HistoryEvent> delivered = [.. history];
+        int place = random.Next(1, delivered.Count - 1);
         at = place;
         switch (how)
         {
             case "left out":
-                told.RemoveAt(at);
+                delivered.RemoveAt(at);
                 break;
             case "again":
-                told.Insert(at, told[at - 1]);
+                delivered.Insert(at, delivered[at - 1]);
                 break;
             case "later":
-                (told[at], told[at - 1]) = (told[at - 1], told[at]);
+                (delivered[at], delivered[at - 1]) = (delivered[at - 1], delivered[at]);
                 break;
             case "another value":
-                told[at] = told[at] with { Value = told[at].Value + "x" };
+                delivered[at] = delivered[at] with { Value = delivered[at].Value + "x" };
                 break;
         }
 
-        return told;
+        return delivered;
     }
 
-    private static List<string> Watched(List<HistoryEvent> whole, List<HistoryEvent> told, string how, int at)
+    private static List<string> Watched(List<HistoryEvent> whole, List<HistoryEvent> delivered, string how, int at)
     {
         var violations = new List<string>();
         var judge = new WatchJudge(violations.Add);
         long next = 2;
         var before = new Dictionary<string, HistoryEvent>();
-        for (int i = 0; i < told.Count; i++)
+        for (int i = 0; i < delivered.Count; i++)
         {
-            HistoryEvent change = told[i];
+            HistoryEvent change = delivered[i];
             HistoryEvent? old = before.GetValueOrDefault(change.Key) is { Value: not null } there ? there : null;
             bool isWrong = i == at && how == "another before";
             if (i == at && how == "after progress")

@@ -51,7 +51,7 @@ internal sealed class LockHolders : IAsyncDisposable
             await Pauses.OrStopAsync(Breath, _stop.Token);
             long leasedAt = Stopwatch.GetTimestamp();
             bool abandons = random.Next(6) == 0;
-            Answer<LeaseGrantResponse> lease = await client.AskAsync(
+            CallResult<LeaseGrantResponse> lease = await client.AskAsync(
                 "lease grant", client.Any(random), EtcdMethods.LeaseGrant, new LeaseGrantRequest { TTL = TtlSeconds });
             while (lease.Value is { } granted && !_stop.IsCancellationRequested && Left(leasedAt) > TimeSpan.Zero)
             {
@@ -81,19 +81,19 @@ internal sealed class LockHolders : IAsyncDisposable
     private async Task<long> AcquireAsync(ChaosClient client, string name, long lease, Random random)
     {
         long start = Stopwatch.GetTimestamp();
-        Answer<TxnResponse> answer = await client.AskAsync("lock", client.Any(random), EtcdMethods.Txn, new TxnRequest
+        CallResult<TxnResponse> result = await client.AskAsync("lock", client.Any(random), EtcdMethods.Txn, new TxnRequest
         {
             Compare = { ChaosClient.ModRevisionIs(Lock, 0) },
             Success = { Put(Lock, name, lease) },
         });
         long end = Stopwatch.GetTimestamp();
-        bool got = answer.Value is { Succeeded: true };
-        if (got || answer.Outcome == Outcome.Unknown)
+        bool got = result.Value is { Succeeded: true };
+        if (got || result.Outcome == Outcome.Unknown)
         {
-            _log.Add(new Write(client.Number, Lock, name, 0, null, start, end, got ? answer.Value!.Header.Revision : 0));
+            _log.Add(new Write(client.Number, Lock, name, 0, null, start, end, got ? result.Value!.Header.Revision : 0));
         }
 
-        return got ? answer.Value!.Header.Revision : 0;
+        return got ? result.Value!.Header.Revision : 0;
     }
 
     /// <summary>Writes under the lock for a while, renews its lease or not, and releases it or not.</summary>
@@ -132,18 +132,18 @@ internal sealed class LockHolders : IAsyncDisposable
     {
         long start = Stopwatch.GetTimestamp();
         string value = $"{token}:{start}";
-        Answer<TxnResponse> answer = await client.AskAsync("guarded write", client.Any(random), EtcdMethods.Txn, new TxnRequest
+        CallResult<TxnResponse> result = await client.AskAsync("guarded write", client.Any(random), EtcdMethods.Txn, new TxnRequest
         {
             Compare = { ChaosClient.ModRevisionIs(Lock, token) },
             Success = { Put(Guarded, value, 0) },
         });
-        if (answer.Value is { Succeeded: true } || answer.Outcome == Outcome.Unknown)
+        if (result.Value is { Succeeded: true } || result.Outcome == Outcome.Unknown)
         {
-            long revision = answer.Value?.Header.Revision ?? 0;
+            long revision = result.Value?.Header.Revision ?? 0;
             _log.Add(new Write(client.Number, Guarded, value, -1, null, start, Stopwatch.GetTimestamp(), revision));
         }
 
-        return answer.Value is not { Succeeded: false };
+        return result.Value is not { Succeeded: false };
     }
 
     private static RequestOp Put(string key, string value, long lease) => new()

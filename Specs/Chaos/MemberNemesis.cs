@@ -148,7 +148,7 @@ internal sealed class MemberNemesis(ChaosCluster cluster, ChaosLog log)
         }
         catch (GrpcCallException failure)
         {
-            log.Fault($"leadership was not handed over: {failure.Message}");
+            log.Fault($"leadership was not transferred: {failure.Message}");
         }
     }
 
@@ -197,7 +197,7 @@ internal sealed class MemberNemesis(ChaosCluster cluster, ChaosLog log)
 
         // Detects a member that exited: it must respond without having been restarted.
         await Task.WhenAll(victims.Select(victim => cluster.Members[victim].WaitUntilReadyAsync(ChaosCluster.ReadyWithin)));
-        log.Fault($"{names} answered");
+        log.Fault($"{names} responded");
     }
 
     private static TimeSpan AwayOf(Fault fault) => fault.Length < AwayMax ? fault.Length : AwayMax;

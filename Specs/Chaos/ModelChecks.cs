@@ -3,7 +3,7 @@ using ActorEtcd.Specs.Chaos.Checker;
 namespace ActorEtcd.Specs.Chaos;
 
 /// <summary>
-/// Looks for an order of what clients did, from their answers alone: revisions, headers and watches are not believed.
+/// Looks for an order of what clients did, from their responses alone: revisions, headers and watches are not believed.
 /// Keys that are used alone are checked one by one, which is sound since an object is linearizable when its parts are;
 /// lists that share transactions are checked together.
 /// </summary>

@@ -119,14 +119,14 @@ internal sealed class SessionHolders : IAsyncDisposable
     {
         long start = Stopwatch.GetTimestamp();
         string value = $"{claim.FencingRevision}:{start}";
-        Answer<TxnResponse> answer = await client.AskAsync("guarded write", client.Any(random), EtcdMethods.Txn, new TxnRequest
+        CallResult<TxnResponse> result = await client.AskAsync("guarded write", client.Any(random), EtcdMethods.Txn, new TxnRequest
         {
             Compare = { ChaosClient.ModRevisionIs(claim.Key.ToString(), claim.FencingRevision) },
             Success = { new RequestOp { RequestPut = new PutRequest { Key = ByteString.CopyFromUtf8(Guarded), Value = ByteString.CopyFromUtf8(value) } } },
         });
-        if (answer.Value is { Succeeded: true } || answer.Outcome == Outcome.Unknown)
+        if (result.Value is { Succeeded: true } || result.Outcome == Outcome.Unknown)
         {
-            _log.Add(new Write(client.Number, Guarded, value, -1, null, start, Stopwatch.GetTimestamp(), answer.Value?.Header.Revision ?? 0));
+            _log.Add(new Write(client.Number, Guarded, value, -1, null, start, Stopwatch.GetTimestamp(), result.Value?.Header.Revision ?? 0));
         }
     }
 }

@@ -42,9 +42,9 @@ internal sealed class SharedLists(ChaosLog log, CancellationToken stop)
         var request = new TxnRequest();
         request.Success.AddRange(keys.Select(key => new RequestOp { RequestRange = new RangeRequest { Key = ByteString.CopyFromUtf8(key) } }));
         long start = Stopwatch.GetTimestamp();
-        Answer<TxnResponse> answer = await client.AskAsync("read of lists", member, EtcdMethods.Txn, request);
+        CallResult<TxnResponse> result = await client.AskAsync("read of lists", member, EtcdMethods.Txn, request);
         long end = Stopwatch.GetTimestamp();
-        if (answer.Value is not { } found)
+        if (result.Value is not { } found)
         {
             return [];
         }
@@ -82,21 +82,21 @@ internal sealed class SharedLists(ChaosLog log, CancellationToken stop)
             RequestPut = new PutRequest { Key = ByteString.CopyFromUtf8(read.Key), Value = ByteString.CopyFromUtf8(Grown(read, element)) },
         }));
         long start = Stopwatch.GetTimestamp();
-        Answer<TxnResponse> answer = await client.AskAsync("append to lists", client.Any(random), EtcdMethods.Txn, request);
+        CallResult<TxnResponse> result = await client.AskAsync("append to lists", client.Any(random), EtcdMethods.Txn, request);
         long end = Stopwatch.GetTimestamp();
-        if (!answer.MayHaveHappened || answer.Value is { Succeeded: false })
+        if (!result.MayHaveHappened || result.Value is { Succeeded: false })
         {
             return false;
         }
 
-        long revision = answer.Value?.Header.Revision ?? 0;
+        long revision = result.Value?.Header.Revision ?? 0;
         foreach (Read read in grown)
         {
             log.Add(new Write(client.Number, read.Key, Grown(read, element), read.ModRevision, read.Value, start, end, revision));
         }
 
         var operation = new ListTransaction(Found(seen), [.. grown.Select(read => (read.Key, element))]);
-        long known = answer.Value == null ? Call<ListTransaction>.Never : end;
+        long known = result.Value == null ? Call<ListTransaction>.Never : end;
         log.ListCalls.Enqueue((epoch, new Call<ListTransaction>(client.Number, operation, start, known)));
         return true;
     }

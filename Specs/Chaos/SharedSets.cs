@@ -45,15 +45,15 @@ internal sealed class SharedSets(ChaosLog log)
     private async Task AddAsync(ChaosClient client, int set, string element, Random random)
     {
         long start = Stopwatch.GetTimestamp();
-        Answer<PutResponse> answer = await client.PutAsync(client.Any(random), $"set/{set}/{element}", element);
-        Note(client, set, new SetOperation.Add(element), start, answer.Outcome);
+        CallResult<PutResponse> result = await client.PutAsync(client.Any(random), $"set/{set}/{element}", element);
+        Note(client, set, new SetOperation.Add(element), start, result.Outcome);
     }
 
     private async Task RemoveAsync(ChaosClient client, int set, string element, Random random)
     {
         long start = Stopwatch.GetTimestamp();
-        Answer<DeleteRangeResponse> answer = await client.DeleteAsync(client.Any(random), $"set/{set}/{element}");
-        Note(client, set, new SetOperation.Remove(element), start, answer.Outcome);
+        CallResult<DeleteRangeResponse> result = await client.DeleteAsync(client.Any(random), $"set/{set}/{element}");
+        Note(client, set, new SetOperation.Remove(element), start, result.Outcome);
     }
 
     private async Task ReadAsync(ChaosClient client, int set, Random random)

@@ -31,7 +31,7 @@ public sealed class AlarmDifferentialSpec
         async Task BothAsync(AlarmRequest.Types.AlarmAction action)
         {
             var request = new AlarmRequest { Action = action, Alarm = (AlarmType)type, MemberID = 5 };
-            AlarmResponse[] answers =
+            AlarmResponse[] responses =
             [
                 await etcd.Channel.UnaryAsync(EtcdMethods.Alarm, request),
                 await etcd.Channel.UnaryAsync(EtcdMethods.Alarm, new AlarmRequest()),
@@ -40,7 +40,7 @@ public sealed class AlarmDifferentialSpec
                 await other.Channel.UnaryAsync(EtcdMethods.Alarm, new AlarmRequest()),
                 await other.Channel.UnaryAsync(EtcdMethods.Alarm, request),
             ];
-            Assert.Equal(answers[..3].Select(static answer => answer.Alarms), answers[3..].Select(static answer => answer.Alarms));
+            Assert.Equal(responses[..3].Select(static response => response.Alarms), responses[3..].Select(static response => response.Alarms));
         }
     }
 

@@ -42,7 +42,7 @@ public sealed partial class CommandLineConformanceSpec : IDisposable
     [InlineData("--logger=zap --name=c --initial-cluster=a=http://127.0.0.1:1 --listen-peer-urls=PEER")]
     [InlineData("--logger=zap --log-outputs=default,stdout")]
     [InlineData("--config-file=/nowhere")]
-    public async Task Wrong_command_line_ends_as_etcds_does(string arguments)
+    public async Task Invalid_command_line_exits_as_with_etcd(string arguments)
     {
         using var node = new Node();
         await SameAsync(arguments.Replace("PEER", node.PeerUrl, StringComparison.Ordinal).Split(' '), []);
@@ -133,13 +133,13 @@ public sealed partial class CommandLineConformanceSpec : IDisposable
     // What etcd says around the reason depends on how far its logger is set up.
     private static string ReasonOf(ServerRun etcd)
     {
-        string line = etcd.Errors.First(line => Telling().IsMatch(line));
+        string line = etcd.Errors.First(line => ErrorLine().IsMatch(line));
         Match inJson = InJson().Match(line);
         return Around().Replace(inJson.Success ? Regex.Unescape(inJson.Groups[1].Value) : line, string.Empty);
     }
 
     [GeneratedRegex(@"^(flag|invalid|bad) | [EC] \| |""level"":""(error|warn|fatal)"".*""error"":|unexpected error setting up")]
-    private static partial Regex Telling();
+    private static partial Regex ErrorLine();
 
     [GeneratedRegex(@"""error"":""((?:[^""\\]|\\.)*)""")]
     private static partial Regex InJson();

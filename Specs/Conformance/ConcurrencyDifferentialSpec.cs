@@ -35,7 +35,7 @@ public sealed partial class ConcurrencyDifferentialSpec(ITestOutputHelper output
         await using SingleServer etcd = await SingleServer.StartAsync(ServerKind.Etcd);
         await using SingleServer other = await SingleServer.StartAsync(SpecEnvironment.ServerUnderTest);
         var waiting = new List<Pair>();
-        int answered = 0;
+        int completed = 0;
         for (int lease = 1; lease <= Leases; lease++)
         {
             await new Pair(etcd, other, Method(EtcdMethods.LeaseGrant), new LeaseGrantRequest { ID = lease, TTL = 5_000 })
@@ -46,28 +46,28 @@ public sealed partial class ConcurrencyDifferentialSpec(ITestOutputHelper output
         {
             waiting.Add(await NextAsync(random, etcd, other));
             await waiting[^1].TakeEffectAsync(seed);
-            foreach (Pair pair in await AnsweredAsync(waiting, etcd))
+            foreach (Pair pair in await CompletedAsync(waiting, etcd))
             {
                 await pair.CompareAsync(seed);
                 waiting.Remove(pair);
-                answered++;
+                completed++;
             }
         }
 
-        output.WriteLine($"seed {seed}: {answered} calls were answered, {waiting.Count} wait");
+        output.WriteLine($"seed {seed}: {completed} calls completed, {waiting.Count} wait");
         await new Pair(etcd, other, Method(EtcdMethods.Range), All).CompareAsync(seed);
         Assert.NotEmpty(waiting);
-        Assert.DoesNotContain(waiting, static pair => pair.IsAnsweredAnywhere);
+        Assert.DoesNotContain(waiting, static pair => pair.IsCompletedAnywhere);
     }
 
     /// <summary>
-    /// The calls that no older key keeps waiting, and those which a server completed although one does. No write is under way, so
+    /// The calls that no older key keeps waiting, and those which a server has completed although one does. No write is under way, so
     /// what the keys say is final until the next call.
     /// </summary>
-    private static async Task<Pair[]> AnsweredAsync(List<Pair> waiting, SingleServer etcd)
+    private static async Task<Pair[]> CompletedAsync(List<Pair> waiting, SingleServer etcd)
     {
         RangeResponse now = await etcd.Channel.UnaryAsync(EtcdMethods.Range, All);
-        return [.. waiting.Where(pair => pair.IsAnsweredAnywhere || !pair.IsKeptWaitingBy(now.Kvs))];
+        return [.. waiting.Where(pair => pair.IsCompletedAnywhere || !pair.IsKeptWaitingBy(now.Kvs))];
     }
 
     private static RangeRequest All { get; } = new() { Key = ByteString.CopyFrom(0), RangeEnd = ByteString.CopyFrom(0) };
@@ -135,7 +135,7 @@ public sealed partial class ConcurrencyDifferentialSpec(ITestOutputHelper output
         /// <summary>The revision that made the key with which this call waits for its turn; 0 for a call that does not wait.</summary>
         private long TurnRevision { get; set; }
 
-        public bool IsAnsweredAnywhere => Expected.IsCompleted || Actual.IsCompleted;
+        public bool IsCompletedAnywhere => Expected.IsCompleted || Actual.IsCompleted;
 
         private bool HasResponded => Expected.IsCompleted && Actual.IsCompleted;
 
@@ -188,44 +188,44 @@ public sealed partial class ConcurrencyDifferentialSpec(ITestOutputHelper output
 
         private async Task WriteKeyAsync(ByteString key, ByteString? value, int seed)
         {
-            await Poll.UntilAsync($"{this} to be answered or to write its key (seed {seed})", WaitTimeout, async () =>
+            await Poll.UntilAsync($"{this} to complete or to write its key (seed {seed})", WaitTimeout, async () =>
             {
-                bool isAnswered = HasResponded;
+                bool hasResponded = HasResponded;
                 RangeResponse expected = await etcd.Channel.UnaryAsync(EtcdMethods.Range, new RangeRequest { Key = key });
                 RangeResponse actual = await other.Channel.UnaryAsync(EtcdMethods.Range, new RangeRequest { Key = key });
                 TurnRevision = expected.Kvs.FirstOrDefault()?.CreateRevision ?? 0;
-                return isAnswered || (IsWritten(expected) && IsWritten(actual) && expected.Kvs[0].Version == actual.Kvs[0].Version);
+                return hasResponded || (IsWritten(expected) && IsWritten(actual) && expected.Kvs[0].Version == actual.Kvs[0].Version);
             });
 
             bool IsWritten(RangeResponse there) => there.Kvs.Count == 1 && (value == null || there.Kvs[0].Value == value);
         }
 
         /// <summary>The revision in the response of a call that waited or found its key depends on timing.</summary>
-        private string WithoutMoment(string answer)
-            => TurnRevision == 0 || (!isRepeated && answer.Contains($"\"header\": {{ \"revision\": \"{TurnRevision}\" }}", StringComparison.Ordinal))
-                ? answer
-                : Header().Replace(answer, "a header");
+        private string WithoutMoment(string response)
+            => TurnRevision == 0 || (!isRepeated && response.Contains($"\"header\": {{ \"revision\": \"{TurnRevision}\" }}", StringComparison.Ordinal))
+                ? response
+                : Header().Replace(response, "a header");
 
         [GeneratedRegex("\"header\": \\{ \"revision\": \"\\d+\" \\}")]
         private static partial Regex Header();
 
-        private async Task<string> RespondAsync(Task<string> answer, string who, int seed)
+        private async Task<string> RespondAsync(Task<string> response, string who, int seed)
         {
             try
             {
-                return await answer.WaitAsync(WaitTimeout);
+                return await response.WaitAsync(WaitTimeout);
             }
             catch (TimeoutException)
             {
-                throw new TimeoutException($"seed {seed}: waited {WaitTimeout} for {who} to answer {this}, as the other did");
+                throw new TimeoutException($"seed {seed}: waited {WaitTimeout} for {who} to respond to {this}, as the other did");
             }
         }
 
-        private static async Task<string> TextAsync(Task<IMessage> answer)
+        private static async Task<string> TextAsync(Task<IMessage> response)
         {
             try
             {
-                return new Normaliser().Text(await answer);
+                return new Normaliser().Text(await response);
             }
             catch (GrpcCallException refusal)
             {

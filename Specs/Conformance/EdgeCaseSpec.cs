@@ -63,17 +63,17 @@ public sealed class EdgeCaseSpec
         await channel.UnaryAsync(EtcdMethods.LeaseGrant, new LeaseGrantRequest { ID = 77, TTL = 500 });
         await using EtcdStream<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call =
             channel.Duplex(EtcdMethods.LeaseKeepAlive);
-        var answers = new List<string>();
+        var responses = new List<string>();
         foreach (long id in new long[] { 77, 78, 77, 0, -1 })
         {
             await call.WriteAsync(new LeaseKeepAliveRequest { ID = id });
-            LeaseKeepAliveResponse answer = await call.ReadAsync();
-            answers.Add($"{answer.ID} {answer.TTL} at {answer.Header.Revision}");
+            LeaseKeepAliveResponse response = await call.ReadAsync();
+            responses.Add($"{response.ID} {response.TTL} at {response.Header.Revision}");
         }
 
         await call.CompleteRequestsAsync();
-        answers.Add($"more: {(await call.TryReadAsync()).HasValue}");
-        return [.. answers];
+        responses.Add($"more: {(await call.TryReadAsync()).HasValue}");
+        return [.. responses];
     }
 
     private static IEnumerable<IMessage> Requests()

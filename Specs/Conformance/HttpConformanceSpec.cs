@@ -69,11 +69,11 @@ public sealed partial class HttpConformanceSpec
     {
         using var request = new HttpRequestMessage(new HttpMethod(method), $"http://{server.Process.Endpoint}{path}");
         request.Content = body is null ? null : new StringContent(body);
-        using HttpResponseMessage answer = await http.SendAsync(request);
-        string text = await answer.Content.ReadAsStringAsync();
+        using HttpResponseMessage response = await http.SendAsync(request);
+        string text = await response.Content.ReadAsStringAsync();
         text = Varying().Replace(text, "$1#").Replace($"{server.Process.Settings.ClientPort}", "CLIENT", StringComparison.Ordinal)
             .Replace($"{server.Process.Settings.PeerPort}", "PEER", StringComparison.Ordinal);
-        return $"{(int)answer.StatusCode} {answer.Content.Headers.ContentType} {text}";
+        return $"{(int)response.StatusCode} {response.Content.Headers.ContentType} {text}";
     }
 
     // Ids, and how many entries a start makes.

@@ -52,14 +52,14 @@ public sealed class RequestGenerator(int seed, bool comparesHashes)
     }
 
     /// <summary>Takes the revisions from the reference's response; null is an error.</summary>
-    public void Learn(IMessage request, IMessage? answer)
+    public void Learn(IMessage request, IMessage? response)
     {
-        if (answer?.Descriptor.FindFieldByName("header")?.Accessor.GetValue(answer) is ResponseHeader header)
+        if (response?.Descriptor.FindFieldByName("header")?.Accessor.GetValue(response) is ResponseHeader header)
         {
             Revision = Math.Max(Revision, header.Revision);
         }
 
-        if (request is CompactionRequest accepted && answer != null)
+        if (request is CompactionRequest accepted && response != null)
         {
             Compacted = accepted.Revision;
         }

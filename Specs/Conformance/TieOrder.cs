@@ -17,20 +17,20 @@ internal static class TieOrder
     {
         switch (request, response)
         {
-            case (RangeRequest range, RangeResponse answer):
-                Settle(range, answer);
+            case (RangeRequest range, RangeResponse reply):
+                Settle(range, reply);
                 break;
-            case (TxnRequest txn, TxnResponse answer):
-                Settle(txn, answer);
+            case (TxnRequest txn, TxnResponse reply):
+                Settle(txn, reply);
                 break;
             default:
                 break;
         }
     }
 
-    private static void Settle(TxnRequest txn, TxnResponse answer)
+    private static void Settle(TxnRequest txn, TxnResponse reply)
     {
-        foreach ((RequestOp asked, ResponseOp got) in (answer.Succeeded ? txn.Success : txn.Failure).Zip(answer.Responses))
+        foreach ((RequestOp asked, ResponseOp got) in (reply.Succeeded ? txn.Success : txn.Failure).Zip(reply.Responses))
         {
             if (asked.RequestRange != null && got.ResponseRange != null)
             {
@@ -43,19 +43,19 @@ internal static class TieOrder
         }
     }
 
-    private static void Settle(RangeRequest range, RangeResponse answer)
+    private static void Settle(RangeRequest range, RangeResponse reply)
     {
         bool sortsFewOnly = range.SortOrder == RangeRequest.Types.SortOrder.None && range.Limit is > 0 and < StableUpTo
             && range is { MinModRevision: 0, MaxModRevision: 0, MinCreateRevision: 0, MaxCreateRevision: 0 };
         if (range.SortTarget == RangeRequest.Types.SortTarget.Key
-            || answer.Count <= StableUpTo || answer.Kvs.Count == 0 || sortsFewOnly)
+            || reply.Count <= StableUpTo || reply.Kvs.Count == 0 || sortsFewOnly)
         {
             return;
         }
 
         var settled = new List<KeyValue>();
         var run = new List<KeyValue>();
-        foreach (KeyValue pair in answer.Kvs)
+        foreach (KeyValue pair in reply.Kvs)
         {
             if (run.Count > 0 && !ValueOf(range, run[0]).Equals(ValueOf(range, pair)))
             {
@@ -66,11 +66,11 @@ internal static class TieOrder
             run.Add(pair);
         }
 
-        settled.AddRange(answer.More
+        settled.AddRange(reply.More
             ? run.Select(pair => new KeyValue { Value = ByteString.CopyFromUtf8($"tied at {ValueOf(range, pair)}") })
             : run.OrderBy(tied => tied.Key.ToBase64(), StringComparer.Ordinal));
-        answer.Kvs.Clear();
-        answer.Kvs.Add(settled);
+        reply.Kvs.Clear();
+        reply.Kvs.Add(settled);
     }
 
     private static object ValueOf(RangeRequest range, KeyValue pair)

@@ -44,11 +44,11 @@ public sealed partial class V2DifferentialSpec(ITestOutputHelper output) : IAsyn
             var generator = new V2Generator(seed);
             for (int i = 0; i < RequestsPerSeed && _differenceCount < DifferencesMax; i++)
             {
-                string answer = await CompareAsync(generator.Next(), $"seed {seed}, request {i}");
-                string status = answer.Split('\n')[0].Trim() + (ErrorCode().Match(answer) is { Success: true } code ? " " + code.Value : "");
+                string response = await CompareAsync(generator.Next(), $"seed {seed}, request {i}");
+                string status = response.Split('\n')[0].Trim() + (ErrorCode().Match(response) is { Success: true } code ? " " + code.Value : "");
                 outcomes[status] = outcomes.GetValueOrDefault(status) + 1;
                 requests++;
-                if (Index().Match(answer) is { Success: true } index)
+                if (Index().Match(response) is { Success: true } index)
                 {
                     generator.Index = Math.Max(generator.Index, int.Parse(index.Groups["index"].Value, CultureInfo.InvariantCulture));
                 }
@@ -149,9 +149,9 @@ public sealed partial class V2DifferentialSpec(ITestOutputHelper output) : IAsyn
 
     private async Task<string> CompareAsync(V2Call call, string where)
     {
-        string[] answers = await Task.WhenAll(_etcd.SendAsync(call), _other.SendAsync(call));
-        Note($"{call} ({where})", answers[0], answers[1]);
-        return answers[0];
+        string[] responses = await Task.WhenAll(_etcd.SendAsync(call), _other.SendAsync(call));
+        Note($"{call} ({where})", responses[0], responses[1]);
+        return responses[0];
     }
 
     private void Note(string what, string expected, string actual)

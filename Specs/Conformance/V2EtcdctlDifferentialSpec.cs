@@ -50,10 +50,10 @@ public sealed partial class V2EtcdctlDifferentialSpec(ITestOutputHelper output) 
             calls++;
             Task<EtcdctlResult>? byOurs = SpecEnvironment.IsLong ? V2CtlDifferentialSpec.RunOursAsync(_ours.Endpoint, call) : null;
             EtcdctlResult[] results = await Task.WhenAll(RunAsync(_etcd, call), RunAsync(_other, call));
-            Note($"etcdctl {call}", Told(call, results[0]), Told(call, results[1]));
+            Note($"etcdctl {call}", OutputOf(call, results[0]), OutputOf(call, results[1]));
             if (byOurs is not null)
             {
-                Note($"actor-etcd ctl {call}", V2CtlDifferentialSpec.Told(call, results[0]), V2CtlDifferentialSpec.Told(call, await byOurs));
+                Note($"actor-etcd ctl {call}", V2CtlDifferentialSpec.OutputOf(call, results[0]), V2CtlDifferentialSpec.OutputOf(call, await byOurs));
             }
         }
 
@@ -124,7 +124,7 @@ public sealed partial class V2EtcdctlDifferentialSpec(ITestOutputHelper output) 
         }
     }
 
-    private static string Told(EtcdctlCase call, EtcdctlResult result)
+    private static string OutputOf(EtcdctlCase call, EtcdctlResult result)
         => $"exit {result.ExitCode}\n{Output(call, result)}\n{Normalised(result.Errors)}";
 
     private void Note(string what, string expected, string actual)

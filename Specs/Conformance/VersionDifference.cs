@@ -31,8 +31,8 @@ internal static class VersionDifference
             TxnRequest => (expectedError is KeyNotFound or LeaseNotFound) && (actualError is Compacted or FutureRevision),
 
             // 3.4 refuses the compact revision itself, whose hash from before the compaction is remembered since 3.5.
-            HashKVRequest hash when actual is HashKVResponse answer =>
-                expectedError == Compacted && answer.CompactRevision <= hash.Revision,
+            HashKVRequest hash when actual is HashKVResponse response =>
+                expectedError == Compacted && response.CompactRevision <= hash.Revision,
 
             // 3.4 returns the auth store's internal error; later versions map it to the client error.
             HashKVRequest => expectedError == Unmapped(actualError),

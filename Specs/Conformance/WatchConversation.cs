@@ -17,7 +17,7 @@ internal sealed class WatchConversation : IAsyncDisposable
     private readonly Dictionary<long, long> _progressOf = [];
     private readonly List<string> _violations = [];
     private readonly Task _reading;
-    private int _answers;
+    private int _responses;
     private int _events;
 
     public WatchConversation(EtcdChannel channel)
@@ -27,7 +27,7 @@ internal sealed class WatchConversation : IAsyncDisposable
     }
 
     /// <summary>Creations and cancellations that were acknowledged.</summary>
-    public int Answers => Volatile.Read(ref _answers);
+    public int Responses => Volatile.Read(ref _responses);
 
     public int Events => Volatile.Read(ref _events);
 
@@ -92,7 +92,7 @@ internal sealed class WatchConversation : IAsyncDisposable
                 _progressOf[response.WatchId] = 0;
             }
 
-            Volatile.Write(ref _answers, _answers + 1);
+            Volatile.Write(ref _responses, _responses + 1);
             return;
         }
 

@@ -49,7 +49,7 @@ public sealed class WatchInterleavingSpec(ITestOutputHelper output)
         private readonly Differential _differential = new(etcd.Channel, other.Channel);
         private readonly WatchConversation _expected = new(etcd.Channel);
         private readonly WatchConversation _actual = new(other.Channel);
-        private int _answers;
+        private int _responses;
 
         public async Task HistoryAsync()
         {
@@ -74,7 +74,7 @@ public sealed class WatchInterleavingSpec(ITestOutputHelper output)
                     await CancelAsync();
                     break;
                 case < 24:
-                    await TellBothAsync(new WatchRequest { ProgressRequest = new WatchProgressRequest() });
+                    await SendToBothAsync(new WatchRequest { ProgressRequest = new WatchProgressRequest() });
                     break;
                 default:
                     await WriteAsync();
@@ -94,7 +94,7 @@ public sealed class WatchInterleavingSpec(ITestOutputHelper output)
                 $"{what}: {same} equal lines of {expected.Length} and {actual.Length}\n"
                     + $"  expected {expected.ElementAtOrDefault(same)}\n  actual   {actual.ElementAtOrDefault(same)}");
             Assert.True(_actual.Violations.IsEmpty, $"{what}\n{string.Join('\n', _actual.Violations)}");
-            Assert.True(_actual.Progress > 0, "no progress was told");
+            Assert.True(_actual.Progress > 0, "no progress was reported");
             return $"{expected.Length} lines, {_expected.Progress} and {_actual.Progress} words of progress";
         }
 
@@ -131,8 +131,8 @@ public sealed class WatchInterleavingSpec(ITestOutputHelper output)
 
         private async Task SendAsync(IMessage request)
         {
-            IMessage? answer = await _differential.SendAsync(request);
-            _revision = answer switch
+            IMessage? reply = await _differential.SendAsync(request);
+            _revision = reply switch
             {
                 PutResponse put => put.Header.Revision,
                 DeleteRangeResponse delete => delete.Header.Revision,
@@ -166,7 +166,7 @@ public sealed class WatchInterleavingSpec(ITestOutputHelper output)
                 create.Filters.Add((WatchCreateRequest.Types.FilterType)_random.Next(2));
             }
 
-            await AnsweredAsync(new WatchRequest { CreateRequest = create });
+            await SendAndWaitAsync(new WatchRequest { CreateRequest = create });
             if (create.StartRevision != 0)
             {
                 await SettleAsync();
@@ -175,16 +175,16 @@ public sealed class WatchInterleavingSpec(ITestOutputHelper output)
 
         // An unknown id is ignored without a response, so that only the events behind it show that both did.
         private Task CancelAsync()
-            => TellBothAsync(new WatchRequest { CancelRequest = new WatchCancelRequest { WatchId = _random.Next(1, 20) } });
+            => SendToBothAsync(new WatchRequest { CancelRequest = new WatchCancelRequest { WatchId = _random.Next(1, 20) } });
 
-        private async Task AnsweredAsync(WatchRequest request)
+        private async Task SendAndWaitAsync(WatchRequest request)
         {
-            _answers = _expected.Answers;
-            await TellBothAsync(request);
-            await Poll.UntilAsync($"etcd's answer to {request}", WaitTimeout, () => Task.FromResult(_expected.Answers > _answers));
+            _responses = _expected.Responses;
+            await SendToBothAsync(request);
+            await Poll.UntilAsync($"etcd's response to {request}", WaitTimeout, () => Task.FromResult(_expected.Responses > _responses));
         }
 
-        private async Task TellBothAsync(WatchRequest request)
+        private async Task SendToBothAsync(WatchRequest request)
         {
             await _expected.SendAsync(request);
             await _actual.SendAsync(request);
@@ -198,8 +198,8 @@ public sealed class WatchInterleavingSpec(ITestOutputHelper output)
             {
                 await Poll.UntilAsync("both to have sent as much, and no more for a while", WaitTimeout, () =>
                 {
-                    (int Answers, int Events) now = (_expected.Answers, _expected.Events);
-                    bool isQuiet = now == last && now == (_actual.Answers, _actual.Events);
+                    (int Responses, int Events) now = (_expected.Responses, _expected.Events);
+                    bool isQuiet = now == last && now == (_actual.Responses, _actual.Events);
                     looks = isQuiet ? looks + 1 : 0;
                     last = now;
                     return Task.FromResult(looks >= QuietLooks);

@@ -36,7 +36,7 @@ internal sealed class WatchRecorder : IAsyncDisposable
         }
     }
 
-    private int Answers => Lines.Count(line => !line.StartsWith("event", StringComparison.Ordinal));
+    private int Responses => Lines.Count(line => !line.StartsWith("event", StringComparison.Ordinal));
 
     /// <summary>How long nothing has arrived.</summary>
     public TimeSpan Quiet => Stopwatch.GetElapsedTime(Volatile.Read(ref _lastLineAt));
@@ -49,8 +49,8 @@ internal sealed class WatchRecorder : IAsyncDisposable
         {
             expected++;
             await recorder._call.WriteAsync(request);
-            await Poll.UntilAsync($"an answer to {request}", TimeSpan.FromSeconds(60), () =>
-                Task.FromResult(recorder.Answers >= expected));
+            await Poll.UntilAsync($"a response to {request}", TimeSpan.FromSeconds(60), () =>
+                Task.FromResult(recorder.Responses >= expected));
         }
 
         return recorder;

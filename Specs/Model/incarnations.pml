@@ -15,7 +15,7 @@ inline start(p) {
 #endif
 }
 
-/* Whether p and q have a connection. Nobody dials the clone, and it answers at no registered URL. */
+/* Whether p and q have a connection. No member dials the clone, and it responds at no registered URL. */
 inline connect(p, q) {
     ok = mem[p].up && mem[q].up && ID(p) != ID(q);
 #ifndef ANY_PROCESS_ADMITTED

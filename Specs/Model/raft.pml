@@ -62,7 +62,7 @@ inline campaign(p) {
     count_votes(p)
 }
 
-/* A member that rejects a candidate tells it what is committed. */
+/* A member that rejects a candidate sends it the commit index. */
 inline hint_commit(from, to) {
     k = (disk[from].commit < disk[to].length -> disk[from].commit : disk[to].length);
     if

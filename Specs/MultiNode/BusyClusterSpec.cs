@@ -105,10 +105,10 @@ public abstract class BusyClusterSpec(ITestOutputHelper output, int members = 3,
     }
 
     /// <summary>Checks that members without a quorum do not lead, serve reads or acknowledge writes while an action runs.</summary>
-    protected async Task NothingIsAnsweredAsync(EtcdMember[] minority, Func<Task> meanwhile)
+    protected async Task NothingIsServedAsync(EtcdMember[] minority, Func<Task> meanwhile)
     {
         await Poll.UntilAsync(
-            "nobody to lead a minority", WaitTimeout, () => Task.FromResult(minority.All(member => NodeOf(member).Status.Role != RaftRole.Leader)));
+            "no member to lead a minority", WaitTimeout, () => Task.FromResult(minority.All(member => NodeOf(member).Status.Role != RaftRole.Leader)));
         var asked = minority.Select(member => (
             Member: member,
             LastPut: ClientOf(member).Begun,
@@ -131,9 +131,9 @@ public abstract class BusyClusterSpec(ITestOutputHelper output, int members = 3,
             var leader = await KnownLeaderAsync();
             isHeld = await HoldsAsync(async () =>
             {
-                var before = Standing();
+                var before = RaftStates();
                 await turn(leader);
-                return Standing() is var after && after == before ? null : $"{before} became {after}";
+                return RaftStates() is var after && after == before ? null : $"{before} became {after}";
             });
         }
     }
@@ -153,7 +153,7 @@ public abstract class BusyClusterSpec(ITestOutputHelper output, int members = 3,
         var now = DateTimeOffset.UtcNow;
         Assert.True(stalls.Explains(now, ElectionTimeout / 2, ElectionTimeout, now - begun), $"{fault}; {stalls}");
         output.WriteLine($"{fault}; {stalls}");
-        Assert.True(++_excused < TurnsMax, $"the machine stood still {TurnsMax} times");
+        Assert.True(++_excused < TurnsMax, $"the machine stalled {TurnsMax} times");
         return false;
     }
 
@@ -169,6 +169,6 @@ public abstract class BusyClusterSpec(ITestOutputHelper output, int members = 3,
     }
 
     /// <summary>The leader as seen by each member.</summary>
-    protected string Standing() => string.Join(", ", Cluster.Members.Select(member =>
+    protected string RaftStates() => string.Join(", ", Cluster.Members.Select(member =>
         $"{member}: {NodeOf(member).Status.Leader} in term {NodeOf(member).Status.Term}"));
 }

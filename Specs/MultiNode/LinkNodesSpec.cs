@@ -20,7 +20,7 @@ public sealed class LinkNodesSpec(ITestOutputHelper output) : BusyClusterSpec(ou
         {
             var follower = Others(leader)[0];
             Cluster.Deafen(follower);
-            await NothingIsAnsweredAsync([follower], () => ProgressAsync(Others(follower), 100));
+            await NothingIsServedAsync([follower], () => ProgressAsync(Others(follower), 100));
             Cluster.Heal();
             await AllProgressAsync();
         });
@@ -60,7 +60,7 @@ public sealed class LinkNodesSpec(ITestOutputHelper output) : BusyClusterSpec(ou
     {
         var old = await KnownLeaderAsync();
         cut(old);
-        await NothingIsAnsweredAsync([old], async () =>
+        await NothingIsServedAsync([old], async () =>
         {
             Assert.NotSame(old, await Cluster.LeaderAsync());
             await ProgressAsync(Others(old));

@@ -18,7 +18,7 @@ internal sealed class NodeClient(EtcdNode node, string name)
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(10);
 
     /// <summary>The client's timeout. Without it, a request lost with a connection would fail much later.</summary>
-    private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(3);
 
     private static readonly Bytes Counter = Bytes.FromUtf8("counter");
 
@@ -130,9 +130,9 @@ internal sealed class NodeClient(EtcdNode node, string name)
         var sequence = Interlocked.Increment(ref _sequence);
         try
         {
-            var put = await AnswerOf(node.PutAsync(new PutRequest(KeyOf(sequence), name)));
+            var put = await ResponseOf(node.PutAsync(new PutRequest(KeyOf(sequence), name)));
             _acknowledged[sequence] = put.Revision;
-            var read = await AnswerOf(node.RangeAsync(new RangeRequest { Key = KeyOf(sequence) }));
+            var read = await ResponseOf(node.RangeAsync(new RangeRequest { Key = KeyOf(sequence) }));
             if (read.Kvs.IsEmpty || KeyValue.Parse(read.Kvs[0].Span).ModRevision != put.Revision)
             {
                 _violations.Enqueue($"a linearizable read did not see put {sequence} of revision {put.Revision}");
@@ -149,7 +149,7 @@ internal sealed class NodeClient(EtcdNode node, string name)
         var isProposed = false;
         try
         {
-            var value = NumberIn(await AnswerOf(node.RangeAsync(new RangeRequest { Key = Counter })));
+            var value = NumberIn(await ResponseOf(node.RangeAsync(new RangeRequest { Key = Counter })));
             if (value < _counterSeen)
             {
                 _violations.Enqueue($"the counter was read as {value} after it was known to be {_counterSeen}");
@@ -160,7 +160,7 @@ internal sealed class NodeClient(EtcdNode node, string name)
                 ? new Compare(CompareResult.Equal, CompareTarget.Version, Counter)
                 : new Compare(CompareResult.Equal, CompareTarget.Value, Counter, Value: TextOf(value));
             isProposed = true;
-            var result = (TxnResult)await AnswerOf(node.TxnAsync(new TxnRequest([compare], [new PutRequest(Counter, TextOf(value + 1))], [])));
+            var result = (TxnResult)await ResponseOf(node.TxnAsync(new TxnRequest([compare], [new PutRequest(Counter, TextOf(value + 1))], [])));
             if (result.Succeeded)
             {
                 Interlocked.Increment(ref _counted);
@@ -173,5 +173,5 @@ internal sealed class NodeClient(EtcdNode node, string name)
         }
     }
 
-    private static Task<T> AnswerOf<T>(ValueTask<T> request) => request.AsTask().WaitAsync(AnswerWithin);
+    private static Task<T> ResponseOf<T>(ValueTask<T> request) => request.AsTask().WaitAsync(ResponseTimeout);
 }

@@ -10,7 +10,7 @@ public sealed class PartitionNodesSpec(ITestOutputHelper output) : BusyClusterSp
     {
         var old = await KnownLeaderAsync();
         Cluster.Partition(old);
-        await NothingIsAnsweredAsync([old], async () =>
+        await NothingIsServedAsync([old], async () =>
         {
             Assert.NotSame(old, await Cluster.LeaderAsync());
             await ProgressAsync(Others(old));
@@ -28,7 +28,7 @@ public sealed class PartitionNodesSpec(ITestOutputHelper output) : BusyClusterSp
         {
             var follower = Others(leader)[0];
             Cluster.Partition(follower);
-            await NothingIsAnsweredAsync([follower], () => ProgressAsync(Others(follower), 100));
+            await NothingIsServedAsync([follower], () => ProgressAsync(Others(follower), 100));
             Cluster.Heal();
             await AllProgressAsync();
         });
@@ -39,7 +39,7 @@ public sealed class PartitionNodesSpec(ITestOutputHelper output) : BusyClusterSp
     public async Task No_member_leads_without_a_quorum_and_requests_are_refused()
     {
         Cluster.Partition();
-        await NothingIsAnsweredAsync([.. Cluster.Members], () => Task.WhenAll(Cluster.Members.Select(member =>
+        await NothingIsServedAsync([.. Cluster.Members], () => Task.WhenAll(Cluster.Members.Select(member =>
             Assert.ThrowsAsync<EtcdException>(async () => await NodeOf(member).LinearizeAsync()))));
         Cluster.Heal();
         await AllProgressAsync();

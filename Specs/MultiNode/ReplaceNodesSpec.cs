@@ -60,12 +60,12 @@ public sealed class ReplaceNodesSpec(ITestOutputHelper output)
         await KnownLeaderAsync();
         await HoldsAsync(async () =>
         {
-            var before = Standing();
+            var before = RaftStates();
             Cluster.Heal();
             await Poll.UntilAsync($"{gone} to hear that it was removed", WaitTimeout, () => Task.FromResult(
                 gone.Etcd.Health.Reason.Contains("removed", StringComparison.Ordinal)));
             await ProgressAsync(Cluster.Members);
-            return Standing() is var after && after == before ? null : $"{before} became {after}";
+            return RaftStates() is var after && after == before ? null : $"{before} became {after}";
         });
         await VerifyAsync();
     }

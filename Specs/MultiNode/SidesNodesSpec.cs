@@ -22,7 +22,7 @@ public sealed class SidesNodesSpec(ITestOutputHelper output) : BusyClusterSpec(o
         var (majority, minority) = with.Length > without.Length ? (with, without) : (without, with);
 
         Cluster.Partition(minority);
-        await NothingIsAnsweredAsync(minority, async () =>
+        await NothingIsServedAsync(minority, async () =>
         {
             Assert.Contains(await Cluster.LeaderAsync(), majority);
             await ProgressAsync(majority);

@@ -50,7 +50,7 @@ internal sealed class WatchLog : IWatchSink
             {
                 if (found.Revision != _next)
                 {
-                    _violations.Add($"the watch told revision {found.Revision} ({found.Key}) where {_next} was next");
+                    _violations.Add($"the watch delivered revision {found.Revision} ({found.Key}) where {_next} was next");
                 }
 
                 _next = found.Revision + 1;

@@ -48,8 +48,8 @@ public sealed partial class EmbeddingPageSpec
         using var host = builder.Build();
         await host.StartAsync();
         var system = host.Services.GetRequiredService<ActorSystem>();
-        var told = new TaskCompletionSource<object>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var listener = system.ActorOf(Props.Create(() => new Listener(told)));
+        var received = new TaskCompletionSource<object>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var listener = system.ActorOf(Props.Create(() => new Listener(received)));
 
         var etcd = Etcd.Get(system);
         await etcd.PutAsync("config/timeout", "30s");
@@ -58,7 +58,7 @@ public sealed partial class EmbeddingPageSpec
 
         Assert.Equal("30s", timeout);
         await etcd.PutAsync("config/timeout", "40s");
-        Assert.Equal("40s", Assert.IsType<EtcdEvent>(await told.Task.WaitAsync(Application.WaitTimeout)).Value.ToString());
+        Assert.Equal("40s", Assert.IsType<EtcdEvent>(await received.Task.WaitAsync(Application.WaitTimeout)).Value.ToString());
 
         await using (var report = await etcd.LockAsync("report"))
         {
@@ -143,8 +143,8 @@ public sealed partial class EmbeddingPageSpec
     [GeneratedRegex("```csharp\n(.*?)```", RegexOptions.Singleline)]
     private static partial Regex Block();
 
-    private sealed class Listener(TaskCompletionSource<object> told) : UntypedActor
+    private sealed class Listener(TaskCompletionSource<object> received) : UntypedActor
     {
-        protected override void OnReceive(object message) => told.TrySetResult(message);
+        protected override void OnReceive(object message) => received.TrySetResult(message);
     }
 }

@@ -3,7 +3,7 @@ using Xunit;
 
 namespace ActorEtcd.Specs.Repo;
 
-/// <summary>The product creates files through <c>OwnerOnly</c>. BannedSymbols cannot tell opening a file from creating one.</summary>
+/// <summary>The product creates files through <c>OwnerOnly</c>. BannedSymbols cannot distinguish opening a file from creating one.</summary>
 public sealed partial class FileCreationSpec
 {
     /// <summary>The server's log holds no values, and is often collected by another user.</summary>

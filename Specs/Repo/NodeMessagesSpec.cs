@@ -20,23 +20,23 @@ public sealed partial class NodeMessagesSpec
         var types = typeof(INodeMessage).Assembly.GetTypes().Concat(typeof(Etcd).Assembly.GetTypes().Where(static type => type.Namespace == typeof(Etcd).Namespace))
             .Where(static type => !type.IsAssignableTo(typeof(RaftEffect)))
             .ToLookup(static type => type.Name);
-        string[] told =
+        string[] sent =
         [
             .. Repository.ActorFiles()
-                .SelectMany(static file => Told().Matches(Repository.Code(file)).Concat(Handled().Matches(Repository.Code(file))))
-                .Select(static told => told.Groups["name"].Value)
+                .SelectMany(static file => SentMessage().Matches(Repository.Code(file)).Concat(Handled().Matches(Repository.Code(file))))
+                .Select(static sent => sent.Groups["name"].Value)
                 .Distinct(),
         ];
         string[] loud =
         [
-            .. told.SelectMany(name => types[name])
+            .. sent.SelectMany(name => types[name])
                 .Where(static type => !type.IsAssignableTo(typeof(INodeMessage)))
                 .Select(static type => type.Name)
                 .Order(StringComparer.Ordinal),
         ];
 
-        Assert.Contains(nameof(ApplyCommitted), told);
-        Assert.Contains("Sweep", told);
+        Assert.Contains(nameof(ApplyCommitted), sent);
+        Assert.Contains("Sweep", sent);
         Assert.True(loud.SequenceEqual(AreNews), string.Join(", ", loud));
     }
 
@@ -45,7 +45,7 @@ public sealed partial class NodeMessagesSpec
         => Assert.DoesNotContain(Repository.ActorFiles(), static file => TimerOfFsm().IsMatch(Repository.Code(file)));
 
     [GeneratedRegex(@"(\.Tell\(|\bTimers\.Start\w+\([^;]*?,\s*)(new (?<name>[A-Z]\w+)\(|(\w+\.)*(?<name>[A-Z]\w+)\.Instance\b)")]
-    private static partial Regex Told();
+    private static partial Regex SentMessage();
 
     /// <summary>Some are sent through a variable: their actor has a case for them.</summary>
     [GeneratedRegex(@"(?<=\bvoid OnReceive\([^}]*?)\bcase (\w+\.)*(?<name>[A-Z]\w+)\b")]

@@ -10,7 +10,7 @@ internal static class GuardedServer
     /// <summary>Hashing at this cost takes a few milliseconds.</summary>
     public const string CheapHashes = "--bcrypt-cost=4";
 
-    public static readonly IReadOnlyList<KeyValuePair<string, string>> Nobody = [];
+    public static readonly IReadOnlyList<KeyValuePair<string, string>> Anonymous = [];
 
     /// <summary>Creates root with the password "root" and enables authentication.</summary>
     public static async Task EnableAsync(EtcdChannel channel)

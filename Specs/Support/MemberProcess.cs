@@ -10,7 +10,7 @@ namespace ActorEtcd.Specs.Support;
 internal abstract class MemberProcess : IAsyncDisposable
 {
     private const int LogLinesMax = 20_000;
-    private const int LogLinesTold = 400;
+    private const int TailLines = 400;
     private const string UserEmpty = "etcdserver: user name is empty";
     private const int SignalTerminate = 15;
     private const int SignalContinue = 18;
@@ -60,7 +60,7 @@ internal abstract class MemberProcess : IAsyncDisposable
         {
             lock (_log)
             {
-                return string.Join('\n', _log.TakeLast(LogLinesTold));
+                return string.Join('\n', _log.TakeLast(TailLines));
             }
         }
     }
@@ -121,7 +121,7 @@ internal abstract class MemberProcess : IAsyncDisposable
     /// </summary>
     public async Task WaitUntilReadyAsync(TimeSpan? within = null)
     {
-        await Poll.UntilAsync($"{Settings.Name} to answer a linearizable read", within ?? ReadyWithin, async () =>
+        await Poll.UntilAsync($"{Settings.Name} to serve a linearizable read", within ?? ReadyWithin, async () =>
         {
             if (!IsRunning)
             {

@@ -20,9 +20,9 @@ public static class Poll
         {
             try
             {
-                if (await attempt() is { } answer)
+                if (await attempt() is { } result)
                 {
-                    return answer;
+                    return result;
                 }
             }
             catch (Exception failure) when (failure is not ServerExitedException)

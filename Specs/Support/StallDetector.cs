@@ -23,7 +23,7 @@ internal sealed class StallDetector : IDisposable
     private long _flushBegun;
 
     /// <param name="isOfProcess">
-    /// Whether it counts as well when this process stands still, collecting garbage or with all threads of its pool taken: for what runs
+    /// Whether it counts as well when this process stalls, collecting garbage or with all threads of its pool taken: for what runs
     /// in it beside other specs.
     /// </param>
     public StallDetector(bool isOfProcess = false)
@@ -34,7 +34,7 @@ internal sealed class StallDetector : IDisposable
     }
 
     /// <summary>The longest CPU stall and the longest disk stall.</summary>
-    public override string ToString() => $"the machine stood still for up to {Longest(ofDisk: false).TotalMilliseconds:F0} ms, "
+    public override string ToString() => $"the machine stalled for up to {Longest(ofDisk: false).TotalMilliseconds:F0} ms, "
         + $"its disk for up to {Longest(ofDisk: true).TotalMilliseconds:F0} ms";
 
     /// <summary>Whether a stall of at least the given duration overlapped the window before <paramref name="moment"/>.</summary>

@@ -225,9 +225,9 @@ public sealed class HashCheckActorSpec : LongTimeoutTestKit
     }
 
     /// <returns>The read barrier that the check waits for.</returns>
-    private PendingRead StartInitialCheck(TimeSpan? answerWithin = null)
+    private PendingRead StartInitialCheck(TimeSpan? responseTimeout = null)
     {
-        _parent.ChildActorOf(PropsOf(0, new HashCheckSettings { CheckAtStart = true, AnswerWithin = answerWithin ?? TimeSpan.FromSeconds(10) }));
+        _parent.ChildActorOf(PropsOf(0, new HashCheckSettings { CheckAtStart = true, AnswerWithin = responseTimeout ?? TimeSpan.FromSeconds(10) }));
         return _gateway.ExpectMsg<AwaitRead>().Read;
     }
 

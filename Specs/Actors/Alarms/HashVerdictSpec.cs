@@ -16,11 +16,11 @@ public sealed class HashVerdictSpec
     [InlineData(5, "aaabc", "4 5")]
     [InlineData(5, "aabb", "0")]
     [InlineData(2, "ab", "0")]
-    public void Blame_goes_to_those_who_differ_from_a_majority_of_all(int members, string hashes, string blamed)
+    public void Members_that_differ_from_the_majority_are_blamed(int members, string hashes, string blamed)
     {
-        var told = hashes.Select((hash, i) => (Id: new MemberId((ulong)i + 1), Hash: hash)).ToDictionary(m => m.Id, m => m.Hash);
+        var reported = hashes.Select((hash, i) => (Id: new MemberId((ulong)i + 1), Hash: hash)).ToDictionary(m => m.Id, m => m.Hash);
         var expected = blamed.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(id => new MemberId(ulong.Parse(id)));
-        Assert.Equal(expected, HashVerdict.Blame(members, told));
+        Assert.Equal(expected, HashVerdict.Blame(members, reported));
     }
 
     [Fact]

@@ -19,9 +19,9 @@ public sealed class ScrubActorSpec : LongTimeoutTestKit
         : base(VirtualTimeScheduler.Config)
     {
         var scrub = ScrubActor.Props(_storage, bytesPerSecond: 1000, _counters);
-        var told = TestActor;
+        var observer = TestActor;
         _asker = CreateTestProbe();
-        _parent = Sys.ActorOf(Props.Create(() => new Parent(scrub, told)));
+        _parent = Sys.ActorOf(Props.Create(() => new Parent(scrub, observer)));
         Settle();
     }
 
@@ -83,15 +83,15 @@ public sealed class ScrubActorSpec : LongTimeoutTestKit
 
     private sealed class Parent : UntypedActor
     {
-        private readonly IActorRef _told;
+        private readonly IActorRef _observer;
 
-        public Parent(Props child, IActorRef told)
+        public Parent(Props child, IActorRef observer)
         {
-            _told = told;
+            _observer = observer;
             Context.ActorOf(child);
         }
 
-        protected override void OnReceive(object message) => _told.Tell(message);
+        protected override void OnReceive(object message) => _observer.Tell(message);
     }
 
     /// <summary>Three segments, of which one may fail.</summary>

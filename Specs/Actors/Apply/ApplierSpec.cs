@@ -192,7 +192,7 @@ public sealed class ApplierSpec
     }
 
     [Fact]
-    public void Corrupt_alarm_refuses_everything_but_what_ends_it()
+    public void Corrupt_alarm_refuses_everything_but_the_requests_that_clear_it()
     {
         _store.Apply(AppliedStore.Put("a", "1"));
         _store.Apply(new AlarmRequest(AlarmAction.Activate, new MemberId(1), AlarmType.Corrupt));

@@ -99,7 +99,7 @@ public sealed class ApplyActorSpec : LongTimeoutTestKit
     }
 
     [Fact]
-    public void Checkpoint_is_taken_after_so_many_entries_one_at_a_time()
+    public void Checkpoints_are_taken_one_at_a_time_after_the_configured_entry_count()
     {
         CommitPuts(SnapshotCount - 1);
         CheckpointIsQuiet();
@@ -120,7 +120,7 @@ public sealed class ApplyActorSpec : LongTimeoutTestKit
     {
         CommitPuts(SnapshotCount);
         _checkpoint.ExpectMsg<TakeCheckpoint>();
-        _apply.Tell(new CheckpointFailed(SnapshotCount, "no room"));
+        _apply.Tell(new CheckpointFailed(SnapshotCount, "no disk space"));
         CommitPuts(1);
         CheckpointIsQuiet();
 
@@ -133,14 +133,14 @@ public sealed class ApplyActorSpec : LongTimeoutTestKit
     {
         CommitPuts(ApplySettings.CheckpointsMissedMax * SnapshotCount - 1);
         _checkpoint.ExpectMsg<TakeCheckpoint>();
-        _apply.Tell(new CheckpointFailed(SnapshotCount, "no room"));
+        _apply.Tell(new CheckpointFailed(SnapshotCount, "no disk space"));
         Settle();
         Assert.False(_settings.Space.IsFull);
 
         CommitPuts(1);
         ((TestScheduler)Sys.Scheduler).Advance(ApplySettings.CheckpointRetry);
         var second = _checkpoint.ExpectMsg<TakeCheckpoint>().Manifest;
-        _apply.Tell(new CheckpointFailed(second.Index, "no room"));
+        _apply.Tell(new CheckpointFailed(second.Index, "no disk space"));
         Settle();
         Assert.True(_settings.Space.IsFull);
 
@@ -184,12 +184,12 @@ public sealed class ApplyActorSpec : LongTimeoutTestKit
         const int Versions = 10 * ApplySettings.UpkeepItems;
         CommitPuts(Versions);
         Commit(new CompactionRequest(Versions + 1));
-        _apply.Tell(new AwaitCompaction(new TellingPending(_checkpoint.Ref)));
+        _apply.Tell(new AwaitCompaction(new NotifyingPending(_checkpoint.Ref)));
         _apply.Tell(CheckpointNow.Instance);
 
         // The apply actor sends both, so they arrive in the order in which it handled them.
         _checkpoint.ExpectMsg<TakeCheckpoint>();
-        _checkpoint.ExpectMsg(TellingPending.Completed);
+        _checkpoint.ExpectMsg(NotifyingPending.Completed);
     }
 
     [Fact]
@@ -276,7 +276,7 @@ public sealed class ApplyActorSpec : LongTimeoutTestKit
         ExpectMsg<ActorIdentity>();
     }
 
-    private sealed class TellingPending(IActorRef target) : Pending<bool>
+    private sealed class NotifyingPending(IActorRef target) : Pending<bool>
     {
         public const string Completed = "compacted";
 

@@ -178,7 +178,7 @@ public sealed class AuthStoreSpec
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void State_comes_back_from_its_bytes(int seed)
+    public void State_round_trips_through_its_encoding(int seed)
     {
         var random = new RandomAuth(new Random(seed));
         for (var i = 0; i < 300; i++)

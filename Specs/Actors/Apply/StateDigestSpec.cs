@@ -51,7 +51,7 @@ public sealed class StateDigestSpec
     }
 
     [Fact]
-    public void What_was_added_and_removed_leaves_nothing_behind()
+    public void Added_and_removed_state_leaves_the_hash_unchanged()
     {
         ulong before = _store.Applier.StateDigest;
         _store.Apply(
@@ -70,7 +70,7 @@ public sealed class StateDigestSpec
     }
 
     [Fact]
-    public void What_members_that_come_from_etcd_may_hold_in_different_ways_does_not_count()
+    public void State_that_may_differ_between_members_imported_from_etcd_is_not_hashed()
     {
         // Salted hashes of passwords, short times, remaining times, the server's own v2 nodes with the indices that they take.
         var other = new AppliedStore();

@@ -66,9 +66,9 @@ public sealed class CheckpointActorSpec : LongTimeoutTestKit
         _checkpoint.Tell(new TakeCheckpoint(EmptyAt(1)), TestActor);
         _log.ExpectMsg<SaveCheckpoint>();
 
-        _log.Reply(new CheckpointSaveFailed(EmptyAt(1), "no room"));
+        _log.Reply(new CheckpointSaveFailed(EmptyAt(1), "no disk space"));
 
-        Assert.Equal(new CheckpointFailed(1, "no room"), ExpectMsg<CheckpointFailed>());
+        Assert.Equal(new CheckpointFailed(1, "no disk space"), ExpectMsg<CheckpointFailed>());
         Assert.NotEmpty(_applied.Storage.Ids);
         _checkpoint.Tell(new TakeCheckpoint(EmptyAt(2)), TestActor);
         _log.Reply(new CheckpointSaved(_log.ExpectMsg<SaveCheckpoint>().Manifest));
@@ -82,7 +82,7 @@ public sealed class CheckpointActorSpec : LongTimeoutTestKit
         _applied.Apply(AppliedStore.Put("a", "1"));
         _applied.Store.Abandon(EmptyAt(1).Store);
         _checkpoint.Tell(new CheckpointSaved(EmptyAt(1)), TestActor);
-        _checkpoint.Tell(new CheckpointSaveFailed(EmptyAt(1), "no room"), TestActor);
+        _checkpoint.Tell(new CheckpointSaveFailed(EmptyAt(1), "no disk space"), TestActor);
         _checkpoint.Tell(new Identify(null), TestActor);
 
         ExpectMsg<ActorIdentity>();
@@ -137,7 +137,7 @@ public sealed class CheckpointActorSpec : LongTimeoutTestKit
         _checkpoint.Tell(new TakeCheckpoint(EmptyAt(1), StateSegmentsSpec.Large()), TestActor);
         var unsaved = _log.ExpectMsg<SaveCheckpoint>().Manifest;
         var ids = _applied.Storage.Ids;
-        _log.Reply(new CheckpointSaveFailed(unsaved, "no room"));
+        _log.Reply(new CheckpointSaveFailed(unsaved, "no disk space"));
         ExpectMsg<CheckpointFailed>();
 
         Assert.Equal(unsaved, Save(StateSegmentsSpec.Large(), index: 2));
@@ -153,7 +153,7 @@ public sealed class CheckpointActorSpec : LongTimeoutTestKit
     {
         Save(StateSegmentsSpec.Large(), index: 1);
         _checkpoint.Tell(new TakeCheckpoint(EmptyAt(2), StateSegmentsSpec.Large()), TestActor);
-        _log.Reply(new CheckpointSaveFailed(_log.ExpectMsg<SaveCheckpoint>().Manifest, "no room"));
+        _log.Reply(new CheckpointSaveFailed(_log.ExpectMsg<SaveCheckpoint>().Manifest, "no disk space"));
         ExpectMsg<CheckpointFailed>();
         var installed = StateSegments.Write(EmptyAt(9), StateSegmentsSpec.Large(), _applied.Storage, Settings);
 

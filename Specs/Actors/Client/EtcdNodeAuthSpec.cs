@@ -25,13 +25,13 @@ public sealed class EtcdNodeAuthSpec : LongTimeoutTestKit
     public async Task Linearizable_read_is_judged_by_the_users_of_the_moment_that_it_reads()
     {
         Enable();
-        var answer = _edge.Node.RangeAsync(new RangeRequest { Key = Own }, User);
+        var reply = _edge.Node.RangeAsync(new RangeRequest { Key = Own }, User);
         var barrier = ExpectMsg<AwaitRead>().Read;
         Apply(new AuthRequest.UserRevokeRole("u", "r"));
         Apply(AppliedStore.Put("own", "secret"));
         _edge.CatchUp();
         barrier.TryComplete(true);
-        await RefusedAsync(EtcdError.PermissionDenied, answer);
+        await RefusedAsync(EtcdError.PermissionDenied, reply);
     }
 
     [Fact]
@@ -249,8 +249,8 @@ public sealed class EtcdNodeAuthSpec : LongTimeoutTestKit
     private void Apply(RaftCommand command)
         => _edge.Store.Apply(_edge.Store.EntryOf(command, requester: new AuthInfo("root", _edge.Store.Applier.Auth.Revision)));
 
-    private static async Task RefusedAsync<T>(EtcdError error, ValueTask<T> answer)
-        => Assert.Equal(error, (await Assert.ThrowsAsync<EtcdException>(async () => await answer)).Error);
+    private static async Task RefusedAsync<T>(EtcdError error, ValueTask<T> reply)
+        => Assert.Equal(error, (await Assert.ThrowsAsync<EtcdException>(async () => await reply)).Error);
 
     /// <summary>Tokens that a spec gives; "new-token" is of an entry that is not applied yet.</summary>
     private sealed class KnownTokens : IAuthTokens

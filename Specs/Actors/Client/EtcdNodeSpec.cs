@@ -102,7 +102,7 @@ public sealed class EtcdNodeSpec : NodeSpecBase
     }
 
     [Fact]
-    public async Task Lease_without_an_id_gets_one_and_lives_as_long_as_the_least()
+    public async Task Lease_without_an_id_gets_one_and_the_minimum_ttl()
     {
         Settings = Settings with { LeaseTtlSecondsMin = 5 };
         var node = await StartAsync();
@@ -131,8 +131,8 @@ public sealed class EtcdNodeSpec : NodeSpecBase
         sink.WaitFor(update => update.Created, "the creation of the watcher");
         var put = await node.PutAsync(PutOf("a", "1"));
 
-        var told = sink.WaitFor(update => !update.Events.IsEmpty, "the event of the put");
-        Assert.Equal(put.Revision, Assert.Single(told.Events).Revision);
+        var delivered = sink.WaitFor(update => !update.Events.IsEmpty, "the event of the put");
+        Assert.Equal(put.Revision, Assert.Single(delivered.Events).Revision);
         Sys.Stop(stream);
         sink.WaitForEnd();
     }

@@ -20,13 +20,13 @@ public sealed class ReadOnlyTxnSpec : LongTimeoutTestKit
     public async Task Txn_without_writes_waits_for_a_read_index_and_sees_what_a_member_that_was_behind_caught_up_with()
     {
         _edge.Store.Apply(AppliedStore.Put("a", "new"));
-        var answer = _edge.Node.TxnAsync(Txn(VersionIs("a", 1), [Range("a")], []));
+        var response = _edge.Node.TxnAsync(Txn(VersionIs("a", 1), [Range("a")], []));
         var barrier = ExpectMsg<AwaitRead>().Read;
-        Assert.False(answer.IsCompleted);
+        Assert.False(response.IsCompleted);
 
         _edge.CatchUp();
         barrier.TryComplete(true);
-        var result = (TxnResult)await answer;
+        var result = (TxnResult)await response;
 
         Assert.True(result.Succeeded);
         Assert.Equal(2, result.Revision);
@@ -38,10 +38,10 @@ public sealed class ReadOnlyTxnSpec : LongTimeoutTestKit
     {
         _edge.Store.Apply(AppliedStore.Put("a", "new"));
         var range = Range("a") with { Serializable = true };
-        var answer = _edge.Node.TxnAsync(Txn(VersionIs("a", 1), [], [range]));
+        var response = _edge.Node.TxnAsync(Txn(VersionIs("a", 1), [], [range]));
 
-        Assert.True(answer.IsCompleted);
-        var result = (TxnResult)await answer;
+        Assert.True(response.IsCompleted);
+        var result = (TxnResult)await response;
         Assert.False(result.Succeeded);
         Assert.Equal(1, result.Revision);
         Assert.Empty(((RangeResult)result.Responses[0]).Kvs);
@@ -81,10 +81,10 @@ public sealed class ReadOnlyTxnSpec : LongTimeoutTestKit
         _edge.Store.Apply(AppliedStore.Put("a", "1"));
         _edge.CatchUp();
         RequestOp nested = Txn(VersionIs("b", 0), [Range("a")], []);
-        var answer = _edge.Node.TxnAsync(Txn(VersionIs("a", 1), [nested, Range("b")], []));
+        var response = _edge.Node.TxnAsync(Txn(VersionIs("a", 1), [nested, Range("b")], []));
         ExpectMsg<AwaitRead>().Read.TryComplete(true);
 
-        var result = (TxnResult)await answer;
+        var result = (TxnResult)await response;
         var inner = (TxnResult)result.Responses[0];
         Assert.True(inner.Succeeded);
         Assert.Equal(0, inner.Revision);
@@ -99,9 +99,9 @@ public sealed class ReadOnlyTxnSpec : LongTimeoutTestKit
         _edge.CatchUp();
         foreach (var (revision, error) in new[] { (2, EtcdError.Compacted), (-1, EtcdError.Compacted), (9, EtcdError.FutureRev) })
         {
-            var answer = _edge.Node.TxnAsync(Txn(VersionIs("a", 2), [Range("a"), Range("a") with { Revision = revision }], []));
+            var response = _edge.Node.TxnAsync(Txn(VersionIs("a", 2), [Range("a"), Range("a") with { Revision = revision }], []));
             ExpectMsg<AwaitRead>().Read.TryComplete(true);
-            var refusal = await Assert.ThrowsAsync<EtcdException>(async () => await answer);
+            var refusal = await Assert.ThrowsAsync<EtcdException>(async () => await response);
             Assert.Equal(error, refusal.Error);
         }
     }

@@ -100,7 +100,7 @@ public sealed class AutoCompactionActorSpec : LongTimeoutTestKit
     }
 
     [Fact]
-    public void Count_keeps_so_many_revisions()
+    public void Revision_retention_keeps_the_configured_count()
     {
         Start(new AutoCompactionSettings(null, 10));
         Put(4);
@@ -128,7 +128,7 @@ public sealed class AutoCompactionActorSpec : LongTimeoutTestKit
     }
 
     [Fact]
-    public void Follower_proposes_nothing_and_knows_the_past_when_it_comes_to_lead()
+    public void Follower_proposes_nothing_and_uses_its_samples_once_it_leads()
     {
         Start(new AutoCompactionSettings(TimeSpan.FromMinutes(10), null));
         _actor.Tell(new LeadershipChanged(new MemberId(2), 5));

@@ -30,7 +30,7 @@ public sealed class KeyQueueSpec
         await queue.LeaveAsync(repeated, evenIfFirst: false, never);
         Assert.Null(await repeated.ConfirmAsync(never));
 
-        // The key is created anew.
+        // The key is created again.
         var (again, _) = await queue.JoinAsync(lease, value: null, never);
         await queue.LeaveAsync(repeated, evenIfFirst: true, never);
         Assert.NotNull(await again.ConfirmAsync(never));

@@ -31,29 +31,29 @@ public sealed class BorrowedThreadSpec
     [Fact]
     public async Task Kept_work_follows_the_response()
     {
-        await LendAsync(Apply(Work("answer")));
-        Assert.Equal(["read", "apply", "answer", "raft", "watch"], _here);
+        await LendAsync(Apply(Work("response")));
+        Assert.Equal(["read", "apply", "response", "raft", "watch"], _here);
     }
 
     [Fact]
-    public async Task Kept_work_does_not_wait_for_work_that_comes_up_later()
+    public async Task Kept_work_does_not_wait_for_later_work()
     {
-        await LendAsync(Apply(Work("answer", () => InlineExecutor.Execute(Work("long", () => ExpectElsewhere("raft", "watch"))))));
-        Assert.Equal(["read", "apply", "answer", "long"], _here);
+        await LendAsync(Apply(Work("response", () => InlineExecutor.Execute(Work("long", () => ExpectElsewhere("raft", "watch"))))));
+        Assert.Equal(["read", "apply", "response", "long"], _here);
     }
 
     [Fact]
     public void Thread_that_is_not_lent_keeps_nothing()
     {
         InlineExecutor.Open(mustNotBlock: true);
-        InlineExecutor.Execute(Apply(Work("answer")));
+        InlineExecutor.Execute(Apply(Work("response")));
         InlineExecutor.Run();
-        ExpectElsewhere("answer", "apply", "raft", "watch");
+        ExpectElsewhere("apply", "raft", "response", "watch");
     }
 
-    private Step Apply(Step answer) => Work("apply", () =>
+    private Step Apply(Step response) => Work("apply", () =>
     {
-        InlineExecutor.Execute(answer);
+        InlineExecutor.Execute(response);
         InlineExecutor.DeferRestOfTurn();
         InlineExecutor.Execute(Work("watch"));
         InlineExecutor.Execute(Work("raft"));

@@ -76,9 +76,9 @@ public sealed class InlineExecutorSpec : IDisposable
             Start((message, sender) => (sender.IsNobody() ? echo : sender).Tell(message)).Tell("run");
         }
 
-        var answered = new TaskCompletionSource();
-        Start((_, _) => answered.TrySetResult()).Tell("are you there?");
-        Assert.True(answered.Task.Wait(WaitTimeout), "waited for an actor beside endless relays");
+        var responded = new TaskCompletionSource();
+        Start((_, _) => responded.TrySetResult()).Tell("are you there?");
+        Assert.True(responded.Task.Wait(WaitTimeout), "waited for an actor beside endless relays");
     }
 
     [Theory]

@@ -105,7 +105,7 @@ public sealed partial class LeaseActorSpec : LongTimeoutTestKit
     }
 
     [Fact]
-    public void Renewed_lease_lives_its_whole_time_again()
+    public void Renewed_lease_gets_its_full_ttl()
     {
         Promote(ttl: 8);
         Pass(TimeSpan.FromSeconds(6));
@@ -435,7 +435,7 @@ public sealed partial class LeaseActorSpec : LongTimeoutTestKit
         return reply.Completion.AsTask();
     }
 
-    /// <summary>The answer to the last question, after a quorum has confirmed the leader if it asks for that.</summary>
+    /// <summary>The response to the last request, after a quorum has confirmed the leader if it asks for that.</summary>
     private LeaseTtl Confirmed(Task<LeaseTtl> call)
     {
         Settle();

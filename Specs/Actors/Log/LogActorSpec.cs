@@ -37,7 +37,7 @@ public sealed class LogActorSpec : LongTimeoutTestKit
     }
 
     [Fact]
-    public void What_was_acknowledged_is_recovered_in_order_with_truncations()
+    public void Acknowledged_entries_are_recovered_in_order_with_truncations()
     {
         Start(out var log);
         Tell(log, new PersistTermAndVote(1, 1, new MemberId(5)));
@@ -69,7 +69,7 @@ public sealed class LogActorSpec : LongTimeoutTestKit
     }
 
     [Fact]
-    public void Writes_beyond_what_may_be_under_way_wait_and_are_all_acknowledged_in_order()
+    public void Writes_beyond_the_in_flight_limit_wait_and_are_all_acknowledged_in_order()
     {
         const int Writes = 60;
         Start(out var log);

@@ -11,7 +11,7 @@ public sealed class WritePaceSpec
     private TimeSpan _now = TimeSpan.FromSeconds(5);
 
     [Fact]
-    public void What_is_larger_than_the_bound_goes_alone()
+    public void Write_larger_than_the_bound_is_sent_alone()
     {
         Assert.True(_pace.Admits(WritePace.BytesMax * 2));
         _pace.Begin(WritePace.BytesMax * 2);

@@ -14,15 +14,15 @@ public sealed class ClusterVersionsSpec
     [Fact]
     public void Cluster_settles_on_the_lowest_version_once_all_members_have_published_theirs()
     {
-        var versions = Told(ClusterVersions.Unknown, 1, "3.7.2");
-        versions = Told(versions, 2, "3.6.9");
+        var versions = WithReported(ClusterVersions.Unknown, 1, "3.7.2");
+        versions = WithReported(versions, 2, "3.6.9");
         Assert.Null(versions.Settled);
-        Assert.Equal(new Version(3, 6), Told(versions, 3, "3.7.0").Settled);
+        Assert.Equal(new Version(3, 6), WithReported(versions, 3, "3.7.0").Settled);
         Assert.Equal(EtcdError.ClusterVersionUnavailable, versions.Check(new Version(3, 5)));
     }
 
     [Fact]
-    public void Member_that_says_nothing_leaves_what_is_settled()
+    public void Member_that_reports_no_version_leaves_the_settled_version_unchanged()
     {
         var settled = All("3.7.0");
         var four = MemberTable.Of(7, [.. Three.Members.Values, new Member(new MemberId(4), "", [], [])]);
@@ -46,12 +46,12 @@ public sealed class ClusterVersionsSpec
         Assert.Equal(EtcdError.InvalidDowngradeTargetVersion, versions.Check(new Version(3, 6)));
         Assert.Equal(EtcdError.DowngradeInProcess, versions.Check(new Version(3, 5)));
 
-        versions = Told(Told(versions, 1, "3.6.1"), 2, "3.6.1");
+        versions = WithReported(WithReported(versions, 1, "3.6.1"), 2, "3.6.1");
         Assert.True(versions.IsDowngrading);
-        versions = Told(versions, 3, "3.6.2");
+        versions = WithReported(versions, 3, "3.6.2");
         Assert.False(versions.IsDowngrading);
         Assert.Equal(new Version(3, 6), versions.Settled);
-        Assert.Equal(new Version(3, 7), Told(Told(Told(versions, 1, "3.7.0"), 2, "3.7.0"), 3, "3.7.0").Settled);
+        Assert.Equal(new Version(3, 7), WithReported(WithReported(WithReported(versions, 1, "3.7.0"), 2, "3.7.0"), 3, "3.7.0").Settled);
     }
 
     [Fact]
@@ -77,8 +77,8 @@ public sealed class ClusterVersionsSpec
     private static EtcdError ErrorOf(AppliedStore store, RaftCommand command) => store.Apply(command).Outcomes.Single().Error;
 
     private static ClusterVersions All(string version)
-        => Told(Told(Told(ClusterVersions.Unknown, 1, version), 2, version), 3, version);
+        => WithReported(WithReported(WithReported(ClusterVersions.Unknown, 1, version), 2, version), 3, version);
 
-    private static ClusterVersions Told(ClusterVersions versions, ulong member, string version)
+    private static ClusterVersions WithReported(ClusterVersions versions, ulong member, string version)
         => versions.Told(new MemberId(member), Version.Parse(version)).SettledFor(Three);
 }

@@ -36,7 +36,7 @@ public sealed class MembersActorSpec : LongTimeoutTestKit
     }
 
     [Fact]
-    public void Probe_of_a_member_that_does_not_serve_yet_is_answered_as_unready()
+    public void Probe_of_a_member_that_does_not_serve_yet_reports_unready()
     {
         _members.Tell(new ProbeMember(ClusterId, Other, Self, 5), TestActor);
         Assert.Equal(new MemberAlive(ClusterId, Self, 5, IsUnready: true), ExpectMsg<MemberAlive>());
@@ -45,7 +45,7 @@ public sealed class MembersActorSpec : LongTimeoutTestKit
     [Theory]
     [InlineData(9, false)]
     [InlineData(10, true)]
-    public void Probe_of_a_serving_member_is_answered_as_unready_only_if_it_lacks_committed_entries(long committed, bool isUnready)
+    public void Probe_of_a_serving_member_reports_unready_only_if_it_lacks_committed_entries(long committed, bool isUnready)
     {
         _status.Serving.Observe(new CoreMember(3).State);
         _status.Serving.Published();
@@ -103,11 +103,11 @@ public sealed class MembersActorSpec : LongTimeoutTestKit
     {
         var alive = Sys.Scheduler.ScheduleTellRepeatedlyCancelable(
             TimeSpan.Zero, TimeSpan.FromMilliseconds(200), _members, new MemberAlive(ClusterId, Other, 1), TestActor);
-        await AwaitAnswerAsync(EtcdError.None);
+        await AwaitResponseAsync(EtcdError.None);
 
         Sys.EventStream.Publish(new PeerDisconnected(Other));
-        await AwaitAnswerAsync(EtcdError.Unhealthy);
-        await AwaitAnswerAsync(EtcdError.None);
+        await AwaitResponseAsync(EtcdError.Unhealthy);
+        await AwaitResponseAsync(EtcdError.None);
         alive.Cancel();
     }
 
@@ -120,7 +120,7 @@ public sealed class MembersActorSpec : LongTimeoutTestKit
         Assert.False(_reachability.Current[Other].IsReachable);
     }
 
-    private async Task AwaitAnswerAsync(EtcdError expected)
+    private async Task AwaitResponseAsync(EtcdError expected)
     {
         var added = new Member(new MemberId(9), string.Empty, ["http://127.0.0.1:9"], []);
         await AwaitConditionAsync(

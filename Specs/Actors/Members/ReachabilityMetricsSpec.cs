@@ -26,26 +26,26 @@ public sealed class ReachabilityMetricsSpec
             await victim.StartAndWaitAsync();
             await ActiveAsync(leader, 2);
             await ActiveAsync(victim, 2);
-            await Poll.UntilAsync("the leader to be told of it", WaitTimeout, async () =>
+            await Poll.UntilAsync("the leader to be notified of it", WaitTimeout, async () =>
             {
-                await ToldOfAsync(leader, victim);
+                await ReportsAsync(leader, victim);
                 return true;
             });
         });
     }
 
     // Waits for Akka.Cluster to propagate a member's client URLs and version.
-    private static async Task ToldOfAsync(MemberProcess member, MemberProcess other)
+    private static async Task ReportsAsync(MemberProcess member, MemberProcess other)
     {
         using var http = new HttpClient();
         using var variables = JsonDocument.Parse(await http.GetStringAsync($"http://{member.Endpoint}/debug/vars"));
         using var version = JsonDocument.Parse(await http.GetStringAsync($"http://{other.Endpoint}/version"));
-        JsonElement[] told =
+        JsonElement[] reported =
         [
             .. variables.RootElement.GetProperty("peers").EnumerateObject().Select(static peer => peer.Value)
                 .Where(peer => peer.GetProperty("clientURLs").EnumerateArray().Any(url => url.GetString() == $"http://{other.Endpoint}")),
         ];
-        JsonElement peer = Assert.Single(told);
+        JsonElement peer = Assert.Single(reported);
         Assert.True(peer.GetProperty("reachable").GetBoolean());
         Assert.Equal(version.RootElement.GetProperty("etcdserver").GetString(), peer.GetProperty("version").GetString());
     }

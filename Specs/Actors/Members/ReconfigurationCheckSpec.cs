@@ -20,7 +20,7 @@ public sealed class ReconfigurationCheckSpec
         => Assert.Equal(expected, Check(voters, started, Always, Adding(isLearner: false)));
 
     [Fact]
-    public void Learner_is_added_whoever_is_started_but_only_to_healthy_members()
+    public void Learner_is_added_regardless_of_unstarted_members_but_only_to_a_healthy_cluster()
     {
         Assert.Equal(EtcdError.None, Check(3, 1, Always, Adding(isLearner: true)));
         Assert.Equal(EtcdError.Unhealthy, Check(3, 3, static _ => TimeSpan.FromSeconds(4), Adding(isLearner: true)));
@@ -48,7 +48,7 @@ public sealed class ReconfigurationCheckSpec
     }
 
     [Fact]
-    public void Member_that_is_down_may_go_and_one_of_the_majority_at_work_may_not()
+    public void Stopped_member_may_be_removed_but_not_one_that_the_quorum_needs()
     {
         static TimeSpan? ThirdIsDown(MemberId id) => id.Value == 3 ? null : TimeSpan.FromMinutes(1);
         Assert.Equal(EtcdError.None, Check(3, 3, ThirdIsDown, new MemberChange.Remove(new MemberId(3))));

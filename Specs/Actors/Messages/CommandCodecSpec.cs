@@ -42,12 +42,12 @@ public sealed class CommandCodecSpec(ITestOutputHelper output)
 
     [Theory]
     [MemberData(nameof(Commands))]
-    public void Command_comes_back_as_it_was(RaftCommand command)
+    public void Command_round_trips(RaftCommand command)
         => Assert.Equal(new DecodedCommand(RequestId, command), CommandCodec.Decode(CommandCodec.Encode(RequestId, command)));
 
     [Theory]
     [MemberData(nameof(Commands))]
-    public void Requester_comes_back_with_the_command(RaftCommand command)
+    public void Requester_round_trips_with_the_command(RaftCommand command)
     {
         var requester = new AuthInfo("root", ulong.MaxValue);
         Assert.Equal(
@@ -57,7 +57,7 @@ public sealed class CommandCodecSpec(ITestOutputHelper output)
     }
 
     [Fact]
-    public void Nested_transaction_comes_back_as_it_was()
+    public void Nested_transaction_round_trips()
     {
         var inner = new TxnRequest([], [new PutRequest(Bytes.FromUtf8("x"), default)], []);
         var txn = new TxnRequest(

@@ -8,7 +8,7 @@ public sealed class CommitNoticesSpec
 {
     private readonly CoreMember _leader = new CoreMember().LeadOpenly().Accept(Third, 1);
 
-    private MemberId[] Told => [.. _leader.Sent<PeerMessage.CommitNotice>().Select(static notice => notice.To)];
+    private MemberId[] Notified => [.. _leader.Sent<PeerMessage.CommitNotice>().Select(static notice => notice.To)];
 
     [Fact]
     public void Commits_with_pauses_between_them_are_notified_at_once()
@@ -16,7 +16,7 @@ public sealed class CommitNoticesSpec
         for (var write = 0; write < 3 * CommitPace.MissCost; write++)
         {
             Write(afterMilliseconds: 2);
-            Assert.Equal([Second, Third], Told);
+            Assert.Equal([Second, Third], Notified);
         }
     }
 
@@ -40,7 +40,7 @@ public sealed class CommitNoticesSpec
         Assert.Equal([RaftEffect.AwaitEntries.Instance], _leader.After(0.5).Do(RaftCore.Flush).Effects);
         _leader.After(0.5).Do(RaftCore.Flush);
 
-        Assert.Equal([Second, Third], Told);
+        Assert.Equal([Second, Third], Notified);
     }
 
     [Fact]
@@ -51,7 +51,7 @@ public sealed class CommitNoticesSpec
         _leader.Receive(new PeerMessage.ForwardProposals(Third, Me, _leader.State.Term, 5, 1, [new byte[1]]));
         Commit();
 
-        Assert.Equal([Third], Told);
+        Assert.Equal([Third], Notified);
     }
 
     [Fact]
@@ -63,7 +63,7 @@ public sealed class CommitNoticesSpec
         var round = _leader.Sent<PeerMessage.Heartbeat>().First().ReadRound;
         _leader.Receive(new PeerMessage.HeartbeatReply(Second, Me, _leader.State.Term, 0, round, 0));
 
-        Assert.Equal([Third], Told);
+        Assert.Equal([Third], Notified);
         Assert.Equal(_leader.SentOne<PeerMessage.ReadIndexReply>().Index, _leader.SentOne<PeerMessage.CommitNotice>().CommitIndex);
     }
 
@@ -74,7 +74,7 @@ public sealed class CommitNoticesSpec
         for (var write = 0; write < 1000; write++)
         {
             Write(afterMilliseconds: 0.2);
-            if (Told.Length == 0)
+            if (Notified.Length == 0)
             {
                 late++;
                 _leader.After(1).Do(RaftCore.Flush);

@@ -206,7 +206,7 @@ public sealed class ElectionSpec
     }
 
     [Fact]
-    public void Leader_that_is_no_voter_any_more_steps_down()
+    public void Leader_that_is_no_longer_a_voter_steps_down()
     {
         var member = new CoreMember().LeadOpenly();
         member.Do((s, fx) => RaftCore.ConfigurationApplied(s, RaftConfiguration.OfVoters(Second, Third), fx));

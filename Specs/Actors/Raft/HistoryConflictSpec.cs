@@ -3,7 +3,7 @@ using Xunit;
 
 namespace ActorEtcd.Specs.Actors.Raft;
 
-/// <summary>What a member tells the operator when its directory conflicts with a peer's record.</summary>
+/// <summary>What a member reports to the operator when its directory conflicts with a peer's record.</summary>
 public sealed class HistoryConflictSpec
 {
     [Fact]

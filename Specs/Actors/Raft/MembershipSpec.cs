@@ -157,8 +157,8 @@ public sealed class MembershipSpec
         var refusing = new CoreMember(recovered: new LogRecovered(
             5, MemberId.None, null, [CoreMember.Entry(1, 5), CoreMember.Entry(2, 5), CoreMember.Entry(3, 5)], CommitIndex: 2));
         refusing.After(2500).Receive(new PeerMessage.RequestPreVote(Second, Me, 6, LastIndex: 2, LastTerm: 5));
-        var told = refusing.SentOne<PeerMessage.EntryCommitted>();
-        Assert.Equal((Second, 2L, 5L), (told.To, told.Index, told.EntryTerm));
+        var notice = refusing.SentOne<PeerMessage.EntryCommitted>();
+        Assert.Equal((Second, 2L, 5L), (notice.To, notice.Index, notice.EntryTerm));
 
         var candidate = new CoreMember(recovered: new LogRecovered(
             5, MemberId.None, null, [CoreMember.Entry(1, 5), CoreMember.Entry(2, 5)], CommitIndex: 1));

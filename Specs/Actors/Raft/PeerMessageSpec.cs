@@ -7,7 +7,7 @@ namespace ActorEtcd.Specs.Actors.Raft;
 public sealed class PeerMessageSpec
 {
     /// <summary>
-    /// Whatever a peer sends, in any role, is handled, answered or ignored: it never throws. The numbers are
+    /// Whatever a peer sends, in any role, is handled or ignored: it never throws. The numbers are
     /// small so that many of them nearly fit.
     /// </summary>
     [Fact]

@@ -248,7 +248,7 @@ public sealed class ReplicationSpec
     }
 
     [Fact]
-    public void Batch_for_a_leader_that_is_none_any_more_is_refused_and_a_refusal_is_believed_once()
+    public void Batch_for_a_former_leader_is_refused_and_a_refusal_is_accepted_once()
     {
         var former = new CoreMember().LeadOpenly();
         var term = former.State.Term;
@@ -260,11 +260,11 @@ public sealed class ReplicationSpec
         var follower = new CoreMember();
         follower.Receive(new PeerMessage.Heartbeat(Second, Me, 1, 0, 0, 0));
         var forward = follower.Propose("a").SentOne<PeerMessage.ForwardProposals>();
-        var told = new PeerMessage.ForwardedProposalsRefused(
+        var rejection = new PeerMessage.ForwardedProposalsRefused(
             Second, Me, ProposalRefusal.NoLeader, forward.Origin, forward.Sequence, forward.Payloads);
-        Assert.Single(follower.Receive(told).Effects.OfType<RaftEffect.RefuseProposals>());
-        Assert.Empty(follower.Receive(told).Effects.OfType<RaftEffect.RefuseProposals>());
-        Assert.Empty(follower.Receive(told with { Origin = 1, Sequence = 2 }).Effects.OfType<RaftEffect.RefuseProposals>());
+        Assert.Single(follower.Receive(rejection).Effects.OfType<RaftEffect.RefuseProposals>());
+        Assert.Empty(follower.Receive(rejection).Effects.OfType<RaftEffect.RefuseProposals>());
+        Assert.Empty(follower.Receive(rejection with { Origin = 1, Sequence = 2 }).Effects.OfType<RaftEffect.RefuseProposals>());
     }
 
     [Fact]

@@ -43,7 +43,7 @@ public sealed class SuspicionSpec
     }
 
     [Fact]
-    public void Others_that_hear_the_leader_say_no_and_keep_their_term()
+    public void Voters_that_hear_the_leader_reject_and_keep_their_term()
     {
         var other = Following().After(400);
         other.Receive(new PeerMessage.RequestPreVote(Third, Me, 2, 9, 1));

@@ -10,7 +10,7 @@ using Xunit;
 
 namespace ActorEtcd.Specs.Actors.Requests;
 
-/// <summary>What the request batcher tells the token provider about the age of entries.</summary>
+/// <summary>What the request batcher reports to the token provider about the age of entries.</summary>
 public sealed class CommitReportsSpec : LongTimeoutTestKit
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(30);

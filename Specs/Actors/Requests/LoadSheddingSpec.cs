@@ -58,7 +58,7 @@ public sealed class LoadSheddingSpec() : LongTimeoutTestKit(TestConfigs.TestSche
     }
 
     [Fact]
-    public void What_takes_no_space_passes_a_store_that_is_full()
+    public void Full_store_accepts_requests_that_take_no_space()
     {
         var edge = new EdgeNode(TestActor, static settings => settings with { QuotaBytes = 10 });
         var put = AppliedStore.Put("a", "1");

@@ -196,7 +196,7 @@ public sealed class RequestBatcherActorSpec : LongTimeoutTestKit
     }
 
     [Fact]
-    public void More_than_may_wait_are_refused_and_room_is_made_by_outcomes()
+    public void Requests_over_the_queue_limit_are_refused_until_outcomes_free_capacity()
     {
         Begin();
         var commands = Enumerable.Range(0, Settings.PendingMax + 1).Select(_ => Submit()).ToArray();
@@ -212,7 +212,7 @@ public sealed class RequestBatcherActorSpec : LongTimeoutTestKit
     }
 
     [Fact]
-    public void More_bytes_than_may_wait_are_refused_and_room_is_made_by_outcomes_and_timeouts()
+    public void Bytes_over_the_queue_limit_are_refused_until_outcomes_or_timeouts_free_capacity()
     {
         var command = AppliedStore.Put("key", "value");
         var bytes = CommandCodec.Encode(1, command).Length;
@@ -238,7 +238,7 @@ public sealed class RequestBatcherActorSpec : LongTimeoutTestKit
     }
 
     [Fact]
-    public void Reads_that_time_out_make_room_in_every_stage()
+    public void Reads_that_time_out_free_capacity_in_every_stage()
     {
         Begin();
         var applying = Read();

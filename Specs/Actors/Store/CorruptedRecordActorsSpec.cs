@@ -28,7 +28,7 @@ public sealed class CorruptedRecordActorsSpec : LongTimeoutTestKit
     private readonly ViewSource _views;
     private readonly ReplicatedSource _replicated;
     private readonly TestProbe _scrub;
-    private readonly TestProbe _told;
+    private readonly TestProbe _observer;
     private long _index;
 
     public CorruptedRecordActorsSpec()
@@ -48,7 +48,7 @@ public sealed class CorruptedRecordActorsSpec : LongTimeoutTestKit
         _views = new ViewSource(_applier.Publish(_index, AppliedStore.Term).View);
         _replicated = new ReplicatedSource(state.Members, state.Alarms, _index);
         _scrub = CreateTestProbe();
-        _told = CreateTestProbe();
+        _observer = CreateTestProbe();
         Sys.EventStream.Subscribe(_scrub, typeof(VerifySegment));
         _storage.RotLastRecords();
     }
@@ -58,7 +58,7 @@ public sealed class CorruptedRecordActorsSpec : LongTimeoutTestKit
     {
         var manifest = new CheckpointManifest(_index, AppliedStore.Term, RaftConfiguration.Empty, StoreManifest.Empty, Bytes.Empty);
         var others = CreateTestProbe();
-        var listeners = new ApplyListeners(_told, others, others, others);
+        var listeners = new ApplyListeners(_observer, others, others, others);
         var apply = Sys.ActorOf(ApplyActor.Props(_applier, manifest, listeners, _views, _replicated, new ApplySettings(1_000_000)));
         var raft = CreateTestProbe();
         var before = _index;
@@ -71,11 +71,11 @@ public sealed class CorruptedRecordActorsSpec : LongTimeoutTestKit
         Assert.True(_scrub.ExpectMsg<VerifySegment>(WaitTimeout).Id > 0);
         Assert.Equal(before + 1, raft.ExpectMsg<AppliedTo>(WaitTimeout).Index);
         Assert.Equal(revision + 1, _views.Current.Revision);
-        Assert.Single(_told.ExpectMsg<BatchApplied>(WaitTimeout).Outcomes);
+        Assert.Single(_observer.ExpectMsg<BatchApplied>(WaitTimeout).Outcomes);
 
         Pass(apply, RepairRetryBudget.Interval);
         _scrub.ExpectMsg<VerifySegment>(WaitTimeout);
-        _storage.Mend();
+        _storage.Heal();
         Pass(apply, RepairRetryBudget.Interval);
         raft.FishForMessage<AppliedTo>(applied => applied.Index == before + 3, WaitTimeout);
         Assert.Equal(revision + 3, _views.Current.Revision);
@@ -91,20 +91,20 @@ public sealed class CorruptedRecordActorsSpec : LongTimeoutTestKit
     {
         var manifest = new CheckpointManifest(_index, AppliedStore.Term, RaftConfiguration.Empty, StoreManifest.Empty, Bytes.Empty);
         var others = CreateTestProbe();
-        _storage.Mend();
+        _storage.Heal();
         var apply = Sys.ActorOf(ApplyActor.Props(
             _applier, manifest, new ApplyListeners(others, others, others, others), _views, _replicated, new ApplySettings(1_000_000)));
         var puts = Enumerable.Range(0, Keys).Where(static key => key % 4 != 0).Select(key => Entry(Put(key, "new"))).ToImmutableArray();
-        apply.Tell(new ApplyCommitted(puts, _index), _told);
-        _told.FishForMessage<AppliedTo>(applied => applied.Index == _index, WaitTimeout);
+        apply.Tell(new ApplyCommitted(puts, _index), _observer);
+        _observer.FishForMessage<AppliedTo>(applied => applied.Index == _index, WaitTimeout);
         _storage.RotLastRecords();
-        apply.Tell(new ApplyCommitted([Entry(new CompactionRequest(_views.Current.Revision))], _index), _told);
+        apply.Tell(new ApplyCommitted([Entry(new CompactionRequest(_views.Current.Revision))], _index), _observer);
         var done = new Pending<bool>();
         apply.Tell(new Defragment(done));
         Assert.True(_scrub.ExpectMsg<VerifySegment>(WaitTimeout).Id > 0);
         Assert.False(done.IsCompleted);
 
-        _storage.Mend();
+        _storage.Heal();
         Pass(apply, ApplySettings.UpkeepInterval);
         var taken = others.FishForMessage<TakeCheckpoint>(_ => true, WaitTimeout);
         apply.Tell(new CheckpointTaken(taken.Manifest.Index));
@@ -124,7 +124,7 @@ public sealed class CorruptedRecordActorsSpec : LongTimeoutTestKit
         _scrub.ExpectMsg<VerifySegment>(WaitTimeout);
         hub.ExpectNoMsg(TimeSpan.FromMilliseconds(50));
 
-        _storage.Mend();
+        _storage.Heal();
         Pass(stream, RepairRetryBudget.Interval);
         hub.ExpectMsg<JoinLive>(WaitTimeout);
         var revisions = sink.Updates.SelectMany(static update => update.Events).Select(static e => e.Revision);
@@ -153,7 +153,7 @@ public sealed class CorruptedRecordActorsSpec : LongTimeoutTestKit
         _scrub.ExpectMsg<VerifySegment>(WaitTimeout);
         hub.ExpectMsg<LeaveLive>(WaitTimeout);
 
-        _storage.Mend();
+        _storage.Heal();
         Pass(stream, RepairRetryBudget.Interval);
         hub.ExpectMsg<JoinLive>(WaitTimeout);
         var events = sink.Updates.SelectMany(static update => update.Events).ToArray();
@@ -165,7 +165,7 @@ public sealed class CorruptedRecordActorsSpec : LongTimeoutTestKit
     public void Hash_of_all_keys_is_compared_when_the_record_is_repaired()
     {
         var requests = CreateTestProbe();
-        var hashes = _told.ChildActorOf(HashCheckActor.Props(
+        var hashes = _observer.ChildActorOf(HashCheckActor.Props(
             new HashCheckSettings { CheckAtStart = true },
             Me,
             _views,
@@ -177,15 +177,15 @@ public sealed class CorruptedRecordActorsSpec : LongTimeoutTestKit
             new HashCheckCounters()));
         requests.ExpectMsg<AwaitRead>(WaitTimeout).Read.TryComplete(true);
         _scrub.ExpectMsg<VerifySegment>(WaitTimeout);
-        hashes.Tell(new AskKeyHash(_replicated.Members.ClusterId, 1, _views.Current.Revision), _told);
+        hashes.Tell(new AskKeyHash(_replicated.Members.ClusterId, 1, _views.Current.Revision), _observer);
         _scrub.ExpectMsg<VerifySegment>(WaitTimeout);
-        _told.ExpectNoMsg(TimeSpan.FromMilliseconds(50));
+        _observer.ExpectNoMsg(TimeSpan.FromMilliseconds(50));
 
-        _storage.Mend();
+        _storage.Heal();
         Pass(hashes, RepairRetryBudget.Interval);
-        Assert.False(_told.ExpectMsg<InitialHashCheck>(WaitTimeout).Differs);
-        hashes.Tell(new AskKeyHash(_replicated.Members.ClusterId, 2, _views.Current.Revision), _told);
-        Assert.Equal(_views.Current.HashKv(0).Hash, _told.ExpectMsg<KeyHashReply>(WaitTimeout).Hash);
+        Assert.False(_observer.ExpectMsg<InitialHashCheck>(WaitTimeout).Differs);
+        hashes.Tell(new AskKeyHash(_replicated.Members.ClusterId, 2, _views.Current.Revision), _observer);
+        Assert.Equal(_views.Current.HashKv(0).Hash, _observer.ExpectMsg<KeyHashReply>(WaitTimeout).Hash);
     }
 
     // Requesting the previous value forces a read of the previous record.
@@ -200,7 +200,7 @@ public sealed class CorruptedRecordActorsSpec : LongTimeoutTestKit
         var outcomes = new List<Outcome>();
         while (outcomes.Count < count)
         {
-            outcomes.AddRange(_told.FishForMessage<BatchApplied>(_ => true, WaitTimeout).Outcomes);
+            outcomes.AddRange(_observer.FishForMessage<BatchApplied>(_ => true, WaitTimeout).Outcomes);
         }
 
         return outcomes;

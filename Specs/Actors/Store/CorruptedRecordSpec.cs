@@ -46,8 +46,8 @@ public sealed class CorruptedRecordSpec(ITestOutputHelper output)
         }
 
         Assert.Equal(Drained(sound).HashKv(0), Drained(rotting).HashKv(0));
-        output.WriteLine($"{_met} damaged records were met");
-        Assert.True(_met > 10, $"only {_met} damaged records were met");
+        output.WriteLine($"{_met} corrupted records were met");
+        Assert.True(_met > 10, $"only {_met} corrupted records were met");
     }
 
     private static object Next(Random random, RandomRequests requests, MvccStore store) => random.Next(10) switch
@@ -81,18 +81,18 @@ public sealed class CorruptedRecordSpec(ITestOutputHelper output)
         {
             return Do(store, request);
         }
-        catch (SegmentCorruptedException damage)
+        catch (SegmentCorruptedException corruption)
         {
             _met++;
-            Assert.True(damage.SegmentId > 0, damage.Message);
+            Assert.True(corruption.SegmentId > 0, corruption.Message);
             Assert.Equal(before, (store.Revision, store.WrittenSum, store.Changes.Count));
             store.Publish(index - 1, 1);
-            _storage.Mend();
+            _storage.Heal();
             return Do(store, request);
         }
         finally
         {
-            _storage.Mend();
+            _storage.Heal();
         }
     }
 

@@ -55,9 +55,9 @@ public sealed class KeyLookaheadSpec(ITestOutputHelper output)
         Assert.True(CommandCodec.PutKeyOf(CommandCodec.Encode(7, new DeleteRangeRequest(key, key))).IsEmpty);
         for (var attempt = 0; attempt < 1000; attempt++)
         {
-            var damaged = put[..(attempt % 2 == 0 ? put.Length : random.Next(1, put.Length))];
-            damaged[random.Next(damaged.Length)] = (byte)random.Next(256);
-            Assert.Null(Record.Exception(() => CommandCodec.PutKeyOf(damaged)));
+            var corrupted = put[..(attempt % 2 == 0 ? put.Length : random.Next(1, put.Length))];
+            corrupted[random.Next(corrupted.Length)] = (byte)random.Next(256);
+            Assert.Null(Record.Exception(() => CommandCodec.PutKeyOf(corrupted)));
         }
     }
 

@@ -39,7 +39,7 @@ public class RequestValidationSpec
     }
 
     [Fact]
-    public void Txn_may_hold_so_many_operations_over_all_levels()
+    public void Txn_operation_limit_counts_all_nesting_levels()
     {
         Check(Put("a"), Put("b"), Put("c"), Put("d"));
         AssertRefused(EtcdError.TooManyOps, Put("a"), Put("b"), Put("c"), Put("d"), Put("e"));

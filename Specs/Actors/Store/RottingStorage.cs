@@ -41,7 +41,7 @@ internal sealed class RottingStorage : ISegmentStorage
         }
     }
 
-    public void Mend()
+    public void Heal()
     {
         foreach (var (segment, offset, sound) in _rotten)
         {

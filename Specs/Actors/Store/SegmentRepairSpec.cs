@@ -20,7 +20,7 @@ public sealed class SegmentRepairSpec : LongTimeoutTestKit
     private static readonly StoreSettings OtherSettings = new() { SegmentCapacity = 5000 };
 
     private readonly ITestOutputHelper _output;
-    private readonly string _directory = Directory.CreateTempSubdirectory("mend").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("repair").FullName;
     private readonly MemorySegmentStorage _otherStorage = new();
     private readonly FileSegmentStorage _storage;
     private readonly MvccStore _own;
@@ -45,21 +45,21 @@ public sealed class SegmentRepairSpec : LongTimeoutTestKit
         Write(random, count: 60);
         var manifest = _storage.Flush(_own.Capture());
         Assert.True(manifest.Segments.Length > 3, "the spec needs several segments");
-        var mended = 0;
+        var repaired = 0;
         for (var round = 0; round < rounds; round++)
         {
             var info = manifest.Segments[random.Next(manifest.Segments.Length)];
             var right = File.ReadAllBytes(PathOf(info))[..info.Length];
-            var damaged = Damage(random, right);
-            if (Mend(info, damaged, _other.View) is { } whole)
+            var corrupted = Corrupt(random, right);
+            if (Repair(info, corrupted, _other.View) is { } whole)
             {
                 Assert.True(whole.AsSpan().SequenceEqual(right), $"seed {seed}, round {round}: segment {info.Id} became another");
-                mended++;
+                repaired++;
             }
         }
 
-        _output.WriteLine($"seed {seed}: {mended} of {rounds} mended");
-        Assert.True(mended >= rounds * 9 / 10, $"seed {seed}: {mended} of {rounds} mended");
+        _output.WriteLine($"seed {seed}: {repaired} of {rounds} repaired");
+        Assert.True(repaired >= rounds * 9 / 10, $"seed {seed}: {repaired} of {rounds} repaired");
     }
 
     [Fact]
@@ -68,7 +68,7 @@ public sealed class SegmentRepairSpec : LongTimeoutTestKit
         Write(new Random(3), count: 200);
         var info = _storage.Flush(_own.Capture()).Segments[0];
         Compact(_other);
-        Assert.Null(Mend(info, new byte[info.Length], _other.View));
+        Assert.Null(Repair(info, new byte[info.Length], _other.View));
     }
 
     [Fact]
@@ -83,13 +83,13 @@ public sealed class SegmentRepairSpec : LongTimeoutTestKit
             RandomAccess.Write(file, "rotten"u8, info.Length / 2);
         }
 
-        var damage = Assert.Throws<SegmentCorruptedException>(() => Verify(info));
-        Assert.Equal(info.Id, damage.Info!.Id);
+        var corruption = Assert.Throws<SegmentCorruptedException>(() => Verify(info));
+        Assert.Equal(info.Id, corruption.Info!.Id);
         var empty = new MvccStore(new MemorySegmentStorage(), new AllLeases(), OwnSettings);
         StartRepair(info, [Segments(empty), Segments(_other)]);
 
-        var mended = ExpectMsg<SegmentRepaired>(WaitTimeout);
-        Assert.InRange(mended.Bytes, 1, info.Length);
+        var repaired = ExpectMsg<SegmentRepaired>(WaitTimeout);
+        Assert.InRange(repaired.Bytes, 1, info.Length);
         Verify(info);
         Assert.Equal(hash, _own.View.HashKv(0));
         Assert.Equal(manifest.Segments.Length, Directory.GetFiles(_directory).Length);
@@ -111,38 +111,38 @@ public sealed class SegmentRepairSpec : LongTimeoutTestKit
     }
 
     /// <summary>One bit, some sectors, the end, or all of it.</summary>
-    private static byte[] Damage(Random random, byte[] right)
+    private static byte[] Corrupt(Random random, byte[] right)
     {
-        var damaged = (byte[])right.Clone();
+        var corrupted = (byte[])right.Clone();
         switch (random.Next(10))
         {
             case < 6:
-                damaged[random.Next(damaged.Length)] ^= (byte)(1 << random.Next(8));
+                corrupted[random.Next(corrupted.Length)] ^= (byte)(1 << random.Next(8));
                 break;
             case 6:
-                damaged[random.Next(damaged.Length)] ^= (byte)(1 << random.Next(8));
-                damaged[random.Next(damaged.Length)] ^= (byte)(1 << random.Next(8));
+                corrupted[random.Next(corrupted.Length)] ^= (byte)(1 << random.Next(8));
+                corrupted[random.Next(corrupted.Length)] ^= (byte)(1 << random.Next(8));
                 break;
             case 7:
-                damaged.AsSpan(random.Next(damaged.Length)).Clear();
+                corrupted.AsSpan(random.Next(corrupted.Length)).Clear();
                 break;
             case 8:
-                var start = random.Next(damaged.Length);
-                random.NextBytes(damaged.AsSpan(start, Math.Min(512, damaged.Length - start)));
+                var start = random.Next(corrupted.Length);
+                random.NextBytes(corrupted.AsSpan(start, Math.Min(512, corrupted.Length - start)));
                 break;
             default:
-                damaged.AsSpan().Clear();
+                corrupted.AsSpan().Clear();
                 break;
         }
 
-        return damaged;
+        return corrupted;
     }
 
-    private static byte[]? Mend(SegmentInfo info, byte[] damaged, StoreView other)
+    private static byte[]? Repair(SegmentInfo info, byte[] corrupted, StoreView other)
     {
-        var mend = new SegmentRepair(info, damaged);
+        var repair = new SegmentRepair(info, corrupted);
         var records = new List<IReadOnlyList<ReadOnlyMemory<byte>>>();
-        foreach (var gap in mend.Gaps)
+        foreach (var gap in repair.Gaps)
         {
             var (frames, isEnd) = other.FramesBetween(gap.After, gap.Before, int.MaxValue);
             Assert.True(isEnd);
@@ -156,7 +156,7 @@ public sealed class SegmentRepairSpec : LongTimeoutTestKit
             records.Add(list);
         }
 
-        return mend.Fill(records);
+        return repair.Fill(records);
     }
 
     private static void Compact(MvccStore store)
@@ -208,9 +208,9 @@ public sealed class SegmentRepairSpec : LongTimeoutTestKit
             {
                 Assert.Equal(expected, Everything());
             }
-            catch (SegmentCorruptedException damage)
+            catch (SegmentCorruptedException corruption)
             {
-                Assert.Equal(info.Id, damage.SegmentId);
+                Assert.Equal(info.Id, corruption.SegmentId);
                 refused++;
             }
 
@@ -226,9 +226,9 @@ public sealed class SegmentRepairSpec : LongTimeoutTestKit
     // What all keys were at the end of the first segment, whose records are among them.
     private string Everything()
     {
-        var answers = Enumerable.Range(2, 40).SelectMany(revision =>
+        var responses = Enumerable.Range(2, 40).SelectMany(revision =>
             _own.View.Range(new RangeRequest { Key = new byte[1], RangeEnd = new byte[1], Revision = revision }).Kvs);
-        return string.Join(' ', answers.Select(static record => Convert.ToHexString(record.Span)));
+        return string.Join(' ', responses.Select(static record => Convert.ToHexString(record.Span)));
     }
 
     private void Flip(SegmentInfo info, int offset, byte mask)
@@ -250,21 +250,21 @@ public sealed class SegmentRepairSpec : LongTimeoutTestKit
     private void StartRepair(SegmentInfo info, IReadOnlyList<IActorRef> members)
     {
         var settings = new SegmentTransferSettings { ChunkBytes = 400, ReplyTimeout = TimeSpan.FromSeconds(2), AttemptsMax = 1 };
-        var mend = SegmentRepairActor.Props(_storage, info, members, settings);
-        var told = TestActor;
-        Sys.ActorOf(Props.Create(() => new Parent(mend, told)));
+        var repair = SegmentRepairActor.Props(_storage, info, members, settings);
+        var observer = TestActor;
+        Sys.ActorOf(Props.Create(() => new Parent(repair, observer)));
     }
 
     private sealed class Parent : UntypedActor
     {
-        private readonly IActorRef _told;
+        private readonly IActorRef _observer;
 
-        public Parent(Props child, IActorRef told)
+        public Parent(Props child, IActorRef observer)
         {
-            _told = told;
+            _observer = observer;
             Context.ActorOf(child);
         }
 
-        protected override void OnReceive(object message) => _told.Tell(message);
+        protected override void OnReceive(object message) => _observer.Tell(message);
     }
 }

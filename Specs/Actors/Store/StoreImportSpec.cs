@@ -40,7 +40,7 @@ public sealed class StoreImportSpec : IDisposable
     }
 
     [Fact]
-    public void What_a_compaction_has_yet_to_take_out_is_left_out()
+    public void Revisions_that_a_compaction_has_yet_to_remove_are_excluded()
     {
         var original = Original(seed: 9, isCompacted: false).View;
         var compact = original.Revision - 20;

@@ -211,7 +211,7 @@ public sealed class V2StoreSpec
     [InlineData("/1/a", "/", "/1")]
     [InlineData("/", "/1/a", "/1")]
     [InlineData("/", "/1", "/1")]
-    public void Nodes_that_are_not_in_order_are_no_state(params string[] paths)
+    public void State_with_unordered_nodes_is_rejected(params string[] paths)
     {
         byte[] bytes = [.. paths.SelectMany(static (path, at) => V2StateCodec.Encode(V2State.Initial with
         {

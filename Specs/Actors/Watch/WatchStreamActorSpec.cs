@@ -50,7 +50,7 @@ public sealed class WatchStreamActorSpec() : WatchSpecBase(Quiet.WithFallback(Vi
         stream.Tell(new CancelWatch(5));
         stream.Tell(Watch("c") with { WatchId = 5 });
         stream.Tell(RequestProgress.Instance);
-        _sink.WaitUntil(updates => updates.Count == 5, "four answers and the progress");
+        _sink.WaitUntil(updates => updates.Count == 5, "four responses and the progress");
         Put("a");
         Put("c");
 
@@ -75,7 +75,7 @@ public sealed class WatchStreamActorSpec() : WatchSpecBase(Quiet.WithFallback(Vi
         stream.Tell(Watch("a") with { WatchId = 5 });
         stream.Tell(new CancelWatch(5));
         stream.Tell(Watch("a") with { WatchId = 5 });
-        _sink.WaitUntil(static updates => updates.Count == 5, "three more answers");
+        _sink.WaitUntil(static updates => updates.Count == 5, "three more responses");
 
         Assert.Equal((true, 4L, 0L), (canceled.Canceled, canceled.CompactRevision, canceled.HeaderRevision));
         Assert.Equal("mvcc: duplicate watch ID provided on the WatchStream", _sink.Updates[2].CancelReason);
@@ -96,7 +96,7 @@ public sealed class WatchStreamActorSpec() : WatchSpecBase(Quiet.WithFallback(Vi
     }
 
     [Fact]
-    public void Cancelling_an_unknown_id_says_nothing()
+    public void Cancelling_an_unknown_id_sends_no_response()
     {
         var stream = Open(_sink);
         stream.Tell(new CancelWatch(3));
@@ -210,7 +210,7 @@ public sealed class WatchStreamActorSpec() : WatchSpecBase(Quiet.WithFallback(Vi
 
         ((TestScheduler)Sys.Scheduler).Advance(ProgressInterval);
         stream.Tell(RequestProgress.Instance);
-        _sink.WaitFor(u => u.WatchId == WatchUpdate.NoWatchId, "the answer behind the notification");
+        _sink.WaitFor(u => u.WatchId == WatchUpdate.NoWatchId, "the response behind the notification");
         Assert.Single(_sink.Updates, u => u.WatchId == 0 && !u.Created);
 
         ((TestScheduler)Sys.Scheduler).Advance(ProgressInterval);

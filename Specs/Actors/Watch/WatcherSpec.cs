@@ -66,8 +66,8 @@ public sealed class WatcherSpec : LongTimeoutTestKit
         _stream.Tell(new LiveEvents(batch.View, [new RangeEvents(join.Join, [WatchEvents.Of(batch.Changes[0])])]), _hub);
 
         AssertRevisions(3);
-        var told = _sink.Updates.Single(static u => !u.Events.IsEmpty).Events[0];
-        Assert.Equal("0", Encoding.UTF8.GetString(KeyValue.Parse(told.PrevKv.Span).Value));
+        var delivered = _sink.Updates.Single(static u => !u.Events.IsEmpty).Events[0];
+        Assert.Equal("0", Encoding.UTF8.GetString(KeyValue.Parse(delivered.PrevKv.Span).Value));
     }
 
     [Fact]
@@ -290,7 +290,7 @@ public sealed class WatcherSpec : LongTimeoutTestKit
         _stream.Tell(SinkDrained.Instance);
     }
 
-    /// <summary>Applies so many puts of the watched key, each a revision, without telling the hub.</summary>
+    /// <summary>Applies the given number of puts of the watched key, each a revision, without notifying the hub.</summary>
     private WatchEvent[] Put(int count)
     {
         var batch = _applied.Apply([.. Enumerable.Range(0, count).Select(i => AppliedStore.Put("a", $"{i}"))]);

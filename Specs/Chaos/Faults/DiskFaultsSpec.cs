@@ -38,7 +38,7 @@ public sealed class DiskFaultsSpec : IDisposable
     }
 
     [DiskFaultsFact]
-    public void What_came_after_the_fsync_is_gone_alone()
+    public void Only_writes_after_the_fsync_are_lost()
     {
         Run("w \">$D/file\" kept; sync $D/file; sync $D; w \">>$D/file\" lost; w \">$D/other\" lost");
         Assert.Equal("keptlost", File.ReadAllText(Path.Combine(_data, "file")));

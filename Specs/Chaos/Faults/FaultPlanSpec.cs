@@ -14,7 +14,7 @@ public sealed class FaultPlanSpec
     }
 
     [Fact]
-    public void Every_kind_comes_before_any_comes_again()
+    public void Every_kind_is_used_before_any_repeats()
     {
         FaultKind[] all = Enum.GetValues<FaultKind>();
         Fault[] faults = Take(3, all.Length * 4);

@@ -5,7 +5,7 @@ namespace ActorEtcd.Specs.Chaos.Faults;
 
 /// <summary>
 /// Takes back what a loss of power loses: writes, lengths and names that no flush has made durable. A device may have
-/// got further than it was told to, so what was done before a chosen moment may survive, and of the first lost write a
+/// got further than requested, so what was done before a chosen moment may survive, and of the first lost write a
 /// part in whole sectors.
 /// </summary>
 internal static partial class UnsyncedWrites

@@ -69,8 +69,8 @@ async function leases(client) {
   say('keepalive', kept.TTL);
   const id = await lease.grant();
   say('attached', (await client.get('l/a').exec()).kvs[0].lease === id);
-  const told = await client.leaseClient.leaseTimeToLive({ ID: id, keys: true });
-  say('time to live', told.grantedTTL, told.keys.map((key) => key.toString()));
+  const timeToLive = await client.leaseClient.leaseTimeToLive({ ID: id, keys: true });
+  say('time to live', timeToLive.grantedTTL, timeToLive.keys.map((key) => key.toString()));
   await lease.revoke();
   say('revoked', await client.get('l/a').string());
 

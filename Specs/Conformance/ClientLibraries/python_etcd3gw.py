@@ -85,8 +85,8 @@ def locks(client):
 def errors(client):
     for path, body in [('/kv/put', {}), ('/lease/revoke', {'ID': 12345}), ('/kv/range', {'key': 'YQ==', 'revision': 10 ** 9})]:
         response = client.session.post(client.get_url(path), json=body)
-        told = response.json()
-        print('error', response.status_code, told['code'], told['message'])
+        failure = response.json()
+        print('error', response.status_code, failure['code'], failure['message'])
     print('members', len(client.members()), 'status', int(client.status()['dbSize']) > 0)
 
 

@@ -78,7 +78,7 @@ public sealed class EnvironmentFilesSpec
             "/testdir/another\nHello again\n/testdir/testkey\nHello world",
             await shell.TypeAsync("etcdctl get / --prefix --sort-by=CREATE --order=DESCEND"));
         Assert.Equal("Hello world", await shell.TypeAsync("etcdctl get /testdir/testkey --consistency=l --print-value-only"));
-        await Poll.UntilAsync("the value on whichever member answers", TimeSpan.FromSeconds(90), async () =>
+        await Poll.UntilAsync("the value on whichever member responds", TimeSpan.FromSeconds(90), async () =>
             await shell.TypeAsync("etcdctl get /testdir/testkey --consistency=s --print-value-only") == "Hello world");
 
         // Each half waits for the other: the watcher hears the first put that comes after it began.

@@ -51,10 +51,10 @@ internal sealed class GuideShell(string directory, params (string Name, string V
     {
         // Use long timeouts for a busy machine. The command's own flags come later and override them.
         string api = environment.FirstOrDefault(static variable => variable.Name == "ETCDCTL_API").Value ?? "3";
-        string patient = $"etcdctl() {{ command etcdctl {string.Join(' ', Etcdctl.TimeoutOf(api))} \"$@\"; }}";
+        string withLongTimeouts = $"etcdctl() {{ command etcdctl {string.Join(' ', Etcdctl.TimeoutOf(api))} \"$@\"; }}";
         var start = new ProcessStartInfo("/bin/bash")
         {
-            ArgumentList = { "-c", $"{patient}\n{command}" },
+            ArgumentList = { "-c", $"{withLongTimeouts}\n{command}" },
             WorkingDirectory = directory,
             RedirectStandardOutput = true,
             RedirectStandardError = true,

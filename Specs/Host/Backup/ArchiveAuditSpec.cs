@@ -7,7 +7,7 @@ using Xunit;
 
 namespace ActorEtcd.Specs.Host.Backup;
 
-/// <summary>The metrics tell when the newest state cannot be restored, and a new base repairs that.</summary>
+/// <summary>The metrics show when the newest state cannot be restored, and a new base repairs that.</summary>
 public sealed class ArchiveAuditSpec
 {
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);

@@ -151,7 +151,7 @@ public sealed class BackupClusterSpec : IDisposable
             var revision = await PutAsync(cluster.Members, 50);
             await ArchivedAsync(cluster.Members, revision);
 
-            // The count stands still once the follower has seen the leader's upload, and the base and retention are done.
+            // The count stops changing once the follower has seen the leader's upload, and the base and retention are done.
             var (requests, quiet) = (-1.0, Stopwatch.StartNew());
             await Poll.UntilAsync("ten seconds without a request", Timeout, async () =>
             {

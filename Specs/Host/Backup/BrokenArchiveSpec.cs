@@ -16,8 +16,8 @@ public sealed class BrokenArchiveSpec
         foreach (var name in rig.Target.Names("").Where(name => corrupts || !name.EndsWith(".end", StringComparison.Ordinal)))
         {
             byte[] intact = [.. rig.Target.Objects[name]];
-            Action<string> damage = corrupts ? rig.Target.FlipBit : rig.Target.Remove;
-            damage(name);
+            Action<string> corrupt = corrupts ? rig.Target.FlipBit : rig.Target.Remove;
+            corrupt(name);
 
             var timeline = await rig.TimelineAsync();
             Assert.True(timeline.Problems.Length > 0, $"{name} is not reported");
@@ -44,10 +44,10 @@ public sealed class BrokenArchiveSpec
         var rig = await ArchivedAsync();
         foreach (var name in rig.Target.Names("/log/"))
         {
-            foreach (var damage in new Action<string>[] { rig.Target.Remove, rig.Target.FlipBit })
+            foreach (var corrupt in new Action<string>[] { rig.Target.Remove, rig.Target.FlipBit })
             {
                 byte[] intact = [.. rig.Target.Objects[name]];
-                damage(name);
+                corrupt(name);
                 var timeline = Assert.Single((await BackupCatalog.ReadAsync(rig.Archive, default)).Timelines);
                 var broken = await Assert.ThrowsAsync<BackupBrokenException>(() => Replay.FromAsync(rig.Archive, timeline, timeline.Bases[0], long.MaxValue));
                 var last = rig.History[ObjectNames.RangeOf(name[^37..])!.Value.First - 1];

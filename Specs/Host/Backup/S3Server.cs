@@ -55,7 +55,7 @@ internal sealed class S3Server : IAsyncDisposable
         ];
         _process = Process.Start(CondaPackage.Program("rclone", "rclone"), arguments);
         using var target = Target("");
-        await Poll.UntilAsync("the S3 server to answer", TimeSpan.FromSeconds(60), async () => await target.ListAsync("", default) is not null);
+        await Poll.UntilAsync("the S3 server to respond", TimeSpan.FromSeconds(60), async () => await target.ListAsync("", default) is not null);
     }
 
     public async Task KillAsync()

@@ -144,9 +144,9 @@ public sealed class AuthClusterSpec
         foreach (MemberProcess member in cluster.Members)
         {
             await using EtcdChannel channel = await member.ConnectAsync();
-            GrpcCallException nobody = await Assert.ThrowsAsync<GrpcCallException>(
+            GrpcCallException anonymous = await Assert.ThrowsAsync<GrpcCallException>(
                 async () => await channel.UntilDoneAsync(EtcdMethods.Range, new RangeRequest { Key = Own }));
-            Assert.Equal("etcdserver: user name is empty", nobody.Detail);
+            Assert.Equal("etcdserver: user name is empty", anonymous.Detail);
             await PutAsync(member, await GuardedServer.LoginAsync(channel, "u", "pw"));
             IReadOnlyList<KeyValuePair<string, string>> root = await GuardedServer.LoginAsync(channel, "root", "root");
             AuthUserListResponse users = await channel.UntilDoneAsync(AuthMethods.UserList, new AuthUserListRequest(), root);

@@ -64,12 +64,12 @@ public sealed class CatchUpSpec
             {
                 if (i % KeySpace % InFlight == lane)
                 {
-                    PutResponse answer = await channel.UntilDoneAsync(EtcdMethods.Put, new PutRequest
+                    PutResponse response = await channel.UntilDoneAsync(EtcdMethods.Put, new PutRequest
                     {
                         Key = ByteString.CopyFromUtf8(KeyOf(i)),
                         Value = ByteString.CopyFromUtf8(ValueOf(i)),
                     });
-                    Max(ref newest, answer.Header.Revision);
+                    Max(ref newest, response.Header.Revision);
                 }
             }
         }));

@@ -62,8 +62,8 @@ internal static class ClusterChecks
     private static async Task<(long Revision, long Compacted, long Hash)[]> HashesAsync(ThreeNodeCluster cluster)
     {
         EtcdctlResult result = await Etcdctl.RunAsync(cluster.Endpoints, "endpoint", "hashkv", "--write-out=json");
-        using JsonDocument answer = JsonDocument.Parse(result.Succeeded());
-        return [.. answer.RootElement.EnumerateArray().Select(member =>
+        using JsonDocument response = JsonDocument.Parse(result.Succeeded());
+        return [.. response.RootElement.EnumerateArray().Select(member =>
         {
             JsonElement hash = member.GetProperty("HashKV");
             long revision = hash.GetProperty("header").GetProperty("revision").GetInt64();

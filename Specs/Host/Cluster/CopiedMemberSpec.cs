@@ -52,7 +52,7 @@ public sealed class CopiedMemberSpec
     }
 
     [Fact]
-    public async Task Clone_of_a_member_that_does_not_answer_at_its_registered_url_exits_too()
+    public async Task Clone_of_a_member_that_does_not_respond_at_its_registered_url_exits_too()
     {
         await using ThreeNodeCluster cluster = await ThreeNodeCluster.StartAsync(ServerKind.ActorEtcd);
         await cluster.GuardAsync(async () =>

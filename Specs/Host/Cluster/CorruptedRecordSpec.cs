@@ -42,24 +42,24 @@ public sealed partial class CorruptedRecordSpec : IDisposable
             int process = member.ProcessId;
 
             // Watch catch-up reads the whole history.
-            int mended = await FlipAsync(member, "key/0050");
+            int repaired = await FlipAsync(member, "key/0050");
             await using (var watch = new ResumingWatch([member], 0, "key/", fromRevision: 2))
             {
-                await Poll.UntilAsync($"the watch to tell revision {revision}", WaitTimeout, () => Task.FromResult(watch.NextRevision > revision));
+                await Poll.UntilAsync($"the watch to deliver revision {revision}", WaitTimeout, () => Task.FromResult(watch.NextRevision > revision));
                 Assert.Equal(0, watch.Resumptions);
             }
 
-            await RepairedAsync(member, mended);
+            await RepairedAsync(member, repaired);
 
             // A put with prev_kv reads the previous value.
-            mended = await FlipAsync(member, "key/0120");
+            repaired = await FlipAsync(member, "key/0120");
             await AppliedAsync(member, await PutAllAsync(cluster));
-            await RepairedAsync(member, mended);
+            await RepairedAsync(member, repaired);
 
             // Overwrite every second key, so that compaction finds segments that are half garbage.
             revision = await PutAllAsync(cluster, step: 2);
             await AppliedAsync(member, revision);
-            mended = await FlipAsync(member, "key/0101");
+            repaired = await FlipAsync(member, "key/0101");
             await using (EtcdChannel channel = await member.ConnectAsync())
             {
                 await channel.OnceAsync(
@@ -69,24 +69,24 @@ public sealed partial class CorruptedRecordSpec : IDisposable
                 await channel.UnaryAsync(EtcdMethods.Defragment, new DefragmentRequest(), WaitTimeout);
             }
 
-            await RepairedAsync(member, mended);
+            await RepairedAsync(member, repaired);
             await AgreeAsync(cluster);
             Assert.Equal(process, member.ProcessId);
         });
     }
 
     [GeneratedRegex("repaired segment .+ with [1-9]")]
-    private static partial Regex Mended();
+    private static partial Regex Repaired();
 
-    private static int RepairedBy(MemberProcess member) => Mended().Count(member.Log);
+    private static int RepairedBy(MemberProcess member) => Repaired().Count(member.Log);
 
     private static Task RepairedAsync(MemberProcess member, int before) => Poll.UntilAsync(
-        $"{member.Settings.Name} to mend its segment", WaitTimeout, () => Task.FromResult(RepairedBy(member) > before));
+        $"{member.Settings.Name} to repair its segment", WaitTimeout, () => Task.FromResult(RepairedBy(member) > before));
 
     /// <summary>Flips a bit in the key's newest value in a sealed segment; returns the member's repair count so far.</summary>
     private static async Task<int> FlipAsync(MemberProcess member, string key)
     {
-        int mended = RepairedBy(member);
+        int repaired = RepairedBy(member);
         await Poll.UntilAsync($"{key} to be in a sealed segment of {member.Settings.Name}", WaitTimeout, () =>
         {
             string[] files = Directory.GetFiles(Path.Combine(member.Settings.DataDir, "member", "segments"), "*.seg");
@@ -102,7 +102,7 @@ public sealed partial class CorruptedRecordSpec : IDisposable
 
             return Task.FromResult(false);
         });
-        return mended;
+        return repaired;
     }
 
     private static void Flip(string path, long offset)

@@ -23,7 +23,7 @@ public sealed class DivergedMemberSpec(ITestOutputHelper output)
     private static readonly TimeSpan CallWithin = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public async Task Member_whose_log_says_something_else_is_named_in_an_alarm_without_being_asked_for_and_can_be_removed()
+    public async Task Member_with_a_diverged_log_is_named_in_an_alarm_automatically_and_can_be_removed()
     {
         await using ThreeNodeCluster cluster = await ThreeNodeCluster.StartAsync(ServerKind.ActorEtcd);
         await cluster.GuardAsync(async () =>
@@ -68,7 +68,7 @@ public sealed class DivergedMemberSpec(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Member_whose_checkpoint_says_something_else_is_named_by_the_check_of_all_keys_and_does_not_start_with_the_initial_one()
+    public async Task Member_with_a_diverged_checkpoint_is_named_by_the_full_check_and_fails_the_initial_check()
     {
         await using ThreeNodeCluster cluster = await ThreeNodeCluster.StartAsync(
             ServerKind.ActorEtcd, "--corrupt-check-time", "1s", "--snapshot-count", "60", "--snapshot-catchup-entries", "20");
@@ -111,8 +111,8 @@ public sealed class DivergedMemberSpec(ITestOutputHelper output)
                     await Poll.UntilAsync("a v2 key to be written", Within, async () =>
                     {
                         using var form = new StringContent($"value={Right.Replace(' ', '+')}", Encoding.UTF8, "application/x-www-form-urlencoded");
-                        using HttpResponseMessage answer = await http.PutAsync(new Uri($"http://{cluster.Members[0].Endpoint}/v2/keys/k"), form);
-                        return answer.IsSuccessStatusCode;
+                        using HttpResponseMessage response = await http.PutAsync(new Uri($"http://{cluster.Members[0].Endpoint}/v2/keys/k"), form);
+                        return response.IsSuccessStatusCode;
                     });
                 }
 

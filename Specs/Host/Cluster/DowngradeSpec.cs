@@ -22,19 +22,19 @@ public sealed class DowngradeSpec(ClusterFixture fixture) : IClassFixture<Cluste
             EtcdMethods.Downgrade,
             new DowngradeRequest { Action = DowngradeAction.Enable, Version = "3.6" },
             "etcdserver: cluster has a downgrade job in progress");
-        await AllTellAsync("3.6.0", new DowngradeInfo { Enabled = true, TargetVersion = "3.6.0" });
+        await AllReportAsync("3.6.0", new DowngradeInfo { Enabled = true, TargetVersion = "3.6.0" });
         await channel.OnceAsync(
             EtcdMethods.Downgrade, new DowngradeRequest { Action = DowngradeAction.Cancel }, "etcdserver: no inflight downgrade job");
-        await AllTellAsync("3.7.0", new DowngradeInfo());
+        await AllReportAsync("3.7.0", new DowngradeInfo());
     }
 
-    private async Task AllTellAsync(string version, DowngradeInfo info)
+    private async Task AllReportAsync(string version, DowngradeInfo info)
     {
         foreach (MemberProcess member in _cluster.Members)
         {
             await using EtcdChannel channel = await member.ConnectAsync();
             using var http = new HttpClient();
-            await Poll.UntilAsync($"{member.Settings.Name} to tell version {version} and {info}", Timeout, async () =>
+            await Poll.UntilAsync($"{member.Settings.Name} to report version {version} and {info}", Timeout, async () =>
             {
                 StatusResponse status = await channel.UnaryAsync(EtcdMethods.Status, new StatusRequest());
                 string versions = await http.GetStringAsync(new Uri($"http://{member.Endpoint}/version"));

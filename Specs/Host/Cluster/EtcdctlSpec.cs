@@ -228,8 +228,8 @@ public sealed class EtcdctlSpec(ClusterFixture fixture) : IClassFixture<ClusterF
 
     private async Task<long> RevisionAsync()
     {
-        using JsonDocument answer = JsonDocument.Parse(await OkAsync("get", "nothing", "--write-out=json"));
-        return answer.RootElement.GetProperty("header").GetProperty("revision").GetInt64();
+        using JsonDocument response = JsonDocument.Parse(await OkAsync("get", "nothing", "--write-out=json"));
+        return response.RootElement.GetProperty("header").GetProperty("revision").GetInt64();
     }
 
     private async Task<string> TxnAsync(string input)

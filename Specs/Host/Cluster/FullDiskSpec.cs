@@ -76,7 +76,7 @@ public sealed class FullDiskSpec : IDisposable
         await PutAsync(_members[leader], 150);
         await ReadBackAsync(_members[leader], serializable: false);
         await Poll.UntilAsync<RangeResponse>(
-            "the full member to answer a read", WaitTimeout, async () => await CallAsync(_members[full], EtcdMethods.Range, Read("key/0", serializable: true)));
+            "the full member to serve a read", WaitTimeout, async () => await CallAsync(_members[full], EtcdMethods.Range, Read("key/0", serializable: true)));
         Assert.True(_members[full].IsRunning);
 
         _disks[full].IsFull = false;
@@ -173,7 +173,7 @@ public sealed class FullDiskSpec : IDisposable
 
     /// <summary>Writes until the member reports that it is out of space; earlier writes may time out.</summary>
     private Task PutUntilRefusedAsync(MemberProcess member) => Poll.UntilAsync(
-        $"{member.Settings.Name} to say that it has no room", WaitTimeout, async () =>
+        $"{member.Settings.Name} to report that it has no disk space", WaitTimeout, async () =>
         {
             try
             {
@@ -190,7 +190,7 @@ public sealed class FullDiskSpec : IDisposable
         });
 
     private Task ReadBackAsync(MemberProcess member, bool serializable) => Poll.UntilAsync(
-        $"{member.Settings.Name} to answer reads", WaitTimeout, async () =>
+        $"{member.Settings.Name} to serve reads", WaitTimeout, async () =>
         {
             await using EtcdChannel channel = await member.ConnectAsync();
             foreach ((string key, string value) in _acknowledged)

@@ -15,7 +15,7 @@ internal sealed class LeisurelyReaders(IReadOnlyList<MemberProcess> members) : I
     private static readonly TimeSpan Within = TimeSpan.FromSeconds(180);
 
     private readonly List<HttpClient> _clients = [];
-    private readonly List<HttpResponseMessage> _answers = [];
+    private readonly List<HttpResponseMessage> _responses = [];
 
     /// <summary>Sends the given number of requests to each member; returns when all responses have started.</summary>
     public async Task OpenAsync(RangeRequest request, int ofEachMember)
@@ -25,47 +25,47 @@ internal sealed class LeisurelyReaders(IReadOnlyList<MemberProcess> members) : I
         request.WriteTo(body.AsSpan(PrefixBytes));
         HttpResponseMessage[] opened = await Task.WhenAll(members.SelectMany(member => Enumerable.Range(0, ofEachMember).Select(_ =>
             Poll.UntilAsync($"a range of {member.Settings.Name} to begin", Within, () => TryOpenAsync(member, body)))));
-        _answers.AddRange(opened);
+        _responses.AddRange(opened);
     }
 
     /// <summary>Reads all responses to the end and returns their total size in bytes.</summary>
     public async Task<long> DrainAsync()
     {
-        long[] bytes = await Task.WhenAll(_answers.Select(DrainAsync));
+        long[] bytes = await Task.WhenAll(_responses.Select(DrainAsync));
         return bytes.Sum();
     }
 
     public ValueTask DisposeAsync()
     {
-        _answers.ForEach(answer => answer.Dispose());
+        _responses.ForEach(response => response.Dispose());
         _clients.ForEach(client => client.Dispose());
         return ValueTask.CompletedTask;
     }
 
-    private static async Task<long> DrainAsync(HttpResponseMessage answer)
+    private static async Task<long> DrainAsync(HttpResponseMessage response)
     {
         byte[] buffer = new byte[64 * 1024];
-        await using Stream stream = await answer.Content.ReadAsStreamAsync();
+        await using Stream stream = await response.Content.ReadAsStreamAsync();
         long total = 0;
         while (await stream.ReadAsync(buffer) is var read and > 0)
         {
             total += read;
         }
 
-        string status = answer.TrailingHeaders.TryGetValues("grpc-status", out var values) ? string.Join(',', values) : "missing";
+        string status = response.TrailingHeaders.TryGetValues("grpc-status", out var values) ? string.Join(',', values) : "missing";
         return status == "0" ? total : throw new InvalidOperationException($"grpc-status {status} after {total} bytes");
     }
 
     /// <summary>Returns null if the response headers report a rejection.</summary>
     private async Task<HttpResponseMessage?> TryOpenAsync(MemberProcess member, byte[] body)
     {
-        HttpResponseMessage answer = await OpenAsync(member, body);
-        if (!answer.Headers.Contains("grpc-status"))
+        HttpResponseMessage response = await OpenAsync(member, body);
+        if (!response.Headers.Contains("grpc-status"))
         {
-            return answer;
+            return response;
         }
 
-        answer.Dispose();
+        response.Dispose();
         return null;
     }
 

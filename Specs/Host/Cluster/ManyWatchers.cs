@@ -14,7 +14,7 @@ internal sealed class ManyWatchers(IReadOnlyList<MemberProcess> members) : IAsyn
     private readonly List<Task> _reading = [];
     private readonly CancellationTokenSource _stop = new();
     private long _created;
-    private long _told;
+    private long _delivered;
 
     /// <summary>Returns when all watchers are created.</summary>
     public async Task OpenAsync(string key, int streams, int watchersOfEach)
@@ -36,7 +36,7 @@ internal sealed class ManyWatchers(IReadOnlyList<MemberProcess> members) : IAsyn
         await Poll.UntilAsync($"{expected} watchers", Within, () => Reached(ref _created, expected));
     }
 
-    public Task ToldAsync(long events) => Poll.UntilAsync($"{events} events", Within, () => Reached(ref _told, events));
+    public Task DeliveredAsync(long events) => Poll.UntilAsync($"{events} events", Within, () => Reached(ref _delivered, events));
 
     public async ValueTask DisposeAsync()
     {
@@ -60,10 +60,10 @@ internal sealed class ManyWatchers(IReadOnlyList<MemberProcess> members) : IAsyn
     {
         try
         {
-            await foreach (WatchResponse answer in call.ReadAllAsync())
+            await foreach (WatchResponse response in call.ReadAllAsync())
             {
-                Interlocked.Add(ref _told, answer.Events.Count);
-                Interlocked.Add(ref _created, answer.Created && !answer.Canceled ? 1 : 0);
+                Interlocked.Add(ref _delivered, response.Events.Count);
+                Interlocked.Add(ref _created, response.Created && !response.Canceled ? 1 : 0);
             }
         }
         catch (Exception over) when (_stop.IsCancellationRequested && over is GrpcCallException or OperationCanceledException)

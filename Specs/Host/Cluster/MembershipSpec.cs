@@ -81,9 +81,9 @@ public sealed class MembershipSpec
                 first.Resume();
             }
 
-            string answer = await Poll.UntilAsync("an answer", WaitTimeout, async () =>
-                await Etcdctl.RunAsync(joining.Endpoint, "get", "kept", "--consistency=s") is { ExitCode: 0 } answered ? answered.Output : null);
-            Assert.Equal("kept\nyes\n", answer);
+            string response = await Poll.UntilAsync("a response", WaitTimeout, async () =>
+                await Etcdctl.RunAsync(joining.Endpoint, "get", "kept", "--consistency=s") is { ExitCode: 0 } read ? read.Output : null);
+            Assert.Equal("kept\nyes\n", response);
         });
     }
 

@@ -79,7 +79,7 @@ public sealed class OverloadSpec(OverloadedCluster overloaded, ITestOutputHelper
         await watchers.OpenAsync("watched", Streams, WatchersOfEach);
         await TogetherAsync(10, Puts / 10, (channel, _) =>
             channel.UnaryAsync(EtcdMethods.Put, PutOf("watched", 100), CallWithin));
-        await watchers.ToldAsync((long)Streams * WatchersOfEach * Puts);
+        await watchers.DeliveredAsync((long)Streams * WatchersOfEach * Puts);
     });
 
     [Fact]
@@ -157,7 +157,7 @@ public sealed class OverloadSpec(OverloadedCluster overloaded, ITestOutputHelper
     {
         for (int attempt = 1; !await HeldAsync(what, load); attempt++)
         {
-            Assert.True(attempt < Attempts, $"the machine stood still in each of {Attempts} runs");
+            Assert.True(attempt < Attempts, $"the machine stalled in each of {Attempts} runs");
         }
     });
 
@@ -189,7 +189,7 @@ public sealed class OverloadSpec(OverloadedCluster overloaded, ITestOutputHelper
         }
 
         IReadOnlyList<string> unexplained = vitals.Unexplained(OverloadedCluster.ElectionTimeout);
-        Assert.True(unexplained.Count == 0, $"the leader changed although the machine did not stand still: {string.Join("; ", unexplained)}");
+        Assert.True(unexplained.Count == 0, $"the leader changed although the machine did not stall: {string.Join("; ", unexplained)}");
         return false;
     }
 

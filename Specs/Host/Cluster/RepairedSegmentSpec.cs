@@ -14,7 +14,7 @@ namespace ActorEtcd.Specs.Host.Cluster;
 [Trait("Category", "Processes")]
 public sealed partial class RepairedSegmentSpec : IDisposable
 {
-    private const string Mended = "repaired segment ";
+    private const string Repaired = "repaired segment ";
     private const int SegmentHeaderBytes = 16;
     private const int Puts = 400;
 
@@ -40,7 +40,7 @@ public sealed partial class RepairedSegmentSpec : IDisposable
             int process = running.ProcessId;
             Flip(await SealedSegmentAsync(running));
             await RefusedAsync(running);
-            await Poll.UntilAsync("the scrubber to find it and the others to mend it", WaitTimeout, () =>
+            await Poll.UntilAsync("the scrubber to find it and the others to repair it", WaitTimeout, () =>
             {
                 Assert.Equal(process, running.ProcessId);
                 return Task.FromResult(IsRepaired(running));
@@ -68,7 +68,7 @@ public sealed partial class RepairedSegmentSpec : IDisposable
                 EtcdMethods.Range,
                 new RangeRequest { Key = ByteString.CopyFrom(0), RangeEnd = ByteString.CopyFrom(0), Revision = 140, Serializable = true },
                 CallWithin);
-            Assert.True(IsRepaired(member), "a range with a damaged record was answered");
+            Assert.True(IsRepaired(member), "a range with a corrupted record was served");
         }
         catch (GrpcCallException refusal)
         {
@@ -76,7 +76,7 @@ public sealed partial class RepairedSegmentSpec : IDisposable
         }
     }
 
-    private static bool IsRepaired(MemberProcess member) => member.Log.Contains(Mended, StringComparison.Ordinal);
+    private static bool IsRepaired(MemberProcess member) => member.Log.Contains(Repaired, StringComparison.Ordinal);
 
     private static void Flip(string segment)
     {

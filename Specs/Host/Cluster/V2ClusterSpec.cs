@@ -116,13 +116,13 @@ public sealed partial class V2ClusterSpec : IAsyncLifetime, IDisposable
 
     [Fact]
     public Task Leader_reports_its_followers_and_they_report_their_leader() => _cluster.GuardAsync(
-        () => Poll.UntilAsync("a leader that stays while all tell of each other", Within, async () =>
+        () => Poll.UntilAsync("a leader that stays while all report each other", Within, async () =>
         {
-            await TellOfEachOtherAsync();
+            await ReportEachOtherAsync();
             return true;
         }));
 
-    private async Task TellOfEachOtherAsync()
+    private async Task ReportEachOtherAsync()
     {
         MemberProcess leader = await _cluster.LeaderAsync();
         MemberProcess follower = await _cluster.FollowerAsync();
@@ -181,8 +181,8 @@ public sealed partial class V2ClusterSpec : IAsyncLifetime, IDisposable
         request.Headers.Authorization = user is null
             ? null
             : new("Basic", Convert.ToBase64String(System.Text.Encoding.UTF8.GetBytes(user)));
-        using HttpResponseMessage answer = await Http.SendAsync(request);
-        return (int)answer.StatusCode;
+        using HttpResponseMessage response = await Http.SendAsync(request);
+        return (int)response.StatusCode;
     }
 
     // Retries an admin request; a conflict means that an earlier attempt was applied.
@@ -191,13 +191,13 @@ public sealed partial class V2ClusterSpec : IAsyncLifetime, IDisposable
 
     private Task EveryMemberGuardsAsync() => EveryMemberAsync("users to matter", async member =>
     {
-        int[] answers =
+        int[] statuses =
         [
             await KeyAsync("/mine/x", "u:pw"), await KeyAsync("/mine/x", "u:wrong"), await KeyAsync("/other", "u:pw"),
             await KeyAsync("/mine/x", null), await KeyAsync("/other", "root:secret"),
         ];
-        string told = string.Join(' ', answers.Select(static status => status / 100 == 2 ? "done" : $"{status}"));
-        return told == "done 401 401 401 done" ? true : throw new InvalidOperationException($"{member.Settings.Name}: {told}");
+        string summary = string.Join(' ', statuses.Select(static status => status / 100 == 2 ? "done" : $"{status}"));
+        return summary == "done 401 401 401 done" ? true : throw new InvalidOperationException($"{member.Settings.Name}: {summary}");
 
         Task<int> KeyAsync(string path, string? user) => SendAsync(member, "/v2/keys" + path, "value=1", "application/x-www-form-urlencoded", user);
     });
@@ -206,16 +206,16 @@ public sealed partial class V2ClusterSpec : IAsyncLifetime, IDisposable
 
     private async Task<string> GetAsync(MemberProcess member, string path)
     {
-        using HttpResponseMessage answer = await Http.GetAsync(UrlOf(member, "/v2/keys" + path));
-        return await answer.Content.ReadAsStringAsync();
+        using HttpResponseMessage response = await Http.GetAsync(UrlOf(member, "/v2/keys" + path));
+        return await response.Content.ReadAsStringAsync();
     }
 
     // Retries the put while no leader responds in time, so it may be applied twice.
     private Task PutAsync(MemberProcess member, string path, string form) => Poll.UntilAsync($"{path} to be written", Within, async () =>
     {
         using var content = new StringContent(form, System.Text.Encoding.UTF8, "application/x-www-form-urlencoded");
-        using HttpResponseMessage answer = await Http.PutAsync(UrlOf(member, "/v2/keys" + path), content);
-        return answer.IsSuccessStatusCode ? true : throw new InvalidOperationException(await answer.Content.ReadAsStringAsync());
+        using HttpResponseMessage response = await Http.PutAsync(UrlOf(member, "/v2/keys" + path), content);
+        return response.IsSuccessStatusCode ? true : throw new InvalidOperationException(await response.Content.ReadAsStringAsync());
     });
 
     private Task ReadsAsync(MemberProcess member, string path, string pattern) => Poll.UntilAsync($"{path} to be {pattern}", Within, async () =>
@@ -239,8 +239,8 @@ public sealed partial class V2ClusterSpec : IAsyncLifetime, IDisposable
 
     private async Task<string> TreeAsync(MemberProcess member)
     {
-        using HttpResponseMessage answer = await Http.GetAsync(UrlOf(member, "/v2/keys/?recursive=true&sorted=true"));
-        string index = answer.Headers.GetValues("X-Etcd-Index").Single();
-        return index + " " + Ttl().Replace(await answer.Content.ReadAsStringAsync(), "ttl");
+        using HttpResponseMessage response = await Http.GetAsync(UrlOf(member, "/v2/keys/?recursive=true&sorted=true"));
+        string index = response.Headers.GetValues("X-Etcd-Index").Single();
+        return index + " " + Ttl().Replace(await response.Content.ReadAsStringAsync(), "ttl");
     }
 }

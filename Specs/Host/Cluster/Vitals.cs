@@ -62,7 +62,7 @@ internal sealed partial class Vitals : IAsyncDisposable
     {
         (DateTimeOffset At, string What)[] turns = [.. _cluster.Members.SelectMany(TurnsOf).OrderBy(static turn => turn.At)];
         return turns.Length == 0
-            ? ["no member tells of an election"]
+            ? ["no member reports an election"]
             : [.. turns
                 .Where(turn => !_stalls.Explains(turn.At, electionTimeout / 2, electionTimeout, 3 * electionTimeout))
                 .Select(static turn => $"{turn.At:HH:mm:ss.fff} {turn.What}")];

@@ -31,7 +31,7 @@ public sealed class WatchAcrossLeadersSpec
                 await ChangeLeaderUnderLoadAsync(cluster, load);
                 foreach (ResumingWatch watch in watches)
                 {
-                    await ToldAsync(() => HistoryAsync(cluster), () => watch.Events);
+                    await DeliveredAsync(() => HistoryAsync(cluster), () => watch.Events);
                 }
 
                 Assert.True(watches.Sum(watch => watch.Resumptions) > 0, "no watch was on the member that died");
@@ -71,7 +71,7 @@ public sealed class WatchAcrossLeadersSpec
             {
                 await load.GoesOnForAsync(500);
                 await ChangeLeaderUnderLoadAsync(cluster, load);
-                await ToldAsync(async () => (await HistoryAsync(cluster)).Select(change => change.Key).ToArray(), keys.ToArray);
+                await DeliveredAsync(async () => (await HistoryAsync(cluster)).Select(change => change.Key).ToArray(), keys.ToArray);
             }
             finally
             {
@@ -81,9 +81,9 @@ public sealed class WatchAcrossLeadersSpec
     }
 
     /// <summary>A timed-out put may still be applied, so the history and the watch events are polled until they match.</summary>
-    private static Task ToldAsync<T>(Func<Task<T[]>> history, Func<T[]> told) => Poll.UntilAsync("the watch to have told the history", DrainWithin, async () =>
+    private static Task DeliveredAsync<T>(Func<Task<T[]>> history, Func<T[]> delivered) => Poll.UntilAsync("the watch to have delivered the history", DrainWithin, async () =>
     {
-        Assert.Equal(await history(), told());
+        Assert.Equal(await history(), delivered());
         return true;
     });
 

@@ -22,7 +22,7 @@ public sealed class ExpertSpec
     }
 
     [Fact]
-    public async Task Hocon_file_that_is_none_is_refused()
+    public async Task Invalid_hocon_file_is_rejected()
     {
         using var node = new Node();
         string file = Path.Combine(node.Directory, "expert.conf");

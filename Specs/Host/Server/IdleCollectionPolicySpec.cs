@@ -14,7 +14,7 @@ public sealed class IdleCollectionPolicySpec
     public void Server_without_a_burst_never_collects() => Assert.All(Steps([.. Enumerable.Repeat(1, 1000)]), static step => Assert.Equal(None, step));
 
     [Fact]
-    public void Work_that_comes_back_puts_the_pause_off() => Assert.Equal([None, Measure, None, None, Measure, Compact], Steps([200, 1, 5, 5, 1, 1]));
+    public void New_work_postpones_the_pause() => Assert.Equal([None, Measure, None, None, Measure, Compact], Steps([200, 1, 5, 5, 1, 1]));
 
     [Theory]
     [InlineData(100, 5)]

@@ -15,7 +15,7 @@ public sealed class LimitsSpec
     private const int Connections = 50;
 
     [Fact]
-    public async Task Quota_raises_the_alarm_and_deleting_and_compacting_ends_it()
+    public async Task Quota_raises_the_alarm_and_deleting_and_compacting_clears_it()
     {
         await using SingleServer server = await SingleServer.StartAsync(
             ServerKind.ActorEtcd, "--quota-backend-bytes", "100000");
@@ -44,7 +44,7 @@ public sealed class LimitsSpec
         Assert.Equal("9", await EtcdctlAsync(server, "del", "--prefix", "fill/"));
         StatusResponse status = await server.Channel.UnaryAsync(EtcdMethods.Status, new StatusRequest());
         await server.Channel.UnaryAsync(EtcdMethods.Compact, new CompactionRequest { Revision = status.Header.Revision, Physical = true });
-        await Poll.UntilAsync("the alarm to end by itself", TimeSpan.FromSeconds(90), async () =>
+        await Poll.UntilAsync("the alarm to clear automatically", TimeSpan.FromSeconds(90), async () =>
             await EtcdctlAsync(server, "alarm", "list") == "");
         await PutAsync(server.Channel, "again", [1]);
     }

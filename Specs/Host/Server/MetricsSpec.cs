@@ -22,8 +22,8 @@ public sealed partial class MetricsSpec
             MemberProcess leader = await cluster.LeaderAsync();
             await using EtcdChannel channel = await leader.ConnectAsync();
             await using EtcdStream<WatchRequest, WatchResponse> watch = channel.Duplex(EtcdMethods.Watch);
-            await AnswersAsync(leader, "/health", """{"health":"true","reason":""}""");
-            await AnswersAsync(leader, "/version", """{"etcdserver":"3.7.0","etcdcluster":"3.7.0","storage":"3.7.0"}""");
+            await RespondsAsync(leader, "/health", """{"health":"true","reason":""}""");
+            await RespondsAsync(leader, "/version", """{"etcdserver":"3.7.0","etcdcluster":"3.7.0","storage":"3.7.0"}""");
             await GetAsync(leader, "/livez");
             await GetAsync(leader, "/readyz");
             await Poll.UntilAsync(
@@ -257,18 +257,18 @@ public sealed partial class MetricsSpec
                 sample => sample.Item2 == "+Inf" ? double.PositiveInfinity : double.Parse(sample.Item2, System.Globalization.CultureInfo.InvariantCulture));
     }
 
-    private static Task AnswersAsync(MemberProcess member, string path, string expected) => Poll.UntilAsync(
+    private static Task RespondsAsync(MemberProcess member, string path, string expected) => Poll.UntilAsync(
         $"{path} to be {expected}", TimeSpan.FromSeconds(90), async () =>
         {
-            (int Status, string Body) answer = await GetAsync(member, path);
-            return answer == (200, expected) ? true : throw new InvalidOperationException($"{answer}");
+            (int Status, string Body) response = await GetAsync(member, path);
+            return response == (200, expected) ? true : throw new InvalidOperationException($"{response}");
         });
 
     private static async Task<(int Status, string Body)> GetAsync(MemberProcess member, string path)
     {
         using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(90) };
-        using HttpResponseMessage answer = await http.GetAsync(new Uri($"http://{member.Endpoint}{path}"));
-        return ((int)answer.StatusCode, await answer.Content.ReadAsStringAsync());
+        using HttpResponseMessage response = await http.GetAsync(new Uri($"http://{member.Endpoint}{path}"));
+        return ((int)response.StatusCode, await response.Content.ReadAsStringAsync());
     }
 
     [GeneratedRegex(@"^\| `(\w+)` \|")]

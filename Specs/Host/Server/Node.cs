@@ -63,8 +63,8 @@ internal sealed class Node : IDisposable
     public async Task<(int Status, string Body)> GetAsync(string path)
     {
         using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(90) };
-        using HttpResponseMessage answer = await http.GetAsync(new Uri(ClientUrl + path));
-        return ((int)answer.StatusCode, await answer.Content.ReadAsStringAsync());
+        using HttpResponseMessage response = await http.GetAsync(new Uri(ClientUrl + path));
+        return ((int)response.StatusCode, await response.Content.ReadAsStringAsync());
     }
 
     /// <summary>Whether the server responds and is healthy.</summary>

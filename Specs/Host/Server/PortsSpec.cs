@@ -63,8 +63,8 @@ public sealed class PortsSpec(PortsFixture fixture) : IClassFixture<PortsFixture
     [InlineData("/debug/pprof/nothing", 404, "Unknown profile")]
     public async Task Profiles_are_served(string path, int status, string text)
     {
-        (int answered, string body) = await GetAsync(fixture.HttpPort, path);
-        Assert.Equal(status, answered);
+        (int actual, string body) = await GetAsync(fixture.HttpPort, path);
+        Assert.Equal(status, actual);
         Assert.Contains(text, body, StringComparison.Ordinal);
     }
 
@@ -117,8 +117,8 @@ public sealed class PortsSpec(PortsFixture fixture) : IClassFixture<PortsFixture
         using var http = new HttpClient();
         using var request = new HttpRequestMessage(HttpMethod.Get, $"http://127.0.0.1:{fixture.HttpPort}/version");
         request.Headers.Host = "evil.example:2379";
-        using HttpResponseMessage answer = await http.SendAsync(request);
-        Assert.Equal(HttpStatusCode.MisdirectedRequest, answer.StatusCode);
+        using HttpResponseMessage reply = await http.SendAsync(request);
+        Assert.Equal(HttpStatusCode.MisdirectedRequest, reply.StatusCode);
     }
 
     [Theory]
@@ -133,7 +133,7 @@ public sealed class PortsSpec(PortsFixture fixture) : IClassFixture<PortsFixture
     }
 
     [Fact]
-    public async Task Port_can_be_shared_when_both_say_so()
+    public async Task Port_can_be_shared_when_both_servers_enable_reuse()
     {
         using var other = new Node { ClientPort = fixture.Node.ClientPort };
         await using (ServerRun alone = await ServerRun.ToEndAsync(other.Arguments()))
@@ -148,8 +148,8 @@ public sealed class PortsSpec(PortsFixture fixture) : IClassFixture<PortsFixture
     private static async Task<(int Status, string Body)> GetAsync(int port, string path)
     {
         using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(90) };
-        using HttpResponseMessage answer = await http.GetAsync(new Uri($"http://127.0.0.1:{port}{path}"));
-        return ((int)answer.StatusCode, await answer.Content.ReadAsStringAsync());
+        using HttpResponseMessage reply = await http.GetAsync(new Uri($"http://127.0.0.1:{port}{path}"));
+        return ((int)reply.StatusCode, await reply.Content.ReadAsStringAsync());
     }
 
     private static bool IsOfPut(string line) => line.Contains("/etcdserverpb.KV/Put", StringComparison.Ordinal);
@@ -162,7 +162,7 @@ public sealed class PortsSpec(PortsFixture fixture) : IClassFixture<PortsFixture
         using var http = new HttpClient();
         using var request = new HttpRequestMessage(HttpMethod.Get, $"http://127.0.0.1:{fixture.HttpPort}/version");
         request.Headers.Add("Origin", origin);
-        using HttpResponseMessage answer = await http.SendAsync(request);
-        return answer.Headers.TryGetValues("Access-Control-Allow-Origin", out IEnumerable<string>? allowed) ? allowed.Single() : null;
+        using HttpResponseMessage reply = await http.SendAsync(request);
+        return reply.Headers.TryGetValues("Access-Control-Allow-Origin", out IEnumerable<string>? allowed) ? allowed.Single() : null;
     }
 }

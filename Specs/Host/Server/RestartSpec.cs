@@ -107,18 +107,18 @@ public sealed class RestartSpec
     public async Task Acknowledged_writes_survive_kill_9_and_checkpoints()
     {
         using var node = new Node();
-        for (int life = 0; life < 3; life++)
+        for (int runNumber = 0; runNumber < 3; runNumber++)
         {
             await using ServerRun run = await node.ServeAsync("--snapshot-count", "40");
             await using (EtcdChannel channel = await node.ConnectAsync())
             {
                 for (int i = 0; i < 50; i++)
                 {
-                    await Node.PutAsync(channel, $"{life}/{i:d2}", "v");
+                    await Node.PutAsync(channel, $"{runNumber}/{i:d2}", "v");
                 }
             }
 
-            Assert.Equal((life + 1) * 50, (await node.ContentAsync()).Length);
+            Assert.Equal((runNumber + 1) * 50, (await node.ContentAsync()).Length);
             await run.KillAsync();
         }
 

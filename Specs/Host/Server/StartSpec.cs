@@ -133,7 +133,7 @@ public sealed partial class StartSpec
         var shell = new ProcessStartInfo("/bin/sh");
         string[] start = ["-c", $"exec \"$0\" \"$@\" {closing}", server.FileName, .. server.ArgumentList];
         await using ServerRun run = ServerRun.Start(shell, start.Concat(node.Arguments()));
-        await Poll.UntilAsync("an answer", TimeSpan.FromSeconds(60), async () => await node.IsServingAsync());
+        await Poll.UntilAsync("a response", TimeSpan.FromSeconds(60), async () => await node.IsServingAsync());
         await node.PutAsync("k", "v");
         Assert.Equal(0, await run.EndAsync());
     }

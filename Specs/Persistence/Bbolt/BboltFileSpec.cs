@@ -74,8 +74,8 @@ public sealed class BboltFileSpec : IDisposable
         foreach (var length in new[] { 0, 1, 63, 100, 4095, 4096, 8192, 12_288, whole.Length - 1 })
         {
             System.IO.File.WriteAllBytes(File, whole[..length]);
-            var damage = Assert.Throws<BboltCorruptedException>(ReadAll);
-            Assert.Contains(File, damage.Message, StringComparison.Ordinal);
+            var corruption = Assert.Throws<BboltCorruptedException>(ReadAll);
+            Assert.Contains(File, corruption.Message, StringComparison.Ordinal);
         }
     }
 

@@ -64,7 +64,7 @@ public sealed class EtcdMemberDirectorySpec : IAsyncLifetime, IDisposable
             }
 
             Assert.True(
-                refusal is EtcdFileCorruptedException damage && damage.File == Wal,
+                refusal is EtcdFileCorruptedException corruption && corruption.File == Wal,
                 $"cut at {length}, seed {Seed}: {refusal?.Message ?? "it was taken"}");
         }
 
@@ -84,7 +84,7 @@ public sealed class EtcdMemberDirectorySpec : IAsyncLifetime, IDisposable
             var original = Flip(Wal, offset, mask);
             var refusal = Record.Exception(() => Read().Dispose());
             Assert.True(
-                refusal is EtcdFileCorruptedException damage && damage.File == Wal,
+                refusal is EtcdFileCorruptedException corruption && corruption.File == Wal,
                 $"bit {mask} at {offset}, which was {original}, seed {Seed}: {refusal?.Message ?? "it was taken"}");
             Flip(Wal, offset, mask);
         }
@@ -151,9 +151,9 @@ public sealed class EtcdMemberDirectorySpec : IAsyncLifetime, IDisposable
         var random = new Random(Seed);
         for (var round = 0; round < 40; round++)
         {
-            var damaged = content.ToArray();
-            damaged[random.Next(damaged.Length)] ^= (byte)(1 << random.Next(8));
-            File.WriteAllBytes(newest, damaged);
+            var corrupted = content.ToArray();
+            corrupted[random.Next(corrupted.Length)] ^= (byte)(1 << random.Next(8));
+            File.WriteAllBytes(newest, corrupted);
             Assert.Throws<EtcdFileCorruptedException>(() => Read().Dispose());
             File.WriteAllBytes(newest, content[..random.Next(content.Length)]);
             Assert.Throws<EtcdFileCorruptedException>(() => Read().Dispose());

@@ -96,7 +96,7 @@ public sealed class FormerMessagesSpec : LongTimeoutTestKit
     }
 
     [Fact]
-    public void What_this_build_writes_is_recorded()
+    public void Format_written_by_this_build_is_recorded()
     {
         var missing = Written().Except(Recorded.Lines("messages.txt")).ToArray();
         Assert.True(
@@ -105,7 +105,7 @@ public sealed class FormerMessagesSpec : LongTimeoutTestKit
     }
 
     [Fact]
-    public void What_an_earlier_build_wrote_is_read()
+    public void Format_written_by_an_earlier_build_is_readable()
     {
         var read = 0;
         foreach (var line in Recorded.Lines("messages.txt").Where(line => line.Length > 0))

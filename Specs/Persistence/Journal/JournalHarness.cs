@@ -102,9 +102,9 @@ internal sealed class JournalHarness : IObserver<object>, IWalObserver, IDisposa
 
     private static T Ask<T>(IActorRef actor, object message)
     {
-        var answer = actor.Ask<T>(message, WalHarness.WaitTimeout);
-        WalHarness.Finish(answer, $"an answer to {message}");
-        return answer.Result;
+        var reply = actor.Ask<T>(message, WalHarness.WaitTimeout);
+        WalHarness.Finish(reply, $"a response to {message}");
+        return reply.Result;
     }
 
     private static string Configuration(string directory) => $$"""

@@ -156,16 +156,16 @@ public sealed class WalJournalSpec : IDisposable
     [Fact]
     public void Corrupt_log_fails_recovery_with_file_and_offset()
     {
-        string damaged;
+        string corrupted;
         using (var first = new JournalHarness(_directory))
         {
             var diary = first.Start("a");
             first.Write(diary, "one");
             first.Write(diary, "two");
-            damaged = first.Segments[0];
+            corrupted = first.Segments[0];
         }
 
-        using (var file = File.OpenHandle(damaged, access: FileAccess.Write))
+        using (var file = File.OpenHandle(corrupted, access: FileAccess.Write))
         {
             RandomAccess.Write(file, "#"u8, 64 + 30);
         }
@@ -173,7 +173,7 @@ public sealed class WalJournalSpec : IDisposable
         using var second = new JournalHarness(_directory);
         second.StartUnrecovered("a");
         var e = second.Expect<WalCorruptedException>();
-        Assert.Equal((damaged, 64L), (e.File, e.Offset));
+        Assert.Equal((corrupted, 64L), (e.File, e.Offset));
     }
 
     [Fact]
@@ -230,9 +230,9 @@ public sealed class WalJournalSpec : IDisposable
         using var harness = new JournalHarness(_directory, "akka.persistence.journal.etcd-wal.segment-bytes = 1048576");
         var diaries = Enumerable.Range(0, Writers).Select(i => harness.Start($"diary {i}")).ToArray();
         var before = harness.Flushes;
-        var answers = diaries.SelectMany(diary => Enumerable.Range(0, Writes).Select(i =>
+        var responses = diaries.SelectMany(diary => Enumerable.Range(0, Writes).Select(i =>
             diary.Ask<DiaryActor.Written>(new DiaryActor.Write($"{i}"), WalHarness.WaitTimeout))).ToArray();
-        WalHarness.Finish(Task.WhenAll(answers), "all writes");
+        WalHarness.Finish(Task.WhenAll(responses), "all writes");
         Assert.InRange(harness.Flushes - before, 1, Writers * Writes / 2);
     }
 }

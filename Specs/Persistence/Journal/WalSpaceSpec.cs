@@ -37,7 +37,7 @@ public sealed class WalSpaceSpec
             var isFull = true;
             _files.Before = operation => FailIf(Volatile.Read(ref isFull) && operation.StartsWith(step, StringComparison.Ordinal));
             var appends = Large.Select(text => wal.Append(text)).ToArray();
-            WalHarness.Finish(_capacity.IsNone, "the log to be without room");
+            WalHarness.Finish(_capacity.IsNone, "the log to be out of disk space");
             Assert.False(appends[^1].IsCompleted);
 
             // A power failure now preserves all acknowledged writes and possibly some in flight.
@@ -64,7 +64,7 @@ public sealed class WalSpaceSpec
         wal.AppendBatch("good");
         _files.Before = static operation => FailIf(operation.StartsWith("write", StringComparison.Ordinal));
         var append = wal.Append("lost");
-        WalHarness.Finish(_capacity.IsNone, "the log to be without room");
+        WalHarness.Finish(_capacity.IsNone, "the log to be out of disk space");
 
         WalHarness.Finish(Task.Run(wal.Dispose), "the log to close");
 
@@ -153,7 +153,7 @@ public sealed class WalSpaceSpec
         var isFull = true;
         _files.Before = operation => FailIf(Volatile.Read(ref isFull) && operation.StartsWith("flush", StringComparison.Ordinal));
         var append = wal.Append("waits");
-        WalHarness.Finish(_capacity.IsNone, "the log to be without room");
+        WalHarness.Finish(_capacity.IsNone, "the log to be out of disk space");
         Assert.False(append.IsCompleted);
         Assert.Equal("good", WalHarness.ReadAll(WalHarness.Options(_files.DurableCopy())).Records[0]);
 
@@ -179,7 +179,7 @@ public sealed class WalSpaceSpec
         using (var wal = WalHarness.Open(_options))
         {
             var append = wal.Append("after");
-            WalHarness.Finish(_capacity.IsNone, "the log to be without room");
+            WalHarness.Finish(_capacity.IsNone, "the log to be out of disk space");
             Volatile.Write(ref isFull, false);
             WalHarness.Finish(append, "the append to be durable");
         }

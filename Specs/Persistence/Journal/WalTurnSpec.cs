@@ -42,7 +42,7 @@ public sealed class WalTurnSpec
     }
 
     [Fact]
-    public async Task What_comes_during_the_write_is_written_by_a_thread_of_the_log()
+    public async Task Append_that_arrives_during_a_write_is_written_by_a_log_thread()
     {
         using var appended = new ManualResetEventSlim();
         using (WalWriter wal = Open(mayWait: true))

@@ -88,7 +88,7 @@ public sealed class FileSegmentStorageSpec : IDisposable
     }
 
     [Fact]
-    public void Size_after_each_step_of_upkeep_is_what_a_recovery_counts()
+    public void Size_after_each_maintenance_step_equals_the_size_after_recovery()
     {
         var storage = new FileSegmentStorage(_directory);
         var store = new MvccStore(storage, new AllLeases(), Small);
@@ -147,9 +147,9 @@ public sealed class FileSegmentStorageSpec : IDisposable
             {
                 bytes[offset] ^= 0x10;
                 File.WriteAllBytes(path, bytes);
-                var damage = Assert.Throws<SegmentCorruptedException>(() => Recover(manifest));
-                Assert.Equal(path, damage.Segment);
-                Assert.InRange(damage.Offset, 0, offset);
+                var corruption = Assert.Throws<SegmentCorruptedException>(() => Recover(manifest));
+                Assert.Equal(path, corruption.Segment);
+                Assert.InRange(corruption.Offset, 0, offset);
                 bytes[offset] ^= 0x10;
             }
 
@@ -179,8 +179,8 @@ public sealed class FileSegmentStorageSpec : IDisposable
         File.WriteAllBytes(file, bytes);
 
         Assert.Equal(whole[0], storage.VerifyNext(0)!.Id);
-        var damage = Assert.Throws<SegmentCorruptedException>(() => storage.VerifyNext(whole[0]));
-        Assert.Equal(file, damage.Segment);
+        var corruption = Assert.Throws<SegmentCorruptedException>(() => storage.VerifyNext(whole[0]));
+        Assert.Equal(file, corruption.Segment);
     }
 
     [Theory]
@@ -228,8 +228,8 @@ public sealed class FileSegmentStorageSpec : IDisposable
             RandomAccess.SetLength(file, manifest.Segments[0].Length - 1);
         }
 
-        var damage = Assert.Throws<SegmentCorruptedException>(() => storage.VerifyNext(0));
-        Assert.Equal(manifest.Segments[0].Length - 1, damage.Offset);
+        var corruption = Assert.Throws<SegmentCorruptedException>(() => storage.VerifyNext(0));
+        Assert.Equal(manifest.Segments[0].Length - 1, corruption.Offset);
 
         File.Delete(path);
         Assert.Throws<SegmentCorruptedException>(() => storage.VerifyNext(0));
@@ -305,9 +305,9 @@ public sealed class FileSegmentStorageSpec : IDisposable
         for (var length = 0; length < bytes.Length; length += Step)
         {
             File.WriteAllBytes(path, bytes[..length]);
-            var damage = Assert.Throws<SegmentCorruptedException>(() => Recover(manifest));
-            Assert.Equal(path, damage.Segment);
-            Assert.Equal(length, damage.Offset);
+            var corruption = Assert.Throws<SegmentCorruptedException>(() => Recover(manifest));
+            Assert.Equal(path, corruption.Segment);
+            Assert.Equal(length, corruption.Offset);
         }
 
         File.Delete(path);

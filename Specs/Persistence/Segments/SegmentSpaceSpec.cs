@@ -61,7 +61,7 @@ public sealed class SegmentSpaceSpec : IDisposable
             Assert.Equal(Texts(view), Texts(Recovered(durable, round)));
         }
 
-        Assert.True(full > 5, $"only {full} flushes had no room");
+        Assert.True(full > 5, $"only {full} flushes ran out of disk space");
         Assert.Empty(Directory.GetFiles(_directory, "*" + FileSegmentStorage.PartExtension));
     }
 

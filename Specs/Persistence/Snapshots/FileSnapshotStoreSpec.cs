@@ -140,9 +140,9 @@ public sealed class FileSnapshotStoreSpec : IDisposable
 
     private static T Ask<T>(IActorRef store, object message)
     {
-        var answer = store.Ask<T>(message, WalHarness.WaitTimeout);
-        WalHarness.Finish(answer, $"an answer to {message}");
-        return answer.Result;
+        var reply = store.Ask<T>(message, WalHarness.WaitTimeout);
+        WalHarness.Finish(reply, $"a response to {message}");
+        return reply.Result;
     }
 
     private string[] Snapshots() =>

@@ -71,14 +71,14 @@ internal sealed class SimAdmission(SimWorld world)
         !_writes.TryGetValue(value, out var write) || write.Refusal is null,
         $"{value} of entry {write.Index} took effect at revision {revision}: {write.Refusal}");
 
-    /// <summary>The user was told the key's value in the store after a write.</summary>
-    public void ReadAnswered(Bytes key, string? newestValue)
+    /// <summary>The user received the key's value in the store after a write.</summary>
+    public void ReadCompleted(Bytes key, string? newestValue)
     {
         long from = newestValue is null ? 0 : _writes.GetValueOrDefault(newestValue).Index;
         int first = _auth.FindLastIndex(known => known.Index <= from);
         world.Check(
             _auth.Skip(first).Any(known => Refusal(known.State, new AuthInfo(User, known.State.Revision), key, isWrite: false) is null),
-            $"{User} was told {key} as of entry {from}, and may read it in no state since");
+            $"{User} received {key} as of entry {from}, and may read it in no state since");
     }
 
     private void Change(AuthRequest change, AuthInfo? requester)

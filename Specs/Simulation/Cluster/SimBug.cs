@@ -17,7 +17,7 @@ internal enum SimBug
     /// <summary>A follower takes every append for the end of its leader's log, and cuts off what it has beyond it.</summary>
     TruncationBelowCommit,
 
-    /// <summary>The answer to an earlier read index is taken for that of a later one.</summary>
+    /// <summary>The response to an earlier read index is taken for that of a later one.</summary>
     StaleReadIndex,
 
     /// <summary>The revoke of an expired lease is not void in another leader's term.</summary>

@@ -30,7 +30,7 @@ internal sealed class SimClient(SimWorld world, int number)
         }
     }
 
-    /// <summary>A write and a read through the member; says whether both were answered.</summary>
+    /// <summary>A write and a read through the member; returns whether both succeeded.</summary>
     public async Task<bool> ProbeAsync(SimMember member) => await PutAsync(member, LeaseId.None) && await ReadAsync(member, isSerializable: false);
 
     /// <summary>
@@ -40,7 +40,7 @@ internal sealed class SimClient(SimWorld world, int number)
     private async Task FreeSpaceAsync(SimMember member)
     {
         long revision = world.History.Acknowledged;
-        Trace(member, $"make room by compacting {revision}", await world.Load.Call(member, node => node.CompactAsync(new CompactionRequest(revision))));
+        Trace(member, $"free space by compacting {revision}", await world.Load.Call(member, node => node.CompactAsync(new CompactionRequest(revision))));
         await world.Load.Delay(DisarmAfter);
         if (member.Node is { Alarms: [{ Alarm: AlarmType.NoSpace } alarm, ..] })
         {
@@ -72,14 +72,14 @@ internal sealed class SimClient(SimWorld world, int number)
 
     private async Task<bool> PutAsync(SimMember member, LeaseId lease)
     {
-        (long told, string key, string value) = (world.History.Acknowledged, AnyKey(), world.Load.NewValue());
+        (long acknowledged, string key, string value) = (world.History.Acknowledged, AnyKey(), world.Load.NewValue());
         LeaseId attached = world.Random.Next(3) == 0 ? lease : LeaseId.None;
         var put = new PutRequest(Bytes.FromUtf8(key), Bytes.FromUtf8(value), attached);
         SimOutcome<OpResult> outcome = await world.Load.Call(member, node => node.PutAsync(put, SimUsers.Root));
         Trace(member, $"put {key} {value}", outcome);
         if (outcome.IsSuccess)
         {
-            world.History.PutAnswered(told, outcome.Result!.Revision, key, value);
+            world.History.PutCompleted(acknowledged, outcome.Result!.Revision, key, value);
         }
         else if (outcome.Error == EtcdError.NoSpace && world.Random.Next(3) == 0)
         {
@@ -92,7 +92,7 @@ internal sealed class SimClient(SimWorld world, int number)
     /// <summary>Gives up after a time that ranges from before the first proposal to after a failover.</summary>
     private async Task PutAndAbandonAsync(SimMember member)
     {
-        (long told, string key, string value) = (world.History.Acknowledged, AnyKey(), world.Load.NewValue());
+        (long acknowledged, string key, string value) = (world.History.Acknowledged, AnyKey(), world.Load.NewValue());
         var put = new PutRequest(Bytes.FromUtf8(key), Bytes.FromUtf8(value));
         var caller = new SimCaller();
         Task<SimOutcome<OpResult>> call = world.Load.Call(member, node => node.PutAsync(put, SimUsers.Root with { Caller = caller }), caller);
@@ -109,25 +109,25 @@ internal sealed class SimClient(SimWorld world, int number)
         Trace(member, $"abandoned put {key} {value}", outcome);
         if (outcome.IsSuccess)
         {
-            world.History.PutAnswered(told, outcome.Result!.Revision, key, value);
+            world.History.PutCompleted(acknowledged, outcome.Result!.Revision, key, value);
         }
     }
 
     private async Task DeleteAsync(SimMember member)
     {
-        (long told, string key) = (world.History.Acknowledged, AnyKey());
+        (long acknowledged, string key) = (world.History.Acknowledged, AnyKey());
         var delete = new DeleteRangeRequest(Bytes.FromUtf8(key));
         SimOutcome<OpResult> outcome = await world.Load.Call(member, node => node.DeleteRangeAsync(delete, SimUsers.Root));
         Trace(member, $"delete {key}", outcome);
         if (outcome.IsSuccess)
         {
-            world.History.DeleteAnswered(told, (DeleteRangeResult)outcome.Result!, key);
+            world.History.DeleteCompleted(acknowledged, (DeleteRangeResult)outcome.Result!, key);
         }
     }
 
     private async Task SwapAsync(SimMember member)
     {
-        (long told, string key, string value) = (world.History.Acknowledged, AnyKey(), world.Load.NewValue());
+        (long acknowledged, string key, string value) = (world.History.Acknowledged, AnyKey(), world.Load.NewValue());
         SimChange? known = world.History.Find(key, world.History.Revision);
         long expected = known is null or { IsDelete: true } ? 0 : known.Revision;
         Bytes name = Bytes.FromUtf8(key);
@@ -139,7 +139,7 @@ internal sealed class SimClient(SimWorld world, int number)
         Trace(member, $"swap {key} {expected} {value}", outcome);
         if (outcome.IsSuccess)
         {
-            world.History.SwapAnswered(told, (TxnResult)outcome.Result!, key, expected);
+            world.History.SwapCompleted(acknowledged, (TxnResult)outcome.Result!, key, expected);
         }
     }
 
@@ -147,7 +147,7 @@ internal sealed class SimClient(SimWorld world, int number)
     private async Task PutTwoAsync(SimMember member)
     {
         int first = world.Random.Next(SimLoad.Keys - 1);
-        (long told, string one, string two) = (world.History.Acknowledged, world.Load.NewValue(), world.Load.NewValue());
+        (long acknowledged, string one, string two) = (world.History.Acknowledged, world.Load.NewValue(), world.Load.NewValue());
         ImmutableArray<RequestOp> puts =
         [
             new PutRequest(Bytes.FromUtf8(SimLoad.KeyOf(first)), Bytes.FromUtf8(one)),
@@ -157,20 +157,20 @@ internal sealed class SimClient(SimWorld world, int number)
         Trace(member, $"put {one} and {two}", outcome);
         if (outcome.IsSuccess)
         {
-            world.History.PutAnswered(told, outcome.Result!.Revision, SimLoad.KeyOf(first), one);
-            world.History.PutAnswered(told, outcome.Result!.Revision, SimLoad.KeyOf(first + 1), two);
+            world.History.PutCompleted(acknowledged, outcome.Result!.Revision, SimLoad.KeyOf(first), one);
+            world.History.PutCompleted(acknowledged, outcome.Result!.Revision, SimLoad.KeyOf(first + 1), two);
         }
     }
 
     private async Task<bool> ReadAsync(SimMember member, bool isSerializable)
     {
-        long told = world.History.Acknowledged;
+        long acknowledged = world.History.Acknowledged;
         RangeRequest read = AllKeys with { Serializable = isSerializable };
         SimOutcome<RangeResult> outcome = await world.Load.Call(member, node => node.RangeAsync(read, SimUsers.Root));
         Trace(member, isSerializable ? "serializable read" : "linearizable read", outcome);
         if (outcome.IsSuccess)
         {
-            world.History.ReadAnswered(told, outcome.Result!, isSerializable, isSerializable ? "serializable read" : "linearizable read");
+            world.History.ReadCompleted(acknowledged, outcome.Result!, isSerializable, isSerializable ? "serializable read" : "linearizable read");
         }
 
         return outcome.IsSuccess;

@@ -4,7 +4,7 @@ namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>
 /// Runs members at other addresses than their registered ones, and decides like the peer transport which process a peer takes for
-/// such a member. Nobody can dial those addresses.
+/// such a member. No member can dial those addresses.
 /// </summary>
 internal sealed class SimCopies(SimWorld world)
 {
@@ -31,7 +31,7 @@ internal sealed class SimCopies(SimWorld world)
         DismissAfter(TimeSpan.FromSeconds(world.Random.Next(2, 8)));
     }
 
-    /// <summary>The stopped member is moved by copying its disk. Once the peers know the copy, somebody starts the original again.</summary>
+    /// <summary>The stopped member is moved by copying its disk. Once the peers know the copy, an operator starts the original again.</summary>
     public void RunInstead(SimMember member)
     {
         world.Count(SimFault.MovedAndRestarted);

@@ -3,7 +3,7 @@ using Akka.Dispatch;
 namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>Gives every turn of every actor to the simulation, which decides when it runs.</summary>
-internal sealed class SimExecutor(string id, SimMember member, int life) : ExecutorService(id)
+internal sealed class SimExecutor(string id, SimMember member, int runNumber) : ExecutorService(id)
 {
     private readonly bool _isDisk = id == SimConfig.DiskDispatcher;
 
@@ -14,11 +14,11 @@ internal sealed class SimExecutor(string id, SimMember member, int life) : Execu
         {
             if (_isDisk)
             {
-                member.After(life, member.World.DiskTurn(), run.Run);
+                member.After(runNumber, member.World.DiskTurn(), run.Run);
             }
             else
             {
-                member.Ready(life, run.Run);
+                member.Ready(runNumber, run.Run);
             }
         });
     }

@@ -27,7 +27,7 @@ internal sealed class SimHistory(SimWorld world)
     /// <summary>The highest revision returned in a linearizable response.</summary>
     public long Acknowledged { get; private set; } = FirstRevision;
 
-    public long Answers { get; private set; }
+    public long Responses { get; private set; }
 
     /// <summary>Revisions come without gaps and are the same on every member.</summary>
     public void Applied(SimMember member, EventsApplied applied)
@@ -43,9 +43,9 @@ internal sealed class SimHistory(SimWorld world)
             }
 
             SimChange[] changes = [.. events[start..end].Select(ChangeOf)];
-            var (life, last) = _members.GetValueOrDefault(member);
+            var (runNumber, last) = _members.GetValueOrDefault(member);
             world.Check(
-                life != member.RunNumber || revision == last + 1, $"member {member.Number + 1}: revision {revision} is applied after {last}");
+                runNumber != member.RunNumber || revision == last + 1, $"member {member.Number + 1}: revision {revision} is applied after {last}");
             _members[member] = (member.RunNumber, revision);
             Take(member, revision, changes);
             start = end;
@@ -92,12 +92,12 @@ internal sealed class SimHistory(SimWorld world)
         return null;
     }
 
-    public void PutAnswered(long toldBefore, long revision, string key, string value)
+    public void PutCompleted(long acknowledgedBefore, long revision, string key, string value)
     {
-        Told(toldBefore + 1, revision, $"put {key}");
+        CheckRevision(acknowledgedBefore + 1, revision, $"put {key}");
         world.Check(
             At(revision).Any(change => change.Key == key && change.Value == value),
-            $"the put of {value} to {key} was answered with revision {revision}, which holds {Text(At(revision))}");
+            $"the put of {value} to {key} returned revision {revision}, which holds {Text(At(revision))}");
     }
 
     /// <summary>The client no longer waits for its put. A proposal that is under way may still take effect.</summary>
@@ -115,18 +115,18 @@ internal sealed class SimHistory(SimWorld world)
         }
     }
 
-    public void DeleteAnswered(long toldBefore, DeleteRangeResult result, string key)
+    public void DeleteCompleted(long acknowledgedBefore, DeleteRangeResult result, string key)
     {
-        Told(result.Deleted > 0 ? toldBefore + 1 : toldBefore, result.Revision, $"delete {key}");
+        CheckRevision(result.Deleted > 0 ? acknowledgedBefore + 1 : acknowledgedBefore, result.Revision, $"delete {key}");
         world.Check(
             Find(key, result.Revision) is null or { IsDelete: true },
             $"{key} was deleted at {result.Revision}, where it holds {Find(key, result.Revision)}");
     }
 
     /// <summary>A transaction that writes if the key's mod revision is as expected, and reads it otherwise.</summary>
-    public void SwapAnswered(long toldBefore, TxnResult result, string key, long expected)
+    public void SwapCompleted(long acknowledgedBefore, TxnResult result, string key, long expected)
     {
-        Told(result.Succeeded ? toldBefore + 1 : toldBefore, result.Revision, $"swap {key}");
+        CheckRevision(result.Succeeded ? acknowledgedBefore + 1 : acknowledgedBefore, result.Revision, $"swap {key}");
         SimChange? before = Find(key, result.Succeeded ? result.Revision - 1 : result.Revision);
         long modRevision = before is null or { IsDelete: true } ? 0 : before.Revision;
         world.Check(
@@ -134,15 +134,15 @@ internal sealed class SimHistory(SimWorld world)
             $"the transaction at {result.Revision} expected {key} at {expected} and said {result.Succeeded}, it was at {modRevision}");
     }
 
-    public void ReadAnswered(long toldBefore, RangeResult result, bool isSerializable, string what)
+    public void ReadCompleted(long acknowledgedBefore, RangeResult result, bool isSerializable, string what)
     {
         if (!isSerializable)
         {
-            Told(toldBefore, result.Revision, what);
+            CheckRevision(acknowledgedBefore, result.Revision, what);
         }
 
-        Answers++;
-        world.Check(result.Revision <= Revision, $"a {what} tells revision {result.Revision}, applied were {Revision}");
+        Responses++;
+        world.Check(result.Revision <= Revision, $"a {what} reports revision {result.Revision}, applied were {Revision}");
         int found = 0;
         foreach (ReadOnlyMemory<byte> record in result.Kvs)
         {
@@ -159,11 +159,11 @@ internal sealed class SimHistory(SimWorld world)
         world.Check(found == expected, $"a {what} at {result.Revision} has {found} keys, history has {expected}");
     }
 
-    private void Told(long atLeast, long revision, string what)
+    private void CheckRevision(long atLeast, long revision, string what)
     {
-        Answers++;
+        Responses++;
         world.Check(
-            revision >= atLeast, $"{what} was answered with revision {revision}, at least {atLeast} was due: the answer is not linearizable");
+            revision >= atLeast, $"{what} returned revision {revision}, at least {atLeast} was due: the response is not linearizable");
         Acknowledged = Math.Max(Acknowledged, revision);
     }
 

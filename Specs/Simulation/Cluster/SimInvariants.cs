@@ -37,7 +37,7 @@ internal sealed class SimInvariants(SimWorld world)
     /// <summary>Checks that the recovered log matches the disk and contains no corrupted data.</summary>
     public void Recovered(SimMember member, LogRecovered recovered)
     {
-        world.Check(!member.Disk.IsRotten, $"member {member.Id}: a damaged log is accepted");
+        world.Check(!member.Disk.IsRotten, $"member {member.Id}: a corrupted log is accepted");
         member.Disk.Read();
         KeepsPromises(member);
         LogRecovered durable = member.Disk.Durable.ToRecovered();
@@ -99,8 +99,8 @@ internal sealed class SimInvariants(SimWorld world)
     /// <summary>State machine safety, and that what is committed is on a majority of disks.</summary>
     public void Committed(SimMember member, ApplyCommitted committed)
     {
-        var (life, index) = _applied.GetValueOrDefault(member);
-        if (life == member.RunNumber)
+        var (runNumber, index) = _applied.GetValueOrDefault(member);
+        if (runNumber == member.RunNumber)
         {
             world.Check(
                 committed.Entries[0].Index == index + 1, $"member {member.Id}: {committed.Entries[0].Index} is applied after {index}");
@@ -162,8 +162,8 @@ internal sealed class SimInvariants(SimWorld world)
             return;
         }
 
-        var (life, last) = _summed.GetValueOrDefault(member);
-        last = life == member.RunNumber ? last : node.Sums.First - 1;
+        var (runNumber, last) = _summed.GetValueOrDefault(member);
+        last = runNumber == member.RunNumber ? last : node.Sums.First - 1;
         for (long index = last + 1; index <= node.AppliedIndex; index++)
         {
             if (node.Sums.StateAt(index) is not (not 0 and var state))

@@ -47,7 +47,7 @@ internal sealed class SimLeases(SimWorld world)
         }
     }
 
-    /// <summary>A member applied changes; the first one to do so tells when a lease ended.</summary>
+    /// <summary>A member applied changes; the first one to do so determines when a lease ended.</summary>
     public void Changed(ImmutableArray<LeaseChange> changes)
     {
         foreach (LeaseChange change in changes)

@@ -55,7 +55,7 @@ internal sealed class SimLoad(SimWorld world)
         return done.Task;
     }
 
-    /// <summary>Calls a member and waits until it answers or goes down, or until the caller leaves.</summary>
+    /// <summary>Calls a member and waits until it responds or goes down, or until the caller leaves.</summary>
     public Task<SimOutcome<T>> Call<T>(SimMember member, Func<EtcdNode, ValueTask<T>> call, SimCaller? caller = null)
         where T : notnull
     {

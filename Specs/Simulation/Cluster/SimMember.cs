@@ -142,7 +142,7 @@ internal sealed class SimMember
     /// <summary>Where it is to crash next.</summary>
     public SimCrashPoint CrashPoint { get; set; }
 
-    /// <summary>The read index that it was told last, for a bug that is planted.</summary>
+    /// <summary>The read index that it received last, for a bug that is planted.</summary>
     public long LastReadIndex { get; set; }
 
     /// <summary>After so many of its own turns it is to crash.</summary>
@@ -201,7 +201,7 @@ internal sealed class SimMember
         Disk.Begin();
         IsFork = World.Force.IsLeftBehind(this) || (!_isRecovering && World.Operator.IsFork(this, start));
         World.Invariants.Started(this);
-        World.Trace($"{Number + 1} starts life {RunNumber}");
+        World.Trace($"{Number + 1} starts run {RunNumber}");
         ThreadStarting = this;
         System = ActorSystem.Create(MemberAddresses.SystemName, SimConfig.For(start.ClusterId, Id));
         PeerTraffic.Get(System).ClusterId = start.ClusterId;
@@ -268,10 +268,10 @@ internal sealed class SimMember
     public void WhenDown(Action action) => _whenDown.Add(action);
 
     /// <summary>Schedules a delayed action for an incarnation.</summary>
-    public void After(int life, TimeSpan delay, Action action) => World.Schedule(delay, new SimEvent(this, life, action));
+    public void After(int runNumber, TimeSpan delay, Action action) => World.Schedule(delay, new SimEvent(this, runNumber, action));
 
     /// <summary>Schedules an immediate action for an incarnation.</summary>
-    public void Ready(int life, Action action) => World.Ready(new SimEvent(this, life, action));
+    public void Ready(int runNumber, Action action) => World.Ready(new SimEvent(this, runNumber, action));
 
     /// <summary>Runs a completed request's continuation as a separate turn.</summary>
     public void Complete(IThreadPoolWorkItem completion) => Ready(RunNumber, completion.Execute);
@@ -291,7 +291,7 @@ internal sealed class SimMember
         return new SimTap(this, owner);
     }
 
-    /// <summary>Tells an actor below the root something from outside.</summary>
+    /// <summary>Sends a message from outside to an actor below the root.</summary>
     public void Tell(string actor, object message)
     {
         if (System is not null)
@@ -325,22 +325,22 @@ internal sealed class SimMember
 
     public string Describe() => Raft is not { } s || !IsUp
         ? $"{Number + 1}: down, in group {IsInGroup}"
-        : $"{Number + 1}: life {RunNumber} {s.Role} term {s.Term} vote {s.Vote} leader {s.Leader} base {s.Log.BaseIndex} last {s.Log.LastIndex} "
+        : $"{Number + 1}: run {RunNumber} {s.Role} term {s.Term} vote {s.Vote} leader {s.Leader} base {s.Log.BaseIndex} last {s.Log.LastIndex} "
           + $"commit {s.Log.CommitIndex} durable {s.Log.DurableIndex} applied {s.Log.AppliedIndex}/{s.Log.ApplyingIndex} "
           + $"install {s.Install?.Manifest.Index}/{s.Install?.IsInstalling} group {s.Configuration} revision {Node?.View.Revision} "
           + $"lost {HasLostLog} recovering {s.Recovery is not null} "
           + string.Join(' ', (s.Leading?.Members ?? []).Select(static p => $"[{p.Id} {p.State} match {p.Match} next {p.Next}]"));
 
-    private async Task ServeAsync(Pending<EtcdNode> started, int life)
+    private async Task ServeAsync(Pending<EtcdNode> started, int runNumber)
     {
         try
         {
             EtcdNode node = await started.Completion;
-            if (life == RunNumber)
+            if (runNumber == RunNumber)
             {
                 Node = node;
                 Disk.Accept();
-                _ = PublishAsync(node, life);
+                _ = PublishAsync(node, runNumber);
             }
         }
         catch (NodeFailedException failed) when (failed.IsCorruption && (Disk.IsRotten || Disk.IsSuspect))
@@ -355,7 +355,7 @@ internal sealed class SimMember
         }
     }
 
-    private async Task PublishAsync(EtcdNode node, int life)
+    private async Task PublishAsync(EtcdNode node, int runNumber)
     {
         try
         {
@@ -363,7 +363,7 @@ internal sealed class SimMember
         }
         catch (EtcdException)
         {
-            After(life, Heartbeat, () => _ = PublishAsync(node, life));
+            After(runNumber, Heartbeat, () => _ = PublishAsync(node, runNumber));
         }
     }
 
@@ -424,7 +424,7 @@ internal sealed class SimMember
     private EtcdSettings Settings(MemberStart start, IncarnationFile incarnations)
     {
         SimSettings settings = World.Settings;
-        int life = RunNumber;
+        int runNumber = RunNumber;
         return new EtcdSettings
         {
             Raft = new RaftSettings
@@ -462,7 +462,7 @@ internal sealed class SimMember
             StrictReconfigurationCheck = settings.StrictReconfigurationCheck,
             OnFatal = reason =>
             {
-                if (life == RunNumber && IsUp)
+                if (runNumber == RunNumber && IsUp)
                 {
                     Failed(reason);
                 }
@@ -475,7 +475,7 @@ internal sealed class SimMember
             MembersChanged = members =>
             {
                 Known = members;
-                After(life, World.DiskTurn(), () => WriteMembers(start));
+                After(runNumber, World.DiskTurn(), () => WriteMembers(start));
             },
         };
     }

@@ -171,10 +171,10 @@ internal sealed class SimNemesis(SimWorld world)
 
     public void StartAgain(SimMember member)
     {
-        int life = member.RunNumber;
+        int runNumber = member.RunNumber;
         world.After(world.Settings.RestartMax * world.Random.NextDouble(), () =>
         {
-            if (!member.IsUp && member.IsInGroup && member.RunNumber == life)
+            if (!member.IsUp && member.IsInGroup && member.RunNumber == runNumber)
             {
                 member.Start();
             }
@@ -337,7 +337,7 @@ internal sealed class SimNemesis(SimWorld world)
     }
 
     /// <summary>
-    /// A write and a linearizable read through every member are answered, soon if not at once: a member may still be on its
+    /// A write and a linearizable read through every member succeed, soon if not at once: a member may still be on its
     /// way out, or get a checkpoint in place of the entries that it waits for.
     /// </summary>
     private void ProveService()
@@ -345,14 +345,14 @@ internal sealed class SimNemesis(SimWorld world)
         TimeSpan deadline = world.Now + RecoverWithin;
         foreach (SimMember member in world.Members)
         {
-            bool isAnswered = false;
-            while (!isAnswered && !world.IsOver && Group().Contains(member))
+            bool hasSucceeded = false;
+            while (!hasSucceeded && !world.IsOver && Group().Contains(member))
             {
-                Expect(world.Now < deadline, $"no write and read through member {member.Number + 1} is answered in a healed cluster");
+                Expect(world.Now < deadline, $"no write and read through member {member.Number + 1} succeeds in a healed cluster");
                 world.RunUntil(deadline, () => member.IsServing || !Group().Contains(member));
                 Task<bool> probe = member.IsServing ? ProbeAsync(member) : Task.FromResult(false);
                 world.RunUntil(world.Now + QuietTime, () => probe.IsCompleted);
-                isAnswered = probe is { IsCompleted: true, Result: true };
+                hasSucceeded = probe is { IsCompleted: true, Result: true };
             }
         }
     }

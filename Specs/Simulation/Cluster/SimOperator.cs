@@ -68,11 +68,11 @@ internal sealed class SimOperator(SimWorld world)
         if (IsAlone)
         {
             // A single member has no peer to notice a wipe or a rollback.
-            Damage(member, Mistakes[world.Random.Next(3)], backup);
+            Corrupt(member, Mistakes[world.Random.Next(3)], backup);
         }
         else if (world.Changes.Voters < (isChanging ? 3 : 2) || IsSoleVoterOnDisk(member))
         {
-            // A change that is under way could leave the member as the only voter, and then nobody would have the data.
+            // A change that is under way could leave the member as the only voter, and then no member would have the data.
             return;
         }
         else if (!isChanging && member.IsUp && world.Random.Next(4) == 0)
@@ -87,7 +87,7 @@ internal sealed class SimOperator(SimWorld world)
         else if (IsRemembered(member, byLearners: HasGrown || backup.WasSoleVoter))
         {
             bool mayFork = HasGrown && member.Number == 0 && world.Random.Next(2) == 0;
-            Damage(member, mayFork ? backup.WasSoleVoter ? SimFault.RolledBack : SimFault.Wiped : Mistakes[world.Random.Next(Mistakes.Length)], backup);
+            Corrupt(member, mayFork ? backup.WasSoleVoter ? SimFault.RolledBack : SimFault.Wiped : Mistakes[world.Random.Next(Mistakes.Length)], backup);
         }
     }
 
@@ -158,7 +158,7 @@ internal sealed class SimOperator(SimWorld world)
         }
     }
 
-    private void Damage(SimMember member, SimFault mistake, Backup backup)
+    private void Corrupt(SimMember member, SimFault mistake, Backup backup)
     {
         bool needsAllPeers = mistake == SimFault.FilesRolledBack || (mistake == SimFault.RolledBack && !IsFromEarlierRun(backup, member));
         if (needsAllPeers && (backup.WasSoleVoter || world.Changes.IsInProgress

@@ -17,8 +17,8 @@ internal static class SimPlant
         member.World.Settings.Bug switch
         {
             SimBug.TruncationBelowCommit when message is PeerMessage.AppendEntries m => CutOff(member, m),
-            SimBug.StaleReadIndex => AnswerAgain(member, message, sender),
-            SimBug.ReadWithoutRound => AnswerAtOnce(member, message, sender),
+            SimBug.StaleReadIndex => RespondAgain(member, message, sender),
+            SimBug.ReadWithoutRound => RespondAtOnce(member, message, sender),
             SimBug.LeaseExpiredByDeposed => TakeFenceAway(message),
             SimBug.RetriedEarly when message is TermEnded m => [m with { Term = m.Term - 1 }],
             SimBug.CallerForgotten when message is Submit { Command: { Caller: not null } command } =>
@@ -28,7 +28,7 @@ internal static class SimPlant
             SimBug.WatchBatchSplit => Split(message),
             SimBug.WatchEventLost => message is EventsApplied && member.World.Random.Next(20) == 0 ? [] : null,
             SimBug.AppliedTwice when message is TakeCheckpoint m => NameOlderIndex(member, m),
-            SimBug.RenewalForgotten => AnswerOnly(member, message),
+            SimBug.RenewalForgotten => RespondOnly(member, message),
             SimBug.AlarmForgotten or SimBug.AuthRevisionIgnored or SimBug.V2ClockOfMember when message is ApplyCommitted m =>
                 [m with { Entries = [.. m.Entries.Select(entry => Misread(member, entry))] }],
             _ => null,
@@ -92,7 +92,7 @@ internal static class SimPlant
         return null;
     }
 
-    private static object[]? AnswerAgain(SimMember member, object message, IActorRef? sender)
+    private static object[]? RespondAgain(SimMember member, object message, IActorRef? sender)
     {
         if (message is ReadIndexReady ready)
         {
@@ -108,7 +108,7 @@ internal static class SimPlant
         return [];
     }
 
-    private static object[]? AnswerAtOnce(SimMember member, object message, IActorRef? sender)
+    private static object[]? RespondAtOnce(SimMember member, object message, IActorRef? sender)
     {
         if (message is not ReadIndex read || member.Raft is not { Role: RaftRole.Leader } s)
         {
@@ -174,7 +174,7 @@ internal static class SimPlant
         return data is null ? entry : entry with { Data = data };
     }
 
-    private static object[]? AnswerOnly(SimMember member, object message)
+    private static object[]? RespondOnly(SimMember member, object message)
     {
         if (message is not RenewLease renew || member.Raft is not { Role: RaftRole.Leader })
         {

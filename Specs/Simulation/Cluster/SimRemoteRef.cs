@@ -3,8 +3,8 @@ using Akka.Dispatch.SysMsg;
 
 namespace ActorEtcd.Specs.Simulation.Cluster;
 
-/// <summary>An actor of another member: what it is told is encoded and given to the network.</summary>
-internal sealed class SimRemoteRef(IActorRefProvider provider, SimMember member, int life, ActorPath path) : InternalActorRefBase
+/// <summary>An actor of another member: a message to it is encoded and given to the network.</summary>
+internal sealed class SimRemoteRef(IActorRefProvider provider, SimMember member, int runNumber, ActorPath path) : InternalActorRefBase
 {
     public override ActorPath Path => path;
 
@@ -17,7 +17,7 @@ internal sealed class SimRemoteRef(IActorRefProvider provider, SimMember member,
     public override IInternalActorRef Parent => ActorRefs.Nobody;
 
     public override IActorRef GetChild(IReadOnlyList<string> name) =>
-        new SimRemoteRef(provider, member, life, path / name.Where(static part => part.Length > 0));
+        new SimRemoteRef(provider, member, runNumber, path / name.Where(static part => part.Length > 0));
 
     public override void Restart(Exception cause)
     {
@@ -45,7 +45,7 @@ internal sealed class SimRemoteRef(IActorRefProvider provider, SimMember member,
 
     protected override void TellInternal(object message, IActorRef sender)
     {
-        if (member.RunNumber == life && member.IsUp)
+        if (member.RunNumber == runNumber && member.IsUp)
         {
             ActorPath to = path;
             if (message is ActorSelectionMessage selection)

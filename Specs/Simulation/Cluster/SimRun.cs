@@ -2,7 +2,7 @@ namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>The result of one run.</summary>
 internal sealed record SimRun(
-    int Seed, long Steps, ulong TraceHash, string? Violation, long[] Faults, int Elections, long Revisions, long Answers, long Events, int Expiries, int Refusals)
+    int Seed, long Steps, ulong TraceHash, string? Violation, long[] Faults, int Elections, long Revisions, long Responses, long Events, int Expiries, int Refusals)
 {
     public static SimRun Of(SimSettings settings) => Of(settings, out _);
 
@@ -26,7 +26,7 @@ internal sealed record SimRun(
             world.Faults,
             world.Invariants.Elections,
             world.History.Revision,
-            world.History.Answers,
+            world.History.Responses,
             world.Load.Watchers.Sum(static watcher => watcher.Events),
             world.Leases.Expiries,
             world.Admission.Refusals);

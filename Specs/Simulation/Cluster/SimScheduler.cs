@@ -5,7 +5,7 @@ using Akka.Event;
 
 namespace ActorEtcd.Specs.Simulation.Cluster;
 
-/// <summary>The clock and the timers of one life of a member: the world's time at the rate of this member's clock.</summary>
+/// <summary>The clock and the timers of one run of a member: the world's time at the rate of this member's clock.</summary>
 public sealed class SimScheduler : SchedulerBase
 {
     private readonly SimMember _member;

@@ -4,7 +4,7 @@ using Akka.Actor;
 namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>A watch response sink that randomly applies backpressure and requests progress.</summary>
-internal sealed class SimSink(SimWorld world, SimWatcher watcher, SimMember member, int life) : IWatchSink
+internal sealed class SimSink(SimWorld world, SimWatcher watcher, SimMember member, int runNumber) : IWatchSink
 {
     private readonly List<WatchEvent> _fragments = [];
     private bool _isFull;
@@ -20,7 +20,7 @@ internal sealed class SimSink(SimWorld world, SimWatcher watcher, SimMember memb
             return true;
         }
 
-        world.Trace($"{member.Number + 1} tells watcher at {watcher.Next}: {update.Events.Length} events under {update.HeaderRevision} {update}");
+        world.Trace($"{member.Number + 1} sends to watcher at {watcher.Next}: {update.Events.Length} events under {update.HeaderRevision} {update}");
         Take(update);
         if (_isFull)
         {
@@ -30,7 +30,7 @@ internal sealed class SimSink(SimWorld world, SimWatcher watcher, SimMember memb
         if (world.Random.Next(12) == 0)
         {
             _isFull = true;
-            member.After(life, TimeSpan.FromMilliseconds(world.Random.Next(1, 400)), Drain);
+            member.After(runNumber, TimeSpan.FromMilliseconds(world.Random.Next(1, 400)), Drain);
         }
         else if (world.Random.Next(6) == 0)
         {
@@ -62,7 +62,7 @@ internal sealed class SimSink(SimWorld world, SimWatcher watcher, SimMember memb
             _fragments.AddRange(update.Events);
             if (!update.Fragment)
             {
-                watcher.Told(_fragments, update.HeaderRevision);
+                watcher.Receive(_fragments, update.HeaderRevision);
                 _fragments.Clear();
             }
         }

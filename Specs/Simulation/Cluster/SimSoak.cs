@@ -12,7 +12,7 @@ internal sealed class SimSoak
     private readonly int _wanted;
     private readonly List<SimRun> _runs = [];
     private readonly Stopwatch _watch = Stopwatch.StartNew();
-    private TimeSpan _told;
+    private TimeSpan _reportedAt;
 
     private SimSoak(int wanted, TextWriter progress)
     {
@@ -30,7 +30,7 @@ internal sealed class SimSoak
     /// <param name="settings">One for each run.</param>
     /// <param name="threads">How many runs go on at a time.</param>
     /// <param name="untilViolation">No more runs after the first that fails.</param>
-    /// <param name="progress">Told how far it is, and of every violation as soon as it is found.</param>
+    /// <param name="progress">Receives the progress, and every violation as soon as it is found.</param>
     public static SimSoak Run(
         IEnumerable<SimSettings> settings, int threads, bool untilViolation = false, TextWriter? progress = null)
     {
@@ -60,7 +60,7 @@ internal sealed class SimSoak
     {
         output.WriteLine(string.Create(
             CultureInfo.InvariantCulture,
-            $"{_runs.Count} seeds, {Sum(static run => run.Steps)} steps, {Sum(static run => run.Elections)} terms with a leader, {Sum(static run => run.Revisions)} revisions, {Sum(static run => run.Answers)} answers checked, {Sum(static run => run.Events)} watch events, {Sum(static run => run.Expiries)} expired leases, {Sum(static run => run.Refusals)} writes refused in the log, in {Elapsed.TotalSeconds:F1} s"));
+            $"{_runs.Count} seeds, {Sum(static run => run.Steps)} steps, {Sum(static run => run.Elections)} terms with a leader, {Sum(static run => run.Revisions)} revisions, {Sum(static run => run.Responses)} responses checked, {Sum(static run => run.Events)} watch events, {Sum(static run => run.Expiries)} expired leases, {Sum(static run => run.Refusals)} writes refused in the log, in {Elapsed.TotalSeconds:F1} s"));
         foreach (SimFault fault in Enum.GetValues<SimFault>())
         {
             output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"  {fault,-22} {Sum(run => run.Faults[(int)fault]),12}"));
@@ -106,9 +106,9 @@ internal sealed class SimSoak
             _progress.WriteLine(Line(run));
         }
 
-        if (_watch.Elapsed - _told >= ProgressEvery)
+        if (_watch.Elapsed - _reportedAt >= ProgressEvery)
         {
-            _told = _watch.Elapsed;
+            _reportedAt = _watch.Elapsed;
             _progress.WriteLine($"{_runs.Count} of {_wanted} seeds, {Violations.Count()} violations");
         }
     }

@@ -87,7 +87,7 @@ internal sealed class SimStartup(SimWorld world, SimMember member)
         world.Operator.Refused(member, refuse.AwaitsQuorum);
     }
 
-    // The first member of a grown cluster has no peer in its flags, and nobody lists the members that a forced one has left behind.
+    // The first member of a grown cluster has no peer in its flags, and no flag lists the members that a forced one has left behind.
     private IEnumerable<PeerMemberList> Responses() => world.Members
         .Where(peer => member.IsJoining || world.Settings.Members > 1 || world.Force.HasFlag(member))
         .Where(peer => !world.Force.IsLeftBehind(peer) || world.Force.IsLeftBehind(member))

@@ -3,7 +3,7 @@ using Akka.Dispatch;
 
 namespace ActorEtcd.Specs.Simulation.Cluster;
 
-/// <summary>The threads of one life's log: each turn of the writer takes the time of a flush and is an event like any other.</summary>
+/// <summary>The threads of one run's log: each turn of the writer takes the time of a flush and is an event like any other.</summary>
 internal sealed class SimThreads(SimMember member) : IWalThreads
 {
     private readonly int _run = member.RunNumber;

@@ -29,13 +29,13 @@ internal sealed class SimUsers(SimWorld world)
     /// <summary>A write of the user; what may come of it the log says.</summary>
     public async Task PutAsync(SimMember member, string key)
     {
-        (long told, string value) = (world.History.Acknowledged, world.Load.NewValue());
+        (long acknowledged, string value) = (world.History.Acknowledged, world.Load.NewValue());
         var put = new PutRequest(Bytes.FromUtf8(key), Bytes.FromUtf8(value));
         SimOutcome<OpResult> outcome = await world.Load.Call(member, node => node.PutAsync(put, App));
         world.Trace($"{SimAdmission.User} at {member.Number + 1}: put {key} {value}: {(outcome.IsKnown ? outcome.Error.ToString() : "unknown")}");
         if (outcome.IsSuccess)
         {
-            world.History.PutAnswered(told, outcome.Result!.Revision, key, value);
+            world.History.PutCompleted(acknowledged, outcome.Result!.Revision, key, value);
         }
     }
 
@@ -46,7 +46,7 @@ internal sealed class SimUsers(SimWorld world)
         SimOutcome<RangeResult> outcome = await world.Load.Call(member, node => node.RangeAsync(read, App));
         if (outcome.IsSuccess)
         {
-            world.Admission.ReadAnswered(name, world.History.NewestValue(outcome.Result!.Revision));
+            world.Admission.ReadCompleted(name, world.History.NewestValue(outcome.Result!.Revision));
         }
     }
 

@@ -17,50 +17,50 @@ internal sealed class SimV2(SimWorld world)
     /// <summary>The newest index that any member has applied.</summary>
     public ulong Index => (ulong)_events.Count - 1;
 
-    /// <summary>The newest index that a client was told of.</summary>
+    /// <summary>The newest index that a client has seen.</summary>
     public ulong Acknowledged { get; private set; }
 
     /// <summary>Every index has one event, the same on every member.</summary>
     public void Applied(SimMember member, V2State state)
     {
-        var (life, last) = _members.GetValueOrDefault(member);
+        var (runNumber, last) = _members.GetValueOrDefault(member);
         world.Check(
-            life != member.RunNumber || state.Index >= last, $"member {member.Number + 1}: the v2 store is at {state.Index} after {last}");
+            runNumber != member.RunNumber || state.Index >= last, $"member {member.Number + 1}: the v2 store is at {state.Index} after {last}");
         _members[member] = (member.RunNumber, state.Index);
         world.Check(state.History.Last == state.Index, $"the v2 store is at {state.Index}, its last event is {state.History.Last}");
-        ulong from = life == member.RunNumber ? last + 1 : state.History.First;
+        ulong from = runNumber == member.RunNumber ? last + 1 : state.History.First;
         for (ulong index = from < state.History.First ? state.History.First : from; index <= state.Index && !world.IsOver; index++)
         {
             Take(member, state.History.Events[(int)(index - state.History.First)]);
         }
     }
 
-    /// <summary>A change was answered: with its event, or why there is none.</summary>
-    public void ChangeAnswered(ulong toldBefore, V2Result result, string what)
+    /// <summary>A change completed: with its event, or why there is none.</summary>
+    public void ChangeCompleted(ulong acknowledgedBefore, V2Result result, string what)
     {
         if (result.Event is { } happened)
         {
             ulong index = happened.Node.ModifiedIndex;
-            world.Check(index > toldBefore, $"v2 {what} was answered with index {index}, at least {toldBefore + 1} was due");
+            world.Check(index > acknowledgedBefore, $"v2 {what} returned index {index}, at least {acknowledgedBefore + 1} was due");
             world.Check(
                 index <= Index && _events[(int)index] == TextOf(happened),
-                $"v2 {what} was answered with {TextOf(happened)}, history has {(index <= Index ? _events[(int)index] : "nothing")}");
+                $"v2 {what} returned {TextOf(happened)}, history has {(index <= Index ? _events[(int)index] : "nothing")}");
             Acknowledged = Math.Max(Acknowledged, index);
         }
         else if (result.Error is { } error)
         {
-            world.Check(error.Index >= toldBefore, $"v2 {what} was refused at index {error.Index}, at least {toldBefore} was due");
+            world.Check(error.Index >= acknowledgedBefore, $"v2 {what} was refused at index {error.Index}, at least {acknowledgedBefore} was due");
             Acknowledged = Math.Max(Acknowledged, error.Index);
         }
     }
 
-    public void GetAnswered(ulong toldBefore, string path, V2Event? found, V2Error? error, bool isQuorum)
+    public void GetCompleted(ulong acknowledgedBefore, string path, V2Event? found, V2Error? error, bool isQuorum)
     {
         ulong index = found?.StoreIndex ?? error!.Index;
-        world.Check(index <= Index, $"v2 get of {path} tells index {index}, applied were {Index}");
+        world.Check(index <= Index, $"v2 get of {path} reports index {index}, applied were {Index}");
         if (isQuorum)
         {
-            world.Check(index >= toldBefore, $"v2 get of {path} was answered at index {index}, at least {toldBefore} was due");
+            world.Check(index >= acknowledgedBefore, $"v2 get of {path} was served at index {index}, at least {acknowledgedBefore} was due");
             Acknowledged = Math.Max(Acknowledged, index);
         }
 

@@ -20,13 +20,13 @@ internal sealed class SimV2Client(SimWorld world)
     private async Task ChangeAsync(SimMember member)
     {
         V2Request change = AnyChange(PathOf(world.Random.Next(Keys)), UnixNanoseconds(member));
-        ulong told = world.V2.Acknowledged;
+        ulong acknowledged = world.V2.Acknowledged;
         SimOutcome<V2Result> outcome = await world.Load.Call(member, node => node.V2Async(change));
         world.Trace($"v2 client at {member.Number + 1}: {change}: {(outcome.IsSuccess ? outcome.Result!.ToString() : outcome.IsKnown ? outcome.Error.ToString() : "unknown")}");
         if (outcome.IsSuccess)
         {
             world.Count(SimFault.V2Change);
-            world.V2.ChangeAnswered(told, outcome.Result!, $"{change.Method} {change.Path}");
+            world.V2.ChangeCompleted(acknowledged, outcome.Result!, $"{change.Method} {change.Path}");
         }
     }
 
@@ -48,12 +48,12 @@ internal sealed class SimV2Client(SimWorld world)
 
     private async Task GetAsync(SimMember member)
     {
-        (ulong told, string path, bool isQuorum, long now) =
+        (ulong acknowledged, string path, bool isQuorum, long now) =
             (world.V2.Acknowledged, PathOf(world.Random.Next(Keys)), world.Random.Next(3) != 0, UnixNanoseconds(member));
         SimOutcome<V2Found> outcome = await world.Load.Call(member, node => FoundAsync(node, path, isQuorum, now));
         if (outcome.IsSuccess)
         {
-            world.V2.GetAnswered(told, path, outcome.Result!.Event, outcome.Result.Error, isQuorum);
+            world.V2.GetCompleted(acknowledged, path, outcome.Result!.Event, outcome.Result.Error, isQuorum);
         }
     }
 

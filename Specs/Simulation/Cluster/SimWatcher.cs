@@ -43,12 +43,12 @@ internal sealed class SimWatcher(SimWorld world, int number)
 
     public void Compacted(long compactRevision)
     {
-        world.Check(Next <= compactRevision, $"{Name} at {Next} was told that {compactRevision} is compacted");
+        world.Check(Next <= compactRevision, $"{Name} at {Next} was notified that {compactRevision} is compacted");
         Next = compactRevision + 1;
     }
 
     /// <summary>Ordered, unique, whole revisions, without a gap.</summary>
-    public void Told(IReadOnlyList<WatchEvent> events, long headerRevision)
+    public void Receive(IReadOnlyList<WatchEvent> events, long headerRevision)
     {
         for (int start = 0; start < events.Count;)
         {
@@ -59,14 +59,14 @@ internal sealed class SimWatcher(SimWorld world, int number)
                 end++;
             }
 
-            world.Check(revision >= Next, $"{Name} was told revision {revision} although it had heard all before {Next}");
-            world.Check(revision <= headerRevision, $"{Name} was told revision {revision} under {headerRevision}");
+            world.Check(revision >= Next, $"{Name} received revision {revision} although it had heard all before {Next}");
+            world.Check(revision <= headerRevision, $"{Name} received revision {revision} under {headerRevision}");
             CheckNoGap(revision - 1, "an event");
             SimChange[] expected = [.. Expected(revision)];
-            var told = events.Skip(start).Take(end - start).Select(static e => Crc32C.Compute(e.Kv.Span));
+            var received = events.Skip(start).Take(end - start).Select(static e => Crc32C.Compute(e.Kv.Span));
             world.Check(
-                expected.Select(static change => change.Crc).SequenceEqual(told),
-                $"{Name} was told {end - start} events of revision {revision}, which has {expected.Length} for it");
+                expected.Select(static change => change.Crc).SequenceEqual(received),
+                $"{Name} received {end - start} events of revision {revision}, which has {expected.Length} for it");
             Next = revision + 1;
             Events += end - start;
             start = end;
@@ -84,7 +84,7 @@ internal sealed class SimWatcher(SimWorld world, int number)
     {
         for (long revision = Next; revision <= last; revision++)
         {
-            world.Check(!Expected(revision).Any(), $"{Name} at {Next} was told {what} beyond revision {revision}, which it was not told of");
+            world.Check(!Expected(revision).Any(), $"{Name} at {Next} received {what} beyond revision {revision}, but not that revision");
         }
     }
 

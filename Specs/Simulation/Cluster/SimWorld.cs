@@ -187,7 +187,7 @@ internal sealed class SimWorld
     public void Ready(SimEvent due) => _ready.Add(due);
 
     /// <summary>
-    /// The turn that is running has given this actor something to do. Akka.NET tells an actor's children in an order that differs
+    /// The turn that is running has given this actor something to do. Akka.NET notifies an actor's children in an order that differs
     /// from process to process, so the actors of one turn are started in the order of their names.
     /// </summary>
     public void Start(string actor, Action start) => _started.Add((actor, start));

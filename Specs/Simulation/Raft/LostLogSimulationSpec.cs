@@ -15,18 +15,18 @@ public sealed class LostLogSimulationSpec(ITestOutputHelper output)
     public void Cluster_whose_members_lose_their_logs_keeps_every_invariant_and_brings_them_back()
     {
         var watch = Stopwatch.StartNew();
-        var (steps, elections, regained) = (0L, 0L, 0L);
+        var (steps, elections, recovered) = (0L, 0L, 0L);
         foreach (var seed in RaftSimSeeds.All)
         {
             var world = new RaftSimWorld(RaftSimSettings.RandomWithLosses(seed));
             world.Run();
             steps += world.Steps;
             elections += world.Invariants.Elections;
-            regained += world.LogsRecovered;
+            recovered += world.LogsRecovered;
         }
 
-        output.WriteLine($"{steps} steps, {elections} elections, {regained} logs lost and brought back in {watch.Elapsed}");
-        Assert.True(regained > 0, "no log was brought back");
+        output.WriteLine($"{steps} steps, {elections} elections, {recovered} logs lost and recovered in {watch.Elapsed}");
+        Assert.True(recovered > 0, "no log was recovered");
     }
 
     [Fact]

@@ -34,7 +34,7 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
     /// <summary>A change that adds it may be under way.</summary>
     public bool WasAsked { get; set; } = number < world.Settings.Members;
 
-    /// <summary>A learner that is listed, but that nobody starts.</summary>
+    /// <summary>A learner that is listed, but never started.</summary>
     public bool NeverStarts { get; set; }
 
     /// <summary>It runs from a disk on which it is the only voter. What it commits is no part of the cluster's history.</summary>
@@ -51,7 +51,7 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
 
     public long Applied => _applied;
 
-    public long ReadsAnswered { get; private set; }
+    public long ReadsCompleted { get; private set; }
 
     /// <summary>It lost its log and is no voter yet.</summary>
     public bool HasLostLog { get; private set; }
@@ -121,7 +121,7 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
         Disk.Crash();
     }
 
-    /// <summary>Crashes, and its log is found damaged at the next start.</summary>
+    /// <summary>Crashes, and its log is found corrupted at the next start.</summary>
     public void LoseLog()
     {
         LoseData();
@@ -204,10 +204,10 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
             return;
         }
 
-        var life = _run;
+        var run = _run;
         world.After(TimeSpan.FromMilliseconds(1), number, () =>
         {
-            if (life != _run)
+            if (run != _run)
             {
                 return;
             }
@@ -307,7 +307,7 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
                 AwaitEntries();
                 break;
             case RaftEffect.CompleteRead e:
-                Answer(e);
+                CompleteRead(e);
                 break;
             case RaftEffect.RefuseRead e:
                 world.Check(_reads.Remove(e.Context), $"member {Id}: read {e.Context} was refused but does not wait");
@@ -363,13 +363,13 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
         }
     }
 
-    private void Beat(int life, long term) =>
+    private void Beat(int run, long term) =>
         world.After(TimeSpan.FromMilliseconds(100), number, () =>
         {
-            if (life == _run && _isBeating && _state?.Term == term)
+            if (run == _run && _isBeating && _state?.Term == term)
             {
                 Step(RaftCore.HeartbeatTimeout);
-                Beat(life, term);
+                Beat(run, term);
             }
         });
 
@@ -398,10 +398,10 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
 
     private void StepAfter(TimeSpan delay, Action<RaftState, List<RaftEffect>> input)
     {
-        var life = _run;
+        var run = _run;
         world.After(delay, number, () =>
         {
-            if (life == _run)
+            if (run == _run)
             {
                 Step(input);
             }
@@ -420,13 +420,13 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
         }
     }
 
-    private void Answer(RaftEffect.CompleteRead e)
+    private void CompleteRead(RaftEffect.CompleteRead e)
     {
-        world.Check(_reads.Remove(e.Context, out var read), $"member {Id}: read {e.Context} was answered but does not wait");
+        world.Check(_reads.Remove(e.Context, out var read), $"member {Id}: read {e.Context} completed but was not pending");
         world.Check(
             IsFork || e.Index >= read.MinIndex,
             $"member {Id}: a read got index {e.Index} but {read.MinIndex} was committed before it began");
-        ReadsAnswered++;
+        ReadsCompleted++;
     }
 
     private void Apply(ImmutableArray<LogEntry> entries)
@@ -472,10 +472,10 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
         var bytes = new byte[8];
         BinaryPrimitives.WriteUInt64LittleEndian(bytes, _hash);
         var manifest = new CheckpointManifest(_applied, term, _group, StoreManifest.Empty, bytes);
-        var life = _run;
+        var run = _run;
         world.After(world.FetchLatency(), number, () =>
         {
-            if (life == _run)
+            if (run == _run)
             {
                 Disk.SaveCheckpoint(manifest);
                 Step((s, fx) => RaftCore.CheckpointSaved(s, manifest, fx));

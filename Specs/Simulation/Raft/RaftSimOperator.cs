@@ -5,7 +5,7 @@ using ActorEtcd.Specs.Simulation.Cluster;
 namespace ActorEtcd.Specs.Simulation.Raft;
 
 /// <summary>
-/// An operator who wipes members or rolls them back, and does not tell them. The conditions are those of <c>Specs/Model/operator.pml</c>:
+/// An operator who wipes members or rolls them back, and does not notify them. The conditions are those of <c>Specs/Model/operator.pml</c>:
 /// every other voter has met the member's last run, and the members without their data stay fewer than a quorum.
 /// </summary>
 internal sealed class RaftSimOperator(RaftSimWorld world)

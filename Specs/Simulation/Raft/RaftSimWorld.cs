@@ -380,7 +380,7 @@ internal sealed class RaftSimWorld
         var group = leaders[0].State!.Configuration;
         var members = Members.Where(member => group.Contains(member.Id) && !member.NeverStarts).ToArray();
         var payloads = new List<long>();
-        var answered = members.Select(member => member.ReadsAnswered).ToArray();
+        var completed = members.Select(member => member.ReadsCompleted).ToArray();
         foreach (var member in members)
         {
             payloads.Add(++_payload);
@@ -397,7 +397,7 @@ internal sealed class RaftSimWorld
         for (var number = 0; number < members.Length; number++)
         {
             var state = members[number].State!;
-            Check(members[number].ReadsAnswered > answered[number], $"the read of member {members[number].Id} is not answered");
+            Check(members[number].ReadsCompleted > completed[number], $"the read of member {members[number].Id} did not complete");
             Check(state.Term == term, $"term {term} became {state.Term} without any fault");
             Check(
                 members[number].Applied == leaders[0].State!.Log.LastIndex,

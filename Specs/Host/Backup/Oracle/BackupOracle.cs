@@ -25,9 +25,9 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
     public TrueClocks Clocks { get; } = new();
 
     /// <summary>Whether objects were ever lost, corrupted or moved to cold storage.</summary>
-    public bool WasDamaged { get; set; }
+    public bool WasCorrupted { get; set; }
 
-    /// <summary>Whether objects were deleted, which for the newest ones cannot be told from a crash.</summary>
+    /// <summary>Whether objects were deleted, which for the newest ones cannot be distinguished from a crash.</summary>
     public bool WasDeleted { get; set; }
 
     /// <summary>Whether a member has counted a gap, or may have died before it could.</summary>
@@ -46,7 +46,7 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
     public void CheckAge(BackupStatus status, DateTimeOffset leadsSince)
     {
         var archived = _promised.Select(static promise => promise.Revision).Append(status.Revision).Max();
-        if (!WasDamaged && Present.States.Find(state => state.Revision > archived) is { } waiting)
+        if (!WasCorrupted && Present.States.Find(state => state.Revision > archived) is { } waiting)
         {
             var waited = Now - (waiting.Applied > leadsSince ? waiting.Applied : leadsSince);
             Assert.True(status.Age >= waited, $"revision {waiting.Revision} has waited for {waited}, and the age is {status.Age}");
@@ -76,7 +76,7 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
         await CheckUndosAsync(timelines, times);
         await CheckLatestAsync(timelines);
         await CheckPromiseAsync(timelines);
-        if (timelines is [var only] && !WasDamaged)
+        if (timelines is [var only] && !WasCorrupted)
         {
             await CheckBrokenDownloadsAsync(only, random.Next(2) == 0 ? RestoreTarget.Latest : new RestoreTarget(Time: SomeTime(HistoryOf(only))));
         }
@@ -119,7 +119,7 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
             Assert.True(history.Has(state.Position) && state.IsSameAs(history[state.Index]), $"a restore to {target} {attempt}, a state that the cluster never had");
             Assert.True(state.Committed + Clocks.Spread >= history[state.Index].Committed, $"a restore to {target} dates revision {state.Revision} before its commit");
         }
-        else if (attempt.Offered is { } offered && !WasDamaged)
+        else if (attempt.Offered is { } offered && !WasCorrupted)
         {
             var second = await RestoreAttempt.RunAsync(rig.Archive, timeline, new RestoreTarget(Revision: offered));
             Assert.True(second.State?.Revision == offered, $"a restore to {target} {attempt}; the offered one {second}");
@@ -142,7 +142,7 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
     private async Task CheckPromiseAsync(BackupTimeline[] timelines)
     {
         var kept = _promised.Where((promise, at) => at == _promised.Count - 1 || IsRetained(Present.States.FindLast(state => state.Revision == promise.Revision)!.Committed)).ToArray();
-        if (!WasDamaged && kept.Length > 0)
+        if (!WasCorrupted && kept.Length > 0)
         {
             // Without a gap, the revisions between two promises are owed too.
             var revision = HadGap || timelines.Length > 1 ? kept[random.Next(kept.Length)].Revision : random.NextInt64(kept[0].Revision, kept.Max(static promise => promise.Revision) + 1);
@@ -182,7 +182,7 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
     {
         var verified = await TimelineCheck.RunAsync(rig.Archive, timeline, readsAll: true, null, default);
         Assert.True(
-            WasDamaged || verified.Problems.All(static problem => problem.Kind is BackupProblemKind.Gap or BackupProblemKind.Unfinished),
+            WasCorrupted || verified.Problems.All(static problem => problem.Kind is BackupProblemKind.Gap or BackupProblemKind.Unfinished),
             $"nothing was lost, but: {string.Join("; ", verified.Problems)}");
         if (!verified.Ranges.IsEmpty && verified.Ranges[random.Next(verified.Ranges.Length)] is var (first, last))
         {
@@ -206,9 +206,9 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
     {
         var (history, target) = (HistoryOf(timeline), new RestoreTarget(Time: time));
         var moments = Clocks.MomentsOf(time, rig.Members.Count);
-        var isStepKnown = isOnly && !WasDamaged && KnownStep is var (at, by) && time - at is var into && (by > TimeSpan.Zero ? into > TimeSpan.Zero && into < by : into < TimeSpan.Zero && into > by);
+        var isStepKnown = isOnly && !WasCorrupted && KnownStep is var (at, by) && time - at is var into && (by > TimeSpan.Zero ? into > TimeSpan.Zero && into < by : into < TimeSpan.Zero && into > by);
 
-        // Nobody can tell whether the clock was right before the step or after it.
+        // It is unknown whether the clock was right before the step or after it.
         moments = isStepKnown ? [time, time - KnownStep!.Value.By] : moments;
         var attempt = await AttemptAsync(timeline, target);
         var story = $"at {target} the cluster had revision {string.Join(" or ", moments.Select(moment => history.At(moment).Revision).Distinct())}, and a restore {attempt}";
@@ -241,7 +241,7 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
     // The time lies between two promised revisions, and all entries from it to the next revision took the normal way.
     private bool IsOwed(DateTimeOffset time)
     {
-        if (WasDamaged || HadGap || Histories.Count > 1 || Clocks.Spread > TimeSpan.Zero || _promised.Count == 0 || time < _promised[0].At || !IsRetained(time))
+        if (WasCorrupted || HadGap || Histories.Count > 1 || Clocks.Spread > TimeSpan.Zero || _promised.Count == 0 || time < _promised[0].At || !IsRetained(time))
         {
             return false;
         }

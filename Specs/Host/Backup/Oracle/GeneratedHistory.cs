@@ -29,7 +29,7 @@ internal sealed class GeneratedHistory
     private TimeSpan _uploadTime;
     private int _steps;
 
-    /// <param name="count">Is told the outcome of each restore to a time, and what else the history has exercised.</param>
+    /// <param name="count">Receives the outcome of each restore to a time, and what else the history has exercised.</param>
     public GeneratedHistory(int seed, Action<string> count)
     {
         (_random, _count) = (new Random(seed), count);
@@ -81,7 +81,7 @@ internal sealed class GeneratedHistory
             }
         }
 
-        await (_oracle.WasDamaged ? RepairAsync() : SettleAsync());
+        await (_oracle.WasCorrupted ? RepairAsync() : SettleAsync());
         await CheckAsync(times: 12);
         Assert.True(await _oracle.IsPresentRestorableAsync(), "the faults are over, and the present state cannot be restored");
         Assert.Equal((TimeSpan.Zero, _rig.Leader.Position.Revision), (_rig.Leader.Status.Age, _rig.Leader.Status.Revision));
@@ -205,7 +205,7 @@ internal sealed class GeneratedHistory
                 break;
             case BackupFaults.ClockSteps when _steps == 0 || _random.Next(4) == 0: await StepClocksAsync(); break;
             case BackupFaults.ClockSkews: Step([member]); break;
-            case BackupFaults.LostObjects when _random.Next(2) == 0: await DamageAsync(); break;
+            case BackupFaults.LostObjects when _random.Next(2) == 0: await CorruptAsync(); break;
             case BackupFaults.Restores when _random.Next(3) == 0:
                 await RestoreAsync(keepsId: _random.Next(2) == 0);
 
@@ -213,7 +213,7 @@ internal sealed class GeneratedHistory
                 Write(_random.Next(25));
                 await CheckAsync(times: 4);
                 break;
-            case BackupFaults.WrongKeys when !_oracle.WasDamaged && _random.Next(3) == 0: await UseWrongKeyAsync(); break;
+            case BackupFaults.WrongKeys when !_oracle.WasCorrupted && _random.Next(3) == 0: await UseWrongKeyAsync(); break;
             case BackupFaults.SmallFeed: Write(40); break;
             case BackupFaults.MissingUrls when _rig.Members.Count > 1:
                 Note($"member {member.Rank} runs without a backup URL");
@@ -281,7 +281,7 @@ internal sealed class GeneratedHistory
 
     private async Task StepClocksAsync()
     {
-        var isWatched = _steps == 0 && !_oracle.WasDamaged && _random.Next(3) > 0;
+        var isWatched = _steps == 0 && !_oracle.WasCorrupted && _random.Next(3) > 0;
         await (isWatched ? SettleAsync() : Task.CompletedTask);
         var (at, by) = (Now, Step(_rig.Members));
         if (isWatched && by.Duration() < BackupContext.ClockLeadMax)
@@ -303,7 +303,7 @@ internal sealed class GeneratedHistory
         return by;
     }
 
-    private async Task DamageAsync()
+    private async Task CorruptAsync()
     {
         string[] kinds = ["/log/", "/segments/", ".run", ".base", ".end", ""];
         var (kind, how) = (kinds[_random.Next(kinds.Length)], _random.Next(3));
@@ -311,9 +311,9 @@ internal sealed class GeneratedHistory
         var at = _random.Next(names.Length);
         foreach (var name in _random.Next(3) == 0 ? names.Take(at + 1) : names.Skip(at).Take(1))
         {
-            Action<string> damage = how switch { 0 => _rig.Target.Remove, 1 => _rig.Target.FlipBit, _ => cold => _rig.Target.Cold[cold] = true };
-            damage(name);
-            (_oracle.WasDamaged, _oracle.WasDeleted) = (true, _oracle.WasDeleted || how == 0);
+            Action<string> corrupt = how switch { 0 => _rig.Target.Remove, 1 => _rig.Target.FlipBit, _ => cold => _rig.Target.Cold[cold] = true };
+            corrupt(name);
+            (_oracle.WasCorrupted, _oracle.WasDeleted) = (true, _oracle.WasDeleted || how == 0);
             Note($"{name} is {how switch { 0 => "deleted", 1 => "corrupt", _ => "cold" }}");
         }
 

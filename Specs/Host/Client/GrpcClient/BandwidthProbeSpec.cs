@@ -18,7 +18,7 @@ public sealed class BandwidthProbeSpec
     [Fact]
     public async Task Responses_are_credited_and_followed_by_a_ping()
     {
-        await using var server = new BareServer(answersPings: true, answersCalls: true);
+        await using var server = new BareServer(respondsToPings: true, respondsToCalls: true);
         await using GrpcChannel channel = await ConnectAsync(server, probes: true);
 
         await channel.UnaryAsync(Call, default);
@@ -31,7 +31,7 @@ public sealed class BandwidthProbeSpec
     [Fact]
     public async Task Responses_while_a_ping_is_under_way_cost_nothing()
     {
-        await using var server = new BareServer(answersPings: false, answersCalls: true);
+        await using var server = new BareServer(respondsToPings: false, respondsToCalls: true);
         await using GrpcChannel channel = await ConnectAsync(server, probes: true);
 
         for (int i = 0; i < 5; i++)
@@ -45,7 +45,7 @@ public sealed class BandwidthProbeSpec
     [Fact]
     public async Task Other_clients_send_no_pings()
     {
-        await using var server = new BareServer(answersPings: true, answersCalls: true);
+        await using var server = new BareServer(respondsToPings: true, respondsToCalls: true);
         await using GrpcChannel channel = await ConnectAsync(server, probes: false);
 
         await channel.UnaryAsync(Call, default);

@@ -24,15 +24,15 @@ internal sealed class BareServer : IAsyncDisposable
     private static readonly byte[] EmptyMessage = [0, 0, 0, 0, 0];
 
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
-    private readonly bool _answersPings;
-    private readonly bool _answersCalls;
+    private readonly bool _respondsToPings;
+    private readonly bool _respondsToCalls;
     private readonly ConcurrentQueue<byte> _frames = [];
     private readonly Task _serving;
 
-    public BareServer(bool answersPings, bool answersCalls = false)
+    public BareServer(bool respondsToPings, bool respondsToCalls = false)
     {
-        _answersPings = answersPings;
-        _answersCalls = answersCalls;
+        _respondsToPings = respondsToPings;
+        _respondsToCalls = respondsToCalls;
         _listener.Start();
         _serving = ServeAsync();
     }
@@ -65,11 +65,11 @@ internal sealed class BareServer : IAsyncDisposable
                 byte[] payload = new byte[(header[0] << 16) | BinaryPrimitives.ReadUInt16BigEndian(header.AsSpan(1))];
                 await stream.ReadExactlyAsync(payload);
                 _frames.Enqueue(header[3]);
-                if (header[3] == PingType && _answersPings)
+                if (header[3] == PingType && _respondsToPings)
                 {
                     await stream.WriteAsync(Frame(PingType, Ack, payload));
                 }
-                else if (header[3] == DataType && _answersCalls)
+                else if (header[3] == DataType && _respondsToCalls)
                 {
                     byte id = header[^1];
                     await stream.WriteAsync((byte[])

@@ -57,9 +57,9 @@ public sealed class GrpcChannelSpec
     {
         await using EchoServer server = await EchoServer.StartAsync();
         await using GrpcChannel channel = await GrpcChannel.ConnectAsync("127.0.0.1", server.Port);
-        byte[][] answers = await Task.WhenAll(Enumerable.Range(0, 200).Select(
+        byte[][] responses = await Task.WhenAll(Enumerable.Range(0, 200).Select(
             i => channel.UnaryAsync(Echo, new byte[] { (byte)i, 7 }).AsTask()));
-        Assert.Equal(Enumerable.Range(0, 200), answers.Select(answer => (int)answer[0]));
+        Assert.Equal(Enumerable.Range(0, 200), responses.Select(response => (int)response[0]));
         Assert.True(server.ConcurrentMax <= EchoServer.StreamsMax, $"{server.ConcurrentMax} at once");
     }
 

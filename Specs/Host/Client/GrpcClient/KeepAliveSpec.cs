@@ -16,7 +16,7 @@ public sealed class KeepAliveSpec
     [Fact]
     public async Task Call_to_a_server_that_acknowledges_no_ping_fails_as_unavailable()
     {
-        await using var server = new BareServer(answersPings: false);
+        await using var server = new BareServer(respondsToPings: false);
         await using GrpcChannel channel = await ConnectAsync(server, timeout: TimeSpan.FromMilliseconds(200));
         await using DuplexCall<ReadOnlyMemory<byte>, byte[]> watch = channel.Duplex(Watch);
 
@@ -31,7 +31,7 @@ public sealed class KeepAliveSpec
     [InlineData(0)]
     public async Task Server_that_acknowledges_pings_may_be_silent(int timeoutSeconds)
     {
-        await using var server = new BareServer(answersPings: true);
+        await using var server = new BareServer(respondsToPings: true);
         await using GrpcChannel channel = await ConnectAsync(server, TimeSpan.FromSeconds(timeoutSeconds));
         await using DuplexCall<ReadOnlyMemory<byte>, byte[]> watch = channel.Duplex(Watch);
 
@@ -43,9 +43,9 @@ public sealed class KeepAliveSpec
     [Fact]
     public async Task Server_is_not_pinged_while_no_call_is_open()
     {
-        await using var server = new BareServer(answersPings: false);
+        await using var server = new BareServer(respondsToPings: false);
         await using GrpcChannel channel = await ConnectAsync(server, timeout: Within);
-        await using var clock = new BareServer(answersPings: true);
+        await using var clock = new BareServer(respondsToPings: true);
         await using GrpcChannel busy = await ConnectAsync(clock, timeout: Within);
         await using DuplexCall<ReadOnlyMemory<byte>, byte[]> watch = busy.Duplex(Watch);
 

@@ -36,14 +36,14 @@ public sealed class JournalFaultSpec : IClassFixture<EmbeddedFixture>
     [InlineData(true, "")]
     public async Task Write_that_failed_and_arrives_late_is_applied_only_before_a_recovery(bool recovers, string expected)
     {
-        var impatient = new FaultyStore(_fixture.System, _here.Settings with { Timeout = TimeSpan.FromMilliseconds(10) });
+        var shortTimeout = new FaultyStore(_fixture.System, _here.Settings with { Timeout = TimeSpan.FromMilliseconds(10) });
         var delayed = new TaskCompletionSource<EtcdTransaction>();
-        impatient.Send = transaction =>
+        shortTimeout.Send = transaction =>
         {
             delayed.TrySetResult(transaction);
             return new TaskCompletionSource<EtcdTransactionResult>().Task;
         };
-        var failure = await Assert.ThrowsAsync<TimeoutException>(() => impatient.WriteAsync(Atomic("p", 1, "late")));
+        var failure = await Assert.ThrowsAsync<TimeoutException>(() => shortTimeout.WriteAsync(Atomic("p", 1, "late")));
         Assert.Contains("quorum", failure.Message, StringComparison.Ordinal);
 
         Assert.Equal(0, recovers ? await _there.RecoverAsync("p") : 0);

@@ -125,7 +125,7 @@ public abstract class EtcdContract(ContractStore store) : IAsyncLifetime
         await using var lease = await Etcd.GrantLeaseAsync(TimeSpan.FromSeconds(2));
         await store.RevokeAsync(lease.Id);
         var lost = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        await using var told = lease.Lost.Register(lost.SetResult);
+        await using var registration = lease.Lost.Register(lost.SetResult);
         await lost.Task.WaitAsync(Application.WaitTimeout);
     }
 

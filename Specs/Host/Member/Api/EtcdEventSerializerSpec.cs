@@ -25,8 +25,8 @@ public sealed class EtcdEventSerializerSpec : LongTimeoutTestKit
 
     [Theory]
     [MemberData(nameof(Events))]
-    public void Event_is_the_same_on_the_other_side(object told)
-        => Assert.Equal(told, _serializer.FromBinary(_serializer.ToBinary(told), told.GetType()));
+    public void Event_is_the_same_on_the_other_side(object message)
+        => Assert.Equal(message, _serializer.FromBinary(_serializer.ToBinary(message), message.GetType()));
 
     [Fact]
     public void Events_have_the_wire_format_of_the_first_release()

@@ -115,7 +115,7 @@ public abstract class RemoteOutage(ContractStore.Remote store) : IAsyncLifetime
         await using var app = await Instance.ConnectAsync(UrlOf(proxy));
         var held = await Poll.UntilAsync<EtcdHeldKey>("the lock", Timeout, async () => await app.Etcd.LockAsync("job", TimeSpan.FromSeconds(2)));
         var lost = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        await using var told = held.Lost.Register(lost.SetResult);
+        await using var registration = held.Lost.Register(lost.SetResult);
 
         proxy.Freeze();
         await using var next = await Other.LockAsync("job", TimeSpan.FromHours(1)).WaitAsync(Timeout);

@@ -75,12 +75,12 @@ public sealed class AkkaModulesSpec : IAsyncLifetime
     private static async Task<string> AskJobAsync(EtcdMember member)
     {
         var job = ActorRegistry.For(member.System).Get<Job>();
-        var answer = "nobody";
-        await Poll.UntilAsync("an answer of the job", EtcdCluster.OperationTimeout, async () =>
+        var response = "nobody";
+        await Poll.UntilAsync("a response of the job", EtcdCluster.OperationTimeout, async () =>
         {
             try
             {
-                answer = await job.Ask<string>("who", TimeSpan.FromSeconds(2));
+                response = await job.Ask<string>("who", TimeSpan.FromSeconds(2));
                 return true;
             }
             catch (AskTimeoutException)
@@ -88,7 +88,7 @@ public sealed class AkkaModulesSpec : IAsyncLifetime
                 return false;
             }
         });
-        return answer;
+        return response;
     }
 
     private async Task JoinAsync(EtcdMember member)

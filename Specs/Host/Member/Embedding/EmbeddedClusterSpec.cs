@@ -69,13 +69,13 @@ public sealed class EmbeddedClusterSpec : IDisposable
             Assert.All(cluster.State.Members, static member => Assert.Equal("akka.tcp", member.Address.Protocol));
 
             // A subscriber on another node of the application.
-            var told = new TaskCompletionSource<EtcdEvent>(TaskCreationOptions.RunContinuationsAsynchronously);
-            var listener = SystemOf(hosts["shop"]).ActorOf(Props.Create(() => new Listener(told)), "listener");
+            var received = new TaskCompletionSource<EtcdEvent>(TaskCreationOptions.RunContinuationsAsynchronously);
+            var listener = SystemOf(hosts["shop"]).ActorOf(Props.Create(() => new Listener(received)), "listener");
             var address = $"akka.tcp://bazaar@127.0.0.1:{port}{listener.Path.ToStringWithoutAddress()}";
             var remote = await SystemOf(hosts["office"]).ActorSelection(address).ResolveOne(Application.WaitTimeout);
             using var watch = EtcdOf(hosts["office"]).Watch("a", remote);
             await EtcdOf(hosts["warehouse"]).PutAsync("a", "2");
-            Assert.Equal("a = 2", (await told.Task.WaitAsync(Application.WaitTimeout)).ToString());
+            Assert.Equal("a = 2", (await received.Task.WaitAsync(Application.WaitTimeout)).ToString());
         }
         finally
         {
@@ -117,8 +117,8 @@ public sealed class EmbeddedClusterSpec : IDisposable
         return builder.Build();
     }
 
-    private sealed class Listener(TaskCompletionSource<EtcdEvent> told) : UntypedActor
+    private sealed class Listener(TaskCompletionSource<EtcdEvent> received) : UntypedActor
     {
-        protected override void OnReceive(object message) => told.TrySetResult((EtcdEvent)message);
+        protected override void OnReceive(object message) => received.TrySetResult((EtcdEvent)message);
     }
 }

@@ -64,7 +64,7 @@ public sealed class EmbeddedNodeSpec : IDisposable
         await etcd.PutAsync("a", "1");
         var failed = new TaskCompletionSource<EtcdNodeFailed>(TaskCreationOptions.RunContinuationsAsynchronously);
         application.System.EventStream.Subscribe(
-            application.System.ActorOf(Props.Create(() => new Told<EtcdNodeFailed>(failed))), typeof(EtcdNodeFailed));
+            application.System.ActorOf(Props.Create(() => new Receiver<EtcdNodeFailed>(failed))), typeof(EtcdNodeFailed));
 
         application.Break();
         Assert.Contains("apply", (await failed.Task.WaitAsync(Application.WaitTimeout)).Reason, StringComparison.Ordinal);
@@ -140,7 +140,7 @@ public sealed class EmbeddedNodeSpec : IDisposable
         }
     }
 
-    private sealed class Told<T>(TaskCompletionSource<T> task) : UntypedActor
+    private sealed class Receiver<T>(TaskCompletionSource<T> task) : UntypedActor
     {
         protected override void OnReceive(object message) => task.TrySetResult((T)message);
     }

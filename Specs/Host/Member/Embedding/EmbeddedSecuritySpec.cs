@@ -54,7 +54,7 @@ public sealed class EmbeddedSecuritySpec : IDisposable
     [Theory]
     [InlineData("akka.etcd.security.peer-cert-file = \"/nowhere\"", "akka.etcd.security")]
     [InlineData("akka.etcd.security.data-dir = \"/nowhere\"", "\"data-dir\" is not a setting of this section")]
-    public async Task Node_whose_security_makes_no_sense_says_so(string config, string reason)
+    public async Task Node_with_invalid_security_settings_reports_the_error(string config, string reason)
     {
         await using var application = Application.Start(_data, config);
         var failure = await Assert.ThrowsAsync<NodeFailedException>(() => application.Etcd.Node);

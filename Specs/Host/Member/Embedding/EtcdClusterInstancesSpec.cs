@@ -30,9 +30,9 @@ public sealed class EtcdClusterInstancesSpec
 
         // The connection was dialed by the first member, and the replies return through it.
         cluster.Deafen(one);
-        var unanswered = AskAsync(one, other, "deaf");
+        var pending = AskAsync(one, other, "deaf");
         await Poll.UntilAsync("the message of the deaf member", Timeout, () => Task.FromResult(_received.Contains("deaf")));
-        await Assert.ThrowsAsync<TimeoutException>(() => unanswered.WaitAsync(Soon));
+        await Assert.ThrowsAsync<TimeoutException>(() => pending.WaitAsync(Soon));
 
         cluster.Partition(one);
         Task<string>[] cut = [AskAsync(one, other, "cut"), AskAsync(other, one, "cut")];
@@ -40,7 +40,7 @@ public sealed class EtcdClusterInstancesSpec
         Assert.DoesNotContain("cut", _received);
 
         cluster.Heal();
-        Assert.Equal("deaf", await unanswered);
+        Assert.Equal("deaf", await pending);
         await EchoAsync(other, one, "healed");
 
         // A new incarnation has another port, and no connection yet.
@@ -91,7 +91,7 @@ public sealed class EtcdClusterInstancesSpec
         await serves;
         await Poll.UntilAsync("the old value", Timeout, async () => await first.Etcd.GetAsync("a") == "1");
 
-        // The actor system ends by itself, as when the split brain resolver downs it.
+        // The actor system terminates on its own, as when the split brain resolver downs it.
         await second.System.Terminate();
         Assert.False(second.IsRunning);
         await second.StartAsync();

@@ -73,14 +73,14 @@ public sealed class AuthImportSpec : IDisposable
     {
         // The server rejects anonymous reads, so probe readiness as root.
         server.Start();
-        await Poll.UntilAsync("an answer to root", TimeSpan.FromSeconds(60), async () =>
+        await Poll.UntilAsync("a response to root", TimeSpan.FromSeconds(60), async () =>
             (await Etcdctl.RunAsync(server.Endpoint, "--user", "root:secret", "get", "b/2")).Succeeded() == "b/2\nthree");
         Assert.Equal("a/1\none", (await Etcdctl.RunAsync(server.Endpoint, "--user", "alice:alices", "get", "a/1")).Succeeded());
         var denied = await Etcdctl.RunAsync(server.Endpoint, "--user", "alice:alices", "get", "b/1");
         Assert.Contains("permission denied", denied.Errors, StringComparison.Ordinal);
         var wrong = await Etcdctl.RunAsync(server.Endpoint, "--user", "alice:wrong", "get", "a/1");
         Assert.Contains("authentication failed", wrong.Errors, StringComparison.Ordinal);
-        var nobody = await Etcdctl.RunAsync(server.Endpoint, "get", "a/1");
-        Assert.Contains("user name is empty", nobody.Errors, StringComparison.Ordinal);
+        var anonymous = await Etcdctl.RunAsync(server.Endpoint, "get", "a/1");
+        Assert.Contains("user name is empty", anonymous.Errors, StringComparison.Ordinal);
     }
 }

@@ -214,16 +214,16 @@ public sealed class RestoreSpec : IDisposable
         var random = new Random(Seed);
         for (var round = 0; round < 60; round++)
         {
-            var damaged = round % 2 == 0
+            var corrupted = round % 2 == 0
                 ? content[..random.Next(content.Length)]
                 : [.. content];
             if (round % 2 == 1)
             {
-                damaged[random.Next(damaged.Length)] ^= (byte)(1 << random.Next(8));
+                corrupted[random.Next(corrupted.Length)] ^= (byte)(1 << random.Next(8));
             }
 
-            var file = Path.Combine(_dir.Path, "damaged.db");
-            await File.WriteAllBytesAsync(file, damaged);
+            var file = Path.Combine(_dir.Path, "corrupted.db");
+            await File.WriteAllBytesAsync(file, corrupted);
             await RefusedAsync(() => Restored.RestoreAsync(settings, file), $"round {round} of seed {Seed}");
             Restored.AssertNothingIn(_dir.Path, settings.DataDir);
         }
@@ -273,8 +273,8 @@ public sealed class RestoreSpec : IDisposable
 
     private static async Task<(uint Hash, long Compacted)> HashAsync(EtcdChannel channel)
     {
-        var answer = await channel.UnaryAsync(EtcdMethods.HashKV, new HashKVRequest());
-        return (answer.Hash, answer.CompactRevision);
+        var response = await channel.UnaryAsync(EtcdMethods.HashKV, new HashKVRequest());
+        return (response.Hash, response.CompactRevision);
     }
 
     private List<ActorEtcdProcess> Three()

@@ -60,9 +60,9 @@ public sealed partial class V2ImportSpec
 
     private static async Task<(string Tree, int Index)> TreeAsync(MemberProcess member)
     {
-        using HttpResponseMessage answer = await Http.GetAsync(UrlOf(member, "/v2/keys?recursive=true&sorted=true"));
-        string text = Ttl().Replace(await answer.Content.ReadAsStringAsync(), "ttl");
-        return (text, int.Parse(answer.Headers.GetValues("X-Etcd-Index").Single(), System.Globalization.CultureInfo.InvariantCulture));
+        using HttpResponseMessage response = await Http.GetAsync(UrlOf(member, "/v2/keys?recursive=true&sorted=true"));
+        string text = Ttl().Replace(await response.Content.ReadAsStringAsync(), "ttl");
+        return (text, int.Parse(response.Headers.GetValues("X-Etcd-Index").Single(), System.Globalization.CultureInfo.InvariantCulture));
     }
 
     private static async Task SendAsync(MemberProcess member, HttpMethod method, string path, string body)
@@ -71,8 +71,8 @@ public sealed partial class V2ImportSpec
         {
             Content = new StringContent(body, System.Text.Encoding.UTF8, "application/x-www-form-urlencoded"),
         };
-        using HttpResponseMessage answer = await Http.SendAsync(request);
-        Assert.True(answer.IsSuccessStatusCode, await answer.Content.ReadAsStringAsync());
+        using HttpResponseMessage response = await Http.SendAsync(request);
+        Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
     }
 
     private static Uri UrlOf(MemberProcess member, string path) => new($"http://{member.Endpoint}{path}");

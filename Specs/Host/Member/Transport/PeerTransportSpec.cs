@@ -84,7 +84,7 @@ public sealed class PeerTransportSpec : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Connection_on_which_nothing_comes_any_more_is_given_up()
+    public async Task Silent_connection_is_closed()
     {
         using var wire = new TcpProxy(new Uri(_two.PeerUrls[0]).Port);
         var two = Start(_two);
@@ -140,7 +140,7 @@ public sealed class PeerTransportSpec : IAsyncLifetime
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Member_whose_call_has_crossed_is_reached_whether_its_own_comes_late_or_never(bool comes)
+    public async Task Member_whose_dial_has_crossed_is_reached_whether_its_own_arrives_late_or_never(bool comes)
     {
         using var listener = new TcpListener(IPAddress.Loopback, new Uri(_one.PeerUrls[0]).Port);
         listener.Start();
@@ -318,7 +318,7 @@ public sealed class PeerTransportSpec : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Message_larger_than_a_frame_may_be_is_left_out_and_the_others_go_on()
+    public async Task Message_over_the_frame_limit_is_dropped_and_the_others_are_delivered()
     {
         var two = Start(_two, BookOf(_one));
         var one = Start(_one, BookOf(_two), "akka.remote.etcd.frame-bytes-max = 100000b");

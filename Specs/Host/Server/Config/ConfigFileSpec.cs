@@ -184,7 +184,7 @@ public sealed class ConfigFileSpec : IDisposable
     [InlineData("1e30")]
     [InlineData("-5")]
     [InlineData("1,000")]
-    public void Number_that_is_none_is_refused_with_its_line(string text)
+    public void Invalid_number_is_rejected_with_its_line(string text)
         => Assert.Contains("etcd.yml: line 2: ", Fault($"name: a\nsnapshot-count: {text}"), StringComparison.Ordinal);
 
     [Fact]

@@ -40,10 +40,10 @@ public sealed class ServerOptionsSpec
     [Theory]
     [InlineData("Nothing=true", "invalid value \"Nothing=true\" for flag -feature-gates: unrecognized feature gate: Nothing")]
     [InlineData("CompactHashCheck=x", "invalid value \"CompactHashCheck=x\" for flag -feature-gates: invalid value of CompactHashCheck=x: expected true or false")]
-    public void Feature_gates_that_cannot_be_read_end_as_an_unreadable_command_line(string gates, string told)
+    public void Feature_gates_that_cannot_be_read_end_as_an_unreadable_command_line(string gates, string message)
     {
         var refusal = Assert.Throws<ConfigException>(() => Read("--feature-gates=" + gates));
-        Assert.Equal((ConfigException.Unreadable, told), (refusal.ExitCode, refusal.Message));
+        Assert.Equal((ConfigException.Unreadable, message), (refusal.ExitCode, refusal.Message));
     }
 
     [Fact]

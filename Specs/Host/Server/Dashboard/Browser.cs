@@ -14,7 +14,7 @@ public sealed class Browser : IAsyncLifetime
     private const string Screenless = "/usr/bin/chromium-headless-shell";
 
     private const string Whole = "/usr/bin/chromium";
-    private const float AnswerWithin = 60_000;
+    private const float ResponseTimeout = 60_000;
     private const int Height = 844;
 
     // Playwright's driver stops the browser when the test process exits.
@@ -56,7 +56,7 @@ public sealed class Browser : IAsyncLifetime
 
     private static async Task<IBrowser> LaunchAsync()
     {
-        Assertions.SetDefaultExpectTimeout(AnswerWithin);
+        Assertions.SetDefaultExpectTimeout(ResponseTimeout);
         IPlaywright playwright = await Playwright.CreateAsync();
         return await playwright.Chromium.LaunchAsync(new() { ExecutablePath = Program, Args = ["--no-sandbox", "--disable-gpu", "--disable-software-rasterizer"] });
     }
@@ -65,7 +65,7 @@ public sealed class Browser : IAsyncLifetime
     {
         IBrowser browser = await Shared.Value;
         IBrowserContext context = await browser.NewContextAsync(new() { IgnoreHTTPSErrors = true });
-        context.SetDefaultTimeout(AnswerWithin);
+        context.SetDefaultTimeout(ResponseTimeout);
         IPage page = await context.NewPageAsync();
         page.PageError += (_, fault) => _faults.Enqueue(fault);
         page.Console += (_, message) =>

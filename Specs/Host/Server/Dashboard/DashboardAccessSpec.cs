@@ -71,10 +71,10 @@ public sealed class DashboardAccessSpec(Browser browser) : IClassFixture<Browser
     }
 
     /// <summary>Clicks a button, then fills in and confirms its dialog.</summary>
-    private static async Task RespondAsync(IPage page, string button, string answer, params (string Label, string Text)[] fields)
+    private static async Task RespondAsync(IPage page, string button, string confirmation, params (string Label, string Text)[] fields)
     {
         await page.GetByRole(AriaRole.Button, new() { Name = button, Exact = true }).ClickAsync();
-        ILocator taken = page.GetByRole(AriaRole.Button, new() { Name = answer, Exact = true });
+        ILocator taken = page.GetByRole(AriaRole.Button, new() { Name = confirmation, Exact = true });
 
         // Another dialog may open immediately.
         ILocator question = page.GetByRole(AriaRole.Dialog).Filter(new() { Has = taken });

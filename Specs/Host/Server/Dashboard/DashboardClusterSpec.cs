@@ -66,17 +66,17 @@ public sealed class DashboardClusterSpec(Browser browser) : IClassFixture<Browse
         ILocator row = page.GetByRole(AriaRole.Row, new() { Name = settings.Name });
         await Expect(row.GetByText("Learner")).ToBeVisibleAsync();
         await row.GetByRole(AriaRole.Button, new() { Name = "Promote" }).ClickAsync();
-        await AnswerUntilTakenAsync(question, "Promote");
+        await ConfirmUntilAcceptedAsync(question, "Promote");
         await Expect(row.GetByText("Follower")).ToBeVisibleAsync();
 
         await row.GetByRole(AriaRole.Button, new() { Name = "Remove second" }).ClickAsync();
         await question.GetByRole(AriaRole.Textbox).FillAsync(settings.Name);
-        await AnswerUntilTakenAsync(question, "Remove the member");
+        await ConfirmUntilAcceptedAsync(question, "Remove the member");
         await Expect(page.GetByText("1 of 1 voting member reachable.")).ToBeVisibleAsync();
     }
 
     /// <summary>Retries the dialog: the cluster rejects the change until the member has caught up and is healthy.</summary>
-    private static Task AnswerUntilTakenAsync(ILocator question, string button) => Poll.UntilAsync($"the cluster to take \"{button}\"", AgreedWithin, async () =>
+    private static Task ConfirmUntilAcceptedAsync(ILocator question, string button) => Poll.UntilAsync($"the cluster to take \"{button}\"", AgreedWithin, async () =>
     {
         try
         {

@@ -65,7 +65,7 @@ public sealed class DashboardCommandSpec(Browser browser) : IClassFixture<Browse
     }
 
     [Fact]
-    public async Task Who_has_not_signed_in_does_not_act_as_the_user_of_the_certificate()
+    public async Task Anonymous_visitor_does_not_act_as_the_user_of_the_certificate()
     {
         using var dir = new TempDir();
         using var authority = new TestAuthority(dir.Path, "ca");

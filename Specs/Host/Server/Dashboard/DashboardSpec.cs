@@ -306,10 +306,10 @@ public abstract class DashboardSpec(Browser browser, Desk desk) : IClassFixture<
     }
 
     /// <summary>Clicks a button and confirms its dialog.</summary>
-    private static async Task ConfirmAsync(IPage page, string button, string answer)
+    private static async Task ConfirmAsync(IPage page, string button, string confirmation)
     {
         await page.GetByRole(AriaRole.Button, new() { Name = button, Exact = true }).First.ClickAsync();
-        await page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = answer, Exact = true }).ClickAsync();
+        await page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = confirmation, Exact = true }).ClickAsync();
     }
 
     private async Task<long> PutAsync(string key, string value, long lease = 0)

@@ -69,7 +69,7 @@ public sealed class DiscoveryProtocolSpec : IDisposable
     [InlineData("0", "discovery: size key is bad")]
     [InlineData("-1", "discovery: size key is bad")]
     [InlineData("three", "discovery: size key is bad")]
-    public async Task Size_that_is_none_is_an_error(string? size, string message)
+    public async Task Invalid_size_is_rejected(string? size, string message)
     {
         _registry.SizeText = size;
         var error = await Assert.ThrowsAsync<ConfigException>(() => MeetingAt().GetClusterAsync(CancellationToken.None));
@@ -128,7 +128,7 @@ public sealed class DiscoveryProtocolSpec : IDisposable
         public void Add(string id, string text) => _found.Insert(0, new Registration(id, text, _found.Count));
 
         public Task<RegistryState> ReadAsync(CancellationToken cancellation) => Failures-- > 0
-            ? throw new RegistryUnavailableException("no answer")
+            ? throw new RegistryUnavailableException("no response")
             : Task.FromResult(new RegistryState(SizeText, [.. _found], _found.Count));
 
         public Task RegisterAsync(string id, string text, CancellationToken cancellation)

@@ -115,7 +115,7 @@ public sealed class DiscoverySpec : IAsyncLifetime, IDisposable
     [Theory]
     [InlineData("on", HttpStatusCode.Created)]
     [InlineData("readonly", HttpStatusCode.NotImplemented)]
-    public async Task Proxy_by_its_flag_passes_what_its_kind_passes(string kind, HttpStatusCode expected)
+    public async Task Proxy_flag_forwards_the_requests_that_its_mode_allows(string kind, HttpStatusCode expected)
     {
         await using SingleServer server = await SingleServer.StartAsync(SpecEnvironment.ServerUnderTest);
         MemberProcess proxy = Add("proxy", "--proxy", kind, "--initial-cluster", $"default={server.Process.Settings.PeerUrl}");

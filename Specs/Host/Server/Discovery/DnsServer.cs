@@ -72,16 +72,16 @@ internal sealed class DnsServer : IDisposable
             while (true)
             {
                 UdpReceiveResult query = await _udp.ReceiveAsync();
-                byte[] answer = Answer(query.Buffer, _truncates);
+                byte[] response = Respond(query.Buffer, _truncates);
 
                 if (_asked.Add(NameOf(query.Buffer).Name) && SendsStrays)
                 {
-                    byte[] stray = [.. answer];
+                    byte[] stray = [.. response];
                     stray[0] ^= 0xff;
                     await _udp.SendAsync(stray, query.RemoteEndPoint);
                 }
 
-                await _udp.SendAsync(answer, query.RemoteEndPoint);
+                await _udp.SendAsync(response, query.RemoteEndPoint);
             }
         }
         catch (Exception ended) when (ended is ObjectDisposedException or SocketException)
@@ -103,8 +103,8 @@ internal sealed class DnsServer : IDisposable
                 await stream.ReadExactlyAsync(length);
                 byte[] query = new byte[BinaryPrimitives.ReadUInt16BigEndian(length)];
                 await stream.ReadExactlyAsync(query);
-                byte[] answer = Answer(query, truncates: false);
-                await stream.WriteAsync((byte[])[(byte)(answer.Length >> 8), (byte)answer.Length, .. answer]);
+                byte[] response = Respond(query, truncates: false);
+                await stream.WriteAsync((byte[])[(byte)(response.Length >> 8), (byte)response.Length, .. response]);
             }
         }
         catch (Exception ended) when (ended is ObjectDisposedException or SocketException)
@@ -113,25 +113,25 @@ internal sealed class DnsServer : IDisposable
         }
     }
 
-    private byte[] Answer(byte[] query, bool truncates)
+    private byte[] Respond(byte[] query, bool truncates)
     {
         var (name, end) = NameOf(query);
         bool known = _records.TryGetValue(name, out var records);
-        var answer = new List<byte>(query[..(end + 4)]);
-        answer[2] = (byte)(0x80 | (truncates ? 2 : 0));
-        answer[3] = _error > 0 ? _error : (byte)(known ? 0 : NoSuchName);
-        answer[7] = (byte)(truncates ? 0 : records?.Length ?? 0);
+        var response = new List<byte>(query[..(end + 4)]);
+        response[2] = (byte)(0x80 | (truncates ? 2 : 0));
+        response[3] = _error > 0 ? _error : (byte)(known ? 0 : NoSuchName);
+        response[7] = (byte)(truncates ? 0 : records?.Length ?? 0);
 
         // The query may carry an EDNS record; the response has no additional records.
-        answer[11] = 0;
+        response[11] = 0;
         foreach (var (target, port) in truncates ? [] : records ?? [])
         {
             byte[] labels = Labels(target);
-            answer.AddRange([0xc0, 12, 0, (byte)Srv, 0, 1, 0, 0, 0, 60, 0, (byte)(labels.Length + 6), 0, 10, 0, 5, (byte)(port >> 8), (byte)port]);
-            answer.AddRange(labels);
+            response.AddRange([0xc0, 12, 0, (byte)Srv, 0, 1, 0, 0, 0, 60, 0, (byte)(labels.Length + 6), 0, 10, 0, 5, (byte)(port >> 8), (byte)port]);
+            response.AddRange(labels);
         }
 
-        return [.. answer];
+        return [.. response];
     }
 
     private static (string Name, int End) NameOf(byte[] query)

@@ -14,7 +14,7 @@ public sealed class BenchSpec : IDisposable
     public void Dispose() => _node.Dispose();
 
     [Fact]
-    public async Task Every_load_comes_to_its_end_without_errors()
+    public async Task Every_workload_completes_without_errors()
     {
         await using ServerRun server = await _node.ServeAsync();
         foreach (string load in new[]

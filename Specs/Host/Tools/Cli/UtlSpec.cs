@@ -24,8 +24,8 @@ public sealed class UtlSpec : IDisposable
         await History.MakeAsync(etcd.Channel);
         var file = await Restored.SaveSnapshotAsync(etcd.Process, _dir.Path);
         var expected = (await Etcdctl.RunAsync("", "snapshot", "status", file, "-w", format)).Succeeded();
-        Assert.Equal(expected, await TellsAsync("snapshot", "status", file, "-w", format, "--compat-version=3.4.23"));
-        Assert.Equal(expected, await TellsAsync("--write-out=" + format, "--compat-version", "3.4.23", "--timeout", "5s", "snapshot", "status", file));
+        Assert.Equal(expected, await OutputOfAsync("snapshot", "status", file, "-w", format, "--compat-version=3.4.23"));
+        Assert.Equal(expected, await OutputOfAsync("--write-out=" + format, "--compat-version", "3.4.23", "--timeout", "5s", "snapshot", "status", file));
     }
 
     [Fact]
@@ -35,7 +35,7 @@ public sealed class UtlSpec : IDisposable
         await History.MakeAsync(server.Channel);
         var file = await Restored.SaveSnapshotAsync(server.Process, _dir.Path);
         var theirs = JsonDocument.Parse((await Etcdctl.RunAsync("", "snapshot", "status", file, "-w", "json")).Succeeded()).RootElement;
-        var ours = JsonDocument.Parse(await TellsAsync("snapshot", "status", file, "-w", "json")).RootElement;
+        var ours = JsonDocument.Parse(await OutputOfAsync("snapshot", "status", file, "-w", "json")).RootElement;
         foreach (var name in (string[])["hash", "revision", "totalSize"])
         {
             Assert.Equal(theirs.GetProperty(name).GetInt64(), ours.GetProperty(name).GetInt64());
@@ -43,7 +43,7 @@ public sealed class UtlSpec : IDisposable
 
         Assert.Equal("3.6.0", ours.GetProperty("version").GetString());
         Assert.Equal((await History.AtAsync(server.Channel, 0)).Count, ours.GetProperty("totalKey").GetInt32());
-        var as35 = JsonDocument.Parse(await TellsAsync("snapshot", "status", file, "-w", "json", "--compat-version", "3.5.0")).RootElement;
+        var as35 = JsonDocument.Parse(await OutputOfAsync("snapshot", "status", file, "-w", "json", "--compat-version", "3.5.0")).RootElement;
         Assert.Equal(theirs.GetRawText(), as35.GetRawText());
     }
 
@@ -57,14 +57,14 @@ public sealed class UtlSpec : IDisposable
         {
             var server = JsonDocument.Parse((await Etcdctl.RunAsync(etcd.Process.Endpoint, "endpoint", "hashkv", $"--rev={revision}", "-w", "json")).Succeeded());
             var expected = server.RootElement[0].GetProperty("HashKV").GetProperty("hash").GetUInt32();
-            var ours = JsonDocument.Parse(await TellsAsync("hashkv", file, $"--rev={revision}", "-w", "json")).RootElement;
+            var ours = JsonDocument.Parse(await OutputOfAsync("hashkv", file, $"--rev={revision}", "-w", "json")).RootElement;
             Assert.Equal(expected, ours.GetProperty("hash").GetUInt32());
             Assert.Equal(compacted, ours.GetProperty("compactRevision").GetInt64());
         }
 
         await RefusedAsync(1, "required revision has been compacted", "hashkv", file, $"--rev={compacted - 1}");
-        Assert.StartsWith("┌", await TellsAsync("hashkv", file, "-w", "table"), StringComparison.Ordinal);
-        Assert.StartsWith("+", await TellsAsync("hashkv", file, "-w", "table", "--compat-version", "3.6.0"), StringComparison.Ordinal);
+        Assert.StartsWith("┌", await OutputOfAsync("hashkv", file, "-w", "table"), StringComparison.Ordinal);
+        Assert.StartsWith("+", await OutputOfAsync("hashkv", file, "-w", "table", "--compat-version", "3.6.0"), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -93,7 +93,7 @@ public sealed class UtlSpec : IDisposable
         Assert.Empty(Directory.GetDirectories(Path.Combine(target.Settings.DataDir, "member"), "wal"));
 
         var migrated = Path.Combine(_dir.Path, "migrated");
-        await TellsAsync("migrate", "--from", settings.DataDir, "--data-dir", migrated);
+        await OutputOfAsync("migrate", "--from", settings.DataDir, "--data-dir", migrated);
         Assert.True(File.Exists(Path.Combine(migrated, "member", "metadata.json")));
         Assert.Contains("\tfinished defragmenting directory\t", await LogsAsync("defrag", "--data-dir", migrated), StringComparison.Ordinal);
     }
@@ -117,18 +117,18 @@ public sealed class UtlSpec : IDisposable
     [Fact]
     public async Task Help_lists_every_flag()
     {
-        var help = await TellsAsync("snapshot", "restore", "--help");
+        var help = await OutputOfAsync("snapshot", "restore", "--help");
         foreach (var flag in (string[])["data-dir", "wal-dir", "name", "initial-cluster", "initial-cluster-token", "initial-advertise-peer-urls", "skip-hash-check", "bump-revision", "mark-compacted", "initial-memory-map-size", "write-out"])
         {
             Assert.Contains($"  --{flag} ", help, StringComparison.Ordinal);
         }
 
-        Assert.Contains("migrate", await TellsAsync(), StringComparison.Ordinal);
+        Assert.Contains("migrate", await OutputOfAsync(), StringComparison.Ordinal);
     }
 
     public void Dispose() => _dir.Dispose();
 
-    private static async Task<string> TellsAsync(params string[] arguments) => (await RunAsync(arguments)).Output;
+    private static async Task<string> OutputOfAsync(params string[] arguments) => (await RunAsync(arguments)).Output;
 
     private static async Task<string> LogsAsync(params string[] arguments) => (await RunAsync(arguments)).Errors;
 

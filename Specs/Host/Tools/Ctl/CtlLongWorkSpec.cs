@@ -58,7 +58,7 @@ public sealed partial class CtlLongWorkSpec : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Mirror_has_what_was_there_and_what_comes()
+    public async Task Mirror_copies_existing_keys_and_later_changes()
     {
         await using SingleServer target = await SingleServer.StartAsync(ServerKind.ActorEtcd);
         for (int i = 0; i < 20; i++)

@@ -34,7 +34,7 @@ public sealed class CtlNewerSpec : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Range_is_deleted_at_once_only_when_it_is_said_to_be_one()
+    public async Task Range_is_deleted_at_once_only_when_it_is_explicit()
     {
         await RunAsync("put", "a", "1");
         await RunAsync("put", "b", "2");
@@ -98,7 +98,7 @@ public sealed class CtlNewerSpec : IAsyncLifetime
         string endpoint = string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{FreePorts.Next()}");
 
         // The connection error is reported only if it occurs before the command times out.
-        await Poll.UntilAsync("the reason to be told", TimeSpan.FromSeconds(60), async () =>
+        await Poll.UntilAsync("the reason to be reported", TimeSpan.FromSeconds(60), async () =>
         {
             EtcdctlResult result = await CtlRun.RunAsync(["--endpoints", endpoint, "--command-timeout=1500ms", "get", "a"]);
             Assert.Equal(CtlExit.Error, result.ExitCode);
@@ -112,12 +112,12 @@ public sealed class CtlNewerSpec : IAsyncLifetime
     {
         Assert.Matches(@"^Finished defragmenting etcd member\[127\.0\.0\.1:\d+\]\. took [\d.]+\w+$", (await RunAsync("defrag")).Succeeded());
         Assert.Matches(@"^Finished defragmenting etcd member\[127\.0\.0\.1:\d+\]$", (await RunAsync("defrag", "--compat-version=3.5.30")).Succeeded());
-        string[] nobody = ["--endpoints", $"127.0.0.1:{FreePorts.Next()}", "--command-timeout=100ms"];
-        EtcdctlResult failed = await CtlRun.RunAsync([.. nobody, "defrag"]);
+        string[] unreachable = ["--endpoints", $"127.0.0.1:{FreePorts.Next()}", "--command-timeout=100ms"];
+        EtcdctlResult failed = await CtlRun.RunAsync([.. unreachable, "defrag"]);
         Assert.Matches(@"Failed to defragment etcd member\[127\.0\.0\.1:\d+\]\. took [\d.]+\w+\. \(context deadline exceeded\)\n$", failed.Errors);
         Assert.Equal(("null\n", "[]\n"), (
-            (await CtlRun.RunAsync([.. nobody, "endpoint", "status", "-w", "json"])).Output,
-            (await CtlRun.RunAsync([.. nobody, "endpoint", "status", "-w", "json", "--compat-version=3.5.30"])).Output));
+            (await CtlRun.RunAsync([.. unreachable, "endpoint", "status", "-w", "json"])).Output,
+            (await CtlRun.RunAsync([.. unreachable, "endpoint", "status", "-w", "json", "--compat-version=3.5.30"])).Output));
     }
 
     [Fact]

@@ -78,11 +78,11 @@ public sealed class CtlSecureSpec : IDisposable
     [InlineData(ServerKind.Etcd)]
     public async Task Server_whose_certificate_is_refused_says_so_as_it_does_with_the_real_etcdctl(ServerKind kind)
     {
-        const string Told = "remote error: tls: bad certificate";
-        const int CallsUntilTold = 8;
+        const string BadCertificate = "remote error: tls: bad certificate";
+        const int CallsUntilReported = 8;
 
         // In TLS 1.3, OpenSSL may send the alert unencrypted. Go cannot read it, and logs the same error for curl.
-        string toldByOurs = kind == ServerKind.ActorEtcd ? Told : "local error: tls: bad record MAC";
+        string reportedByOurs = kind == ServerKind.ActorEtcd ? BadCertificate : "local error: tls: bad record MAC";
         string url = $"https://localhost:{_node.ClientPort}";
         IssuedCertificate server = _authority.Issue("server");
         string[] flags = _node.Arguments(
@@ -102,33 +102,33 @@ public sealed class CtlSecureSpec : IDisposable
         {
             renew();
             string[] command = ["--cacert", authorities, "--dial-timeout=1s", "--command-timeout=1s", "get", "k"];
-            await RefusedAsync(toldByOurs, cause, () => CtlRun.RunAsync(["--endpoints", url, .. command]));
-            await RefusedAsync(Told, "Error: ", () => Etcdctl.RunAsync(url, command));
+            await RefusedAsync(reportedByOurs, cause, () => CtlRun.RunAsync(["--endpoints", url, .. command]));
+            await RefusedAsync(BadCertificate, "Error: ", () => Etcdctl.RunAsync(url, command));
         }
 
         // On a busy machine a call may time out before the handshake.
-        async Task RefusedAsync(string told, string cause, Func<Task<EtcdctlResult>> call)
+        async Task RefusedAsync(string message, string cause, Func<Task<EtcdctlResult>> call)
         {
-            int before = Refusals(told);
+            int before = Refusals(message);
             int calls = 0;
-            await Poll.UntilAsync($"the client to say \"{cause}\" and the server \"{told}\"", Timeout, async () =>
+            await Poll.UntilAsync($"the client to say \"{cause}\" and the server \"{message}\"", Timeout, async () =>
             {
                 calls++;
                 EtcdctlResult result = await call();
                 Assert.NotEqual(0, result.ExitCode);
-                return result.Errors.Contains(cause, StringComparison.Ordinal) && Refusals(told) > before;
+                return result.Errors.Contains(cause, StringComparison.Ordinal) && Refusals(message) > before;
             });
-            Assert.True(calls <= CallsUntilTold, $"\"{cause}\" was said in the {calls}th call");
+            Assert.True(calls <= CallsUntilReported, $"\"{cause}\" was said in the {calls}th call");
         }
 
-        int Refusals(string told) => run.Errors.Count(line =>
-            line.Contains("rejected connection", StringComparison.Ordinal) && line.Contains(told, StringComparison.Ordinal));
+        int Refusals(string message) => run.Errors.Count(line =>
+            line.Contains("rejected connection", StringComparison.Ordinal) && line.Contains(message, StringComparison.Ordinal));
     }
 
     [Theory]
     [InlineData("3.5.30", false)]
     [InlineData("3.6.0", true)]
-    public void Whose_certificate_is_not_verified_shows_one_from_3_6_on(string version, bool isDefault)
+    public void Client_that_skips_verification_presents_a_certificate_from_3_6_on(string version, bool isDefault)
     {
         ClientTls? tls = ClientFlags.TlsOf("", "", "", serverName: "", clearText: true, skipsVerification: true, CtlVersion.Parse(version));
         Assert.Equal(isDefault, tls!.IsDefault);
@@ -138,10 +138,10 @@ public sealed class CtlSecureSpec : IDisposable
     [InlineData("--cacert=/nowhere/ca.pem", "Error: open /nowhere/ca.pem: no such file or directory\n")]
     [InlineData("--cert=/nowhere/a.pem", "Error: KeyFile and CertFile must both be present[key: , cert: /nowhere/a.pem]\n")]
     [InlineData("--key=", "Error: empty string is passed to --key option\n")]
-    public async Task Missing_file_is_reported_by_its_name(string flag, string told)
+    public async Task Missing_file_is_reported_by_its_name(string flag, string message)
     {
         EtcdctlResult result = await CtlRun.RunAsync([flag, "get", "a"]);
-        Assert.Equal((CtlExit.BadArguments, told), (result.ExitCode, result.Errors));
+        Assert.Equal((CtlExit.BadArguments, message), (result.ExitCode, result.Errors));
     }
 
     [Fact]

@@ -18,7 +18,7 @@ public sealed class CtlTextSpec
     public void Text_is_quoted_as_in_Go(string text, string quoted) => Assert.Equal(quoted, GoText.Quote(text));
 
     [Fact]
-    public void Bytes_that_are_no_text_are_quoted_as_escapes()
+    public void Non_text_bytes_are_quoted_as_escapes()
         => Assert.Equal("\"a\\xff\\xc3b\"", GoText.Quote([(byte)'a', 0xff, 0xc3, (byte)'b']));
 
     [Theory]
@@ -69,16 +69,16 @@ public sealed class CtlTextSpec
     [InlineData("3.7.0", "3.7")]
     public async Task Version_is_the_one_that_is_wanted(string version, string api)
     {
-        var told = await CtlRun.RunAsync(["version", "--compat-version", version]);
-        Assert.Equal($"etcdctl version: {version}\nAPI version: {api}\n", told.Output);
+        var result = await CtlRun.RunAsync(["version", "--compat-version", version]);
+        Assert.Equal($"etcdctl version: {version}\nAPI version: {api}\n", result.Output);
     }
 
     [Fact]
     public async Task Unknown_version_is_refused()
     {
-        var told = await CtlRun.RunAsync(["version", "--compat-version", "2.3"]);
-        Assert.Equal(CtlExit.BadArguments, told.ExitCode);
-        Assert.StartsWith("Error: invalid version", told.Errors, StringComparison.Ordinal);
+        var result = await CtlRun.RunAsync(["version", "--compat-version", "2.3"]);
+        Assert.Equal(CtlExit.BadArguments, result.ExitCode);
+        Assert.StartsWith("Error: invalid version", result.Errors, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -95,7 +95,7 @@ public sealed class CtlTextSpec
     [InlineData(new[] { "endpoint", "status", "--clu" }, "--cluster\t")]
     [InlineData(new[] { "get", "-w", "js" }, "json\t")]
     [InlineData(new[] { "get", "--order", "D" }, "DESCEND\t")]
-    public async Task Completion_offers_what_could_stand_there(string[] words, string offered)
+    public async Task Completion_offers_the_words_valid_at_the_cursor(string[] words, string offered)
         => Assert.Contains(offered, (await CtlRun.RunAsync(["__complete", .. words])).Succeeded(), StringComparison.Ordinal);
 
     [Theory]
@@ -110,17 +110,17 @@ public sealed class CtlTextSpec
     public async Task Variable_and_flag_at_once_are_refused()
     {
         var environment = new Dictionary<string, string> { ["ETCDCTL_WRITE_OUT"] = "json" };
-        var told = await CtlRun.RunAsync(["version", "-w", "json"], "", environment);
-        Assert.Equal(CtlExit.Error, told.ExitCode);
-        Assert.Contains("conflicting environment variable \"ETCDCTL_WRITE_OUT\"", told.Errors, StringComparison.Ordinal);
+        var result = await CtlRun.RunAsync(["version", "-w", "json"], "", environment);
+        Assert.Equal(CtlExit.Error, result.ExitCode);
+        Assert.Contains("conflicting environment variable \"ETCDCTL_WRITE_OUT\"", result.Errors, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Unknown_variable_is_reported()
     {
         var environment = new Dictionary<string, string> { ["ETCDCTL_NONSENSE"] = "x" };
-        var told = await CtlRun.RunAsync(["version"], "", environment);
-        Assert.Equal(CtlExit.Success, told.ExitCode);
-        Assert.Contains("unrecognized environment variable ETCDCTL_NONSENSE=x", told.Errors, StringComparison.Ordinal);
+        var result = await CtlRun.RunAsync(["version"], "", environment);
+        Assert.Equal(CtlExit.Success, result.ExitCode);
+        Assert.Contains("unrecognized environment variable ETCDCTL_NONSENSE=x", result.Errors, StringComparison.Ordinal);
     }
 }

@@ -37,8 +37,8 @@ public sealed class V2CtlDifferentialSpec(ITestOutputHelper output)
             EtcdctlResult[] results = await Task.WhenAll(
                 Etcdctl.RunAsync("http://" + real.Process.Endpoint, call.Arguments, call.Input, Timeout, Api),
                 RunOursAsync(ours.Process.Endpoint, call));
-            string expected = Told(call, results[0]);
-            string actual = Told(call, results[1]);
+            string expected = OutputOf(call, results[0]);
+            string actual = OutputOf(call, results[1]);
             if (expected != actual)
             {
                 differences.AppendLine(CultureInfo.InvariantCulture, $"--- etcdctl {call}\nexpected {expected}\nactual   {actual}");
@@ -68,7 +68,7 @@ public sealed class V2CtlDifferentialSpec(ITestOutputHelper output)
     internal static Task<EtcdctlResult> RunOursAsync(string endpoint, EtcdctlCase call)
         => CtlRun.RunAsync(["--endpoints", "http://" + endpoint, .. call.Arguments], call.Input, Environment);
 
-    internal static string Told(EtcdctlCase call, EtcdctlResult result)
+    internal static string OutputOf(EtcdctlCase call, EtcdctlResult result)
     {
         string said = V2EtcdctlDifferentialSpec.Output(call, result);
 

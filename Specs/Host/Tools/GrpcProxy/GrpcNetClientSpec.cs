@@ -79,7 +79,7 @@ public sealed class GrpcNetClientSpec(GrpcProxySpec.Stage stage) : IClassFixture
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Snapshot_comes_whole(bool behindProxy)
+    public async Task Snapshot_is_forwarded_completely(bool behindProxy)
     {
         using GrpcChannel channel = Connect(behindProxy);
         using AsyncServerStreamingCall<SnapshotResponse> snapshot =

@@ -166,7 +166,7 @@ public sealed class GrpcProxySpec(GrpcProxySpec.Stage stage) : IClassFixture<Grp
         await watch.UntilAsync("the second watch", static seen => seen.Responses.Count == 2);
         await channel.UnaryAsync(EtcdMethods.Put, new PutRequest { Key = Key("p1") });
         PutResponse last = await channel.UnaryAsync(EtcdMethods.Put, new PutRequest { Key = Key("elsewhere") });
-        await Poll.UntilAsync("the answer", Within, async () =>
+        await Poll.UntilAsync("the response", Within, async () =>
         {
             await watch.SendAsync(new WatchRequest { ProgressRequest = new WatchProgressRequest() });
             return watch.Responses.Any(static response => response is { WatchId: -1, Created: false });
@@ -268,13 +268,13 @@ public sealed class GrpcProxySpec(GrpcProxySpec.Stage stage) : IClassFixture<Grp
         await using EtcdChannel channel = await stage.Proxy.ConnectAsync();
         long lease = (await channel.UnaryAsync(EtcdMethods.LeaseGrant, new LeaseGrantRequest { TTL = 600 })).ID;
         double before = await ProxyProcess.MetricAsync(stage.Server.Process.Endpoint, "/metrics", Renewals);
-        LeaseKeepAliveResponse[] answers = await Task.WhenAll(Enumerable.Range(0, Clients).Select(async _ =>
+        LeaseKeepAliveResponse[] responses = await Task.WhenAll(Enumerable.Range(0, Clients).Select(async _ =>
         {
             await using EtcdStream<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call = channel.Duplex(EtcdMethods.LeaseKeepAlive);
             await call.WriteAsync(new LeaseKeepAliveRequest { ID = lease });
             return await call.ReadAsync().WaitAsync(Within);
         }));
-        Assert.All(answers, answer => Assert.InRange(answer.TTL, 500, 600));
+        Assert.All(responses, reply => Assert.InRange(reply.TTL, 500, 600));
         double came = await ProxyProcess.MetricAsync(stage.Server.Process.Endpoint, "/metrics", Renewals) - before;
         Assert.InRange(came, 1, Clients / 2);
         await channel.UnaryAsync(EtcdMethods.LeaseRevoke, new LeaseRevokeRequest { ID = lease });

@@ -44,7 +44,7 @@ public sealed class NamespaceConfinementSpec(NamespaceSpec.Stage stage) : IClass
         List<string> served = [];
         foreach (MethodDescriptor method in AnyCall.Methods)
         {
-            string outcome = await AnyCall.OutcomeAsync(inside, method, "k", GuardedServer.Nobody);
+            string outcome = await AnyCall.OutcomeAsync(inside, method, "k", GuardedServer.Anonymous);
             Assert.DoesNotContain(Key("secret").ToBase64(), outcome, StringComparison.Ordinal);
             if (!outcome.Contains("cannot be confined to a namespace", StringComparison.Ordinal))
             {

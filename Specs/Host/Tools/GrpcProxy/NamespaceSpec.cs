@@ -54,8 +54,8 @@ public sealed class NamespaceSpec(NamespaceSpec.Stage stage) : IClassFixture<Nam
         await watch.UntilAsync("both events", static seen => seen.Events.Count == 2);
         Assert.Equal([("w", "1"), ("w", "2")], watch.Events.Select(static one => (one.Kv.Key.ToStringUtf8(), one.Kv.Value.ToStringUtf8())));
         Assert.Equal("w", watch.Events[1].PrevKv.Key.ToStringUtf8());
-        LeaseTimeToLiveResponse told = await inside.UnaryAsync(EtcdMethods.LeaseTimeToLive, new LeaseTimeToLiveRequest { ID = lease, Keys = true });
-        Assert.Equal(["w"], told.Keys.Select(static key => key.ToStringUtf8()));
+        LeaseTimeToLiveResponse timeToLive = await inside.UnaryAsync(EtcdMethods.LeaseTimeToLive, new LeaseTimeToLiveRequest { ID = lease, Keys = true });
+        Assert.Equal(["w"], timeToLive.Keys.Select(static key => key.ToStringUtf8()));
         GrpcCallException shared = await Assert.ThrowsAsync<GrpcCallException>(
             () => inside.UnaryAsync(EtcdMethods.LeaseRevoke, new LeaseRevokeRequest { ID = lease }));
         Assert.Equal(StatusCode.PermissionDenied, shared.Code);

@@ -69,7 +69,7 @@ public sealed class OrderingSpec : IAsyncLifetime, IDisposable
         GrpcTestServer ahead = await MemberAsync(() => _newest);
         EtcdChannel channel = await StartAsync(isOrdered: true, ahead, await MemberAsync(static () => 5));
         int i = 0;
-        await Poll.UntilAsync("an answer of the one ahead", Within, async () => await ReadAsync(channel, $"k{i++}") == 10);
+        await Poll.UntilAsync("a response of the one ahead", Within, async () => await ReadAsync(channel, $"k{i++}") == 10);
         await ahead.StopAsync(TimeSpan.Zero);
         GrpcCallException refusal = await Assert.ThrowsAsync<GrpcCallException>(() => ReadAsync(channel, "other"));
         Assert.Equal("etcdclient: no cluster members have a revision higher than the previously received revision", refusal.Detail);
@@ -81,7 +81,7 @@ public sealed class OrderingSpec : IAsyncLifetime, IDisposable
         EtcdChannel channel = await StartAsync(isOrdered: false, await MemberAsync(() => _newest), await MemberAsync(static () => 5));
         var seen = new HashSet<long>();
         int i = 0;
-        await Poll.UntilAsync("answers of both", Within, async () => seen.Add(await ReadAsync(channel, $"k{i++}")) && seen.Count == 2);
+        await Poll.UntilAsync("responses of both", Within, async () => seen.Add(await ReadAsync(channel, $"k{i++}")) && seen.Count == 2);
     }
 
     private static async Task<long> ReadAsync(EtcdChannel channel, string key)

@@ -43,7 +43,7 @@ internal sealed class ProxiedWatch : IAsyncDisposable
         EtcdStream<WatchRequest, WatchResponse> call = channel.Duplex(EtcdMethods.Watch, metadata: metadata);
         await call.WriteAsync(new WatchRequest { CreateRequest = create });
         var watch = new ProxiedWatch(call);
-        await watch.UntilAsync("the watch to be answered", static seen => seen.Responses.Count > 0 || seen._failure is not null);
+        await watch.UntilAsync("the watch to get a response", static seen => seen.Responses.Count > 0 || seen._failure is not null);
         return watch.Responses.Count > 0 ? watch : throw watch._failure!;
     }
 

@@ -75,8 +75,8 @@ public sealed class ProxyClusterSpec(ITestOutputHelper output)
         await using ProxiedWatch roots = await ProxiedWatch.StartAsync(channel, new WatchCreateRequest { Key = Key("secret") }, root);
         GrpcCallException denied = await Assert.ThrowsAsync<GrpcCallException>(async () => await channel.UnaryAsync(EtcdMethods.Range, read, metadata: user));
         Assert.Equal(StatusCode.PermissionDenied, denied.Code);
-        GrpcCallException nobody = await Assert.ThrowsAsync<GrpcCallException>(async () => await channel.UnaryAsync(EtcdMethods.Range, read));
-        Assert.Equal("etcdserver: user name is empty", nobody.Detail);
+        GrpcCallException anonymous = await Assert.ThrowsAsync<GrpcCallException>(async () => await channel.UnaryAsync(EtcdMethods.Range, read));
+        Assert.Equal("etcdserver: user name is empty", anonymous.Detail);
         await using ProxiedWatch users = await ProxiedWatch.StartAsync(channel, new WatchCreateRequest { Key = Key("secret") }, user);
         Assert.True(users.Responses[0] is { Created: true, Canceled: true, WatchId: -1 }, users.Responses[0].ToString());
         Assert.Contains("permission denied", users.Responses[0].CancelReason, StringComparison.Ordinal);

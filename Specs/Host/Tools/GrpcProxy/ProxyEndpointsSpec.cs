@@ -51,7 +51,7 @@ public sealed class ProxyEndpointsSpec
 
             // The header identifies the responding member; all three respond once the member list is synced.
             var seen = new HashSet<ulong>();
-            await Poll.UntilAsync("answers of all members", Within, async () =>
+            await Poll.UntilAsync("responses of all members", Within, async () =>
             {
                 seen.Add((await channel.UnaryAsync(EtcdMethods.Range, new RangeRequest { Key = Key("k") }, Within)).Header.MemberId);
                 return seen.Count == 3;

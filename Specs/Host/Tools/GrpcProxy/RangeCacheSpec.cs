@@ -6,7 +6,7 @@ namespace ActorEtcd.Specs.Host.Tools.GrpcProxy;
 
 public sealed class RangeCacheSpec
 {
-    private static readonly byte[] Answer = [1, 2, 3];
+    private static readonly byte[] Response = [1, 2, 3];
 
     private readonly RangeCache _cache = new(entriesMax: 3, bytesMax: 4096);
 
@@ -35,11 +35,11 @@ public sealed class RangeCacheSpec
     {
         long begun = _cache.Begin();
         _cache.Invalidate(Keys("other", ""));
-        _cache.Add(Text("r"), Keys("k", ""), revision: 0, Answer, begun);
+        _cache.Add(Text("r"), Keys("k", ""), revision: 0, Response, begun);
         Assert.NotNull(_cache.Find(Text("r")));
         begun = _cache.Begin();
         _cache.Invalidate(Keys("k", ""));
-        _cache.Add(Text("r"), Keys("k", ""), revision: 0, Answer, begun);
+        _cache.Add(Text("r"), Keys("k", ""), revision: 0, Response, begun);
         Assert.Null(_cache.Find(Text("r")));
         begun = _cache.Begin();
         for (int i = 0; i < 2000; i++)
@@ -47,16 +47,16 @@ public sealed class RangeCacheSpec
             _cache.Invalidate(Keys($"other{i}", ""));
         }
 
-        _cache.Add(Text("r"), Keys("k", ""), revision: 0, Answer, begun);
+        _cache.Add(Text("r"), Keys("k", ""), revision: 0, Response, begun);
         Assert.Null(_cache.Find(Text("r")));
     }
 
     [Fact]
     public void Entries_of_a_revision_stay_until_it_is_compacted()
     {
-        _cache.Add(Text("r"), Keys("k", ""), revision: 5, Answer, _cache.Begin());
+        _cache.Add(Text("r"), Keys("k", ""), revision: 5, Response, _cache.Begin());
         _cache.Invalidate(Keys("k", ""));
-        Assert.Same(Answer, _cache.Find(Text("r")));
+        Assert.Same(Response, _cache.Find(Text("r")));
         Assert.False(_cache.IsCompacted(5));
         _cache.Compact(6);
         Assert.True(_cache.IsCompacted(5));
@@ -86,5 +86,5 @@ public sealed class RangeCacheSpec
 
     private static KeyInterval Keys(string key, string end) => new(Text(key), Text(end));
 
-    private void Add(string name, KeyInterval keys) => _cache.Add(Text(name), keys, revision: 0, Answer, _cache.Begin());
+    private void Add(string name, KeyInterval keys) => _cache.Add(Text(name), keys, revision: 0, Response, _cache.Begin());
 }

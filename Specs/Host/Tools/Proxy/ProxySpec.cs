@@ -77,7 +77,7 @@ public sealed class ProxySpec
                 (failed.StatusCode, await failed.Content.ReadAsStringAsync()));
 
             // Failed endpoints are skipped for five seconds; a later request tries them again.
-            await Poll.UntilAsync("nobody to be asked", Within, async () =>
+            await Poll.UntilAsync("no member to be asked", Within, async () =>
             {
                 using HttpResponseMessage none = await Http.GetAsync(UrlOf(proxy, "/v2/keys/key"));
                 string said = await none.Content.ReadAsStringAsync();
@@ -129,7 +129,7 @@ public sealed class ProxySpec
     }
 
     [Fact]
-    public async Task Data_of_a_member_and_of_a_proxy_in_one_place_is_refused_and_a_member_stays_one()
+    public async Task Directory_with_member_and_proxy_data_is_refused_and_a_member_stays_a_member()
     {
         using var dir = new TempDir();
         MemberSettings settings = MemberSettings.Alone(dir.Path);
@@ -170,8 +170,8 @@ public sealed class ProxySpec
     private static Task ServesAsync(MemberProcess proxy, int endpoints) => Poll.UntilAsync("the proxy to know its endpoints", Within, async () =>
     {
         Assert.True(proxy.IsRunning, proxy.Log);
-        string answer = await Http.GetStringAsync(UrlOf(proxy, "/v2/config/local/proxy"));
-        return answer.Split("http://").Length == endpoints + 1;
+        string response = await Http.GetStringAsync(UrlOf(proxy, "/v2/config/local/proxy"));
+        return response.Split("http://").Length == endpoints + 1;
     });
 
     private static Uri UrlOf(MemberProcess member, string path) => new($"http://{member.Endpoint}{path}");

@@ -18,19 +18,19 @@ public sealed class TcpGatewaySpec : IDisposable
     private readonly LogWriter _log = new(Stream.Null, LogSeverity.Info, json: true, TimeProvider.System);
 
     [Fact]
-    public async Task Connections_are_shared_and_what_is_said_after_an_end_still_arrives()
+    public async Task Connections_are_balanced_and_a_response_after_a_half_close_still_arrives()
     {
         using var a = new Speaker("a");
         using var b = new Speaker("b");
         await using var gateway = Start(TimeSpan.FromMinutes(1), a.Record(), b.Record());
 
-        var answers = new List<string>();
+        var responses = new List<string>();
         for (int i = 0; i < 4; i++)
         {
-            answers.Add(await AskAsync(gateway));
+            responses.Add(await AskAsync(gateway));
         }
 
-        Assert.Equal(["a: hello", "a: hello", "b: hello", "b: hello"], answers.Order(StringComparer.Ordinal));
+        Assert.Equal(["a: hello", "a: hello", "b: hello", "b: hello"], responses.Order(StringComparer.Ordinal));
     }
 
     [Fact]
@@ -45,7 +45,7 @@ public sealed class TcpGatewaySpec : IDisposable
         }
 
         using var b = new Speaker("b", port);
-        await Poll.UntilAsync("an answer of the endpoint that came back", Within, async () => await AskAsync(gateway) == "b: hello");
+        await Poll.UntilAsync("a response of the endpoint that came back", Within, async () => await AskAsync(gateway) == "b: hello");
     }
 
     [Fact]

@@ -22,13 +22,13 @@ public sealed class TimeLimitedStreamSpec : IDisposable
     }
 
     [Fact]
-    public async Task Read_that_gets_nothing_in_time_fails_and_one_that_may_wait_does_not()
+    public async Task Idle_read_times_out_unless_it_has_no_limit()
     {
         await using var limited = new TimeLimitedStream(_near.GetStream(), Soon, TimeSpan.Zero);
         IOException failure = await Assert.ThrowsAsync<IOException>(async () => await limited.ReadAsync(new byte[1]).AsTask().WaitAsync(Within));
         Assert.Equal("read timed out after 100 ms", failure.Message);
-        await using var patient = new TimeLimitedStream(_far.GetStream(), TimeSpan.Zero, Soon);
-        Task<int> read = patient.ReadAsync(new byte[1]).AsTask();
+        await using var unlimited = new TimeLimitedStream(_far.GetStream(), TimeSpan.Zero, Soon);
+        Task<int> read = unlimited.ReadAsync(new byte[1]).AsTask();
         Assert.False(read.IsCompleted);
         await limited.WriteAsync(new byte[1]);
         Assert.Equal(1, await read.WaitAsync(Within));

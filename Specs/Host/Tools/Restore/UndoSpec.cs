@@ -63,9 +63,9 @@ public sealed class UndoSpec(UndoSpec.Member member) : IClassFixture<UndoSpec.Me
         var before = await PutAsync("a=old", "b=old", "c=old", "d=old");
         await DeleteAsync("b", "d");
         await PutAsync("a=new", "c=new", "e=new");
-        using var answer = new Answer(() => PutAsync("a=later", "b=later", "d=old", "e=later"));
+        using var confirmation = new Confirmation(() => PutAsync("a=later", "b=later", "d=old", "e=later"));
 
-        var result = await BackupTool.RunAsync(answer, Arguments($"--to-revision={before}"));
+        var result = await BackupTool.RunAsync(confirmation, Arguments($"--to-revision={before}"));
 
         result.Failed("3 keys were left as they are");
         Assert.Contains($"\"{_prefix}b\" was not put back", result.Errors, StringComparison.Ordinal);
@@ -243,7 +243,7 @@ public sealed class UndoSpec(UndoSpec.Member member) : IClassFixture<UndoSpec.Me
     }
 
     /// <summary>Says yes, but only after something else has happened.</summary>
-    private sealed class Answer(Func<Task> meanwhile) : MemoryStream("yes\n"u8.ToArray())
+    private sealed class Confirmation(Func<Task> meanwhile) : MemoryStream("yes\n"u8.ToArray())
     {
         public override int Read(byte[] buffer, int offset, int count)
         {

@@ -40,7 +40,7 @@ internal sealed class StandbyHistory
 
     public List<SimStandby> Standbys { get; } = [];
 
-    /// <summary>The attempts that were running when a directory was copied. Nothing tells their two owners apart.</summary>
+    /// <summary>The attempts that were running when a directory was copied. Nothing distinguishes their two owners.</summary>
     public HashSet<ulong> CopiedAttempts { get; } = [];
 
     public List<string> Log { get; } = [];

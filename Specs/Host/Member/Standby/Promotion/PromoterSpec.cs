@@ -389,7 +389,7 @@ public sealed class PromoterSpec
         return model;
     }
 
-    // What the output tells an operator to do.
+    // What the output instructs an operator to do.
     private static async Task RecoverAsync(PromotionModel model, bool finishes)
     {
         model.DeliverDelayed();

@@ -131,7 +131,7 @@ internal sealed class PromotionModel
             BumpRevision = 1000,
         };
 
-        /// <summary>What the operator does when told to stop the source.</summary>
+        /// <summary>What the operator does when instructed to stop the source.</summary>
         public Action? AtStopRequest { get; init; }
 
         /// <summary>What happens while the operator is asked to confirm.</summary>

@@ -103,7 +103,7 @@ public sealed class AuditTrailSpec
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Blocked_or_full_output_delays_nobody_and_the_gap_counts_every_lost_record(bool blocks)
+    public async Task Blocked_or_full_output_delays_no_request_and_the_gap_counts_every_lost_record(bool blocks)
     {
         const int count = 3000;
         using var output = new FaultyOutput(blocks);

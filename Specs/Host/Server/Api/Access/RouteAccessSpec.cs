@@ -105,7 +105,7 @@ public sealed partial class RouteAccessSpec(GuardedMember member) : IClassFixtur
         {
             foreach (var method in (string[])["GET", "POST", "PUT", "DELETE"])
             {
-                // The page lists routes for reading. Root tells which methods a route has.
+                // The page lists routes for reading. Root shows which methods a route has.
                 var (status, _) = await member.SendAsync(method, path, member.RootToken, method == "GET" ? null : "{}", port);
                 if (status != 405)
                 {

@@ -56,7 +56,7 @@ public sealed class V2AccessSpec : IDisposable
     }
 
     [Fact]
-    public async Task User_name_that_is_a_path_to_a_key_logs_nobody_in()
+    public async Task User_name_that_is_a_path_to_a_key_does_not_authenticate()
     {
         const string record = """{"user":"x","password":"$2a$05$CCCCCCCCCCCCCCCCCCCCC.E5YPO9kmyuRGyh0XouQYb4YMJKvyOeW","roles":["root"]}""";
         await using var server = await SingleServer.StartAsync(ServerKind.ActorEtcd, GuardedServer.CheapHashes);

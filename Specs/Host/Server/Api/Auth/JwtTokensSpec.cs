@@ -100,7 +100,7 @@ public sealed class JwtTokensSpec : IDisposable
     [InlineData("""{"username":"u","revision":"1"}""")]
     [InlineData("""{"username":"u","revision":-1}""")]
     [InlineData("[]")]
-    public void Signed_claims_that_name_no_user_or_revision_are_nobodys(string claims)
+    public void Signed_claims_without_a_user_or_revision_are_rejected(string claims)
     {
         var (_, path) = KeysOf("HS256");
         var signed = $"{Encode("""{"alg":"HS256"}""")}.{Encode(claims)}";

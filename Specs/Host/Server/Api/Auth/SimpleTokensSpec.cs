@@ -38,7 +38,7 @@ public sealed class SimpleTokensSpec
     }
 
     [Fact]
-    public void Token_lives_for_its_time_after_its_last_use()
+    public void Token_expires_one_ttl_after_its_last_use()
     {
         _tokens.Assign("abc.7", "u");
         _clock.Advance(TimeSpan.FromSeconds(299));
@@ -110,5 +110,5 @@ public sealed class SimpleTokensSpec
     [InlineData("abc.-3", 0)]
     [InlineData("abc.1.2", 0)]
     [InlineData("", 0)]
-    public void Index_is_what_stands_behind_the_dot(string token, long index) => Assert.Equal(index, _tokens.IndexOf(token));
+    public void Token_index_follows_the_dot(string token, long index) => Assert.Equal(index, _tokens.IndexOf(token));
 }

@@ -53,11 +53,11 @@ public sealed partial class ForwarderAccessSpec
         MethodDescriptor put = AnyCall.Methods.Single(static method => method.Name == "Put");
         foreach (Forwarder forwarder in forwarders.Values)
         {
-            Assert.Contains("\"revision\"", await forwarder(put, "early", GuardedServer.Nobody), StringComparison.Ordinal);
+            Assert.Contains("\"revision\"", await forwarder(put, "early", GuardedServer.Anonymous), StringComparison.Ordinal);
         }
 
         await GuardedServer.EnableWithUserAsync(direct);
-        Metadata[] anonymous = [GuardedServer.Nobody, [new("token", "")], [new("authorization", "")], [new("authorization", "Bearer")]];
+        Metadata[] anonymous = [GuardedServer.Anonymous, [new("token", "")], [new("authorization", "")], [new("authorization", "Bearer")]];
         foreach ((string name, Forwarder forwarder) in forwarders)
         {
             foreach (Metadata credentials in anonymous)
@@ -67,7 +67,7 @@ public sealed partial class ForwarderAccessSpec
             }
         }
 
-        await CompareAsync("anonymous", GuardedServer.Nobody, direct, forwarders);
+        await CompareAsync("anonymous", GuardedServer.Anonymous, direct, forwarders);
         await CompareAsync("u", await GuardedServer.LoginAsync(proxy, "u", "pw"), direct, forwarders);
         await CompareAsync("root", await GuardedServer.LoginAsync(proxy, "root", "root"), direct, forwarders);
 

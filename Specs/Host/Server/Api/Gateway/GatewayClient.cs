@@ -27,19 +27,19 @@ internal sealed class GatewayClient(string url) : IDisposable
     {
         (string path, var method) = GatewayRoutes.InOrder.First(row => row.Method.InputType == request.Descriptor);
         using var content = new StringContent(Spellings[spelling % Spellings.Length].Format(request));
-        using HttpResponseMessage answer = await _http.PostAsync($"{url}/v3/{path}", content);
-        byte[] body = await answer.Content.ReadAsByteArrayAsync();
-        if (!answer.IsSuccessStatusCode)
+        using HttpResponseMessage reply = await _http.PostAsync($"{url}/v3/{path}", content);
+        byte[] body = await reply.Content.ReadAsByteArrayAsync();
+        if (!reply.IsSuccessStatusCode)
         {
             using var error = JsonDocument.Parse(body);
             var code = (StatusCode)error.RootElement.GetProperty("code").GetInt32();
-            return ((int)answer.StatusCode, null, $"{code}: {error.RootElement.GetProperty("message").GetString()}");
+            return ((int)reply.StatusCode, null, $"{code}: {error.RootElement.GetProperty("message").GetString()}");
         }
 
         string text = Encoding.UTF8.GetString(body);
         IMessage response = Parser.Parse(text, method.OutputType);
         RequireForm(text, response);
-        return ((int)answer.StatusCode, response, string.Empty);
+        return ((int)reply.StatusCode, response, string.Empty);
     }
 
     public void Dispose() => _http.Dispose();

@@ -137,18 +137,18 @@ public sealed partial class GatewayDifferentialSpec
         await using SingleServer etcd = await SingleServer.StartAsync(ServerKind.Etcd, Off);
         await using SingleServer other = await SingleServer.StartAsync(ServerKind.ActorEtcd, Off);
 
-        string answer = await PostAsync(other, "/v3/kv/put", """{"key":"Zm9v"}""");
+        string reply = await PostAsync(other, "/v3/kv/put", """{"key":"Zm9v"}""");
 
-        Assert.StartsWith("404 ", answer, StringComparison.Ordinal);
-        Assert.Equal(await PostAsync(etcd, "/v3/kv/put", """{"key":"Zm9v"}"""), answer);
+        Assert.StartsWith("404 ", reply, StringComparison.Ordinal);
+        Assert.Equal(await PostAsync(etcd, "/v3/kv/put", """{"key":"Zm9v"}"""), reply);
     }
 
     // Reads the real etcd's version, for the server under test to report.
     private static async Task<string> VersionAsync(SingleServer server)
     {
         using var http = new HttpClient();
-        using var told = JsonDocument.Parse(await http.GetStringAsync(server.Process.Settings.ClientUrl + "/version").WaitAsync(WaitTimeout));
-        return told.RootElement.GetProperty("etcdserver").GetString()!;
+        using var document = JsonDocument.Parse(await http.GetStringAsync(server.Process.Settings.ClientUrl + "/version").WaitAsync(WaitTimeout));
+        return document.RootElement.GetProperty("etcdserver").GetString()!;
     }
 
     private static async Task<string> PostAsync(SingleServer server, string path, string body)

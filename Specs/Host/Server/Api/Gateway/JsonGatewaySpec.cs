@@ -87,7 +87,7 @@ public sealed class JsonGatewaySpec
     [InlineData("x")]
     [InlineData("{")]
     [InlineData("[]")]
-    public async Task Bodies_that_are_no_messages_are_bad_requests(string body)
+    public async Task Malformed_bodies_are_bad_requests(string body)
     {
         await using GrpcTestServer server = await ToyGateway.StartAsync("3.7.0");
         foreach (string path in new[] { "/v3/kv/put", "/v3/lease/keepalive" })

@@ -69,7 +69,7 @@ public sealed class LargeResponseSpec
     }
 
     [Fact]
-    public async Task Json_waits_for_its_reader_and_so_does_what_it_is_made_of()
+    public async Task Slow_json_reader_applies_backpressure_to_the_source()
     {
         byte[] message = RangeOf(Keys, ValueBytes).ToByteArray();
         var input = new Pipe();

@@ -49,7 +49,7 @@ public sealed class ProtoJsonSpec
     [InlineData("""{"key":"YQ==","range_end":"Yg==","limit":"5"}""")]
     [InlineData("""{"key":"YQ","rangeEnd":"Yg","limit":5}""")]
     [InlineData("""{"key":"YQ==","range_end":"Yg==","limit":5e0,"unknown":{"a":[1]},"revision":null}""")]
-    public void Reader_takes_both_spellings_and_passes_over_what_it_does_not_know(string json)
+    public void Reader_accepts_both_spellings_and_skips_unknown_fields(string json)
         => Assert.Equal(
             new RangeRequest { Key = ByteString.CopyFromUtf8("a"), RangeEnd = ByteString.CopyFromUtf8("b"), Limit = 5 },
             Read<RangeRequest>(json));

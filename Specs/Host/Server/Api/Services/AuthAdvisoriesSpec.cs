@@ -13,7 +13,7 @@ namespace ActorEtcd.Specs.Host.Server.Api.Services;
 public sealed class AuthAdvisoriesSpec(GuardedFixture fixture) : IClassFixture<GuardedFixture>
 {
     private const string Denied = "PermissionDenied: etcdserver: permission denied";
-    private const string Nobody = "InvalidArgument: etcdserver: user name is empty";
+    private const string UserEmpty = "InvalidArgument: etcdserver: user name is empty";
     private const string DeniedAsText = "Unknown: etcdserver: permission denied";
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
@@ -23,14 +23,14 @@ public sealed class AuthAdvisoriesSpec(GuardedFixture fixture) : IClassFixture<G
     public async Task Methods_that_were_unguarded_are_roots_or_any_users()
     {
         // GHSA-q8m4-xhhv-38mg
-        await RefusedAsync(Nobody, EtcdMethods.MemberList, new MemberListRequest(), GuardedServer.Nobody);
-        await RefusedAsync(Nobody, EtcdMethods.Status, new StatusRequest(), GuardedServer.Nobody);
-        await RefusedAsync(Nobody, EtcdMethods.Alarm, new AlarmRequest(), GuardedServer.Nobody);
-        await RefusedAsync(Nobody, EtcdMethods.LeaseGrant, new LeaseGrantRequest { TTL = 60 }, GuardedServer.Nobody);
-        await RefusedAsync(Nobody, EtcdMethods.LeaseRevoke, new LeaseRevokeRequest { ID = 1 }, GuardedServer.Nobody);
-        await RefusedAsync(Nobody, EtcdMethods.LeaseLeases, new LeaseLeasesRequest(), GuardedServer.Nobody);
-        await RefusedAsync(Nobody, EtcdMethods.LeaseTimeToLive, new LeaseTimeToLiveRequest { ID = 1 }, GuardedServer.Nobody);
-        await RefusedAsync(Nobody, EtcdMethods.Compact, new CompactionRequest { Revision = 1 }, GuardedServer.Nobody);
+        await RefusedAsync(UserEmpty, EtcdMethods.MemberList, new MemberListRequest(), GuardedServer.Anonymous);
+        await RefusedAsync(UserEmpty, EtcdMethods.Status, new StatusRequest(), GuardedServer.Anonymous);
+        await RefusedAsync(UserEmpty, EtcdMethods.Alarm, new AlarmRequest(), GuardedServer.Anonymous);
+        await RefusedAsync(UserEmpty, EtcdMethods.LeaseGrant, new LeaseGrantRequest { TTL = 60 }, GuardedServer.Anonymous);
+        await RefusedAsync(UserEmpty, EtcdMethods.LeaseRevoke, new LeaseRevokeRequest { ID = 1 }, GuardedServer.Anonymous);
+        await RefusedAsync(UserEmpty, EtcdMethods.LeaseLeases, new LeaseLeasesRequest(), GuardedServer.Anonymous);
+        await RefusedAsync(UserEmpty, EtcdMethods.LeaseTimeToLive, new LeaseTimeToLiveRequest { ID = 1 }, GuardedServer.Anonymous);
+        await RefusedAsync(UserEmpty, EtcdMethods.Compact, new CompactionRequest { Revision = 1 }, GuardedServer.Anonymous);
 
         await AsUserAsync(EtcdMethods.MemberList, new MemberListRequest());
         await AsUserAsync(EtcdMethods.Status, new StatusRequest());
@@ -116,7 +116,7 @@ public sealed class AuthAdvisoriesSpec(GuardedFixture fixture) : IClassFixture<G
         await AssertWatchAsync(Reason, "", "", fixture.User);
         await AssertWatchAsync(Reason, "writable/a", "", fixture.User);
         await AssertWatchAsync(Reason, "readable/", "readablf", fixture.User);
-        await AssertWatchAsync("rpc error: code = InvalidArgument desc = etcdserver: user name is empty", "readable/a", "", GuardedServer.Nobody);
+        await AssertWatchAsync("rpc error: code = InvalidArgument desc = etcdserver: user name is empty", "readable/a", "", GuardedServer.Anonymous);
         await AssertWatchAsync(
             "rpc error: code = Unauthenticated desc = etcdserver: invalid auth token", "readable/a", "", [new("token", "abc.1")]);
         await AssertWatchAsync("", "", "\0", fixture.Root);
@@ -188,11 +188,11 @@ public sealed class AuthAdvisoriesSpec(GuardedFixture fixture) : IClassFixture<G
     {
         await using var watch = Channel.Duplex(EtcdMethods.Watch, metadata: user);
         await watch.WriteAsync(new WatchRequest { CreateRequest = new WatchCreateRequest { Key = Key(key), RangeEnd = Key(end) } });
-        await using var answers = watch.ReadAllAsync().GetAsyncEnumerator();
-        Assert.True(await answers.MoveNextAsync().AsTask().WaitAsync(WaitTimeout));
-        var answer = answers.Current;
+        await using var responses = watch.ReadAllAsync().GetAsyncEnumerator();
+        Assert.True(await responses.MoveNextAsync().AsTask().WaitAsync(WaitTimeout));
+        var response = responses.Current;
         Assert.Equal(
             (true, reason.Length > 0, reason, reason.Length > 0 ? -1 : 0),
-            (answer.Created, answer.Canceled, answer.CancelReason, answer.WatchId));
+            (response.Created, response.Canceled, response.CancelReason, response.WatchId));
     }
 }

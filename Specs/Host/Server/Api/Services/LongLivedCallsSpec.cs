@@ -27,7 +27,7 @@ public sealed class LongLivedCallsSpec(GuardedFixture fixture) : IClassFixture<G
     public async Task Watch_ends_when_auth_is_enabled()
     {
         await using var server = await SingleServer.StartAsync(ServerKind.ActorEtcd, GuardedServer.CheapHashes);
-        await using var watch = await WatchAsync(server.Channel, "k", GuardedServer.Nobody);
+        await using var watch = await WatchAsync(server.Channel, "k", GuardedServer.Anonymous);
         await GuardedServer.EnableAsync(server.Channel);
         await server.Channel.UntilDoneAsync(EtcdMethods.Put, new PutRequest { Key = Key("k") }, await GuardedServer.LoginAsync(server.Channel, "root", "root"));
         Assert.Equal("rpc error: code = InvalidArgument desc = etcdserver: user name is empty", (await watch.ReadAsync().WaitAsync(WaitTimeout)).CancelReason);

@@ -56,10 +56,10 @@ public sealed class MaintenanceServiceSpec(ServerFixture fixture) : IClassFixtur
 
         long revision = (await _channel.UnaryAsync(EtcdMethods.Status, new StatusRequest())).Header.Revision;
         await _channel.UnaryAsync(EtcdMethods.Compact, new CompactionRequest { Revision = revision, Physical = true });
-        DefragmentResponse answer = await _channel.UnaryAsync(EtcdMethods.Defragment, new DefragmentRequest());
+        DefragmentResponse response = await _channel.UnaryAsync(EtcdMethods.Defragment, new DefragmentRequest());
 
         StatusResponse after = await _channel.UnaryAsync(EtcdMethods.Status, new StatusRequest());
-        Assert.Null(answer.Header);
+        Assert.Null(response.Header);
         Assert.InRange(after.DbSize, after.DbSizeInUse, after.DbSizeInUse + 1000);
     }
 

@@ -45,7 +45,7 @@ public sealed class RangeStreamSpec(ServerFixture fixture) : IClassFixture<Serve
     }
 
     [Fact]
-    public async Task Limit_cuts_and_the_last_piece_says_so()
+    public async Task Limit_truncates_and_the_last_piece_reports_it()
     {
         RangeRequest request = await FilledAsync("limit/");
         request.Limit = 25;

@@ -38,19 +38,19 @@ public sealed class UnreadResponsesSpec
     [Fact]
     public async Task Wait_for_capacity_ends_when_the_sender_stops()
     {
-        var answers = new UnreadResponses();
+        var unread = new UnreadResponses();
         var sending = new TaskCompletionSource();
         for (int count = 0; count < UnreadResponses.CountMax; count++)
         {
-            answers.Add();
+            unread.Add();
         }
 
-        Task room = answers.WaitForCapacityAsync(sending.Task);
-        Assert.False(room.IsCompleted);
+        Task capacity = unread.WaitForCapacityAsync(sending.Task);
+        Assert.False(capacity.IsCompleted);
 
         sending.SetResult();
 
-        await room.WaitAsync(WaitTimeout);
+        await capacity.WaitAsync(WaitTimeout);
     }
 
     // An empty range is rejected, so only the response is retained. Long keys limit how many requests fit in the stream window.

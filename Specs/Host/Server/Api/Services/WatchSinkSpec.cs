@@ -92,7 +92,7 @@ public sealed class WatchSinkSpec : LongTimeoutTestKit
                 {
                     if (!_sink.Write(Large) && !drained.TryTake(out _, WaitTimeout))
                     {
-                        throw new TimeoutException($"waited {WaitTimeout} for room after {written} of {updates} updates");
+                        throw new TimeoutException($"waited {WaitTimeout} for capacity after {written} of {updates} updates");
                     }
                 }
 

@@ -23,7 +23,7 @@ public sealed class ClientBudgetsSpec
         => Assert.Equal([450, 225], [Exhaust(Open(1), ClientResource.Streams), Exhaust(Open(1), ClientResource.Streams)]);
 
     [Fact]
-    public void Address_with_many_connections_leaves_room_for_other_addresses()
+    public void Address_with_many_connections_leaves_capacity_for_other_addresses()
     {
         for (int count = 0; count < 70; count++)
         {

@@ -75,8 +75,8 @@ public sealed class SharedPortSpec : IDisposable
         var files = new TlsFiles("", "", _authority.Path) { Protocol = TlsProtocol.Default };
         handler.SslOptions = new TlsClientContext(files, skipsVerification: false).OptionsFor(host: null);
         using var http = new HttpClient(handler) { DefaultRequestVersion = version, DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact };
-        using HttpResponseMessage answer = await http.GetAsync(new Uri(url));
-        return $"{answer.Version} {await answer.Content.ReadAsStringAsync()}";
+        using HttpResponseMessage response = await http.GetAsync(new Uri(url));
+        return $"{response.Version} {await response.Content.ReadAsStringAsync()}";
     }
 
     private static async Task<string> RespondAsync(GrpcTestServer server, string request)

@@ -26,10 +26,10 @@ public sealed class V2QuotaSpec
         for (int i = 0; ; i++)
         {
             Assert.True(i < 50, "the quota was never reached");
-            string answer = await PutAsync($"fill/{i}", "value=" + new string('x', 10_000));
-            if (answer.StartsWith("500", StringComparison.Ordinal))
+            string response = await PutAsync($"fill/{i}", "value=" + new string('x', 10_000));
+            if (response.StartsWith("500", StringComparison.Ordinal))
             {
-                Assert.Equal("500 " + NoSpace, answer.TrimEnd());
+                Assert.Equal("500 " + NoSpace, response.TrimEnd());
                 break;
             }
         }
@@ -47,7 +47,7 @@ public sealed class V2QuotaSpec
             Assert.True(deleted.IsSuccessStatusCode, await deleted.Content.ReadAsStringAsync());
         }
 
-        await Poll.UntilAsync("the alarm to end by itself", Within, async () => (await AlarmsAsync()) == 0);
+        await Poll.UntilAsync("the alarm to clear automatically", Within, async () => (await AlarmsAsync()) == 0);
         await DoneAsync("small", "value=1");
 
         async Task DoneAsync(string key, string form) => Assert.StartsWith("20", await PutAsync(key, form), StringComparison.Ordinal);
@@ -58,8 +58,8 @@ public sealed class V2QuotaSpec
         {
             using var content = new ByteArrayContent(Encoding.UTF8.GetBytes(form));
             content.Headers.ContentType = new MediaTypeHeaderValue("application/x-www-form-urlencoded");
-            using HttpResponseMessage answer = await http.PutAsync(key, content);
-            return $"{(int)answer.StatusCode} {await answer.Content.ReadAsStringAsync()}";
+            using HttpResponseMessage response = await http.PutAsync(key, content);
+            return $"{(int)response.StatusCode} {await response.Content.ReadAsStringAsync()}";
         }
     }
 }

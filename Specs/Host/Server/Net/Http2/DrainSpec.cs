@@ -33,7 +33,7 @@ public sealed class DrainSpec
     [Fact]
     public async Task Stream_opened_before_the_ping_ack_is_served_and_a_later_one_is_not()
     {
-        // A bare connection, whose clock stands still so that the ping cannot time out.
+        // A bare connection, whose clock is frozen so that the ping cannot time out.
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         await using Http2Client client = await ConnectAsync((IPEndPoint)listener.LocalEndpoint);
@@ -145,7 +145,7 @@ public sealed class DrainSpec
     }
 
     [Fact]
-    public async Task Http1_request_on_an_open_connection_is_served_and_told_to_close()
+    public async Task Http1_request_on_an_open_connection_is_served_with_connection_close()
     {
         await using GrpcTestServer server = await StartAsync(static options => options with { DrainNotice = Timeout });
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);

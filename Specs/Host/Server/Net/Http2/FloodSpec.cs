@@ -7,7 +7,7 @@ using static ActorEtcd.Specs.Host.Server.Net.Http2.MemoryConnection;
 
 namespace ActorEtcd.Specs.Host.Server.Net.Http2;
 
-/// <summary>Floods close the connection, and busy clients do not. The clock stands still, which is the hardest case for a busy client.</summary>
+/// <summary>Floods close the connection, and busy clients do not. The clock is frozen, which is the hardest case for a busy client.</summary>
 public sealed class FloodSpec
 {
     private const string Calm = "GOAWAY ENHANCE_YOUR_CALM";
@@ -108,10 +108,10 @@ public sealed class FloodSpec
         await connection.ExchangeAsync(InitialWindow(0));
         for (int first = 1; first < 2 * ManyStreams; first += 2 * Batch)
         {
-            string answer = await connection.ExchangeAsync(
+            string reply = await connection.ExchangeAsync(
                 Repeat(Batch, id => Frame(Frames.Headers, Frames.EndHeaders, id, head), first), Repeat(Batch, Cancel, first));
-            Assert.DoesNotContain("RST", answer, StringComparison.Ordinal);
-            Assert.DoesNotContain("GOAWAY", answer, StringComparison.Ordinal);
+            Assert.DoesNotContain("RST", reply, StringComparison.Ordinal);
+            Assert.DoesNotContain("GOAWAY", reply, StringComparison.Ordinal);
         }
     }
 

@@ -6,7 +6,7 @@ using static ActorEtcd.Specs.Host.Server.Net.Http2.MemoryConnection;
 
 namespace ActorEtcd.Specs.Host.Server.Net.Http2;
 
-/// <summary>The server's answer to each sequence of frames. A case's name starts with its section of RFC 9113 or RFC 7541 (HPACK).</summary>
+/// <summary>The server's response to each sequence of frames. A case's name starts with its section of RFC 9113 or RFC 7541 (HPACK).</summary>
 public sealed class FrameRulesSpec
 {
     private const string ProtocolError = "GOAWAY PROTOCOL_ERROR";
@@ -21,7 +21,7 @@ public sealed class FrameRulesSpec
 
     private static readonly (string, string) Length4 = ("content-length", "4");
 
-    private static readonly Dictionary<string, (byte[][] Packets, string Answer)> Cases = new()
+    private static readonly Dictionary<string, (byte[][] Packets, string Response)> Cases = new()
     {
         ["4.1 unknown type and flags"] = ([Frame(0x42, 0xFF, 9, 1, 2), Frame(Frames.Ping, 0x16, 0, new byte[8])], "PING ack"),
         ["4.1 reserved bit"] = ([Whole(int.MinValue + 1, Now)], Served),
@@ -77,7 +77,7 @@ public sealed class FrameRulesSpec
             [Settings((Frames.SettingFrameBytesMax, (1 << 24) - 1), (Frames.SettingInitialWindow, WindowMax), (0xFF, uint.MaxValue))], Ack),
         ["6.5.3 the last value stays"] = (
             [Settings((Frames.SettingInitialWindow, 100), (Frames.SettingInitialWindow, 1)), Whole(1, Bytes(9))], $"{Ack}; HEADERS 1 200; DATA 1 1"),
-        ["6.7 acknowledgement is not answered"] = ([Frame(Frames.Ping, Frames.Ack, 0, new byte[8])], Nothing),
+        ["6.7 acknowledgement gets no response"] = ([Frame(Frames.Ping, Frames.Ack, 0, new byte[8])], Nothing),
         ["6.8 GOAWAY on a stream"] = ([Frame(Frames.GoAway, 0, 1, new byte[8])], ProtocolError),
         ["6.8 open request completes after GOAWAY"] = ([Begin(1, Read), Frame(Frames.GoAway, 0, 0, new byte[8]), Data(1, 1, isLast: true)], Served),
         ["6.9 increment of 0 on a stream"] = ([Begin(1, Hold), Credit(1, 0)], ProtocolError),
@@ -133,7 +133,7 @@ public sealed class FrameRulesSpec
     };
 
     [Fact]
-    public async Task Frames_get_the_answer_that_the_rfc_requires()
+    public async Task Frames_get_the_response_that_the_rfc_requires()
     {
         var wrong = new List<string>();
         foreach ((string name, (byte[][] packets, string expected)) in Cases)
@@ -183,9 +183,9 @@ public sealed class FrameRulesSpec
     [InlineData("a window overflow", "RST 1 FLOW_CONTROL_ERROR")]
     [InlineData("a cancellation", "")]
     [InlineData("much data", "RST 1 NO_ERROR")]
-    public async Task Http_request_that_was_answered_early_is_still_validated(string sent, string expected)
+    public async Task Http_request_is_still_validated_after_an_early_response(string sent, string expected)
     {
-        await using MemoryConnection connection = await AnsweredEarlyAsync(sent == "much data" ? "1000000" : "4");
+        await using MemoryConnection connection = await WithEarlyResponseAsync(sent == "much data" ? "1000000" : "4");
         byte[] frames = sent switch
         {
             "the rest of the body" => Data(1, 4, isLast: true),
@@ -201,15 +201,15 @@ public sealed class FrameRulesSpec
     }
 
     [Fact]
-    public async Task Http_request_that_was_answered_early_and_does_not_end_is_reset()
+    public async Task Http_request_that_does_not_end_after_an_early_response_is_reset()
     {
-        await using MemoryConnection connection = await AnsweredEarlyAsync("4");
+        await using MemoryConnection connection = await WithEarlyResponseAsync("4");
 
         Assert.Equal(Nothing, connection.Pass(1) + await connection.ExchangeAsync());
         Assert.Equal("RST 1 NO_ERROR", connection.Pass(1) + await connection.ExchangeAsync());
     }
 
-    private static async Task<MemoryConnection> AnsweredEarlyAsync(string contentLength)
+    private static async Task<MemoryConnection> WithEarlyResponseAsync(string contentLength)
     {
         MemoryConnection connection = await OpenAsync();
         await connection.SendAsync(Frame(

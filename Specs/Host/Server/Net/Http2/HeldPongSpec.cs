@@ -33,7 +33,7 @@ public sealed class HeldPongSpec
     public async Task Pong_leaves_with_the_response()
     {
         await SendFirstAsync([.. Request, .. Ping]);
-        _handler.Answer.SetResult();
+        _handler.Completion.SetResult();
         byte[] sent = await _client.SentAsync();
         Assert.Equal(Pong, sent[..Pong.Length]);
         Assert.Equal(Frames.Headers, sent[Pong.Length + 3]);
@@ -46,7 +46,7 @@ public sealed class HeldPongSpec
         await SendFirstAsync([.. Request, .. Ping]);
         _time.Advance(HoldMax);
         Assert.Equal(Pong, await _client.SentAsync());
-        _handler.Answer.SetResult();
+        _handler.Completion.SetResult();
         await EndAsync();
     }
 
@@ -76,9 +76,9 @@ public sealed class HeldPongSpec
 
     private sealed class Handler : IRequestHandler
     {
-        public TaskCompletionSource Answer { get; } = new();
+        public TaskCompletionSource Completion { get; } = new();
 
-        public Task ServeAsync(ServerStream request) => Answer.Task;
+        public Task ServeAsync(ServerStream request) => Completion.Task;
     }
 
     private sealed class Client : IByteStream

@@ -12,7 +12,7 @@ public sealed class RequestHeadSpec
     [InlineData("https://[::1]:2379/", "[::1]:2379")]
     [InlineData("/run/etcd.sock", "localhost")]
     [InlineData("unix:///run/etcd.sock", "localhost")]
-    public void Host_is_what_any_client_calls_the_server(string authority, string expected)
+    public void Host_is_the_authority_that_the_client_sent(string authority, string expected)
     {
         RequestHead head = Read([(":method", "GET"), (":scheme", "http"), (":path", "/"), (":authority", authority), ("host", "other")]);
         Assert.Equal(expected, head.Headers["Host"]);

@@ -191,11 +191,11 @@ public sealed class ServerConnectionSpec(ITestOutputHelper output)
     public async Task Server_that_stops_completes_open_requests_and_sends_goaway()
     {
         var asked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var answer = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var response = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         GrpcTestServer server = await StartAsync(table => table.Add("spec.Echo", "Wait", GrpcMethodType.Unary, async call =>
         {
             asked.SetResult();
-            await answer.Task;
+            await response.Task;
             call.RespondEncoded([]);
         }));
         Http2Client client = await ConnectAsync(server.EndPoint);
@@ -204,7 +204,7 @@ public sealed class ServerConnectionSpec(ITestOutputHelper output)
         Task stopping = server.StopAsync(GrpcTestClient.WaitTimeout);
         Assert.Equal(Frames.GoAway, (await client.ReceiveAsync()).GetValueOrDefault().Type);
 
-        answer.SetResult();
+        response.SetResult();
         Assert.Equal("grpc-status: 0", (await client.ResponseAsync(1)).Headers[^1]);
         Assert.Equal(Frames.GoAway, (await client.ReceiveAsync()).GetValueOrDefault().Type);
         Assert.Null(await client.ReceiveAsync());

@@ -9,7 +9,7 @@ namespace ActorEtcd.Specs.Host.Server.Net.Http2;
 public sealed class SilentClientSpec
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan Answer = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan PingTimeout = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(1);
 
     [Fact]
@@ -17,11 +17,11 @@ public sealed class SilentClientSpec
     {
         var time = new FakeTimeProvider();
         var client = new GoneClient();
-        var limits = new ConnectionLimits(StreamsMax: 100, PingMinTime: Interval, Interval, Answer);
+        var limits = new ConnectionLimits(StreamsMax: 100, PingMinTime: Interval, Interval, PingTimeout);
         Task run = new ServerConnection(client, new FeatureCollection(), new Nothing(), limits, time).RunAsync();
 
         time.Advance(Interval);
-        time.Advance(Answer);
+        time.Advance(PingTimeout);
         Assert.False(client.IsAborted);
         time.Advance(Grace);
 

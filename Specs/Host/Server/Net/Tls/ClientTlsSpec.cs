@@ -92,7 +92,7 @@ public sealed class ClientTlsSpec : IDisposable
     [InlineData(true, "alice", "CommonName of client sending a request against gateway will be ignored and not used as expected\n")]
     [InlineData(true, "", NoSuchPath)]
     [InlineData(false, "alice", NoSuchPath)]
-    public async Task Gateway_refuses_names_in_certificates_when_there_are_users(bool isAuthEnabled, string name, string answer)
+    public async Task Gateway_refuses_names_in_certificates_when_there_are_users(bool isAuthEnabled, string name, string expected)
     {
         GrpcMethodTable methods = null!;
         var tls = new TlsServer(Files(requireClients: true), NullLogger.Instance);
@@ -103,7 +103,7 @@ public sealed class ClientTlsSpec : IDisposable
                 .Map(router));
 
         IssuedCertificate certificate = _authority.Issue(name, fileName: "client");
-        Assert.Equal($"HTTP/1.1 {answer}", await GetAsync(server, HttpVersion.Version11, certificate, "/v3/nope"));
+        Assert.Equal($"HTTP/1.1 {expected}", await GetAsync(server, HttpVersion.Version11, certificate, "/v3/nope"));
     }
 
     [Fact]
@@ -242,7 +242,7 @@ public sealed class ClientTlsSpec : IDisposable
     }
 
     [Fact]
-    public async Task Http_client_that_lives_on_shows_the_renewed_certificate()
+    public async Task Long_lived_http_client_presents_the_renewed_certificate()
     {
         TlsFiles files = FilesOf(_authority.Issue("before", fileName: "client")) with { TrustedAuthorities = _authority.Path };
         await using GrpcTestServer server = await ServeAsync(Files(requireClients: true));
@@ -278,7 +278,7 @@ public sealed class ClientTlsSpec : IDisposable
         await using GrpcTestServer server = await ServeAsync(Files(), loggers: loggers);
         var refusal = await Assert.ThrowsAsync<TlsRefusedException>(() => ShownAsync(server, trusting, version));
         Assert.StartsWith("tls: failed to verify certificate: x509: certificate signed by unknown authority", refusal.Message, StringComparison.Ordinal);
-        await ToldAsync(times: 1);
+        await LoggedAsync(times: 1);
 
         using var handler = new SocketsHttpHandler();
         HttpTls.Use(handler, host =>
@@ -290,9 +290,9 @@ public sealed class ClientTlsSpec : IDisposable
         using var http = new HttpClient(handler) { Timeout = WaitTimeout };
         var failure = await Assert.ThrowsAsync<HttpRequestException>(() => http.GetStringAsync(new Uri($"https://{server.EndPoint}/hello")));
         Assert.Contains("x509: certificate signed by unknown authority", failure.ToString(), StringComparison.Ordinal);
-        await ToldAsync(times: 2);
+        await LoggedAsync(times: 2);
 
-        Task ToldAsync(int times) => Poll.UntilAsync("the server to log the cause", WaitTimeout, () => Task.FromResult(
+        Task LoggedAsync(int times) => Poll.UntilAsync("the server to log the cause", WaitTimeout, () => Task.FromResult(
             Encoding.UTF8.GetString(lines.ToArray()).Split('\n').Count(static line => line.Contains("rejected connection on client endpoint", StringComparison.Ordinal)
                 && line.EndsWith("\"error\":\"remote error: tls: bad certificate\"}", StringComparison.Ordinal)) == times));
     }
@@ -322,7 +322,7 @@ public sealed class ClientTlsSpec : IDisposable
     [InlineData("")]
     [InlineData("no list")]
     [InlineData("-----BEGIN X509 CRL-----\nAAAA\n-----END X509 CRL-----")]
-    public void Revocation_list_that_is_none_is_one_line_with_the_file(string content)
+    public void Invalid_revocation_list_is_reported_in_one_line_that_names_the_file(string content)
     {
         string path = Path.Combine(_dir.Path, "list");
         File.WriteAllText(path, content);
@@ -353,8 +353,8 @@ public sealed class ClientTlsSpec : IDisposable
             DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
             Timeout = WaitTimeout,
         };
-        using HttpResponseMessage answer = await http.GetAsync(new Uri($"https://{server.EndPoint}{path}"));
-        return $"HTTP/{answer.Version} {await answer.Content.ReadAsStringAsync()}";
+        using HttpResponseMessage expected = await http.GetAsync(new Uri($"https://{server.EndPoint}{path}"));
+        return $"HTTP/{expected.Version} {await expected.Content.ReadAsStringAsync()}";
     }
 
     /// <param name="files">The client's certificate and CAs; null uses only the test CA.</param>

@@ -18,7 +18,7 @@ public sealed class PeerTlsRulesSpec : IDisposable
 {
     private const string UnknownAuthority = "tls: failed to verify certificate: x509: certificate signed by unknown authority";
 
-    private const string ToldBad = "remote error: tls: bad certificate";
+    private const string BadCertificate = "remote error: tls: bad certificate";
 
     private const string AnyUsage = "2.5.29.37.0";
     private const string CodeSigning = "1.3.6.1.5.5.7.3.3";
@@ -94,7 +94,7 @@ public sealed class PeerTlsRulesSpec : IDisposable
     {
         using var stranger = new TestAuthority(_dir.Path, "stranger");
         var caller = FilesOf(stranger, "caller") with { TrustedAuthorities = _root.Path };
-        Assert.Equal(($"{UnknownAuthority} (O=specs, CN=caller)", ToldBad), await ShakeHandsAsync(FilesOf(_root, "one"), caller));
+        Assert.Equal(($"{UnknownAuthority} (O=specs, CN=caller)", BadCertificate), await ShakeHandsAsync(FilesOf(_root, "one"), caller));
     }
 
     [Fact]
@@ -102,7 +102,7 @@ public sealed class PeerTlsRulesSpec : IDisposable
     {
         using var stranger = new TestAuthority(_dir.Path, "stranger");
         var called = FilesOf(stranger, "called") with { TrustedAuthorities = _root.Path };
-        Assert.Equal((ToldBad, $"{UnknownAuthority} (O=specs, CN=called)"), await ShakeHandsAsync(called, FilesOf(_root, "two")));
+        Assert.Equal((BadCertificate, $"{UnknownAuthority} (O=specs, CN=called)"), await ShakeHandsAsync(called, FilesOf(_root, "two")));
     }
 
     [Fact]

@@ -17,7 +17,7 @@ public sealed class AkkaLogActorSpec
     {
         Exception cause = cannotBeMade
             ? new ActorInitializationException("Exception during creation")
-            : new InvalidOperationException("the log is damaged");
+            : new InvalidOperationException("the log is corrupted");
         var happened = new Error(cause, source, typeof(LocalActorRef), "failed");
         Assert.Equal(expected, AkkaLogActor.SeverityOf(happened, isStarting: true));
     }

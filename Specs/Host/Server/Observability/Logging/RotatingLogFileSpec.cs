@@ -44,7 +44,7 @@ public sealed class RotatingLogFileSpec : IDisposable
     }
 
     [Fact]
-    public void Only_so_many_are_kept_and_those_of_others_stay()
+    public void Rotation_keeps_the_configured_number_of_backups_and_leaves_other_files()
     {
         Directory.CreateDirectory(Path.GetDirectoryName(LogPath)!);
         File.WriteAllText(Path.Combine(Path.GetDirectoryName(LogPath)!, "etcd-notes.log"), "mine");

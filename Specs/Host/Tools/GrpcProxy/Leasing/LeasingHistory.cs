@@ -21,7 +21,7 @@ internal sealed class LeasingHistory
 
     public int Count => _calls.Count;
 
-    public int Unanswered => _calls.Count(static entry => !entry.Call.IsKnown);
+    public int Incomplete => _calls.Count(static entry => !entry.Call.IsKnown);
 
     /// <summary>Sends one random request; failures are recorded, not thrown.</summary>
     public async Task AskAsync(int client, EtcdChannel channel, Random random, bool readsAlone)
@@ -86,8 +86,8 @@ internal sealed class LeasingHistory
         };
         await NoteAsync(client, new RegisterOperation.CompareAndSet(expected, value, Succeeded: true), [key], async () =>
         {
-            TxnResponse answer = await channel.UnaryAsync(EtcdMethods.Txn, txn, Deadline);
-            return answer.Succeeded ? null : ReadOf(answer.Responses[0].ResponseRange);
+            TxnResponse response = await channel.UnaryAsync(EtcdMethods.Txn, txn, Deadline);
+            return response.Succeeded ? null : ReadOf(response.Responses[0].ResponseRange);
         });
     }
 
@@ -119,11 +119,11 @@ internal sealed class LeasingHistory
 
     private static bool IsExpected(StatusCode code) => code is StatusCode.Unavailable or StatusCode.DeadlineExceeded or StatusCode.Canceled or StatusCode.Unknown;
 
-    private static RegisterOperation? Drop(object answer) => answer is null ? throw new ArgumentNullException(nameof(answer)) : null;
+    private static RegisterOperation? Drop(object response) => response is null ? throw new ArgumentNullException(nameof(response)) : null;
 
-    private static RegisterOperation.Read ReadOf(RangeResponse answer) => new(ValueOf(answer));
+    private static RegisterOperation.Read ReadOf(RangeResponse response) => new(ValueOf(response));
 
-    private static string? ValueOf(RangeResponse answer) => answer.Kvs.FirstOrDefault()?.Value.ToStringUtf8();
+    private static string? ValueOf(RangeResponse response) => response.Kvs.FirstOrDefault()?.Value.ToStringUtf8();
 
     private static RangeRequest Read(string key) => new() { Key = Key(key) };
 

@@ -112,6 +112,6 @@ public sealed class LeasingLinearizabilitySpec(ITestOutputHelper output)
             Assert.True(result.Verdict == Verdict.Linearizable, ViolationTrace.Text($"key {key}", settled, result));
         }
 
-        output.WriteLine($"{history.Count} calls, {history.Unanswered} without an answer, checked in {Stopwatch.GetElapsedTime(start).TotalMilliseconds:F0} ms");
+        output.WriteLine($"{history.Count} calls, {history.Incomplete} without a response, checked in {Stopwatch.GetElapsedTime(start).TotalMilliseconds:F0} ms");
     }
 }

@@ -13,7 +13,7 @@ namespace ActorEtcd.Specs.Host.Tools.GrpcProxy.Leasing;
 public sealed class LeasingSpec(ITestOutputHelper output) : IAsyncLifetime
 {
     private static readonly TimeSpan Within = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan Unanswered = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan NoResponseWithin = TimeSpan.FromSeconds(1);
 
     private SingleServer _server = null!;
     private LeasingProxy _proxy = null!;
@@ -51,8 +51,8 @@ public sealed class LeasingSpec(ITestOutputHelper output) : IAsyncLifetime
         Assert.Empty((await _one.UnaryAsync(EtcdMethods.Range, Read("absent"), Within)).Kvs);
         TxnResponse both = await _one.UnaryAsync(EtcdMethods.Txn, Compare("a", "1", Get("absent"), Put("a", "2")), Within);
         Assert.True(both is { Succeeded: true, Responses: [{ ResponseRange.Count: 0 }] }, both.ToString());
-        await Assert.ThrowsAsync<GrpcCallException>(async () => await _one.UnaryAsync(EtcdMethods.Range, Read("b"), Unanswered));
-        await Assert.ThrowsAsync<GrpcCallException>(async () => await _one.UnaryAsync(EtcdMethods.Txn, Compare("a", "0", Get("a"), Put("a", "2")), Unanswered));
+        await Assert.ThrowsAsync<GrpcCallException>(async () => await _one.UnaryAsync(EtcdMethods.Range, Read("b"), NoResponseWithin));
+        await Assert.ThrowsAsync<GrpcCallException>(async () => await _one.UnaryAsync(EtcdMethods.Txn, Compare("a", "0", Get("a"), Put("a", "2")), NoResponseWithin));
     }
 
     [Theory]
@@ -194,7 +194,7 @@ public sealed class LeasingSpec(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Nothing_is_owned_any_more_when_a_user_comes()
+    public async Task Authenticated_request_ends_all_key_ownership()
     {
         await OwnAsync(_one, "a");
         await _one.UnaryAsync(EtcdMethods.Range, Read("a"), Within, metadata: [new("token", "somebody")]);
@@ -239,10 +239,10 @@ public sealed class LeasingSpec(ITestOutputHelper output) : IAsyncLifetime
         await OwnAsync(channel, "a");
         brief.Link.Freeze();
         await PutAsync(_two, "a", "2");
-        await Assert.ThrowsAsync<GrpcCallException>(async () => await channel.UnaryAsync(EtcdMethods.Range, Read("a"), Unanswered));
+        await Assert.ThrowsAsync<GrpcCallException>(async () => await channel.UnaryAsync(EtcdMethods.Range, Read("a"), NoResponseWithin));
         brief.Link.Heal();
         RangeResponse first = await Poll.UntilAsync<RangeResponse>(
-            "an answer", Within, async () => await channel.UnaryAsync(EtcdMethods.Range, Read("a"), TimeSpan.FromSeconds(5)));
+            "a response", Within, async () => await channel.UnaryAsync(EtcdMethods.Range, Read("a"), TimeSpan.FromSeconds(5)));
         Assert.Equal("2", first.Kvs[0].Value.ToStringUtf8());
         await OwnAsync(channel, "a");
     }

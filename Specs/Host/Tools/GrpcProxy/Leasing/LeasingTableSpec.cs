@@ -24,16 +24,16 @@ public sealed class LeasingTableSpec
     public void Owned_key_is_served_until_the_session_expires_and_longer_when_it_is_renewed()
     {
         Own("a", 5, "1");
-        Assert.Equal("1", Told("a"));
+        Assert.Equal("1", Cached("a"));
         _now = 999;
-        Assert.Equal("1", Told("a"));
+        Assert.Equal("1", Cached("a"));
         _now = 1000;
-        Assert.Null(Told("a"));
+        Assert.Null(Cached("a"));
         Assert.Null(_table.TryAcquire(Key("b")));
         _table.Renew(2000);
-        Assert.Equal("1", Told("a"));
+        Assert.Equal("1", Cached("a"));
         _table.Open(Lease + 1, 3000);
-        Assert.Null(Told("a"));
+        Assert.Null(Cached("a"));
     }
 
     [Fact]
@@ -41,9 +41,9 @@ public sealed class LeasingTableSpec
     {
         Own("a", 5, "1");
         Own("b", 6, "2");
-        Told("a");
+        Cached("a");
         Assert.Equal(["b"], Own("c", 7, "3").Select(static owned => owned.Key.ToStringUtf8()));
-        Assert.Equal(("1", null, "3"), (Told("a"), Told("b"), Told("c")));
+        Assert.Equal(("1", null, "3"), (Cached("a"), Cached("b"), Cached("c")));
     }
 
     [Theory]
@@ -54,7 +54,7 @@ public sealed class LeasingTableSpec
         Acquisition acquisition = _table.TryAcquire(Key("a"))!;
         _table.Dispute(Key("a"), at, isGone: false);
         Assert.Equal(owned, _table.TryComplete(acquisition, 5, Pair("a", "1"), out _));
-        Assert.Equal(owned ? "1" : null, Told("a"));
+        Assert.Equal(owned ? "1" : null, Cached("a"));
     }
 
     [Fact]
@@ -91,11 +91,11 @@ public sealed class LeasingTableSpec
         Own("a", 5, "1");
         OwnedKey one = Begin("a");
         OwnedKey two = Begin("a");
-        Assert.Null(Told("a"));
+        Assert.Null(Cached("a"));
         Assert.True(_table.Settle(two, 9, Pair("a", "3")));
-        Assert.Null(Told("a"));
+        Assert.Null(Cached("a"));
         Assert.True(_table.Settle(one, 8, Pair("a", "2")));
-        Assert.Equal("3", Told("a"));
+        Assert.Equal("3", Cached("a"));
     }
 
     [Fact]
@@ -103,7 +103,7 @@ public sealed class LeasingTableSpec
     {
         Own("a", 5, "1");
         _table.LoseUnsettled(Begin("a"));
-        Assert.Equal((null, 0), (Told("a"), _table.Count));
+        Assert.Equal((null, 0), (Cached("a"), _table.Count));
     }
 
     [Fact]
@@ -140,6 +140,6 @@ public sealed class LeasingTableSpec
 
     private OwnedKey Begin(string key) => Assert.Single(_table.Begin([Keys(key, "")], []).Touched);
 
-    private string? Told(string key) => _table.Read(
+    private string? Cached(string key) => _table.Read(
         find => find(Key(key)) is { } owned ? OwnedResponse.Of(new RangeRequest { Key = Key(key) }, owned.Pair) : null)?.Kvs[0].Value.ToStringUtf8();
 }

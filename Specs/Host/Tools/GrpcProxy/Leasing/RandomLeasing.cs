@@ -70,14 +70,14 @@ internal static class RandomLeasing
                     read.Header = null;
                     return read.ToString();
                 default:
-                    TxnResponse answer = await channel.UnaryAsync(EtcdMethods.Txn, (TxnRequest)request);
-                    answer.Header = null;
-                    foreach (ResponseOp one in answer.Responses)
+                    TxnResponse response = await channel.UnaryAsync(EtcdMethods.Txn, (TxnRequest)request);
+                    response.Header = null;
+                    foreach (ResponseOp one in response.Responses)
                     {
                         one.ResponseRange.Header = null;
                     }
 
-                    return answer.ToString();
+                    return response.ToString();
             }
         }
         catch (GrpcCallException refusal)
