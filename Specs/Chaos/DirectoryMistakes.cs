@@ -99,7 +99,7 @@ internal sealed class DirectoryMistakes(ChaosCluster cluster, ChaosLog log)
     /// <summary>The condition of the guarantees page: every peer has recorded a run of the member that its next directory lacks.</summary>
     private async Task<bool> IsRememberedAsync(int place, Incarnation? after)
     {
-        for (long start = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(start) < RememberedWithin; await Pauses.ForAsync(TimeSpan.FromMilliseconds(50)))
+        for (long start = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(start) < RememberedWithin; await Task.Delay(TimeSpan.FromMilliseconds(50)))
         {
             IncarnationTable[] tables = [.. cluster.Members.Select(member => TableIn(member.Settings.DataDir))];
             Incarnation own = tables[place].Own;

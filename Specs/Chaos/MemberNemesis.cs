@@ -167,7 +167,7 @@ internal sealed class MemberNemesis(ChaosCluster cluster, ChaosLog log)
         long? failedAt = null;
         while (member.IsRunning && Stopwatch.GetElapsedTime(failedAt ?? start) < StopsWithin)
         {
-            await Pauses.ForAsync(TimeSpan.FromMilliseconds(20));
+            await Task.Delay(TimeSpan.FromMilliseconds(20));
             failedAt ??= disk.FailedFlushes > 0 ? Stopwatch.GetTimestamp() : null;
         }
 

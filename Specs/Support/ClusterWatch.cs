@@ -87,8 +87,7 @@ internal abstract class ClusterWatch : IAsyncDisposable
             }
             catch (GrpcCallException)
             {
-                using var pause = new PeriodicTimer(PauseAfterFailure);
-                await pause.WaitForNextTickAsync();
+                await Task.Delay(PauseAfterFailure);
             }
             catch (OperationCanceledException)
             {

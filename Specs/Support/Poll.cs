@@ -36,8 +36,7 @@ public static class Poll
                     $"waited {within.TotalSeconds} s for {what}; last: {last?.Message ?? "not yet"}");
             }
 
-            using var timer = new PeriodicTimer(Pause);
-            await timer.WaitForNextTickAsync();
+            await Task.Delay(Pause);
         }
     }
 

@@ -28,8 +28,7 @@ internal static class RetryingCalls
             }
             catch (GrpcCallException refusal) when (IsOfTheMoment(refusal) && channel.IsOpen && Stopwatch.GetElapsedTime(start) < Within)
             {
-                using var timer = new PeriodicTimer(Pause);
-                await timer.WaitForNextTickAsync();
+                await Task.Delay(Pause);
             }
         }
     }
@@ -54,8 +53,7 @@ internal static class RetryingCalls
             catch (GrpcCallException refusal) when (IsOfTheMoment(refusal) && channel.IsOpen && Stopwatch.GetElapsedTime(start) < Within)
             {
                 maybe = true;
-                using var timer = new PeriodicTimer(Pause);
-                await timer.WaitForNextTickAsync();
+                await Task.Delay(Pause);
             }
         }
     }

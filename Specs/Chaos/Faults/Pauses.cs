@@ -5,18 +5,12 @@ internal static class Pauses
 {
     private static readonly TimeSpan Least = TimeSpan.FromMilliseconds(1);
 
-    public static async Task ForAsync(TimeSpan time, CancellationToken stop = default)
-    {
-        using var timer = new PeriodicTimer(time < Least ? Least : time);
-        await timer.WaitForNextTickAsync(stop);
-    }
-
-    /// <summary>As <see cref="ForAsync"/>; a stop ends it without an exception.</summary>
+    /// <summary>Waits for at least a millisecond, so that a loop always yields. A stop ends the wait without an exception.</summary>
     public static async Task OrStopAsync(TimeSpan time, CancellationToken stop)
     {
         try
         {
-            await ForAsync(time, stop);
+            await Task.Delay(time < Least ? Least : time, stop);
         }
         catch (OperationCanceledException)
         {

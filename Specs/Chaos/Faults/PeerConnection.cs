@@ -62,7 +62,7 @@ internal sealed class PeerConnection(Socket inner, string from, string to) : IDi
             TimeSpan left = link.Delay - Stopwatch.GetElapsedTime(readAt);
             if (left > TimeSpan.Zero)
             {
-                await Pauses.ForAsync(left, stop);
+                await Task.Delay(left, stop);
             }
 
             await link.Open.WaitAsync(stop);

@@ -89,8 +89,7 @@ internal sealed class PutLoad : IAsyncDisposable
             catch (GrpcCallException failure)
             {
                 _failures.Add(failure.Message);
-                using var pause = new PeriodicTimer(PauseAfterFailure);
-                await pause.WaitForNextTickAsync();
+                await Task.Delay(PauseAfterFailure);
             }
         }
     }

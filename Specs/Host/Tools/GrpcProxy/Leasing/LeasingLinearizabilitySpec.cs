@@ -91,10 +91,9 @@ public sealed class LeasingLinearizabilitySpec(ITestOutputHelper output)
 
     private static async Task PauseAsync(int milliseconds, CancellationToken stop)
     {
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(milliseconds));
         try
         {
-            await timer.WaitForNextTickAsync(stop);
+            await Task.Delay(milliseconds, stop);
         }
         catch (OperationCanceledException)
         {
