@@ -13,7 +13,6 @@ namespace ActorEtcd.Specs.Conformance;
 /// In the short form ours has fewer calls, in <see cref="CtlDifferentialSpec"/>.
 /// </summary>
 [Trait("Category", "Processes")]
-[StartsEarly]
 public sealed class EtcdctlDifferentialSpec(ITestOutputHelper output)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(120);

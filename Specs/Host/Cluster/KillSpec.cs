@@ -6,7 +6,6 @@ namespace ActorEtcd.Specs.Host.Cluster;
 /// <summary>kill -9 under load: acknowledged writes survive and the members converge.</summary>
 [Trait("Category", "Processes")]
 [Trait("Speed", "Slow")]
-[StartsEarly]
 public sealed class KillSpec
 {
     [Fact]

@@ -6,7 +6,6 @@ namespace ActorEtcd.Specs.Host.Cluster;
 
 /// <summary>The v2 store on three members: acknowledged writes reach every member despite faults.</summary>
 [Trait("Category", "Processes")]
-[StartsEarly]
 public sealed partial class V2ClusterSpec : IAsyncLifetime, IDisposable
 {
     private static readonly TimeSpan Within = TimeSpan.FromSeconds(120);

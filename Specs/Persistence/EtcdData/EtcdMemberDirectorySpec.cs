@@ -8,7 +8,6 @@ using Xunit;
 namespace ActorEtcd.Specs.Persistence.EtcdData;
 
 /// <summary>Reads intact and corrupt data directories written by a real etcd.</summary>
-[StartsEarly]
 public sealed class EtcdMemberDirectorySpec : IAsyncLifetime, IDisposable
 {
     private const int Seed = 3423;

@@ -7,7 +7,6 @@ namespace ActorEtcd.Specs.Host.Tools.Ctl;
 
 /// <summary>Long-running commands through outages, and the command of <c>etcdctl lock</c> when the lock is lost.</summary>
 [Trait("Category", "Processes")]
-[StartsEarly]
 public sealed partial class CtlOutageSpec
 {
     private const string User = "--user=root:root";
