@@ -1,3 +1,5 @@
+using ActorEtcd.Wire;
+
 namespace ActorEtcd.Store;
 
 /// <summary>

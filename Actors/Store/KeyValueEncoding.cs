@@ -1,3 +1,5 @@
+using ActorEtcd.Wire;
+
 namespace ActorEtcd.Store;
 
 /// <summary>
@@ -57,7 +59,7 @@ internal static class KeyValueEncoding
 
     private static int SizeOfBytes(int length) => length == 0 ? 0 : 1 + Varint.Size((ulong)length) + length;
 
-    private static int SizeOfNumber(long value) => value == 0 ? 0 : 1 + Varint.Size(value);
+    private static int SizeOfNumber(long value) => value == 0 ? 0 : 1 + Varint.Size((ulong)value);
 
     private static int WriteBytes(Span<byte> target, byte tag, ReadOnlySpan<byte> bytes)
     {

@@ -64,14 +64,5 @@ internal ref struct ProtoWriter(Span<byte> buffer)
 
     public void Tag(int field, WireType type) => RawVarint(((ulong)field << 3) | (uint)type);
 
-    public void RawVarint(ulong value)
-    {
-        while (value >= 0x80)
-        {
-            _buffer[_position++] = (byte)(value | 0x80);
-            value >>= 7;
-        }
-
-        _buffer[_position++] = (byte)value;
-    }
+    public void RawVarint(ulong value) => _position += Varint.Write(_buffer[_position..], value);
 }

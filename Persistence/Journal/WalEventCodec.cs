@@ -3,6 +3,7 @@ using System.Buffers.Binary;
 using System.Collections.Immutable;
 using System.Text;
 using ActorEtcd.Persistence.Serialization;
+using ActorEtcd.Wire;
 using Akka.Actor;
 using Akka.Persistence;
 using AkkaSerialization = Akka.Serialization.Serialization;
@@ -72,8 +73,8 @@ internal sealed class WalEventCodec(AkkaSerialization serialization)
     public static WalDeletion ReadDeletion(in WalRecord record)
     {
         var rest = record.Payload;
-        return WalVarint.TryReadBytes(ref rest, out var id) && WalVarint.TryRead(ref rest, out var to)
-            && WalVarint.TryRead(ref rest, out var highest)
+        return WalVarint.TryReadBytes(ref rest, out var id) && Varint.TryRead(ref rest, out var to)
+            && Varint.TryRead(ref rest, out var highest)
             ? new WalDeletion(Encoding.UTF8.GetString(id), (long)to, (long)highest)
             : throw new WalCorruptedException(record.File, record.Offset, "malformed deletion record");
     }

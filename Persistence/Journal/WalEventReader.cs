@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using ActorEtcd.Wire;
 
 namespace ActorEtcd.Persistence.Journal;
 
@@ -52,7 +53,7 @@ internal ref struct WalEventReader
 
     private ulong TakeNumber()
     {
-        Demand(WalVarint.TryRead(ref _rest, out var value));
+        Demand(Varint.TryRead(ref _rest, out var value));
         return value;
     }
 

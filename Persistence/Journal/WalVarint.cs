@@ -1,27 +1,13 @@
 using System.Buffers;
+using ActorEtcd.Wire;
 
 namespace ActorEtcd.Persistence.Journal;
 
-/// <summary>Base-128 varints and length-prefixed strings.</summary>
+/// <summary>The varints and length-prefixed strings of WAL records.</summary>
 internal static class WalVarint
 {
-    private const int BytesMax = 10;
-    private const int More = 0x80;
-    private const int GroupBits = 7;
-
     public static void Write(IBufferWriter<byte> output, ulong value)
-    {
-        var bytes = output.GetSpan(BytesMax);
-        var count = 0;
-        while (value >= More)
-        {
-            bytes[count++] = (byte)(value | More);
-            value >>= GroupBits;
-        }
-
-        bytes[count++] = (byte)value;
-        output.Advance(count);
-    }
+        => output.Advance(Varint.Write(output.GetSpan(Varint.LengthMax), value));
 
     public static void WriteText(IBufferWriter<byte> output, string text)
     {
@@ -31,28 +17,11 @@ internal static class WalVarint
         output.Advance(length);
     }
 
-    /// <summary>Reads a number and advances the span; false if it is malformed.</summary>
-    public static bool TryRead(ref ReadOnlySpan<byte> bytes, out ulong value)
-    {
-        value = 0;
-        for (var i = 0; i < bytes.Length && i < BytesMax; i++)
-        {
-            value |= (ulong)(bytes[i] & (More - 1)) << (GroupBits * i);
-            if (bytes[i] < More)
-            {
-                bytes = bytes[(i + 1)..];
-                return true;
-            }
-        }
-
-        return false;
-    }
-
     /// <summary>Reads a length and that many bytes.</summary>
     public static bool TryReadBytes(ref ReadOnlySpan<byte> bytes, out ReadOnlySpan<byte> value)
     {
         value = default;
-        if (!TryRead(ref bytes, out var length) || length > (ulong)bytes.Length)
+        if (!Varint.TryRead(ref bytes, out var length) || length > (ulong)bytes.Length)
         {
             return false;
         }

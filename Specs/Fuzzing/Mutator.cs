@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text;
 using ActorEtcd.Persistence.Journal;
+using ActorEtcd.Wire;
 
 namespace ActorEtcd.Specs.Fuzzing;
 
@@ -64,7 +65,7 @@ internal sealed class Mutator(Random random)
 
     public T Pick<T>(IReadOnlyList<T> items) => items[random.Next(items.Count)];
 
-    private static byte[] Varint(ulong value)
+    private static byte[] EncodeVarint(ulong value)
     {
         var output = new ArrayBufferWriter<byte>();
         WalVarint.Write(output, value);
@@ -76,10 +77,10 @@ internal sealed class Mutator(Random random)
     {
         List<(Range, ulong, byte[]?)> fields = [];
         ReadOnlySpan<byte> rest = bytes;
-        for (int start = 0; WalVarint.TryRead(ref rest, out ulong tag); start = bytes.Length - rest.Length)
+        for (int start = 0; Varint.TryRead(ref rest, out ulong tag); start = bytes.Length - rest.Length)
         {
             bool isNested = (tag & 7) == 2;
-            if ((tag & 7) is not (0 or 2) || !WalVarint.TryRead(ref rest, out ulong number) || (isNested && number > (ulong)rest.Length))
+            if ((tag & 7) is not (0 or 2) || !Varint.TryRead(ref rest, out ulong number) || (isNested && number > (ulong)rest.Length))
             {
                 break;
             }
@@ -102,8 +103,8 @@ internal sealed class Mutator(Random random)
 
         (Range place, ulong tag, byte[]? content) = Pick(fields);
         byte[] Field(ulong newTag, byte[]? value) => value is null
-            ? [.. Varint(newTag), .. Varint(Pick(Numbers))]
-            : [.. Varint(newTag), .. Varint((ulong)value.Length), .. value];
+            ? [.. EncodeVarint(newTag), .. EncodeVarint(Pick(Numbers))]
+            : [.. EncodeVarint(newTag), .. EncodeVarint((ulong)value.Length), .. value];
         byte[] Changed() => Field(tag, content is null ? null : random.Next(4) == 0 ? MutateBytes(content, donor) : MutateField(content, donor));
         byte[] replacement = random.Next(8) switch
         {

@@ -1,3 +1,5 @@
+using ActorEtcd.Wire;
+
 namespace ActorEtcd.Host.Server.Observability.Usage;
 
 /// <summary>
@@ -45,7 +47,7 @@ internal static class RequestKey
     /// <summary>Returns the number of the next length-delimited field, or 0. Requests have no other wire types than that and varint.</summary>
     private static int Next(scoped ref ReadOnlySpan<byte> message, out ReadOnlySpan<byte> value)
     {
-        while (TryVarint(ref message, out var tag) && (tag & 7) is 0 or 2 && TryVarint(ref message, out var length))
+        while (Varint.TryRead(ref message, out var tag) && (tag & 7) is 0 or 2 && Varint.TryRead(ref message, out var length))
         {
             if ((tag & 7) == 2)
             {
@@ -57,21 +59,5 @@ internal static class RequestKey
 
         value = default;
         return 0;
-    }
-
-    private static bool TryVarint(scoped ref ReadOnlySpan<byte> bytes, out ulong value)
-    {
-        value = 0;
-        for (var index = 0; index < Math.Min(bytes.Length, 10); index++)
-        {
-            value |= (ulong)(bytes[index] & 0x7f) << (7 * index);
-            if (bytes[index] < 0x80)
-            {
-                bytes = bytes[(index + 1)..];
-                return true;
-            }
-        }
-
-        return false;
     }
 }

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
+using ActorEtcd.Wire;
 
 namespace ActorEtcd.Host.Server.Api.Grpc.Wire;
 
@@ -10,7 +11,6 @@ namespace ActorEtcd.Host.Server.Api.Grpc.Wire;
 /// </summary>
 internal ref struct WireWriter
 {
-    private const int VarintBytesMax = 10;
     private const int ChunkBytesMax = 32 * 1024;
 
     private readonly IBufferWriter<byte> _output;
@@ -47,17 +47,8 @@ internal ref struct WireWriter
 
     public void WriteVarint(ulong value)
     {
-        Ensure(VarintBytesMax);
-        Span<byte> span = _span[_position..];
-        int i = 0;
-        while (value > 0x7F)
-        {
-            span[i++] = (byte)(value | 0x80);
-            value >>= 7;
-        }
-
-        span[i++] = (byte)value;
-        _position += i;
+        Ensure(Varint.LengthMax);
+        _position += Varint.Write(_span[_position..], value);
     }
 
     /// <summary>An integer field; nothing when it is zero.</summary>
@@ -112,7 +103,7 @@ internal ref struct WireWriter
     }
 
     private static int Hint(long expectedBytes) =>
-        (int)Math.Min(Math.Max(expectedBytes, 0) + VarintBytesMax, ChunkBytesMax);
+        (int)Math.Min(Math.Max(expectedBytes, 0) + Varint.LengthMax, ChunkBytesMax);
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void Ensure(int count)

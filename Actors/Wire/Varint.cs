@@ -1,17 +1,20 @@
 using System.Numerics;
+using System.Runtime.CompilerServices;
 
-namespace ActorEtcd.Store;
+namespace ActorEtcd.Wire;
 
 /// <summary>Protobuf's variable-length integers.</summary>
 internal static class Varint
 {
+    public const int LengthMax = 10;
+
     private const int BitsPerByte = 7;
-    private const int LengthMax = 10;
 
-    public static int Size(ulong value) => (BitOperations.Log2(value | 1) / BitsPerByte) + 1;
+    // The number of bits divided by seven and rounded up, without a division.
+    public static int Size(ulong value) => ((BitOperations.Log2(value | 1) * 9) + 73) >> 6;
 
-    public static int Size(long value) => Size((ulong)value);
-
+    /// <returns>The number of bytes written.</returns>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static int Write(Span<byte> target, ulong value)
     {
         var position = 0;
@@ -26,8 +29,13 @@ internal static class Varint
     }
 
     public static ulong Read(scoped ref ReadOnlySpan<byte> source)
+        => TryRead(ref source, out var value) ? value : throw new InvalidDataException("unterminated varint");
+
+    /// <summary>Reads a number and advances the span; false if it is malformed.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static bool TryRead(scoped ref ReadOnlySpan<byte> source, out ulong value)
     {
-        ulong value = 0;
+        value = 0;
         for (var position = 0; position < source.Length && position < LengthMax; position++)
         {
             var part = source[position];
@@ -35,10 +43,10 @@ internal static class Varint
             if (part < 0x80)
             {
                 source = source[(position + 1)..];
-                return value;
+                return true;
             }
         }
 
-        throw new InvalidDataException("unterminated varint");
+        return false;
     }
 }
