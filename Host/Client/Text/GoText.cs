@@ -3,7 +3,7 @@ using System.Text;
 
 namespace ActorEtcd.Host.Client.Text;
 
-/// <summary>Formats and parses quoted strings, numbers and durations as Go does.</summary>
+/// <summary>Quotes strings, parses numbers and formats durations as Go does.</summary>
 internal static class GoText
 {
     /// <summary>The text in double quotes with Go's escapes.</summary>
@@ -77,69 +77,6 @@ internal static class GoText
             < 60 => $"{minutes}m{text}",
             _ => $"{minutes / 60}h{minutes % 60}m{text}",
         };
-    }
-
-    /// <summary>
-    /// Parses a duration such as 1m30s. Unlike the server's parser it uses no vectorized code, whose compilation would dominate a short
-    /// command.
-    /// </summary>
-    public static bool TryParseDuration(string text, out TimeSpan duration)
-    {
-        duration = TimeSpan.Zero;
-        double seconds = 0;
-        int at = 0;
-        while (at < text.Length)
-        {
-            int digits = at;
-            while (digits < text.Length && (char.IsAsciiDigit(text[digits]) || text[digits] == '.'))
-            {
-                digits++;
-            }
-
-            int end = digits;
-            while (end < text.Length && !char.IsAsciiDigit(text[end]) && text[end] != '.')
-            {
-                end++;
-            }
-
-            double unit = text[digits..end] switch
-            {
-                "ns" => 1e-9,
-                "us" or "µs" => 1e-6,
-                "ms" => 1e-3,
-                "s" => 1,
-                "m" => 60,
-                "h" => 3600,
-                _ => 0,
-            };
-            bool isNumber = double.TryParse(text.AsSpan(at, digits - at), NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out double number);
-            if (!isNumber || unit == 0)
-            {
-                return text == "0";
-            }
-
-            seconds += number * unit;
-            at = end;
-        }
-
-        duration = TimeSpan.FromSeconds(Math.Min(seconds, int.MaxValue));
-        return text.Length > 0;
-    }
-
-    /// <summary>The error message for an invalid duration.</summary>
-    public static string DurationRefusal(string text)
-    {
-        string rest = text.TrimStart('-', '+');
-        int digits = rest.TakeWhile(static sign => char.IsAsciiDigit(sign) || sign == '.').Count();
-        string unit = string.Concat(rest[digits..].TakeWhile(static sign => !char.IsAsciiDigit(sign) && sign != '.'));
-        if (digits == 0 || rest[..digits] == ".")
-        {
-            return $"time: invalid duration {Quote(text)}";
-        }
-
-        return unit.Length == 0
-            ? $"time: missing unit in duration {Quote(text)}"
-            : $"time: unknown unit {Quote(unit)} in duration {Quote(text)}";
     }
 
     private static bool TryParse(string function, string text, int numberBase, out long number, out string? refusal)

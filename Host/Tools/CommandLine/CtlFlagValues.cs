@@ -58,7 +58,7 @@ internal sealed class CtlFlagValues
 
     public long Number(string name) => GoText.TryParseInteger(Text(name), 0, out var number, out _) ? number : 0;
 
-    public TimeSpan Duration(string name) => GoText.TryParseDuration(Text(name), out var duration) ? duration : TimeSpan.Zero;
+    public TimeSpan Duration(string name) => GoDuration.ParseTimeout(Text(name)) ?? TimeSpan.Zero;
 
     public IReadOnlyList<string> List(string name)
         => Text(name) is { Length: > 0 } text ? text.Split(',') : [];
@@ -79,9 +79,7 @@ internal sealed class CtlFlagValues
             case CtlFlagKind.Number:
                 return GoText.TryParseInteger(value, 0, out _, out string? reason) ? null : reason;
             case CtlFlagKind.Duration:
-                return GoText.TryParseDuration(value.TrimStart('-'), out _)
-                    ? null
-                    : GoText.DurationRefusal(value);
+                return GoDuration.ParseTimeout(value.TrimStart('-')) is null ? GoDuration.Refusal(value) : null;
             default:
                 return null;
         }

@@ -75,7 +75,7 @@ internal sealed class V2Flags
 
     public long Number(string name) => GoText.TryParseInteger(Text(name), 0, out long number, out _) ? number : 0;
 
-    public TimeSpan Duration(string name) => GoText.TryParseDuration(Text(name), out var duration) ? duration : TimeSpan.Zero;
+    public TimeSpan Duration(string name) => GoDuration.ParseTimeout(Text(name)) ?? TimeSpan.Zero;
 
     private bool IsFlag(string word)
     {
@@ -116,7 +116,7 @@ internal sealed class V2Flags
         {
             CtlFlagKind.Switch when CtlFlagValues.ParseSwitch(value) == null => $"boolean value {GoText.Quote(value)} for",
             CtlFlagKind.Number when !GoText.TryParseInteger(value, 0, out _, out _) => $"value {GoText.Quote(value)} for flag",
-            CtlFlagKind.Duration when !GoText.TryParseDuration(value, out _) => $"value {GoText.Quote(value)} for flag",
+            CtlFlagKind.Duration when GoDuration.ParseTimeout(value) is null => $"value {GoText.Quote(value)} for flag",
             _ => null,
         };
         if (reason != null)
