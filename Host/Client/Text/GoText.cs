@@ -30,6 +30,14 @@ internal static class GoText
         return quoted.Append('"').ToString();
     }
 
+    /// <summary>Reads a boolean as strconv.ParseBool does; null if it is invalid.</summary>
+    public static bool? ParseBool(string text) => text switch
+    {
+        "1" or "t" or "T" or "true" or "TRUE" or "True" => true,
+        "0" or "f" or "F" or "false" or "FALSE" or "False" => false,
+        _ => null,
+    };
+
     /// <summary>Reads an integer as strconv.ParseInt does; base 0 takes 0x, 0o and 0b too.</summary>
     public static bool TryParseInteger(string text, int numberBase, out long number, out string? refusal)
         => TryParse("ParseInt", text, numberBase, out number, out refusal);

@@ -1,3 +1,4 @@
+using ActorEtcd.Host.Client.Text;
 using ActorEtcd.Host.Config;
 
 namespace ActorEtcd.Host.Server.Config;
@@ -124,7 +125,7 @@ internal sealed class FeatureGates
             }
 
             var value = part[(equals + 1)..].Trim();
-            given[name] = FlagSyntax.TryParseSwitch(value, out var isOn)
+            given[name] = GoText.ParseBool(value) is { } isOn
                 ? isOn
                 : throw new ConfigException($"invalid value of {name}={value}: expected true or false");
         }

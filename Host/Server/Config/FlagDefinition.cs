@@ -1,3 +1,5 @@
+using ActorEtcd.Host.Client.Text;
+
 #pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Host.Config;
 
@@ -6,7 +8,7 @@ namespace ActorEtcd.Host.Config;
 /// <param name="Default">The value when neither flag nor environment gives one, as text.</param>
 /// <param name="Section">The section of the help text.</param>
 /// <param name="Help">One sentence for the help text.</param>
-public sealed record FlagDefinition(string Name, FlagKind Kind, string Default, string Section, string Help)
+public sealed record FlagDefinition(string Name, FlagKind Kind, string Default, string Section, string Help) : IFlag
 {
     /// <summary>Why the flag has no effect here; null if it has.</summary>
     public string? Notice { get; init; }
@@ -29,4 +31,8 @@ public sealed record FlagDefinition(string Name, FlagKind Kind, string Default, 
     public bool MayBeBare => Kind is FlagKind.Switch or FlagKind.Ignored;
 
     public string EnvironmentVariable => "ETCD_" + Name.ToUpperInvariant().Replace('-', '_');
+
+    bool IFlag.IsSwitch => MayBeBare;
+
+    bool IFlag.IsNamed(string name) => name == Name;
 }

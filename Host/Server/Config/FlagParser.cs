@@ -1,3 +1,4 @@
+using ActorEtcd.Host.Client.Text;
 using ActorEtcd.Host.Server.Config;
 
 #pragma warning disable IDE0130 // The namespace is part of a released name.
@@ -14,6 +15,20 @@ public static class FlagParser
     private const string VersionFlag = "compat-version";
     private const string Prefix = "ETCD_";
 
+    private static readonly FlagDialect ServerDialect = new(
+        static message => new ConfigException(message, ConfigException.Unreadable),
+        static name => $"flag provided but not defined: -{name} (see --help)",
+        static name => $"flag needs an argument: -{name}")
+    {
+        HasTerminator = false,
+    };
+
+    internal static readonly FlagDialect ToolDialect = ServerDialect with
+    {
+        Unknown = static name => $"unknown flag: --{name}",
+        Missing = static name => $"flag needs an argument: --{name}",
+    };
+
     // Not flags, although they look like them: etcd's own build and architecture checks use these.
     private static readonly string[] SpecialVariables = ["ETCD_VERSION", "ETCD_UNSUPPORTED_ARCH", "ETCD_HELP", "ETCD_H"];
 
@@ -26,7 +41,7 @@ public static class FlagParser
         Action<string> warn)
     {
         var definitions = flags.ToDictionary(static flag => flag.Name);
-        var given = ParseArguments(definitions, arguments);
+        var given = ParseArguments(ServerDialect, definitions, arguments, out _);
         if (PrintsAndExits(given))
         {
             // Installers compare the version that --version prints with the one that the running server reports.
@@ -65,9 +80,13 @@ public static class FlagParser
     /// <summary>Parses the arguments of a tool: no file, no environment.</summary>
     /// <exception cref="ConfigException">A flag is unknown, or its value does not fit.</exception>
     public static FlagValues ParseTool(IEnumerable<FlagDefinition> flags, IReadOnlyList<string> arguments)
+        => ParseTool(ToolDialect, flags, arguments, out _);
+
+    internal static FlagValues ParseTool(
+        FlagDialect dialect, IEnumerable<FlagDefinition> flags, IReadOnlyList<string> arguments, out List<string> positional)
     {
         var definitions = flags.ToDictionary(static flag => flag.Name);
-        return new FlagValues(definitions, ParseArguments(definitions, arguments, isTool: true));
+        return new FlagValues(definitions, ParseArguments(dialect, definitions, arguments, out positional));
     }
 
     /// <summary>
@@ -84,7 +103,7 @@ public static class FlagParser
                 return arguments[i] == command ? [.. arguments.Take(i), .. arguments.Skip(i + 1)] : null;
             }
 
-            var (name, value) = Split(arguments[i]);
+            var (name, value) = ToolDialect.Split(arguments[i]);
             i += value is null && definitions.TryGetValue(name, out var flag) && !flag.MayBeBare ? 1 : 0;
         }
 
@@ -96,51 +115,21 @@ public static class FlagParser
         => given.ContainsKey("help") || given.ContainsKey("h") || (given.TryGetValue("version", out var version) && version is "true");
 
     private static Dictionary<string, string> ParseArguments(
-        Dictionary<string, FlagDefinition> definitions, IReadOnlyList<string> arguments, bool isTool = false)
+        FlagDialect dialect, Dictionary<string, FlagDefinition> definitions, IReadOnlyList<string> arguments, out List<string> positional)
     {
         var given = new Dictionary<string, string>();
-        for (var i = 0; i < arguments.Count; i++)
+        positional = dialect.Parse(definitions.Values, arguments, (flag, name, value) =>
         {
-            var (name, value) = Split(arguments[i]);
-            if (!definitions.TryGetValue(name, out var flag))
-            {
-                throw new ConfigException(
-                    isTool ? $"unknown flag: --{name}" : $"flag provided but not defined: -{name} (see --help)", ConfigException.Unreadable);
-            }
-
-            value ??= flag.MayBeBare ? "true" : ++i < arguments.Count ? arguments[i] : null;
-            if (value is null)
-            {
-                throw new ConfigException($"flag needs an argument: {(isTool ? "--" : "-")}{name}", ConfigException.Unreadable);
-            }
-
             if (FlagSyntax.FaultOf(flag, value) is { } fault)
             {
-                throw new ConfigException(FlagSyntax.Line(flag, value, fault), ConfigException.Unreadable);
+                throw dialect.Error(FlagSyntax.Line(flag, value, fault));
             }
 
             // A tool's list flag accumulates when repeated. For a server flag the last value wins.
-            given[name] = isTool && flag.Kind == FlagKind.List && given.TryGetValue(name, out var before) ? $"{before},{value}" : value;
-        }
-
-        return given;
-    }
-
-    private static (string Name, string? Value) Split(string argument)
-    {
-        if (argument.Length < 2 || argument[0] != '-')
-        {
-            throw new ConfigException($"'{argument}' is not a valid flag");
-        }
-
-        var text = argument[(argument[1] == '-' ? 2 : 1)..];
-        if (text.Length == 0 || text[0] is '-' or '=')
-        {
-            throw new ConfigException($"bad flag syntax: {argument}", ConfigException.Unreadable);
-        }
-
-        var equals = text.IndexOf('=', StringComparison.Ordinal);
-        return equals < 0 ? (text, null) : (text[..equals], text[(equals + 1)..]);
+            var accumulates = dialect != ServerDialect && flag.Kind == FlagKind.List;
+            given[name] = accumulates && given.TryGetValue(name, out var before) ? $"{before},{value}" : value;
+        });
+        return dialect.IsInterspersed || positional.Count == 0 ? given : throw new ConfigException($"'{positional[0]}' is not a valid flag");
     }
 
     private static void ParseEnvironment(

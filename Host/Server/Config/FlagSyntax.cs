@@ -13,7 +13,7 @@ internal static class FlagSyntax
     {
         FlagKind.Number => GoInteger.TryParse(value, out var number) && number >= 0 && char.IsAsciiDigit(value[0]) ? null : ParseError,
         FlagKind.Signed => GoInteger.TryParse(value, out var number) && number <= long.MaxValue ? null : ParseError,
-        FlagKind.Switch => TryParseSwitch(value, out _) ? null : ParseError,
+        FlagKind.Switch => GoText.ParseBool(value) is null ? ParseError : null,
         FlagKind.Duration => GoDuration.TryParse(value, out _) ? null : ParseError,
         FlagKind.Urls => FaultOfUrls(value),
         FlagKind.UrlsOrNone => value.Length == 0 ? null : FaultOfUrls(value),
@@ -26,12 +26,6 @@ internal static class FlagSyntax
     public static string Line(FlagDefinition flag, string value, string fault) => flag.Kind == FlagKind.Switch
         ? $"invalid boolean value \"{value}\" for -{flag.Name}: {fault}"
         : $"invalid value \"{value}\" for flag -{flag.Name}: {fault}";
-
-    public static bool TryParseSwitch(string value, out bool isOn)
-    {
-        isOn = value is "1" or "t" or "T" or "TRUE" or "true" or "True";
-        return isOn || value is "0" or "f" or "F" or "FALSE" or "false" or "False";
-    }
 
     private static string? FaultOfUrls(string value, bool allowsSockets = true)
     {

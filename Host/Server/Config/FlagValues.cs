@@ -35,8 +35,7 @@ public sealed class FlagValues
     internal IReadOnlyList<string> List(string name)
         => Text(name).Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 
-    internal bool Switch(string name)
-        => FlagSyntax.TryParseSwitch(Text(name), out var isOn) ? isOn : throw Invalid(name, "true or false");
+    internal bool Switch(string name) => GoText.ParseBool(Text(name)) ?? throw Invalid(name, "true or false");
 
     internal long Number(string name, long min = 0, long max = long.MaxValue)
         => GoInteger.TryParse(Text(name), out var number) && number >= min && (number <= max || max == long.MaxValue)

@@ -11,7 +11,7 @@ internal static class BenchCommand
     {
         if (args is ["-h"] or ["--help"])
         {
-            Console.WriteLine(BenchOptions.Usage);
+            Console.WriteLine(BenchFlag.Usage);
             return 0;
         }
 

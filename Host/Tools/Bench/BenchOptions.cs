@@ -1,50 +1,19 @@
 using System.Globalization;
 using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Text;
 
 namespace ActorEtcd.Host.Tools.Bench;
 
 /// <summary>The options of a benchmark run. Names follow etcd's benchmark tool where it has an equivalent.</summary>
 internal sealed record BenchOptions
 {
-    public const string Usage = """
-        usage: actor-etcd bench put|range|txn|watch|watch-latency|lease|lease-grant [flags]
-               actor-etcd bench ready [flags]                       waits until all endpoints serve
-               actor-etcd bench range [KEY [RANGE_END]] [flags]     without KEY: random keys of the key space
-
-          --endpoints LIST          host:port, http(s):// or unix(s)://, comma separated (127.0.0.1:2379)
-          --cert FILE               client certificate
-          --key FILE                client private key
-          --cacert FILE             CA bundle to verify server certificates
-          --user NAME:PASSWORD      user to authenticate as
-          --conns N                 connections, spread over the endpoints      (1)
-          --clients N               concurrent clients, spread over connections (1)
-          --total N                 requests                                    (10000)
-          --warmup N                requests before the measured ones           (0)
-          --rate N                  requests per second at most, 0 = unlimited  (0)
-          --key-size N              bytes of a key                              (8)
-          --val-size N              bytes of a value                            (8)
-          --key-space-size N        number of different keys                    (1)
-          --sequential-keys         keys in order instead of at random
-          --random-values           values of random hexadecimal digits, which compress only by half
-          --consistency l|s         linearizable or serializable range          (l)
-          --limit N                 keys a range returns at most, 0 = all       (0)
-          --txn-ops N               puts in a transaction                       (1)
-          --streams N               watch streams                               (1)
-          --watch-per-stream N      watchers on a stream                        (1)
-          --prefix                  every watcher on all keys instead of on one
-          --put-rate N              the same as --rate, for watch
-          --put-total N             the same as --total, for watch
-          --existing                renew existing leases instead of granting one per client
-          --precise                 accepted for compatibility: figures are always precise
-          --server-pid LIST         local server processes whose CPU time and memory are reported
-          --seed N                  seed of the random keys                     (1)
-          --timeout N               seconds that ready and watch-latency wait   (60)
-          --json                    one JSON object instead of text
-
-        Aliases from etcd's benchmark tool: txn-put for txn, lease-keepalive for lease.
-        watch puts as fast as it can; watch-latency puts again when the last watcher has the event, and reports that latency.
-        With --rate the latency of a request that finds all clients busy counts from the moment it was due.
-        """;
+    private static readonly FlagDialect Dialect = new(
+        static message => new FormatException(message), static name => $"unknown flag --{name}", static name => $"--{name} needs a value")
+    {
+        IsInterspersed = true,
+        HasTerminator = false,
+        AllowsAnyDashes = true,
+    };
 
     // Command aliases from etcd's benchmark tool.
     private static readonly Dictionary<string, string> OtherNames = new()
@@ -129,113 +98,8 @@ internal sealed record BenchOptions
         }
 
         var options = new BenchOptions { Command = args[0] };
-        for (int i = 1; i < args.Count; i++)
-        {
-            string arg = args[i];
-            if (!arg.StartsWith('-'))
-            {
-                options = options with { Arguments = [.. options.Arguments, arg] };
-                continue;
-            }
-
-            string name = arg.TrimStart('-');
-            string? value = null;
-            int equals = name.IndexOf('=', StringComparison.Ordinal);
-            if (equals >= 0)
-            {
-                (name, value) = (name[..equals], name[(equals + 1)..]);
-            }
-
-            options = name is "json" or "sequential-keys" or "random-values" or "prefix" or "existing" or "precise"
-                ? options.WithSwitch(name, value)
-                : options.With(name, value ?? (++i < args.Count ? args[i] : throw Missing(name)));
-        }
-
-        return options.Checked();
-    }
-
-    private static FormatException Missing(string name)
-    {
-        return new FormatException($"--{name} needs a value");
-    }
-
-    private static long Number(string name, string value)
-    {
-        return long.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out long number)
-            ? number
-            : throw new FormatException($"--{name}: \"{value}\" is not a number");
-    }
-
-    private static int Small(string name, string value)
-    {
-        long number = Number(name, value);
-        return number <= 1 << 30 ? (int)number : throw new FormatException($"--{name}: {number} is too large");
-    }
-
-    private static ClientEndpoint[] ParseEndpoints(string value)
-    {
-        return [.. value.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(static text =>
-            ClientEndpoint.Parse(text.Trim()) is { Address: not System.Net.IPEndPoint { Port: 0 } and not System.Net.DnsEndPoint { Port: 0 } } endpoint
-                ? endpoint
-                : throw new FormatException($"--endpoints: \"{text}\" is not host:port"))];
-    }
-
-    private BenchOptions WithSwitch(string name, string? value)
-    {
-        bool on = value is null or "true";
-        return name switch
-        {
-            "json" => this with { Json = on },
-            "sequential-keys" => this with { SequentialKeys = on },
-            "random-values" => this with { RandomValues = on },
-            "prefix" => this with { Prefix = on },
-            "existing" => this with { Existing = on },
-            _ => this,
-        };
-    }
-
-    private BenchOptions With(string name, string value)
-    {
-        return name switch
-        {
-            "endpoints" => this with { Endpoints = ParseEndpoints(value) },
-            "cert" => this with { Certificate = value },
-            "key" => this with { Key = value },
-            "cacert" => this with { Authorities = value },
-            "user" => this with
-            {
-                User = value.Contains(':', StringComparison.Ordinal) ? value : throw new FormatException("--user needs the form name:password"),
-            },
-            "conns" => this with { Connections = Small(name, value) },
-            "clients" => this with { Clients = Small(name, value) },
-            "total" or "put-total" => this with { Total = Number(name, value) },
-            "warmup" => this with { Warmup = Number(name, value) },
-            "rate" or "put-rate" => this with { Rate = Number(name, value) },
-            "key-size" => this with { KeySize = Small(name, value) },
-            "val-size" => this with { ValueSize = Small(name, value) },
-            "key-space-size" => this with { KeySpaceSize = Number(name, value) },
-            "limit" => this with { Limit = Number(name, value) },
-            "txn-ops" => this with { TxnOps = Small(name, value) },
-            "streams" => this with { Streams = Small(name, value) },
-            "watch-per-stream" or "watchers-per-stream" => this with { WatchersPerStream = Small(name, value) },
-            "timeout" => this with { Timeout = TimeSpan.FromSeconds(Small(name, value)) },
-            "seed" => this with { Seed = Small(name, value) },
-            "server-pid" => this with
-            {
-                ServerProcessIds =
-                    [.. value.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(id => Small(name, id))],
-            },
-            "consistency" => this with
-            {
-                Serializable = value switch
-                {
-                    "l" => false,
-                    "s" => true,
-                    _ => throw new FormatException($"--consistency: \"{value}\" is neither l nor s"),
-                },
-            },
-            _ => throw new FormatException($"unknown flag --{name}"),
-        };
+        var positional = Dialect.Parse(BenchFlag.All, args.Skip(1), (flag, name, value) => options = flag.Apply(options, new(name, value)));
+        return (options with { Arguments = [.. positional] }).Checked();
     }
 
     private BenchOptions Checked()

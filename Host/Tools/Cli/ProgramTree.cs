@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Tools.Bench;
 using ActorEtcd.Host.Tools.CommandLine;
@@ -11,7 +10,7 @@ using ActorEtcd.Host.Tools.Utl;
 namespace ActorEtcd.Host.Tools.Cli;
 
 /// <summary>The tree of all commands and flags, for shell completion.</summary>
-internal static partial class ProgramTree
+internal static class ProgramTree
 {
     public static CtlCommand Root() => new("actor-etcd", "", run: null, [.. ServerFlags.All.Where(static flag => flag.SpellingOf is null).Select(CtlFlag.Of)])
     {
@@ -30,11 +29,6 @@ internal static partial class ProgramTree
         ],
     };
 
-    private static IEnumerable<CtlFlag> BenchFlags() => BenchFlag().Matches(BenchOptions.Usage).Select(static match =>
-        match.Groups["value"].Length == 0
-            ? CtlFlag.Switch(match.Groups["name"].Value, match.Groups["help"].Value.Trim())
-            : CtlFlag.Text(match.Groups["name"].Value, "", match.Groups["help"].Value.Trim()));
-
-    [GeneratedRegex("^ +--(?<name>[a-z0-9-]+)(?<value> [^ ]+)?  +(?<help>.*)$", RegexOptions.Multiline)]
-    private static partial Regex BenchFlag();
+    private static IEnumerable<CtlFlag> BenchFlags() => BenchFlag.All.Select(static flag =>
+        new CtlFlag(flag.Name, flag.IsSwitch ? CtlFlagKind.Switch : CtlFlagKind.Text, flag.Default, flag.Description));
 }

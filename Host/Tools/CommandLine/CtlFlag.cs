@@ -1,3 +1,4 @@
+using ActorEtcd.Host.Client.Text;
 using ActorEtcd.Host.Config;
 
 namespace ActorEtcd.Host.Tools.CommandLine;
@@ -8,10 +9,14 @@ namespace ActorEtcd.Host.Tools.CommandLine;
 /// <param name="Default">The value when it is not given, as the help shows it.</param>
 /// <param name="Help">One sentence.</param>
 /// <param name="Short">The single-letter shorthand, or '\0' for none.</param>
-internal sealed record CtlFlag(string Name, CtlFlagKind Kind, string Default, string Help, char Short = '\0')
+internal sealed record CtlFlag(string Name, CtlFlagKind Kind, string Default, string Help, char Short = '\0') : IFlag
 {
     /// <summary>The allowed values, for shell completion.</summary>
     public string[] Choices { get; init; } = [];
+
+    public bool IsSwitch => Kind == CtlFlagKind.Switch;
+
+    public bool IsNamed(string name) => name == Name;
 
     /// <summary>Converts a server or <c>utl</c> flag definition.</summary>
     public static CtlFlag Of(FlagDefinition flag) => new(

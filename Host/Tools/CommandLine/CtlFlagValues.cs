@@ -6,6 +6,15 @@ namespace ActorEtcd.Host.Tools.CommandLine;
 /// <summary>The flag values of one invocation. Precedence: command line, environment, default.</summary>
 internal sealed class CtlFlagValues
 {
+    private static readonly FlagDialect Pflag = new(
+        static message => new CtlException(CtlExit.Error, message),
+        static name => $"unknown flag: --{name}",
+        static name => $"flag needs an argument: --{name}")
+    {
+        IsInterspersed = true,
+        HasShorthands = true,
+    };
+
     private readonly Dictionary<string, CtlFlag> _flags = [];
     private readonly Dictionary<string, string> _values = [];
     private readonly HashSet<string> _given = [];
@@ -20,7 +29,9 @@ internal sealed class CtlFlagValues
 
     public CtlFlag? Find(string name) => _flags.GetValueOrDefault(name);
 
-    public CtlFlag? Find(char shorthand) => _flags.Values.FirstOrDefault(flag => flag.Short == shorthand);
+    /// <returns>The positional arguments, in order.</returns>
+    /// <exception cref="CtlException">A flag is unknown, or its value is missing or invalid.</exception>
+    public List<string> Parse(IEnumerable<string> words) => Pflag.Parse(_flags.Values, words, (flag, _, value) => Set(flag, value));
 
     /// <exception cref="CtlException">The value is invalid for the flag's type.</exception>
     public void Set(CtlFlag flag, string value, bool byCommandLine = true)
@@ -54,7 +65,7 @@ internal sealed class CtlFlagValues
 
     public string Text(string name) => _values.TryGetValue(name, out var value) ? value : _flags[name].Default;
 
-    public bool Switch(string name) => ParseSwitch(Text(name)) == true;
+    public bool Switch(string name) => GoText.ParseBool(Text(name)) == true;
 
     public long Number(string name) => GoText.TryParseInteger(Text(name), 0, out var number, out _) ? number : 0;
 
@@ -63,19 +74,12 @@ internal sealed class CtlFlagValues
     public IReadOnlyList<string> List(string name)
         => Text(name) is { Length: > 0 } text ? text.Split(',') : [];
 
-    public static bool? ParseSwitch(string text) => text switch
-    {
-        "1" or "t" or "T" or "true" or "TRUE" or "True" => true,
-        "0" or "f" or "F" or "false" or "FALSE" or "False" => false,
-        _ => null,
-    };
-
     private static string? Refusal(CtlFlagKind kind, string value)
     {
         switch (kind)
         {
             case CtlFlagKind.Switch:
-                return ParseSwitch(value) == null ? $"strconv.ParseBool: parsing {GoText.Quote(value)}: invalid syntax" : null;
+                return GoText.ParseBool(value) == null ? $"strconv.ParseBool: parsing {GoText.Quote(value)}: invalid syntax" : null;
             case CtlFlagKind.Number:
                 return GoText.TryParseInteger(value, 0, out _, out string? reason) ? null : reason;
             case CtlFlagKind.Duration:

@@ -92,7 +92,7 @@ internal static class CtlTool
             CtlCommandLine.TakeEnvironment(values, flags, console);
             if (!command.IsRaw)
             {
-                positional = CtlFlagParser.Parse(values, arguments);
+                positional = values.Parse(arguments);
             }
 
             CtlCommandLine.CheckKnown(path, positional, console.ProgramName);

@@ -1,3 +1,4 @@
+using ActorEtcd.Host.Client.Text;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Tools.Output;
 
@@ -7,6 +8,8 @@ namespace ActorEtcd.Host.Tools.Utl;
 internal sealed class UtlArguments
 {
     private const string WriteOutShort = "-w";
+
+    private static readonly FlagDialect Dialect = FlagParser.ToolDialect with { IsInterspersed = true, HasTerminator = true, Expand = Spelled };
 
     private UtlArguments(FlagValues flags, IReadOnlyList<string> positional)
     {
@@ -30,34 +33,7 @@ internal sealed class UtlArguments
     /// <exception cref="ConfigException">A flag is unknown or lacks its value.</exception>
     public static UtlArguments Parse(IReadOnlyList<FlagDefinition> definitions, IReadOnlyList<string> arguments, string program, CtlConsole? console)
     {
-        var switches = definitions.Where(static flag => flag.Kind == FlagKind.Switch).Select(static flag => flag.Name).ToHashSet();
-        var flags = new List<string>();
-        var positional = new List<string>();
-        for (var index = 0; index < arguments.Count; index++)
-        {
-            var argument = Spelled(arguments[index]);
-            if (argument == "--")
-            {
-                positional.AddRange(arguments.Skip(index + 1));
-                break;
-            }
-
-            if (argument.Length < 2 || argument[0] != '-')
-            {
-                positional.Add(argument);
-                continue;
-            }
-
-            flags.Add(argument);
-            if (!argument.Contains('=', StringComparison.Ordinal)
-                && !switches.Contains(argument.TrimStart('-'))
-                && index + 1 < arguments.Count)
-            {
-                flags.Add(arguments[++index]);
-            }
-        }
-
-        var values = FlagParser.ParseTool(definitions, flags);
+        var values = FlagParser.ParseTool(Dialect, definitions, arguments, out var positional);
         return new UtlArguments(values, positional) { Program = program, Console = console };
     }
 

@@ -57,7 +57,7 @@ internal static class TxnGrammar
         List<string> positional;
         try
         {
-            positional = CtlFlagParser.Parse(values, words[1..]);
+            positional = values.Parse(words[1..]);
         }
         catch (CtlException)
         {

@@ -49,7 +49,7 @@ internal sealed record WatchArguments(WatchCreateRequest Request, IReadOnlyList<
     {
         var command = CommandOf(words);
         var flags = new CtlFlagValues(Flags);
-        var positional = CtlFlagParser.Parse(flags, words);
+        var positional = flags.Parse(words);
         var keys = positional.Take(positional.Count - command.Count).ToArray();
         return Of(flags, keys, command, Variables(console), isEmpty: command.Count == 0 && keys.Length == 0);
     }

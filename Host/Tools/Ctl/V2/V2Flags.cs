@@ -4,37 +4,27 @@ using ActorEtcd.Host.Tools.CommandLine;
 namespace ActorEtcd.Host.Tools.Ctl.V2;
 
 /// <summary>Parses flags like Go's flag package: one or two dashes, stopping at the first positional argument.</summary>
-internal sealed class V2Flags
+internal sealed class V2Flags(V2Flag[] declared)
 {
-    private readonly V2Flag[] _flags;
-    private readonly Dictionary<string, string> _values = [];
+    private static readonly V2Flag Help = V2Flag.Switch("", "help", "h");
 
-    public V2Flags(V2Flag[] flags)
+    private static readonly FlagDialect Dialect = new(
+        static message => new FormatException(message),
+        static name => $"flag provided but not defined: -{name}",
+        static name => $"flag needs an argument: -{name}")
     {
-        _flags = flags;
-    }
+        AllowsAnyDashes = true,
+    };
+
+    private readonly V2Flag[] _flags = [.. declared, Help];
+    private readonly Dictionary<string, string> _values = [];
 
     public List<string> Arguments { get; } = [];
 
     public bool WantsHelp { get; private set; }
 
     /// <exception cref="FormatException">A flag is unknown or has a wrong value.</exception>
-    public void Parse(IReadOnlyList<string> words)
-    {
-        int at = 0;
-        while (at < words.Count && words[at].Length > 1 && words[at][0] == '-')
-        {
-            string word = words[at++];
-            if (word == "--")
-            {
-                break;
-            }
-
-            at += Take(word.TrimStart('-'), at < words.Count ? words[at] : null);
-        }
-
-        Arguments.AddRange(words.Skip(at));
-    }
+    public void Parse(IReadOnlyList<string> words) => Arguments.AddRange(Dialect.Parse(_flags, words, Set));
 
     /// <summary>
     /// Parses a command's arguments after moving its flags to the front. Each flag takes the next word with it, unless that is also a
@@ -71,7 +61,7 @@ internal sealed class V2Flags
     public string Text(string name)
         => _values.TryGetValue(name, out string? value) ? value : _flags.First(flag => flag.Names[0] == name).Default;
 
-    public bool Switch(string name) => CtlFlagValues.ParseSwitch(Text(name)) == true;
+    public bool Switch(string name) => GoText.ParseBool(Text(name)) == true;
 
     public long Number(string name) => GoText.TryParseInteger(Text(name), 0, out long number, out _) ? number : 0;
 
@@ -85,36 +75,28 @@ internal sealed class V2Flags
         }
 
         string name = word[(word[1] == '-' ? 2 : 1)..].Split('=')[0];
-        return name is "h" or "help" || _flags.Any(flag => flag.Names.Contains(name));
+        return _flags.Any(flag => flag.IsNamed(name));
     }
 
-    private int Take(string text, string? next)
+    private void Set(V2Flag flag, string name, string value)
     {
-        int equals = text.IndexOf('=', StringComparison.Ordinal);
-        string name = equals < 0 ? text : text[..equals];
-        var flag = _flags.FirstOrDefault(flag => flag.Names.Contains(name));
-        if (flag == null)
+        if (flag == Help)
         {
-            WantsHelp |= name is "h" or "help";
-            return name is "h" or "help" ? 0 : throw new FormatException($"flag provided but not defined: -{name}");
+            WantsHelp = true;
+            return;
         }
 
-        bool isSwitch = flag.Kind == CtlFlagKind.Switch;
-        string value = equals >= 0 ? text[(equals + 1)..]
-            : isSwitch ? "true"
-            : next ?? throw new FormatException($"flag needs an argument: -{name}");
         Check(flag, name, value);
         _values[flag.Names[0]] = flag.Kind == CtlFlagKind.List && _values.TryGetValue(flag.Names[0], out string? before)
             ? before + "\n" + value
             : value;
-        return equals < 0 && !isSwitch ? 1 : 0;
     }
 
     private static void Check(V2Flag flag, string name, string value)
     {
         string? reason = flag.Kind switch
         {
-            CtlFlagKind.Switch when CtlFlagValues.ParseSwitch(value) == null => $"boolean value {GoText.Quote(value)} for",
+            CtlFlagKind.Switch when GoText.ParseBool(value) == null => $"boolean value {GoText.Quote(value)} for",
             CtlFlagKind.Number when !GoText.TryParseInteger(value, 0, out _, out _) => $"value {GoText.Quote(value)} for flag",
             CtlFlagKind.Duration when GoDuration.ParseTimeout(value) is null => $"value {GoText.Quote(value)} for flag",
             _ => null,
