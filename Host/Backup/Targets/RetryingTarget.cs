@@ -1,3 +1,5 @@
+using ActorEtcd.Host.Client.Retry;
+
 namespace ActorEtcd.Host.Backup.Targets;
 
 /// <summary>Repeats requests after transient failures, with exponential backoff and jitter. Every request of a target is idempotent.</summary>
@@ -10,8 +12,7 @@ internal sealed class RetryingTarget(IBackupTarget target, TimeProvider clock, F
     /// <summary>The uploader repeats writes itself, and a target that has never responded is more likely misconfigured than busy.</summary>
     public const int FewAttempts = 3;
 
-    private static readonly TimeSpan BackoffMin = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan BackoffMax = TimeSpan.FromSeconds(5);
+    private static readonly Backoff Retry = new(TimeSpan.FromMilliseconds(250), TimeSpan.FromSeconds(5));
 
     private volatile bool _hasResponded;
 
@@ -58,8 +59,7 @@ internal sealed class RetryingTarget(IBackupTarget target, TimeProvider clock, F
                 }
             }
 
-            var backoff = BackoffMin * (1 << (attempt - 1));
-            await Task.Delay((backoff < BackoffMax ? backoff : BackoffMax) * (1 - (jitter() / 2)), clock, cancellation).ConfigureAwait(false);
+            await Task.Delay(Retry.Pause(attempt - 1) * (1 - (jitter() / 2)), clock, cancellation).ConfigureAwait(false);
         }
     }
 }

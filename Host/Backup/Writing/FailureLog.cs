@@ -1,5 +1,6 @@
 using ActorEtcd.Host.Backup.Format;
 using ActorEtcd.Host.Backup.Targets;
+using ActorEtcd.Host.Client.Retry;
 using Akka.Event;
 
 namespace ActorEtcd.Host.Backup.Writing;
@@ -8,9 +9,9 @@ namespace ActorEtcd.Host.Backup.Writing;
 /// <param name="operation">Names the operation in the log.</param>
 internal sealed class FailureLog(BackupContext context, string operation, TimeSpan backoffMax)
 {
-    private static readonly TimeSpan BackoffMin = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan RepeatInterval = TimeSpan.FromMinutes(1);
 
+    private readonly Backoff _retry = new(TimeSpan.FromMilliseconds(250), backoffMax);
     private int _failures;
     private bool _isLogged;
     private TimeSpan _retryAt = TimeSpan.MinValue;
@@ -37,11 +38,7 @@ internal sealed class FailureLog(BackupContext context, string operation, TimeSp
     }
 
     /// <summary>Delays the next attempt after a failure that the caller reports itself.</summary>
-    public void BackOff()
-    {
-        var backoff = BackoffMin * (1 << Math.Min(_failures++, 12));
-        _retryAt = context.Now + (backoff < backoffMax ? backoff : backoffMax);
-    }
+    public void BackOff() => _retryAt = context.Now + _retry.Pause(Math.Min(_failures++, 12));
 
     public void Succeeded()
     {

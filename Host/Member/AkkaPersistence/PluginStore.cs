@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using ActorEtcd.Client;
+using ActorEtcd.Host.Client.Retry;
 using ActorEtcd.Messages;
 using Akka.Actor;
 
@@ -13,7 +14,7 @@ internal class PluginStore(ActorSystem system, PluginSettings settings)
 {
     public const int PageKeys = 512;
 
-    private const int PauseMillisecondsMax = 500;
+    private static readonly Backoff Retry = new(TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(500));
 
     private readonly Etcd _etcd = Etcd.Get(system);
     private readonly Lock _gate = new();
@@ -38,7 +39,7 @@ internal class PluginStore(ActorSystem system, PluginSettings settings)
         Exception? outage = null;
         try
         {
-            for (var pause = 20; ; pause = Math.Min(2 * pause, PauseMillisecondsMax))
+            for (var retries = 0; ; retries++)
             {
                 try
                 {
@@ -47,7 +48,7 @@ internal class PluginStore(ActorSystem system, PluginSettings settings)
                 catch (Exception failure) when (IsOutage(failure))
                 {
                     outage = failure;
-                    await Task.Delay(pause, limit.Token).ConfigureAwait(false);
+                    await Retry.WaitAsync(_etcd.SessionTime, limit.Token, retries).ConfigureAwait(false);
                 }
             }
         }
@@ -159,7 +160,7 @@ internal class PluginStore(ActorSystem system, PluginSettings settings)
         }
         catch (Exception failure) when (IsOutage(failure))
         {
-            await Task.Delay(PauseMillisecondsMax, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(Retry.Max, _etcd.SessionTime, cancellationToken).ConfigureAwait(false);
             return false;
         }
     }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ActorEtcd.Client;
+using ActorEtcd.Host.Client.Retry;
 using ActorEtcd.Host.Member.Transport;
 using Akka.Actor;
 using Akka.Configuration;
@@ -10,7 +11,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace ActorEtcd.Host.Member.Hosting;
 
 /// <summary>Follows the keys of an <see cref="EtcdConfigurationSource"/>, and replaces all settings at once for each revision.</summary>
-internal sealed class EtcdConfigurationProvider(EtcdConfigurationSource source) : ConfigurationProvider, IDisposable
+internal sealed class EtcdConfigurationProvider(EtcdConfigurationSource source, TimeProvider time) : ConfigurationProvider, IDisposable
 {
     /// <summary>The actor system that holds the source's own connection is silent, and runs until the provider is disposed.</summary>
     private const string ConnectionSystem = """
@@ -22,7 +23,7 @@ internal sealed class EtcdConfigurationProvider(EtcdConfigurationSource source) 
         }
         """;
 
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);
+    private static readonly Backoff Retry = Backoff.Constant(TimeSpan.FromSeconds(2));
 
     // Never disposed: it has no timer, and the loop may still read its token.
     private readonly CancellationTokenSource _stop = new();
@@ -30,7 +31,7 @@ internal sealed class EtcdConfigurationProvider(EtcdConfigurationSource source) 
     /// <summary>Completes with null after the first listing, or with the error that rejected it.</summary>
     private readonly TaskCompletionSource<string?> _loaded = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ConfigurationKeys _keys = new(source.Prefix);
-    private readonly LogBackoff _warnings = new(TimeProvider.System);
+    private readonly LogBackoff _warnings = new(time);
     private volatile ILogger _log = source.LoggerFactory?.CreateLogger(typeof(EtcdConfigurationSource).FullName!) ?? NullLogger.Instance;
     private List<(Bytes Key, string Reason)> _ignored = [];
     private ActorSystem? _system;
@@ -136,7 +137,7 @@ internal sealed class EtcdConfigurationProvider(EtcdConfigurationSource source) 
                 }
             }
 
-            await Task.Delay(RetryDelay, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Retry.WaitUnlessStoppedAsync(time, stop);
         }
     }
 

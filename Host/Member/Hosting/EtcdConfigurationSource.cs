@@ -48,6 +48,6 @@ public sealed class EtcdConfigurationSource(string prefix) : IConfigurationSourc
             : Endpoints is not null && string.IsNullOrWhiteSpace(Endpoints) ? $"{nameof(Endpoints)} is empty; leave it null to use the store of WithEtcd"
             : Endpoints is not null && Store is not null ? $"{nameof(Store)} and {nameof(Endpoints)} are both set; set only one"
             : null;
-        return problem is null ? new EtcdConfigurationProvider(this) : throw new ConfigurationException($"{nameof(EtcdConfigurationSource)}.{problem}");
+        return problem is null ? new EtcdConfigurationProvider(this, TimeProvider.System) : throw new ConfigurationException($"{nameof(EtcdConfigurationSource)}.{problem}");
     }
 }

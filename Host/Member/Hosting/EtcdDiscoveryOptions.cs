@@ -95,7 +95,7 @@ public sealed class EtcdDiscoveryOptions : IDiscoveryOptions
 
             // Loading Akka's extension would inject its defaults, which is not thread-safe while Akka.Management starts in the background.
             var discovery = new EtcdServiceDiscovery((ExtendedActorSystem)system, config.GetConfig($"akka.discovery.{ConfigPath}"));
-            new SelfRegistration(etcd, discovery.PrefixOf(service, portName) + address, address, TimeToLive).Start(system);
+            new SelfRegistration(etcd, discovery.PrefixOf(service, portName) + address, address, TimeToLive, TimeProvider.System).Start(system);
         }
     }
 

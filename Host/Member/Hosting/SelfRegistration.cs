@@ -1,4 +1,5 @@
 using ActorEtcd.Client;
+using ActorEtcd.Host.Client.Retry;
 using ActorEtcd.Host.Member.Transport;
 using Akka;
 using Akka.Actor;
@@ -7,11 +8,11 @@ using Akka.Event;
 namespace ActorEtcd.Host.Member.Hosting;
 
 /// <summary>Keeps an instance's discovery key in the store, under a lease, until its actor system shuts down.</summary>
-internal sealed class SelfRegistration(IEtcd etcd, string key, string address, TimeSpan timeToLive)
+internal sealed class SelfRegistration(IEtcd etcd, string key, string address, TimeSpan timeToLive, TimeProvider time)
 {
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(500);
+    private static readonly Backoff Retry = Backoff.Constant(TimeSpan.FromMilliseconds(500));
 
-    private readonly LogBackoff _warnings = new(TimeProvider.System);
+    private readonly LogBackoff _warnings = new(time);
 
     /// <summary>Does not wait for the first registration, because the store may need other instances for a quorum.</summary>
     public void Start(ActorSystem system)
@@ -46,7 +47,7 @@ internal sealed class SelfRegistration(IEtcd etcd, string key, string address, T
                     log.Warning("this instance is not registered as {0}, retrying: {1}", key, reason);
                 }
 
-                await Task.Delay(RetryDelay, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Retry.WaitUnlessStoppedAsync(time, stop);
             }
         }
     }

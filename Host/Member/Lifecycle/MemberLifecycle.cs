@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Net;
+using ActorEtcd.Host.Client.Retry;
 using ActorEtcd.Host.Member.Import;
 using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Members;
@@ -23,7 +24,7 @@ internal sealed class MemberLifecycle(StartupSettings settings)
     private static readonly TimeSpan JoinTimeout = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(200);
+    private static readonly Backoff Retry = Backoff.Constant(TimeSpan.FromMilliseconds(200));
 
     public IPeerTls? Tls { get; init; }
 
@@ -130,7 +131,7 @@ internal sealed class MemberLifecycle(StartupSettings settings)
 
         while (decision is StartDecision.Refuse { AwaitsQuorum: true } && Time.GetElapsedTime(started) < settings.QuorumTimeout)
         {
-            await Task.Delay(RetryDelay, Time, cancellation).ConfigureAwait(false);
+            await Retry.WaitAsync(Time, cancellation).ConfigureAwait(false);
             decision = await DecideAsync(state, cancellation).ConfigureAwait(false);
         }
 

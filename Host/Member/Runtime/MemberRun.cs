@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using ActorEtcd.Client;
 using ActorEtcd.Dispatch;
+using ActorEtcd.Host.Client.Retry;
 using ActorEtcd.Host.Member.Backup;
 using ActorEtcd.Host.Member.Lifecycle;
 using ActorEtcd.Host.Member.Standby;
@@ -21,7 +22,7 @@ namespace ActorEtcd.Host.Member.Runtime;
 [SuppressMessage("Reliability", "CA1001", Justification = "StopAsync releases everything; a token source without a timer holds no resources.")]
 internal sealed partial class MemberRun(MemberRuntime member, ActorSystem system, IClientSurface? surface)
 {
-    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
+    private static readonly Backoff Retry = Backoff.Constant(TimeSpan.FromSeconds(1));
     private static readonly TimeSpan LeaveDelayMin = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan NameRetryInterval = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan UpkeepInterval = TimeSpan.FromMilliseconds(250);
@@ -85,7 +86,7 @@ internal sealed partial class MemberRun(MemberRuntime member, ActorSystem system
             catch (InvalidActorNameException) when (tries > 0)
             {
                 // Akka frees the previous root's name shortly after notifying its watchers.
-                await Task.Delay(NameRetryInterval, _stopping.Token).ConfigureAwait(false);
+                await Task.Delay(NameRetryInterval, _time, _stopping.Token).ConfigureAwait(false);
             }
         }
 
@@ -104,7 +105,7 @@ internal sealed partial class MemberRun(MemberRuntime member, ActorSystem system
         }
 
         _storage = new MemberStorage(start.Directory, Fail, member.Settings.UnsafeNoFsync);
-        _membersWriter = new MembersWriter(start.Directory, member.Log);
+        _membersWriter = new MembersWriter(start.Directory, member.Log, _time);
         var settings = NodeSettingsBuilder.Build(member.Settings, start, member.Peers, _storage.Segments, system.Settings.Config, Fail) with
         {
             Log = _plugins,
@@ -192,7 +193,7 @@ internal sealed partial class MemberRun(MemberRuntime member, ActorSystem system
             catch (EtcdException refusal) when (refusal.Error != EtcdError.Stopped)
             {
                 member.Log(LogLevel.WarningLevel, "failed to publish local member to cluster through raft, retrying", ("reason", refusal.Error.ToString()));
-                await Task.Delay(RetryInterval, _stopping.Token).ConfigureAwait(false);
+                await Retry.WaitAsync(_time, _stopping.Token).ConfigureAwait(false);
             }
         }
     }

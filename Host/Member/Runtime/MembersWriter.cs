@@ -1,3 +1,4 @@
+using ActorEtcd.Host.Client.Retry;
 using ActorEtcd.Members;
 using ActorEtcd.Persistence;
 using ActorEtcd.Persistence.DataDir;
@@ -10,9 +11,9 @@ namespace ActorEtcd.Host.Member.Runtime;
 /// Updates the members file on the thread pool, one write at a time, coalescing changes. A failed write is retried, because start-up
 /// and log recovery contact the members that the file lists.
 /// </summary>
-internal sealed class MembersWriter(DataDirectory directory, MemberLog log) : IAsyncDisposable
+internal sealed class MembersWriter(DataDirectory directory, MemberLog log, TimeProvider time) : IAsyncDisposable
 {
-    private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
+    private static readonly Backoff Retry = Backoff.Constant(TimeSpan.FromSeconds(1));
 
     private readonly Lock _gate = new();
     private readonly CancellationTokenSource _stopping = new();
@@ -71,7 +72,7 @@ internal sealed class MembersWriter(DataDirectory directory, MemberLog log) : IA
                 continue;
             }
 
-            await Task.Delay(RetryAfter, _stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Retry.WaitUnlessStoppedAsync(time, _stopping.Token);
             if (_stopping.IsCancellationRequested)
             {
                 return;

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using ActorEtcd.Host.Client.Retry;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Logging;
 
@@ -9,11 +10,11 @@ namespace ActorEtcd.Host.Server.Discovery;
 /// The discovery protocol: each member registers under a shared token, and the first <c>size</c> registrations form the cluster (etcd:
 /// <c>v2discovery</c>, <c>v3discovery</c>).
 /// </summary>
-/// <param name="pause">Waits between retries. The backoff doubles from 2 s to 256 s.</param>
-internal sealed class DiscoveryProtocol(IRegistry registry, LogWriter log, Func<TimeSpan, CancellationToken, Task> pause)
+internal sealed class DiscoveryProtocol(IRegistry registry, LogWriter log, TimeProvider time)
 {
     private const string Caller = "discovery";
-    private const int DoublingsMax = 8;
+
+    private static readonly Backoff Retry = new(TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(256));
 
     private int _failures;
 
@@ -111,16 +112,14 @@ internal sealed class DiscoveryProtocol(IRegistry registry, LogWriter log, Func<
             }
             catch (RegistryUnavailableException failure)
             {
-                _failures++;
-                var backoff = TimeSpan.FromSeconds(1 << Math.Min(_failures, DoublingsMax));
                 log.Write(
                     LogSeverity.Warn,
                     Caller,
                     "retry connecting to discovery service",
                     ("reason", step),
                     ("error", failure.Message),
-                    ("backoff", backoff.ToString("c", CultureInfo.InvariantCulture)));
-                await pause(backoff, cancellation);
+                    ("backoff", Retry.Pause(_failures).ToString("c", CultureInfo.InvariantCulture)));
+                await Retry.WaitAsync(time, cancellation, _failures++);
             }
         }
     }

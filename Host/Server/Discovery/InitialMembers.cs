@@ -31,7 +31,7 @@ internal static class InitialMembers
         var id = ClusterIdentity.MemberId(options.AdvertisePeerUrls.Select(static url => url.ToString()), token).ToString();
         var text = string.Join(',', options.AdvertisePeerUrls.Select(url => $"{options.Name}={url}"));
         await using var registry = Open(discovery);
-        var members = await new DiscoveryProtocol(registry, log, Task.Delay).JoinAsync(id, text, cancellation);
+        var members = await new DiscoveryProtocol(registry, log, TimeProvider.System).JoinAsync(id, text, cancellation);
         LogMembers(log, members);
         return options with { InitialCluster = members, InitialClusterToken = token };
     }
@@ -49,7 +49,7 @@ internal static class InitialMembers
             default:
                 await using (var registry = Open(options.Discovery))
                 {
-                    return await new DiscoveryProtocol(registry, log, Task.Delay).GetClusterAsync(cancellation);
+                    return await new DiscoveryProtocol(registry, log, TimeProvider.System).GetClusterAsync(cancellation);
                 }
         }
     }

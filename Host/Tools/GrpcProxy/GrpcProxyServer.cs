@@ -67,7 +67,7 @@ internal sealed class GrpcProxyServer : IAsyncDisposable
         akkaLog.EndStart();
         _leaderMonitor = new LeaderMonitor(_upstream, TimeProvider.System);
         _leader = new LeaderRequirement(() => _leaderMonitor.HasLeader, LeaderCheckInterval);
-        _registration = options.ResolverPrefix.Length > 0 ? new ProxyRegistration(options, _upstream, _space, log) : null;
+        _registration = options.ResolverPrefix.Length > 0 ? new ProxyRegistration(options, _upstream, _space, log, TimeProvider.System) : null;
         _syncing = options.AutoSyncInterval > TimeSpan.Zero ? SyncAsync() : Task.CompletedTask;
     }
 
@@ -203,8 +203,8 @@ internal sealed class GrpcProxyServer : IAsyncDisposable
 
         var leasingKeys = new KeyNamespace(_options.LeasingPrefix);
         var table = new LeasingTable(leasingKeys, OwnedKeysMax, OwnedBytesMax, static () => Environment.TickCount64);
-        var transfer = new OwnershipTransfer(kv, table, leasingKeys);
-        _leasing = new LeasingSession(_upstream, _space, leasingKeys, table, transfer, _options.LeasingTimeToLive, _log);
+        var transfer = new OwnershipTransfer(kv, table, leasingKeys, TimeProvider.System);
+        _leasing = new LeasingSession(_upstream, _space, leasingKeys, table, transfer, _options.LeasingTimeToLive, _log, TimeProvider.System);
         return new LeasingKv(kv, table, _leasing, transfer, leasingKeys, seen);
     }
 

@@ -1,5 +1,6 @@
 using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Host.Client.Retry;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Server.Api.Forwarding;
 using Google.Protobuf;
@@ -16,7 +17,7 @@ internal sealed class LeaderMonitor : IAsyncDisposable
     private const long NeverReached = long.MaxValue - 2;
 
     private static readonly ByteString Key = ByteString.CopyFromUtf8("__lostleader");
-    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100);
+    private static readonly Backoff Retry = Backoff.Constant(TimeSpan.FromMilliseconds(100));
 
     // A member that has just restarted rejects the watch until it hears from the leader.
     private static readonly TimeSpan RejectionsTolerated = TimeSpan.FromSeconds(3);
@@ -69,7 +70,7 @@ internal sealed class LeaderMonitor : IAsyncDisposable
                 return;
             }
 
-            await Task.Delay(RetryPause, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Retry.WaitUnlessStoppedAsync(_time, _stop.Token);
         }
     }
 

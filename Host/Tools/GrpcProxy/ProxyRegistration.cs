@@ -6,6 +6,7 @@ using ActorEtcd.Concurrency;
 using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Host.Client.Retry;
 using ActorEtcd.Host.Logging;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Protos.Mvccpb;
@@ -22,7 +23,7 @@ internal sealed class ProxyRegistration : IAsyncDisposable
 {
     private const string Caller = "grpc-proxy";
 
-    private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
+    private static readonly Backoff Retry = Backoff.Constant(TimeSpan.FromSeconds(1));
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
     private static readonly ProxyRegistrationJson Json = new(new JsonSerializerOptions { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping });
 
@@ -30,6 +31,7 @@ internal sealed class ProxyRegistration : IAsyncDisposable
     private readonly Upstream _upstream;
     private readonly KeyNamespace _space;
     private readonly LogWriter _log;
+    private readonly TimeProvider _time;
     private readonly UpstreamLease _lease;
     private readonly CancellationTokenSource _stop = new();
     private readonly Task _registering;
@@ -37,12 +39,13 @@ internal sealed class ProxyRegistration : IAsyncDisposable
     private ImmutableSortedDictionary<string, (string Name, string Address)> _known =
         ImmutableSortedDictionary.Create<string, (string, string)>(StringComparer.Ordinal);
 
-    public ProxyRegistration(GrpcProxyOptions options, Upstream upstream, KeyNamespace space, LogWriter log)
+    public ProxyRegistration(GrpcProxyOptions options, Upstream upstream, KeyNamespace space, LogWriter log, TimeProvider time)
     {
         _options = options;
         _upstream = upstream;
         _space = space;
         _log = log;
+        _time = time;
         _lease = new UpstreamLease(upstream);
         _registering = RetryAsync("register", RegisterAsync);
         _watching = RetryAsync("watch", WatchAsync);
@@ -75,7 +78,7 @@ internal sealed class ProxyRegistration : IAsyncDisposable
                 return;
             }
 
-            await Task.Delay(RetryPause, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Retry.WaitUnlessStoppedAsync(_time, _stop.Token);
         }
     }
 
@@ -83,7 +86,7 @@ internal sealed class ProxyRegistration : IAsyncDisposable
     private async Task RegisterAsync()
     {
         await using var session = await Session.OpenAsync(
-            _lease, TimeSpan.FromSeconds(_options.ResolverTtlSeconds), new SessionOptions(TimeProvider.System), _stop.Token);
+            _lease, TimeSpan.FromSeconds(_options.ResolverTtlSeconds), new SessionOptions(_time), _stop.Token);
         var update = new Update(0, _options.AdvertiseClientUrl, JsonSerializer.Serialize(new Meta(Environment.MachineName), Json.Meta));
         await CallAsync(EtcdMethods.Put, new PutRequest
         {

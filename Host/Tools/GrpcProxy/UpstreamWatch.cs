@@ -1,5 +1,6 @@
 using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Host.Client.Retry;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Server.Api.Forwarding;
 using Akka.Actor;
@@ -11,14 +12,13 @@ namespace ActorEtcd.Host.Tools.GrpcProxy;
 /// undelivered revision. Responses go to the range actor one at a time, which applies backpressure to the cluster.
 /// </summary>
 #pragma warning disable CA1001 // A CancellationTokenSource without a timer needs no disposal.
-internal sealed class UpstreamWatch(Upstream upstream, KeyNamespace space, RevisionsSeen seen, IActorRef owner, ProxyWatcher source)
+internal sealed class UpstreamWatch(Upstream upstream, KeyNamespace space, RevisionsSeen seen, IActorRef owner, ProxyWatcher source, TimeProvider time)
 #pragma warning restore CA1001
 {
     /// <summary>The watch ID of stream-wide responses.</summary>
     public const long NoWatchId = -1;
 
-    private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(1);
+    private static readonly Backoff Retry = new(TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(1));
 
     private readonly CancellationTokenSource _stop = new();
     private long _next = source.Next;
@@ -49,7 +49,7 @@ internal sealed class UpstreamWatch(Upstream upstream, KeyNamespace space, Revis
 
     private async Task RunAsync()
     {
-        var pause = PauseMin;
+        var failures = 0;
         while (!_stop.IsCancellationRequested)
         {
             try
@@ -59,7 +59,7 @@ internal sealed class UpstreamWatch(Upstream upstream, KeyNamespace space, Revis
                     return;
                 }
 
-                pause = PauseMin;
+                failures = 0;
             }
             catch (GrpcStatusException rejection) when (IsFinal(rejection.Status.Code))
             {
@@ -68,7 +68,7 @@ internal sealed class UpstreamWatch(Upstream upstream, KeyNamespace space, Revis
             }
             catch (GrpcStatusException)
             {
-                pause = pause + pause < PauseMax ? pause + pause : PauseMax;
+                failures++;
             }
             catch (OperationCanceledException)
             {
@@ -76,7 +76,7 @@ internal sealed class UpstreamWatch(Upstream upstream, KeyNamespace space, Revis
             }
 
             owner.Tell(new UpstreamLost(this));
-            await Task.Delay(pause, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Retry.WaitUnlessStoppedAsync(time, _stop.Token, failures);
         }
     }
 

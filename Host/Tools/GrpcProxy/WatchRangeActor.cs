@@ -101,7 +101,7 @@ internal sealed class WatchRangeActor : UntypedActor
             .MaxBy(static shared => shared.Next);
         if (place is null)
         {
-            var upstream = new UpstreamWatch(_upstream, _space, _seen, Self, watcher);
+            var upstream = new UpstreamWatch(_upstream, _space, _seen, Self, watcher, TimeProvider.System);
             place = new SharedWatch(upstream, watcher.Next);
             _shared.Add(upstream, place);
             upstream.Start();

@@ -191,16 +191,4 @@ public sealed class S3TargetSpec : IDisposable
         </Credentials><AssumedRoleUser><Arn>arn:aws:sts::123456789012:assumed-role/backup/actor-etcd</Arn></AssumedRoleUser>
         </AssumeRoleWithWebIdentityResult></AssumeRoleWithWebIdentityResponse>
         """));
-
-    /// <summary>Records each wait, and ends it at once.</summary>
-    private sealed class InstantClock : TimeProvider
-    {
-        public List<TimeSpan> Waits { get; } = [];
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
-        {
-            Waits.Add(dueTime);
-            return base.CreateTimer(callback, state, TimeSpan.Zero, period);
-        }
-    }
 }

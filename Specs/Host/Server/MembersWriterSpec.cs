@@ -26,7 +26,7 @@ public sealed class MembersWriterSpec : IDisposable
         new MembersFile(HasJoined: false, members[0], members[0]).Write(directory);
         using var lines = new MemoryStream();
         using var log = new LogWriter(Stream.Synchronized(lines), LogSeverity.Info, json: true, TimeProvider.System);
-        await using var writer = new MembersWriter(directory, ServerHost.LogTo(log));
+        await using var writer = new MembersWriter(directory, ServerHost.LogTo(log), TimeProvider.System);
 
         // A directory in the way of the new file.
         var obstacle = Path.Combine(directory.MemberPath, "members.tmp");

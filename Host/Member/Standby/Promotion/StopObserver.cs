@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net.Sockets;
 using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Host.Client.Retry;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using Google.Protobuf;
 
@@ -18,8 +19,7 @@ internal sealed class StopObserver(ClientEndpoint endpoint, ClusterClientOptions
 
     /// <summary>Replaces the stream if the member refused connections from the start. With default flags, etcd's shutdown takes 7 s.</summary>
     private static readonly TimeSpan ShutdownMax = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan ProbeIntervalMax = TimeSpan.FromMilliseconds(250);
+    private static readonly Backoff Probes = new(TimeSpan.FromMilliseconds(10), TimeSpan.FromMilliseconds(250));
 
     private GrpcChannel? _channel;
     private Task _stream = Task.CompletedTask;
@@ -82,13 +82,12 @@ internal sealed class StopObserver(ClientEndpoint endpoint, ClusterClientOptions
 
     public async Task AwaitStopAsync(CancellationToken cancellationToken)
     {
-        var pause = ProbeInterval;
+        var retries = 0;
         while (!await IsStoppedAsync(cancellationToken).ConfigureAwait(false))
         {
             if (_stream.IsCompleted)
             {
-                await Task.Delay(pause, cancellationToken).ConfigureAwait(false);
-                pause = pause * 2 < ProbeIntervalMax ? pause * 2 : ProbeIntervalMax;
+                await Probes.WaitAsync(TimeProvider.System, cancellationToken, retries++).ConfigureAwait(false);
             }
 
             await _stream.WaitAsync(cancellationToken).ConfigureAwait(false);

@@ -1,6 +1,7 @@
 using ActorEtcd.Concurrency;
 using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Host.Client.Retry;
 using ActorEtcd.Host.Logging;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Protos.Mvccpb;
@@ -19,7 +20,7 @@ internal sealed class LeasingSession : IAsyncDisposable
     private const string Caller = "grpc-proxy";
     private const int LeasesRemembered = 16;
 
-    private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
+    private static readonly Backoff Retry = Backoff.Constant(TimeSpan.FromSeconds(1));
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan SuspendedFor = TimeSpan.FromMinutes(1);
 
@@ -32,6 +33,7 @@ internal sealed class LeasingSession : IAsyncDisposable
     private readonly AnonymousAccess _access;
     private readonly TimeSpan _timeToLive;
     private readonly LogWriter _log;
+    private readonly TimeProvider _time;
     private readonly CancellationTokenSource _stop = new();
     private readonly Queue<long> _leases = new();
     private readonly Task _running;
@@ -39,7 +41,7 @@ internal sealed class LeasingSession : IAsyncDisposable
     private long _suspendedUntil;
 
     public LeasingSession(
-        Upstream upstream, KeyNamespace space, KeyNamespace leasingKeys, LeasingTable table, OwnershipTransfer transfer, TimeSpan timeToLive, LogWriter log)
+        Upstream upstream, KeyNamespace space, KeyNamespace leasingKeys, LeasingTable table, OwnershipTransfer transfer, TimeSpan timeToLive, LogWriter log, TimeProvider time)
     {
         _upstream = upstream;
         _space = space;
@@ -47,9 +49,10 @@ internal sealed class LeasingSession : IAsyncDisposable
         _table = table;
         _transfer = transfer;
         _lease = new UpstreamLease(upstream);
-        _access = new AnonymousAccess(upstream, space, TimeProvider.System);
+        _access = new AnonymousAccess(upstream, space, time);
         _timeToLive = timeToLive;
         _log = log;
+        _time = time;
         _running = RunAsync();
     }
 
@@ -103,14 +106,14 @@ internal sealed class LeasingSession : IAsyncDisposable
                 // The proxy is stopping, or leasing was suspended.
             }
 
-            await Task.Delay(RetryPause, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Retry.WaitUnlessStoppedAsync(_time, _stop.Token);
         }
     }
 
     private async Task OwnAsync()
     {
         using var session = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
-        var options = new SessionOptions(TimeProvider.System) { Stopping = session.Token, Renewed = renewed => _table.Renew(ValidUntil(renewed)) };
+        var options = new SessionOptions(_time) { Stopping = session.Token, Renewed = renewed => _table.Renew(ValidUntil(renewed)) };
         await using var lease = await Session.OpenAsync(_lease, _timeToLive, options, session.Token);
         Remember(lease.Lease.Value);
         Volatile.Write(ref _current, session);
@@ -217,7 +220,7 @@ internal sealed class LeasingSession : IAsyncDisposable
             }
             catch (Exception failure) when (failure is GrpcStatusException or GrpcCallException)
             {
-                await Task.Delay(RetryPause, cancellation);
+                await Retry.WaitAsync(_time, cancellation);
             }
         }
     }

@@ -1,4 +1,5 @@
 using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Client.Retry;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Protos.Mvccpb;
 using ActorEtcd.Host.Server.Api.Forwarding;
@@ -7,12 +8,12 @@ using Google.Protobuf;
 namespace ActorEtcd.Host.Tools.GrpcProxy.Leasing;
 
 /// <summary>Transfers key ownership: releases this proxy's keys and revokes those of other proxies.</summary>
-internal sealed class OwnershipTransfer(ClusterKv kv, LeasingTable table, KeyNamespace leasingKeys)
+internal sealed class OwnershipTransfer(ClusterKv kv, LeasingTable table, KeyNamespace leasingKeys, TimeProvider time)
 {
     private const int Attempts = 5;
 
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(200);
+    private static readonly Backoff Retry = Backoff.Constant(TimeSpan.FromMilliseconds(200));
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
 
     /// <summary>
@@ -30,7 +31,7 @@ internal sealed class OwnershipTransfer(ClusterKv kv, LeasingTable table, KeyNam
             }
             catch (GrpcStatusException)
             {
-                await Task.Delay(RetryPause);
+                await Retry.WaitAsync(time, CancellationToken.None);
             }
         }
     }

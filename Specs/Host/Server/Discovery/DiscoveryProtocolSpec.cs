@@ -1,6 +1,7 @@
 using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Logging;
 using ActorEtcd.Host.Server.Discovery;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Server.Discovery;
@@ -8,7 +9,7 @@ namespace ActorEtcd.Specs.Host.Server.Discovery;
 public sealed class DiscoveryProtocolSpec : IDisposable
 {
     private readonly Registry _registry = new() { SizeText = "3" };
-    private readonly List<TimeSpan> _pauses = [];
+    private readonly InstantClock _clock = new();
 
     [Fact]
     public async Task First_members_by_their_registration_are_the_cluster()
@@ -97,7 +98,7 @@ public sealed class DiscoveryProtocolSpec : IDisposable
 
         await MeetingAt().GetClusterAsync(CancellationToken.None);
 
-        Assert.Equal([2, 4, 8, 16, 32, 64, 128, 256, 256, 256], _pauses.Select(static pause => (int)pause.TotalSeconds));
+        Assert.Equal([2, 4, 8, 16, 32, 64, 128, 256, 256, 256], _clock.Waits.Select(static pause => (int)pause.TotalSeconds));
     }
 
     public void Dispose() => _registry.DisposeAsync().AsTask().Wait();
@@ -105,11 +106,7 @@ public sealed class DiscoveryProtocolSpec : IDisposable
     private DiscoveryProtocol MeetingAt() => new(
         _registry,
         new LogWriter(Stream.Null, LogSeverity.Info, json: true, TimeProvider.System),
-        (pause, _) =>
-        {
-            _pauses.Add(pause);
-            return Task.CompletedTask;
-        });
+        _clock);
 
     private sealed class Registry : IRegistry
     {
