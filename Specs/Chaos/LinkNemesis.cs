@@ -68,7 +68,7 @@ internal sealed class LinkNemesis(ChaosCluster cluster, ChaosLog log)
     private IEnumerable<(int From, int To)> Pairs() =>
         Enumerable.Range(0, Count).SelectMany(from => Enumerable.Range(0, Count).Where(to => to != from).Select(to => (from, to)));
 
-    private Link LinkOf((int From, int To) pair) => cluster.Links.Between(NameOf(pair.From), NameOf(pair.To));
+    private TcpLink LinkOf((int From, int To) pair) => cluster.Links.Between(NameOf(pair.From), NameOf(pair.To));
 
     /// <summary>
     /// Bytes are held back. At the end they arrive after all, late; or the connections break, as after a time-out.
@@ -76,11 +76,11 @@ internal sealed class LinkNemesis(ChaosCluster cluster, ChaosLog log)
     private async Task PartitionAsync(Fault fault, string what, Func<int, int, bool> isCut, CancellationToken stop)
     {
         (int From, int To)[] cut = [.. Pairs().Where(pair => isCut(pair.From, pair.To))];
-        Link[] links = [.. cut.Select(LinkOf)];
+        TcpLink[] links = [.. cut.Select(LinkOf)];
         HashSet<(string, string)> names = [.. cut.Select(pair => (NameOf(pair.From), NameOf(pair.To)))];
         bool breaks = fault.Seed % 2 == 0;
         log.Fault($"{fault.Kind}: cut {what} for {fault.Length.TotalMilliseconds:F0} ms, then {(breaks ? "break" : "deliver")}");
-        foreach (Link link in links)
+        foreach (TcpLink link in links)
         {
             link.Block();
         }
@@ -91,7 +91,7 @@ internal sealed class LinkNemesis(ChaosCluster cluster, ChaosLog log)
             cluster.Links.Reset((from, to) => names.Contains((from, to)) || names.Contains((to, from)));
         }
 
-        foreach (Link link in links)
+        foreach (TcpLink link in links)
         {
             link.Heal();
         }
@@ -100,15 +100,15 @@ internal sealed class LinkNemesis(ChaosCluster cluster, ChaosLog log)
     private async Task SlowAsync(Fault fault, CancellationToken stop)
     {
         var random = new Random(fault.Seed);
-        (Link Link, int Delay)[] slowed = [.. Pairs().Select(pair => (LinkOf(pair), random.Next(DelayMillisecondsMax)))];
+        (TcpLink Link, int Delay)[] slowed = [.. Pairs().Select(pair => (LinkOf(pair), random.Next(DelayMillisecondsMax)))];
         log.Fault($"delays of {string.Join(' ', slowed.Select(slow => slow.Delay))} ms for {fault.Length.TotalMilliseconds:F0} ms");
-        foreach ((Link link, int delay) in slowed)
+        foreach ((TcpLink link, int delay) in slowed)
         {
             link.Delay = TimeSpan.FromMilliseconds(delay);
         }
 
         await Pauses.OrStopAsync(fault.Length, stop);
-        foreach ((Link link, _) in slowed)
+        foreach ((TcpLink link, _) in slowed)
         {
             link.Heal();
         }

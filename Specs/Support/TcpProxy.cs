@@ -4,23 +4,50 @@ using System.Net.Sockets;
 
 namespace ActorEtcd.Specs.Support;
 
-/// <summary>A TCP proxy that can forward traffic, stall it silently or close connections.</summary>
+/// <summary>A loopback TCP proxy that injects faults: it stalls, delays, drops, closes or refuses traffic.</summary>
 public sealed class TcpProxy : IDisposable
 {
-    private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
-    private readonly ConcurrentDictionary<TcpClient, bool> _clients = new();
+    private readonly TcpListener _listener;
+    private readonly ConcurrentDictionary<TcpProxyConnection, bool> _connections = new();
+    private readonly TcpLink _link = new();
+    private readonly Func<int, TcpRoute?> _route;
     private volatile int _target;
-    private volatile TaskCompletionSource _open = Opened();
-    private volatile bool _refusing;
+    private volatile TcpProxyMode _mode;
+    private int _accepted;
 
     public TcpProxy(int target)
+        : this(target, port: 0, route: null)
     {
-        _target = target;
-        _listener.Start();
-        _ = Accept();
     }
 
-    public int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
+    /// <param name="target">The port of the server.</param>
+    /// <param name="port">The port to listen on; 0 for any.</param>
+    /// <param name="route">
+    /// Chooses the links of a connection by its client's port, in place of the one that <see cref="Freeze"/> blocks. Null closes it.
+    /// </param>
+    internal TcpProxy(int target, int port, Func<int, TcpRoute?>? route)
+    {
+        _target = target;
+        _route = route ?? (_ => new TcpRoute(string.Empty, _link, _link));
+        _listener = new TcpListener(IPAddress.Loopback, port);
+        _listener.Start();
+        Port = ((IPEndPoint)_listener.LocalEndpoint).Port;
+        _ = AcceptAsync();
+    }
+
+    public int Port { get; }
+
+    public string Url => $"http://127.0.0.1:{Port}";
+
+    /// <summary>What happens to new connections.</summary>
+    public TcpProxyMode Mode
+    {
+        get => _mode;
+        set => _mode = value;
+    }
+
+    /// <summary>The number of connections accepted so far.</summary>
+    public int Accepted => Volatile.Read(ref _accepted);
 
     /// <summary>Closes all connections, and forwards new ones to another port.</summary>
     public void SwitchTo(int target)
@@ -30,104 +57,88 @@ public sealed class TcpProxy : IDisposable
         Heal();
     }
 
-    /// <summary>Stops forwarding without closing connections.</summary>
-    public void Freeze() => _open = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+    /// <summary>Holds back the traffic of open and new connections until <see cref="Heal"/>.</summary>
+    public void Freeze() => _link.Block();
 
     /// <summary>Closes every connection, and each new one at once, until <see cref="Heal"/>.</summary>
     public void Cut()
     {
-        _refusing = true;
-        CloseAll();
+        Mode = TcpProxyMode.Refuse;
+        ForEach(static connection => connection.Dispose());
     }
 
     public void Heal()
     {
-        _refusing = false;
-        _open.TrySetResult();
+        Mode = TcpProxyMode.Forward;
+        _link.Heal();
     }
+
+    /// <summary>Stops forwarding on the open connections for good, and resets the chosen ends. The others hang or are half-open.</summary>
+    public void Break(bool resetsClient, bool resetsServer) => ForEach(connection => connection.Break(resetsClient, resetsServer));
+
+    /// <summary>Discards what the clients of the open connections send, and keeps forwarding the other direction.</summary>
+    public void MuteClients() => ForEach(static connection => connection.MuteClient());
 
     public void Dispose()
     {
         _listener.Dispose();
-        CloseAll();
+        Cut();
     }
 
-    private static TaskCompletionSource Opened()
+    /// <summary>Resets both ends of the connections whose <see cref="TcpRoute.Client"/> is chosen.</summary>
+    internal void Reset(Func<string, bool> chosen)
     {
-        var source = new TaskCompletionSource();
-        source.SetResult();
-        return source;
+        foreach (TcpProxyConnection connection in _connections.Keys.Where(connection => chosen(connection.Route.Client)))
+        {
+            connection.Break(resetsClient: true, resetsServer: true);
+        }
     }
 
-    private async Task Accept()
+    private void ForEach(Action<TcpProxyConnection> action)
+    {
+        foreach (TcpProxyConnection connection in _connections.Keys)
+        {
+            action(connection);
+        }
+    }
+
+    private async Task AcceptAsync()
     {
         try
         {
-            for (; ; )
+            while (true)
             {
-                var inner = await _listener.AcceptTcpClientAsync();
-                if (_refusing)
-                {
-                    inner.Dispose();
-                    continue;
-                }
-
-                _ = Connect(inner);
+                _ = ServeAsync(await _listener.AcceptSocketAsync());
             }
         }
-        catch (Exception closed) when (closed is SocketException or ObjectDisposedException or InvalidOperationException)
+        catch (Exception closed) when (closed is SocketException or InvalidOperationException)
         {
+            // The proxy was disposed.
         }
     }
 
-    private async Task Connect(TcpClient inner)
+    private async Task ServeAsync(Socket client)
     {
-        var outer = new TcpClient();
-        _clients.TryAdd(inner, true);
-        _clients.TryAdd(outer, true);
-        try
-        {
-            await outer.ConnectAsync(IPAddress.Loopback, _target);
-            await Task.WhenAny(Pass(inner, outer), Pass(outer, inner));
-        }
-        catch (Exception closed) when (closed is SocketException or ObjectDisposedException)
-        {
-        }
-        finally
-        {
-            inner.Dispose();
-            outer.Dispose();
-        }
-    }
-
-    private async Task Pass(TcpClient from, TcpClient to)
-    {
-        var buffer = new byte[16 * 1024];
-        try
-        {
-            for (; ; )
-            {
-                var count = await from.GetStream().ReadAsync(buffer);
-                if (count == 0)
-                {
-                    return;
-                }
-
-                await _open.Task;
-                await to.GetStream().WriteAsync(buffer.AsMemory(0, count));
-            }
-        }
-        catch (Exception closed) when (closed is IOException or ObjectDisposedException or InvalidOperationException)
-        {
-        }
-    }
-
-    private void CloseAll()
-    {
-        foreach (var client in _clients.Keys)
+        if (_route(((IPEndPoint)client.RemoteEndPoint!).Port) is not { } route)
         {
             client.Dispose();
-            _clients.TryRemove(client, out _);
+            return;
+        }
+
+        // Registered before the mode is read, so that a concurrent cut cannot miss it.
+        var connection = new TcpProxyConnection(client, route, closed => _connections.TryRemove(closed, out _));
+        _connections[connection] = true;
+        Interlocked.Increment(ref _accepted);
+        switch (Mode)
+        {
+            case TcpProxyMode.Forward:
+                await connection.ForwardAsync(_target);
+                break;
+            case TcpProxyMode.Refuse:
+                connection.Dispose();
+                break;
+            default:
+                break;
         }
     }
 }

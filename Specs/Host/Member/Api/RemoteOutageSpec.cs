@@ -26,7 +26,7 @@ public abstract class RemoteOutage(ContractStore.Remote store) : IAsyncLifetime
     public async Task Connection_that_breaks_retries_a_read_and_reports_a_write_as_unknown()
     {
         using var proxy = NewProxy();
-        await using var app = await Instance.ConnectAsync(UrlOf(proxy), Direct);
+        await using var app = await Instance.ConnectAsync(proxy.Url, Direct);
         await app.Etcd.PutAsync("a", "1");
         proxy.Freeze();
         Task[] writes = [app.Etcd.PutAsync("a", "2"), app.Etcd.DeleteAsync("a"), app.Etcd.CompareAndSwapAsync("a", "1", "3")];
@@ -50,7 +50,7 @@ public abstract class RemoteOutage(ContractStore.Remote store) : IAsyncLifetime
     {
         using var proxy = NewProxy();
         proxy.Cut();
-        await using var app = await Instance.ConnectAsync(UrlOf(proxy), Direct);
+        await using var app = await Instance.ConnectAsync(proxy.Url, Direct);
 
         await app.Etcd.PutAsync("a", "1");
 
@@ -62,7 +62,7 @@ public abstract class RemoteOutage(ContractStore.Remote store) : IAsyncLifetime
     {
         using var proxy = NewProxy();
         proxy.Cut();
-        await using var app = await StartWithShortTimeoutAsync(UrlOf(proxy));
+        await using var app = await StartWithShortTimeoutAsync(proxy.Url);
         var watch = app.Etcd.WatchAsync("a").NextAsync();
 
         await Task.WhenAll(
@@ -80,7 +80,7 @@ public abstract class RemoteOutage(ContractStore.Remote store) : IAsyncLifetime
     public async Task Idle_watch_leaves_a_silent_member_and_misses_nothing()
     {
         using var proxy = NewProxy();
-        await using var app = await StartWithShortTimeoutAsync(UrlOf(proxy), Direct);
+        await using var app = await StartWithShortTimeoutAsync(proxy.Url, Direct);
         var first = await Other.PutAsync("a", "1");
         await using var watch = app.Etcd.WatchAsync("a", new EtcdWatchOptions { FromRevision = first }).GetAsyncEnumerator();
         Assert.Equal("a = 1", (await watch.NextAsync()).ToString());
@@ -95,7 +95,7 @@ public abstract class RemoteOutage(ContractStore.Remote store) : IAsyncLifetime
     public async Task Watch_whose_next_change_is_compacted_during_an_outage_ends_with_compacted()
     {
         using var proxy = NewProxy();
-        await using var app = await Instance.ConnectAsync(UrlOf(proxy));
+        await using var app = await Instance.ConnectAsync(proxy.Url);
         await using var watch = app.Etcd.WatchAsync("a").GetAsyncEnumerator();
         await app.Etcd.PutAsync("a", "1");
         await watch.NextAsync();
@@ -112,7 +112,7 @@ public abstract class RemoteOutage(ContractStore.Remote store) : IAsyncLifetime
     public async Task Holder_that_is_cut_off_has_lost_the_lock_before_the_next_gets_it()
     {
         using var proxy = NewProxy();
-        await using var app = await Instance.ConnectAsync(UrlOf(proxy));
+        await using var app = await Instance.ConnectAsync(proxy.Url);
         var held = await Poll.UntilAsync<EtcdHeldKey>("the lock", Timeout, async () => await app.Etcd.LockAsync("job", TimeSpan.FromSeconds(2)));
         var lost = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var registration = held.Lost.Register(lost.SetResult);
@@ -131,7 +131,7 @@ public abstract class RemoteOutage(ContractStore.Remote store) : IAsyncLifetime
         using var proxy = NewProxy();
         await using var client = ClusterClient.Create(new ClusterClientOptions
         {
-            Endpoints = [ClientEndpoint.Parse(UrlOf(proxy))],
+            Endpoints = [ClientEndpoint.Parse(proxy.Url)],
             DialTimeout = Timeout,
             KeepAliveTimeout = Timeout,
         });
@@ -152,7 +152,7 @@ public abstract class RemoteOutage(ContractStore.Remote store) : IAsyncLifetime
         using var proxy = NewProxy();
         await using var client = ClusterClient.Create(new ClusterClientOptions
         {
-            Endpoints = [ClientEndpoint.Parse(UrlOf(proxy)), ClientEndpoint.Parse(Direct)],
+            Endpoints = [ClientEndpoint.Parse(proxy.Url), ClientEndpoint.Parse(Direct)],
             DialTimeout = Timeout,
             KeepAliveTimeout = Timeout,
         });
@@ -181,7 +181,7 @@ public abstract class RemoteOutage(ContractStore.Remote store) : IAsyncLifetime
     public async Task Termination_ends_requests_watches_and_locks()
     {
         using var proxy = NewProxy();
-        await using var app = await Instance.ConnectAsync(UrlOf(proxy));
+        await using var app = await Instance.ConnectAsync(proxy.Url);
         var etcd = app.Etcd;
         var held = await etcd.LockAsync("job", TimeSpan.FromHours(1));
         Assert.Contains("akka.etcd.endpoints", (await Assert.ThrowsAsync<InvalidOperationException>(() => etcd.Node)).Message, StringComparison.Ordinal);
@@ -222,8 +222,6 @@ public abstract class RemoteOutage(ContractStore.Remote store) : IAsyncLifetime
     public Task InitializeAsync() => Other.DeleteRangeAsync(EtcdRange.All);
 
     public Task DisposeAsync() => Task.CompletedTask;
-
-    private static string UrlOf(TcpProxy proxy) => $"http://127.0.0.1:{proxy.Port}";
 
     private static Task UntilAsync(string what, Func<bool> condition) => Poll.UntilAsync(what, Timeout, () => Task.FromResult(condition()));
 

@@ -168,8 +168,8 @@ public sealed class PeerTransportSpec : IAsyncLifetime
     public async Task Member_is_reached_at_its_third_url_while_the_first_two_hang()
     {
         var two = Start(_two);
-        using var first = new FaultyPort(new Uri(_two.PeerUrls[0]).Port) { Mode = FaultyPortMode.Hang };
-        using var second = new FaultyPort(new Uri(_two.PeerUrls[0]).Port) { Mode = FaultyPortMode.Hang };
+        using var first = new TcpProxy(new Uri(_two.PeerUrls[0]).Port) { Mode = TcpProxyMode.Hang };
+        using var second = new TcpProxy(new Uri(_two.PeerUrls[0]).Port) { Mode = TcpProxyMode.Hang };
         var book = BookOf(_two with { PeerUrls = [first.Url, second.Url, .. _two.PeerUrls] });
 
         await Start(_one, book, "akka.remote.etcd.handshake-timeout = 10m").ReachAsync(two);
@@ -218,13 +218,13 @@ public sealed class PeerTransportSpec : IAsyncLifetime
     public async Task Messages_are_received_while_an_actor_holds_the_reading_thread()
     {
         const string Relayed = """akka.remote.default-remote-dispatcher.executor = "ActorEtcd.Dispatch.ConsensusExecutorConfigurator, ActorEtcd.Core" """;
-        using var port = new FaultyPort(new Uri(_two.PeerUrls[0]).Port);
+        using var port = new TcpProxy(new Uri(_two.PeerUrls[0]).Port);
         var two = Start(_two, config: Relayed);
         var one = Start(_one, BookOf(_two with { PeerUrls = [port.Url] }), Relayed);
         await one.ReachAsync(two);
 
         // Only the open connection can deliver now.
-        port.Mode = FaultyPortMode.Reset;
+        port.Mode = TcpProxyMode.Refuse;
 
         using (await two.HoldReadingThreadAsync(one))
         {

@@ -43,7 +43,7 @@ public sealed class ReconnectSpec(ITestOutputHelper output)
             }
 
             // Only one direction heals, and only for new connections.
-            sides[random.Next(2)].Port.Mode = FaultyPortMode.Forward;
+            sides[random.Next(2)].Port.Mode = TcpProxyMode.Forward;
             var start = Stopwatch.GetTimestamp();
             await Task.WhenAll(one.End.ReachAsync(two.End), two.End.ReachAsync(one.End));
             output.WriteLine($"reconnected in {Stopwatch.GetElapsedTime(start).TotalMilliseconds:F0} ms");
@@ -55,18 +55,19 @@ public sealed class ReconnectSpec(ITestOutputHelper output)
     {
         await using var one = new Side(1);
         await using var two = new Side(2);
-        var opened = new TaskCompletionSource();
-        one.Port.Opened = two.Port.Opened = opened.Task;
+        one.Port.Freeze();
+        two.Port.Freeze();
         one.Start(two);
         two.Start(one);
         var reached = Task.WhenAll(one.End.ReachAsync(two.End), two.End.ReachAsync(one.End));
         await Poll.UntilAsync("both to dial", TimeSpan.FromSeconds(60), () => Task.FromResult(one.Port.Accepted > 0 && two.Port.Accepted > 0));
-        opened.SetResult();
+        one.Port.Heal();
+        two.Port.Heal();
         await reached;
 
         // Each member normally sends on the connection that it dialed, which completed last.
-        one.Port.MuteDialers();
-        two.Port.MuteDialers();
+        one.Port.MuteClients();
+        two.Port.MuteClients();
         await Task.WhenAll(one.End.ReachAsync(two.End), two.End.ReachAsync(one.End));
 
         Assert.DoesNotContain(one.End.Warnings.Concat(two.End.Warnings), static line => line.Contains("nothing was received", StringComparison.Ordinal));
@@ -76,8 +77,8 @@ public sealed class ReconnectSpec(ITestOutputHelper output)
     {
         foreach (var side in sides)
         {
-            side.Port.Mode = (FaultyPortMode)random.Next(3);
-            side.Port.Break(closesDialer: random.Next(2) == 0, closesListener: random.Next(2) == 0);
+            side.Port.Mode = (TcpProxyMode)random.Next(3);
+            side.Port.Break(resetsClient: random.Next(2) == 0, resetsServer: random.Next(2) == 0);
         }
 
         var victim = random.Next(2);
@@ -108,7 +109,7 @@ public sealed class ReconnectSpec(ITestOutputHelper output)
     private sealed class Side : IAsyncDisposable
     {
         private readonly ActorEtcd.Members.Member _member;
-        private readonly List<FaultyPort> _ports = [];
+        private readonly List<TcpProxy> _ports = [];
 
         public Side(ulong id)
         {
@@ -116,7 +117,7 @@ public sealed class ReconnectSpec(ITestOutputHelper output)
             AddPort();
         }
 
-        public FaultyPort Port => _ports[^1];
+        public TcpProxy Port => _ports[^1];
 
         public PeerEnd End { get; private set; } = null!;
 
@@ -127,7 +128,7 @@ public sealed class ReconnectSpec(ITestOutputHelper output)
         /// <summary>A membership change gives this member another peer URL.</summary>
         public void Move(Side other)
         {
-            Port.Mode = FaultyPortMode.Hang;
+            Port.Mode = TcpProxyMode.Hang;
             AddPort();
             other.End.Peer.Setup.Peers.Follow(Advertised);
         }
@@ -138,6 +139,6 @@ public sealed class ReconnectSpec(ITestOutputHelper output)
             _ports.ForEach(static port => port.Dispose());
         }
 
-        private void AddPort() => _ports.Add(new FaultyPort(new Uri(_member.PeerUrls[0]).Port));
+        private void AddPort() => _ports.Add(new TcpProxy(new Uri(_member.PeerUrls[0]).Port));
     }
 }

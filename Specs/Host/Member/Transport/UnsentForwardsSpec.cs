@@ -15,8 +15,8 @@ public sealed class UnsentForwardsSpec
     public async Task Forward_to_a_peer_that_is_being_dialed_comes_back_and_is_never_sent(int bytes, bool isChange)
     {
         var (follower, leader) = (PeerSystem.NewMember(1), PeerSystem.NewMember(2));
-        var opened = new TaskCompletionSource();
-        using var port = new FaultyPort(new Uri(leader.PeerUrls[0]).Port) { Opened = opened.Task };
+        using var port = new TcpProxy(new Uri(leader.PeerUrls[0]).Port);
+        port.Freeze();
         await using var one = new PeerEnd(PeerSystem.SetupOf(follower, new PeerBook(MemberTable.Of(PeerSystem.ClusterId, [leader with { PeerUrls = [port.Url] }]))));
         await using var two = new PeerEnd(PeerSystem.SetupOf(leader, new PeerBook(MemberTable.Of(PeerSystem.ClusterId, [follower]))));
         using var inbox = Inbox.Create(one.System);
@@ -29,7 +29,7 @@ public sealed class UnsentForwardsSpec
 
         var refusal = ((ForwardNotSent)await inbox.ReceiveAsync(TimeSpan.FromSeconds(60))).Refusal;
         Assert.Equal((4, 5, bytes), (refusal.Origin, refusal.Sequence, Assert.Single(refusal.Payloads).Length));
-        opened.SetResult();
+        port.Heal();
         await Poll.UntilAsync("a message to arrive", TimeSpan.FromSeconds(60), () =>
         {
             one.ActorOf(two).Tell(new PeerMessage.CommitNotice(one.Id, two.Id, 1, 1));

@@ -1,7 +1,7 @@
-namespace ActorEtcd.Specs.Chaos.Faults;
+namespace ActorEtcd.Specs.Support;
 
-/// <summary>One direction between two members.</summary>
-internal sealed class Link
+/// <summary>The faults of one direction of the connections through a <see cref="TcpProxy"/>.</summary>
+internal sealed class TcpLink
 {
     private volatile TaskCompletionSource _open = Opened();
     private volatile int _delayMilliseconds;
