@@ -57,7 +57,7 @@ internal sealed class ChaosCluster : IAsyncDisposable
     public PeerLinks Links { get; } = new();
 
     public string Logs => string.Join(
-        '\n', _members.Concat(_guests).Concat(_gone).Where(member => member != null).Select(member => $"===== {member.Settings.Name}\n{member.LastWords}"));
+        '\n', _members.Concat(_guests).Concat(_gone).Where(member => member != null).Select(member => $"===== {member.Settings.Name}\n{member.LogTail}"));
 
     public static async Task<ChaosCluster> StartAsync(ChaosSettings settings)
     {

@@ -123,7 +123,7 @@ public sealed partial class CommandLineConformanceSpec : IDisposable
         await using ServerRun etcd = Start(new ProcessStartInfo(EtcdProcess.Binary), arguments, environment, "etcd");
         int code = await etcd.ExitCodeAsync();
         await using ServerRun ours = Start(ActorEtcdProcess.Executable(), arguments, environment, "ours");
-        Assert.True(code == await ours.ExitCodeAsync(), $"etcd ended with {code}:\n{etcd.Story()}\nours:\n{ours.Story()}");
+        Assert.True(code == await ours.ExitCodeAsync(), $"etcd ended with {code}:\n{etcd.Log}\nours:\n{ours.Log}");
         Assert.Contains(reason ?? ReasonOf(etcd), ours.Errors[^1], StringComparison.Ordinal);
     }
 

@@ -54,12 +54,12 @@ public sealed class PortableTlsSpec : IDisposable
         server.Start();
         await Poll.UntilAsync("the server to be ready", Timeout, () => server.IsRunning
             ? Task.FromResult(server.Log.Contains("ready to serve client requests", StringComparison.Ordinal))
-            : throw new ServerExitedException(server.LastWords));
+            : throw new ServerExitedException(server.LogTail));
 
         await Poll.UntilAsync("a put with a certificate", Timeout, async () =>
         {
             string output = await PutAsync(server, "--command-timeout=60s", "--dial-timeout=60s", "--cert", Certificate, "--key", Key);
-            return output == "OK" ? true : throw new IOException($"{output}\n{server.LastWords}");
+            return output == "OK" ? true : throw new IOException($"{output}\n{server.LogTail}");
         });
         Assert.NotEqual("OK", await PutAsync(server, "--command-timeout=1s", "--dial-timeout=1s"));
     }

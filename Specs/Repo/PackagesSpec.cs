@@ -105,7 +105,7 @@ public sealed class PackagesSpec(PackagesSpec.Feed feed) : IClassFixture<Package
             ["MSBUILDDISABLENODEREUSE"] = "1",
         };
         await using var run = ServerRun.Start(new ProcessStartInfo("sh"), ["-exc", string.Join('\n', script)], environment, clone);
-        Assert.True(await run.ExitCodeAsync(TimeSpan.FromMinutes(20)) == 0, run.Story());
+        Assert.True(await run.ExitCodeAsync(TimeSpan.FromMinutes(20)) == 0, run.Log);
         Assert.All(["actoretcd", "actoretcd.testkit", "akka"], package => Assert.True(Directory.Exists(Path.Combine(home.Path, "cache", package)), package));
     }
 
@@ -162,7 +162,7 @@ public sealed class PackagesSpec(PackagesSpec.Feed feed) : IClassFixture<Package
         var clone = Path.Combine(feed.Path, "clone");
         await using (var git = ServerRun.Start(new ProcessStartInfo("git"), ["clone", "--quiet", new Uri(Repository.Root).AbsoluteUri, clone]))
         {
-            Assert.True(await git.ExitCodeAsync() == 0, git.Story());
+            Assert.True(await git.ExitCodeAsync() == 0, git.Log);
         }
 
         await feed.DotnetAsync("pack", clone, "-c", "Release", "-o", Path.Combine(feed.Path, "feed"), $"-p:Version={Version}.clone");
@@ -223,7 +223,7 @@ public sealed class PackagesSpec(PackagesSpec.Feed feed) : IClassFixture<Package
     private static Task SoldAsync(ServerRun run, string instance, int price) => Poll.UntilAsync($"a sale by {instance} for {price}", SampleTimeout, () =>
         run.Output.Any(line => line.StartsWith($"{instance}: seat ", StringComparison.Ordinal) && line.EndsWith($" for {price}", StringComparison.Ordinal))
             ? Task.FromResult(true)
-            : throw new InvalidOperationException(run.Story()));
+            : throw new InvalidOperationException(run.Log));
 
     private static Task<Report> ReportAsync(string client, int ticketsMin) => Poll.UntilAsync("a report", SampleTimeout, async () =>
         JsonSerializer.Deserialize<Report>((await Etcdctl.RunAsync(client, "get", Reporter.Key, "--print-value-only")).Output) is { } report
@@ -288,8 +288,8 @@ public sealed class PackagesSpec(PackagesSpec.Feed feed) : IClassFixture<Package
             await using var run = ServerRun.Start(new ProcessStartInfo("dotnet"), arguments, environment, Path);
 
             // Beside other specs, compiling the whole solution takes minutes.
-            Assert.True(await run.ExitCodeAsync(TimeSpan.FromMinutes(10)) == 0, $"dotnet {string.Join(' ', arguments)}\n{run.Story()}");
-            return run.Story();
+            Assert.True(await run.ExitCodeAsync(TimeSpan.FromMinutes(10)) == 0, $"dotnet {string.Join(' ', arguments)}\n{run.Log}");
+            return run.Log;
         }
     }
 }

@@ -1,29 +1,23 @@
 using System.Diagnostics;
-using System.Runtime.InteropServices;
 using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using Google.Protobuf;
 
 namespace ActorEtcd.Specs.Support;
 
-/// <summary>A server process of a spec: started, signalled and ended by its own id only.</summary>
+/// <summary>A member of a cluster, which runs as a new <see cref="ChildProcess"/> after each start.</summary>
 internal abstract class MemberProcess : IAsyncDisposable
 {
     private const int LogLinesMax = 20_000;
-    private const int TailLines = 400;
     private const string UserEmpty = "etcdserver: user name is empty";
-    private const int SignalTerminate = 15;
-    private const int SignalContinue = 18;
-    private const int SignalStop = 19;
 
     private static readonly TimeSpan ReadyWithin = TimeSpan.FromSeconds(120);
-    private static readonly TimeSpan ExitWithin = TimeSpan.FromSeconds(90);
     private static readonly TimeSpan ReadWithin = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ConnectWithin = TimeSpan.FromSeconds(30);
 
-    private readonly Queue<string> _log = new();
-    private readonly List<Process> _ended = [];
-    private Process? _process;
+    private readonly ProcessLog _log = new(LogLinesMax);
+    private readonly List<ChildProcess> _exited = [];
+    private ChildProcess? _process;
 
     protected MemberProcess(MemberSettings settings)
     {
@@ -37,37 +31,32 @@ internal abstract class MemberProcess : IAsyncDisposable
 
     public string Endpoint => $"127.0.0.1:{Settings.ClientPort}";
 
-    public bool IsRunning => _process is { HasExited: false };
+    public bool IsRunning => _process is { IsRunning: true };
 
     public int ProcessId => Running().Id;
 
     /// <summary>The output of the process across all restarts.</summary>
-    public string Log
-    {
-        get
-        {
-            lock (_log)
-            {
-                return string.Join('\n', _log);
-            }
-        }
-    }
+    public string Log => _log.ToString();
 
     /// <summary>The last lines that the process wrote.</summary>
-    public string LastWords
-    {
-        get
-        {
-            lock (_log)
-            {
-                return string.Join('\n', _log.TakeLast(TailLines));
-            }
-        }
-    }
+    public string LogTail => _log.Tail();
 
     public static MemberProcess Of(ServerKind kind, MemberSettings settings)
     {
         return kind == ServerKind.Etcd ? new EtcdProcess(settings) : new ActorEtcdProcess(settings);
+    }
+
+    /// <summary>Throws unless the server responds to a linearizable read. An authentication error counts as a response.</summary>
+    public static async Task ProbeAsync(EtcdChannel channel)
+    {
+        try
+        {
+            await channel.UnaryAsync(EtcdMethods.Range, new RangeRequest { Key = ByteString.CopyFromUtf8("\0") }, deadline: ReadWithin);
+        }
+        catch (GrpcCallException refusal) when (refusal.Detail == UserEmpty)
+        {
+            // The read has reached the store.
+        }
     }
 
     /// <summary>Starts without waiting. The data directory is kept from an earlier start.</summary>
@@ -80,32 +69,15 @@ internal abstract class MemberProcess : IAsyncDisposable
 
         Directory.CreateDirectory(Path.GetDirectoryName(Settings.DataDir)!);
         ProcessStartInfo start = Command();
-        foreach (string argument in CommonArguments().Concat(Settings.ExtraArguments))
-        {
-            start.ArgumentList.Add(argument);
-        }
-
-        foreach ((string name, string value) in Settings.Environment)
-        {
-            start.Environment[name] = value;
-        }
-
-        start.RedirectStandardOutput = true;
-        start.RedirectStandardError = true;
-        start.UseShellExecute = false;
         start.WorkingDirectory = Path.GetDirectoryName(Settings.DataDir)!;
-        var process = new Process { StartInfo = start };
-        process.OutputDataReceived += (_, line) => Keep(line.Data);
-        process.ErrorDataReceived += (_, line) => Keep(line.Data);
-        Keep($"--- start of {start.FileName} {string.Join(' ', start.ArgumentList)}");
-        process.Start();
-        process.BeginOutputReadLine();
-        process.BeginErrorReadLine();
+        string[] arguments = [.. CommonArguments(), .. Settings.ExtraArguments];
+        _log.Add($"--- start of {start.FileName} {string.Join(' ', start.ArgumentList.Concat(arguments))}");
+        var process = new ChildProcess(start, arguments, Settings.Environment, _log);
 
         // Other threads may query the process state, which is valid only after start and before disposal.
         if (Interlocked.Exchange(ref _process, process) is { } before)
         {
-            _ended.Add(before);
+            _exited.Add(before);
         }
     }
 
@@ -115,32 +87,14 @@ internal abstract class MemberProcess : IAsyncDisposable
         await WaitUntilReadyAsync();
     }
 
-    /// <summary>
-    /// Waits for a response to a linearizable range, which shows that the member has a leader and has caught up. An authentication
-    /// error also counts.
-    /// </summary>
+    /// <summary>Waits for a linearizable read, which shows that the member has a leader and has caught up.</summary>
     public async Task WaitUntilReadyAsync(TimeSpan? within = null)
     {
         await Poll.UntilAsync($"{Settings.Name} to serve a linearizable read", within ?? ReadyWithin, async () =>
         {
-            if (!IsRunning)
-            {
-                throw new ServerExitedException($"{Settings.Name} exited with {_process?.ExitCode}\n{LastWords}");
-            }
-
+            Started().ThrowIfExited(Settings.Name);
             await using EtcdChannel channel = await ConnectAsync();
-            try
-            {
-                await channel.UnaryAsync(
-                    EtcdMethods.Range,
-                    new RangeRequest { Key = ByteString.CopyFromUtf8("\0") },
-                    deadline: ReadWithin);
-            }
-            catch (GrpcCallException refusal) when (refusal.Detail == UserEmpty)
-            {
-                return true;
-            }
-
+            await ProbeAsync(channel);
             return true;
         });
     }
@@ -156,40 +110,18 @@ internal abstract class MemberProcess : IAsyncDisposable
     }
 
     /// <summary>kill -9.</summary>
-    public async Task KillAsync()
-    {
-        Process process = Running();
-        process.Kill();
-        await WaitForExitAsync(process);
-    }
+    public async Task KillAsync() => await LogExitAsync(Running().KillAsync());
 
     /// <summary>SIGTERM; the exit code.</summary>
-    public async Task<int> TerminateAsync()
-    {
-        Process process = Running();
-        Signal(SignalTerminate);
-        await WaitForExitAsync(process);
-        return process.ExitCode;
-    }
+    public async Task<int> TerminateAsync() => await LogExitAsync(Running().EndAsync());
 
     /// <summary>The exit code of a process that exits on its own, such as one with bad flags.</summary>
-    public async Task<int> WaitForExitAsync()
-    {
-        Process process = _process ?? throw new InvalidOperationException($"{Settings.Name} was never started");
-        await WaitForExitAsync(process);
-        return process.ExitCode;
-    }
+    public async Task<int> WaitForExitAsync() => await LogExitAsync(Started().ExitCodeAsync());
 
     /// <summary>SIGSTOP: the process keeps its sockets and does nothing.</summary>
-    public void Pause()
-    {
-        Signal(SignalStop);
-    }
+    public void Pause() => Running().Signal(ChildProcess.SignalStop);
 
-    public void Resume()
-    {
-        Signal(SignalContinue);
-    }
+    public void Resume() => Running().Signal(ChildProcess.SignalContinue);
 
     public async ValueTask DisposeAsync()
     {
@@ -198,15 +130,15 @@ internal abstract class MemberProcess : IAsyncDisposable
             await KillAsync();
         }
 
-        _process?.Dispose();
-        _ended.ForEach(process => process.Dispose());
+        foreach (ChildProcess process in _exited.Append(_process).OfType<ChildProcess>())
+        {
+            await process.DisposeAsync();
+        }
+
         GC.SuppressFinalize(this);
     }
 
     protected abstract ProcessStartInfo Command();
-
-    [DllImport("libc", EntryPoint = "kill", SetLastError = true)]
-    private static extern int SendSignal(int processId, int signal);
 
     private IEnumerable<string> CommonArguments()
     {
@@ -224,49 +156,15 @@ internal abstract class MemberProcess : IAsyncDisposable
         ];
     }
 
-    private async Task WaitForExitAsync(Process process)
+    private async Task<int> LogExitAsync(Task<int> exit)
     {
-        using var timeout = new CancellationTokenSource(ExitWithin);
-        try
-        {
-            await process.WaitForExitAsync(timeout.Token);
-        }
-        catch (OperationCanceledException)
-        {
-            throw new TimeoutException($"waited {ExitWithin.TotalSeconds} s for {Settings.Name} to exit\n{LastWords}");
-        }
-
-        Keep($"--- exited with {process.ExitCode}");
+        int code = await exit;
+        _log.Add($"--- exited with {code}");
+        return code;
     }
 
-    private void Signal(int signal)
-    {
-        int id = Running().Id;
-        if (SendSignal(id, signal) != 0)
-        {
-            throw new InvalidOperationException($"signal {signal} to {id}: error {Marshal.GetLastPInvokeError()}");
-        }
-    }
+    private ChildProcess Started() => _process ?? throw new ServerExitedException($"{Settings.Name} was never started");
 
-    private Process Running()
-    {
-        return IsRunning ? _process! : throw new ServerExitedException($"{Settings.Name} is not running\n{LastWords}");
-    }
-
-    private void Keep(string? line)
-    {
-        if (line == null)
-        {
-            return;
-        }
-
-        lock (_log)
-        {
-            _log.Enqueue(line);
-            while (_log.Count > LogLinesMax)
-            {
-                _log.Dequeue();
-            }
-        }
-    }
+    private ChildProcess Running()
+        => _process is { IsRunning: true } process ? process : throw new ServerExitedException($"{Settings.Name} is not running\n{LogTail}");
 }

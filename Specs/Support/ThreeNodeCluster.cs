@@ -132,6 +132,6 @@ internal sealed class ThreeNodeCluster : IAsyncDisposable
 
     private string Log()
     {
-        return string.Join('\n', Members.Select(member => $"===== {member.Settings.Name}\n{member.LastWords}"));
+        return string.Join('\n', Members.Select(member => $"===== {member.Settings.Name}\n{member.LogTail}"));
     }
 }

@@ -135,7 +135,7 @@ public sealed class FullDiskSpec : IDisposable
         }
         catch (Exception failure)
         {
-            string logs = string.Join('\n', _members.Select(static member => $"===== {member.Settings.Name}\n{member.LastWords}"));
+            string logs = string.Join('\n', _members.Select(static member => $"===== {member.Settings.Name}\n{member.LogTail}"));
             throw new InvalidOperationException($"{failure.Message}\n{logs}", failure);
         }
         finally

@@ -128,7 +128,7 @@ internal sealed class GrowingCluster : IAsyncDisposable
         }
         catch (Exception failure)
         {
-            string logs = string.Join('\n', _all.Select(member => $"===== {member.Settings.Name}\n{member.LastWords}"));
+            string logs = string.Join('\n', _all.Select(member => $"===== {member.Settings.Name}\n{member.LogTail}"));
             throw new InvalidOperationException($"{failure.Message}\n{logs}", failure);
         }
     }

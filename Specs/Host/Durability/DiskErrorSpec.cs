@@ -122,7 +122,7 @@ public sealed class DiskErrorSpec(ITestOutputHelper output) : IDisposable
         }
         catch (ServerExitedException)
         {
-            Assert.True(await member.WaitForExitAsync() == 1, $"it crashed or reported success\n{member.LastWords}");
+            Assert.True(await member.WaitForExitAsync() == 1, $"it crashed or reported success\n{member.LogTail}");
         }
     }
 

@@ -186,6 +186,6 @@ public sealed class FullVolumeSpec : IAsyncLifetime, IDisposable
         {
             null => false,
             GrpcCallException { Code: StatusCode.ResourceExhausted } => true,
-            var failure => throw new InvalidOperationException(member.LastWords, failure),
+            var failure => throw new InvalidOperationException(member.LogTail, failure),
         };
 }

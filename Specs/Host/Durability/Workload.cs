@@ -105,7 +105,7 @@ internal sealed class Workload
         foreach (var (key, value) in _acknowledged)
         {
             var read = await channel.UnaryAsync(EtcdMethods.Range, new RangeRequest { Key = ByteString.CopyFromUtf8(key), Serializable = true }, WaitTimeout);
-            Assert.True(value == read.Kvs.SingleOrDefault()?.Value.ToStringUtf8(), $"the acknowledged write of {key} is lost\n{member.LastWords}");
+            Assert.True(value == read.Kvs.SingleOrDefault()?.Value.ToStringUtf8(), $"the acknowledged write of {key} is lost\n{member.LogTail}");
         }
     }
 }

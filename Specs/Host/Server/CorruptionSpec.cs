@@ -68,7 +68,7 @@ public sealed class CorruptionSpec
 
         if (more.Length == 0)
         {
-            await run.SaysAsync("saved snapshot");
+            await run.WaitForLineAsync("saved snapshot");
 
             // The log is trimmed after the snapshot; that has finished once a later write completes.
             await node.PutAsync("later", "v");
@@ -80,7 +80,7 @@ public sealed class CorruptionSpec
     private static async Task<ServerRun> RefusedAsync(Node node, string file, string reason)
     {
         await using ServerRun run = await ServerRun.ToEndAsync(node.Arguments());
-        Assert.True(await run.ExitCodeAsync() == 1, run.Story());
+        Assert.True(await run.ExitCodeAsync() == 1, run.Log);
         string line = run.Errors[^1];
         Assert.StartsWith("actor-etcd: ", line, StringComparison.Ordinal);
         Assert.Contains(file, line, StringComparison.Ordinal);

@@ -39,9 +39,9 @@ public sealed class EntryScriptSpec : IDisposable
         await channel.OnceAsync(EtcdMethods.Compact, new CompactionRequest { Revision = 3 }, "etcdserver: mvcc: required revision has been compacted");
         await using (ServerRun checking = Start(2, "--feature-gates=InitialCorruptCheck=true"))
         {
-            Assert.Matches(": [12] other members compared", await checking.SaysAsync("finished peer corruption check"));
+            Assert.Matches(": [12] other members compared", await checking.WaitForLineAsync("finished peer corruption check"));
             await checking.ServesAsync();
-            await Poll.UntilAsync("the line", TimeSpan.FromMinutes(1), () => Task.FromResult(checking.Story().Contains(Established, StringComparison.Ordinal)));
+            await Poll.UntilAsync("the line", TimeSpan.FromMinutes(1), () => Task.FromResult(checking.Log.Contains(Established, StringComparison.Ordinal)));
             await checking.EndAsync();
         }
 
@@ -49,7 +49,7 @@ public sealed class EntryScriptSpec : IDisposable
         string other = Path.Combine(_nodes[2].Directory, "other");
         await using (ServerRun stranger = Start(2, "--data-dir", other, "--initial-cluster-token", "other"))
         {
-            await stranger.SaysAsync(OtherCluster);
+            await stranger.WaitForLineAsync(OtherCluster);
             Assert.Equal(1, await stranger.ExitCodeAsync());
         }
 
@@ -57,10 +57,10 @@ public sealed class EntryScriptSpec : IDisposable
         var removal = new MemberRemoveRequest { ID = members.Members.Single(static member => member.Name == "m2").ID };
         await channel.OnceAsync(AdminMethods.MemberRemove, removal, "etcdserver: member not found");
         await using ServerRun removed = Start(2);
-        await removed.SaysAsync(Removed);
+        await removed.WaitForLineAsync(Removed);
         await removed.ExitCodeAsync();
-        Assert.DoesNotContain(Established, removed.Story(), StringComparison.Ordinal);
-        Assert.DoesNotContain(OtherCluster, first.Story() + second.Story(), StringComparison.Ordinal);
+        Assert.DoesNotContain(Established, removed.Log, StringComparison.Ordinal);
+        Assert.DoesNotContain(OtherCluster, first.Log + second.Log, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -69,11 +69,11 @@ public sealed class EntryScriptSpec : IDisposable
         await using ServerRun alone = await _nodes[0].ServeAsync();
         await using ServerRun stranger = Start(1);
 
-        await stranger.SaysAsync(OtherCluster);
-        await alone.SaysAsync("cluster ID mismatch");
+        await stranger.WaitForLineAsync(OtherCluster);
+        await alone.WaitForLineAsync("cluster ID mismatch");
 
-        Assert.DoesNotContain(OtherCluster, alone.Story(), StringComparison.Ordinal);
-        Assert.DoesNotContain(Established, stranger.Story(), StringComparison.Ordinal);
+        Assert.DoesNotContain(OtherCluster, alone.Log, StringComparison.Ordinal);
+        Assert.DoesNotContain(Established, stranger.Log, StringComparison.Ordinal);
     }
 
     private ServerRun Start(int index, params string[] more) => ServerRun.Start(_nodes[index].Arguments(

@@ -144,7 +144,7 @@ public sealed partial class StartSpec
         using var node = new Node();
         string others = $"{node.PeerUrl},b=http://127.0.0.1:{FreePorts.Next()},c=http://127.0.0.1:{FreePorts.Next()}";
         await using ServerRun run = ServerRun.Start(node.Arguments("--initial-cluster", "default=" + others, "--election-timeout", "45000"));
-        await run.SaysAsync("prober detected unhealthy status");
+        await run.WaitForLineAsync("prober detected unhealthy status");
 
         var waited = Stopwatch.StartNew();
         Assert.Equal(0, await run.EndAsync());
@@ -157,7 +157,7 @@ public sealed partial class StartSpec
         using var node = new Node();
         string others = $"{node.PeerUrl},b=http://127.0.0.1:{FreePorts.Next()},c=http://127.0.0.1:{FreePorts.Next()}";
         await using ServerRun run = ServerRun.Start(node.Arguments("--initial-cluster", "default=" + others));
-        await run.SaysAsync("failed to publish local member");
+        await run.WaitForLineAsync("failed to publish local member");
 
         Assert.DoesNotContain(run.Errors, line => ReadyPhrases.Any(phrase => line.Contains(phrase, StringComparison.Ordinal)));
         (int status, string body) = await node.GetAsync("/health");

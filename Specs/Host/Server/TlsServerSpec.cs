@@ -42,7 +42,7 @@ public sealed class TlsServerSpec : IDisposable
         Assert.Equal(0, health.ExitCode);
         Assert.True(status.ExitCode == 0, status.Errors);
         Assert.NotEqual(0, without.ExitCode);
-        await run.SaysAsync("tls: client didn't provide a certificate");
+        await run.WaitForLineAsync("tls: client didn't provide a certificate");
     }
 
     [Fact]

@@ -32,7 +32,7 @@ public sealed class UnixSocketSpec : IDisposable
             using var other = new Node();
             await using ServerRun refused = await ServerRun.ToEndAsync(other.Arguments("--listen-client-urls", Url));
             Assert.Equal(1, await refused.ExitCodeAsync());
-            Assert.Contains($"listen unix {SocketPath}: bind: address already in use", refused.Story(), StringComparison.Ordinal);
+            Assert.Contains($"listen unix {SocketPath}: bind: address already in use", refused.Log, StringComparison.Ordinal);
             await first.KillAsync();
         }
 

@@ -123,7 +123,7 @@ public sealed class SalvageSpec(KilledMember dead) : IClassFixture<KilledMember>
         await using var run = ServerRun.Start(
             new ProcessStartInfo("strace", ["-f", "-o", trace, "-e", "trace=openat", program.FileName, .. program.ArgumentList]),
             ["utl", "snapshot", "restore", Source.Data, "--data-dir", Target.Data]);
-        Assert.True(await run.ExitCodeAsync() == 0, run.Story());
+        Assert.True(await run.ExitCodeAsync() == 0, run.Log);
         var opens = Array.FindAll(await File.ReadAllLinesAsync(trace), line => line.Contains(Source.Data, StringComparison.Ordinal));
         Assert.NotEmpty(opens);
         Assert.All(opens, static line => Assert.Contains("O_RDONLY", line, StringComparison.Ordinal));
@@ -198,7 +198,7 @@ public sealed class SalvageSpec(KilledMember dead) : IClassFixture<KilledMember>
         await using var run = await ServerRun.ToEndAsync(
             "ctl", "snapshot", "restore", Source.Data, "--source-wal-dir", Source.Wal, "--data-dir", alone[2].DataDir, "--name", "m2",
             "--initial-cluster", cluster, "--initial-cluster-token", alone[2].Token, "--initial-advertise-peer-urls", alone[2].PeerUrl);
-        Assert.True(await run.ExitCodeAsync() == 0, run.Story());
+        Assert.True(await run.ExitCodeAsync() == 0, run.Log);
 
         ActorEtcdProcess[] members = [first, second, third];
         Array.ForEach(members, static member => member.Start());

@@ -23,7 +23,7 @@ public sealed partial class EtcdStartedByMistakeSpec : IDisposable
                 await _node.PutAsync($"k{key}", "v");
             }
 
-            await first.SaysAsync("saved snapshot");
+            await first.WaitForLineAsync("saved snapshot");
             before = await _node.ContentAsync();
             await first.EndAsync();
         }
@@ -54,7 +54,7 @@ public sealed partial class EtcdStartedByMistakeSpec : IDisposable
 
         using HttpResponseMessage response = await http.GetAsync(new Uri($"{_node.PeerUrl}/raft/probing"));
 
-        Assert.Contains("from 127.0.0.1", await run.SaysAsync("it runs etcd"), StringComparison.Ordinal);
+        Assert.Contains("from 127.0.0.1", await run.WaitForLineAsync("it runs etcd"), StringComparison.Ordinal);
     }
 
     [GeneratedRegex(@"(/\S+)\.broken")]

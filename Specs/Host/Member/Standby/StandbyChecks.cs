@@ -90,7 +90,7 @@ internal static class StandbyChecks
         }
         catch (TimeoutException timeout)
         {
-            throw new TimeoutException($"{timeout.Message}\n{member.LastWords}", timeout);
+            throw new TimeoutException($"{timeout.Message}\n{member.LogTail}", timeout);
         }
     }
 

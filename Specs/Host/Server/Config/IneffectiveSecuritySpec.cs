@@ -113,14 +113,14 @@ public sealed partial class IneffectiveSecuritySpec : IDisposable
         await using var run = ServerRun.Start(Expand(arguments
             .Replace("URL", $"http://127.0.0.1:{FreePorts.Next()}", StringComparison.Ordinal)
             .Replace("LISTEN", $"127.0.0.1:{FreePorts.Next()}", StringComparison.Ordinal)));
-        await run.SaysAsync(arguments.Split(' ')[0] switch
+        await run.WaitForLineAsync(arguments.Split(' ')[0] switch
         {
             "dashboard" => "serving the dashboard",
             "grpc-proxy" => "gRPC proxy",
             _ => "ready to proxy client requests",
         });
 
-        Assert.All(flags.Split(' '), flag => Assert.Contains($"--{flag} has no effect", run.Story(), StringComparison.Ordinal));
+        Assert.All(flags.Split(' '), flag => Assert.Contains($"--{flag} has no effect", run.Log, StringComparison.Ordinal));
     }
 
     [GeneratedRegex(@"(^|-)(tls|ssl|(ca)?certs?|ca|crl|ciphers?|auth|jwt|audit|user|password|secret|insecure|key)(-|$)")]

@@ -1,5 +1,3 @@
-using System.Diagnostics;
-using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using ActorEtcd.Specs.Support;
@@ -7,52 +5,26 @@ using ActorEtcd.Specs.Support;
 namespace ActorEtcd.Specs.Host.Server.Dashboard;
 
 /// <summary>A process of <c>actor-etcd dashboard</c>.</summary>
-internal sealed class DashboardProcess : IAsyncDisposable
+internal sealed class DashboardProcess : ChildProcess
 {
-    private static readonly TimeSpan ReadyWithin = TimeSpan.FromSeconds(90);
+    private readonly int _port;
 
-    private readonly Process _process;
-
-    private DashboardProcess(string address, IEnumerable<string> arguments)
+    private DashboardProcess(int port, IEnumerable<string> arguments)
+        : base(ActorEtcdProcess.Executable(), ["dashboard", "--listen-addr", $"127.0.0.1:{port}", .. arguments])
     {
-        Address = address;
-        ProcessStartInfo start = ActorEtcdProcess.Executable();
-        foreach (string argument in (string[])["dashboard", "--listen-addr", address, .. arguments])
-        {
-            start.ArgumentList.Add(argument);
-        }
-
-        _process = Process.Start(start)!;
+        _port = port;
     }
 
-    public string Address { get; }
+    public string Address => $"127.0.0.1:{_port}";
 
-    public static async Task<DashboardProcess> StartAsync(string endpoints, params string[] arguments)
+    public static Task<DashboardProcess> StartAsync(string endpoints, params string[] arguments) => ReadyAsync(
+        new DashboardProcess(FreePorts.Next(), ["--endpoints", endpoints, .. arguments]), static started => started.WaitUntilReadyAsync());
+
+    private Task WaitUntilReadyAsync() => Poll.UntilAsync("the dashboard to be served", WaitTimeout, async () =>
     {
-        var dashboard = new DashboardProcess($"127.0.0.1:{FreePorts.Next()}", ["--endpoints", endpoints, .. arguments]);
-        int port = int.Parse(dashboard.Address.Split(':')[1], CultureInfo.InvariantCulture);
-        await Poll.UntilAsync("the dashboard to be served", ReadyWithin, async () =>
-        {
-            if (dashboard._process.HasExited)
-            {
-                throw new ServerExitedException($"the dashboard exited with {dashboard._process.ExitCode}");
-            }
-
-            using var client = new TcpClient();
-            await client.ConnectAsync(IPAddress.Loopback, port);
-            return true;
-        });
-        return dashboard;
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        if (!_process.HasExited)
-        {
-            _process.Kill();
-            await _process.WaitForExitAsync();
-        }
-
-        _process.Dispose();
-    }
+        ThrowIfExited("the dashboard");
+        using var client = new TcpClient();
+        await client.ConnectAsync(IPAddress.Loopback, _port);
+        return true;
+    });
 }

@@ -51,7 +51,7 @@ public sealed class BenchSpec : IDisposable
     {
         await using ServerRun bench = await ServerRun.ToEndAsync(
             ["bench", .. load, "--endpoints", endpoint, "--total", "50", "--conns", "2", "--clients", "5", "--json"]);
-        Assert.True(await bench.ExitCodeAsync() == 0, $"{string.Join(' ', load)}: {bench.Story()}");
+        Assert.True(await bench.ExitCodeAsync() == 0, $"{string.Join(' ', load)}: {bench.Log}");
         using JsonDocument result = JsonDocument.Parse(Assert.Single(bench.Output));
         Assert.Equal(0, result.RootElement.GetProperty("errors").GetInt64());
     }

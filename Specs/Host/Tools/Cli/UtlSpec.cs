@@ -135,7 +135,7 @@ public sealed class UtlSpec : IDisposable
     private static async Task<(string Output, string Errors)> RunAsync(string[] arguments)
     {
         await using var run = await ServerRun.ToEndAsync(["utl", .. arguments]);
-        Assert.True(await run.ExitCodeAsync() == 0, run.Story());
+        Assert.True(await run.ExitCodeAsync() == 0, run.Log);
         return (string.Join('\n', run.Output), string.Join('\n', run.Errors));
     }
 

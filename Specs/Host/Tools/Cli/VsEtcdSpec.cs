@@ -25,7 +25,7 @@ public sealed class VsEtcdSpec
             ["--quick", "--ours", program, "--etcd", EtcdProcess.Binary, "--only", $"^{name}$", .. options],
             new Dictionary<string, string> { ["DOTNET_ROOT"] = Path.GetDirectoryName(Environment.ProcessPath)! });
 
-        Assert.True(await script.ExitCodeAsync() == 0, script.Story());
+        Assert.True(await script.ExitCodeAsync() == 0, script.Log);
 
         string[][] rows = [.. script.Output.Where(static line => line.Length > 0).Skip(2).Select(static line => line.Split('|', StringSplitOptions.TrimEntries)[1..^1])];
         Assert.Equal([[title, "etcd"], [title, "ActorEtcd"], [title, "ratio"]], rows.Select(static row => row[..2]));

@@ -32,18 +32,18 @@ public sealed partial class CtlOutageSpec
         string endpoint = $"127.0.0.1:{link.Port}";
         RunningCtl Start(params string[] arguments) => new(endpoint, [User, "--dial-timeout=5s", .. arguments]);
         await RunAsync(server, User, "put", "k/1", "before");
-        using var watch = Start("watch", "--prefix", "k/", "--rev=1");
+        await using var watch = Start("watch", "--prefix", "k/", "--rev=1");
         await watch.LineAsync("before");
-        using var mirror = Start("make-mirror", "--prefix=k/", "--dest-prefix=copy/", "--dest-user=root:root", endpoint);
+        await using var mirror = Start("make-mirror", "--prefix=k/", "--dest-prefix=copy/", "--dest-user=root:root", endpoint);
         await UntilAsync(server, "before", User, "get", "copy/1");
-        using var observer = Start("elect", "-l", "e");
-        using var leader = Start("elect", "e", "ann");
+        await using var observer = Start("elect", "-l", "e");
+        await using var leader = Start("elect", "e", "ann");
         await observer.LineAsync("ann");
-        using var holder = Start("lock", "job", "--ttl=90", "--", "sh", "-c", "echo started $ETCD_LOCK_KEY; exec sleep 200");
+        await using var holder = Start("lock", "job", "--ttl=90", "--", "sh", "-c", "echo started $ETCD_LOCK_KEY; exec sleep 200");
         string lockLease = (await holder.LineAsync("started")).Split('/')[1];
-        using var waiter = Start("lock", "job", "--ttl=90", "echo", "second");
+        await using var waiter = Start("lock", "job", "--ttl=90", "echo", "second");
         await UntilAsync(server, "\"count\":2", User, "get", "--prefix", "job/", "-w", "json");
-        using var keeper = Start("lease", "keep-alive", (await RunAsync(server, User, "lease", "grant", "45")).Split(' ')[1]);
+        await using var keeper = Start("lease", "keep-alive", (await RunAsync(server, User, "lease", "grant", "45")).Split(' ')[1]);
         await keeper.LineAsync("keepalived");
 
         // Longer than the dial timeout. A password change invalidates the user's tokens, as their expiry does.
@@ -77,7 +77,7 @@ public sealed partial class CtlOutageSpec
     {
         await using var server = await SingleServer.StartAsync(ServerKind.ActorEtcd);
         using var link = new TcpProxy(server.Process.Settings.ClientPort);
-        using var holder = new RunningCtl($"127.0.0.1:{link.Port}", "lock", "job", "--ttl=12", "--", "sh", "-c", StubbornJob);
+        await using var holder = new RunningCtl($"127.0.0.1:{link.Port}", "lock", "job", "--ttl=12", "--", "sh", "-c", StubbornJob);
         string[] started = (await holder.LineAsync("started")).Split(' ');
         string survivors = $"for p in {string.Join(' ', started[3..])}; do grep -s '^State:.[^ZX]' /proc/$p/status; done; echo $ETCD_LOCK_FENCING_REV";
         Assert.Equal(3, (await RunAsync(server, "lock", "other", "--", "sh", "-c", survivors)).AsSpan().Count("State"));
@@ -96,7 +96,7 @@ public sealed partial class CtlOutageSpec
     {
         await using var server = await SingleServer.StartAsync(ServerKind.Etcd);
         using var link = new TcpProxy(server.Process.Settings.ClientPort);
-        using var holder = new RunningCtl($"127.0.0.1:{link.Port},{server.Process.Endpoint}", "lock", "job", "--ttl=12", "--", "sh", "-c", StubbornJob);
+        await using var holder = new RunningCtl($"127.0.0.1:{link.Port},{server.Process.Endpoint}", "lock", "job", "--ttl=12", "--", "sh", "-c", StubbornJob);
         string key = (await holder.LineAsync("started")).Split(' ')[1];
 
         link.Freeze();
@@ -110,7 +110,7 @@ public sealed partial class CtlOutageSpec
     public async Task Interrupted_lock_is_renewed_while_the_command_runs_and_a_second_signal_kills_it()
     {
         await using var server = await SingleServer.StartAsync(ServerKind.ActorEtcd);
-        using var holder = new RunningCtl(server.Process.Endpoint, "lock", "job", "--ttl=30", "--", "sh", "-c", StubbornJob);
+        await using var holder = new RunningCtl(server.Process.Endpoint, "lock", "job", "--ttl=30", "--", "sh", "-c", StubbornJob);
         string lease = (await holder.LineAsync("started")).Split(' ', '/')[2];
 
         await holder.SignalAsync("TERM");

@@ -89,7 +89,7 @@ public sealed class CtlSecureSpec : IDisposable
             "--listen-client-urls", Url, "--advertise-client-urls", url, "--cert-file", server.CertificatePath, "--key-file", server.KeyPath,
             "--logger", "zap");
         await using ServerRun run = kind == ServerKind.ActorEtcd ? ServerRun.Start(flags) : ServerRun.Start(new ProcessStartInfo(EtcdProcess.Binary), flags);
-        await run.SaysAsync(kind == ServerKind.ActorEtcd ? "ready to serve client requests" : "serving client traffic securely");
+        await run.WaitForLineAsync(kind == ServerKind.ActorEtcd ? "ready to serve client requests" : "serving client traffic securely");
 
         using var other = new TestAuthority(_certificates.Path, "other");
         (string Cause, string Authorities, Action Renew)[] refused =

@@ -17,7 +17,7 @@ public sealed class CtlSignalSpec
         await using var server = await SingleServer.StartAsync(ServerKind.ActorEtcd);
         foreach (string fatal in new[] { "ABRT", "SYS", "BUS" })
         {
-            using var holder = new RunningCtl(server.Process.Endpoint, "lock", fatal, "--ttl=600", "--", "sh", "-c", $"{NoCoreDump}; {Job}");
+            await using var holder = new RunningCtl(server.Process.Endpoint, "lock", fatal, "--ttl=600", "--", "sh", "-c", $"{NoCoreDump}; {Job}");
             await holder.LineAsync("started");
             await holder.SignalAsync(fatal);
 
@@ -25,7 +25,7 @@ public sealed class CtlSignalSpec
             Assert.NotEqual(0, await holder.ExitCodeAsync());
         }
 
-        using var survivor = new RunningCtl(server.Process.Endpoint, "lock", "job", "--ttl=600", "--", "sh", "-c", Job);
+        await using var survivor = new RunningCtl(server.Process.Endpoint, "lock", "job", "--ttl=600", "--", "sh", "-c", Job);
         await survivor.LineAsync("started");
         foreach (string signal in new[] { "USR1", "USR2", "ALRM", "XCPU", "XFSZ", "VTALRM", "PROF", "IO", "PWR", "PIPE", "34", "35", "64", "TERM" })
         {
@@ -43,7 +43,7 @@ public sealed class CtlSignalSpec
         const int SigPipe = 13;
         await using var server = await SingleServer.StartAsync(ServerKind.ActorEtcd);
         (await CtlRun.RunAsync([$"--endpoints={server.Process.Endpoint}", "put", "k", "v"])).Succeeded();
-        using var ctl = new RunningCtl(server.Process.Endpoint, [.. arguments, "--", "grep", "SigIgn", "/proc/self/status"]);
+        await using var ctl = new RunningCtl(server.Process.Endpoint, [.. arguments, "--", "grep", "SigIgn", "/proc/self/status"]);
         ulong ignored = ulong.Parse((await ctl.LineAsync("SigIgn:")).Split('\t')[1], NumberStyles.HexNumber, CultureInfo.InvariantCulture);
         Assert.Equal(0UL, ignored & (1UL << (SigPipe - 1)));
     }

@@ -113,7 +113,7 @@ public sealed class NamespaceSpec(NamespaceSpec.Stage stage) : IClassFixture<Nam
 
         await stage.Server.Channel.UnaryAsync(EtcdMethods.DeleteRange, new DeleteRangeRequest { Key = Key("___proxies/" + etcds.Endpoint) });
         await Poll.UntilAsync("the proxy to be off the list", Within, async () => (await MembersAsync(ours)).SequenceEqual([ours.Endpoint]));
-        Assert.Equal(0, await ours.TerminateAsync());
+        Assert.Equal(0, await ours.EndAsync());
         await Poll.UntilAsync("the lease to be gone", Within, async () => await CountOutsideAsync("___proxies/") == 0);
     }
 

@@ -62,7 +62,7 @@ public sealed class ProxyTlsSpec
         IssuedCertificate named = authority.Issue("somebody");
         await using ProxyProcess proxy = ProxyProcess.Start(
             ServerKind.ActorEtcd, "127.0.0.1:1", "--cert", named.CertificatePath, "--key", named.KeyPath, "--cacert", authority.Path);
-        Assert.Equal(1, await proxy.WaitForExitAsync());
+        Assert.Equal(1, await proxy.ExitCodeAsync());
         await Poll.UntilAsync("the reason", Within, () => Task.FromResult(
             proxy.Log.Contains("cert has non empty Common Name (somebody)", StringComparison.Ordinal)));
     }

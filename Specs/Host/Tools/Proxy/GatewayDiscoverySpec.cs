@@ -1,5 +1,3 @@
-using System.Diagnostics;
-using System.Globalization;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
@@ -16,8 +14,6 @@ namespace ActorEtcd.Specs.Host.Tools.Proxy;
 [Trait("Category", "Processes")]
 public sealed class GatewayDiscoverySpec : IDisposable
 {
-    private static readonly TimeSpan Within = TimeSpan.FromSeconds(60);
-
     private readonly TempDir _dir = new();
 
     [Fact]
@@ -62,36 +58,22 @@ public sealed class GatewayDiscoverySpec : IDisposable
     /// <summary>Returns the endpoints that the gateway logs, or none if it exits.</summary>
     private static async Task<string[]> EndpointsAsync(DnsServer dns, params string[] arguments)
     {
-        ProcessStartInfo start = ActorEtcdProcess.Executable();
-        foreach (string argument in (string[])["gateway", "start", "--listen-addr", $"127.0.0.1:{FreePorts.Next()}", .. arguments])
+        await using var gateway = new ChildProcess(
+            ActorEtcdProcess.Executable(),
+            ["gateway", "start", "--listen-addr", $"127.0.0.1:{FreePorts.Next()}", .. arguments],
+            [new(SrvQuery.ServersVariable, dns.Address)]);
+        string ready;
+        try
         {
-            start.ArgumentList.Add(argument);
+            ready = await gateway.WaitForLineAsync("ready to proxy client requests");
         }
-
-        start.Environment[SrvQuery.ServersVariable] = dns.Address;
-        start.RedirectStandardError = true;
-        using Process gateway = Process.Start(start)!;
-        string? ready = null;
-        while (await gateway.StandardError.ReadLineAsync().WaitAsync(Within) is { } line)
+        catch (ServerExitedException)
         {
-            if (line.Contains("ready to proxy client requests", StringComparison.Ordinal))
-            {
-                ready = line;
-                break;
-            }
-        }
-
-        if (ready is null)
-        {
-            await gateway.WaitForExitAsync().WaitAsync(Within);
-            Assert.Equal(1, gateway.ExitCode);
+            Assert.Equal(1, await gateway.ExitCodeAsync());
             return [];
         }
 
-        using Process kill = Process.Start("kill", [gateway.Id.ToString(CultureInfo.InvariantCulture)]);
-        await kill.WaitForExitAsync().WaitAsync(Within);
-        await gateway.WaitForExitAsync().WaitAsync(Within);
-        Assert.Equal(0, gateway.ExitCode);
+        Assert.Equal(0, await gateway.EndAsync());
         using var json = System.Text.Json.JsonDocument.Parse(ready);
         return [.. json.RootElement.GetProperty("endpoints").EnumerateArray().Select(static one => one.GetString()!)];
     }

@@ -77,32 +77,19 @@ public sealed class TcpGatewaySpec : IDisposable
     {
         await using SingleServer server = await SingleServer.StartAsync(SpecEnvironment.ServerUnderTest);
         int port = FreePorts.Next();
-        var start = ActorEtcdProcess.Executable();
-        foreach (string argument in new[] { "gateway", "start", "--listen-addr", $"127.0.0.1:{port}", "--endpoints", server.Process.Settings.ClientUrl })
+        await using var gateway = new ChildProcess(
+            ActorEtcdProcess.Executable(),
+            ["gateway", "start", "--listen-addr", $"127.0.0.1:{port}", "--endpoints", server.Process.Settings.ClientUrl]);
+        Assert.Equal(await gateway.WaitForLineAsync("ready to proxy client requests"), gateway.Errors[0]);
+        await using (EtcdChannel channel = await EtcdChannel.ConnectAsync("127.0.0.1", port))
         {
-            start.ArgumentList.Add(argument);
-        }
-
-        start.RedirectStandardError = true;
-        using var gateway = System.Diagnostics.Process.Start(start)!;
-        try
-        {
-            Task<string> first = gateway.StandardError.ReadLineAsync().WaitAsync(Within)!;
-            Assert.Contains("ready to proxy client requests", await first, StringComparison.Ordinal);
-            await using EtcdChannel channel = await EtcdChannel.ConnectAsync("127.0.0.1", port);
             await channel.UnaryAsync(EtcdMethods.Put, new PutRequest { Key = ByteString.CopyFromUtf8("through") });
-            RangeResponse range = await server.Channel.UnaryAsync(
-                EtcdMethods.Range, new RangeRequest { Key = ByteString.CopyFromUtf8("through") });
-            Assert.Equal(1, range.Count);
-        }
-        finally
-        {
-            using var kill = System.Diagnostics.Process.Start("kill", [gateway.Id.ToString(System.Globalization.CultureInfo.InvariantCulture)]);
-            await kill.WaitForExitAsync().WaitAsync(Within);
-            await gateway.WaitForExitAsync().WaitAsync(Within);
         }
 
-        Assert.Equal(0, gateway.ExitCode);
+        RangeResponse range = await server.Channel.UnaryAsync(
+            EtcdMethods.Range, new RangeRequest { Key = ByteString.CopyFromUtf8("through") });
+        Assert.Equal(1, range.Count);
+        Assert.Equal(0, await gateway.EndAsync());
     }
 
     [Fact]

@@ -119,7 +119,7 @@ public sealed class UndoSpec(UndoSpec.Member member) : IClassFixture<UndoSpec.Me
         using var scratch = new TempDir();
         await using var killed = ServerRun.Start(
             ["utl", "backup", .. Arguments("--to-time", before, "--yes", "--command-timeout=60s", "--dial-timeout=60s", "--scratch-dir", scratch.Path)]);
-        var offer = await killed.SaysAsync("continue with:");
+        var offer = await killed.WaitForLineAsync("continue with:");
         await Poll.UntilAsync("the first writes", TimeSpan.FromSeconds(90), async () => (await KeysAsync()).Length > 0);
         await killed.KillAsync();
 
@@ -145,10 +145,10 @@ public sealed class UndoSpec(UndoSpec.Member member) : IClassFixture<UndoSpec.Me
                 .. Arguments($"--to-revision={put.Header.Revision}", "--yes", "--command-timeout=60s", "--dial-timeout=60s"),
             ]);
 
-        Assert.True(await run.ExitCodeAsync() == 0, run.Story());
+        Assert.True(await run.ExitCodeAsync() == 0, run.Log);
         Assert.Equal($"+ \"{_prefix}\\xff\\x1b[2J\\u202e\\n\" \"\\u009b31m\\r\"", run.Output[0]);
-        Assert.Contains($"--prefix=$'{_prefix}\\xff\\x1b'", run.Story(), StringComparison.Ordinal);
-        Assert.DoesNotContain(run.Story(), static sign => sign is (< ' ' or > '~') and not '\n');
+        Assert.Contains($"--prefix=$'{_prefix}\\xff\\x1b'", run.Log, StringComparison.Ordinal);
+        Assert.DoesNotContain(run.Log, static sign => sign is (< ' ' or > '~') and not '\n');
         Assert.Equal(2, (await KeysAsync()).Length);
     }
 
