@@ -29,8 +29,8 @@ internal sealed class BackupReplay(BackupArchive archive, BackupTimeline timelin
     /// <summary>Whether hashes that differ from the archived ones are only a warning. Missing and corrupt objects never are.</summary>
     public bool SkipsHashCheck { get; init; }
 
-    /// <summary>Whether the caller uses only the keys, so that the TTLs of leases deserve no warning.</summary>
-    public bool IgnoresLeases { get; init; }
+    /// <summary>Whether the caller uses only the keys, so that leases and users deserve no warning.</summary>
+    public bool UsesOnlyKeys { get; init; }
 
     /// <summary>Sees the checkpoint, and the state after each entry.</summary>
     public Action<RestoredState>? Visit { get; init; }
@@ -89,7 +89,7 @@ internal sealed class BackupReplay(BackupArchive archive, BackupTimeline timelin
             progress.Warn($"the backup ends before {target}, with {RestoreTarget.Describe(timeline.End)}: the cluster was idle from then on, or its later writes were not archived");
         }
 
-        StandbyExit.Apply(state.Applier, IgnoresLeases ? null : progress.Warn);
+        StandbyExit.Apply(state.Applier, UsesOnlyKeys ? null : progress.Warn);
         state.Publish();
         return state;
     }
@@ -190,7 +190,9 @@ internal sealed class BackupReplay(BackupArchive archive, BackupTimeline timelin
         {
             if (target.Index is null)
             {
-                progress.Warn($"{broken.Problem.Message}; the log before it reaches {target}");
+                progress.Warn($"{broken.Problem.Message}; the log before it reaches {target}" + (UsesOnlyKeys ? string.Empty
+                    : ", so its keys are complete. But changes of users, roles, leases and v2 keys that followed it may be lost: a deleted user, "
+                        + "an old password or a revoked permission may be back, and auth may be off. Review them before clients connect"));
             }
         }
         catch (BackupBrokenException broken)

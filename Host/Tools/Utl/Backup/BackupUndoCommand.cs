@@ -46,7 +46,7 @@ internal static class BackupUndoCommand
         async Task<RestoredState> RestoreAsync(BackupTimeline timeline, RestoreTarget to)
         {
             scratches.Add(new ScratchStore(parent, invocation.Progress));
-            var replay = new BackupReplay(invocation.Archive, timeline, scratches[^1].Import, invocation.Progress) { IgnoresLeases = true };
+            var replay = new BackupReplay(invocation.Archive, timeline, scratches[^1].Import, invocation.Progress) { UsesOnlyKeys = true };
             var state = await replay.RestoreAsync(to, invocation.Interrupted);
 
             // A closed pipe or terminal would end the process without leaving it time to clean up.

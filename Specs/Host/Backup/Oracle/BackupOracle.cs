@@ -198,7 +198,7 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
         if (attempt.State is { } state)
         {
             var whole = HistoryOf(timeline).States.FindLast(one => one.Revision == revision && one.Index <= timeline.End.Index);
-            Assert.True(state.Revision == revision && (state.Index == whole?.Index || attempt.Says("the log before it reaches")), $"a restore to revision {revision} {attempt}");
+            Assert.True(state.Revision == revision && (state.Index == whole?.Index || attempt.Says("a deleted user")), $"a restore to revision {revision} {attempt}");
         }
     }
 

@@ -64,6 +64,20 @@ public sealed class BackupRestoreSpec : IDisposable
         Assert.Contains("etcdctl alarm disarm", (await AssertRestoresAsync(3)).Errors, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Revision_whose_later_changes_of_users_are_lost_is_restored_with_a_warning_that_names_them()
+    {
+        await _backup.CheckpointAsync();
+        await _backup.UploadAsync([new AuthRequest.UserAdd("gone", "hash"), .. Puts(2)]);
+        var lost = await _backup.UploadAsync([new AuthRequest.UserDelete("gone")]);
+        await _backup.UploadAsync(Puts(3));
+        Assert.DoesNotContain("warning", (await AssertRestoresAsync(2, "--to-revision=2")).Errors, StringComparison.Ordinal);
+        File.Delete(lost);
+
+        Assert.Contains("a deleted user", (await AssertRestoresAsync(2, "--to-revision=2")).Errors, StringComparison.Ordinal);
+        Assert.NotNull(Read().Auth.FindUser("gone"));
+    }
+
     [Theory]
     [InlineData("6-7", false, 5)]
     [InlineData("6-7", true, 5)]
