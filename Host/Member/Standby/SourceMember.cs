@@ -1,6 +1,7 @@
 using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Host.Protos.Actoretcdpb;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using Google.Protobuf;
 
@@ -44,6 +45,12 @@ internal sealed class SourceMember(ISourceConnection connection)
     /// <summary>A read that costs the source next to nothing.</summary>
     public static RangeRequest Probe() => new() { Key = FirstKey, CountOnly = true };
 
+    /// <summary>Whether a standby status was refused because the cluster has none: etcd lacks the RPC, and others never were a standby.</summary>
+    public static bool DeniesStandby(StatusCode code, string detail)
+        => code == StatusCode.Unimplemented || detail.StartsWith("this cluster is not a standby", StringComparison.Ordinal);
+
+    public static bool IsActiveStandby(StandbyStatusResponse status) => status.Phase is not ("promoted" or "detached");
+
     /// <summary>The next response of a watch, which never ends in order.</summary>
     public static async Task<WatchResponse> ReadAsync(ISourceStream<WatchResponse> watch)
         => await watch.TryReadAsync().ConfigureAwait(false) is (true, var response)
@@ -52,6 +59,18 @@ internal sealed class SourceMember(ISourceConnection connection)
 
     public Task<TResponse> CallAsync<TRequest, TResponse>(GrpcMethod<TRequest, TResponse> method, TRequest request, TimeSpan? timeout = null)
         => connection.CallAsync(method, request, timeout ?? CallTimeout);
+
+    public async Task<bool> IsStandbyAsync()
+    {
+        try
+        {
+            return IsActiveStandby(await CallAsync(StandbyMethods.Status, new()).ConfigureAwait(false));
+        }
+        catch (GrpcCallException refusal) when (DeniesStandby(refusal.Code, refusal.Detail))
+        {
+            return false;
+        }
+    }
 
     /// <summary>The same member, without the token.</summary>
     public SourceMember Anonymous() => new(connection.Anonymous()) { Header = Header };

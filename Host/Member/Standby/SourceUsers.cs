@@ -8,26 +8,33 @@ namespace ActorEtcd.Host.Member.Standby;
 
 /// <summary>What the source's API reveals of its users and roles. It never includes password hashes.</summary>
 /// <param name="Revision">The auth revision; null for etcd 3.4, which does not report it.</param>
-/// <param name="Digest">For etcd 3.4, a digest of the users' roles and the roles' permissions.</param>
-internal sealed record SourceUsers(bool IsEnabled, ulong? Revision, ulong Digest)
+/// <param name="Digest">A digest of the users' roles and the roles' permissions; null if they were not read.</param>
+internal sealed record SourceUsers(bool IsEnabled, ulong? Revision, ulong? Digest)
 {
+    private const int ConcurrentLookups = 64;
+
+    /// <param name="lists">Whether to read all users and roles even if the source reports its auth revision.</param>
     /// <param name="hasCertificate">Whether the connection may identify a user without a token.</param>
-    public static async Task<SourceUsers> ReadAsync(SourceMember source, bool hasCertificate)
+    public static async Task<SourceUsers> ReadAsync(SourceMember source, bool lists, bool hasCertificate)
     {
+        AuthStatusResponse status;
         try
         {
-            var status = await source.CallAsync(AdminMethods.AuthStatus, new AuthStatusRequest()).ConfigureAwait(false);
-            return new(status.Enabled, status.AuthRevision, Digest: 0);
+            status = await source.CallAsync(AdminMethods.AuthStatus, new AuthStatusRequest()).ConfigureAwait(false);
         }
         catch (GrpcCallException failure) when (failure.Code == StatusCode.Unimplemented)
         {
-            return await ListAsync(source, hasCertificate).ConfigureAwait(false);
+            var (digest, hasRoot) = await ListAsync(source).ConfigureAwait(false);
+            return new(hasRoot && await IsEnabledAsync(source.Anonymous(), hasCertificate).ConfigureAwait(false), Revision: null, digest);
         }
+
+        return new(status.Enabled, status.AuthRevision, lists ? (await ListAsync(source).ConfigureAwait(false)).Digest : null);
     }
 
     /// <summary>Whether the source would reveal the same of this state.</summary>
-    public bool Matches(AuthState state)
-        => IsEnabled == state.IsEnabled && (Revision is null ? Digest == DigestOf(state.Users.Values, state.Roles.Values) : Revision == state.Revision);
+    public bool Matches(AuthState state) => IsEnabled == state.IsEnabled
+        && (Revision is null || Revision == state.Revision)
+        && (Digest is null || Digest == DigestOf(state.Users.Values, state.Roles.Values));
 
     // Some versions report a permission for the root role that they do not store.
     private static ulong DigestOf(IEnumerable<AuthUser> users, IEnumerable<AuthRole> roles) => AuthState.Of(
@@ -36,24 +43,35 @@ internal sealed record SourceUsers(bool IsEnabled, ulong? Revision, ulong Digest
         users.Select(static user => user with { HasNoPassword = false }),
         roles.Select(static role => role.Name == AuthUser.Root ? role with { Permissions = [] } : role)).Digest;
 
-    private static async Task<SourceUsers> ListAsync(SourceMember source, bool hasCertificate)
+    private static async Task<(ulong Digest, bool HasRoot)> ListAsync(SourceMember source)
     {
-        var users = new List<AuthUser>();
-        foreach (var name in (await source.CallAsync(AdminMethods.UserList, new AuthUserListRequest()).ConfigureAwait(false)).Users)
+        var userNames = (await source.CallAsync(AdminMethods.UserList, new AuthUserListRequest()).ConfigureAwait(false)).Users;
+        var users = await LookUpAsync(userNames, UserAsync).ConfigureAwait(false);
+        var roleNames = (await source.CallAsync(AdminMethods.RoleList, new AuthRoleListRequest()).ConfigureAwait(false)).Roles;
+        return (DigestOf(users, await LookUpAsync(roleNames, RoleAsync).ConfigureAwait(false)), userNames.Contains(AuthUser.Root));
+
+        async Task<AuthUser> UserAsync(string name)
         {
             var user = await source.CallAsync(AdminMethods.UserGet, new AuthUserGetRequest { Name = name }).ConfigureAwait(false);
-            users.Add(new AuthUser(name, Bytes.Empty, HasNoPassword: false, [.. user.Roles]));
+            return new AuthUser(name, Bytes.Empty, HasNoPassword: false, [.. user.Roles]);
         }
 
-        var roles = new List<AuthRole>();
-        foreach (var name in (await source.CallAsync(AdminMethods.RoleList, new AuthRoleListRequest()).ConfigureAwait(false)).Roles)
+        async Task<AuthRole> RoleAsync(string name)
         {
             var role = await source.CallAsync(AdminMethods.RoleGet, new AuthRoleGetRequest { Role = name }).ConfigureAwait(false);
-            roles.Add(new AuthRole(name, [.. role.Perm.Select(static granted => new Permission((PermissionType)granted.PermType, granted.Key.Memory, granted.RangeEnd.Memory))]));
+            return new AuthRole(name, [.. role.Perm.Select(static granted => new Permission((PermissionType)granted.PermType, granted.Key.Memory, granted.RangeEnd.Memory))]);
+        }
+    }
+
+    private static async Task<List<T>> LookUpAsync<T>(IEnumerable<string> names, Func<string, Task<T>> lookUp)
+    {
+        List<T> found = [];
+        foreach (var part in names.Chunk(ConcurrentLookups))
+        {
+            found.AddRange(await Task.WhenAll(part.Select(lookUp)).ConfigureAwait(false));
         }
 
-        var isEnabled = users.Exists(static user => user.Name == AuthUser.Root) && await IsEnabledAsync(source.Anonymous(), hasCertificate).ConfigureAwait(false);
-        return new(isEnabled, Revision: null, DigestOf(users, roles));
+        return found;
     }
 
     // A login without a name always shows it, but makes the source log a warning. So that is the last resort.

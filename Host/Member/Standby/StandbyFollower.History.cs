@@ -122,7 +122,7 @@ internal sealed partial class StandbyFollower
         }
         finally
         {
-            _isContinuous = false;
+            (_isContinuous, _cover) = (false, null);
         }
     }
 
@@ -131,6 +131,7 @@ internal sealed partial class StandbyFollower
         var all = new WatchCreateRequest { Key = SourceMember.FirstKey, RangeEnd = SourceMember.FirstKey, StartRevision = writer.Revision, Fragment = _needsFragments };
         var call = await source.WatchAsync(all).ConfigureAwait(false);
         await using var cancelling = call.ConfigureAwait(false);
+        var cover = _cover = new UsersCover(time);
         while (node.Standby is { IsFollowing: true })
         {
             // What arrives while one command is applied forms the next. Meanwhile flow control holds the source back.
@@ -157,9 +158,10 @@ internal sealed partial class StandbyFollower
             }
 
             // An open watch outlives its password, and at etcd even 'auth enable'.
-            if (_areUsersOutdated)
+            if (response.Events is [.., { Kv.ModRevision: var last }] && last > writer.Revision
+                && !await AwaitUsersAsync(cover, last, writer, cancellationToken).ConfigureAwait(false))
             {
-                throw new StandbyException("the source has refused the standby's login; keys wait until the users have been copied again");
+                return null;
             }
 
             if (response.Created)

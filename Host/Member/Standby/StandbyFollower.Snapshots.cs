@@ -68,7 +68,12 @@ internal sealed partial class StandbyFollower
             }
 
             // Users first: the keys must never be readable without the protection that they have in the source.
-            await SetUsersAsync(snapshot, cancellationToken).ConfigureAwait(false);
+            if (!await SetUsersAsync(snapshot, cancellationToken).ConfigureAwait(false)
+                && await FencedRevisionAsync(cancellationToken).ConfigureAwait(false) < database.Revision)
+            {
+                throw new StandbyException("keys wait for the source's users, which are not copied during a promotion");
+            }
+
             await SetLeasesAsync(database.Leases, cancellationToken).ConfigureAwait(false);
             var copy = new RecordCopy(request => WriteAsync(request, cancellationToken), NewId(), view.Revision);
             var bytes = 0L;

@@ -1,16 +1,35 @@
 using ActorEtcd.Auth;
+using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Host.Member.Standby.Promotion;
 using ActorEtcd.Messages;
+using Akka.Event;
 
 namespace ActorEtcd.Host.Member.Standby;
 
-/// <content>Users and roles. Only a snapshot has their password hashes, so one is fetched when they have changed.</content>
+/// <content>
+/// Users and roles. Only a snapshot has their password hashes, so one is fetched when they have changed. Keys wait for them: see
+/// <see cref="UsersCover"/>.
+/// </content>
 internal sealed partial class StandbyFollower
 {
+    /// <summary>A shorter wait for the users is ordinary lag.</summary>
+    public static readonly TimeSpan UsersWaitReported = TimeSpan.FromSeconds(2);
+
+    /// <summary>Renews the cover before it ends.</summary>
+    private static readonly TimeSpan UsersInterval = UsersCover.Window - TimeSpan.FromSeconds(1);
+
     /// <summary>How often the passwords of etcd 3.4 are copied, whose changes cannot be detected.</summary>
     private static readonly TimeSpan PasswordsInterval = TimeSpan.FromHours(1);
 
+    /// <summary>That of the open watch; null without one.</summary>
+    private volatile UsersCover? _cover;
+    private long _usersPolledAt = time.GetTimestamp();
     private long _usersCopiedAt = time.GetTimestamp();
     private volatile bool _hidesPasswordChanges;
+    private bool _isSourceStandby;
+
+    /// <summary>For how long this member has held back keys for the source's users.</summary>
+    public TimeSpan UsersWait => _cover?.Wait ?? TimeSpan.Zero;
 
     private bool AreUsersFrozen => node.Standby is { Phase: StandbyPhase.Promoting };
 
@@ -20,38 +39,119 @@ internal sealed partial class StandbyFollower
     public async Task<bool> SyncUsersAsync(bool fromSnapshot, CancellationToken cancellationToken)
     {
         await node.LinearizeAsync(cancellationToken).ConfigureAwait(false);
-        if (AreUsersFrozen)
-        {
-            return false;
-        }
-
-        if (!fromSnapshot && await HasSourceUsersAsync(cancellationToken).ConfigureAwait(false))
-        {
-            return true;
-        }
-
-        return await WithSnapshotAsync(
-            async snapshot =>
-            {
-                // A restored source may have users again that were deleted since. A doubt is the watch's to settle: it may have the missing events.
-                var comparison = await CompareRecordsAsync(snapshot, cancellationToken).ConfigureAwait(false);
-                return (comparison.DifferentRevision is { } different ? DiffersAt(different) : DoubtOf(snapshot, comparison)) is { } reason
-                    ? throw new StandbyException($"its users are not copied, because {reason}")
-                    : await SetUsersAsync(snapshot, cancellationToken).ConfigureAwait(false);
-            },
-            cancellationToken).ConfigureAwait(false);
+        return !AreUsersFrozen
+            && ((!fromSnapshot && await HasSourceUsersAsync(cancellationToken).ConfigureAwait(false))
+                || await CopyUsersAsync(cancellationToken).ConfigureAwait(false) is not null);
     }
 
     /// <summary>Whether the source's API shows no difference from this member's users and roles.</summary>
     public async Task<bool> HasSourceUsersAsync(CancellationToken cancellationToken)
+        => await CompareUsersAsync(lists: true, cancellationToken).ConfigureAwait(false) is not null;
+
+    private bool AreUsersDue() => FollowedRevision > 0
+        && time.GetElapsedTime(_usersPolledAt) > (_cover is { IsCompared: false } or { Wait: not null } ? PollInterval : UsersInterval);
+
+    private bool ArePasswordsDue() => _hidesPasswordChanges && FollowedRevision > 0 && !node.Auth.Users.IsEmpty
+        && time.GetElapsedTime(Volatile.Read(ref _usersCopiedAt)) > PasswordsInterval;
+
+    private async Task FollowUsersAsync(CancellationToken cancellationToken)
     {
-        var theirs = await OnSourceAsync(client, source => SourceUsers.ReadAsync(source, settings.HasCertificate), cancellationToken).ConfigureAwait(false);
-        _hidesPasswordChanges = theirs.Revision is null;
-        return theirs.Matches(node.Auth);
+        // Taken first: what is read before a watch is opened may be of a source that has been restored since.
+        var cover = _cover;
+        await node.LinearizeAsync(cancellationToken).ConfigureAwait(false);
+        var isFirst = cover is { IsCompared: false };
+        if (isFirst)
+        {
+            _isSourceStandby = await OnSourceAsync(client, static source => source.IsStandbyAsync(), cancellationToken).ConfigureAwait(false);
+        }
+
+        // After such a restore, an equal auth revision does not mean equal users. A standby passes one on without closing its watches.
+        var start = time.GetTimestamp();
+        var revision = await CompareUsersAsync(lists: isFirst || _isSourceStandby, cancellationToken).ConfigureAwait(false)
+            ?? (AreUsersFrozen ? null : await CopyUsersAsync(cancellationToken).ConfigureAwait(false));
+        if (revision is { } covered)
+        {
+            cover?.Extend(start, covered);
+        }
+        else
+        {
+            cover?.Extend(comparedAt: null, await FencedRevisionAsync(cancellationToken).ConfigureAwait(false));
+        }
+
+        _usersPolledAt = time.GetTimestamp();
     }
 
-    private Task<bool> FollowUsersAsync(CancellationToken cancellationToken) => SyncUsersAsync(
-        fromSnapshot: _hidesPasswordChanges && !node.Auth.Users.IsEmpty && time.GetElapsedTime(Volatile.Read(ref _usersCopiedAt)) > PasswordsInterval,
+    /// <summary>Holds back events up to the revision, which have just arrived, until they are covered.</summary>
+    /// <returns>False if the cluster has stopped following instead.</returns>
+    private async ValueTask<bool> AwaitUsersAsync(UsersCover cover, long revision, RevisionWriter writer, CancellationToken cancellationToken)
+    {
+        var (receivedAt, isReported) = (time.GetTimestamp(), false);
+        while (!cover.Admits(revision, receivedAt))
+        {
+            await writer.FlushAsync().ConfigureAwait(false);
+            if (node.Standby is not { IsFollowing: true })
+            {
+                return false;
+            }
+
+            if (!isReported && cover.Wait > UsersWaitReported)
+            {
+                isReported = true;
+                log(LogLevel.WarningLevel, $"standby: keys wait for the source's users to be compared or copied, after revision {writer.Revision}");
+            }
+
+            await time.PauseAsync(Tick, cancellationToken).ConfigureAwait(false);
+        }
+
+        if (isReported)
+        {
+            log(LogLevel.InfoLevel, "standby: keys are copied again");
+        }
+
+        return true;
+    }
+
+    /// <returns>A revision that the source had reached before it showed this member's users; null if it shows others.</returns>
+    private async Task<long?> CompareUsersAsync(bool lists, CancellationToken cancellationToken)
+    {
+        var (revision, theirs) = await OnSourceAsync(
+            client,
+            async source => (source.Header.Revision, await SourceUsers.ReadAsync(source, lists, settings.HasCertificate).ConfigureAwait(false)),
+            cancellationToken).ConfigureAwait(false);
+        _hidesPasswordChanges = theirs.Revision is null;
+        return theirs.Matches(node.Auth) ? revision : null;
+    }
+
+    /// <summary>A promotion copies no users, but must be able to drain the source up to its own fence.</summary>
+    /// <returns>The source's revision behind the fence of the running attempt; 0 if there is no such fence.</returns>
+    private Task<long> FencedRevisionAsync(CancellationToken cancellationToken) => OnSourceAsync(
+        client,
+        async source =>
+        {
+            var alarms = SourceCluster.AlarmsOf(await source.CallAsync(EtcdMethods.Alarm, new Protos.Etcdserverpb.AlarmRequest()).ConfigureAwait(false));
+            return node.Standby is { Phase: StandbyPhase.Promoting } state && Fence.IsAmong(alarms, (ulong)state.Nonce, state.Attempt) ? source.Header.Revision : 0;
+        },
+        cancellationToken);
+
+    /// <returns>The revision of the snapshot whose users are in force; null if a promotion has prevented that.</returns>
+    private Task<long?> CopyUsersAsync(CancellationToken cancellationToken) => WithSnapshotAsync<long?>(
+        async snapshot =>
+        {
+            // A restored source may have users again that were deleted since.
+            var comparison = await CompareRecordsAsync(snapshot, cancellationToken).ConfigureAwait(false);
+            if ((comparison.DifferentRevision is { } different ? DiffersAt(different) : DoubtOf(snapshot, comparison)) is not { } reason)
+            {
+                return await SetUsersAsync(snapshot, cancellationToken).ConfigureAwait(false) ? snapshot.Database.Revision : null;
+            }
+
+            // The watch may have the events that settle a doubt, but not if they wait for these users.
+            if (_cover?.Wait is not null && FollowedRevision == snapshot.ViewBefore.Revision && !AreUsersFrozen)
+            {
+                await DivergeAsync(reason, cancellationToken).ConfigureAwait(false);
+            }
+
+            throw new StandbyException($"its users are not copied, because {reason}");
+        },
         cancellationToken);
 
     /// <returns>False if they differ and a promotion has prevented the change.</returns>

@@ -28,7 +28,6 @@ internal sealed partial class StandbyFollower(
 {
     private const string OtherCluster = "the source has cluster id";
     private const string Polling = "polling the source";
-    private const string CopyingUsers = "copying users";
 
     /// <summary>A periodic job pauses this many times as long as it ran, which bounds its load on the source.</summary>
     private const int PauseFactor = 10;
@@ -39,7 +38,6 @@ internal sealed partial class StandbyFollower(
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan SyncInterval = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan UsersInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(200);
 
     /// <summary>After a failure that will not pass soon. A wrong password costs the source a hash each time.</summary>
@@ -51,9 +49,6 @@ internal sealed partial class StandbyFollower(
     // A client closes its connection when a call on it times out, so long calls have clients of their own.
     private readonly ISourceClient _watchClient = connect(settings.ClientOptions() with { ResponseBytesMax = WholeResponseBytesMax });
     private readonly ISourceClient _bulkClient = connect(settings.ClientOptions());
-
-    /// <summary>Set from a refused login until the users have been copied again.</summary>
-    private volatile bool _areUsersOutdated;
 
     public string SourceError => _failures.GetValueOrDefault(Polling, string.Empty);
 
@@ -169,7 +164,8 @@ internal sealed partial class StandbyFollower(
             RepeatAsync(Following, FollowAsync, Tick, isDue: null, token),
             RepeatAsync("following compactions", FollowCompactionAsync, SyncInterval, () => _isContinuous, token),
             RepeatAsync("copying leases", FollowLeasesAsync, SyncInterval, () => _isContinuous && node.Standby is { Phase: StandbyPhase.Following }, token),
-            RepeatAsync(CopyingUsers, FollowUsersAsync, UsersInterval, () => FollowedRevision > 0, token),
+            RepeatAsync("copying users", FollowUsersAsync, Tick, AreUsersDue, token),
+            RepeatAsync("copying passwords", limit => SyncUsersAsync(fromSnapshot: true, limit), SlowRetryInterval, ArePasswordsDue, token),
             settings.CheckInterval > TimeSpan.Zero
                 ? RepeatAsync("comparing hashes", CheckAsync, settings.CheckInterval, () => FollowedRevision > 0, token)
                 : Task.CompletedTask);
@@ -247,11 +243,6 @@ internal sealed partial class StandbyFollower(
 
     private void Failed(string job, Exception failure)
     {
-        if (job is Polling or CopyingUsers && IsRefusedLogin(failure))
-        {
-            _areUsersOutdated = true;
-        }
-
         var reason = Describe(failure);
         if (_failures.GetValueOrDefault(job) != reason)
         {
@@ -262,11 +253,6 @@ internal sealed partial class StandbyFollower(
 
     private void Recovered(string job)
     {
-        if (job == CopyingUsers)
-        {
-            _areUsersOutdated = false;
-        }
-
         if (_failures.TryRemove(job, out _) && node.Standby is not { Phase: StandbyPhase.Diverged })
         {
             log(LogLevel.InfoLevel, $"standby: {job} works again");

@@ -11,6 +11,7 @@ namespace ActorEtcd.Host.Member.Standby;
 /// <param name="IsLagKnown">False until this member has caught up once. The lag may be larger until then.</param>
 /// <param name="SourceError">Why the last poll failed; otherwise empty.</param>
 /// <param name="FollowerError">On the leader, what currently fails; otherwise empty.</param>
+/// <param name="UsersWait">On the leader, for how long keys have been held back for the source's users.</param>
 internal sealed record StandbyStatus(
     StandbyState? State,
     bool IsActive,
@@ -21,6 +22,7 @@ internal sealed record StandbyStatus(
     bool IsLagKnown,
     string SourceError,
     string FollowerError,
+    TimeSpan UsersWait,
     HashComparison? LastComparison)
 {
     /// <param name="follower">Null on a member without a source.</param>
@@ -37,6 +39,7 @@ internal sealed record StandbyStatus(
             lag.HasBeenLevel,
             follower?.SourceError ?? (isActive ? "this member was started without --standby-of" : string.Empty),
             follower?.FollowerError ?? string.Empty,
+            follower?.UsersWait ?? TimeSpan.Zero,
             follower?.LastComparison);
     }
 }

@@ -14,12 +14,13 @@ internal sealed class Fence(IPromotionSource source, ulong standbyId)
     private const int Attempts = 1_000_000_000;
     private const ulong Standbys = 10_000_000;
 
-    private readonly ulong _first = Marker + (standbyId % Standbys * Attempts);
-
     public static ulong NewAttempt() => (ulong)RandomNumberGenerator.GetInt32(1, Attempts);
 
     public static string Describe(AlarmMember alarm)
         => $"memberID:{alarm.Member.Value} alarm:{(alarm.Alarm == AlarmType.Corrupt ? "CORRUPT" : "NOSPACE")}";
+
+    /// <inheritdoc cref="IsAmong(IEnumerable{AlarmMember}, ulong)"/>
+    public static bool IsAmong(IEnumerable<AlarmMember> alarms, ulong standby, ulong attempt) => alarms.Contains(new AlarmMember(MemberOf(standby, attempt), AlarmType.Corrupt));
 
     /// <summary>Whether one of the attempts has raised the alarm.</summary>
     public bool IsOf(AlarmMember alarm, IEnumerable<ulong> attempts) => attempts.Any(attempt => alarm.Member == MemberOf(attempt));
@@ -28,10 +29,10 @@ internal sealed class Fence(IPromotionSource source, ulong standbyId)
     public bool IsRival(AlarmMember alarm, IEnumerable<ulong> attempts) => IsFence(alarm) && !IsOf(alarm, attempts);
 
     /// <summary>Whether the alarm has this standby's id, although none of the attempts has raised it.</summary>
-    public bool IsUnrecorded(AlarmMember alarm, IEnumerable<ulong> attempts) => alarm.Member.Value / Attempts == _first / Attempts && !IsOf(alarm, attempts);
+    public bool IsUnrecorded(AlarmMember alarm, IEnumerable<ulong> attempts) => alarm.Member.Value / Attempts == MemberOf(0).Value / Attempts && !IsOf(alarm, attempts);
 
     /// <summary>Whether the attempt's fence is among the alarms. An attempt raises it once, so it has then stood without a break.</summary>
-    public bool IsAmong(IEnumerable<AlarmMember> alarms, ulong attempt) => alarms.Contains(new AlarmMember(MemberOf(attempt), AlarmType.Corrupt));
+    public bool IsAmong(IEnumerable<AlarmMember> alarms, ulong attempt) => IsAmong(alarms, standbyId, attempt);
 
     /// <summary>Whether the source still refuses writes, and because of this attempt: another fence may have come after a disarm.</summary>
     public async Task<bool> HoldsAsync(ulong attempt, CancellationToken cancellationToken)
@@ -73,5 +74,7 @@ internal sealed class Fence(IPromotionSource source, ulong standbyId)
 
     private static bool IsFence(AlarmMember alarm) => alarm.Member.Value / Attempts / Standbys == Marker / Attempts / Standbys;
 
-    private MemberId MemberOf(ulong attempt) => new(_first + (attempt % Attempts));
+    private static MemberId MemberOf(ulong standby, ulong attempt) => new(Marker + (standby % Standbys * Attempts) + (attempt % Attempts));
+
+    private MemberId MemberOf(ulong attempt) => MemberOf(standbyId, attempt);
 }

@@ -47,7 +47,7 @@ internal sealed partial class Promoter
             await client.AwaitAcknowledgementAsync().ConfigureAwait(false);
         }
 
-        if (drained is { } revision && await TryProbeAsync(attempt, ResumeProbeTimeout, cancellationToken).ConfigureAwait(false) != false && revision == standby.Revision)
+        if (drained is { } revision && await IsUnrefutedAsync(attempt, cancellationToken).ConfigureAwait(false) && revision == standby.Revision)
         {
             // Unlike a forced promotion, this fails if another operator has aborted the attempt and lifted its fence.
             await standby.CompleteAsync(attempt, revision, cancellationToken).ConfigureAwait(false);
@@ -107,6 +107,20 @@ internal sealed partial class Promoter
         }
     }
 
+    /// <summary>Whether the source shows the attempt's fence, or has stopped responding.</summary>
+    private async Task<bool> IsUnrefutedAsync(ulong attempt, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await TryProbeAsync(attempt, ResumeProbeTimeout, cancellationToken).ConfigureAwait(false) != false;
+        }
+        catch (PromotionException failure)
+        {
+            await client.ReportAsync(Kind.Warning, $"Could not confirm the drain, because {failure.Message}").ConfigureAwait(false);
+            return false;
+        }
+    }
+
     /// <summary>Runs a step that a forced promotion can do without. Returns whether it succeeded; otherwise says why not.</summary>
     private async Task<bool> TryAsync(string what, Func<CancellationToken, Task> step, CancellationToken cancellationToken)
     {
@@ -137,7 +151,7 @@ internal sealed partial class Promoter
         {
             return await WithinAsync(
                 StepTimeout,
-                "it did not respond in time",
+                "no result within --step-timeout",
                 async limit =>
                 {
                     await OwnFence.RaiseAsync(attempt, limit).ConfigureAwait(false);

@@ -80,7 +80,7 @@ internal sealed partial class Promoter(IPromotionStandby standby, IPromotionSour
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new PromotionException(what);
+            throw new PromotionException(what) { IsTransient = true };
         }
     }
 
@@ -183,15 +183,16 @@ internal sealed partial class Promoter(IPromotionStandby standby, IPromotionSour
     }
 
     /// <summary>Whether the attempt's fence holds; null if the source does not respond.</summary>
+    /// <exception cref="PromotionException">The source responds, but does not tell.</exception>
     private async Task<bool?> TryProbeAsync(ulong attempt, TimeSpan timeout, CancellationToken cancellationToken)
     {
         try
         {
             return await WithinAsync(timeout, "no response", limit => OwnFence.HoldsAsync(attempt, limit), cancellationToken).ConfigureAwait(false);
         }
-        catch (PromotionException)
+        catch (PromotionException failure)
         {
-            return null;
+            return failure.IsTransient ? null : throw new PromotionException($"the fence cannot be checked: {failure.Message}; check the source and the --standby flags");
         }
     }
 

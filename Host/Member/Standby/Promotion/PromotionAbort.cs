@@ -104,7 +104,7 @@ internal sealed class PromotionAbort(IPromotionStandby standby, IPromotionSource
         }
         catch (PromotionException failure)
         {
-            throw new PromotionException($"{failure.Message}; start the source, then run 'etcdctl standby promote --abort'");
+            throw new PromotionException($"{failure.Message}; {(failure.IsTransient ? "start the source" : "check the source and the --standby flags")}, then run 'etcdctl standby promote --abort'");
         }
     }
 }

@@ -1,4 +1,5 @@
 using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
@@ -20,10 +21,7 @@ internal sealed class SourceCluster(ClusterClient client, ClusterClientOptions o
     private bool _isIdentified;
 
     public async Task<IReadOnlyList<AlarmMember>> AlarmsAsync(CancellationToken cancellationToken)
-    {
-        var response = await CallAsync(EtcdMethods.Alarm, new Rpc.AlarmRequest(), cancellationToken).ConfigureAwait(false);
-        return [.. response.Alarms.Select(static alarm => new AlarmMember(new MemberId(alarm.MemberID), (AlarmType)alarm.Alarm))];
-    }
+        => AlarmsOf(await CallAsync(EtcdMethods.Alarm, new Rpc.AlarmRequest(), cancellationToken).ConfigureAwait(false));
 
     public Task SetAlarmAsync(AlarmMember alarm, bool isActive, CancellationToken cancellationToken) => CallAsync(
         EtcdMethods.Alarm,
@@ -41,12 +39,11 @@ internal sealed class SourceCluster(ClusterClient client, ClusterClientOptions o
         try
         {
             var status = await client.RetryWithinAsync(StandbyMethods.Status, new(), isIdempotent: true, timeout, cancellationToken).ConfigureAwait(false);
-            return status.Phase is not ("promoted" or "detached");
+            return SourceMember.IsActiveStandby(status);
         }
         catch (ClientRpcException failure)
         {
-            // etcd lacks the RPC, and a cluster that never was a standby refuses it.
-            return failure.IsTransient ? throw Explain(failure) : false;
+            return SourceMember.DeniesStandby(failure.Code, failure.Detail) ? false : throw Explain(failure);
         }
     }
 
@@ -118,8 +115,13 @@ internal sealed class SourceCluster(ClusterClient client, ClusterClientOptions o
         }
     }
 
-    internal static PromotionException Explain(ClientRpcException failure)
-        => new(failure.IsTransient ? $"the source is unavailable: {failure.Message}" : $"the source refused a request: {failure.Message}");
+    internal static IReadOnlyList<AlarmMember> AlarmsOf(Rpc.AlarmResponse response)
+        => [.. response.Alarms.Select(static alarm => new AlarmMember(new MemberId(alarm.MemberID), (AlarmType)alarm.Alarm))];
+
+    // The Alarm RPC of etcd 3.4 gives no error its status code.
+    internal static PromotionException Explain(ClientRpcException failure) => failure.IsTransient || failure.Is(EtcdErrors.Stopped) || failure.Is(EtcdErrors.LeaderChanged)
+        ? new($"the source is unavailable: {failure.Message}") { IsTransient = true }
+        : new($"the source refused a request: {failure.Message}");
 
     private StopObserver ObserverOf(string url)
         => _observers.TryGetValue(url, out var known) ? known : _observers[url] = new StopObserver(ClientEndpoint.Parse(url), options, timeout);

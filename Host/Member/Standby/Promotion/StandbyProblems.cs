@@ -18,6 +18,13 @@ internal static class StandbyProblems
             problems.Add(state.Drained > 0 && status.Revision > state.Drained ? Disarmed : state.Advice);
         }
 
+        if (status.UsersWait > StandbyFollower.UsersWaitReported)
+        {
+            problems.Add($"keys have waited {(long)status.UsersWait.TotalSeconds} s for the source's users" + (state.Phase == StandbyPhase.Promoting
+                ? ", which are not copied during a promotion; unless one is running, run 'etcdctl standby promote --abort'"
+                : " to be compared or copied; wait for the download, or remove the other problems"));
+        }
+
         if (status.SourceError.Length > 0)
         {
             problems.Add($"cannot use the source: {status.SourceError}; check it and the --standby flags");

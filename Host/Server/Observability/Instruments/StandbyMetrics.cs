@@ -16,6 +16,10 @@ internal static class StandbyMetrics
             () => standby.Status.Lag.TotalSeconds);
         registry.GaugeOf("actor_etcd_standby_lag_revisions", "Revisions that this member lacked of the source's, as last polled.", () => standby.Status.LagRevisions);
         registry.GaugeOf(
+            "actor_etcd_standby_users_wait_seconds",
+            "Time for which the leader has held back keys until the source's users are compared or copied.",
+            () => standby.Status.UsersWait.TotalSeconds);
+        registry.GaugeOf(
             "actor_etcd_standby_diverged",
             "Whether the standby has stopped following because the source has, or may have, another history: 1 or 0.",
             () => standby.Status.State?.Phase == StandbyPhase.Diverged ? 1 : 0);

@@ -29,12 +29,20 @@ public sealed class StandbyAccessSpec
         await UntilCopiedAsync(before);
         await ChangePasswordAsync("new");
         await standby.UntilLoggedAsync("polling the source failed and is being retried: etcdserver: authentication failed");
+
+        // The last comparison of the users covers the writes of a few more seconds.
+        await standby.UntilAsync("keys that wait", async () => await PutAsync() > before && await standby.MetricAsync("users_wait_seconds") > 0);
+        await standby.UntilLoggedAsync("keys wait for the source's users");
+        double stopped = await RevisionAsync();
         long after = await PutAsync();
 
-        await standby.UntilLoggedAsync("following the source failed");
-        Assert.Equal(before, await RevisionAsync());
+        string[] status = [$"--endpoints={standby.Endpoint}", "--user=root:root", "--dial-timeout=60s", "--command-timeout=60s", "standby", "status"];
+        var said = await Tools.Ctl.CtlRun.RunAsync(status);
+        Assert.Contains("for the source's users", said.Output + said.Errors, StringComparison.Ordinal);
+        Assert.Equal(stopped, await RevisionAsync());
         await ChangePasswordAsync("root");
         await UntilCopiedAsync(after);
+        Assert.Equal(0, await standby.MetricAsync("users_wait_seconds"));
 
         async Task<long> PutAsync() => (await atSource.UntilDoneAsync(EtcdMethods.Put, new PutRequest { Key = Text("k") })).Header.Revision;
 

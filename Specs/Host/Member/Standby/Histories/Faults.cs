@@ -28,5 +28,12 @@ internal enum Faults
 
     /// <summary>Every other revision puts the same value to one key, so a restored source repeats it exactly.</summary>
     Heartbeats = 1 << 18,
-    All = (1 << 19) - 1,
+
+    /// <summary>Users, passwords, permissions and the auth setting change. With restores, also back to an equal auth revision.</summary>
+    UserChanges = 1 << 19,
+
+    /// <summary>The source refuses a standby's new calls, and goes on serving its open watch.</summary>
+    RefusedLogins = 1 << 20,
+    SlowDownloads = 1 << 21,
+    All = (1 << 22) - 1,
 }

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using ActorEtcd.Apply;
+using ActorEtcd.Auth;
 using ActorEtcd.Log;
 using ActorEtcd.Messages;
 using ActorEtcd.Persistence.Bbolt;
@@ -10,7 +11,7 @@ using ActorEtcd.Store;
 namespace ActorEtcd.Specs.Host.Member.Standby.Histories;
 
 /// <summary>A cluster that a standby can follow: the real state machine, without Raft.</summary>
-internal abstract class SimCluster(string name)
+internal abstract class SimCluster(string name, EventClock clock)
 {
     private TaskCompletionSource _changed = new();
 
@@ -20,6 +21,10 @@ internal abstract class SimCluster(string name)
 
     public StoreView View => Data.Store.View;
 
+    public AuthState Auth => Data.Applier.Auth;
+
+    public UsersTimeline Timeline { get; } = new();
+
     public abstract ulong ClusterId { get; }
 
     public abstract long Term { get; }
@@ -27,7 +32,7 @@ internal abstract class SimCluster(string name)
     /// <summary>The revision of the keyless record that etcd's restore with a bump leaves; 0 if there is none.</summary>
     public virtual long Marker => 0;
 
-    /// <summary>Behaves like etcd 3.4: a compaction drops the deletes of its own revision, and that revision cannot be hashed by its number.</summary>
+    /// <summary>Behaves like etcd 3.4: a compaction drops the deletes of its own revision, that revision cannot be hashed by its number, and there is no auth status.</summary>
     public bool IsOld { get; init; }
 
     public bool IsUp { get; private set; } = true;
@@ -69,7 +74,7 @@ internal abstract class SimCluster(string name)
 
     public EtcdError Apply(RaftCommand command)
     {
-        var error = Data.Apply(command).Outcomes[0].Error;
+        var error = ApplyAsRoot(command);
         Notify();
         return error;
     }
@@ -120,5 +125,15 @@ internal abstract class SimCluster(string name)
         return Crc32C.Compute([.. "key"u8, .. hashed.SelectMany(static record => EtcdSchema.RevisionKey(record.Revision, record.IsTombstone).Concat(record.Record.ToArray()))]);
     }
 
-    private void Notify() => Interlocked.Exchange(ref _changed, new()).SetResult();
+    protected EtcdError ApplyAsRoot(RaftCommand command)
+    {
+        Data.Apply(Data.EntryOf(command, requester: Auth.IsEnabled && command is not StandbyRequest ? new AuthInfo(AuthUser.Root, Auth.Revision) : null));
+        return Data.Apply().Outcomes[0].Error;
+    }
+
+    private void Notify()
+    {
+        Timeline.Observe(Auth, View.Revision, clock.Now);
+        Interlocked.Exchange(ref _changed, new()).SetResult();
+    }
 }

@@ -2,9 +2,11 @@ using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Member.Standby;
+using ActorEtcd.Host.Protos.Actoretcdpb;
 using ActorEtcd.Messages;
 using ActorEtcd.Store;
 using Google.Protobuf;
+using Authpb = ActorEtcd.Host.Protos.Authpb;
 using Mvcc = ActorEtcd.Host.Protos.Mvccpb;
 using Rpc = ActorEtcd.Host.Protos.Etcdserverpb;
 
@@ -14,6 +16,12 @@ namespace ActorEtcd.Specs.Host.Member.Standby.Histories;
 internal sealed class SimLink(StandbyHistory world, SimMember member) : ISourceClient
 {
     public const string InvalidToken = "etcdserver: invalid auth token";
+
+    /// <summary>For a wrong password, a user without one, and a user who has lost the root role.</summary>
+    public static readonly string[] LoginRefusals =
+    [
+        EtcdErrors.AuthFailed.Message, "auth: authentication failed, password was given for no password user", EtcdErrors.PermissionDenied.Message,
+    ];
 
     private int _token = member.Cluster.Source.Tokens;
 
@@ -43,11 +51,13 @@ internal sealed class SimLink(StandbyHistory world, SimMember member) : ISourceC
 
     internal sealed class Connection(StandbyHistory world, SimMember member, CancellationToken cancellationToken) : ISourceConnection
     {
-        private readonly int _number = member.Cluster.Source.Connections;
+        private int Number { get; init; } = member.Cluster.Source.Connections;
+
+        private bool IsAnonymous { get; init; }
 
         private SimCluster Source => member.Cluster.Source;
 
-        public ISourceConnection Anonymous() => this;
+        public ISourceConnection Anonymous() => new Connection(world, member, cancellationToken) { Number = Number, IsAnonymous = true };
 
         /// <summary>Either direction may be slow or lose its message.</summary>
         public async Task<T> RoundTripAsync<T>(Func<T> effect)
@@ -55,6 +65,8 @@ internal sealed class SimLink(StandbyHistory world, SimMember member) : ISourceC
             await TravelAsync();
             var result = Source.View.Standby is { Phase: StandbyPhase.Loading } || Source is SimStandby { View.Standby: null }
                 ? throw new GrpcCallException(StatusCode.Unavailable, EtcdErrors.StandbyLoading.Message)
+                : member.Cluster.LoginRefusal is { } refusal ? throw new GrpcCallException(StatusCode.Unknown, refusal)
+                : IsAnonymous && Source.Auth.IsEnabled ? throw new GrpcCallException(StatusCode.InvalidArgument, EtcdErrors.UserEmpty.Message)
                 : effect();
             await TravelAsync();
             return result;
@@ -76,10 +88,20 @@ internal sealed class SimLink(StandbyHistory world, SimMember member) : ISourceC
         private async Task TravelAsync()
         {
             await world.Clock.PauseAsync(world.Latency(), cancellationToken);
-            if (!Source.IsUp || Source.Connections != _number || member.Cluster.IsCutOff || member.IsKilled || world.Happens(Faults.CutTransfers, 0.01))
+            if (!Source.IsUp || Source.Connections != Number || member.Cluster.IsCutOff || member.IsKilled || world.Happens(Faults.CutTransfers, 0.01))
             {
                 throw new GrpcCallException(StatusCode.Unavailable, "connection lost");
             }
+        }
+
+        private async Task TransferAsync()
+        {
+            if (world.Happens(Faults.SlowDownloads, 0.1))
+            {
+                await world.Clock.PauseAsync(TimeSpan.FromMilliseconds(world.Random.Next(8000)), cancellationToken);
+            }
+
+            await TravelAsync();
         }
 
         private object Serve(object request)
@@ -91,6 +113,10 @@ internal sealed class SimLink(StandbyHistory world, SimMember member) : ISourceC
                 Rpc.RangeRequest range when range.Revision > 0 && range.Revision < view.CompactRevision => throw Compacted(),
                 Rpc.RangeRequest => new Rpc.RangeResponse { Header = header },
                 Rpc.HashKVRequest hash when hash.Revision > 0 && hash.Revision < view.CompactRevision + (Source.IsOld ? 1 : 0) => throw Compacted(),
+
+                // A newer etcd remembers the hash from before the compaction.
+                Rpc.HashKVRequest hash when hash.Revision > 0 && hash.Revision == view.CompactRevision && Source is SimSource
+                    => new Rpc.HashKVResponse { Header = header, CompactRevision = -1 },
                 Rpc.HashKVRequest hash => new Rpc.HashKVResponse
                 {
                     Header = header,
@@ -102,9 +128,26 @@ internal sealed class SimLink(StandbyHistory world, SimMember member) : ISourceC
                 {
                     GrantedTTL = state.Leases.Records.FirstOrDefault(known => known.Id.Value == lease.ID)?.TtlSeconds ?? 0,
                 },
+                StandbyStatusRequest => view.Standby is { } standby
+                    ? new StandbyStatusResponse { Phase = standby.IsActive ? "following" : "promoted" }
+                    : throw new GrpcCallException(StatusCode.Unimplemented, "unknown service"),
+                Rpc.AlarmRequest => new Rpc.AlarmResponse
+                {
+                    Alarms = { state.Alarms.Select(static alarm => new Rpc.AlarmMember { MemberID = alarm.Member.Value, Alarm = (Rpc.AlarmType)alarm.Alarm }) },
+                },
+                Rpc.AuthUserListRequest => new Rpc.AuthUserListResponse { Users = { state.Auth.Users.Keys } },
+                Rpc.AuthRoleListRequest => new Rpc.AuthRoleListResponse { Roles = { state.Auth.Roles.Keys } },
+                Rpc.AuthUserGetRequest user => new Rpc.AuthUserGetResponse { Roles = { (state.Auth.FindUser(user.Name) ?? throw Missing()).Roles } },
+                Rpc.AuthRoleGetRequest role => new Rpc.AuthRoleGetResponse
+                {
+                    Perm = { (state.Auth.FindRole(role.Role) ?? throw Missing()).Permissions.Select(static granted => new Authpb.Permission { Key = ByteString.CopyFrom(granted.Key.Span) }) },
+                },
+                Rpc.AuthStatusRequest when Source.IsOld => throw new GrpcCallException(StatusCode.Unimplemented, "unknown method AuthStatus"),
                 Rpc.AuthStatusRequest => new Rpc.AuthStatusResponse { Enabled = state.Auth.IsEnabled, AuthRevision = state.Auth.Revision },
                 _ => throw new NotSupportedException($"{request.GetType()}"),
             };
+
+            static GrpcCallException Missing() => new(StatusCode.FailedPrecondition, EtcdErrors.UserNotFound.Message);
 
             static GrpcCallException Compacted() => new(StatusCode.OutOfRange, EtcdErrors.Compacted.Message);
         }
@@ -162,7 +205,7 @@ internal sealed class SimLink(StandbyHistory world, SimMember member) : ISourceC
         {
             public async Task<(bool HasValue, Rpc.SnapshotResponse Value)> TryReadAsync()
             {
-                await connection.TravelAsync();
+                await connection.TransferAsync();
                 return parts.TryDequeue(out var part) ? (true, new Rpc.SnapshotResponse { Blob = ByteString.CopyFrom(part) }) : (false, new Rpc.SnapshotResponse());
             }
 

@@ -1,5 +1,7 @@
 using System.Globalization;
 using ActorEtcd.Apply;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Member.Standby;
 using ActorEtcd.Host.Member.Standby.Promotion;
@@ -18,6 +20,9 @@ internal sealed class SimOperator(StandbyHistory world, SimMember member) : IPro
     private readonly List<string> _output = [];
     private Task _stopping = Task.CompletedTask;
     private bool _sawWritable;
+
+    /// <summary>Whether the source's last response to this command was a refusal of its login.</summary>
+    private bool _isRefused;
 
     /// <summary>The auth revision that a promotion must carry over: the source's at the confirmation, or for a forced one at its fence.</summary>
     private ulong _usersDue;
@@ -92,6 +97,7 @@ internal sealed class SimOperator(StandbyHistory world, SimMember member) : IPro
 
         // Nothing reveals what happens to a source after its last response.
         var isUnknowable = SawFenceAt is { } seen ? seen != Source.Disarms : Source.Disarms > 0 && Said("could not check");
+        world.Require(Options.Force || IsDetaching || !_isRefused, "promotion goes on after a refused login", Cluster.Name);
         long[] lengthened = [.. Cluster.Data.Applier.Leases.Records.Where(static lease => lease.TtlSeconds == StandbyLeases.PlaceholderTtlSeconds).Select(static lease => lease.Id.Value)];
         _atPromotion = (loss, Source.IsFenced, isUnknowable, Source == world.Source ? lengthened : []);
         if (!Options.Force && !IsDetaching && !isUnknowable)
@@ -153,6 +159,11 @@ internal sealed class SimOperator(StandbyHistory world, SimMember member) : IPro
             }
 
             var error = Source.Apply(new AlarmRequest(isActive ? AlarmAction.Activate : AlarmAction.Deactivate, alarm.Member, alarm.Alarm));
+            if (isActive && alarm.Alarm == AlarmType.Corrupt)
+            {
+                world.FencedRevisions[alarm.Member.Value % 1_000_000_000] = Source.View.Revision;
+            }
+
             world.Require(Source.IsFenced || !Successors.Any(), "fence of a promoted standby is lifted", Cluster.Name);
             return error;
         },
@@ -184,6 +195,9 @@ internal sealed class SimOperator(StandbyHistory world, SimMember member) : IPro
     private static bool ClaimsFence(string text)
         => text.Contains("source is fenced", StringComparison.Ordinal) || text.Contains("neither side accepts", StringComparison.Ordinal);
 
+    private static bool ClaimsSilence(string text)
+        => text.Contains("does not respond", StringComparison.Ordinal) || text.Contains("user ID or password; start the source", StringComparison.Ordinal);
+
     // Either may finish the attempt that both own, whether or not the other has replaced it by a forced one.
     private bool SharesAttemptWith(SimStandby other)
         => Cluster.SharedAttempts.Contains(other.View.Standby!.Attempt) || other.SharedAttempts.Contains(Cluster.View.Standby!.Attempt);
@@ -194,6 +208,7 @@ internal sealed class SimOperator(StandbyHistory world, SimMember member) : IPro
     {
         _output.Add(text);
         world.Trace($"{Cluster.Name} says: {text.Split('\n')[0]}");
+        world.Require(!_isRefused || !(ClaimsSilence(text) || ClaimsFence(text)), "refused login is taken for silence", text);
         world.Require(_sawWritable || !text.Contains("The source accepts writes.", StringComparison.Ordinal), "abort claims what it has not seen", text);
     }
 
@@ -215,6 +230,7 @@ internal sealed class SimOperator(StandbyHistory world, SimMember member) : IPro
         catch (Exception failure) when (failure is PromotionException or OperationCanceledException)
         {
             world.Trace($"{Cluster.Name} fails: {failure.Message}");
+            world.Require(!_isRefused || !ClaimsSilence(failure.Message), "refused login is taken for silence", failure.Message);
             return failure.Message;
         }
     }
@@ -225,8 +241,15 @@ internal sealed class SimOperator(StandbyHistory world, SimMember member) : IPro
         {
             try
             {
-                return await new SimLink.Connection(world, member, cancellationToken)
+                var result = await new SimLink.Connection(world, member, cancellationToken)
                     .RoundTripAsync(() => Source.ClusterId == Cluster.View.Standby?.SourceClusterId ? effect() : throw new PromotionException("the source is another cluster"));
+                _isRefused = false;
+                return result;
+            }
+            catch (GrpcCallException refusal) when (refusal.Code != StatusCode.Unavailable)
+            {
+                _isRefused = true;
+                throw SourceCluster.Explain(new ClientRpcException(refusal.Code, refusal.Detail));
             }
             catch (GrpcCallException)
             {
@@ -234,6 +257,6 @@ internal sealed class SimOperator(StandbyHistory world, SimMember member) : IPro
             }
         }
 
-        throw new PromotionException("the source is unavailable");
+        throw SourceCluster.Explain(new ClientRpcException(StatusCode.Unavailable, "connection lost") { IsTransient = true });
     }
 }

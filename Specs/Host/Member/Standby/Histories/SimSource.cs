@@ -1,11 +1,12 @@
 using System.Collections.Immutable;
+using ActorEtcd.Auth;
 using ActorEtcd.Messages;
 using ActorEtcd.Specs.Actors.Apply;
 
 namespace ActorEtcd.Specs.Host.Member.Standby.Histories;
 
 /// <summary>The cluster that clients write to. It keeps the reference, from the writes that it has acknowledged.</summary>
-internal sealed class SimSource(StandbyHistory world) : SimCluster("source")
+internal sealed class SimSource(StandbyHistory world) : SimCluster("source", world.Clock)
 {
     private static readonly long[] Ttls = [3, 5, 60, 600];
 
@@ -70,7 +71,39 @@ internal sealed class SimSource(StandbyHistory world) : SimCluster("source")
                 break;
             default:
                 // etcd lets this through its alarms, which is why users are not copied from behind the fence.
-                Write(new AuthRequest.RoleAdd($"role{++_values}"), Now.Keys, Now.Ttls);
+                Administer(new AuthRequest.RoleAdd($"role{++_values}"));
+                break;
+        }
+    }
+
+    public void AddUser() => Administer(new AuthRequest.UserAdd($"user{++_values}", NewHash()));
+
+    public void ChangeUsers()
+    {
+        var user = Auth.Users.Keys.LastOrDefault(static name => name != AuthUser.Root);
+        var role = Auth.Roles.Keys.LastOrDefault(static name => name != AuthUser.Root);
+        switch (world.Random.Next(6))
+        {
+            case 0 when user is not null:
+                Administer(new AuthRequest.UserDelete(user));
+                break;
+            case 1 when user is not null:
+                Administer(new AuthRequest.UserChangePassword(user, NewHash()));
+                break;
+            case 2 when user is not null && role is not null:
+                Administer(new AuthRequest.UserGrantRole(user, role));
+                break;
+            case 3 when role is not null:
+                Administer(new AuthRequest.RoleGrantPermission(role, new Permission(PermissionType.Read, Bytes.FromUtf8($"k{++_values}"), Bytes.Empty)));
+                break;
+            case 4:
+                Administer(new AuthRequest.UserAdd(AuthUser.Root, NewHash()));
+                Administer(new AuthRequest.RoleAdd(AuthUser.Root));
+                Administer(new AuthRequest.UserGrantRole(AuthUser.Root, AuthUser.Root));
+                Administer(Auth.IsEnabled ? new AuthRequest.Disable() : new AuthRequest.Enable());
+                break;
+            default:
+                AddUser();
                 break;
         }
     }
@@ -89,7 +122,9 @@ internal sealed class SimSource(StandbyHistory world) : SimCluster("source")
         Beat();
     }
 
-    public void Compact() => Write(new CompactionRequest(Math.Max(1, Now.Revision - world.Random.Next(4))), Now.Keys, Now.Ttls);
+    public void Compact() => Compact(Math.Max(1, Now.Revision - world.Random.Next(4)));
+
+    public void Compact(long revision) => Write(new CompactionRequest(revision), Now.Keys, Now.Ttls);
 
     /// <summary>Continues from an earlier state, as a new cluster that has no alarms.</summary>
     /// <param name="bumps">With <c>--bump-revision</c> and <c>--mark-compacted</c>.</param>
@@ -105,9 +140,12 @@ internal sealed class SimSource(StandbyHistory world) : SimCluster("source")
             if (state.Write is null)
             {
                 Data.Store.CommitStaged(state.Revision, state.Revision, static (_, _, _) => { });
+                Data.Apply();
             }
-
-            Data.Apply(state.Write is { } write ? [write] : Array.Empty<RaftCommand>());
+            else
+            {
+                ApplyAsRoot(state.Write);
+            }
         }
 
         DropConnections();
@@ -119,6 +157,10 @@ internal sealed class SimSource(StandbyHistory world) : SimCluster("source")
 
     private ImmutableSortedDictionary<string, TrueKey> With(string key, string value, long lease)
         => Now.Keys.SetItem(key, new TrueKey(value, lease, Now.Keys.TryGetValue(key, out var old) ? old.Created : Now.Revision + 1, Now.Revision + 1));
+
+    private string NewHash() => Convert.ToBase64String(BitConverter.GetBytes(++_values));
+
+    private void Administer(AuthRequest request) => Write(request, Now.Keys, Now.Ttls);
 
     private void Beat() => Write(AppliedStore.Put("heartbeat", "alive"), With("heartbeat", "alive", 0), Now.Ttls);
 

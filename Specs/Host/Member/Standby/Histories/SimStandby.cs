@@ -5,8 +5,11 @@ using ActorEtcd.Specs.Actors.Apply;
 namespace ActorEtcd.Specs.Host.Member.Standby.Histories;
 
 /// <summary>A standby cluster. Every command that it applies is checked against the reference.</summary>
-internal sealed class SimStandby(StandbyHistory world, string name, SimCluster source) : SimCluster(name)
+internal sealed class SimStandby(StandbyHistory world, string name, SimCluster source) : SimCluster(name, world.Clock)
 {
+    /// <summary>For how long after a change of users a standby that lacks it may copy keys.</summary>
+    private static readonly TimeSpan UsersWindow = TimeSpan.FromSeconds(5);
+
     private readonly List<StandbyRequest> _log = [];
     private bool _sawAmbiguousGap;
     private bool _wasMisled;
@@ -18,6 +21,12 @@ internal sealed class SimStandby(StandbyHistory world, string name, SimCluster s
     public SimMember? Leader { get; private set; }
 
     public bool IsCutOff { get; set; }
+
+    /// <summary>The error with which the source refuses this cluster's login; null if it does not.</summary>
+    public string? LoginRefusal { get; set; }
+
+    /// <summary>No call shows a change of passwords alone at an old etcd, or after a restore to an equal auth revision.</summary>
+    public bool SeesPasswords => !source.IsOld && world.Source.Restores == 0;
 
     public int Downloads { get; private set; }
 
@@ -118,6 +127,7 @@ internal sealed class SimStandby(StandbyHistory world, string name, SimCluster s
         else if (keys is not null && View.Revision != revision && !WasMisled)
         {
             CheckCopy(phase == StandbyPhase.Loading ? Truth.Empty.Keys : keys, phase == StandbyPhase.Loading ? long.MaxValue : revision, request is StandbyRequest.Commit);
+            CheckUsers();
         }
 
         if (Phase == StandbyPhase.Diverged && phase != StandbyPhase.Diverged)
@@ -148,6 +158,17 @@ internal sealed class SimStandby(StandbyHistory world, string name, SimCluster s
         world.Require(WasMisled || world.Find(View.Revision, Truth.KeysOf(View)).Length > 0, "state that no source had", $"{Name}: promoted with {KeysText}");
         caller.Promoted();
         PromotedAt = request is StandbyRequest.CompletePromotion && caller.SawFenceAt == source.Disarms ? source.Disarms : null;
+    }
+
+    private void CheckUsers()
+    {
+        var writtenAt = source is SimStandby ? source.Timeline.ReachedAt(View.Revision)
+            : world.Find(View.Revision, Truth.KeysOf(View)).Select(static state => state.At).DefaultIfEmpty().Min();
+        var isDrained = _log.OfType<StandbyRequest.BeginPromotion>().Any(begin => world.FencedRevisions.GetValueOrDefault(begin.Attempt) >= View.Revision);
+        world.Require(
+            isDrained || source.Timeline.HadSince(writtenAt - UsersWindow, Auth, SeesPasswords),
+            $"keys are ahead of the users{(LoginRefusal is not null ? " after a refused login" : Phase == StandbyPhase.Promoting ? " during a promotion" : "")}",
+            $"{Name}: revision {View.Revision} of {writtenAt.TotalSeconds:F3} with {UsersTimeline.Describe(Auth, SeesPasswords)}");
     }
 
     private void CheckCopy(ImmutableSortedDictionary<string, TrueKey> before, long revisionBefore, bool isFromSnapshot)

@@ -43,6 +43,9 @@ internal sealed class StandbyHistory
     /// <summary>The attempts that were running when a directory was copied. Nothing distinguishes their two owners.</summary>
     public HashSet<ulong> CopiedAttempts { get; } = [];
 
+    /// <summary>By attempt, the source's revision when it was fenced.</summary>
+    public Dictionary<ulong, long> FencedRevisions { get; } = [];
+
     public List<string> Log { get; } = [];
 
     /// <summary>The first violation of each kind.</summary>
@@ -152,7 +155,7 @@ internal sealed class StandbyHistory
                 Trace("source is down");
                 break;
             case >= 6 and < 22:
-                standby.IsCutOff = false;
+                (standby.IsCutOff, standby.LoginRefusal) = (false, null);
                 if (!standby.Source.IsUp)
                 {
                     standby.Source.SetUp(true);
@@ -206,6 +209,16 @@ internal sealed class StandbyHistory
             case >= 73 and < 76 when IsEnabled(Faults.CopiedDirectories):
                 Copy(standby);
                 break;
+            case >= 76 and < 81 when IsEnabled(Faults.UserChanges):
+                Source.ChangeUsers();
+                break;
+            case 81 when IsEnabled(Faults.UserChanges) && IsEnabled(Faults.Restores):
+                RestoreToEqualAuthRevision();
+                break;
+            case >= 82 and < 84 when IsEnabled(Faults.RefusedLogins):
+                RefuseLogin(standby);
+                Clock.Run(TimeSpan.FromMilliseconds(Random.Next(8000)));
+                break;
             case >= 85:
                 _commands.Add(new SimOperator(this, member).StatusAsync());
                 break;
@@ -230,6 +243,17 @@ internal sealed class StandbyHistory
         {
             Trace("source is disarmed");
             Source.Disarm();
+        }
+
+        if (Happens(Faults.RefusedLogins, 0.5))
+        {
+            RefuseLogin(standby);
+        }
+
+        if (Happens(Faults.UserChanges, 0.3))
+        {
+            Source.ChangeUsers();
+            Clock.Run(TimeSpan.FromSeconds(6));
         }
 
         Write(Random.Next(3));
@@ -285,6 +309,25 @@ internal sealed class StandbyHistory
         Source.PutAndBeat();
     }
 
+    // No key is written meanwhile, so that no standby has a cause to diverge.
+    private void RestoreToEqualAuthRevision()
+    {
+        var snapshot = Source.Now;
+        Source.AddUser();
+        Clock.Run(TimeSpan.FromSeconds(6));
+        Trace($"source is restored to {snapshot}, and gets another user");
+        Source.Restore(snapshot, bumps: false, keepsId: true);
+        Source.AddUser();
+        Clock.Run(TimeSpan.FromMilliseconds(Random.Next(8000)));
+    }
+
+    private void RefuseLogin(SimStandby standby)
+    {
+        Trace($"{standby.Name}: its login is refused");
+        standby.LoginRefusal = Pick(SimLink.LoginRefusals);
+        Source.ChangeUsers();
+    }
+
     private void Promote(SimMember member, bool isForced)
     {
         var command = new SimOperator(this, member) { StopsSource = Random.Next(3) == 0 };
@@ -311,7 +354,7 @@ internal sealed class StandbyHistory
     {
         Trace("healing");
         _faults = Faults.None;
-        Standbys.ForEach(static standby => standby.IsCutOff = false);
+        Standbys.ForEach(static standby => (standby.IsCutOff, standby.LoginRefusal) = (false, null));
         Clock.RunUntil(() => _commands.TrueForAll(static command => command.IsCompleted), SettleTimeout);
 
         // The last stop commands.
@@ -341,11 +384,14 @@ internal sealed class StandbyHistory
         var isSettled = Clock.RunUntil(() => Standbys.TrueForAll(IsSettled), SettleTimeout);
         Require(isSettled, "standby neither follows nor diverges", string.Join("; ", Standbys.Select(static standby => $"{standby.Name} {standby.KeysText} [{standby.LeasesText}]")));
 
-        // The users and one hash check may each need a snapshot.
+        Require(Clock.RunUntil(() => Standbys.TrueForAll(HasUsers), SettleTimeout), "standby keeps other users", UsersTimeline.Describe(Source.Auth, withPasswords: false));
+
+        // One hash check may need a snapshot.
         Clock.Run(TimeSpan.FromSeconds(6));
         var downloads = Standbys.Select(static standby => standby.Downloads).ToArray();
         Clock.Run(TimeSpan.FromSeconds(21));
         Require(Standbys.Zip(downloads).All(static pair => pair.First.Downloads <= pair.Second + 2), "idle source is downloaded repeatedly", string.Empty);
+        RestartAtIdleSource();
         var candidate = Standbys[0];
         if (isSettled && candidate.Phase == StandbyPhase.Following && !Standbys.Exists(static standby => standby.View.Standby is { IsActive: false, IsDetached: false }))
         {
@@ -357,8 +403,27 @@ internal sealed class StandbyHistory
             Require(error is not null || candidate.Members.TrueForAll(static member => member.AcceptsWrites), "promoted standby refuses writes", string.Empty);
         }
 
+        static bool HasUsers(SimStandby standby) => standby.Phase != StandbyPhase.Following
+            || UsersTimeline.Describe(standby.Auth, standby.SeesPasswords) == UsersTimeline.Describe(standby.Source.Auth, standby.SeesPasswords);
+
         static bool IsSettled(SimStandby standby) => standby.Phase is StandbyPhase.Promoted or StandbyPhase.Diverged
             || (standby.Phase == StandbyPhase.Following && (standby.KeysText, standby.LeasesText) == (standby.Source.KeysText, standby.Source.LeasesText));
+    }
+
+    // The hashes of a source that was restored with a bump can only be explained by a snapshot.
+    private void RestartAtIdleSource()
+    {
+        if (Standbys[0] is { Phase: StandbyPhase.Following } standby && Source.Marker == 0)
+        {
+            Source.Compact(Source.Now.Revision - Random.Next(2));
+            Clock.Run(TimeSpan.FromSeconds(2));
+            var downloads = standby.Downloads;
+            Trace($"{standby.Name} restarts at an idle source");
+            standby.Restart(isWhole: true);
+            Source.Tokens++;
+            Clock.Run(TimeSpan.FromSeconds(2));
+            Require(standby.Downloads == downloads, "idle source is downloaded after a restart", standby.KeysText);
+        }
     }
 
     private string? Await(Task<string?> command)

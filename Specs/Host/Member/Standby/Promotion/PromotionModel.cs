@@ -260,7 +260,7 @@ internal sealed class PromotionModel
         private Task<PromotionState> ChangeAsync(Func<PromotionState, bool> isAllowed, Func<PromotionState, PromotionState> change)
             => StepAsync(() => model.State = isAllowed(model.State) ? change(model.State) : throw new PromotionException("conflict"));
 
-        private Task<T> AtSourceAsync<T>(Func<T> effect) => StepAsync(() => model.IsSourceRunning ? effect() : throw new PromotionException("the source is down"));
+        private Task<T> AtSourceAsync<T>(Func<T> effect) => StepAsync(() => model.IsSourceRunning ? effect() : throw new PromotionException("the source is down") { IsTransient = true });
 
         private async Task<T> StepAsync<T>(Func<T> effect)
         {
@@ -276,17 +276,17 @@ internal sealed class PromotionModel
                     _isKilled = true;
                     throw new KilledException();
                 case Fault.RequestLost:
-                    throw new PromotionException("timeout");
+                    throw new PromotionException("timeout") { IsTransient = true };
                 case Fault.RequestDelayed:
                     model._delayed.Add(() => effect());
-                    throw new PromotionException("timeout");
+                    throw new PromotionException("timeout") { IsTransient = true };
             }
 
             var result = effect();
             model.Probe();
             _isKilled = isFaulty && fault == Fault.KilledAfter;
             return _isKilled ? throw new KilledException()
-                : isFaulty && fault == Fault.ResponseLost ? throw new PromotionException("timeout")
+                : isFaulty && fault == Fault.ResponseLost ? throw new PromotionException("timeout") { IsTransient = true }
                 : result;
         }
     }
