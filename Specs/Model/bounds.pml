@@ -22,13 +22,16 @@
 #define CHANGES_MAX 0  /* membership changes */
 #endif
 #ifndef LOSSES_MAX
-#define LOSSES_MAX 1  /* members without their data at one time */
+#define LOSSES_MAX 1  /* members without their data at one time; above 1, they may be a quorum */
 #endif
 #ifndef CANDIDATES
 #define CANDIDATES 31  /* the members that may campaign before the faults stop, as a bit mask */
 #endif
 #ifndef VICTIMS
 #define VICTIMS 31  /* the members that may lose data */
+#endif
+#ifndef COPIED
+#define COPIED 31  /* the members that may be copied; if that is not all, the others are the ones to be wiped */
 #endif
 #ifndef COPIES
 #define COPIES 1  /* 1, or VOTERS to put all copies back at once */
@@ -53,6 +56,9 @@
 #endif
 #ifndef MAY_ROLL_BACK
 #define MAY_ROLL_BACK 0
+#endif
+#ifndef MAY_FORK
+#define MAY_FORK 0  /* a rollback that only one other voter can notice, which is a listed case */
 #endif
 #ifndef MAY_MOVE
 #define MAY_MOVE 0

@@ -5,6 +5,7 @@
 
 inline start(p) {
     mem[p].up = 1;
+    mem[p].first_length = (MAY_FORK -> disk[p].length : 0);
     mem[p].group = (disk[p].recovering -> (disk[p].commit > 0 -> GROUP(p) : TRUE_GROUP) : 0);
     informed[ID(p)] = 0;
 #ifdef RUNS_SHARE_INCARNATION
@@ -35,6 +36,12 @@ inline connect(p, q) {
 #endif
 }
 
+#ifdef COMMITTED_COPY_RECOVERS
+#define HAS_COMMITTED(p) 0
+#else
+#define HAS_COMMITTED(p) (mem[p].voted && disk[p].commit > mem[p].first_length)
+#endif
+
 /* Whether the receiver handles a message. */
 inline admit(sender, receiver) {
     k = disk[receiver].seen[ID(sender)];
@@ -55,7 +62,8 @@ inline admit(sender, receiver) {
             ok = 0;
             no_bystander_recovers(receiver);
             if
-            :: !IS_ALONE(receiver) && (DIRECTORY(k) == DIRECTORY(disk[receiver].own) || !HAS_DATA(receiver)) ->
+            :: !IS_ALONE(receiver) && (DIRECTORY(k) == DIRECTORY(disk[receiver].own) -> !HAS_COMMITTED(receiver) : !HAS_DATA(receiver)) ->
+                no_fork_recovers(receiver);
                 disk[receiver].recovering = 1;
                 mem[receiver].group = GROUP(receiver);
                 become_follower(receiver)

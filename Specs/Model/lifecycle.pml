@@ -52,11 +52,11 @@ active proctype cluster() {
         if
         STEP(p < q && mem[p].up && mem[q].up, meet(p, q))
         STEP(p == q && HAS(CANDIDATES, ID(p)) && MAY_CAMPAIGN(p) && !LEADS(p) && disk[p].term < TERM_MAX && HAS_ROOM(p), campaign(p))
-        STEP(mem[p].role == CANDIDATE && HAS(GROUP(p) & ~mem[p].votes, ID(q)) && mem[q].up, request_vote(p, q))
+        STEP(mem[p].role == CANDIDATE && HAS(GROUP(p) & ~mem[p].votes, ID(q)) && mem[q].up && MAY_TAKE_PART(p) && MAY_TAKE_PART(q), request_vote(p, q))
         STEP(p != q && LEADS(p) && mem[q].up, replicate(p, q))
         STEP(p == q && LEADS(p) && disk[p].commit < disk[p].length, count_replicas(p))
         STEP(p == q && LEADS(p) && HAS_ROOM(p) && writes < WRITES_MAX, writes++; append(p, NEXT_GROUP(p)))
-        STEP(p != q && mem[p].up && disk[p].recovering && mem[q].up, ask_status(p, q))
+        STEP(p != q && mem[p].up && disk[p].recovering && mem[q].up && MAY_TAKE_PART(q), ask_status(p, q))
 
         STEP(p == q && IS_MEMBER && changes < CHANGES_MAX && checked[p] == 0 && (HAS(TRUE_GROUP, p) -> MAY_REMOVE : p >= VOTERS && !HAS(gone, p)),
             check_change(p))
@@ -64,13 +64,13 @@ active proctype cluster() {
         STEP(p == q && IS_MEMBER && !HAS(started, p) && forked == 0 && (MAY_LEARN || HAS(TRUE_GROUP, p)), join(p))
 
         STEP(p == q && MAY_RESTART && MAY_ACT && mem[p].up && (!mem[CLONE].up || p != clone_id), restart(p))
-        STEP(p == q && IS_MEMBER && MAY_WIPE && MAY_LOSE(p), wipe(p, 1))
+        STEP(p == q && IS_MEMBER && MAY_WIPE && MAY_LOSE(p) && (COPIED == 31 || !HAS(COPIED, p)), wipe(p, 1))
         STEP(p == q && p < VOTERS && MAY_WIPE_UNNOTICED && MAY_LOSE(p), wipe(p, 0))
-        STEP(p == q && IS_MEMBER && MAY_ROLL_BACK && MAY_ACT && mem[p].up && stale == 0 && !HAS(copied, p) && SIZE(copied) < COPIES
+        STEP(p == q && IS_MEMBER && MAY_ROLL_BACK && MAY_ACT && mem[p].up && stale == 0 && HAS(COPIED & ~copied, p) && SIZE(copied) < COPIES
             && (COPIES == 1 || (copied == BIT(p) - 1 && HAS_DATA(p) && (p == 0 || IS_REMEMBERED(p - 1)))), take_copy(p, 1))
         STEP(p == q && IS_MEMBER && MAY_ROLL_BACK && MAY_ACT && copied == 0 && IS_ALONE(p) && NEXT_GROUP(p) == GROUP(p), take_copy(p, 0))
         STEP(p == q && IS_MEMBER && COPIES == 1 && HAS(copied, p) && MAY_LOSE(p), roll_back(p))
-        STEP(p + q == 0 && COPIES > 1 && copied == FOUNDERS && MAY_ACT, roll_back_all())
+        STEP(p + q == 0 && COPIES > 1 && copied == FOUNDERS && MAY_ACT && (!MAY_LEARN || HAS(informed[0], VOTERS)), roll_back_all())
         STEP(p == q && IS_MEMBER && MAY_CLONE && MAY_ACT && disk[CLONE].own == 0 && stale == 0 && mem[p].up, start_clone(p, 0))
         STEP(p == q && IS_MEMBER && MAY_MOVE && MAY_ACT && disk[CLONE].own == 0 && stale == 0 && mem[p].up, start_clone(p, 1))
         STEP(p == q && p == clone_id && disk[CLONE].own != 0 && !mem[p].up && MAY_ACT && IS_REMEMBERED(p),

@@ -8,7 +8,9 @@ hidden int a, b, turn, down, listed, running, support, top;
 /* The operator stops a second process and starts the members. A member that refuses is emptied, as its message says. */
 inline stop_faults() {
     stop(CLONE);
-    listed = TRUE_GROUP;
+
+    /* After copies were put back, a learner may be the only one to expose the oldest. */
+    listed = (COPIES > 1 -> TRUE_GROUP | started : TRUE_GROUP);
     for (a : 0 .. IDS - 1) { listed = listed | (HAS(TRUE_GROUP & ~gone, a) -> GROUP(a) | NEXT_GROUP(a) | mem[a].group : 0) }
     running = listed & started & ~gone & ~down;
     for (a : 0 .. IDS - 1) {
@@ -121,7 +123,9 @@ inline settle() {
         assert(cluster_serves);
         for (a : 0 .. IDS - 1) {
             recoveries_end = !HAS(running & TRUE_GROUP, a) || (mem[a].up && !disk[a].recovering);
-            assert(recoveries_end)
+            assert(recoveries_end);
+            forks_detected = !HAS(ahead, a);
+            assert(forks_detected)
         }
     :: else
     fi;

@@ -6,16 +6,20 @@ byte copied;
 
 #define MAY_ACT         (actions < ACTIONS_MAX)
 #define OTHERS(p)       (TRUE_GROUP & ~BIT(p))
-#define IS_REMEMBERED(p) (OTHERS(p) != 0 && (informed[p] & OTHERS(p)) == OTHERS(p))
+#define INTACT_OTHERS(p) (OTHERS(p) & (LOSSES_MAX > 1 -> ~stale : 31))
+#define IS_REMEMBERED(p) ((informed[p] & INTACT_OTHERS(p)) != 0 && (MAY_FORK || (informed[p] & INTACT_OTHERS(p)) == INTACT_OTHERS(p)))
 
 /* A removed member is not asked during a recovery, so it must not be the only other one to know a leader's term. */
 #define STAYING         (NEXT_GROUP(0) & NEXT_GROUP(1) & NEXT_GROUP(2 % IDS))
 #define KNOWS_LEADERS(p, peer) (HAS(OTHERS(p) & STAYING, peer) && (led_terms >> (disk[(peer) % IDS].term + 1)) == 0)
 #define IS_TERM_SHARED(p) (!MAY_REMOVE || KNOWS_LEADERS(p, 0) || KNOWS_LEADERS(p, 1) || KNOWS_LEADERS(p, 2))
 
-/* A member loses data only if every other voter has met its last run, and the members without their data stay fewer than a quorum. */
+/* A member loses data only if every other voter that has its data has met its last run. By default such members stay fewer than a quorum. */
 #define MAY_LOSE(p) (MAY_ACT && HAS(TRUE_GROUP & VICTIMS, p) && IS_REMEMBERED(p) && IS_TERM_SHARED(p) && !mem[CLONE].up && SIZE(stale | BIT(p)) <= LOSSES_MAX \
-    && !IS_QUORUM(stale | BIT(p), TRUE_GROUP) && (LOSS_AFTER_CHANGE || changes == 0))
+    && (LOSSES_MAX > 1 || !IS_QUORUM(stale | BIT(p), TRUE_GROUP)) && (LOSS_AFTER_CHANGE || changes == 0))
+
+/* A quorum that has lost data is a listed case if a copy votes or reports before it has met an informed peer. */
+#define MAY_TAKE_PART(p) (LOSSES_MAX == 1 || !HAS(stale, p) || disk[p].recovering)
 
 inline lose(p) {
     actions++;
@@ -36,6 +40,7 @@ inline restart(p) {
 inline wipe(p, is_existing) {
     copy_disk(disk[p], no_disk);
     lose(p);
+    ahead = ahead & ~BIT(p);
     disk[p].own = INCARNATION(actions + 1, 0, 0, 0);
     disk[p].recovering = is_existing;
     if
@@ -69,6 +74,9 @@ inline roll_back_all() {
     committed_length = 0; led_terms = 0;
     for (j : 0 .. LOG_ROOM - 1) { committed[j] = 0 }
     for (j : 0 .. VOTERS - 1) { roll_back(j); record_commit(j); actions-- }
+    best = 0;
+    for (j : 0 .. VOTERS - 1) { best = (END(j) > best -> END(j) : best) }
+    for (j : VOTERS .. IDS - 1) { ahead = ahead | (TERM_AT(j, disk[j].commit) * 16 + disk[j].commit > best -> BIT(j) : 0) }
     actions++; copied = 0
 }
 

@@ -58,6 +58,7 @@ inline count_votes(p) {
 inline campaign(p) {
     become_follower(p);
     disk[p].term++; disk[p].vote = ID(p) + 1;
+    record_vote(p);
     mem[p].role = CANDIDATE; mem[p].votes = BIT(ID(p));
     count_votes(p)
 }
@@ -81,12 +82,42 @@ inline request_vote(p, q) {
         if
         :: disk[q].vote == 0 && MAY_SUPPORT(q, END(p)) && disk[q].term > mem[q].voted_through ->
             disk[q].vote = ID(p) + 1;
+            record_vote(q);
             mem[p].votes = mem[p].votes | BIT(ID(q));
             count_votes(p)
         :: else -> hint_commit(q, p)
         fi
     :: else
     fi
+}
+
+/* HistoryCheck: the leader's log differs from what q has committed. */
+inline contradict(q) {
+    acknowledged_writes_kept = is_split || HAS(ahead, q);
+    assert(acknowledged_writes_kept);
+#ifndef AHEAD_RUNS_ON
+    stop(q)
+#endif
+}
+
+/* The logs of p and q match in their first k entries. */
+inline accept_entry(p, q) {
+    if
+    :: k < disk[p].length ->
+        for (i : k .. LOG_ROOM - 1) { disk[q].log[i] = 0 }
+        disk[q].log[k] = disk[p].log[k];
+        k++;
+        disk[q].length = k
+    :: else
+    fi;
+    mem[p].match[ID(q)] = k;
+    k = (disk[p].commit < k -> disk[p].commit : k);
+    disk[q].commit = (k > disk[q].commit -> k : disk[q].commit);
+    if
+    :: !HAS(ahead, q) -> record_commit(q)
+    :: else
+    fi;
+    complete_recovery(q, p)
 }
 
 /* Sends the first entry that q lacks, if any, and the commit index. Entries are matched by index and term alone. */
@@ -103,20 +134,9 @@ inline replicate(p, q) {
         :: else -> break
         od;
         if
-        :: k < disk[p].length ->
-            acknowledged_writes_kept = k >= disk[q].commit;
-            assert(acknowledged_writes_kept);
-            for (i : k .. LOG_ROOM - 1) { disk[q].log[i] = 0 }
-            disk[q].log[k] = disk[p].log[k];
-            k++;
-            disk[q].length = k
-        :: else
-        fi;
-        mem[p].match[ID(q)] = k;
-        k = (disk[p].commit < k -> disk[p].commit : k);
-        disk[q].commit = (k > disk[q].commit -> k : disk[q].commit);
-        record_commit(q);
-        complete_recovery(q, p)
+        :: k < disk[p].length && k < disk[q].commit -> contradict(q)
+        :: else -> accept_entry(p, q)
+        fi
     :: else
     fi
 }

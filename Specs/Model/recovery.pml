@@ -7,6 +7,12 @@ hidden int m, n;
 /* Whether b has seen a run of a that a's disk does not continue. */
 #define CONTRADICTS(b, a) (disk[b].seen[a] != 0 && !FOLLOWS(disk[a].own, disk[b].seen[a]))
 
+#ifdef REFILLED_IS_COPY
+#define IS_COPY(m)  HAS_DATA(m)
+#else
+#define IS_COPY(m)  (HAS_DATA(m) && STARTS(disk[m].own) > 0)
+#endif
+
 /* Clears sound unless the reports of p show the term and the committed entries of these voters. */
 inline check_reports(p, list) {
     set = (mem[p].lost | BIT(ID(p))) & list;
@@ -21,7 +27,7 @@ inline check_reports(p, list) {
     ok = 1;
     for (m : 0 .. IDS - 1) {
         for (n : 0 .. IDS - 1) {
-            ok = ok && (m == n || !HAS(set, m) || !HAS(set, n) || (HAS_DATA(m) && STARTS(disk[m].own) > 0 && (CONTRADICTS(m, n) || CONTRADICTS(n, m))))
+            ok = ok && (m == n || !HAS(set, m) || !HAS(set, n) || (IS_COPY(m) && (CONTRADICTS(m, n) || CONTRADICTS(n, m))))
         }
     }
     sound = sound && SIZE(list) > 1 && (!IS_QUORUM(set, list) || ok)
@@ -37,6 +43,13 @@ inline ask_status(p, q) {
         /* The peer may have won an election after the earlier reports were made, and has forgotten it. */
         mem[p].reported = (REPORTS_LOSS(q) && !HAS(mem[p].lost, ID(q)) -> mem[p].lost : mem[p].reported);
 #endif
+        if
+        :: REPORTS_LOSS(q) && !HAS(mem[p].lost, ID(q)) && mem[p].informed && IS_QUORUM(mem[p].lost | BIT(ID(p)) | BIT(ID(q)), mem[p].group) ->
+            /* The floor may rest on a report from a member that had lost data without knowing it. */
+            mem[p].informed = 0;
+            become_follower(p)
+        :: else
+        fi;
         mem[p].reported = mem[p].reported | BIT(ID(q));
         mem[p].lost = (REPORTS_LOSS(q) -> mem[p].lost | BIT(ID(q)) : mem[p].lost & ~BIT(ID(q)));
         mem[p].ends[ID(q)] = END(q);
@@ -71,6 +84,10 @@ inline ask_status(p, q) {
         :: sound ->
             mem[p].floor = 0;
             for (j : 0 .. IDS - 1) { mem[p].floor = (HAS(voters, j) && mem[p].ends[j] > mem[p].floor -> mem[p].ends[j] : mem[p].floor) }
+#if COPIES > 1 && MAY_LEARN && !defined(TERMS_REUSED)
+            /* Skips every term that a learner can have seen. */
+            adopt_term(p, TERM_MAX);
+#endif
             mem[p].voted_through = (mem[p].informed -> mem[p].voted_through : disk[p].term);
             mem[p].informed = 1
         :: else

@@ -3,14 +3,27 @@
 hidden int one_leader_per_term, acknowledged_writes_kept, bystanders_left_alone, forks_detected, change_leaves_quorum, cluster_serves, recoveries_end;
 
 inline record_leader(p) {
-    one_leader_per_term = !HAS(led_terms, disk[p].term);
+    one_leader_per_term = is_split || !HAS(led_terms, disk[p].term);
     assert(one_leader_per_term);
     led_terms = led_terms | BIT(disk[p].term)
 }
 
+/* The writes that a fork loses are a listed loss, so the two invariants around this end with a stale member's vote. */
+inline record_vote(p) {
+    mem[p].voted = MAY_FORK;
+    is_split = is_split || (MAY_FORK && HAS(stale, p) && !disk[p].recovering)
+}
+
 inline record_commit(p) {
+#if MAY_FORK
+    if
+    :: (HAS(stale, p) && mem[p].voted && !disk[p].recovering && disk[p].commit > 0
+        && disk[p].log[disk[p].commit - 1] != copy[0].log[disk[p].commit - 1]) -> diverged = diverged | BIT(p)
+    :: else
+    fi;
+#endif
     for (i : 0 .. disk[p].commit - 1) {
-        acknowledged_writes_kept = i >= committed_length || committed[i] == disk[p].log[i];
+        acknowledged_writes_kept = is_split || i >= committed_length || committed[i] == disk[p].log[i];
         assert(acknowledged_writes_kept);
         committed[i] = disk[p].log[i]
     }
@@ -23,6 +36,11 @@ inline no_bystander_recovers(p) {
     assert(bystanders_left_alone);
 #endif
     skip
+}
+
+inline no_fork_recovers(p) {
+    forks_detected = !HAS(diverged, p);
+    assert(forks_detected)
 }
 
 /* What a forked member acknowledges alone is a listed loss, so the model leaves those writes out. It must not bring them in. */

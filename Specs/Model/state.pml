@@ -48,6 +48,8 @@ typedef Memory {
     bit up;
     bit renewed;            /* this run has taken its own incarnation */
     bit informed;           /* recovery: the reports suffice */
+    bit voted;              /* in this run; kept only with MAY_FORK, like the next */
+    byte first_length;      /* of the log when this run began */
     byte role;
     byte votes;
     byte match[IDS];
@@ -76,6 +78,9 @@ byte committed_length;
 short led_terms;
 byte stale;                 /* the processes whose disks lack what their members had stored */
 byte forked;                /* the stale ones that take themselves for the only voter */
+byte diverged;              /* the stale ones that have voted, and then committed entries that their copies lacked */
+byte ahead;                 /* the learners that have committed entries which the operator has given up */
+bit is_split;               /* a stale member has voted, so there may be two histories */
 byte gone;                  /* the members that never run again */
 byte informed[IDS];        /* the peers that have met a member since it last started, grew the cluster or was copied */
 
@@ -117,7 +122,7 @@ inline forget_reports(p) {
 }
 
 inline stop(p) {
-    mem[p].up = 0; mem[p].renewed = 0; mem[p].holders = 0;
+    mem[p].up = 0; mem[p].renewed = 0; mem[p].holders = 0; mem[p].voted = 0; mem[p].first_length = 0;
     become_follower(p);
     forget_reports(p)
 }
