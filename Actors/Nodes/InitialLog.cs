@@ -33,11 +33,13 @@ internal static class InitialLog
         return settings.ForceNewCluster ? CutDown(recovered, settings) : recovered;
     }
 
-    /// <summary>Commits the whole log and appends changes that remove all other members.</summary>
-    private static LogRecovered CutDown(LogRecovered recovered, EtcdSettings settings)
+    /// <summary>Whether the member belongs to the cluster once this log is committed, so that it can remove the others.</summary>
+    public static bool CanForce(LogRecovered recovered, MemberId self) => Settle(recovered, self, RaftConfiguration.Empty).Configuration.Contains(self);
+
+    /// <summary>The log as a forced member commits it, and the configuration at its end.</summary>
+    private static (LogRecovered Log, RaftConfiguration Configuration) Settle(LogRecovered recovered, MemberId self, RaftConfiguration initial)
     {
-        var self = settings.Raft.Id;
-        var configuration = recovered.Manifest?.Configuration ?? settings.Raft.InitialConfiguration;
+        var configuration = recovered.Manifest?.Configuration ?? initial;
         foreach (var entry in recovered.Entries.Where(static entry => entry.Kind == EntryKind.ConfigurationChange))
         {
             var next = ConfigurationTransition.Apply(configuration, entry);
@@ -53,6 +55,14 @@ internal static class InitialLog
             }
         }
 
+        return (recovered, configuration);
+    }
+
+    /// <summary>Commits the whole log and appends changes that remove all other members.</summary>
+    private static LogRecovered CutDown(LogRecovered replayed, EtcdSettings settings)
+    {
+        var self = settings.Raft.Id;
+        var (recovered, configuration) = Settle(replayed, self, settings.Raft.InitialConfiguration);
         var lastIndex = recovered.BaseIndex + recovered.Entries.Length;
         var term = Math.Max(recovered.Term, Term);
         var changes = configuration.Members.Where(id => id != self).Select(static id => (MemberChange)new MemberChange.Remove(id));

@@ -23,6 +23,9 @@ internal sealed class LogCheck(DataDirectory data, DataDirMetadata metadata)
     private long _deletedTo;
     private string? _replayFailure;
 
+    /// <summary>The log after <see cref="Run"/>. Only the data of its configuration changes is valid.</summary>
+    public LogRecovered Outline => _log.ToRecovered();
+
     /// <returns>The checkpoint that the member will open, if any, and the number of log entries after it.</returns>
     /// <exception cref="CorruptedDataException">A file is corrupt.</exception>
     /// <exception cref="DataDirCorruptedException">Files are missing or do not fit together.</exception>
@@ -106,12 +109,18 @@ internal sealed class LogCheck(DataDirectory data, DataDirMetadata metadata)
 
     private void Replay(in WalEvent read, string file)
     {
-        // Only indexes and terms matter here, so the entries' payloads may all point into one reused buffer.
+        // Commands do not matter here, so their payloads may all point into one reused buffer. An event with a configuration change keeps it.
         _buffer = _buffer.Length < read.Payload.Length ? new byte[Math.Max(read.Payload.Length, 2 * _buffer.Length)] : _buffer;
         read.Payload.CopyTo(_buffer);
         try
         {
-            _log.Fold((LogEvent)Decode(_buffer.AsMemory(0, read.Payload.Length), Encoding.UTF8.GetString(read.SerializerManifest), file), read.SequenceNr);
+            var logEvent = (LogEvent)Decode(_buffer.AsMemory(0, read.Payload.Length), Encoding.UTF8.GetString(read.SerializerManifest), file);
+            if (logEvent is LogEvent.EntriesAppended appended && appended.Entries.Any(static entry => entry.Kind == EntryKind.ConfigurationChange))
+            {
+                _buffer = [];
+            }
+
+            _log.Fold(logEvent, read.SequenceNr);
         }
         catch (InvariantViolatedException gap)
         {

@@ -1,3 +1,4 @@
+using ActorEtcd.Nodes;
 using ActorEtcd.Persistence;
 using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Persistence.Journal;
@@ -63,8 +64,13 @@ internal static class DirectoryInspector
     {
         try
         {
-            var ((checkpoint, entries), fault) = Try(new LogCheck(data, metadata).Run);
-            var intact = new DirectoryState(DirectoryCondition.Intact) { HasEntries = checkpoint is not null || entries > 0 };
+            var log = new LogCheck(data, metadata);
+            var ((checkpoint, entries), fault) = Try(log.Run);
+            var intact = new DirectoryState(DirectoryCondition.Intact)
+            {
+                HasEntries = checkpoint is not null || entries > 0,
+                LogLacksSelf = fault is null && members.HasJoined && !InitialLog.CanForce(log.Outline, new MemberId(metadata.MemberId)),
+            };
             if (fault is not null || !hasSegmentFiles)
             {
                 return fault is null ? intact : Corrupt(fault) with { MayHaveWalElsewhere = DataFiles.Wal(data).Length == 0 };
@@ -75,7 +81,7 @@ internal static class DirectoryInspector
             var store = checkpoint?.Store ?? StoreManifest.Empty;
             var isAlone = members.Known.Members.Keys.Concat(checkpoint?.Configuration.Members ?? []).All(id => id.Value == metadata.MemberId) && !data.HasLostLog;
             return isAlone && StoreCheck.FindNewerThan(store.Revision + entries, data, store) is { } newer ? Corrupt(newer)
-                : StoreCheck.FindCorrupt(data, store) is { } segment ? new(DirectoryCondition.Repairable, segment)
+                : StoreCheck.FindCorrupt(data, store) is { } segment ? intact with { Condition = DirectoryCondition.Repairable, Fault = segment }
                 : intact;
         }
         catch (WalCorruptedException other) when (other.IsOtherLog)

@@ -14,15 +14,20 @@ internal static class ForcedStartCheck
     public static int MemberIdsOf(MemberTable members) => members.Members.Count + members.Removed.Count;
 
     /// <returns>Null if the flag may take effect.</returns>
-    public static StartDecision? Refusal(StartupSettings settings, DirectoryState state, IEnumerable<PeerMemberList> responses)
+    public static StartDecision.Refuse? Refusal(StartupSettings settings, DirectoryState state, IEnumerable<PeerMemberList> responses)
     {
         if (state.Condition == DirectoryCondition.Empty)
         {
             return settings.IsJoining || settings.InitialCluster.Count > 1 ? NoData(settings) : null;
         }
 
-        // A member in log recovery neither votes nor leads, so it may keep running.
-        PeerMemberList[] peers = [.. responses.Where(peer => peer.ClusterId == state.ClusterId && !peer.IsRecovering)];
+        // A member in log recovery neither votes nor leads, so it may keep running. A former peer's URL may lead to this member itself.
+        PeerMemberList[] peers = [.. responses.Where(peer => peer.ClusterId == state.ClusterId && !peer.IsRecovering && !IsOwn(peer, state))];
+        if (peers.Where(static peer => !peer.Forced.IsNone).MinBy(static peer => peer.Forced) is { } rival)
+        {
+            return AlsoForced(rival);
+        }
+
         var urls = peers.Select(static peer => peer.Url).ToHashSet();
         if (peers.Any(peer => peer.HasLeader || IsQuorum(peer, urls, state.Self)))
         {
@@ -35,6 +40,8 @@ internal static class ForcedStartCheck
         return state.MemberIdsWhenForced > 0 && hasGrown ? LeftOn(settings) : null;
     }
 
+    private static bool IsOwn(PeerMemberList peer, DirectoryState state) => !peer.Forced.IsNone && peer.Forced == state.Self;
+
     private static bool IsQuorum(PeerMemberList peer, HashSet<string> urls, MemberId self)
     {
         var voters = peer.Members.Where(static member => !member.IsLearner).ToArray();
@@ -43,6 +50,10 @@ internal static class ForcedStartCheck
 
     private static StartDecision.Refuse NoData(StartupSettings settings) => new(
         $"--force-new-cluster needs a member's data, but data directory {settings.DataDirectory} is empty; check --data-dir, or start without the flag");
+
+    private static StartDecision.Refuse AlsoForced(PeerMemberList peer) => new(
+        $"--force-new-cluster was also given to member {peer.Forced} at {peer.Url}, and each would become a cluster of its own. "
+        + "Stop all members. Give the flag only to the one with the newest data, never in a shared configuration; if a quorum has its data, give it to none");
 
     private static StartDecision.Refuse QuorumRuns(string urls) => new(
         $"--force-new-cluster would split a running cluster: the members at {urls} have a leader or a quorum without this one. "

@@ -70,6 +70,24 @@ internal sealed class MemberLifecycle(StartupSettings settings)
     }
 
     /// <summary>
+    /// With <c>--force-new-cluster</c>, asks the peers again once this member listens and before it changes its log. Of two members that are
+    /// forced at the same time, at least the one that listens later then finds the other.
+    /// </summary>
+    /// <exception cref="StartRefusedException">The member must not start.</exception>
+    public async Task ConfirmForcedStartAsync(MemberStart start, CancellationToken cancellation)
+    {
+        var state = new DirectoryState(DirectoryCondition.Intact) { ClusterId = start.ClusterId, Self = start.Self, Known = start.Known };
+        if (settings.ForceNewCluster
+            && !start.IsNew
+            && ForcedStartCheck.Refusal(settings, state, await AskPeersAsync(state, cancellation).ConfigureAwait(false)) is { } refusal)
+        {
+            throw new StartRefusedException(refusal.Reason);
+        }
+
+        StartActions.Confirm(start.Directory, settings);
+    }
+
+    /// <summary>
     /// Handles corruption that the node found and could not repair. The node and its journal must have stopped. The directory stays
     /// locked, also if this throws, and the member keeps its id.
     /// </summary>
@@ -142,7 +160,7 @@ internal sealed class MemberLifecycle(StartupSettings settings)
             Log(start.IsNew ? LogLevel.WarningLevel : LogLevel.ErrorLevel, $"quarantined this member's data in {path}: {reason}");
         }
 
-        if (data.HasLostLog)
+        if (data.HasLostLog && !settings.ForceNewCluster)
         {
             Log(LogLevel.WarningLevel, "recovering the log from the other members; this member neither votes nor serves until it has caught up");
         }

@@ -70,6 +70,10 @@ internal static class Refusals
         $"data directory {settings.DataDirectory} is incomplete: its log recovery has not finished. Use --force-new-cluster on "
         + $"another member, or salvage what is here with {Salvage(settings)}");
 
+    public static StartDecision ForcedBeforeCatchUp(StartupSettings settings) => new StartDecision.Refuse(
+        $"--force-new-cluster needs a log in which this member belongs to the cluster, but that in {settings.DataDirectory} ends before it was added, "
+        + $"or after it was removed. Use the flag on another member, or salvage what is here with {Salvage(settings)}");
+
     public static StartDecision OtherMember(StartupSettings settings, DirectoryState state) => Foreign(
         settings,
         $"its files belong to member {state.Self}, not to {settings.Name}; check --data-dir and --wal-dir, or start with "

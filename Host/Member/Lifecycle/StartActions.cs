@@ -23,6 +23,15 @@ internal static class StartActions
         _ => throw new UnreachableException($"no action for {decision}"),
     };
 
+    /// <summary>Called once nothing can refuse the start any more. A forced member's log is then the cluster's, even if it was recovering.</summary>
+    public static void Confirm(DataDirectory data, StartupSettings settings)
+    {
+        if (settings.ForceNewCluster && data.HasLostLog)
+        {
+            data.RecordLogRecovered();
+        }
+    }
+
     private static MembersFile Joined(MemberTable members) => new(HasJoined: true, members, members);
 
     private static MemberStart Restart(DataDirectory data, StartupSettings settings, MemberTable? current)
@@ -30,12 +39,6 @@ internal static class StartActions
         // A killed process may have left a rename of the metadata or the marker that is visible but not durable yet.
         data.Files.FlushDirectory(data.MemberPath);
         data.CreateDirectories();
-        if (settings.ForceNewCluster && data.HasLostLog)
-        {
-            // The operator has declared this log to be the cluster's.
-            data.RecordLogRecovered();
-        }
-
         var members = MembersFile.Read(data);
         if (current is not null)
         {

@@ -126,6 +126,11 @@ internal sealed class StartDecider
             return Refusals.ForcedDuringRecovery(_settings);
         }
 
+        if (_settings.ForceNewCluster && _state.LogLacksSelf)
+        {
+            return Refusals.ForcedBeforeCatchUp(_settings);
+        }
+
         // Log recovery replays the cluster's history, so an interrupted one may have left an old member list on disk.
         return new StartDecision.Restart(_state.HasLostLog && Find(_state.Self) is { Peer.HasLeader: true } listing ? listing.Table : null);
     }

@@ -206,6 +206,7 @@ internal sealed class MemberRuntime : IFatalHandler, IAsyncDisposable
             {
                 await stopped.ConfigureAwait(false);
                 await prepare(cancellationToken).ConfigureAwait(false);
+                await LifecycleOf(Settings, Log).ConfirmForcedStartAsync(Start, cancellationToken).ConfigureAwait(false);
                 Peers.Follow(Start.Known);
 
                 // Peer connections outlive a run, while the directory may have been wiped or replaced.

@@ -75,7 +75,9 @@ internal static class MemberTransport
 
     // A corrupt peer quarantines its data only if the healthy members form a quorum, which a recovering one is no part of.
     private static string HealthOf(MemberRuntime member) =>
-        member.Start.Directory.HasLostLog ? $$"""{"health":"false","reason":"{{PeerMemberList.RecoveryReason}}"}"""
+        member.Settings.Startup.ForceNewCluster && member.Node is not { Status.HasLeader: true }
+            ? $$"""{"health":"false","reason":"RAFT NO LEADER","{{PeerMemberList.ForcedField}}":"{{member.Start.Self.Value}}"}"""
+        : member.Start.Directory.HasLostLog ? $$"""{"health":"false","reason":"{{PeerMemberList.RecoveryReason}}"}"""
         : member.Node is { Status.HasLeader: true } ? """{"health":"true","reason":""}"""
         : """{"health":"false","reason":"RAFT NO LEADER"}""";
 

@@ -12,6 +12,9 @@ internal sealed record PeerMemberList(ulong ClusterId, ImmutableArray<ActorEtcd.
     /// <summary>The reason that <c>/health</c> gives on a peer URL during log recovery.</summary>
     public const string RecoveryReason = "LOG RECOVERY";
 
+    /// <summary>The field of <c>/health</c> in which a member that was started with <c>--force-new-cluster</c> gives its id, until it leads.</summary>
+    public const string ForcedField = "forced";
+
     /// <summary>The peer URL that responded.</summary>
     public string Url { get; init; } = string.Empty;
 
@@ -20,4 +23,7 @@ internal sealed record PeerMemberList(ulong ClusterId, ImmutableArray<ActorEtcd.
 
     /// <summary>The responding member is in log recovery, and so no part of a quorum. Release 0.1.0 does not report it.</summary>
     public bool IsRecovering { get; init; }
+
+    /// <summary>The responding member if it reports <see cref="ForcedField"/>, which releases before 0.3.0 do not; otherwise none.</summary>
+    public MemberId Forced { get; init; }
 }

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
@@ -105,7 +106,12 @@ internal sealed class RunningCluster(IPeerTls? tls, IPAddress? source = null)
             var version = await client.GetByteArrayAsync("/version", cancellation).ConfigureAwait(false);
             reply = new PeerMemberList(clusterId, members, FieldOf(version, "etcdserver")) { Url = url };
             var health = await client.GetByteArrayAsync("/health", cancellation).ConfigureAwait(false);
-            return reply with { HasLeader = FieldOf(health, "health") == "true", IsRecovering = FieldOf(health, "reason") == PeerMemberList.RecoveryReason };
+            return reply with
+            {
+                HasLeader = FieldOf(health, "health") == "true",
+                IsRecovering = FieldOf(health, "reason") == PeerMemberList.RecoveryReason,
+                Forced = new MemberId(ulong.TryParse(FieldOf(health, PeerMemberList.ForcedField), CultureInfo.InvariantCulture, out var forced) ? forced : 0),
+            };
         }
         catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException or JsonException or IOException)
         {

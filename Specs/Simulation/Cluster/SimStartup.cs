@@ -39,6 +39,7 @@ internal sealed class SimStartup(SimWorld world, SimMember member)
 
             disk.Files.EndAfter(!world.IsHealed && world.Random.Next(8) == 0 ? world.Random.Next(40) : int.MaxValue);
             MemberStart start = StartActions.Apply(data, settings, decision);
+            StartActions.Confirm(data, settings);
             if (decision is not StartDecision.Restart)
             {
                 Corruption = null;

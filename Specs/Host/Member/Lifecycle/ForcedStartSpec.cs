@@ -1,5 +1,7 @@
 using ActorEtcd.Host.Member.Lifecycle;
+using ActorEtcd.Log;
 using ActorEtcd.Members;
+using ActorEtcd.Nodes;
 using ActorEtcd.Specs.Persistence.Journal;
 using ActorEtcd.Specs.Support;
 using Xunit;
@@ -32,6 +34,50 @@ public sealed class ForcedStartSpec
 
         MemoryMember.Start(files, New).Dispose();
         MemoryMember.Start(files, forced).Dispose();
+    }
+
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(1, true)]
+    [InlineData(2, false)]
+    public void Joiner_is_forced_only_if_its_log_has_its_own_addition(int additions, bool isRefused)
+    {
+        var files = new MemoryFileSystem();
+        using (MemberStart start = MemoryMember.Start(files, Existing, Quorum(Successor)))
+        {
+            LogEntry[] log = [.. InitialLog.EntriesOf([B]), InitialLog.EntriesOf([Successor])[0] with { Index = 2 }];
+            MemoryMember.WriteLog(start, [.. log.Take(additions), new LogEntry(additions + 1, 2, EntryKind.Command, new byte[40])]);
+        }
+
+        Exception? refusal = Record.Exception(() => MemoryMember.Start(files, Existing with { ForceNewCluster = true }).Dispose());
+        Assert.Equal(isRefused, refusal is not null);
+        Assert.Contains("ends before it was added", refusal?.Message ?? "ends before it was added", StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Flag_given_to_all_members_at_once_lets_at_most_one_serve()
+    {
+        await using ThreeNodeCluster cluster = await ThreeNodeCluster.StartAsync(ServerKind.ActorEtcd);
+        await cluster.GuardAsync(async () =>
+        {
+            await Workload.PutAsync(cluster.Members[0], 0, 3);
+            await Task.WhenAll(cluster.Members.Select(static member => member.KillAsync()));
+            await using var first = With(cluster.Members[0], Force);
+            await using var second = With(cluster.Members[1], Force);
+            await using var third = With(cluster.Members[2], Force);
+            MemberProcess[] all = [first, second, third];
+            Array.ForEach(all, static member => member.Start());
+
+            static bool Leads(MemberProcess member) => member.Log.Contains("became leader", StringComparison.Ordinal);
+            static bool Refuses(MemberProcess member) =>
+                member.Log.Contains("was also given to", StringComparison.Ordinal) || member.Log.Contains("would split", StringComparison.Ordinal);
+            await Poll.UntilAsync("each to lead or refuse", Timeout, () => Task.FromResult(all.All(member => Leads(member) || Refuses(member))));
+            Assert.InRange(all.Count(Leads), 0, 1);
+            foreach (MemberProcess refused in all.Where(Refuses))
+            {
+                Assert.Equal(1, await refused.WaitForExitAsync());
+            }
+        });
     }
 
     [Fact]

@@ -1,7 +1,11 @@
+using System.Buffers;
+using System.Buffers.Binary;
 using ActorEtcd.Host.Member.Lifecycle;
 using ActorEtcd.Host.Member.Transport;
+using ActorEtcd.Log;
 using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Persistence.Journal;
+using ActorEtcd.Persistence.Serialization;
 using ActorEtcd.Specs.Persistence.Journal;
 
 namespace ActorEtcd.Specs.Host.Member.Lifecycle;
@@ -24,16 +28,40 @@ internal static class MemoryMember
     /// <summary>Opens the WAL, appends records of which three fill a file, and closes it.</summary>
     public static void Write(MemberStart start, int records, bool keepsMark = true)
     {
-        using WalWriter wal = WalHarness.Open(WalHarness.Options(start.Directory.Files) with
-        {
-            Directory = start.Directory.WalPath,
-            ClusterId = start.ClusterId,
-            MemberId = start.Self.Value,
-            HighWaterMark = keepsMark ? start.Directory.HighWaterMark : null,
-        });
+        using WalWriter wal = OpenWal(start, keepsMark);
         for (int i = 0; i < records; i++)
         {
             wal.AppendBatch(new string('r', 250));
+        }
+    }
+
+    /// <summary>Writes the beginning of the Raft log as the journal does, each entry as an event of its own.</summary>
+    public static void WriteLog(MemberStart start, IEnumerable<LogEntry> entries)
+    {
+        using WalWriter wal = OpenWal(start, keepsMark: true);
+        foreach (LogEntry entry in entries)
+        {
+            var appended = new LogEvent.EntriesAppended(entry.Index - 1, [entry], entry.Index);
+            var payload = new byte[sizeof(int) + LogEventCodec.Size(appended)];
+            BinaryPrimitives.WriteInt32LittleEndian(payload, payload.Length - sizeof(int));
+            LogEventCodec.Write(payload.AsSpan(sizeof(int)), appended);
+
+            var flushed = new PendingFlush();
+            using (var append = wal.BeginAppend())
+            {
+                // One event without flags; no reader here needs its serializer id.
+                var output = append.BeginRecord();
+                WalVarint.WriteText(output, LogActor.PersistenceIdOf(start.Self));
+                output.Write<byte>([1, 0]);
+                WalVarint.Write(output, (ulong)entry.Index);
+                WalVarint.Write(output, 0);
+                WalVarint.WriteText(output, LogEventCodec.ManifestOf(appended));
+                output.Write<byte>(payload);
+                append.EndRecord(WalRecordTypes.Events);
+                append.Commit(flushed);
+            }
+
+            WalHarness.Finish(flushed.Task, "an entry to be durable");
         }
     }
 
@@ -51,4 +79,12 @@ internal static class MemoryMember
         files.Before = fault;
         return [.. crashes, files.DurableCopy()];
     }
+
+    private static WalWriter OpenWal(MemberStart start, bool keepsMark) => WalHarness.Open(WalHarness.Options(start.Directory.Files) with
+    {
+        Directory = start.Directory.WalPath,
+        ClusterId = start.ClusterId,
+        MemberId = start.Self.Value,
+        HighWaterMark = keepsMark ? start.Directory.HighWaterMark : null,
+    });
 }

@@ -107,6 +107,8 @@ public sealed class StartDeciderSpec
         ["forced, both peers recover"] = (Forced, Intact, [.. Quorum(A).Select(static peer => Leaderless(peer) with { IsRecovering = true })], "^restart$"),
         ["forced, peers of another cluster"] = (Forced, Intact, [.. Quorum(A).Select(Restored)], "^restart$"),
         ["forced, existing, a peer lists a successor"] = (Forced with { IsJoining = true }, Intact, [Leaderless(From(B, Successor))], "^restart$"),
+        ["forced, a peer is forced too"] = (Forced, Intact, [Leaderless(From(B, A)) with { Forced = B.Id }], "^refuse.*also given to member"),
+        ["forced, both peer URLs lead to itself"] = (Forced, Intact, [.. Quorum(A).Select(static peer => Leaderless(peer) with { Forced = A.Id })], "^restart$"),
         ["forced, empty"] = (Forced, Empty, [], "^refuse.*needs a member's data"),
         ["forced again, cluster has grown"] = (Forced, Intact with { MemberIdsWhenForced = 1 }, [], "^refuse.*left on"),
         ["forced again, the first attempt failed early"] = (Forced, Intact with { MemberIdsWhenForced = 3 }, [], "^restart$"),
