@@ -33,7 +33,7 @@ internal sealed class HashCheckActor : UntypedActor, IWithTimers
     private const int AttemptsMax = 10;
 
     /// <summary>
-    /// Consecutive rounds to wait for silent members when the responses disagree without a quorum. Their responses may identify the
+    /// Rounds to wait for silent members when the responses disagree without a quorum. Their responses may identify the
     /// diverged member.
     /// </summary>
     private const int UndecidedRoundsMax = 3;
@@ -224,6 +224,12 @@ internal sealed class HashCheckActor : UntypedActor, IWithTimers
     private void BlameInTime<T>(ref int undecided, Dictionary<MemberId, T> hashes, string what)
         where T : notnull
     {
+        // A round without a response is no agreement: a member that often responds late would never be found to differ.
+        if (hashes.Count < 2)
+        {
+            return;
+        }
+
         var members = _replicated.Members.Members.Count;
         var isUndecided = hashes.Count < members && HashVerdict.Blame(members, hashes).Contains(MemberId.None);
         undecided = isUndecided ? undecided + 1 : 0;

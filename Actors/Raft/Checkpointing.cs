@@ -37,7 +37,7 @@ internal static class Checkpointing
     {
         Following.Heard(s, m.From, fx);
         var manifest = m.Manifest;
-        if (Following.StopIfContradicted(s, m, manifest.Index, manifest.Term, fx))
+        if (HistoryCheck.Rejects(s, m, fx))
         {
             return;
         }

@@ -37,17 +37,9 @@ internal static class Following
     public static void OnAppendEntries(RaftState s, PeerMessage.AppendEntries m, List<RaftEffect> fx)
     {
         Heard(s, m.From, fx);
-        if (StopIfContradicted(s, m, m.PrevIndex, m.PrevTerm, fx))
+        if (HistoryCheck.Rejects(s, m, fx))
         {
             return;
-        }
-
-        for (var i = 0; i < m.Entries.Length && m.Entries[i].Index <= s.Log.CommitIndex; i++)
-        {
-            if (StopIfContradicted(s, m, m.Entries[i].Index, m.Entries[i].Term, fx))
-            {
-                return;
-            }
         }
 
         if (m.PrevIndex < s.Log.BaseIndex)
@@ -92,31 +84,6 @@ internal static class Following
     public static void Accept(RaftState s, MemberId leader, long index, List<RaftEffect> fx) =>
         Durability.SendWhenDurable(
             s, new PeerMessage.AppendReply(s.Id, leader, s.Term, Accepted: true, index, 0, 0), fx);
-
-    /// <summary>
-    /// If this entry of the leader contradicts a committed one, the member stops and keeps its data. If it went on, it would serve reads
-    /// from a history that the cluster has left.
-    /// </summary>
-    /// <returns>Whether the message must be dropped.</returns>
-    public static bool StopIfContradicted(RaftState s, PeerMessage m, long index, long term, List<RaftEffect> fx)
-    {
-        if (!s.Log.Contradicts(index, term))
-        {
-            return false;
-        }
-
-        fx.Add(new RaftEffect.Ignore(m, $"entry {index} contradicts commit {s.Log.CommitIndex}: the sender lost its log", IsFault: true));
-
-        // After --force-new-cluster, an entry that is still being replayed may remove the sender.
-        if (s.Incarnations is { } known && !Membership.HasUnappliedChange(s))
-        {
-            known.ConflictWith = m.From;
-            Elections.BecomeFollower(s, MemberId.None, fx);
-            fx.Add(new RaftEffect.StopForConflict(m.From, IsForked: false) { IsAhead = true });
-        }
-
-        return true;
-    }
 
     /// <summary>The leader's commit index applies only to entries that were matched against its log in this term.</summary>
     private static void CommitVerified(RaftState s, long leaderCommit, List<RaftEffect> fx)

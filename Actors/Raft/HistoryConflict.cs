@@ -19,7 +19,13 @@ internal sealed record HistoryConflict(MemberId Peer, bool IsForked) : INodeMess
     /// <summary>The peer is the leader, and lacks entries that this member knows to be committed.</summary>
     public bool IsAhead { get; init; }
 
+    /// <summary>The index at which the peer, which leads, has another command of the same term; 0 if none is known.</summary>
+    public long DiffersAt { get; init; }
+
     public string Reason => IsForked ? $"member {Peer} has connected: {ForkedReason}"
+        : DiffersAt > 0 ? $"the leader {Peer} and this member have different writes at log index {DiffersAt}: there are two histories, as after "
+            + "a quorum has served on older data. Stop all members and copy their data directories. Start the one with the wanted history once with "
+            + "--force-new-cluster, and add the others again with `etcdctl member add`"
         : IsAhead ? $"the leader {Peer} lacks writes that this member has committed: the other members were put back to older data. "
             + $"{Rejoin} To keep those writes, salvage the directory with `etcdutl snapshot restore`"
         : $"member {Peer} knows this member with another data directory: this one is an old disk that was replaced, or was restored "

@@ -141,7 +141,7 @@ internal static class IncarnationCheck
 
     /// <summary>Whether this run has voted and then committed entries, which may stand in the place of some that this voter has committed.</summary>
     private static bool HasCommittedWithout(RaftState s, MemberId peer) =>
-        s.Configuration.IsVoter(peer) && s.Term > s.EarlierRunsTerm && !s.Vote.IsNone && s.Log.CommitIndex > s.InitialLastIndex;
+        s.Configuration.IsVoter(peer) && s.HasVoted && s.Log.CommitIndex > s.InitialLastIndex;
 
     private static void OnContradicted(RaftState s, IncarnationState known, MemberId peer, Incarnation seen, bool hasCommitted, List<RaftEffect> fx)
     {

@@ -29,6 +29,7 @@ internal static class LogRecovery
     {
         s.Recovery = new LogRecoveryState(s.Id, s.Configuration, s.TakeContext());
         s.EarlierRunsTerm = long.MaxValue;
+        s.HasVoted = false;
         s.CampaignIsDeferred = false;
         Elections.BecomeFollower(s, MemberId.None, fx);
         fx.Add(new RaftEffect.RecoveryStarted(reason));

@@ -48,7 +48,7 @@ internal sealed partial class RaftActor
                 Context.Parent.Tell(new LogRecoveryCompleted(e.Index));
                 break;
             case RaftEffect.StopForConflict e:
-                Context.Parent.Tell(new HistoryConflict(e.Peer, e.IsForked) { IsAhead = e.IsAhead });
+                Context.Parent.Tell(new HistoryConflict(e.Peer, e.IsForked) { IsAhead = e.IsAhead, DiffersAt = e.DiffersAt });
                 break;
             default:
                 throw new InvariantViolatedException($"effect {effect.GetType().Name} is not handled");

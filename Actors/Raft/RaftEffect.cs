@@ -90,6 +90,8 @@ internal abstract record RaftEffect
     public sealed record StopForConflict(MemberId Peer, bool IsForked) : RaftEffect
     {
         public bool IsAhead { get; init; }
+
+        public long DiffersAt { get; init; }
     }
 
     /// <summary>This member has found that it lacks data which it acknowledged.</summary>

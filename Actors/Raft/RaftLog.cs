@@ -14,6 +14,8 @@ internal sealed class RaftLog
     /// <summary>The term of the entries that create a cluster. No leader writes in it.</summary>
     public const long BootstrapTerm = 1;
 
+    private const int TermStartsMax = 64;
+
     private LogEntry[] _entries = new LogEntry[64];
     private int _head;
     private int _count;
@@ -24,6 +26,7 @@ internal sealed class RaftLog
         BaseIndex = baseIndex;
         BaseTerm = baseTerm;
         CommitIndex = ApplyingIndex = AppliedIndex = DurableIndex = baseIndex;
+        TermStarts = [new(baseIndex, baseTerm)];
     }
 
     /// <summary>The last entry that is not held any more; its term is still known. 0 before the first entry.</summary>
@@ -36,6 +39,9 @@ internal sealed class RaftLog
     public long LastIndex => BaseIndex + _count;
 
     public long LastTerm => _count == 0 ? BaseTerm : _entries[_head + _count - 1].Term;
+
+    /// <summary>Where the latest terms begin, in order. Compaction keeps them, but they are not stored.</summary>
+    public ImmutableArray<TermStart> TermStarts { get; private set; }
 
     /// <summary>It has neither a checkpoint nor an entry of a leader.</summary>
     public bool IsEmpty => BaseIndex == 0 && LastTerm <= BootstrapTerm;
@@ -111,6 +117,11 @@ internal sealed class RaftLog
         {
             Invariant.Check(entry.Index == LastIndex + 1, $"entry {entry.Index} does not follow {LastIndex}");
             Invariant.Check(entry.Term >= LastTerm, $"entry {entry.Index}: term {entry.Term} after {LastTerm}");
+            if (entry.Term != LastTerm)
+            {
+                TermStarts = [.. TermStarts.TakeLast(TermStartsMax - 1), new(entry.Index, entry.Term)];
+            }
+
             EnsureCapacity();
             _entries[_head + _count] = entry;
             _count++;
@@ -135,6 +146,7 @@ internal sealed class RaftLog
         }
 
         DurableIndex = Math.Min(DurableIndex, LastIndex);
+        TermStarts = TermStarts.RemoveAll(start => start.Index >= index);
         _shared = [];
     }
 
@@ -265,6 +277,7 @@ internal sealed class RaftLog
         SizeBytes = UncommittedBytes = 0;
         BaseIndex = index;
         BaseTerm = term;
+        TermStarts = [new(index, term)];
         CommitIndex = ApplyingIndex = AppliedIndex = DurableIndex = index;
     }
 

@@ -135,6 +135,9 @@ internal sealed class RaftState
     /// <summary>The highest term in which an earlier run of this member can have led or voted.</summary>
     public long EarlierRunsTerm { get; internal set; }
 
+    /// <summary>Whether this run has voted in a term after <see cref="EarlierRunsTerm"/>.</summary>
+    public bool HasVoted { get; internal set; }
+
     /// <summary>Forwarded batches that this run has accepted.</summary>
     public ForwardedBatches ForwardedFrom { get; } = new();
 

@@ -8,9 +8,9 @@ namespace ActorEtcd.Persistence.Serialization;
 
 /// <summary>
 /// The wire form of <see cref="PeerMessage"/>. Every message: 1 from, 2 to, 3 term, then its own numbers in the
-/// order of the record from field 4 on; 10 has the details of a recovery status; 11 and 12 are the incarnations of sender and receiver;
-/// 14 is the cluster; 15 is the bulk: entries, proposals or a checkpoint manifest. The
-/// last field, 13, is a checksum over all earlier fields and the manifest's name, so that corruption which passes the network's
+/// order of the record from field 4 on; 9 has the term starts of a checkpoint offer; 10 has the details of a recovery status;
+/// 11 and 12 are the incarnations of sender and receiver; 14 is the cluster; 15 is the bulk: entries, proposals or a checkpoint manifest.
+/// The last field, 13, is a checksum over all earlier fields and the manifest's name, so that corruption which passes the network's
 /// own checksums never reaches the log.
 /// Invariant: a manifest's fields never change their meaning; a new field gets a new number.
 /// </summary>
@@ -18,12 +18,16 @@ internal static class RaftMessageCodec
 {
     private const int FirstNumber = 4;
     private const int NumbersMax = 5;
+    private const int TermStartField = 9;
     private const int DetailsField = 10;
     private const int SenderField = 11;
     private const int ReceiverField = 12;
     private const int ChecksumField = 13;
     private const int ClusterField = 14;
     private const int BulkField = 15;
+
+    /// <summary>Index and term, little endian.</summary>
+    private const int TermStartSize = 2 * sizeof(long);
 
     private const long ProbeRequest = 1;
     private const long ProbeResponse = 2;
@@ -95,7 +99,8 @@ internal static class RaftMessageCodec
             PeerMessage.ForwardProposals m => Size(m.Payloads),
             PeerMessage.ForwardConfigurationChange m => ProtoSize.Message(BulkField, m.Change.Length),
             PeerMessage.ForwardedProposalsRefused m => Size(m.Payloads),
-            PeerMessage.InstallSnapshot m => ProtoSize.Message(BulkField, CheckpointManifestCodec.Size(m.Manifest)),
+            PeerMessage.InstallSnapshot m => ProtoSize.Message(BulkField, CheckpointManifestCodec.Size(m.Manifest))
+                + (m.TermStarts.Length * ProtoSize.Message(TermStartField, TermStartSize)),
             PeerMessage.RecoveryStatusReply { Configuration: { } group } => Size(Encode(group)),
             _ => 0,
         };
@@ -140,6 +145,7 @@ internal static class RaftMessageCodec
                 Write(ref writer, m.Payloads);
                 break;
             case PeerMessage.InstallSnapshot m:
+                Write(ref writer, m.TermStarts);
                 writer.MessageHeader(BulkField, CheckpointManifestCodec.Size(m.Manifest));
                 CheckpointManifestCodec.Write(ref writer, m.Manifest);
                 break;
@@ -171,9 +177,11 @@ internal static class RaftMessageCodec
         bytes = bytes[..end];
         Span<long> n = stackalloc long[FirstNumber + NumbersMax];
         n.Clear();
-        var bulk = DecodeFields(bytes, n, out var sendingCluster, out var stamp, out var details);
+        var bulk = DecodeFields(bytes, n, out var sendingCluster, out var stamp, out var details, out var termStarts);
         var isForeign = sendingCluster != 0 && clusterId != 0 && sendingCluster != clusterId;
-        return isForeign ? new ForeignPeerMessage(new MemberId((ulong)n[1]), sendingCluster) : Decode(manifest, n, bulk, details) with { Stamp = stamp };
+        return isForeign
+            ? new ForeignPeerMessage(new MemberId((ulong)n[1]), sendingCluster)
+            : Decode(manifest, n, bulk, details, termStarts) with { Stamp = stamp };
     }
 
     private static uint ChecksumOf(ReadOnlySpan<byte> bytes, string manifest)
@@ -187,12 +195,13 @@ internal static class RaftMessageCodec
         return crc;
     }
 
-    private static PeerMessage Decode(string manifest, ReadOnlySpan<long> n, List<ReadOnlyMemory<byte>> bulk, RecoveryDetails? details)
+    private static PeerMessage Decode(
+        string manifest, ReadOnlySpan<long> n, List<ReadOnlyMemory<byte>> bulk, RecoveryDetails? details, List<TermStart>? termStarts)
     {
         var (from, to, term) = (new MemberId((ulong)n[1]), new MemberId((ulong)n[2]), n[3]);
         return manifest switch
         {
-            "AE1" => new PeerMessage.AppendEntries(from, to, term, n[4], n[5], n[6], EntriesOf(bulk, n[4]), n[7]),
+            "AE1" => new PeerMessage.AppendEntries(from, to, term, n[4], n[5], n[6], EntriesOf(bulk, n[4]), n[7]) { PrevRequestId = (ulong)n[8] },
             "AR1" => new PeerMessage.AppendReply(from, to, term, n[4] != 0, n[5], n[6], n[7]),
             "HB1" => new PeerMessage.Heartbeat(from, to, term, n[4], n[5], n[6]),
             "HR1" => new PeerMessage.HeartbeatReply(from, to, term, n[4], n[5], n[6]),
@@ -210,7 +219,7 @@ internal static class RaftMessageCodec
             "PR1" => new PeerMessage.PreVoteReply(from, to, term, n[4] != 0),
             "RV1" => new PeerMessage.RequestVote(from, to, term, n[4], n[5], n[6] != 0),
             "VR1" => new PeerMessage.VoteReply(from, to, term, n[4] != 0),
-            "IS1" or "IS2" => new PeerMessage.InstallSnapshot(from, to, term, ManifestOf(bulk)),
+            "IS1" or "IS2" => new PeerMessage.InstallSnapshot(from, to, term, ManifestOf(bulk)) { TermStarts = [.. termStarts ?? []] },
             "IR1" => new PeerMessage.InstallSnapshotReply(from, to, term, n[4] != 0, n[5]),
             "TN1" => new PeerMessage.TimeoutNow(from, to, term),
             "RS1" => new PeerMessage.RequestRecoveryStatus(from, to, n[4]),
@@ -227,7 +236,7 @@ internal static class RaftMessageCodec
     /// <summary>Writes the message's own numeric fields in order, and returns their count.</summary>
     private static int NumbersOf(PeerMessage message, Span<long> n) => message switch
     {
-        PeerMessage.AppendEntries m => Fill(n, m.PrevIndex, m.PrevTerm, m.CommitIndex, m.MatchIndex),
+        PeerMessage.AppendEntries m => Fill(n, m.PrevIndex, m.PrevTerm, m.CommitIndex, m.MatchIndex, (long)m.PrevRequestId),
         PeerMessage.AppendReply m => Fill(n, m.Accepted ? 1 : 0, m.Index, m.HintIndex, m.HintTerm),
         PeerMessage.Heartbeat m => Fill(n, m.CommitIndex, m.ReadRound, m.SentAtTicks),
         PeerMessage.HeartbeatReply m => Fill(n, m.CommitIndex, m.ReadRound, m.SentAtTicks),
@@ -257,9 +266,15 @@ internal static class RaftMessageCodec
     }
 
     private static List<ReadOnlyMemory<byte>> DecodeFields(
-        ReadOnlyMemory<byte> bytes, Span<long> numbers, out ulong clusterId, out IncarnationStamp? stamp, out RecoveryDetails? details)
+        ReadOnlyMemory<byte> bytes,
+        Span<long> numbers,
+        out ulong clusterId,
+        out IncarnationStamp? stamp,
+        out RecoveryDetails? details,
+        out List<TermStart>? termStarts)
     {
         details = null;
+        termStarts = null;
         Incarnation? sender = null, receiver = null;
         clusterId = 0;
         List<ReadOnlyMemory<byte>> bulk = [];
@@ -270,6 +285,10 @@ internal static class RaftMessageCodec
             {
                 var field = reader.Field;
                 numbers[field] = reader.Int64();
+            }
+            else if (reader.Field == TermStartField)
+            {
+                (termStarts ??= []).Add(TermStartOf(reader.Bytes().Span));
             }
             else if (reader.Field == DetailsField)
             {
@@ -310,6 +329,21 @@ internal static class RaftMessageCodec
             writer.Message(field, bytes);
         }
     }
+
+    private static void Write(ref ProtoWriter writer, ImmutableArray<TermStart> starts)
+    {
+        Span<byte> bytes = stackalloc byte[TermStartSize];
+        foreach (var start in starts)
+        {
+            BinaryPrimitives.WriteInt64LittleEndian(bytes, start.Index);
+            BinaryPrimitives.WriteInt64LittleEndian(bytes[sizeof(long)..], start.Term);
+            writer.Message(TermStartField, bytes);
+        }
+    }
+
+    private static TermStart TermStartOf(ReadOnlySpan<byte> bytes) => bytes.Length < TermStartSize
+        ? throw new MalformedMessageException($"the start of a term has {TermStartSize} bytes, not {bytes.Length}")
+        : new TermStart(BinaryPrimitives.ReadInt64LittleEndian(bytes), BinaryPrimitives.ReadInt64LittleEndian(bytes[sizeof(long)..]));
 
     private static ImmutableArray<ReadOnlyMemory<byte>> Encode(RaftConfiguration group) => [.. group.Voters.Select(Encode)];
 

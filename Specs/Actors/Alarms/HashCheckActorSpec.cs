@@ -27,6 +27,9 @@ public sealed class HashCheckActorSpec : LongTimeoutTestKit
 
     private volatile bool _isThirdUnmatched;
 
+    /// <summary>Of the two requests of each round, only those of every other round arrive.</summary>
+    private volatile bool _isFlaky;
+
     public HashCheckActorSpec()
         : base("akka.loglevel = WARNING")
     {
@@ -131,6 +134,17 @@ public sealed class HashCheckActorSpec : LongTimeoutTestKit
 
         // The third is waited for in three rounds, each of which finds the difference, before the cluster is blamed as a whole.
         Assert.True(_peers[0].Counters.Differences > 3, $"{_peers[0].Counters.Differences} differences");
+    }
+
+    [Fact]
+    public void Two_members_that_differ_raise_the_alarm_for_the_cluster_although_one_responds_only_in_some_rounds()
+    {
+        _peers[0].Apply("a", "right");
+        _peers[1].Apply("a", "other");
+        _isFlaky = true;
+        Start(new HashCheckSettings { SumInterval = TimeSpan.FromMilliseconds(20) });
+
+        Assert.Equal(new AlarmRequest(AlarmAction.Activate, MemberId.None, AlarmType.Corrupt), ExpectAlarm());
     }
 
     [Fact]
@@ -249,7 +263,7 @@ public sealed class HashCheckActorSpec : LongTimeoutTestKit
         Ids[i],
         _peers[i].Views,
         _peers[i].Replicated,
-        _ => member => Interlocked.Decrement(ref _lost) >= 0 ? null : _actors[Array.IndexOf(Ids, member)],
+        _ => member => Interlocked.Decrement(ref _lost) is var left && (left >= 0 || (_isFlaky && (left & 2) == 0)) ? null : _actors[Array.IndexOf(Ids, member)],
         member => member == Ids[2] && _isThirdUnmatched ? 0 : long.MaxValue,
         _gateway,
         new RequestIds(Ids[i], DateTimeOffset.UnixEpoch),

@@ -111,6 +111,14 @@ public sealed class IncarnationSpec
     }
 
     [Fact]
+    public void Older_copy_that_has_voted_and_committed_stops_also_in_a_later_term()
+    {
+        var member = Start(WithData).After(2500).Receive(new PeerMessage.RequestVote(Second, Me, 3, 2, 2, Transfer: false));
+        member.Receive(Append(3, 2, 2, 3, Entry(3, 3))).Receive(Append(4, 3, 3, 3)).Receive(Probe(Third, Peer, Own with { Starts = 9 }));
+        Assert.Contains(new RaftEffect.StopForConflict(Third, IsForked: true), Save(member).Effects);
+    }
+
+    [Fact]
     public void Member_that_is_found_emptied_reports_no_copy_once_it_has_entries()
     {
         var member = Start(LogRecovered.Nothing).Receive(Probe(Second, Peer, Own with { DirectoryId = 9 }));

@@ -43,7 +43,7 @@ public sealed class RaftMessageSerializerSpec : LongTimeoutTestKit
     [
         new PeerMessage.Probe(From, To, 4, 5, IsResponse: false) { Stamp = new(new Incarnation(1, 2, 3, 4), new Incarnation(5, 6, 7, 8)) },
         new PeerMessage.Probe(From, To, 0, 0, IsResponse: true) { Stamp = new(null, new Incarnation(5, 6, 7, 8)) },
-        new PeerMessage.AppendEntries(From, To, 6, 40, 5, 39, [], MatchIndex: 38),
+        new PeerMessage.AppendEntries(From, To, 6, 40, 5, 39, [], MatchIndex: 38) { PrevRequestId = ulong.MaxValue - 1 },
         new PeerMessage.RecoveryStatusReply(From, To, 4, 5, 6, RecoveryStatus.Leading) { Configuration = RaftConfiguration.OfVoters(From, To), AppliedIndex = 3 },
     ];
 
@@ -119,6 +119,14 @@ public sealed class RaftMessageSerializerSpec : LongTimeoutTestKit
     [Fact]
     public void Fields_added_after_release_0_1_are_decoded() =>
         Assert.All(Extended, message => Assert.Equal($"{message}", $"{_messages.FromBinary(_messages.ToBinary(message), _messages.Manifest(message))}"));
+
+    [Fact]
+    public void Term_starts_of_a_checkpoint_offer_are_decoded()
+    {
+        var offer = new PeerMessage.InstallSnapshot(From, To, 13, Checkpoint) { TermStarts = [new(0, 0), new(7, 12)] };
+        var decoded = (PeerMessage.InstallSnapshot)_messages.FromBinary(_messages.ToBinary(offer), _messages.Manifest(offer));
+        Assert.Equal(offer.TermStarts.ToArray(), decoded.TermStarts.ToArray());
+    }
 
     [Fact]
     public void Details_of_a_recovery_status_are_decoded()
