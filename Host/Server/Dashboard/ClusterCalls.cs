@@ -2,7 +2,6 @@ using System.Globalization;
 using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Server.Api.Gateway;
 using ActorEtcd.Host.Server.Api.Grpc;
-using ActorEtcd.Host.Server.Net.Http;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Microsoft.AspNetCore.Http;
@@ -15,25 +14,22 @@ namespace ActorEtcd.Host.Server.Dashboard;
 /// </summary>
 internal sealed class ClusterCalls(GrpcOptions options, ILogger logger)
 {
-    private const string Bearer = "Bearer ";
-
     /// <param name="methods">The method table of the target member or cluster.</param>
     /// <param name="path">The method's JSON gateway path.</param>
-    /// <param name="token">The viewer's auth token.</param>
     /// <exception cref="GrpcStatusException">The cluster returned an error, or the call timed out.</exception>
     public Task<TResponse> CallAsync<TResponse>(
-        GrpcMethodTable methods, string path, IMessage request, string token, TimeSpan timeout, CancellationToken cancellation)
+        GrpcMethodTable methods, string path, IMessage request, DashboardCaller caller, TimeSpan timeout, CancellationToken cancellation)
         where TResponse : class, IMessage
-        => CallAsync<TResponse>(methods, GatewayRoutes.All[path], request, token, timeout, cancellation);
+        => CallAsync<TResponse>(methods, GatewayRoutes.All[path], request, caller, timeout, cancellation);
 
     /// <summary>Calls a method that need not have a gateway path.</summary>
     public async Task<TResponse> CallAsync<TResponse>(
-        GrpcMethodTable methods, MethodDescriptor method, IMessage request, string token, TimeSpan timeout, CancellationToken cancellation)
+        GrpcMethodTable methods, MethodDescriptor method, IMessage request, DashboardCaller caller, TimeSpan timeout, CancellationToken cancellation)
         where TResponse : class, IMessage
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         ended.CancelAfter(timeout);
-        var call = Begin(method, token, timeout, ended.Token);
+        var call = Begin(method, caller, timeout, ended.Token);
         using var leaving = ended.Token.Register(call.Cancel);
         var running = call.RunAsync(methods, options, logger);
         try
@@ -58,10 +54,10 @@ internal sealed class ClusterCalls(GrpcOptions options, ILogger logger)
     /// </summary>
     /// <exception cref="GrpcStatusException">The stream failed.</exception>
     public async Task ReadAsync(
-        GrpcMethodTable methods, string path, IMessage request, string token, Func<IMessage, ValueTask<bool>> read, CancellationToken cancellation)
+        GrpcMethodTable methods, string path, IMessage request, DashboardCaller caller, Func<IMessage, ValueTask<bool>> read, CancellationToken cancellation)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        var call = Begin(GatewayRoutes.All[path], token, timeout: null, ended.Token);
+        var call = Begin(GatewayRoutes.All[path], caller, timeout: null, ended.Token);
         using var leaving = ended.Token.Register(call.Cancel);
         var running = call.RunAsync(methods, options, logger);
         var wantsMore = true;
@@ -87,19 +83,12 @@ internal sealed class ClusterCalls(GrpcOptions options, ILogger logger)
         }
     }
 
-    /// <summary>Returns the viewer's auth token, or an empty string if the viewer is not signed in.</summary>
-    public static string TokenOf(HttpCall viewer)
-    {
-        var text = viewer.RequestHeaders.Authorization.ToString();
-        return text.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase) ? text[Bearer.Length..] : text;
-    }
-
-    private static LoopbackCall Begin(MethodDescriptor method, string token, TimeSpan? timeout, CancellationToken ended)
+    private static LoopbackCall Begin(MethodDescriptor method, DashboardCaller caller, TimeSpan? timeout, CancellationToken ended)
     {
         var metadata = new HeaderDictionary();
-        if (token.Length > 0)
+        if (caller.Token.Length > 0)
         {
-            metadata["token"] = token;
+            metadata["token"] = caller.Token;
         }
 
         if (timeout is { } time)
@@ -107,6 +96,6 @@ internal sealed class ClusterCalls(GrpcOptions options, ILogger logger)
             metadata["grpc-timeout"] = ((long)time.TotalMilliseconds).ToString(CultureInfo.InvariantCulture) + "m";
         }
 
-        return new LoopbackCall(method, metadata, connection: null, account: null, ended);
+        return new LoopbackCall(method, metadata, caller.Connection, account: null, ended);
     }
 }

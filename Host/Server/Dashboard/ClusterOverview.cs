@@ -15,13 +15,13 @@ internal sealed class ClusterOverview(MemberConnections links, ClusterCalls call
 
     public async ValueTask ServeAsync(HttpCall http)
     {
-        var token = ClusterCalls.TokenOf(http);
+        var caller = DashboardCaller.Of(http);
         var list = await calls.CallAsync<MemberListResponse>(
-            links.Any, "cluster/member/list", new MemberListRequest(), token, ListTimeout, http.Aborted);
-        await links.IdentifyAsync(calls, token, http.Aborted);
+            links.Any, "cluster/member/list", new MemberListRequest(), caller, ListTimeout, http.Aborted);
+        await links.IdentifyAsync(calls, caller, http.Aborted);
         await links.UpdateMembersAsync(list.Members);
         sampler.UpdateMembers(list.Members);
-        var responses = await Task.WhenAll(list.Members.Select(member => CallAsync(member, token, http.Aborted)));
+        var responses = await Task.WhenAll(list.Members.Select(member => CallAsync(member, caller, http.Aborted)));
         leader.Observe(responses.Select(static response => response.Status).OfType<StatusResponse>());
         await JsonReply.RespondAsync(http, json => Write(json, list, responses));
     }
@@ -74,7 +74,7 @@ internal sealed class ClusterOverview(MemberConnections links, ClusterCalls call
         json.WriteEndArray();
     }
 
-    private async Task<StatusResult> CallAsync(ActorEtcd.Host.Protos.Etcdserverpb.Member member, string token, CancellationToken cancellation)
+    private async Task<StatusResult> CallAsync(ActorEtcd.Host.Protos.Etcdserverpb.Member member, DashboardCaller caller, CancellationToken cancellation)
     {
         if (links.Of(member.ID) is not { } methods)
         {
@@ -84,7 +84,7 @@ internal sealed class ClusterOverview(MemberConnections links, ClusterCalls call
         var start = Stopwatch.GetTimestamp();
         try
         {
-            var status = await calls.CallAsync<StatusResponse>(methods, "maintenance/status", new StatusRequest(), token, StatusTimeout, cancellation);
+            var status = await calls.CallAsync<StatusResponse>(methods, "maintenance/status", new StatusRequest(), caller, StatusTimeout, cancellation);
             return new StatusResult(member, status, Stopwatch.GetElapsedTime(start), string.Empty);
         }
         catch (GrpcStatusException failure)

@@ -19,16 +19,16 @@ internal sealed class ClusterUsage(MemberConnections links, ClusterCalls calls)
     public async ValueTask ServeAsync(HttpCall http)
     {
         var request = await JsonReply.ReadAsync(http);
-        var token = ClusterCalls.TokenOf(http);
+        var caller = DashboardCaller.Of(http);
         var list = await calls.CallAsync<MemberListResponse>(
-            links.Any, "cluster/member/list", new MemberListRequest(), token, SizesTimeout, http.Aborted);
-        await links.IdentifyAsync(calls, token, http.Aborted);
+            links.Any, "cluster/member/list", new MemberListRequest(), caller, SizesTimeout, http.Aborted);
+        await links.IdentifyAsync(calls, caller, http.Aborted);
         await links.UpdateMembersAsync(list.Members);
 
         // The member that just responded comes first and provides the sizes.
         var members = list.Members.Where(static member => member.Name.Length > 0).OrderByDescending(member => member.ID == list.Header.MemberId);
         var report = await UsageReport.CollectAsync(
-            JsonReply.BytesOf(request, "prefix"), [.. members.Select(member => (member.Name, CallOf(member.ID, token, http.Aborted)))]);
+            JsonReply.BytesOf(request, "prefix"), [.. members.Select(member => (member.Name, CallOf(member.ID, caller, http.Aborted)))]);
         if (report.Responses.Count == 0)
         {
             throw report.Failures is [var first, ..] ? first.Error : new GrpcStatusException(StatusCode.Unavailable, "no member has started yet");
@@ -38,12 +38,12 @@ internal sealed class ClusterUsage(MemberConnections links, ClusterCalls calls)
         await JsonReply.RespondAsync(http, json => report.WriteJson(json, JsonReply.TextOf(request, "sort"), limit));
     }
 
-    private Func<UsageRequest, Task<UsageResponse>> CallOf(ulong member, string token, CancellationToken cancellation)
+    private Func<UsageRequest, Task<UsageResponse>> CallOf(ulong member, DashboardCaller caller, CancellationToken cancellation)
         => request => calls.CallAsync<UsageResponse>(
             links.Of(member) ?? throw new GrpcStatusException(StatusCode.Unavailable, "it advertises no client URL"),
             ServiceDescriptors.UsageTop,
             request,
-            token,
+            caller,
             request.LoadOnly ? LoadTimeout : SizesTimeout,
             cancellation);
 }

@@ -38,7 +38,7 @@ internal sealed class ClusterUser(string name, string password, MemberConnection
         try
         {
             var request = new AuthenticateRequest { Name = name, Password = password };
-            return (await calls.CallAsync<AuthenticateResponse>(links.Any, "auth/authenticate", request, "", RequestTimeout, CancellationToken.None)).Token;
+            return (await calls.CallAsync<AuthenticateResponse>(links.Any, "auth/authenticate", request, DashboardCaller.Anonymous, RequestTimeout, CancellationToken.None)).Token;
         }
         catch (GrpcStatusException response) when (response.Status.Message == NotEnabled)
         {

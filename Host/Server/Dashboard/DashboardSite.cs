@@ -145,7 +145,7 @@ internal sealed class DashboardSite : IAsyncDisposable
             throw new GrpcStatusException(StatusCode.PermissionDenied, SameOriginRequired);
         }
 
-        if (_user is not null && path != SignInPath && ClusterCalls.TokenOf(http).Length == 0)
+        if (_user is not null && path != SignInPath && DashboardCaller.Of(http).Token.Length == 0)
         {
             http.RequestHeaders.Authorization = await _user.TokenAsync();
         }
@@ -202,7 +202,7 @@ internal sealed class DashboardSite : IAsyncDisposable
     {
         try
         {
-            await _calls.CallAsync<StatusResponse>(_links.Any, "maintenance/status", new StatusRequest(), ClusterCalls.TokenOf(http), UserCheckTimeout, http.Aborted);
+            await _calls.CallAsync<StatusResponse>(_links.Any, "maintenance/status", new StatusRequest(), DashboardCaller.Of(http), UserCheckTimeout, http.Aborted);
         }
         catch (GrpcStatusException refusal) when (refusal.Status.Message == EtcdErrors.UserEmpty.Message)
         {

@@ -38,7 +38,7 @@ internal sealed class KeyBrowser(MemberConnections links, ClusterCalls calls)
         var parts = new JsonParts(http);
         try
         {
-            await FillAsync(page, isList, entriesMax, parts, ClusterCalls.TokenOf(http), http.Aborted);
+            await FillAsync(page, isList, entriesMax, parts, DashboardCaller.Of(http), http.Aborted);
             await parts.WriteAsync(json => page.Write(json, isLast: true));
         }
         catch (GrpcStatusException failure) when (parts.HasBegun)
@@ -47,11 +47,11 @@ internal sealed class KeyBrowser(MemberConnections links, ClusterCalls calls)
         }
     }
 
-    private async Task FillAsync(KeyPage page, bool isList, int entriesMax, JsonParts parts, string token, CancellationToken aborted)
+    private async Task FillAsync(KeyPage page, bool isList, int entriesMax, JsonParts parts, DashboardCaller caller, CancellationToken aborted)
     {
         using var filled = CancellationTokenSource.CreateLinkedTokenSource(aborted);
         Task<RangeResponse> CallAsync(RangeRequest range)
-            => calls.CallAsync<RangeResponse>(links.Any, "kv/range", range, token, RangeTimeout, filled.Token);
+            => calls.CallAsync<RangeResponse>(links.Any, "kv/range", range, caller, RangeTimeout, filled.Token);
 
         var written = Stopwatch.GetTimestamp();
         Task<RangeResponse>? counting = null;

@@ -19,10 +19,10 @@ internal sealed class LeaseList(MemberConnections links, ClusterCalls calls)
     public async ValueTask ServeAsync(HttpCall http)
     {
         var request = await JsonReply.ReadAsync(http);
-        var token = ClusterCalls.TokenOf(http);
+        var caller = DashboardCaller.Of(http);
         _ = long.TryParse(JsonReply.TextOf(request, "after"), NumberStyles.Integer, CultureInfo.InvariantCulture, out var after);
         var all = await calls.CallAsync<LeaseLeasesResponse>(
-            links.Any, "lease/leases", new LeaseLeasesRequest(), token, RequestTimeout, http.Aborted);
+            links.Any, "lease/leases", new LeaseLeasesRequest(), caller, RequestTimeout, http.Aborted);
         var page = all.Leases.Select(static lease => lease.ID).Where(id => id > after).Order()
             .Take(Math.Clamp(JsonReply.NumberOf(request, "limit", PageDefault), 1, PageMax)).ToArray();
         var leases = new LeaseTimeToLiveResponse?[page.Length];
@@ -30,7 +30,7 @@ internal sealed class LeaseList(MemberConnections links, ClusterCalls calls)
             0,
             page.Length,
             new ParallelOptions { MaxDegreeOfParallelism = ConcurrencyMax, CancellationToken = http.Aborted },
-            async (i, cancellation) => leases[i] = await TryGetLeaseAsync(page[i], token, cancellation));
+            async (i, cancellation) => leases[i] = await TryGetLeaseAsync(page[i], caller, cancellation));
         await JsonReply.RespondAsync(http, json =>
         {
             json.WriteNumber("total", all.Leases.Count);
@@ -56,12 +56,12 @@ internal sealed class LeaseList(MemberConnections links, ClusterCalls calls)
     }
 
     // The viewer may lack permission to read a lease's keys. In that case only the lease ID is shown.
-    private async Task<LeaseTimeToLiveResponse?> TryGetLeaseAsync(long id, string token, CancellationToken cancellation)
+    private async Task<LeaseTimeToLiveResponse?> TryGetLeaseAsync(long id, DashboardCaller caller, CancellationToken cancellation)
     {
         try
         {
             return await calls.CallAsync<LeaseTimeToLiveResponse>(
-                links.Any, "lease/timetolive", new LeaseTimeToLiveRequest { ID = id, Keys = true }, token, RequestTimeout, cancellation);
+                links.Any, "lease/timetolive", new LeaseTimeToLiveRequest { ID = id, Keys = true }, caller, RequestTimeout, cancellation);
         }
         catch (GrpcStatusException)
         {

@@ -36,12 +36,12 @@ internal sealed class MemberConnections : IAsyncDisposable
     public GrpcMethodTable Any => _options.Local?.Methods ?? _all!.Methods;
 
     /// <summary>Asks the configured endpoints whose member ID is not known yet. An unreachable one is retried on the next call.</summary>
-    public Task IdentifyAsync(ClusterCalls calls, string token, CancellationToken cancellation)
+    public Task IdentifyAsync(ClusterCalls calls, DashboardCaller caller, CancellationToken cancellation)
         => Task.WhenAll(_given.Where(static link => link.Member == 0).Select(async link =>
         {
             try
             {
-                var status = await calls.CallAsync<StatusResponse>(link.Methods, "maintenance/status", new StatusRequest(), token, IdentifyTimeout, cancellation);
+                var status = await calls.CallAsync<StatusResponse>(link.Methods, "maintenance/status", new StatusRequest(), caller, IdentifyTimeout, cancellation);
                 link.Member = status.Header.MemberId;
             }
             catch (GrpcStatusException)

@@ -28,10 +28,10 @@ internal sealed class SnapshotDownload(MemberConnections links, ClusterCalls cal
         var methods = ulong.TryParse(JsonReply.TextOf(request, "member"), NumberStyles.None, CultureInfo.InvariantCulture, out var member)
             ? links.Of(member) ?? throw new GrpcStatusException(StatusCode.NotFound, "no known endpoint for this member")
             : links.Any;
-        var token = ClusterCalls.TokenOf(http);
+        var caller = DashboardCaller.Of(http);
 
         // Check permission now, so that an error appears on the page and not in the downloaded file.
-        await calls.ReadAsync(methods, Path, new SnapshotRequest(), token, static _ => ValueTask.FromResult(false), http.Aborted);
+        await calls.ReadAsync(methods, Path, new SnapshotRequest(), caller, static _ => ValueTask.FromResult(false), http.Aborted);
         var name = Convert.ToHexString(RandomNumberGenerator.GetBytes(16));
         lock (_gate)
         {
@@ -46,7 +46,7 @@ internal sealed class SnapshotDownload(MemberConnections links, ClusterCalls cal
                 throw new GrpcStatusException(StatusCode.ResourceExhausted, "too many pending snapshot downloads; retry in 30 seconds");
             }
 
-            _tickets.Add(name, new Ticket(methods, token, now + TicketLifetime));
+            _tickets.Add(name, new Ticket(methods, caller.Token, now + TicketLifetime));
         }
 
         await JsonReply.RespondAsync(http, json => json.WriteString("ticket", name));
@@ -74,7 +74,7 @@ internal sealed class SnapshotDownload(MemberConnections links, ClusterCalls cal
             ticket.Methods,
             Path,
             new SnapshotRequest(),
-            ticket.Token,
+            new DashboardCaller(ticket.Token, http.Connection),
             async response => !(await http.ResponseBody.WriteAsync(((SnapshotResponse)response).Blob.Memory, http.Aborted)).IsCompleted,
             http.Aborted);
     }

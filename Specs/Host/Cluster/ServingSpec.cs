@@ -1,4 +1,5 @@
-using System.Net.Http.Headers;
+using System.Net.Sockets;
+using System.Text;
 using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
@@ -86,13 +87,9 @@ public sealed class ServingSpec
                 channel.UnaryAsync(EtcdMethods.Compact, new CompactionRequest { Revision = 2 }),
                 channel.UnaryAsync(ConcurrencyMethods.Proclaim, new ProclaimRequest { Leader = new LeaderKey { Name = Key, Key = Key, Rev = 1 } }),
             ];
-            using var http = new HttpClient();
-            using var newMember = new StringContent($$"""{"peerURLs":["http://127.0.0.1:{{FreePorts.Next()}}"]}""", new MediaTypeHeaderValue("application/json"));
-            Task<HttpResponseMessage>[] v2Changes =
-            [
-                http.PutAsync(new Uri($"{stale.Settings.ClientUrl}/v2/members/{(await channel.UntilDoneAsync(EtcdMethods.Range, LocalRead)).Header.MemberId:x}"), newMember),
-                http.PutAsync(new Uri($"{stale.Settings.ClientUrl}/v2/keys/k?value=v"), null),
-            ];
+            ulong id = (await channel.UntilDoneAsync(EtcdMethods.Range, LocalRead)).Header.MemberId;
+            using StreamReader update = await PutAsync(stale, $"/v2/members/{id:x}", $$"""{"peerURLs":["http://127.0.0.1:{{FreePorts.Next()}}"]}""");
+            using StreamReader write = await PutAsync(stale, "/v2/keys/k?value=v", "{}");
 
             // This response shows that the member has received the requests before it.
             await channel.UntilDoneAsync(EtcdMethods.Range, LocalRead);
@@ -104,7 +101,7 @@ public sealed class ServingSpec
                 await Assert.ThrowsAsync<GrpcCallException>(() => change);
             }
 
-            Assert.All(await Task.WhenAll(v2Changes), static response => Assert.False(response.IsSuccessStatusCode));
+            Assert.All(await Task.WhenAll(update.ReadLineAsync(), write.ReadLineAsync()), static status => Assert.Matches("^HTTP/1.1 (401|5..) ", status));
             current.DefaultMetadata = await GuardedServer.LoginAsync(current, "root", "root");
             await current.UntilDoneAsync(EtcdMethods.Range, new RangeRequest { Key = Key, Revision = 1 });
             Assert.Equal(8, Assert.Single((await current.UntilDoneAsync(EtcdMethods.LeaseLeases, new LeaseLeasesRequest())).Leases).ID);
@@ -232,6 +229,16 @@ public sealed class ServingSpec
         await using var watch = channel.Duplex(EtcdMethods.Watch);
         await watch.WriteAsync(new WatchRequest { CreateRequest = new() { Key = Everything, RangeEnd = Everything, StartRevision = from } });
         return await watch.ReadAsync();
+    }
+
+    /// <summary>Returns once the request is in the member's socket, which <see cref="HttpClient"/> cannot report.</summary>
+    private static async Task<StreamReader> PutAsync(MemberProcess member, string target, string json)
+    {
+        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        await socket.ConnectAsync("127.0.0.1", new Uri(member.Settings.ClientUrl).Port);
+        await socket.SendAsync(Encoding.ASCII.GetBytes(
+            $"PUT {target} HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: {json.Length}\r\n\r\n{json}"));
+        return new StreamReader(new NetworkStream(socket, ownsSocket: true));
     }
 
     private static Task StartUntilLiveAsync(MemberProcess member)

@@ -70,6 +70,12 @@ internal sealed class RpcGuard(EtcdNode node, MemberGate gate, AuditTrail trail)
             if (!NeedsNoCheck(requirement, call))
             {
                 await CheckAsync(requirement, CallCredentials.IdentityOf(call));
+
+                // The check may have waited for a token of another member, and the call itself can revoke that token.
+                if (call.Audit is { User.Length: 0 } record)
+                {
+                    record.User = CallUsers.Of(node, call);
+                }
             }
         }
         catch (EtcdException refusal) when (Refusals.Includes(refusal.Error) || refusal.Error == EtcdError.UserNotFound)

@@ -1,11 +1,16 @@
+using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json.Nodes;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Logging;
 using ActorEtcd.Host.Member.Routes;
+using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Server.Observability.Audit;
 using ActorEtcd.Host.Server.Observability.Logging;
 using ActorEtcd.Host.Server.Observability.Metrics;
+using ActorEtcd.Specs.Chaos;
 using ActorEtcd.Specs.Support;
+using Google.Protobuf;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
@@ -81,6 +86,53 @@ public sealed class AuditTrailSpec
     }
 
     [Fact]
+    public async Task Snapshot_from_the_dashboard_is_recorded_with_its_user_and_address()
+    {
+        await using var server = await SingleServer.StartAsync(ServerKind.ActorEtcd, GuardedServer.CheapHashes, "--audit-log=log");
+        await GuardedServer.EnableAsync(server.Channel);
+        using var http = new HttpClient { BaseAddress = new Uri($"http://{server.Process.Endpoint}/dashboard/api/") };
+        http.DefaultRequestHeaders.TryAddWithoutValidation("Authorization", (await GuardedServer.LoginAsync(server.Channel, "root", "root"))[0].Value);
+        http.DefaultRequestHeaders.Add("Dashboard-Request", "1");
+        using var issued = await http.PostAsJsonAsync("snapshot", new JsonObject());
+        var ticket = JsonNode.Parse(await issued.EnsureSuccessStatusCode().Content.ReadAsStringAsync())!["ticket"];
+        http.DefaultRequestHeaders.Clear();
+        Assert.NotEmpty(await http.GetByteArrayAsync(new Uri($"snapshot/{ticket}", UriKind.Relative)));
+        await server.Process.TerminateAsync();
+
+        // One call checks the permission, and one downloads.
+        var records = RecordsOf(server.Process, "Maintenance.Snapshot");
+        Assert.Equal(2, records.Length);
+        Assert.All(records, static record => Assert.Equal(("root", "127.0.0.1"), ((string)record["user"]!, ((string)record["address"]!).Split(':')[0])));
+    }
+
+    [Fact]
+    public async Task Change_that_revokes_a_token_which_the_member_learned_late_is_recorded_with_its_user()
+    {
+        await using var cluster = await ChaosCluster.StartAsync(new() { Seed = 1, Length = TimeSpan.Zero, MemberArguments = [GuardedServer.CheapHashes] });
+        var lagging = cluster.Members[0];
+        await using var apart = await lagging.ConnectAsync();
+        await using var current = await cluster.Members[1].ConnectAsync();
+        await GuardedServer.EnableAsync(apart);
+        foreach (var peer in cluster.Members.Skip(1))
+        {
+            cluster.Links.Between(lagging.Settings.Name, peer.Settings.Name).Block();
+            cluster.Links.Between(peer.Settings.Name, lagging.Settings.Name).Block();
+        }
+
+        var late = await GuardedServer.LoginAsync(current, "root", "root");
+        var disabling = apart.UntilDoneAsync(AuthMethods.Disable, new AuthDisableRequest(), late);
+
+        // This refusal shows that the member has received the request before it.
+        await Assert.ThrowsAsync<GrpcCallException>(() => apart.UnaryAsync(EtcdMethods.Put, new PutRequest { Key = ByteString.CopyFrom(1) }));
+        cluster.Links.HealAll();
+        await disabling;
+
+        // An attempt that timed out can have been applied, and then its retry needs no user.
+        await Poll.UntilAsync("a record with the user", Within, () => Task.FromResult(
+            RecordsOf(lagging, "Auth.AuthDisable").Any(static record => (string?)record["user"] == "root")));
+    }
+
+    [Fact]
     public void Flood_of_failed_logins_is_counted_instead_of_logged()
     {
         using var lines = new MemoryStream();
@@ -133,6 +185,9 @@ public sealed class AuditTrailSpec
         var failure = await Assert.ThrowsAsync<IOException>(() => AuditTrail.OpenAsync(settings, log, new MetricRegistry(), new FakeTimeProvider()));
         Assert.Contains("--audit-log", failure.Message, StringComparison.Ordinal);
     }
+
+    private static JsonNode[] RecordsOf(MemberProcess member, string operation) =>
+        [.. member.Log.Split('\n').Where(line => line.Contains($"\"{operation}\"", StringComparison.Ordinal)).Select(static line => JsonNode.Parse(line)!["request"]!)];
 
     private sealed class FaultyOutput(bool blocks) : LogOutput
     {

@@ -123,6 +123,28 @@ public sealed partial class RouteAccessSpec(GuardedMember member) : IClassFixtur
     }
 
     [Fact]
+    public async Task Every_request_that_is_completed_after_its_caller_lost_the_right_is_refused()
+    {
+        var http = from path in member.Server.Surface.Registered.Client.Paths.Except(Gateways)
+                   from method in (string[])["POST", "PUT", "DELETE"]
+                   select (Method: method, Path: path, Rule: path == "/v2/members" ? $"{method} {path}" : path, Body: "{}");
+        var rpcs = from route in GatewayRoutes.InOrder
+                   let rpc = $"/{route.Item2.Service.FullName}/{route.Item2.Name}"
+                   select (Method: "POST", Path: $"/v3/{route.Item1}", Rule: rpc, Body: RequestOf(route.Item2.Name, rpc));
+        List<string> refused = [], admitted = [];
+        foreach (var (method, path, _, body) in http.Concat(rpcs).Where(static call => !IsOpen(call.Rule) && !ForAnyUser.Concat(ForTheUsersOwnKeys).Contains(call.Rule)))
+        {
+            if (await CompleteWithoutRootAsync(method, path, body) is { } response)
+            {
+                (response.Contains(" 401 ", StringComparison.Ordinal) || Refusal().IsMatch(response) ? refused : admitted).Add($"{method} {path}: {response}");
+            }
+        }
+
+        Assert.True(admitted.Count == 0, string.Join('\n', admitted));
+        Assert.All(["PUT /v2/keys", "POST /v2/members", "POST /v3/kv/put"], call => Assert.Contains(refused, line => line.StartsWith(call, StringComparison.Ordinal)));
+    }
+
+    [Fact]
     public async Task Absolute_target_cannot_name_one_route_and_act_on_another_path()
     {
         string host = $"127.0.0.1:{member.Port}";
@@ -233,6 +255,34 @@ public sealed partial class RouteAccessSpec(GuardedMember member) : IClassFixtur
         "UserGet" or "UserAdd" => """{"name":"root"}""",
         _ => "{}",
     };
+
+    /// <summary>Sends the headers as a root user, and the body without that role. Returns null if the route does not wait for a body.</summary>
+    private async Task<string?> CompleteWithoutRootAsync(string method, string path, string body)
+    {
+        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        Assert.Equal(200, (await member.SendAsync("POST", "/v3/auth/user/grant", member.RootToken, """{"user":"u","role":"root"}""")).Status);
+        using var client = new TcpClient();
+        await client.ConnectAsync(IPAddress.Loopback, member.Port);
+        await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(
+            $"{method} {path} HTTP/1.1\r\nHost: localhost\r\nAuthorization: {member.UserToken}\r\nDashboard-Request: 1\r\nConnection: close\r\n"
+            + $"Content-Type: application/json\r\nExpect: 100-continue\r\nContent-Length: {body.Length}\r\n\r\n"));
+        using var reader = new StreamReader(client.GetStream());
+        var isWaiting = await reader.ReadLineAsync(deadline.Token) == "HTTP/1.1 100 Continue";
+        Assert.Equal(200, (await member.SendAsync("POST", "/v3/auth/user/revoke", member.RootToken, """{"name":"u","role":"root"}""")).Status);
+        if (!isWaiting)
+        {
+            return null;
+        }
+
+        await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(body));
+        var response = string.Empty;
+        while (!Refusal().IsMatch(response) && await reader.ReadLineAsync(deadline.Token) is { } line)
+        {
+            response += line + " ";
+        }
+
+        return response;
+    }
 
     private async Task CheckAsync(List<string> wrong, string name, string rule, Func<string?, Task<string>> call)
     {
