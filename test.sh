@@ -1,57 +1,31 @@
 #!/usr/bin/env bash
-# Runs every spec. As root it first installs the programs that the specs drive: Debian's etcd and etcdctl. The specs
-# start their own servers and never use the packages' service.
-# Arguments are passed to 'dotnet test', for example: ./test.sh --filter FullyQualifiedName~Raft
-set -euo pipefail
+# Builds everything and runs specs. The last line counts them.
+#
+# usage: ./test.sh                 the default tier, which needs only the .NET SDK
+#        ./test.sh --all           every spec, after Specs/install.sh has installed the programs that they drive
+#        ./test.sh --rest          what --all adds to the default tier
+#        ./test.sh --filter EXPR   the specs that match, for example FullyQualifiedName~Raft
+#
+# Further arguments are passed to 'dotnet test'.
+set -uo pipefail
 cd "$(dirname "$0")"
 
-if ! command -v etcdctl >/dev/null || ! command -v etcd >/dev/null || ! command -v strace >/dev/null; then
-  if [ "$(id -u)" -ne 0 ]; then
-    echo "test.sh: the specs need etcd, etcdctl and strace; install etcd-server, etcd-client and strace, or run as root" >&2
-    exit 1
-  fi
-  export DEBIAN_FRONTEND=noninteractive
-  apt-get update -qq
-  # A temporary policy keeps the packages from starting a service on etcd's default port.
-  policy=/usr/sbin/policy-rc.d
-  made_policy=no
-  if [ ! -e "$policy" ]; then
-    printf '#!/bin/sh\nexit 101\n' > "$policy"
-    chmod +x "$policy"
-    made_policy=yes
-  fi
-  apt-get install -y -qq etcd-server etcd-client strace >/dev/null
-  [ "$made_policy" = no ] || rm -f "$policy"
-fi
+tier=default
+case ${1:-} in
+  --all | --rest) tier=${1#--}; shift ;;
+  -h | --help) sed -n '2,9s/^# \?//p' "$0"; exit ;;
+esac
+[[ " $*" != *" --filter"* ]] || tier=filter
 
-# Client libraries for Specs/Conformance/ClientLibraries. The spec of a library that cannot be installed is skipped.
-# The Python library comes from Debian; npm's goes into a folder of the repository that git ignores.
-if [ "$(id -u)" -eq 0 ]; then
-  export DEBIAN_FRONTEND=noninteractive
-  packages=()
-  [ -d /usr/lib/python3/dist-packages/etcd3gw ] || packages+=(python3-etcd3gw)
-  command -v npm >/dev/null || packages+=(nodejs npm)
-
-  # Specs/Host/Server/Dashboard drives a real browser.
-  command -v chromium-headless-shell >/dev/null || packages+=(chromium-headless-shell)
-
-  # The C compiler links the published program and builds the disk fault injector of Specs/Chaos.
-  [ -x /usr/bin/cc ] && [ -e /usr/include/stdlib.h ] || packages+=(gcc libc6-dev)
-  for package in "${packages[@]}"; do
-    timeout 300 apt-get install -y -qq --no-install-recommends "$package" >/dev/null 2>&1 ||
-      { apt-get update -qq && timeout 300 apt-get install -y -qq --no-install-recommends "$package" >/dev/null; } ||
-      echo "test.sh: $package cannot be installed; specs that need it are skipped" >&2
-  done
-fi
-if command -v npm >/dev/null && [ ! -d .cache/npm/node_modules/etcd3 ]; then
-  timeout 120 npm install --prefix .cache/npm --no-save --no-audit --no-fund --ignore-scripts --loglevel=error \
-    etcd3@1.1.2 >/dev/null 2>&1 || echo "test.sh: npm's etcd3 cannot be installed; its spec is skipped" >&2
-fi
-
-export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
+export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_CLI_UI_LANGUAGE=en
 
 # Compilers and specs JIT-compile most of their code, and W^X double mapping would add a tenth to their CPU time.
 export DOTNET_EnableWriteXorExecute=0
+
+results=$(mktemp -d)
+trap 'jobs -p | xargs -r kill 2>/dev/null; rm -rf "$results"' EXIT
+touch "$results/outcomes" "$results/failures"
+status=0
 
 # With a gen0 budget of 128 MiB, compilers use a fifth less CPU time. The analyzers take longer than the
 # compiler, so only .ci/run enables them.
@@ -59,31 +33,83 @@ compile() {
   DOTNET_GCgen0size=8000000 dotnet "$@" -c Release --nologo -v quiet -p:RunAnalyzers=false
 }
 
-compile build ActorEtcd.sln
+# Turns the runner's line for each spec into a line of progress every 20 seconds, and keeps the start of each failure for the end.
+report() {
+  local line finished=0 shown=$SECONDS kept=0
+  while IFS= read -r line; do
+    if [[ $line =~ ^\ \ (Passed|Failed|Skipped)\ ActorEtcd\. ]]; then
+      echo "${BASH_REMATCH[1]}" >> "$results/outcomes"
+      ((++finished))
+      if [ "${BASH_REMATCH[1]}" != Failed ]; then
+        kept=0
+        if ((SECONDS - shown >= 20)); then
+          echo "$finished specs finished after $SECONDS s"
+          shown=$SECONDS
+        fi
+        continue
+      fi
+      kept=12
+    fi
+    case $line in '' | '[xUnit.net '* | 'Test run for '* | 'A total of '* | 'Test Run Successful.' | 'Total tests: '* | *' Total time: '*) continue ;; esac
+    [[ ! $line =~ ^\ +(Passed|Failed|Skipped):\ [0-9]+$ ]] || continue
+    echo "$line"
+    ((kept-- <= 0)) || echo "${line:0:400}" >> "$results/failures"
+  done
+}
 
 # A shell's background jobs ignore interrupts, and so would some programs that the specs start and interrupt.
 # Specs/Support/RunnerSettings keeps the collector's setting from the programs that specs start.
 run_specs() {
-  env --default-signal=INT DOTNET_GCgen0size=4000000 dotnet test Specs/Specs.csproj -c Release --no-build --nologo --logger "console;verbosity=minimal" "$@"
+  env --default-signal=INT DOTNET_GCgen0size=4000000 \
+    dotnet test Specs/Specs.csproj -c Release --no-build --nologo --logger "console;verbosity=normal" "$@" 2>&1 | report
 }
 
-if [[ " $*" == *" --filter"* ]] || [ -n "${ACTOR_ETCD_BINARY:-}" ]; then
-  run_specs "$@"
-  exit
+if [[ $tier == all || $tier == rest ]]; then
+  Specs/install.sh || echo "test.sh: specs that need a missing program are skipped or fail" >&2
 fi
 
-# The specs start about a thousand servers, and the published program starts with a tenth of the CPU time. Publishing takes
-# minutes, so the specs that do not need it run meanwhile, at a lower priority.
-compile publish Host -o .cache/program &
-publishing=$!
-trap 'kill "$publishing" 2>/dev/null || true' EXIT
-status=0
-(renice -n 4 "$BASHPID" >/dev/null; run_specs --filter 'Category!=Processes' "$@") || status=$?
-if wait "$publishing"; then
-  export ACTOR_ETCD_BINARY=$PWD/.cache/program/actor-etcd
-else
-  echo "test.sh: the program cannot be published; the specs run it as it was built" >&2
+echo "building"
+compile build ActorEtcd.sln || exit
+
+case $tier in
+  filter) run_specs "$@" || status=1 ;;
+  default) run_specs --filter '(Category!=Processes&Category!=Extended)|Category=Smoke' "$@" || status=1 ;;
+  *)
+    # The specs start about a thousand servers, and the published program starts with a tenth of the CPU time. Publishing takes
+    # minutes, so the specs that do not need it run meanwhile, at a lower priority.
+    publishing=
+    if [ -z "${ACTOR_ETCD_BINARY:-}" ]; then
+      echo "publishing the program"
+      compile publish Host -o .cache/program &
+      publishing=$!
+    fi
+
+    meanwhile='Category!=Processes'
+    [ "$tier" = all ] || meanwhile+='&Category=Extended'
+    (renice -n 4 "$BASHPID" >/dev/null; run_specs --filter "$meanwhile" "$@") || status=1
+    if [ -n "$publishing" ]; then
+      if wait "$publishing"; then
+        export ACTOR_ETCD_BINARY=$PWD/.cache/program/actor-etcd
+      else
+        echo "test.sh: the program cannot be published; the specs run it as it was built" >&2
+        [ -z "${ACTOR_ETCD_SPECS_REQUIRE_TOOLS:-}" ] || status=1
+      fi
+    fi
+
+    echo "running the specs that start processes"
+    run_specs --filter 'Category=Processes' "$@" || status=1
+    ;;
+esac
+
+count() { grep -c "$1" "$results/outcomes"; }
+if [ "$(count Failed)" -gt 0 ]; then
+  echo "failed specs:"
+  head -n 60 "$results/failures"
+elif [ "$status" -ne 0 ]; then
+  echo "test.sh: the run failed outside any spec; see above"
+elif [ "$(count Passed)" -eq 0 ]; then
+  echo "test.sh: no spec was run"
+  status=1
 fi
-trap - EXIT
-run_specs --filter 'Category=Processes' "$@" || status=$?
+echo "$(count Passed) passed, $(count Failed) failed, $(count Skipped) skipped in $SECONDS s"
 exit "$status"

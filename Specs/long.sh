@@ -45,6 +45,7 @@ done
 [ ${#parts[@]} -gt 0 ] || parts=("${all[@]}")
 
 trap 'exit 130' INT
+"$root/Specs/install.sh" || exit
 summary=()
 status=0
 for part in "${parts[@]}"; do

@@ -6,12 +6,7 @@ model=$(cd "$(dirname "$0")" && pwd)
 wanted=${1:-quick}
 
 if ! command -v spin >/dev/null || ! command -v cc >/dev/null; then
-  if [ "$(id -u)" -ne 0 ]; then
-    echo "run.sh: the model needs Spin and a C compiler; install spin, gcc and libc6-dev, or run as root" >&2
-    exit 1
-  fi
-  apt-get update -qq
-  DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends spin gcc libc6-dev >/dev/null
+  "$model/../install.sh"
 fi
 
 work=$(mktemp -d)

@@ -15,6 +15,7 @@ namespace ActorEtcd.Specs.Repo;
 /// so these run while that is compiled.
 /// </summary>
 [StartsEarly]
+[Trait("Category", "Extended")]
 public sealed class PackagesSpec(PackagesSpec.Feed feed) : IClassFixture<PackagesSpec.Feed>
 {
     private const string Version = "0.2.0-spec";

@@ -47,7 +47,13 @@ public sealed class ClusterSimulationSpec(ITestOutputHelper output)
         [SimBug.CheckOutlivesList] = 7,
     };
 
+    /// <summary>A sample for the default tier, from seeds that the next spec rarely reaches.</summary>
     [Fact]
+    public void Cluster_in_a_few_runs_keeps_every_invariant()
+        => Assert.Empty(RunSeeds(SpecEnvironment.Seed is { } seed ? [seed] : Enumerable.Range(SeedsToFindFault, 6), SimSettings.Random, [SimFault.Crash]));
+
+    [Fact]
+    [Trait("Category", "Extended")]
     public void Cluster_under_random_faults_keeps_every_invariant_and_recovers()
     {
         SimFault[] missing = RunSeeds(Enumerable.Range(1, Seeds).Append(SeedWithRareFault), SimSettings.Random, [.. Enum.GetValues<SimFault>().Except(ForceFaults)]);
@@ -63,6 +69,7 @@ public sealed class ClusterSimulationSpec(ITestOutputHelper output)
 
     /// <summary>Replay a seed with <c>--force</c>.</summary>
     [Fact]
+    [Trait("Category", "Extended")]
     public void Forced_member_keeps_every_invariant_and_serves()
     {
         SimFault[] missing = RunSeeds(Enumerable.Range(1, ForcedSeeds), SimSettings.Forced, ForceFaults);
@@ -91,6 +98,7 @@ public sealed class ClusterSimulationSpec(ITestOutputHelper output)
 
     /// <summary>The hashes of strings, by which Akka.NET keeps an actor's children in order, differ from process to process.</summary>
     [Fact]
+    [Trait("Category", "Extended")]
     public async Task Seed_gives_the_same_run_in_another_process()
     {
         const int Seed = 18;
@@ -100,6 +108,7 @@ public sealed class ClusterSimulationSpec(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Category", "Extended")]
     public void Planted_bugs_are_found()
     {
         var missed = new List<SimBug>();

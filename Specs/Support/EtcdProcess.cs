@@ -11,7 +11,7 @@ internal sealed class EtcdProcess(MemberSettings settings) : MemberProcess(setti
     {
         if (!File.Exists(Binary))
         {
-            throw new FileNotFoundException("this spec needs Debian's etcd-server; ./test.sh installs it", Binary);
+            throw new FileNotFoundException("this spec needs Debian's etcd-server; Specs/install.sh installs it", Binary);
         }
 
         var start = new ProcessStartInfo(Binary);

@@ -72,7 +72,7 @@ public static class Etcdctl
     {
         if (!File.Exists(Binary))
         {
-            throw new FileNotFoundException("this spec needs Debian's etcd-client; ./test.sh installs it", Binary);
+            throw new FileNotFoundException("this spec needs Debian's etcd-client; Specs/install.sh installs it", Binary);
         }
 
         var start = new ProcessStartInfo(Binary)

@@ -27,6 +27,13 @@ public static class SpecEnvironment
     /// <summary>The length of a spec that finds more the longer it runs.</summary>
     public static int Length(int brief, int full) => IsLong ? full : brief;
 
+    /// <summary>
+    /// The reason to skip a spec whose tool is missing. With ACTOR_ETCD_SPECS_REQUIRE_TOOLS set, as in CI, the spec runs and fails instead.
+    /// </summary>
+    public static string? SkipWithout(string tool) => string.IsNullOrEmpty(Environment.GetEnvironmentVariable("ACTOR_ETCD_SPECS_REQUIRE_TOOLS"))
+        ? $"{tool} is missing; run Specs/install.sh"
+        : null;
+
     /// <summary>ACTOR_ETCD_BINARY names an actor-etcd executable to run instead of the one beside the specs.</summary>
     public static string? ActorEtcdBinary => Environment.GetEnvironmentVariable("ACTOR_ETCD_BINARY");
 

@@ -11,6 +11,7 @@ namespace ActorEtcd.Specs.Actors.Lease;
 
 /// <summary>It measures how long others wait, so it does not run beside other specs.</summary>
 [Collection(AloneCollection.Name)]
+[Trait("Category", "Extended")]
 public sealed class LeaseStormSpec(ITestOutputHelper output) : NodeSpecBase
 {
     private const int Leases = 100_000;

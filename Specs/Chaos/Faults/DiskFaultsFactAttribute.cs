@@ -12,7 +12,7 @@ public sealed class DiskFaultsFactAttribute : FactAttribute
     {
         if (!DiskFaults.IsAvailable)
         {
-            Skip = "there is no gcc to compile disk_faults.c with";
+            Skip = SpecEnvironment.SkipWithout("gcc");
         }
         else if (isLong && !SpecEnvironment.IsLong)
         {

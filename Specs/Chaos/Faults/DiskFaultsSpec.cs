@@ -5,6 +5,7 @@ using Xunit;
 namespace ActorEtcd.Specs.Chaos.Faults;
 
 /// <summary>The disk that loses what was not flushed, with processes of a few lines.</summary>
+[Trait("Category", "Extended")]
 public sealed class DiskFaultsSpec : IDisposable
 {
     /// <summary>A shell's own redirections would go through a copy of the descriptor.</summary>

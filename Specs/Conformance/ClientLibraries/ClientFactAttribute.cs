@@ -1,3 +1,4 @@
+using ActorEtcd.Specs.Support;
 using Xunit;
 
 namespace ActorEtcd.Specs.Conformance.ClientLibraries;
@@ -10,7 +11,7 @@ public sealed class ClientFactAttribute : FactAttribute
     {
         if (ClientScript.Of(library).Missing is { } missing)
         {
-            Skip = $"{missing} is not there; ./test.sh installs it, when the registries can be reached";
+            Skip = SpecEnvironment.SkipWithout(missing);
         }
     }
 }

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Specs.Support;
@@ -12,16 +11,14 @@ internal static class ClusterChecks
 {
     private static readonly TimeSpan ConvergeWithin = TimeSpan.FromSeconds(180);
 
-    /// <summary>Polls etcdctl until all members report the same revision, then asserts that their hashes match.</summary>
+    /// <summary>Polls until all members report the same revision, then asserts that their hashes match.</summary>
     public static async Task HashesBecomeEqualAsync(ThreeNodeCluster cluster)
     {
         (long Revision, long Compacted, long Hash)[] hashes = await Poll.UntilAsync(
             "all members to reach one revision", ConvergeWithin, async () =>
             {
-                (long Revision, long Compacted, long Hash)[] found = await HashesAsync(cluster);
-                bool level = found.Length == cluster.Members.Count
-                    && found.All(member => member.Revision == found[0].Revision)
-                    && found.All(member => member.Compacted == found[0].Compacted);
+                (long Revision, long Compacted, long Hash)[] found = await Task.WhenAll(cluster.Members.Select(HashAsync));
+                bool level = found.All(member => member.Revision == found[0].Revision && member.Compacted == found[0].Compacted);
                 return level ? found : null;
             });
         Assert.True(
@@ -59,16 +56,10 @@ internal static class ClusterChecks
         }
     }
 
-    private static async Task<(long Revision, long Compacted, long Hash)[]> HashesAsync(ThreeNodeCluster cluster)
+    private static async Task<(long Revision, long Compacted, long Hash)> HashAsync(MemberProcess member)
     {
-        EtcdctlResult result = await Etcdctl.RunAsync(cluster.Endpoints, "endpoint", "hashkv", "--write-out=json");
-        using JsonDocument response = JsonDocument.Parse(result.Succeeded());
-        return [.. response.RootElement.EnumerateArray().Select(member =>
-        {
-            JsonElement hash = member.GetProperty("HashKV");
-            long revision = hash.GetProperty("header").GetProperty("revision").GetInt64();
-            long compacted = hash.TryGetProperty("compact_revision", out JsonElement known) ? known.GetInt64() : 0;
-            return (revision, compacted, hash.GetProperty("hash").GetInt64());
-        })];
+        await using EtcdChannel channel = await member.ConnectAsync();
+        HashKVResponse response = await channel.UnaryAsync(EtcdMethods.HashKV, new HashKVRequest());
+        return (response.Header.Revision, response.CompactRevision, response.Hash);
     }
 }

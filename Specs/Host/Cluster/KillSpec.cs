@@ -21,6 +21,7 @@ public sealed class KillSpec
     }
 
     [Fact]
+    [Trait("Category", "Smoke")]
     public async Task All_three_killed_at_once_come_back_with_every_acknowledged_key()
     {
         await using ThreeNodeCluster cluster = await ThreeNodeCluster.StartAsync(SpecEnvironment.ServerUnderTest);

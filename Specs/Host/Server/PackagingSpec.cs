@@ -134,7 +134,7 @@ public sealed partial class PackagingSpec
 
         public SystemdFactAttribute()
         {
-            Skip = File.Exists(Program) ? null : $"there is no {Program}";
+            Skip = File.Exists(Program) ? null : SpecEnvironment.SkipWithout(Program);
         }
     }
 }

@@ -8,6 +8,7 @@ using Xunit;
 namespace ActorEtcd.Specs.Persistence.EtcdData;
 
 /// <summary>Reads intact and corrupt data directories written by a real etcd.</summary>
+[Trait("Category", "Extended")]
 public sealed class EtcdMemberDirectorySpec : IAsyncLifetime, IDisposable
 {
     private const int Seed = 3423;

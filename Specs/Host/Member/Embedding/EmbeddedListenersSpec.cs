@@ -31,6 +31,7 @@ public sealed class EmbeddedListenersSpec : IDisposable
     private string Secure => $"https://127.0.0.1:{_port}";
 
     [Fact]
+    [Trait("Category", "Extended")]
     public async Task Node_with_a_stored_http_url_refuses_https_until_the_member_is_updated()
     {
         await RunAsync(Plain);

@@ -28,6 +28,7 @@ public sealed class EmbeddedSecuritySpec : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Extended")]
     public async Task Members_and_clients_speak_tls_and_users_may_do_what_they_are_granted()
     {
         var cluster = $"one=https://127.0.0.1:{FreePorts.Next()},two=https://127.0.0.1:{FreePorts.Next()}";

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ActorEtcd.Specs.Support;
 using Microsoft.Playwright;
 using Xunit;
 
@@ -25,7 +26,7 @@ public sealed class Browser : IAsyncLifetime
 
     /// <summary>Null if a browser is installed.</summary>
     public static string? ReasonToSkip
-        => File.Exists(Program) ? null : $"there is no {Screenless}; ./test.sh installs it, when the registries can be reached";
+        => File.Exists(Program) ? null : SpecEnvironment.SkipWithout(Screenless);
 
     private static string Program => File.Exists(Screenless) ? Screenless : Whole;
 

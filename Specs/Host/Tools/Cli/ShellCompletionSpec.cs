@@ -101,7 +101,7 @@ public sealed class ShellCompletionSpec : IDisposable
         public ShellTheoryAttribute(string shell)
         {
             bool isThere = Environment.GetEnvironmentVariable("PATH")!.Split(':').Any(directory => File.Exists(Path.Combine(directory, shell)));
-            Skip = !isThere ? $"there is no {shell}" : !File.Exists(Program) ? $"there is no {Program}" : null;
+            Skip = !isThere ? SpecEnvironment.SkipWithout(shell) : !File.Exists(Program) ? $"there is no {Program}" : null;
         }
     }
 }

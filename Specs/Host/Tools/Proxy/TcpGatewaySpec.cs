@@ -11,6 +11,7 @@ using Xunit;
 
 namespace ActorEtcd.Specs.Host.Tools.Proxy;
 
+[Trait("Category", "Extended")]
 public sealed class TcpGatewaySpec : IDisposable
 {
     private static readonly TimeSpan Within = TimeSpan.FromSeconds(60);

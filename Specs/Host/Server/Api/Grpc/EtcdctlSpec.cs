@@ -5,6 +5,7 @@ using Xunit;
 namespace ActorEtcd.Specs.Host.Server.Api.Grpc;
 
 /// <summary>The gRPC layer interoperates with the real etcdctl, which uses grpc-go.</summary>
+[Trait("Category", "Extended")]
 public sealed class EtcdctlSpec
 {
     [Fact]

@@ -115,6 +115,7 @@ public sealed class ServerTelemetrySpec
     }
 
     [Fact]
+    [Trait("Category", "Extended")]
     public async Task Server_sends_the_spans_of_its_requests_by_its_flags()
     {
         await using var collector = await OtlpCollector.StartAsync();

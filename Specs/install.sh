@@ -1,0 +1,56 @@
+#!/usr/bin/env bash
+# Installs the programs that './test.sh --all' and the model drive, from Debian's packages and npm. It needs root only if one is missing.
+# The specs start their own servers and never use the packages' services.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+
+packages=()
+needs() {
+  local file=$1
+  shift
+  [ -e "$file" ] || command -v "$file" >/dev/null || packages+=("$@")
+}
+
+needs /usr/bin/etcd etcd-server
+needs /usr/bin/etcdctl etcd-client
+needs strace strace
+needs spin spin
+
+# The C compiler links the published program, and builds the model's checker and the disk fault injector.
+needs cc gcc
+needs /usr/include/stdlib.h libc6-dev
+
+# Client libraries, the dashboard's browser, the shells that complete commands, and the checker of the systemd unit.
+needs /usr/lib/python3/dist-packages/etcd3gw python3-etcd3gw
+needs npm nodejs npm
+needs /usr/bin/chromium-headless-shell chromium-headless-shell
+needs zsh zsh
+needs fish fish
+needs /usr/bin/systemd-analyze systemd
+
+# A registry can fail for a moment.
+retry() { "$@" || { sleep 5 && "$@"; } || { sleep 30 && "$@"; }; }
+
+if [ ${#packages[@]} -gt 0 ]; then
+  if [ "$(id -u)" -ne 0 ] || ! command -v apt-get >/dev/null; then
+    echo "install.sh: run this as root on Debian, or install the equivalents of: ${packages[*]}" >&2
+    exit 1
+  fi
+
+  # A temporary policy keeps the packages from starting a service on etcd's default port.
+  policy=/usr/sbin/policy-rc.d
+  if [ ! -e "$policy" ]; then
+    trap 'rm -f "$policy"' EXIT
+    printf '#!/bin/sh\nexit 101\n' > "$policy"
+    chmod +x "$policy"
+  fi
+
+  echo "installing ${packages[*]}"
+  retry apt-get update -qq
+  DEBIAN_FRONTEND=noninteractive retry apt-get install -y -qq --no-install-recommends "${packages[@]}" >/dev/null
+fi
+
+if [ ! -d .cache/npm/node_modules/etcd3 ]; then
+  echo "installing npm's etcd3 into .cache"
+  retry timeout 120 npm install --prefix .cache/npm --no-save --no-audit --no-fund --ignore-scripts --loglevel=error etcd3@1.1.2 >/dev/null
+fi
