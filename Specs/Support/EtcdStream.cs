@@ -36,9 +36,9 @@ internal sealed class EtcdStream<TRequest, TResponse>(
     /// </summary>
     public async Task<(bool HasValue, TResponse Value)> TryReadAsync(CancellationToken cancellationToken = default)
     {
-        _reading ??= responses.MoveNext(CancellationToken.None);
         try
         {
+            _reading ??= responses.MoveNext(CancellationToken.None);
             bool hasValue = await _reading.WaitAsync(cancellationToken);
             _reading = null;
             return hasValue ? (true, responses.Current.Value) : (false, default!);
@@ -46,6 +46,11 @@ internal sealed class EtcdStream<TRequest, TResponse>(
         catch (RpcException failure)
         {
             throw EtcdChannel.AsCallException(failure);
+        }
+        catch (ObjectDisposedException failure)
+        {
+            // The library throws this instead of its cancellation if the call is disposed just as a read begins.
+            throw new GrpcCallException(HostStatus.Canceled, failure.Message, failure);
         }
     }
 
