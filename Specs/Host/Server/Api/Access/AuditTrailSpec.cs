@@ -10,7 +10,6 @@ using ActorEtcd.Host.Server.Observability.Logging;
 using ActorEtcd.Host.Server.Observability.Metrics;
 using ActorEtcd.Specs.Chaos;
 using ActorEtcd.Specs.Support;
-using Google.Protobuf;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
@@ -113,17 +112,19 @@ public sealed class AuditTrailSpec
         await using var apart = await lagging.ConnectAsync();
         await using var current = await cluster.Members[1].ConnectAsync();
         await GuardedServer.EnableAsync(apart);
+        var early = await GuardedServer.LoginAsync(apart, "root", "root");
         foreach (var peer in cluster.Members.Skip(1))
         {
             cluster.Links.Between(lagging.Settings.Name, peer.Settings.Name).Block();
             cluster.Links.Between(peer.Settings.Name, lagging.Settings.Name).Block();
         }
 
+        await Poll.UntilAsync("the member to lose its leader", Within, async () => (await apart.UnaryAsync(EtcdMethods.Status, new StatusRequest(), metadata: early)).Leader == 0);
         var late = await GuardedServer.LoginAsync(current, "root", "root");
         var disabling = apart.UntilDoneAsync(AuthMethods.Disable, new AuthDisableRequest(), late);
 
-        // This refusal shows that the member has received the request before it.
-        await Assert.ThrowsAsync<GrpcCallException>(() => apart.UnaryAsync(EtcdMethods.Put, new PutRequest { Key = ByteString.CopyFrom(1) }));
+        // This response shows that the member has received the request before it.
+        await apart.UnaryAsync(EtcdMethods.Status, new StatusRequest(), metadata: early);
         cluster.Links.HealAll();
         await disabling;
 
