@@ -6,7 +6,7 @@
 #        ./test.sh --rest          what --all adds to the default tier
 #        ./test.sh --filter EXPR   the specs that match, for example FullyQualifiedName~Raft
 #
-# Further arguments are passed to 'dotnet test'.
+# Further arguments are passed to 'dotnet test', whose whole output goes to .cache/specs.log.
 set -uo pipefail
 cd "$(dirname "$0")"
 
@@ -25,6 +25,9 @@ export DOTNET_EnableWriteXorExecute=0
 results=$(mktemp -d)
 trap 'jobs -p | xargs -r kill 2>/dev/null; rm -rf "$results"' EXIT
 touch "$results/outcomes" "$results/failures"
+log=.cache/specs.log
+mkdir -p .cache
+: > "$log"
 status=0
 
 # With a gen0 budget of 128 MiB, compilers use a fifth less CPU time. The analyzers take longer than the
@@ -33,27 +36,25 @@ compile() {
   DOTNET_GCgen0size=8000000 dotnet "$@" -c Release --nologo -v quiet -p:RunAnalyzers=false
 }
 
-# Turns the runner's line for each spec into a line of progress every 20 seconds, and keeps the start of each failure for the end.
+# Reduces the runner's output to the failures and a line of progress every 20 seconds, and keeps the start of each failure for the end.
 report() {
-  local line finished=0 shown=$SECONDS kept=0
+  local line outcome='' finished=0 shown=$SECONDS kept=0
   while IFS= read -r line; do
     if [[ $line =~ ^\ \ (Passed|Failed|Skipped)\ ActorEtcd\. ]]; then
-      echo "${BASH_REMATCH[1]}" >> "$results/outcomes"
+      outcome=${BASH_REMATCH[1]} kept=12
+      echo "$outcome" >> "$results/outcomes"
       ((++finished))
-      if [ "${BASH_REMATCH[1]}" != Failed ]; then
-        kept=0
-        if ((SECONDS - shown >= 20)); then
-          echo "$finished specs finished after $SECONDS s"
-          shown=$SECONDS
-        fi
-        continue
+      if ((SECONDS - shown >= 20)); then
+        echo "$finished specs finished after $SECONDS s"
+        shown=$SECONDS
       fi
-      kept=12
     fi
-    case $line in '' | '[xUnit.net '* | 'Test run for '* | 'A total of '* | 'Test Run Successful.' | 'Total tests: '* | *' Total time: '*) continue ;; esac
-    [[ ! $line =~ ^\ +(Passed|Failed|Skipped):\ [0-9]+$ ]] || continue
-    echo "$line"
-    ((kept-- <= 0)) || echo "${line:0:400}" >> "$results/failures"
+
+    # Lines in brackets are the logs of other specs, which run at the same time.
+    if [[ $outcome == Failed && $line != \[* ]]; then
+      echo "$line"
+      ((kept-- <= 0)) || echo "${line:0:400}" >> "$results/failures"
+    fi
   done
 }
 
@@ -61,7 +62,7 @@ report() {
 # Specs/Support/RunnerSettings keeps the collector's setting from the programs that specs start.
 run_specs() {
   env --default-signal=INT DOTNET_GCgen0size=4000000 \
-    dotnet test Specs/Specs.csproj -c Release --no-build --nologo --logger "console;verbosity=normal" "$@" 2>&1 | report
+    dotnet test Specs/Specs.csproj -c Release --no-build --nologo --logger "console;verbosity=normal" "$@" 2>&1 | tee -a "$log" | report
 }
 
 if [[ $tier == all || $tier == rest ]]; then
@@ -106,7 +107,8 @@ if [ "$(count Failed)" -gt 0 ]; then
   echo "failed specs:"
   head -n 60 "$results/failures"
 elif [ "$status" -ne 0 ]; then
-  echo "test.sh: the run failed outside any spec; see above"
+  tail -n 30 "$log"
+  echo "test.sh: the run failed outside any spec; see $log"
 elif [ "$(count Passed)" -eq 0 ]; then
   echo "test.sh: no spec was run"
   status=1
