@@ -100,7 +100,9 @@ internal sealed partial class GrpcCall
             _lifetime.RequestAborted.ThrowIfCancellationRequested();
         }
 
-        if (size is > SmallPieceBytes and <= int.MaxValue && (size > WholeBytesMax || !HasRoom(size)))
+        // Compressing a whole message needs a copy of it. No budget limits such garbage, and large arrays of it can exhaust a small heap.
+        int wholeBytesMax = _deflate ? PieceBytes : WholeBytesMax;
+        if (size is > SmallPieceBytes and <= int.MaxValue && (size > wholeBytesMax || !HasRoom(size)))
         {
             return _deflate ? DeflatePiecesAsync(payload) : WritePiecesAsync(payload.Pieces(), size);
         }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Text.Json.Nodes;
 using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Specs.Support;
 using Xunit;
@@ -56,6 +57,29 @@ public sealed class AbusiveClientSpec(SmallHeapCluster small, ITestOutputHelper 
                 await CountersAsync(leader) is var now && (now.Stopped > before.Stopped || now.Started >= before.Started + pattern.CallsWithinBudget));
         }
     });
+
+    [Fact]
+    public async Task Large_responses_in_gzip_leave_no_copies_on_the_heap()
+    {
+        const int Calls = 100, ValueBytes = 1_000_000;
+        await using var member = await SmallHeapMember.StartAsync();
+        await using var client = new RetryingClient([member.Process]);
+        await client.UntilDoneAsync(EtcdMethods.Put, Put("large", ValueBytes), Within);
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        async Task<long> AllocatedAsync() => (long)JsonNode.Parse(await http.GetStringAsync($"http://{member.Process.Endpoint}/debug/vars"))!["memstats"]!["TotalAlloc"]!;
+        var (allocated, sent) = (await AllocatedAsync(), await MetricAsync(member.Process, "grpc_server_msg_sent_total"));
+
+        await using var abuser = new Abuser();
+        await abuser.StartAsync(member.Process, 1, AbusePattern.Calls(Calls, "KV/Range", Range("large"), window: 1 << 30, isCompressed: true));
+
+        // Polling the metrics would allocate more than the calls do.
+        await Poll.UntilAsync("the responses", Within, async () =>
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(500));
+            return await MetricAsync(member.Process, "grpc_server_msg_sent_total") >= sent + Calls;
+        });
+        Assert.InRange(await AllocatedAsync() - allocated, 0, Calls * ValueBytes / 2);
+    }
 
     /// <summary>The baseline for the latencies above: another client puts and reads as fast as 64 concurrent calls can.</summary>
     [LongFact]
