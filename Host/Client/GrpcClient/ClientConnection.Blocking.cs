@@ -34,7 +34,7 @@ internal sealed partial class ClientConnection
         {
             call = new UnaryCall<TRequest, TResponse>(this, StateOf(method), method) { Reusable = false };
             Prepare(call, deadline, metadata);
-            BeginLocked(call, method, request, hasRequest: true, endStream: true);
+            BeginLocked(call, method, request, hasRequest: true);
         }
 
         FlushUnlessDeferred();

@@ -32,6 +32,9 @@ internal sealed partial class ClientConnection
             case Frames.SettingHeaderTableSize:
                 _encoder.LimitTable(value);
                 break;
+            case Frames.SettingHeaderListBytesMax:
+                _encoder.LimitHeaderList(value);
+                break;
             case Frames.SettingConcurrentStreamsMax:
                 _peerStreamsMax = value;
                 break;

@@ -173,11 +173,12 @@ internal sealed partial class ClientConnection
                 return;
             }
 
-            EndLocked(call);
             if (!call.HalfClosed)
             {
                 AppendReset(call.StreamId, Frames.ErrorCancel);
             }
+
+            EndLocked(call);
         }
 
         call.Complete(failure);

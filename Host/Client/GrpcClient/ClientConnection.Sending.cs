@@ -10,6 +10,9 @@ internal sealed partial class ClientConnection
 {
     private const int MessageHeaderSize = 5;
 
+    /// <summary>The encoded parts of the call that is beginning.</summary>
+    private readonly OutputBuffer _staged = new();
+
     private OutputBuffer _filling = new();
     private OutputBuffer _sending = new();
     private bool _flushing;
@@ -22,8 +25,7 @@ internal sealed partial class ClientConnection
     private int _peerFrameBytesMax = Frames.DefaultFrameBytesMax;
     private long _peerStreamsMax = int.MaxValue;
 
-    public ValueTask SendMessage<TRequest, TResponse>(
-        ClientCall call, GrpcMethod<TRequest, TResponse> method, TRequest request, bool endStream = false)
+    public ValueTask SendMessage<TRequest, TResponse>(ClientCall call, GrpcMethod<TRequest, TResponse> method, TRequest request)
     {
         byte[] framed = Frame(method, request);
         var pending = new PendingSend(
@@ -35,7 +37,6 @@ internal sealed partial class ClientConnection
                 return ValueTask.FromException(_closedBecause ?? CallEnded());
             }
 
-            call.HalfClosed = endStream;
             (call.Unsent ??= []).Enqueue(pending);
             if (call.StreamId != 0)
             {
@@ -93,94 +94,82 @@ internal sealed partial class ClientConnection
         return framed;
     }
 
-    /// <summary>Opens the stream, or queues the call when the server allows no further stream.</summary>
-    private void BeginLocked<TRequest, TResponse>(
-        ClientCall call, GrpcMethod<TRequest, TResponse> method, TRequest request, bool hasRequest, bool endStream)
+    /// <summary>
+    /// Opens the stream, or queues the call when the server allows no further stream. Invariant: whatever can fail for this call alone
+    /// happens before the output, the stream ids or the HPACK table change, because the other calls share them.
+    /// </summary>
+    private void BeginLocked<TRequest, TResponse>(ClientCall call, GrpcMethod<TRequest, TResponse> method, TRequest request, bool hasRequest)
     {
         if (_closedBecause != null)
         {
             throw new GrpcCallException(_closedBecause.Code, _closedBecause.Detail, _closedBecause.InnerException) { IsUnprocessed = true };
         }
 
-        if (_goingAway || _nextStreamId < 0)
+        // Each waiting call needs a stream id too.
+        if (_goingAway || _nextStreamId < 0 || _nextStreamId + (2L * _waitingForStream.Count) > int.MaxValue)
         {
             throw new GrpcCallException(StatusCode.Unavailable, "the connection accepts no new calls") { IsUnprocessed = true };
         }
 
-        if (_calls.Count >= _peerStreamsMax)
+        _staged.Clear();
+        _encoder.EncodeLiterals(_staged, call, Options.Metadata);
+        int literalBytes = _staged.Count;
+        bool mustWait = _calls.Count >= _peerStreamsMax;
+        if (hasRequest)
+        {
+            StageRequestLocked(call, method, request, mustWait);
+        }
+
+        ReadOnlySpan<byte> literals = _staged.Written.Span[..literalBytes];
+        ReadOnlySpan<byte> message = _staged.Written.Span[literalBytes..];
+        call.HalfClosed = hasRequest;
+        if (mustWait)
         {
             call.StreamId = 0;
-            PendingSend? framed = hasRequest ? new PendingSend(Frame(method, request), null) : null;
-            _waitingForStream.Enqueue(new WaitingCall(call, framed, endStream));
+            _waitingForStream.Enqueue(new WaitingCall(call, literals.ToArray()));
             return;
         }
 
-        OpenLocked(call);
-        if (!hasRequest)
+        OpenLocked(call, literals);
+        if (message.IsEmpty)
         {
-            return;
-        }
-
-        call.HalfClosed = endStream;
-        int size = method.Size(request);
-        int length = size + MessageHeaderSize;
-        if (length > _sendWindow || length > call.SendWindow || length > _peerFrameBytesMax)
-        {
-            (call.Unsent ??= []).Enqueue(new PendingSend(Frame(method, request), null));
             SendUnsentLocked(call);
             return;
         }
 
-        _sendWindow -= length;
-        call.SendWindow -= length;
-        _filling.AppendFrameHeader(length, Frames.Data, endStream ? Frames.EndStream : (byte)0, call.StreamId);
-        Span<byte> payload = _filling.Append(length);
-        payload[0] = 0;
-        BinaryPrimitives.WriteInt32BigEndian(payload[1..], size);
-        method.Write(request, payload[MessageHeaderSize..]);
+        _sendWindow -= message.Length;
+        call.SendWindow -= message.Length;
+        _filling.AppendFrameHeader(message.Length, Frames.Data, Frames.EndStream, call.StreamId);
+        _filling.Append(message);
     }
 
-    private void OpenLocked(ClientCall call)
+    /// <summary>Serializes into <c>_staged</c> if one frame can take the request now, and otherwise into the call's own queue.</summary>
+    private void StageRequestLocked<TRequest, TResponse>(ClientCall call, GrpcMethod<TRequest, TResponse> method, TRequest request, bool mustWait)
+    {
+        int size = method.Size(request);
+        long room = Math.Min(_sendWindow, Math.Min(_peerInitialWindow, _peerFrameBytesMax));
+        if (mustWait || size > room - MessageHeaderSize)
+        {
+            (call.Unsent ??= []).Enqueue(new PendingSend(Frame(method, request), null));
+            return;
+        }
+
+        Span<byte> framed = _staged.Append(MessageHeaderSize + size);
+        framed[0] = 0;
+        BinaryPrimitives.WriteInt32BigEndian(framed[1..], size);
+        method.Write(request, framed[MessageHeaderSize..]);
+    }
+
+    private void OpenLocked(ClientCall call, ReadOnlySpan<byte> literals)
     {
         call.StreamId = _nextStreamId;
         call.SendWindow = _peerInitialWindow;
         _nextStreamId += 2;
         _calls.Add(call.StreamId, call);
         ReadOnlyMemory<byte> block = _encoder.Block(call.MethodState);
-        int headerAt = _filling.Count;
-        _filling.AppendFrameHeader(block.Length, Frames.Headers, Frames.EndHeaders, call.StreamId);
+        _filling.AppendFrameHeader(block.Length + literals.Length, Frames.Headers, Frames.EndHeaders, call.StreamId);
         _filling.Append(block.Span);
-        if (call.TimeoutHeader != null || call.Metadata != null || Options.Metadata.Count > 0)
-        {
-            AppendExtraHeaders(call, headerAt);
-        }
-    }
-
-    private void AppendExtraHeaders(ClientCall call, int headerAt)
-    {
-        if (call.TimeoutHeader != null)
-        {
-            RequestHeaderEncoder.AppendLiteral(_filling, "grpc-timeout", call.TimeoutHeader);
-        }
-
-        AppendMetadata(Options.Metadata);
-        AppendMetadata(call.Metadata ?? []);
-
-        int length = _filling.Count - headerAt - Frames.HeaderSize;
-        if (length > Frames.DefaultFrameBytesMax)
-        {
-            throw new ArgumentException($"request headers of {length} bytes do not fit one frame");
-        }
-
-        _filling.PatchFrameLength(headerAt, length);
-    }
-
-    private void AppendMetadata(IReadOnlyList<KeyValuePair<string, string>> metadata)
-    {
-        for (int i = 0; i < metadata.Count; i++)
-        {
-            RequestHeaderEncoder.AppendLiteral(_filling, metadata[i].Key, metadata[i].Value);
-        }
+        _filling.Append(literals);
     }
 
     private void StartWaitingLocked()
@@ -193,13 +182,7 @@ internal sealed partial class ClientConnection
                 continue;
             }
 
-            OpenLocked(next.Call);
-            if (next.Request != null)
-            {
-                next.Call.HalfClosed = next.EndStream;
-                (next.Call.Unsent ??= []).Enqueue(next.Request);
-            }
-
+            OpenLocked(next.Call, next.Literals);
             if (next.Call.HalfClosed && next.Call.Unsent is not { Count: > 0 })
             {
                 _filling.AppendFrameHeader(0, Frames.Data, Frames.EndStream, next.Call.StreamId);

@@ -77,7 +77,7 @@ internal sealed partial class ClientConnection : Http2Connection, IDisposable
             call = state.Idle.TryPop(out ClientCall? idle)
                 ? (UnaryCall<TRequest, TResponse>)idle
                 : new UnaryCall<TRequest, TResponse>(this, state, method);
-            BeginLocked(call, method, request, hasRequest: true, endStream: true);
+            BeginLocked(call, method, request, hasRequest: true);
             flush = TakeFlushLocked();
         }
 
@@ -102,7 +102,7 @@ internal sealed partial class ClientConnection : Http2Connection, IDisposable
         {
             call = new UnaryCall<TRequest, TResponse>(this, StateOf(method), method) { Reusable = false };
             Prepare(call, deadline, metadata);
-            BeginLocked(call, method, request, hasRequest: true, endStream: true);
+            BeginLocked(call, method, request, hasRequest: true);
         }
 
         FlushUnlessDeferred();
@@ -111,8 +111,11 @@ internal sealed partial class ClientConnection : Http2Connection, IDisposable
         return result;
     }
 
+    /// <summary>With <paramref name="hasRequest"/>, <paramref name="request"/> is the call's only message.</summary>
     public StreamCall<TRequest, TResponse> StartStream<TRequest, TResponse>(
         GrpcMethod<TRequest, TResponse> method,
+        TRequest request,
+        bool hasRequest,
         TimeSpan? deadline,
         IReadOnlyList<KeyValuePair<string, string>>? metadata,
         CancellationToken cancellationToken)
@@ -123,7 +126,7 @@ internal sealed partial class ClientConnection : Http2Connection, IDisposable
         {
             call = new StreamCall<TRequest, TResponse>(this, StateOf(method), method);
             Prepare(call, deadline, metadata);
-            BeginLocked(call, method, default!, hasRequest: false, endStream: false);
+            BeginLocked(call, method, request, hasRequest);
         }
 
         FlushUnlessDeferred();
@@ -141,11 +144,12 @@ internal sealed partial class ClientConnection : Http2Connection, IDisposable
                 return;
             }
 
-            EndLocked(call);
             if (call.StreamId != 0)
             {
                 AppendReset(call.StreamId, Frames.ErrorCancel);
             }
+
+            EndLocked(call);
         }
 
         FlushUnlessDeferred();
@@ -165,13 +169,17 @@ internal sealed partial class ClientConnection : Http2Connection, IDisposable
         Abort(new GrpcCallException(StatusCode.Unavailable, "the channel was closed by the client"));
     }
 
+    /// <summary>Limits a timeout to what a timer accepts.</summary>
+    private static TimeSpan Bounded(TimeSpan timeout) => TimeSpan.FromTicks(Math.Clamp(timeout.Ticks, 0, 49 * TimeSpan.TicksPerDay));
+
     private static void Prepare(
         ClientCall call, TimeSpan? deadline, IReadOnlyList<KeyValuePair<string, string>>? metadata)
     {
         if (deadline is { } timeout)
         {
-            long milliseconds = Math.Clamp((long)Math.Ceiling(timeout.TotalMilliseconds), 1, 99_999_999);
-            call.TimeoutHeader = milliseconds + "m";
+            // The header has at most eight digits.
+            long milliseconds = Math.Max(1, (long)Math.Ceiling(Bounded(timeout).TotalMilliseconds));
+            call.TimeoutHeader = milliseconds <= 99_999_999 ? milliseconds + "m" : ((milliseconds + 999) / 1000) + "S";
         }
 
         call.Metadata = metadata;
@@ -189,7 +197,7 @@ internal sealed partial class ClientConnection : Http2Connection, IDisposable
                         late, new GrpcCallException(StatusCode.DeadlineExceeded, "context deadline exceeded"));
                 },
                 call,
-                timeout < TimeSpan.Zero ? TimeSpan.Zero : timeout,
+                Bounded(timeout),
                 Timeout.InfiniteTimeSpan);
         }
 
@@ -222,7 +230,7 @@ internal sealed partial class ClientConnection : Http2Connection, IDisposable
         return _methods[method.Number] ??= new MethodState(method);
     }
 
-    /// <summary>Takes the call off every list and lets a waiting one start. Invariant: once per call.</summary>
+    /// <summary>Takes the call off every list and lets a waiting one start. Invariant: once per call, and after its reset.</summary>
     private void EndLocked(ClientCall call)
     {
         call.Ended = true;

@@ -134,13 +134,8 @@ internal sealed class GrpcChannel : IAsyncDisposable
         CancellationToken cancellationToken = default,
         IReadOnlyList<KeyValuePair<string, string>>? metadata = null)
     {
-        StreamCall<TRequest, TResponse> call =
-            _connection.StartStream(method, deadline, metadata, cancellationToken);
-
-        // Its failure, if any, is what the first read reports.
-        _ = _connection.SendMessage(call, method, request, endStream: true).AsTask()
-            .ContinueWith(static sent => _ = sent.Exception, TaskScheduler.Default);
-        return new DuplexCall<TRequest, TResponse>(call, method);
+        return new DuplexCall<TRequest, TResponse>(
+            _connection.StartStream(method, request, hasRequest: true, deadline, metadata, cancellationToken), method);
     }
 
     /// <summary>Many requests, many responses.</summary>
@@ -151,7 +146,7 @@ internal sealed class GrpcChannel : IAsyncDisposable
         IReadOnlyList<KeyValuePair<string, string>>? metadata = null)
     {
         return new DuplexCall<TRequest, TResponse>(
-            _connection.StartStream(method, deadline, metadata, cancellationToken), method);
+            _connection.StartStream(method, default!, hasRequest: false, deadline, metadata, cancellationToken), method);
     }
 
     public ValueTask DisposeAsync()

@@ -1,4 +1,3 @@
-using System.Text;
 using Google.Protobuf;
 
 namespace ActorEtcd.Host.Client.GrpcClient;
@@ -11,13 +10,13 @@ internal abstract class GrpcMethod
     private protected GrpcMethod(string path)
     {
         Path = path;
-        PathBytes = Encoding.ASCII.GetBytes(path);
+        HasValidPath = path.StartsWith('/') && !path.AsSpan().ContainsAnyExceptInRange('!', '~');
         Number = Interlocked.Increment(ref LastNumber);
     }
 
     public string Path { get; }
 
-    internal byte[] PathBytes { get; }
+    internal bool HasValidPath { get; }
 
     internal int Number { get; }
 

@@ -81,9 +81,6 @@ internal static class Rpcs
 
     public static readonly Route ReflectionAlpha = Declare(new("/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo", Nothing) { RespondsEarly = true });
 
-    /// <summary>What the gRPC proxy does not know, but the cluster may.</summary>
-    public static readonly Route Others = new("/others/others", Delegated);
-
     public static IReadOnlyCollection<Route> All => ByPath.Values;
 
     /// <summary>For code that forwards the methods of a service descriptor.</summary>

@@ -170,11 +170,7 @@ internal sealed class GrpcProxyServer : IAsyncDisposable
         new WatchProxy(_upstream, _space, seen, hub).Register(table);
         new LeaseProxy(_upstream, leases).Register(table);
         new ClusterProxy(_upstream, _options, _registration).Register(table);
-        if (leases is null)
-        {
-            table.AddOthers(passage.UnknownAsync);
-        }
-        else
+        if (leases is not null)
         {
             new NamespacedMethods(_upstream, _space, leases).Register(table);
         }

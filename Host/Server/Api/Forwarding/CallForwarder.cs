@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Collections.Concurrent;
 using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Server.Api.Grpc;
@@ -10,11 +9,6 @@ namespace ActorEtcd.Host.Server.Api.Forwarding;
 /// <summary>Forwards calls unchanged: messages in both directions, cancellation, deadline and status.</summary>
 internal sealed class CallForwarder(Upstream upstream)
 {
-    // Method numbers are never freed and clients can send arbitrary names, so the number of unknown methods is limited.
-    private const int UnknownMethodsMax = 64;
-
-    private readonly ConcurrentDictionary<string, GrpcMethod<ReadOnlyMemory<byte>, byte[]>> _unknown = new();
-
     public static GrpcMethodType TypeOf(MethodDescriptor method) => (method.IsClientStreaming, method.IsServerStreaming) switch
     {
         (false, false) => GrpcMethodType.Unary,
@@ -36,26 +30,6 @@ internal sealed class CallForwarder(Upstream upstream)
             GrpcMethodType.ServerStream => call => ServerStreamAsync(call, method),
             _ => call => PumpAsync(call, method),
         };
-    }
-
-    /// <summary>Forwards a method that this version does not know, since the cluster may.</summary>
-    public ValueTask UnknownAsync(GrpcCall call)
-    {
-        var path = call.Path;
-        if (path.Count(static c => c == '/') != 2 || path[0] != '/')
-        {
-            throw new GrpcStatusException(StatusCode.Unimplemented, $"malformed method name: \"{path}\"");
-        }
-
-        if (!_unknown.TryGetValue(path, out var method))
-        {
-            var parts = path.Split('/');
-            method = _unknown.Count < UnknownMethodsMax
-                ? _unknown.GetOrAdd(path, _ => RawMethod.Of(parts[1], parts[2]))
-                : throw new GrpcStatusException(StatusCode.Unimplemented, $"unknown service {parts[1]}");
-        }
-
-        return PumpAsync(call, method);
     }
 
     private async ValueTask UnaryAsync(GrpcCall call, GrpcMethod<ReadOnlyMemory<byte>, byte[]> method, bool mayRepeat)
@@ -82,7 +56,7 @@ internal sealed class CallForwarder(Upstream upstream)
     {
         var context = CallContext.Of(call);
         var channel = await upstream.PickAsync(context);
-        await using var duplex = channel.Duplex(method, context.Remaining, context.Cancellation, context.Metadata);
+        await using var duplex = Open(channel, method, context);
         var sending = SendAsync(call, duplex);
         var outcome = GrpcStatus.OK;
         try
@@ -101,6 +75,18 @@ internal sealed class CallForwarder(Upstream upstream)
         }
 
         call.Fail(outcome);
+    }
+
+    private static DuplexCall<ReadOnlyMemory<byte>, byte[]> Open(GrpcChannel channel, GrpcMethod<ReadOnlyMemory<byte>, byte[]> method, CallContext context)
+    {
+        try
+        {
+            return channel.Duplex(method, context.Remaining, context.Cancellation, context.Metadata);
+        }
+        catch (GrpcCallException failure)
+        {
+            throw Upstream.StatusOf(failure).ToException();
+        }
     }
 
     private static async Task ReceiveAsync(GrpcCall call, DuplexCall<ReadOnlyMemory<byte>, byte[]> duplex)

@@ -84,7 +84,7 @@ internal sealed partial class GrpcCall
     {
         Reset(table.Metrics);
         (_observer, ObservedUser) = (table.Observer, null);
-        ServerMethod? method = table.FindForCall(_request.Path);
+        ServerMethod? method = table.Find(_request.Path);
         if (!HttpMethods.IsPost(_request.Method))
         {
             string text = $"Received a HEADERS frame with :method \"{_request.Method}\" which should be POST";

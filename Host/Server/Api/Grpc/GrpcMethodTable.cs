@@ -16,7 +16,6 @@ internal sealed class GrpcMethodTable
     private readonly GrpcMetrics _metrics;
     private readonly IGrpcGuard? _guard;
     private FrozenDictionary<string, ServerMethod>? _frozen;
-    private ServerMethod? _others;
     private FrozenSet<string> _services = FrozenSet<string>.Empty;
 
     /// <param name="registry">Where the counters of the methods go.</param>
@@ -52,14 +51,6 @@ internal sealed class GrpcMethodTable
         handler = _guard?.Wrap(route, handler) ?? handler;
         var row = new ServerMethod(route.Service, route.Method, type, handler, _metrics);
         _methods.Add(row.Path, row);
-        return this;
-    }
-
-    /// <summary>Registers a bidirectional handler for all other paths, which are otherwise refused as unknown.</summary>
-    public GrpcMethodTable AddOthers(GrpcHandler handler)
-    {
-        handler = _guard?.Wrap(Rpcs.Others, handler) ?? handler;
-        _others = new ServerMethod(Rpcs.Others.Service, Rpcs.Others.Method, GrpcMethodType.BidiStream, handler, _metrics);
         return this;
     }
 
@@ -138,8 +129,6 @@ internal sealed class GrpcMethodTable
     internal bool Has(Route route) => _methods.ContainsKey(route.Path);
 
     internal ServerMethod? Find(string path) => _frozen!.TryGetValue(path, out ServerMethod? method) ? method : null;
-
-    internal ServerMethod? FindForCall(string path) => Find(path) ?? _others;
 
     /// <summary>The status for an unknown method, with grpc-go's wording.</summary>
     internal GrpcStatus Missing(string path)

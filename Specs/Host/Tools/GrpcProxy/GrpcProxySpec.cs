@@ -324,7 +324,7 @@ public sealed class GrpcProxySpec(GrpcProxySpec.Stage stage) : IClassFixture<Grp
     }
 
     [Fact]
-    public async Task Unknown_methods_are_the_clusters_to_refuse()
+    public async Task Unknown_methods_are_refused_and_declared_ones_forwarded()
     {
         await using EtcdChannel channel = await stage.Proxy.ConnectAsync();
         var unknown = ClientMethod.Protobuf<StatusRequest, StatusResponse>("made.Up", "Call");
