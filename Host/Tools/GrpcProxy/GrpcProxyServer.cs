@@ -9,6 +9,7 @@ using ActorEtcd.Host.Server.Api.Forwarding;
 using ActorEtcd.Host.Server.Api.Grpc;
 using ActorEtcd.Host.Server.Api.Services;
 using ActorEtcd.Host.Server.Config;
+using ActorEtcd.Host.Server.Net.Budgets;
 using ActorEtcd.Host.Server.Net.Http;
 using ActorEtcd.Host.Server.Net.Tls;
 using ActorEtcd.Host.Server.Observability.Logging;
@@ -158,7 +159,7 @@ internal sealed class GrpcProxyServer : IAsyncDisposable
 
     private GrpcMethodTable Methods()
     {
-        var table = new GrpcMethodTable(_registry, _options.LogsCalls ? new CallLog(_log) : null);
+        var table = new GrpcMethodTable(_registry, new ConnectionShare(ClientLimits.OfProcess().Streams, _options.LogsCalls ? new CallLog(_log) : null));
         var metrics = new ProxyMetrics(_registry);
         var seen = new RevisionsSeen();
         var passage = new CallForwarder(_upstream);
@@ -170,6 +171,8 @@ internal sealed class GrpcProxyServer : IAsyncDisposable
         new WatchProxy(_upstream, _space, seen, hub).Register(table);
         new LeaseProxy(_upstream, leases).Register(table);
         new ClusterProxy(_upstream, _options, _registration).Register(table);
+        new HealthProxy(_upstream).Register(table);
+        ReflectionProxy.Register(table, _upstream);
         if (leases is not null)
         {
             new NamespacedMethods(_upstream, _space, leases).Register(table);

@@ -20,11 +20,7 @@ internal sealed class NamespacedMethods(Upstream upstream, KeyNamespace space, N
     private const string Election = "v3electionpb.Election";
 
     /// <summary>What ordinary clients need, and neither reveals nor changes any key.</summary>
-    private static readonly Route[] Harmless =
-    [
-        Rpcs.Authenticate, Rpcs.AuthStatus, Rpcs.LeaseGrant, Rpcs.Status,
-        Rpcs.HealthCheck, Rpcs.HealthList, Rpcs.HealthWatch, Rpcs.Reflection, Rpcs.ReflectionAlpha,
-    ];
+    private static readonly Route[] Harmless = [Rpcs.Authenticate, Rpcs.AuthStatus, Rpcs.LeaseGrant, Rpcs.Status, Rpcs.HealthCheck, Rpcs.HealthList];
 
     /// <summary>The handler for a method that nothing confines.</summary>
     public static GrpcHandler ForwardOrRefuse(Route route, GrpcHandler forward)

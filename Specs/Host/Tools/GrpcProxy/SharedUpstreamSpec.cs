@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Http;
 using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Host.Protos.V3electionpb;
 using ActorEtcd.Host.Protos.V3lockpb;
 using ActorEtcd.Specs.Host.Client.GrpcClient;
 using ActorEtcd.Specs.Host.Cluster.Abuse;
@@ -57,6 +58,67 @@ public sealed class SharedUpstreamSpec(SharedUpstreamSpec.Stage stage, ITestOutp
 
         await innocent.UnaryAsync(Unlock, new UnlockRequest { Key = held.Key }, Within);
         await waiting.WaitAsync(Within);
+    }
+
+    [Theory]
+    [InlineData("grpc.health.v1.Health", "Watch", new byte[0], 3)]
+    [InlineData("grpc.reflection.v1.ServerReflection", "ServerReflectionInfo", new byte[] { 0x3a, 0 }, 6)]
+    public async Task Idle_streams_that_need_no_user_hold_no_streams_of_the_member(string service, string name, byte[] request, int connections)
+    {
+        var method = ClientMethod.Encoded(service, name, static bytes => bytes.Length);
+        List<GrpcChannel> channels = [];
+        try
+        {
+            while (channels.Count < connections)
+            {
+                GrpcChannel channel = await ConnectAsync();
+                channels.Add(channel);
+
+                // More in all than the member allows the proxy.
+                for (int count = 0; count < 2160 / connections; count++)
+                {
+                    var stream = channel.Duplex(method, Within, metadata: [new("token", $"invalid.{count}")]);
+                    await stream.WriteAsync(request);
+                    if (name == "Watch")
+                    {
+                        stream.CompleteRequests();
+                    }
+
+                    Assert.True(await stream.ReadAsync() > 0);
+                }
+            }
+
+            await using GrpcChannel innocent = await ConnectAsync();
+            await innocent.UnaryAsync(EtcdMethods.Put, Put, Within);
+        }
+        finally
+        {
+            await Task.WhenAll(channels.Select(static channel => channel.DisposeAsync().AsTask()));
+        }
+    }
+
+    [Fact]
+    public async Task Connection_at_its_limit_of_open_calls_can_still_unlock_and_leaves_room_for_others()
+    {
+        await using GrpcChannel heavy = await ConnectAsync();
+        await using GrpcChannel innocent = await ConnectAsync();
+        LockResponse held = await heavy.UnaryAsync(Lock, await LockRequestAsync(heavy, "limit"), Within);
+
+        // The holder of a lock is the leader of the election with that name.
+        var observe = ClientMethod.Protobuf<LeaderRequest, LeaderResponse>("v3electionpb.Election", "Observe");
+        var request = new LeaderRequest { Name = ByteString.CopyFromUtf8("limit") };
+        for (int count = 0; count < Stage.StreamsMax / 8; count++)
+        {
+            await heavy.ServerStreaming(observe, request, Within).ReadAsync();
+        }
+
+        GrpcCallException refusal = await Assert.ThrowsAsync<GrpcCallException>(async () => await heavy.ServerStreaming(observe, request, Within).ReadAsync());
+        Assert.Equal("etcdserver: too many requests", refusal.Detail);
+        await innocent.ServerStreaming(observe, request, Within).ReadAsync();
+
+        // Brief calls beyond their limit wait for their turn.
+        await Task.WhenAll(Enumerable.Range(0, Stage.StreamsMax / 4).Select(_ => heavy.UnaryAsync(EtcdMethods.Put, Put, Within).AsTask()));
+        await heavy.UnaryAsync(Unlock, new UnlockRequest { Key = held.Key }, Within);
     }
 
     private static async Task<LockRequest> LockRequestAsync(GrpcChannel channel, string name) => new()
