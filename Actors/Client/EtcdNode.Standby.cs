@@ -22,9 +22,6 @@ public sealed partial class EtcdNode
         set => _expectsStandby = value;
     }
 
-    /// <summary>Whether this member has credentials for the source, which may therefore have auth enabled. Set before clients connect.</summary>
-    internal bool ExpectsSourceUsers { get; set; }
-
     /// <summary>The phase that decides what this member serves; null for an ordinary cluster.</summary>
     internal StandbyPhase? ServingPhase => StandbyGuard.ServingPhase(View, _expectsStandby);
 
@@ -50,8 +47,9 @@ public sealed partial class EtcdNode
     internal void RefuseWhileLoading() => Refuse(ServingPhase == StandbyPhase.Loading ? EtcdError.StandbyLoading : EtcdError.None);
 
     // The users are copied first. Until then any client would count as root, and a member that it added would receive the whole copy.
+    // The flags say nothing about the source: only a complete copy shows that it has no auth.
     internal void RefuseWithoutSourceUsers()
-        => Refuse(ExpectsSourceUsers && ServingPhase == StandbyPhase.Loading && !Auth.IsEnabled ? EtcdError.StandbyLoading : EtcdError.None);
+        => Refuse(ServingPhase == StandbyPhase.Loading && !Auth.IsEnabled ? EtcdError.StandbyLoading : EtcdError.None);
 
     // A client may have been told of the promotion by a member that applies faster.
     private async ValueTask RequirePromotedAsync()

@@ -66,7 +66,6 @@ internal sealed class MemberStandby(StandbySettings? settings, ActorSystem syste
         if (settings is not null)
         {
             node.ExpectsStandby = true;
-            node.ExpectsSourceUsers = settings.User is not null || settings.HasCertificate;
             Client = ClusterClient.Create(settings.ClientOptions());
             var follower = Follower = new StandbyFollower(
                 new StandbyNode(node), settings, new SourceClient(Client), static options => new SourceClient(ClusterClient.Create(options)), _lag, TimeProvider.System, log);

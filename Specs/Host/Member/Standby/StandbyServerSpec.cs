@@ -1,6 +1,7 @@
 using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Specs.Host.Server.Dashboard;
 using ActorEtcd.Specs.Support;
 using Xunit;
 using static ActorEtcd.Specs.Host.Member.Standby.StandbyChecks;
@@ -37,18 +38,25 @@ public sealed class StandbyServerSpec : IDisposable
     public Task Standby_of_actor_etcd_copies_users_over_tls() => CopyUsersAsync(ServerKind.ActorEtcd);
 
     [Fact]
-    public async Task Standby_with_credentials_refuses_administration_until_it_has_the_users()
+    public async Task Standby_without_credentials_refuses_administration_until_it_knows_that_the_source_has_no_auth()
     {
-        var passwordFile = Path.Combine(_dir.Path, "password");
-        await File.WriteAllTextAsync(passwordFile, "root");
         await using var source = Source(ServerKind.Etcd);
-        await using var standby = StandbyOf(_dir, source.Endpoint, "--standby-user", "root", "--standby-password-file", passwordFile);
+        await using var standby = StandbyOf(_dir, source.Endpoint);
         standby.Start();
 
         var learner = new MemberAddRequest { PeerURLs = { $"http://127.0.0.1:{FreePorts.Next()}" }, IsLearner = true };
         await standby.AssertRefusedAsync("etcdserver: standby is still copying its source", channel => channel.UnaryAsync(AdminMethods.MemberAdd, learner));
         await standby.AssertRefusedAsync("etcdserver: standby is still copying its source", static channel => channel.UnaryAsync(
             EtcdMethods.Alarm, new AlarmRequest { Action = AlarmRequest.Types.AlarmAction.Activate, Alarm = AlarmType.Corrupt }));
+
+        // An operator can still see what is wrong.
+        await using var dashboard = await DashboardProcess.StartAsync(standby.Endpoint);
+        using var viewer = new DashboardClient(dashboard.Address);
+        await standby.UntilAsync("the Cluster page", async () => (await viewer.PostAsync("api/cluster", token: null)).Status == 200);
+
+        await source.StartAndWaitAsync();
+        await standby.AssertFollowsAsync(source);
+        await standby.CallAsync(AdminMethods.MemberAdd, learner);
     }
 
     [Fact]
