@@ -102,7 +102,8 @@ internal sealed class ClientSurface : IClientSurface
         var v2Users = new V2AuthStore(node, bcrypt, TimeProvider.System);
         var v2Access = new V2Access(node, v2Users, login, _options.LeavesV2KeysOpen);
         var guard = new HttpGuard(gate, login, v2Access, _audit);
-        var methods = Services(node, new RpcGuard(node, gate, _audit), bcrypt, standby);
+        var rpcGuard = new RpcGuard(node, gate, _audit);
+        var methods = Services(node, rpcGuard, bcrypt, standby);
         NodeMetrics.Register(_registry, node, _options.CompatVersion);
         NodeMetrics.Register(_registry, _options.Features);
         BackupMetrics.Register(_registry, backup);
@@ -149,7 +150,7 @@ internal sealed class ClientSurface : IClientSurface
 
         if (_options.EnableDashboard)
         {
-            ServerDashboard.Map(router, node, methods, grpc, _registry, _options, loggers, _stopping.Token);
+            ServerDashboard.Map(router, node, methods, new ForwardingGuard(rpcGuard), grpc, _registry, _options, loggers, _stopping.Token);
         }
 
         var probes = safeToStop.Map(new HttpRouter(guard).MapProbes(info, _registry));

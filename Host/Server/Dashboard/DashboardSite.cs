@@ -6,14 +6,15 @@ using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Server.Api.Gateway;
 using ActorEtcd.Host.Server.Api.Grpc;
 using ActorEtcd.Host.Server.Net.Http;
+using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 
 namespace ActorEtcd.Host.Server.Dashboard;
 
 /// <summary>
-/// Serves everything under <c>/dashboard/</c>: static files, the JSON gateway for the cluster (<c>v3/</c>) and for one member
-/// (<c>member/ID/v3/</c>), and dashboard-specific endpoints (<c>api/</c>). Created on the first request.
+/// Serves everything under <c>/dashboard/</c>: static files, the JSON gateway (<c>v3/</c>), its few methods that act on one
+/// member (<c>member/ID/v3/</c>), and dashboard-specific endpoints (<c>api/</c>). Created on the first request.
 /// </summary>
 internal sealed class DashboardSite : IAsyncDisposable
 {
@@ -39,6 +40,9 @@ internal sealed class DashboardSite : IAsyncDisposable
         + "frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'";
 
     private static readonly TimeSpan UserCheckTimeout = TimeSpan.FromSeconds(5);
+
+    /// <summary>What the pages call at a particular member. That member sees the dashboard's address, so nothing else is forwarded.</summary>
+    private static readonly string[] MemberPaths = [GatewayPrefix + "maintenance/defragment", GatewayPrefix + "maintenance/transfer-leadership"];
 
     private readonly DashboardFiles _files = new();
     private readonly ClusterCalls _calls;
@@ -183,9 +187,9 @@ internal sealed class DashboardSite : IAsyncDisposable
         {
             path = path[MemberPrefix.Length..];
             var slash = path.IndexOf('/', StringComparison.Ordinal);
-            methods = slash > 0 && ulong.TryParse(path[..slash], NumberStyles.None, CultureInfo.InvariantCulture, out var member)
+            methods = slash > 0 && MemberPaths.Contains(path[(slash + 1)..]) && ulong.TryParse(path[..slash], NumberStyles.None, CultureInfo.InvariantCulture, out var member)
                 ? _links.Of(member) ?? throw new GrpcStatusException(StatusCode.NotFound, "no known endpoint for this member; open the Cluster page first")
-                : throw new GrpcStatusException(StatusCode.NotFound, "the path must have the form member/ID/v3/METHOD");
+                : throw new GrpcStatusException(StatusCode.NotFound, $"member/ID/ serves only {string.Join(" and ", MemberPaths)}");
             path = path[(slash + 1)..];
         }
 
@@ -197,20 +201,40 @@ internal sealed class DashboardSite : IAsyncDisposable
         await GatewayOf(methods).ServeAsync(http, path[GatewayPrefix.Length..]);
     }
 
-    // Status needs a user but no quorum. Some versions of etcd reserve it for root, and so refuse other users in other words.
+    // Neither call needs a quorum or stops at an alarm. Old versions of etcd give anybody their status, so an unknown server gets a read.
+    // ActorEtcd's status needs a user, and unlike a read it adds no refusal to the audit log for a user with few permissions.
     private async ValueTask RequireUserAsync(HttpCall http)
     {
+        var caller = DashboardCaller.Of(http);
         try
         {
-            await _calls.CallAsync<StatusResponse>(_links.Any, "maintenance/status", new StatusRequest(), DashboardCaller.Of(http), UserCheckTimeout, http.Aborted);
+            if (_links.Local is not null || !await TryReadAsync(caller, http.Aborted))
+            {
+                await _calls.CallAsync<StatusResponse>(_links.Any, "maintenance/status", new StatusRequest(), caller, UserCheckTimeout, http.Aborted);
+            }
         }
         catch (GrpcStatusException refusal) when (refusal.Status.Message == EtcdErrors.UserEmpty.Message)
         {
             throw new GrpcStatusException(StatusCode.Unauthenticated, refusal.Status.Message);
         }
-        catch (GrpcStatusException refusal) when (refusal.Status.Message == EtcdErrors.PermissionDenied.Message)
+        catch (GrpcStatusException refusal) when (refusal.Status.Message == EtcdErrors.PermissionDenied.Message || refusal.Status.Message == EtcdErrors.AuthOldRevision.Message)
         {
-            // The viewer is a user.
+            // Only a valid token gets this far.
+        }
+    }
+
+    /// <returns>False at a standby that serves no reads yet, and so is ActorEtcd.</returns>
+    private async Task<bool> TryReadAsync(DashboardCaller caller, CancellationToken cancellation)
+    {
+        try
+        {
+            var request = new RangeRequest { Key = ByteString.CopyFrom(0), Serializable = true, CountOnly = true };
+            await _calls.CallAsync<RangeResponse>(_links.Any, "kv/range", request, caller, UserCheckTimeout, cancellation);
+            return true;
+        }
+        catch (GrpcStatusException refusal) when (refusal.Status.Message == EtcdErrors.StandbyLoading.Message)
+        {
+            return false;
         }
     }
 

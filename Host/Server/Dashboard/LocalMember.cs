@@ -6,8 +6,9 @@ namespace ActorEtcd.Host.Server.Dashboard;
 /// <summary>The member that hosts the dashboard. It is called in-process.</summary>
 /// <param name="Id">The member ID.</param>
 /// <param name="Methods">The member's gRPC methods.</param>
+/// <param name="Forwarding">Records the calls to other members in this member's audit trail.</param>
 /// <param name="WriteMetrics">Writes the body of <c>/metrics</c>.</param>
 /// <param name="LeaderSince">Returns when the current leader was elected, or null if unknown.</param>
 /// <param name="QuotaBytes">The member's quota, which its status reports only from etcd 3.6 on.</param>
 internal sealed record LocalMember(
-    ulong Id, GrpcMethodTable Methods, Action<IBufferWriter<byte>> WriteMetrics, Func<DateTimeOffset?> LeaderSince, long QuotaBytes);
+    ulong Id, GrpcMethodTable Methods, IGrpcGuard Forwarding, Action<IBufferWriter<byte>> WriteMetrics, Func<DateTimeOffset?> LeaderSince, long QuotaBytes);

@@ -13,7 +13,7 @@ internal sealed class MemberConnection : IAsyncDisposable
 {
     private readonly Upstream _upstream;
 
-    public MemberConnection(IReadOnlyList<ClientEndpoint> endpoints, ClientTls? tls)
+    public MemberConnection(IReadOnlyList<ClientEndpoint> endpoints, ClientTls? tls, IGrpcGuard? guard = null)
     {
         Endpoints = endpoints;
         _upstream = new Upstream(new UpstreamOptions
@@ -22,7 +22,7 @@ internal sealed class MemberConnection : IAsyncDisposable
             Tls = tls,
             SendBytesMax = int.MaxValue,
         });
-        Methods = MethodsOf(new CallForwarder(_upstream));
+        Methods = MethodsOf(new CallForwarder(_upstream), guard);
     }
 
     public IReadOnlyList<ClientEndpoint> Endpoints { get; }
@@ -34,9 +34,9 @@ internal sealed class MemberConnection : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _upstream.DisposeAsync();
 
-    private static GrpcMethodTable MethodsOf(CallForwarder passage)
+    private static GrpcMethodTable MethodsOf(CallForwarder passage, IGrpcGuard? guard)
     {
-        var table = new GrpcMethodTable(new MetricRegistry());
+        var table = new GrpcMethodTable(new MetricRegistry(), guard);
         foreach (var method in GatewayRoutes.All.Values.Distinct().Append(ServiceDescriptors.UsageTop))
         {
             var (service, name) = (method.Service.FullName, method.Name);

@@ -69,7 +69,7 @@ internal sealed class MemberConnections : IAsyncDisposable
             {
                 if (!_advertised.ContainsKey(member.ID))
                 {
-                    _advertised.Add(member.ID, new MemberConnection([.. member.ClientURLs.Select(ClientEndpoint.Parse)], _tls) { Member = member.ID });
+                    _advertised.Add(member.ID, new MemberConnection([.. member.ClientURLs.Select(ClientEndpoint.Parse)], _tls, Local?.Forwarding) { Member = member.ID });
                 }
             }
         }

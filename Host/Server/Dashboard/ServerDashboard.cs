@@ -21,6 +21,7 @@ internal static class ServerDashboard
         HttpRouter router,
         EtcdNode node,
         GrpcMethodTable methods,
+        IGrpcGuard forwarding,
         GrpcOptions grpc,
         MetricRegistry registry,
         ServerOptions options,
@@ -38,6 +39,7 @@ internal static class ServerDashboard
             var local = new LocalMember(
                 node.Settings.Raft.Id.Value,
                 methods,
+                forwarding,
                 registry.WriteTo,
                 () => node.V2.LeaderSinceTicks is var ticks and > 0 ? new DateTimeOffset(ticks, TimeSpan.Zero) : null,
                 node.Settings.QuotaBytes);

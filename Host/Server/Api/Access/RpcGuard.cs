@@ -17,15 +17,18 @@ namespace ActorEtcd.Host.Server.Api.Access;
 internal sealed class RpcGuard(EtcdNode node, MemberGate gate, AuditTrail trail) : IGrpcGuard
 {
     public GrpcHandler Wrap(Route route, GrpcHandler handler)
+        => Record(route, call => gate.IsOpen(route) && NeedsNoCheck(route.Requires, call) ? handler(call) : CheckAndServeAsync(route, handler, call));
+
+    /// <summary>Wraps a handler so that its calls are recorded. It checks nothing.</summary>
+    public GrpcHandler Record(Route route, GrpcHandler handler)
     {
-        GrpcHandler guarded = call => gate.IsOpen(route) && NeedsNoCheck(route.Requires, call) ? handler(call) : CheckAndServeAsync(route, handler, call);
         if (!trail.Covers(route.Auditing))
         {
-            return guarded;
+            return handler;
         }
 
         var operation = $"{route.Service[(route.Service.LastIndexOf('.') + 1)..]}.{route.Method}";
-        return call => RecordAsync(route, operation, guarded, call);
+        return call => RecordAsync(route, operation, handler, call);
     }
 
     public void WatchRefused(GrpcCall call, WatchRange range, GrpcStatus status)

@@ -93,6 +93,7 @@ internal sealed class CallForwarder(Upstream upstream)
     {
         while (await duplex.TryReadAsync(call.CancellationToken) is (true, var message))
         {
+            call.Audit?.Response ??= message;
             call.RespondEncoded(message);
             if (!await call.FlushAsync())
             {

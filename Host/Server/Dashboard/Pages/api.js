@@ -71,7 +71,7 @@ export const ask = async (path, body = {}, signal) => (await request(`api/${path
 /** Calls an etcd method on any member. */
 export const v3 = async (method, body = {}, signal) => (await request(`v3/${method}`, body, signal)).json();
 
-/** Calls an etcd method on a specific member. */
+/** Calls an etcd method on a specific member. The server allows only those in DashboardSite.MemberPaths. */
 export const v3At = async (member, method, body = {}, signal) => (await request(`member/${member}/v3/${method}`, body, signal)).json();
 
 /** Yields the messages of a streaming method until the signal aborts it. */

@@ -94,6 +94,27 @@ public sealed class DashboardCommandSpec(Browser browser) : IClassFixture<Browse
     }
 
     [Fact]
+    public async Task Users_are_told_from_other_visitors_without_a_quorum_and_under_an_alarm()
+    {
+        await using ThreeNodeCluster etcd = await ThreeNodeCluster.StartAsync(ServerKind.Etcd, GuardedServer.CheapHashes);
+        await using EtcdChannel channel = await etcd.Members[0].ConnectAsync();
+        await GuardedServer.EnableWithUserAsync(channel);
+        var root = await GuardedServer.LoginAsync(channel, "root", "root");
+        string user = (await GuardedServer.LoginAsync(channel, "u", "pw"))[0].Value;
+        await channel.UntilDoneAsync(EtcdMethods.Alarm, new AlarmRequest { Action = AlarmRequest.Types.AlarmAction.Activate, Alarm = AlarmType.Corrupt }, root);
+        await Task.WhenAll(etcd.Members.Skip(1).Select(static member => member.KillAsync()));
+        await using DashboardProcess dashboard = await DashboardProcess.StartAsync(etcd.Members[0].Endpoint);
+        using var viewer = new DashboardClient(dashboard.Address);
+
+        foreach ((string? token, int status) in new[] { (root[0].Value, 200), (user, 200), (null, 401), ("forged.1", 401) })
+        {
+            int seen = 0;
+            await Poll.UntilAsync("a response in time", TimeSpan.FromSeconds(60), async () => (seen = (await viewer.PostAsync("api/cluster", token)).Status) < 500);
+            Assert.Equal(status, seen);
+        }
+    }
+
+    [Fact]
     public async Task Request_larger_than_the_limit_is_refused_without_the_cluster()
     {
         await using DashboardProcess dashboard = await DashboardProcess.StartAsync($"127.0.0.1:{FreePorts.Next()}");

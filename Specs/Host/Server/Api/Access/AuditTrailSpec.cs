@@ -9,6 +9,7 @@ using ActorEtcd.Host.Server.Observability.Audit;
 using ActorEtcd.Host.Server.Observability.Logging;
 using ActorEtcd.Host.Server.Observability.Metrics;
 using ActorEtcd.Specs.Chaos;
+using ActorEtcd.Specs.Host.Server.Dashboard;
 using ActorEtcd.Specs.Support;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
@@ -102,6 +103,35 @@ public sealed class AuditTrailSpec
         var records = RecordsOf(server.Process, "Maintenance.Snapshot");
         Assert.Equal(2, records.Length);
         Assert.All(records, static record => Assert.Equal(("root", "127.0.0.1"), ((string)record["user"]!, ((string)record["address"]!).Split(':')[0])));
+    }
+
+    [Fact]
+    public async Task Call_that_the_dashboard_passes_to_another_member_is_recorded_with_the_viewer()
+    {
+        await using var cluster = await ThreeNodeCluster.StartAsync(ServerKind.ActorEtcd, GuardedServer.CheapHashes, "--audit-log=log");
+        var own = cluster.Members[0];
+        await using var other = await cluster.Members[1].ConnectAsync();
+        var id = (await other.UntilDoneAsync(EtcdMethods.Status, new StatusRequest())).Header.MemberId;
+        await GuardedServer.EnableAsync(other);
+        var root = (await GuardedServer.LoginAsync(other, "root", "root"))[0].Value;
+        using var viewer = new DashboardClient(own.Endpoint);
+        var defragment = $"member/{id}/v3/maintenance/defragment";
+        await Poll.UntilAsync("the dashboard to reach the member", Within, async () =>
+            (await viewer.PostAsync("api/cluster", token: null)).Status == 401
+            && (await viewer.PostAsync("api/cluster", root)).Status == 200
+            && (await viewer.PostAsync(defragment, root)).Status == 200);
+
+        await viewer.PostAsync(defragment, token: null);
+        await viewer.PostAsync($"member/{id}/v3/maintenance/transfer-leadership", token: null);
+        var ticket = JsonNode.Parse((await viewer.PostAsync("api/snapshot", root, $$"""{"member":"{{id}}"}""")).Body)!["ticket"];
+        Assert.NotEmpty(await viewer.GetAsync($"api/snapshot/{ticket}"));
+        await own.TerminateAsync();
+
+        string[] Seen(string operation) =>
+            [.. RecordsOf(own, operation).Where(record => viewer.Addresses.Contains((string)record["address"]!)).Select(static record => $"{record["user"]} {record["outcome"]}")];
+        Assert.Equal(["root ok", " refused"], Seen("Maintenance.Defragment").TakeLast(2));
+        Assert.Equal([" refused"], Seen("Maintenance.MoveLeader"));
+        Assert.Equal(["root ok", "root ok"], Seen("Maintenance.Snapshot"));
     }
 
     [Fact]

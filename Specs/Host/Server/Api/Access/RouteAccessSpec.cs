@@ -83,12 +83,21 @@ public sealed partial class RouteAccessSpec(GuardedMember member) : IClassFixtur
     public async Task Every_gateway_path_admits_only_the_callers_of_its_rpc()
     {
         var id = System.Text.Json.Nodes.JsonNode.Parse((await member.SendAsync("POST", "/v3/auth/status", null, "{}")).Body)!["header"]!["member_id"];
+        string[] calledAtMember = [.. CallAtMember().Matches(Repository.Read("Host/Server/Dashboard/Pages/cluster.js")).Select(static call => call.Groups[1].Value)];
+        Assert.NotEmpty(calledAtMember);
         List<string> wrong = [];
         foreach (var prefix in Gateways.Select(prefix => prefix == "/dashboard/member/" ? $"{prefix}{id}/v3/" : prefix))
         {
             foreach (var (path, method) in GatewayRoutes.InOrder)
             {
                 var rpc = $"/{method.Service.FullName}/{method.Name}";
+                if (prefix.Contains("/member/", StringComparison.Ordinal) && !calledAtMember.Contains(path))
+                {
+                    var (status, body) = await member.SendAsync("POST", prefix + path, member.RootToken, RequestOf(method.Name, rpc));
+                    Assert.True(status == 404 && body.Contains("serves only", StringComparison.Ordinal), $"no page calls {prefix}{path}: {status} {body}");
+                    continue;
+                }
+
                 await CheckAsync(wrong, prefix + path, rpc, async token => (await member.SendAsync("POST", prefix + path, token, RequestOf(method.Name, rpc))).Body);
             }
         }
@@ -310,6 +319,9 @@ public sealed partial class RouteAccessSpec(GuardedMember member) : IClassFixtur
 
     [GeneratedRegex("permission denied|user name is empty")]
     private static partial Regex Refusal();
+
+    [GeneratedRegex(@"v3At\([^,]+, '([^']+)'")]
+    private static partial Regex CallAtMember();
 
     [GeneratedRegex("`(/[^`]*)`")]
     private static partial Regex Quoted();

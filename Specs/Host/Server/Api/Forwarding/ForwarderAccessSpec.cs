@@ -16,6 +16,8 @@ namespace ActorEtcd.Specs.Host.Server.Api.Forwarding;
 [Trait("Category", "Processes")]
 public sealed partial class ForwarderAccessSpec
 {
+    private const string BuiltIn = "built-in dashboard";
+
     private static readonly TimeSpan Within = TimeSpan.FromSeconds(120);
 
     private readonly List<string> _faults = [];
@@ -43,15 +45,17 @@ public sealed partial class ForwarderAccessSpec
             string site = cluster.OtherMember.Settings.ClientUrl + "/dashboard/";
             await Poll.UntilAsync("the dashboard to reach the member", Within, async () =>
                 (await cluster.SendAsync("POST", site + "api/cluster", "{}")).Status == 200
-                && (await cluster.SendAsync("POST", $"{site}member/{id}/v3/maintenance/status", "{}")).Status == 200);
-            forwarders["built-in dashboard"] = Gateway(cluster, $"{site}member/{id}/v3/");
+                && (await cluster.SendAsync("POST", $"{site}member/{id}/v3/maintenance/defragment", "{}")).Status == 200);
+            Forwarder atMember = Gateway(cluster, $"{site}member/{id}/v3/");
+            forwarders[BuiltIn] = async (method, name, credentials) => method.Name is "Defragment" or "MoveLeader" ? await atMember(method, name, credentials) : null;
         }
 
         await CheckV2Async(cluster);
 
         // Anonymous writes work until the moment when auth is enabled.
         MethodDescriptor put = AnyCall.Methods.Single(static method => method.Name == "Put");
-        foreach (Forwarder forwarder in forwarders.Values)
+        MethodDescriptor defragment = AnyCall.Methods.Single(static method => method.Name == "Defragment");
+        foreach ((_, Forwarder forwarder) in forwarders.Where(static pair => pair.Key != BuiltIn))
         {
             Assert.Contains("\"revision\"", await forwarder(put, "early", GuardedServer.Anonymous), StringComparison.Ordinal);
         }
@@ -62,8 +66,8 @@ public sealed partial class ForwarderAccessSpec
         {
             foreach (Metadata credentials in anonymous)
             {
-                string? outcome = await forwarder(put, "late", credentials);
-                Require(Refusal().IsMatch(outcome!), $"{name}, Put with [{string.Join(',', credentials)}]: {outcome}");
+                string? outcome = await forwarder(name == BuiltIn ? defragment : put, "late", credentials);
+                Require(Refusal().IsMatch(outcome!), $"{name}, a change with [{string.Join(',', credentials)}]: {outcome}");
             }
         }
 
@@ -71,11 +75,7 @@ public sealed partial class ForwarderAccessSpec
         await CompareAsync("u", await GuardedServer.LoginAsync(proxy, "u", "pw"), direct, forwarders);
         await CompareAsync("root", await GuardedServer.LoginAsync(proxy, "root", "root"), direct, forwarders);
 
-        // etcd 3.4 gives its status, members and leases to anybody.
-        IEnumerable<Route> guarded = kind == ServerKind.Etcd
-            ? [HttpRoutes.DashboardTree, HttpRoutes.DashboardSnapshot]
-            : HttpRoutes.Dashboard.Where(static route => !route.Path.EndsWith('/'));
-        foreach (Route route in guarded)
+        foreach (Route route in HttpRoutes.Dashboard.Where(static route => !route.Path.EndsWith('/')))
         {
             string outcome = (await cluster.SendAsync("POST", cluster.Dashboard + route.Path, "{}")).Line;
             Require(Refusal().IsMatch(outcome), $"{route.Path}: {outcome}");
