@@ -21,6 +21,7 @@ internal sealed class MemberConnection : IAsyncDisposable
             Endpoints = endpoints,
             Tls = tls,
             SendBytesMax = int.MaxValue,
+            WaitsForStandby = false,
         });
         Methods = MethodsOf(new CallForwarder(_upstream), guard);
     }

@@ -75,7 +75,8 @@ internal sealed class Upstream : IAsyncDisposable
                     endpoint?.Suspect(SuspectFor);
                 }
 
-                if (failure.Code != StatusCode.Unavailable || !(mayRepeat || failure.IsUnprocessed) || Environment.TickCount64 >= giveUpAt)
+                var isTransient = failure.Code == StatusCode.Unavailable && (_options.WaitsForStandby || failure.Detail != EtcdErrors.StandbyLoading.Message);
+                if (!isTransient || !(mayRepeat || failure.IsUnprocessed) || Environment.TickCount64 >= giveUpAt)
                 {
                     throw StatusOf(failure).ToException();
                 }

@@ -20,4 +20,7 @@ internal record UpstreamOptions
     public TimeSpan DialKeepAliveTimeout { get; init; } = TimeSpan.FromSeconds(20);
 
     public bool PermitWithoutStream { get; init; }
+
+    /// <summary>Whether reads are retried at a standby that is still copying its source.</summary>
+    public bool WaitsForStandby { get; init; } = true;
 }

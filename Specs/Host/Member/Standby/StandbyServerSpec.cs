@@ -53,6 +53,7 @@ public sealed class StandbyServerSpec : IDisposable
         await using var dashboard = await DashboardProcess.StartAsync(standby.Endpoint);
         using var viewer = new DashboardClient(dashboard.Address);
         await standby.UntilAsync("the Cluster page", async () => (await viewer.PostAsync("api/cluster", token: null)).Status == 200);
+        Assert.DoesNotContain("may have been applied", standby.Log, StringComparison.Ordinal);
 
         await source.StartAndWaitAsync();
         await standby.AssertFollowsAsync(source);
