@@ -22,6 +22,9 @@ internal sealed class SingleServer : IAsyncDisposable
         {
             await server.Process.StartAndWaitAsync();
             server.Channel = await server.Process.ConnectAsync();
+
+            // The channel sends its preface with its first call, and a member closes a connection that stays silent.
+            await MemberProcess.ProbeAsync(server.Channel);
             return server;
         }
         catch

@@ -379,9 +379,6 @@ public sealed class GrpcProxySpec(GrpcProxySpec.Stage stage) : IClassFixture<Grp
         public async Task InitializeAsync()
         {
             Server = await SingleServer.StartAsync(SpecEnvironment.ServerUnderTest);
-
-            // The channel sends its preface with its first call, and a member closes a connection that stays silent.
-            await MemberProcess.ProbeAsync(Server.Channel);
             _proxy = await ProxyProcess.StartAsync(ServerKind.ActorEtcd, Server.Process.Endpoint);
             _etcdsProxy = await ProxyProcess.StartAsync(ServerKind.Etcd, Server.Process.Endpoint);
 
