@@ -7,7 +7,7 @@ namespace ActorEtcd.Raft;
 /// <code>
 /// the sender's does not follow the one remembered here     the message is dropped
 /// this member's does not follow the one remembered there   log recovery, if its log is empty or an older state of the same log;
-///                                                          otherwise the member stops
+///                                                          otherwise the member stops; but see <see cref="UnlistedPeers"/>
 /// the one remembered there is this member's own            it takes a new one, once in each run
 /// </code>
 /// An incarnation advances only after a peer has accepted it, so an older copy cannot count its way past the run that it lacks by
@@ -21,7 +21,7 @@ internal static class IncarnationCheck
         {
             Stamp = new IncarnationStamp(
                 s.Recovery is null ? known.Durable.Own : null,
-                known.Table.Peers.TryGetValue(message.To, out var peer) ? peer : null),
+                known.Table.Peers.TryGetValue(message.To, out var peer) && peer != UnlistedPeers.Dismissed ? peer : null),
         }
         : message;
 
@@ -35,6 +35,12 @@ internal static class IncarnationCheck
 
         if (!known.ConflictWith.IsNone)
         {
+            return false;
+        }
+
+        if (UnlistedPeers.IsDismissed(s, known, message.From))
+        {
+            fx.Add(new RaftEffect.UnlistedPeerIgnored(message.From));
             return false;
         }
 
@@ -67,7 +73,7 @@ internal static class IncarnationCheck
         }
 
         // The sender may have been removed by an entry that is still being replayed, as after --force-new-cluster. If not, it sends again.
-        if (!Membership.HasUnappliedChange(s))
+        if (!Membership.HasUnappliedChange(s) && !UnlistedPeers.TryDismiss(s, known, message.From, fx))
         {
             // An informed peer that had accepted this run has met a copy of it since. The log here is then the original.
             var hadAccepted = seenBefore is { } before && known.Table.Own.Follows(before);
@@ -104,7 +110,7 @@ internal static class IncarnationCheck
 
     private static bool AdmitSender(RaftState s, IncarnationState known, PeerMessage message, Incarnation sender, List<RaftEffect> fx)
     {
-        var isKnown = known.Table.Peers.TryGetValue(message.From, out var latest);
+        var isKnown = known.Table.Peers.TryGetValue(message.From, out var latest) && latest != UnlistedPeers.Dismissed;
         if (isKnown && !sender.Follows(latest))
         {
             // Neither of two members that reject each other can tell which has the wanted history, so both only report it.

@@ -16,6 +16,12 @@ internal sealed class IncarnationState(IncarnationTable initial, uint nonce)
     /// <summary>When each peer last presented a later incarnation than the one remembered here.</summary>
     public Dictionary<MemberId, TimeSpan> AdvancedAt { get; } = [];
 
+    /// <summary>Where each peer's log ended at its last probe.</summary>
+    public Dictionary<MemberId, long> ReportedLastIndex { get; } = [];
+
+    /// <summary>See <see cref="UnlistedPeers.Track"/>.</summary>
+    public bool HasCurrentMembers { get; set; }
+
     /// <summary>The peer that knows this member with unrelated data; none unless the member is stopping for that reason.</summary>
     public MemberId ConflictWith { get; set; }
 

@@ -26,6 +26,11 @@ internal static class Probing
     public static void OnProbe(RaftState s, PeerMessage.Probe probe, List<RaftEffect> fx)
     {
         s.StartupGuard?.Report(probe, s.Now);
+        if (s.Incarnations is { } known)
+        {
+            known.ReportedLastIndex[probe.From] = probe.LastIndex;
+        }
+
         if (!probe.IsResponse)
         {
             Respond(s, probe.From, fx);

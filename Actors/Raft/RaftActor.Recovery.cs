@@ -11,6 +11,7 @@ internal sealed partial class RaftActor
     private const string ProbeTimer = "probe";
 
     private readonly Dictionary<MemberId, RaftEffect.PeerRejected> _rejected = [];
+    private readonly HashSet<MemberId> _unlisted = [];
     private IActorRef? _incarnationWriter;
 
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(static _ => Directive.Escalate);
@@ -29,6 +30,9 @@ internal sealed partial class RaftActor
                 break;
             case RaftEffect.PeerRejected e:
                 LogRejected(e);
+                break;
+            case RaftEffect.UnlistedPeerIgnored e:
+                LogUnlisted(e.Peer);
                 break;
             case RaftEffect.RecoveryStarted e:
                 _log.Warning("{0}; this member recovers its log from the leader and serves no clients until then", e.Reason);
@@ -52,6 +56,18 @@ internal sealed partial class RaftActor
                 break;
             default:
                 throw new InvariantViolatedException($"effect {effect.GetType().Name} is not handled");
+        }
+    }
+
+    private void LogUnlisted(MemberId peer)
+    {
+        if (_unlisted.Add(peer))
+        {
+            _log.Warning(
+                "ignoring member {0}, which is not in the member list and has another history of this cluster. If that history was given up, stop "
+                + "that member and move its data directory away. If not, this cluster lacks its writes: stop all members, copy their data "
+                + "directories, and start the one with the wanted data once with --force-new-cluster",
+                peer);
         }
     }
 

@@ -124,9 +124,16 @@ internal static class RaftCore
         {
             fx.Add(new RaftEffect.Ignore(message, "the sender was removed"));
         }
-        else if (IncarnationCheck.Admit(s, message, fx) && Terms.Admit(s, message, fx))
+        else if (IncarnationCheck.Admit(s, message, fx))
         {
-            Dispatch(s, message, fx);
+            if (UnlistedPeers.IsForeignLeader(s, message))
+            {
+                fx.Add(new RaftEffect.UnlistedPeerIgnored(message.From));
+            }
+            else if (Terms.Admit(s, message, fx))
+            {
+                Dispatch(s, message, fx);
+            }
         }
 
         Finish(s, fx);
@@ -299,6 +306,7 @@ internal static class RaftCore
             s.Role == RaftRole.Leader == s.Leading is not null, $"role {s.Role} does not fit the leader's state");
         Invariant.Check(s.Log.LastTerm <= s.Term, $"the log ends in term {s.Log.LastTerm}, beyond {s.Term}");
         LogRecovery.CompleteIfCaughtUp(s, fx);
+        UnlistedPeers.Track(s);
         if (s.StartupGuard?.IsOver(s) == true)
         {
             s.StartupGuard = null;

@@ -83,6 +83,9 @@ internal abstract record RaftEffect
     /// <summary>The peer's incarnation does not follow the one remembered here, so its messages are dropped. If mutual, it drops this member's too.</summary>
     public sealed record PeerRejected(MemberId Peer, Incarnation Incarnation, bool IsMutual) : RaftEffect;
 
+    /// <summary>A message was dropped because its sender belongs to another history; see <see cref="UnlistedPeers"/>.</summary>
+    public sealed record UnlistedPeerIgnored(MemberId Peer) : RaftEffect;
+
     /// <summary>The recovery proceeds although a quorum has gone back to older copies.</summary>
     public sealed record RecoveryFromCopies : RaftEffect;
 

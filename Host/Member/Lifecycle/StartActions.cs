@@ -26,7 +26,13 @@ internal static class StartActions
     /// <summary>Called once nothing can refuse the start any more. A forced member's log is then the cluster's, even if it was recovering.</summary>
     public static void Confirm(DataDirectory data, StartupSettings settings)
     {
-        if (settings.ForceNewCluster && data.HasLostLog)
+        if (!settings.ForceNewCluster)
+        {
+            return;
+        }
+
+        RecordForcedStart(data, MemberIdsWhenForced(data, settings, MembersFile.Read(data)));
+        if (data.HasLostLog)
         {
             data.RecordLogRecovered();
         }
@@ -46,7 +52,12 @@ internal static class StartActions
             members.Write(data);
         }
 
-        RecordForcedStart(data, MemberIdsWhenForced(data, settings, members));
+        // A forced start can still be refused, and is recorded when it is confirmed.
+        if (!settings.ForceNewCluster)
+        {
+            RecordForcedStart(data, MemberIdsWhenForced(data, settings, members));
+        }
+
         return new MemberStart(data, new MemberId(data.Metadata!.MemberId), members, IsNew: false);
     }
 

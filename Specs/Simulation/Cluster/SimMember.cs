@@ -430,6 +430,7 @@ internal sealed class SimMember
             Raft = new RaftSettings
             {
                 Id = Id,
+                IsForced = World.Force.HasFlag(this),
                 InitialConfiguration = RaftConfiguration.Empty,
                 HeartbeatInterval = Heartbeat,
                 ElectionTimeout = ElectionTimeout,

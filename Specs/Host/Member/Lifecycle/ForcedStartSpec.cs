@@ -25,6 +25,8 @@ public sealed class ForcedStartSpec
         MemoryMember.Start(files, New).Dispose();
         using (MemberStart start = MemoryMember.Start(files, forced))
         {
+            Assert.Equal(0, start.Directory.Metadata!.MemberIdsWhenForced);
+            StartActions.Confirm(start.Directory, forced);
             MemberTable grown = MemberTable.Of(ClusterId, [A, Founder("d")]) with { Removed = [B.Id, C.Id] };
             (start.Members with { Known = grown }).Write(start.Directory);
         }
