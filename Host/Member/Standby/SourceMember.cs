@@ -47,7 +47,7 @@ internal sealed class SourceMember(ISourceConnection connection)
 
     /// <summary>Whether a standby status was refused because the cluster has none: etcd lacks the RPC, and others never were a standby.</summary>
     public static bool DeniesStandby(StatusCode code, string detail)
-        => code == StatusCode.Unimplemented || detail.StartsWith("this cluster is not a standby", StringComparison.Ordinal);
+        => code == StatusCode.Unimplemented || AuthStatusSupport.IsOfActorEtcd(detail);
 
     public static bool IsActiveStandby(StandbyStatusResponse status) => status.Phase is not ("promoted" or "detached");
 
@@ -60,15 +60,16 @@ internal sealed class SourceMember(ISourceConnection connection)
     public Task<TResponse> CallAsync<TRequest, TResponse>(GrpcMethod<TRequest, TResponse> method, TRequest request, TimeSpan? timeout = null)
         => connection.CallAsync(method, request, timeout ?? CallTimeout);
 
-    public async Task<bool> IsStandbyAsync()
+    /// <returns>Null if it does not say, as behind a proxy that refuses the call.</returns>
+    public async Task<bool?> IsStandbyAsync()
     {
         try
         {
             return IsActiveStandby(await CallAsync(StandbyMethods.Status, new()).ConfigureAwait(false));
         }
-        catch (GrpcCallException refusal) when (DeniesStandby(refusal.Code, refusal.Detail))
+        catch (GrpcCallException refusal)
         {
-            return false;
+            return DeniesStandby(refusal.Code, refusal.Detail) ? false : null;
         }
     }
 

@@ -3,36 +3,41 @@ using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using Google.Protobuf;
 
 namespace ActorEtcd.Host.Member.Standby;
 
 /// <summary>What the source's API reveals of its users and roles. It never includes password hashes.</summary>
-/// <param name="Revision">The auth revision; null for etcd 3.4, which does not report it.</param>
+/// <param name="Revision">The auth revision; null if the source may have a member of etcd 3.4.</param>
 /// <param name="Digest">A digest of the users' roles and the roles' permissions; null if they were not read.</param>
 internal sealed record SourceUsers(bool IsEnabled, ulong? Revision, ulong? Digest)
 {
     private const int ConcurrentLookups = 64;
 
+    private static readonly SourceUsers Unlisted = new(IsEnabled: false, Revision: null, Digest: null);
+
+    /// <summary>Whether a user or role was deleted while they were read.</summary>
+    public bool IsChanging { get; init; }
+
+    /// <summary>Whether they cannot be read, because a name is not UTF-8.</summary>
+    public bool IsUnreadable { get; init; }
+
     /// <param name="lists">Whether to read all users and roles even if the source reports its auth revision.</param>
     /// <param name="hasCertificate">Whether the connection may identify a user without a token.</param>
     public static async Task<SourceUsers> ReadAsync(SourceMember source, bool lists, bool hasCertificate)
     {
-        AuthStatusResponse status;
-        try
+        if (await StatusAsync(source).ConfigureAwait(false) is not { } status)
         {
-            status = await source.CallAsync(AdminMethods.AuthStatus, new AuthStatusRequest()).ConfigureAwait(false);
-        }
-        catch (GrpcCallException failure) when (failure.Code == StatusCode.Unimplemented)
-        {
-            var (digest, hasRoot) = await ListAsync(source).ConfigureAwait(false);
-            return new(hasRoot && await IsEnabledAsync(source.Anonymous(), hasCertificate).ConfigureAwait(false), Revision: null, digest);
+            var (listed, mayHaveRoot) = await TryListAsync(source).ConfigureAwait(false);
+            return listed with { IsEnabled = mayHaveRoot && await IsEnabledAsync(source.Anonymous(), hasCertificate).ConfigureAwait(false) };
         }
 
-        return new(status.Enabled, status.AuthRevision, lists ? (await ListAsync(source).ConfigureAwait(false)).Digest : null);
+        var users = lists ? (await TryListAsync(source).ConfigureAwait(false)).Users : Unlisted;
+        return users with { IsEnabled = status.Enabled, Revision = status.AuthRevision };
     }
 
     /// <summary>Whether the source would reveal the same of this state.</summary>
-    public bool Matches(AuthState state) => IsEnabled == state.IsEnabled
+    public bool Matches(AuthState state) => !IsChanging && IsEnabled == state.IsEnabled
         && (Revision is null || Revision == state.Revision)
         && (Digest is null || Digest == DigestOf(state.Users.Values, state.Roles.Values));
 
@@ -42,6 +47,37 @@ internal sealed record SourceUsers(bool IsEnabled, ulong? Revision, ulong? Diges
         revision: 0,
         users.Select(static user => user with { HasNoPassword = false }),
         roles.Select(static role => role.Name == AuthUser.Root ? role with { Permissions = [] } : role)).Digest;
+
+    private static async Task<AuthStatusResponse?> StatusAsync(SourceMember source)
+    {
+        try
+        {
+            return await SourceVersion.HasAuthStatusAsync(source).ConfigureAwait(false)
+                ? await source.CallAsync(AdminMethods.AuthStatus, new AuthStatusRequest()).ConfigureAwait(false)
+                : null;
+        }
+        catch (GrpcCallException failure) when (failure.Code == StatusCode.Unimplemented)
+        {
+            return null;
+        }
+    }
+
+    private static async Task<(SourceUsers Users, bool MayHaveRoot)> TryListAsync(SourceMember source)
+    {
+        try
+        {
+            var (digest, hasRoot) = await ListAsync(source).ConfigureAwait(false);
+            return (Unlisted with { Digest = digest }, hasRoot);
+        }
+        catch (GrpcCallException refusal) when (EtcdErrors.ErrorOf(refusal.Detail) is EtcdError.UserNotFound or EtcdError.RoleNotFound)
+        {
+            return (Unlisted with { IsChanging = true }, true);
+        }
+        catch (GrpcCallException failure) when (failure.InnerException is InvalidProtocolBufferException)
+        {
+            return (Unlisted with { IsUnreadable = true }, true);
+        }
+    }
 
     private static async Task<(ulong Digest, bool HasRoot)> ListAsync(SourceMember source)
     {

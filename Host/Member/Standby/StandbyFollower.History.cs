@@ -52,7 +52,7 @@ internal sealed partial class StandbyFollower
         switch (node.Standby)
         {
             case null or { Phase: StandbyPhase.Loading }:
-                var header = await OnSourceAsync(_bulkClient, static source => Task.FromResult(source.Header), cancellationToken).ConfigureAwait(false);
+                var header = await OnSourceAsync(_snapshotClient, static source => Task.FromResult(source.Header), cancellationToken).ConfigureAwait(false);
                 await node.SubmitAsync(new StandbyRequest.Source(header.ClusterId, (long)header.RaftTerm, (long)NewId()), cancellationToken).ConfigureAwait(false);
                 await CopyAsync(cancellationToken).ConfigureAwait(false);
                 break;

@@ -120,7 +120,7 @@ internal sealed partial class StandbyFollower
         {
             var (view, users) = (node.View, node.Auth);
             var length = await OnSourceAsync(
-                _bulkClient,
+                _snapshotClient,
                 source => source.Header.ClusterId == view.Standby?.SourceClusterId
                     ? SourceSnapshot.DownloadAsync(source, path, time, text => log(LogLevel.InfoLevel, $"standby: {text}"), cancellationToken)
                     : throw new StandbyException("the endpoints in --standby-of belong to different clusters"),

@@ -1,4 +1,5 @@
 using ActorEtcd.Auth;
+using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Member.Standby.Promotion;
 using ActorEtcd.Messages;
@@ -26,7 +27,8 @@ internal sealed partial class StandbyFollower
     private long _usersPolledAt = time.GetTimestamp();
     private long _usersCopiedAt = time.GetTimestamp();
     private volatile bool _hidesPasswordChanges;
-    private bool _isSourceStandby;
+    private volatile bool _hidesUsers;
+    private bool? _isSourceStandby;
 
     /// <summary>For how long this member has held back keys for the source's users.</summary>
     public TimeSpan UsersWait => _cover?.Wait ?? TimeSpan.Zero;
@@ -46,12 +48,12 @@ internal sealed partial class StandbyFollower
 
     /// <summary>Whether the source's API shows no difference from this member's users and roles.</summary>
     public async Task<bool> HasSourceUsersAsync(CancellationToken cancellationToken)
-        => await CompareUsersAsync(lists: true, cancellationToken).ConfigureAwait(false) is not null;
+        => await CompareUsersAsync(isFirst: true, cancellationToken).ConfigureAwait(false) is not null;
 
     private bool AreUsersDue() => FollowedRevision > 0
         && time.GetElapsedTime(_usersPolledAt) > (_cover is { IsCompared: false } or { Wait: not null } ? PollInterval : UsersInterval);
 
-    private bool ArePasswordsDue() => _hidesPasswordChanges && FollowedRevision > 0 && !node.Auth.Users.IsEmpty
+    private bool ArePasswordsDue() => _hidesPasswordChanges && FollowedRevision > 0 && (_hidesUsers || !node.Auth.Users.IsEmpty)
         && time.GetElapsedTime(Volatile.Read(ref _usersCopiedAt)) > PasswordsInterval;
 
     private async Task FollowUsersAsync(CancellationToken cancellationToken)
@@ -60,22 +62,17 @@ internal sealed partial class StandbyFollower
         var cover = _cover;
         await node.LinearizeAsync(cancellationToken).ConfigureAwait(false);
         var isFirst = cover is { IsCompared: false };
-        if (isFirst)
+        if (isFirst || _isSourceStandby is null)
         {
             _isSourceStandby = await OnSourceAsync(client, static source => source.IsStandbyAsync(), cancellationToken).ConfigureAwait(false);
         }
 
-        // After such a restore, an equal auth revision does not mean equal users. A standby passes one on without closing its watches.
         var start = time.GetTimestamp();
-        var revision = await CompareUsersAsync(lists: isFirst || _isSourceStandby, cancellationToken).ConfigureAwait(false)
+        var revision = await CompareUsersAsync(isFirst, cancellationToken).ConfigureAwait(false)
             ?? (AreUsersFrozen ? null : await CopyUsersAsync(cancellationToken).ConfigureAwait(false));
         if (revision is { } covered)
         {
             cover?.Extend(start, covered);
-        }
-        else
-        {
-            cover?.Extend(comparedAt: null, await FencedRevisionAsync(cancellationToken).ConfigureAwait(false));
         }
 
         _usersPolledAt = time.GetTimestamp();
@@ -86,12 +83,21 @@ internal sealed partial class StandbyFollower
     private async ValueTask<bool> AwaitUsersAsync(UsersCover cover, long revision, RevisionWriter writer, CancellationToken cancellationToken)
     {
         var (receivedAt, isReported) = (time.GetTimestamp(), false);
+        long? askedAt = null;
         while (!cover.Admits(revision, receivedAt))
         {
             await writer.FlushAsync().ConfigureAwait(false);
             if (node.Standby is not { IsFollowing: true })
             {
                 return false;
+            }
+
+            // Not left to the job that follows the users, which may be in a long download.
+            if (AreUsersFrozen && (askedAt is not { } last || time.GetElapsedTime(last) > RetryInterval))
+            {
+                await CoverToFenceAsync(cover, cancellationToken).ConfigureAwait(false);
+                askedAt = time.GetTimestamp();
+                continue;
             }
 
             if (!isReported && cover.Wait > UsersWaitReported)
@@ -103,6 +109,11 @@ internal sealed partial class StandbyFollower
             await time.PauseAsync(Tick, cancellationToken).ConfigureAwait(false);
         }
 
+        if (revision >= lag.SourceRevision)
+        {
+            cover.CaughtUp();
+        }
+
         if (isReported)
         {
             log(LogLevel.InfoLevel, "standby: keys are copied again");
@@ -111,15 +122,38 @@ internal sealed partial class StandbyFollower
         return true;
     }
 
-    /// <returns>A revision that the source had reached before it showed this member's users; null if it shows others.</returns>
-    private async Task<long?> CompareUsersAsync(bool lists, CancellationToken cancellationToken)
+    private async Task CoverToFenceAsync(UsersCover cover, CancellationToken cancellationToken)
     {
+        try
+        {
+            cover.Extend(comparedAt: null, await FencedRevisionAsync(cancellationToken).ConfigureAwait(false));
+        }
+        catch (ClientRpcException)
+        {
+            // The polls report it. The watch stays open, because it has events that a new one would have to fetch again.
+        }
+    }
+
+    /// <param name="isFirst">Whether the source may have been restored since its users were last compared or copied.</param>
+    /// <returns>A revision that the source had reached before it showed this member's users; null if a snapshot must decide.</returns>
+    private async Task<long?> CompareUsersAsync(bool isFirst, CancellationToken cancellationToken)
+    {
+        // After a restore, an equal auth revision does not mean equal users. A standby passes one on without closing its watches.
+        var lists = isFirst || _isSourceStandby != false;
         var (revision, theirs) = await OnSourceAsync(
             client,
             async source => (source.Header.Revision, await SourceUsers.ReadAsync(source, lists, settings.HasCertificate).ConfigureAwait(false)),
             cancellationToken).ConfigureAwait(false);
-        _hidesPasswordChanges = theirs.Revision is null;
-        return theirs.Matches(node.Auth) ? revision : null;
+        var hidesUsers = theirs is { IsUnreadable: true, Revision: null };
+        if (hidesUsers && !_hidesUsers)
+        {
+            log(LogLevel.WarningLevel, "standby: the source's users and roles cannot be listed, so their changes are copied only hourly; delete those whose names are not UTF-8");
+        }
+
+        (_hidesPasswordChanges, _hidesUsers) = (theirs.Revision is null, hidesUsers);
+
+        // A list stays unreadable, so a snapshot takes its place only once.
+        return theirs.Matches(node.Auth) && !(isFirst && theirs.IsUnreadable) ? revision : null;
     }
 
     /// <summary>A promotion copies no users, but must be able to drain the source up to its own fence.</summary>

@@ -50,6 +50,9 @@ internal sealed partial class StandbyFollower(
     private readonly ISourceClient _watchClient = connect(settings.ClientOptions() with { ResponseBytesMax = WholeResponseBytesMax });
     private readonly ISourceClient _bulkClient = connect(settings.ClientOptions());
 
+    // Any other call would queue behind the data of a download, time out and so end it.
+    private readonly ISourceClient _snapshotClient = connect(settings.ClientOptions());
+
     public string SourceError => _failures.GetValueOrDefault(Polling, string.Empty);
 
     public string FollowerError => string.Join("; ", _failures.Where(static job => job.Key != Polling).Select(static job => $"{job.Key}: {job.Value}").Order());
@@ -79,6 +82,7 @@ internal sealed partial class StandbyFollower(
             _failures.Clear();
             await _watchClient.DisposeAsync().ConfigureAwait(false);
             await _bulkClient.DisposeAsync().ConfigureAwait(false);
+            await _snapshotClient.DisposeAsync().ConfigureAwait(false);
         }
     }
 

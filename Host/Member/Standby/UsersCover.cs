@@ -13,12 +13,13 @@ internal sealed class UsersCover(TimeProvider time)
     private long? _comparedAt;
     private long _revision;
     private long? _waitingSince;
+    private bool _isWaiting;
 
     /// <summary>Whether any comparison has succeeded since the watch was opened.</summary>
     public bool IsCompared => Read(() => _comparedAt is not null);
 
-    /// <summary>For how long an event has been held back; null if none is.</summary>
-    public TimeSpan? Wait => Read<TimeSpan?>(() => _waitingSince is { } since ? time.GetElapsedTime(since) : null);
+    /// <summary>While an event is held back, the time since the first was that the watch has not caught up with; otherwise null.</summary>
+    public TimeSpan? Wait => Read<TimeSpan?>(() => _isWaiting && _waitingSince is { } since ? time.GetElapsedTime(since) : null);
 
     /// <param name="comparedAt">A timestamp from before the source's users were read; null to cover nothing beyond the revision.</param>
     /// <param name="revision">A revision that the source had reached when they were read.</param>
@@ -37,8 +38,17 @@ internal sealed class UsersCover(TimeProvider time)
         lock (_gate)
         {
             var isCovered = revision <= _revision || (_comparedAt is { } at && time.GetElapsedTime(at, receivedAt) <= Window);
-            _waitingSince = isCovered ? null : receivedAt;
+            (_isWaiting, _waitingSince) = (!isCovered, isCovered ? _waitingSince : _waitingSince ?? receivedAt);
             return isCovered;
+        }
+    }
+
+    /// <summary>Notes that no events are queued behind the admitted ones, so that the next wait counts from its own start.</summary>
+    public void CaughtUp()
+    {
+        lock (_gate)
+        {
+            _waitingSince = null;
         }
     }
 

@@ -1,6 +1,8 @@
 using ActorEtcd.Apply;
 using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Host.Protos.Actoretcdpb;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using Google.Protobuf;
 
@@ -13,11 +15,16 @@ internal sealed record ClusterFacts(long Index, IReadOnlyList<ClusterFacts.Fact>
 {
     public static async Task<ClusterFacts> ReadAsync(ClusterClient client, TimeSpan timeout, RestoreProgress progress)
     {
-        var index = (long)(await CallAsync(EtcdMethods.Status, new StatusRequest())).RaftAppliedIndex;
+        var status = await CallAsync(EtcdMethods.Status, new StatusRequest());
         List<Fact> known = [];
         List<string> unknown = [];
         await AddAsync("users and roles", async () =>
         {
+            if (!AuthStatusSupport.IsInCluster(status.Version) && !await IsActorEtcdAsync())
+            {
+                throw new ClientRpcException(StatusCode.FailedPrecondition, "it may have a member of etcd 3.4, which the request would stop");
+            }
+
             var auth = await CallAsync(AdminMethods.AuthStatus, new AuthStatusRequest());
             return state => state.Auth.Revision == auth.AuthRevision && state.Auth.IsEnabled == auth.Enabled;
         });
@@ -31,10 +38,22 @@ internal sealed record ClusterFacts(long Index, IReadOnlyList<ClusterFacts.Fact>
             var alarms = (await CallAsync(EtcdMethods.Alarm, new AlarmRequest())).Alarms;
             return state => state.Alarms.SetEquals(alarms.Select(static alarm => new Messages.AlarmMember(new MemberId(alarm.MemberID), (Messages.AlarmType)alarm.Alarm)));
         });
-        return new ClusterFacts(index, known, [.. unknown, "lease TTLs", "v2 keys and users"]);
+        return new ClusterFacts((long)status.RaftAppliedIndex, known, [.. unknown, "lease TTLs", "v2 keys and users"]);
 
         Task<TResponse> CallAsync<TRequest, TResponse>(GrpcMethod<TRequest, TResponse> method, TRequest request)
             where TRequest : IMessage<TRequest> => client.CallAsync(method, request, timeout, isRead: true);
+
+        async Task<bool> IsActorEtcdAsync()
+        {
+            try
+            {
+                return (await CallAsync(StandbyMethods.Status, new StandbyStatusRequest())).Phase.Length > 0;
+            }
+            catch (ClientRpcException refusal)
+            {
+                return AuthStatusSupport.IsOfActorEtcd(refusal.Detail);
+            }
+        }
 
         async Task AddAsync(string name, Func<Task<Func<Applier, bool>>> read)
         {

@@ -103,7 +103,7 @@ internal sealed partial class Promoter
     {
         if (!await standby.HasSourceUsersAsync(cancellationToken).ConfigureAwait(false))
         {
-            throw new PromotionException("they have changed at the source since they were copied");
+            throw new PromotionException("they have changed at the source since they were copied, or cannot be listed");
         }
     }
 

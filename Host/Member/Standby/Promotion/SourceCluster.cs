@@ -142,10 +142,15 @@ internal sealed class SourceCluster(ClusterClient client, ClusterClientOptions o
             throw new PromotionException(OwnCluster.Refusal);
         }
 
-        _isIdentified = response.Header?.ClusterId == clusterId;
+        if (response.Header is not { ClusterId: not 0 } header)
+        {
+            throw new PromotionException("an endpoint of --standby-of names no cluster in its member list, as a gRPC proxy does; list the source's members in that flag instead");
+        }
+
+        _isIdentified = header.ClusterId == clusterId;
         return _isIdentified
             ? response
-            : throw new PromotionException($"the endpoints of --standby-of belong to cluster {response.Header?.ClusterId:x}, but the standby follows {clusterId:x}");
+            : throw new PromotionException($"the endpoints of --standby-of belong to cluster {header.ClusterId:x}, but the standby follows {clusterId:x}");
     }
 
     private async Task<TResponse> CallAsync<TRequest, TResponse>(GrpcMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellationToken)

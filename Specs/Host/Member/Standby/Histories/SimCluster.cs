@@ -35,6 +35,12 @@ internal abstract class SimCluster(string name, EventClock clock)
     /// <summary>Behaves like etcd 3.4: a compaction drops the deletes of its own revision, that revision cannot be hashed by its number, and there is no auth status.</summary>
     public bool IsOld { get; init; }
 
+    /// <summary>That of the member that responds. An old cluster that reports 3.5 is in a rolling upgrade, and still has members of 3.4.</summary>
+    public string MemberVersion { get; init; } = "3.7.0";
+
+    /// <summary>Whether a proxy in front of it refuses the services that etcd lacks.</summary>
+    public bool IsBehindProxy { get; init; }
+
     public bool IsUp { get; private set; } = true;
 
     /// <summary>Rises whenever all connections are lost.</summary>

@@ -96,6 +96,11 @@ internal sealed class SimLink(StandbyHistory world, SimMember member) : ISourceC
 
         private async Task TransferAsync()
         {
+            while (world.AreDownloadsStalled)
+            {
+                await world.Clock.PauseAsync(TimeSpan.FromSeconds(1), cancellationToken);
+            }
+
             if (world.Happens(Faults.SlowDownloads, 0.1))
             {
                 await world.Clock.PauseAsync(TimeSpan.FromMilliseconds(world.Random.Next(8000)), cancellationToken);
@@ -128,6 +133,11 @@ internal sealed class SimLink(StandbyHistory world, SimMember member) : ISourceC
                 {
                     GrantedTTL = state.Leases.Records.FirstOrDefault(known => known.Id.Value == lease.ID)?.TtlSeconds ?? 0,
                 },
+                Rpc.StatusRequest => new Rpc.StatusResponse { Header = header, Version = Source.MemberVersion },
+                Rpc.DowngradeRequest { Action: Rpc.DowngradeRequest.Types.DowngradeAction.Validate, Version: "3.4.0" } => Source.IsOld
+                    ? throw new GrpcCallException(StatusCode.InvalidArgument, "etcdserver: invalid downgrade target version")
+                    : new Rpc.DowngradeResponse(),
+                StandbyStatusRequest when Source.IsBehindProxy => throw new GrpcCallException(StatusCode.PermissionDenied, "no route"),
                 StandbyStatusRequest => view.Standby is { } standby
                     ? new StandbyStatusResponse { Phase = standby.IsActive ? "following" : "promoted" }
                     : throw new GrpcCallException(StatusCode.Unimplemented, "unknown service"),
@@ -142,10 +152,16 @@ internal sealed class SimLink(StandbyHistory world, SimMember member) : ISourceC
                 {
                     Perm = { (state.Auth.FindRole(role.Role) ?? throw Missing()).Permissions.Select(static granted => new Authpb.Permission { Key = ByteString.CopyFrom(granted.Key.Span) }) },
                 },
-                Rpc.AuthStatusRequest when Source.IsOld => throw new GrpcCallException(StatusCode.Unimplemented, "unknown method AuthStatus"),
+                Rpc.AuthStatusRequest when Source.IsOld => throw Unsupported(),
                 Rpc.AuthStatusRequest => new Rpc.AuthStatusResponse { Enabled = state.Auth.IsEnabled, AuthRevision = state.Auth.Revision },
                 _ => throw new NotSupportedException($"{request.GetType()}"),
             };
+
+            GrpcCallException Unsupported()
+            {
+                world.Require(Source.MemberVersion.StartsWith("3.4", StringComparison.Ordinal), "source's members of 3.4 panic", $"{request.GetType().Name} is in their log");
+                return new(StatusCode.Unimplemented, "unknown method");
+            }
 
             static GrpcCallException Missing() => new(StatusCode.FailedPrecondition, EtcdErrors.UserNotFound.Message);
 

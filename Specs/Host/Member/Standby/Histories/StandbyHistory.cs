@@ -28,7 +28,8 @@ internal sealed class StandbyHistory
     {
         (Random, _directory) = (new Random(seed), directory);
         _faults = (Faults)Random.Next() & Faults.All;
-        Source = new SimSource(this) { IsOld = Random.Next(3) == 0 };
+        var isOld = Random.Next(3) == 0;
+        Source = new SimSource(this) { IsOld = isOld, MemberVersion = seed % 2 == 0 ? "3.5.30" : isOld ? "3.4.23" : "3.7.1", IsBehindProxy = seed % 7 == 0 };
         Remember(Truth.Empty);
     }
 
@@ -46,6 +47,8 @@ internal sealed class StandbyHistory
     /// <summary>By attempt, the source's revision when it was fenced.</summary>
     public Dictionary<ulong, long> FencedRevisions { get; } = [];
 
+    public bool AreDownloadsStalled { get; private set; }
+
     public List<string> Log { get; } = [];
 
     /// <summary>The first violation of each kind.</summary>
@@ -53,7 +56,7 @@ internal sealed class StandbyHistory
 
     public void Run()
     {
-        Trace($"faults: {_faults}; old etcd: {Source.IsOld}");
+        Trace($"faults: {_faults}; old etcd: {Source.IsOld}; member: {Source.MemberVersion}");
         Write(Random.Next(12));
         if (IsEnabled(Faults.OnceRestoredSource))
         {
@@ -396,7 +399,7 @@ internal sealed class StandbyHistory
         if (isSettled && candidate.Phase == StandbyPhase.Following && !Standbys.Exists(static standby => standby.View.Standby is { IsActive: false, IsDetached: false }))
         {
             Write(Random.Next(6));
-            var error = Await(new SimOperator(this, Pick(candidate.Members)).PromoteAsync());
+            var error = Random.Next(3) == 0 ? ForceDuringDownload(candidate) : Await(new SimOperator(this, Pick(candidate.Members)).PromoteAsync());
             Require(error is null && candidate.Phase == StandbyPhase.Promoted, "promotion is refused without a cause", $"{error}");
             candidate.Restart(isWhole: true);
             Clock.Run(TimeSpan.FromSeconds(1));
@@ -408,6 +411,23 @@ internal sealed class StandbyHistory
 
         static bool IsSettled(SimStandby standby) => standby.Phase is StandbyPhase.Promoted or StandbyPhase.Diverged
             || (standby.Phase == StandbyPhase.Following && (standby.KeysText, standby.LeasesText) == (standby.Source.KeysText, standby.Source.LeasesText));
+    }
+
+    // The source is healthy, and keys wait for users whose download outlasts the command.
+    private string? ForceDuringDownload(SimStandby standby)
+    {
+        Trace($"{standby.Name}: forced promotion during a download");
+        Clock.Run(TimeSpan.FromSeconds(2));
+        AreDownloadsStalled = true;
+        Source.AddUser();
+        Clock.Run(TimeSpan.FromSeconds(6));
+        Source.PutAndBeat();
+        var command = new SimOperator(this, Pick(standby.Members));
+        command.Options.Force = true;
+        var error = Await(command.PromoteAsync());
+        AreDownloadsStalled = false;
+        Require(Truth.KeysOf(standby.View).SequenceEqual(Source.Now.Keys), "forced promotion loses writes of a healthy source", $"{standby.KeysText} instead of {Source.KeysText}");
+        return error;
     }
 
     // The hashes of a source that was restored with a bump can only be explained by a snapshot.
