@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Member.Routes;
@@ -8,6 +9,7 @@ using ActorEtcd.Host.Server.Api.Grpc;
 namespace ActorEtcd.Host.Tools.GrpcProxy;
 
 /// <summary>Coalesces all health watches into one, because they need no user and stay open.</summary>
+[SuppressMessage("Reliability", "CA1001", Justification = "The last watch that leaves a feed disposes it.")]
 internal sealed class HealthProxy(Upstream upstream)
 {
     private static readonly GrpcMethod<ReadOnlyMemory<byte>, byte[]> Watch = RawMethod.Of(Rpcs.HealthWatch.Service, Rpcs.HealthWatch.Method);
