@@ -205,15 +205,8 @@ internal sealed class ChaosCluster : IAsyncDisposable
         return _members[place] = MemberProcess.Of(SpecEnvironment.ServerUnderTest, settings);
     }
 
-    /// <summary>A member without a directory finds its peers by its flags. They stay as they are unless members have moved or changed.</summary>
-    public void UpdateInitialCluster(int place)
-    {
-        MemberSettings settings = _members[place].Settings;
-        if (settings.InitialCluster != InitialCluster(_members.Select(member => member.Settings)))
-        {
-            Reconfigure(place, Joining(settings, _members.Where((_, peer) => peer != place)));
-        }
-    }
+    /// <summary>A member without a directory finds its peers by its flags, and exits if they say that the cluster is new.</summary>
+    public void UpdateInitialCluster(int place) => Reconfigure(place, Joining(_members[place].Settings, _members.Where((_, peer) => peer != place)));
 
     /// <summary>The successor takes the place of a member that has ended.</summary>
     public void Replace(int place, MemberSettings successor)
