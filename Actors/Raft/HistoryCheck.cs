@@ -6,8 +6,8 @@ namespace ActorEtcd.Raft;
 /// <summary>
 /// Stops a follower, with its data unchanged, whose history is not the leader's. That needs a quorum that has served after losing data.
 /// Such a quorum also uses terms a second time, so index and term do not identify an entry, and commands are compared by request id too.
-/// Their bytes may differ legitimately: each member that is converted from etcd salts the passwords in its log. Each method returns
-/// whether the message must be dropped.
+/// Their bytes may differ legitimately: each member that is converted from etcd salts the passwords in its log. A voter dismisses
+/// a leader that it does not list instead. Each method returns whether the message must be dropped.
 /// </summary>
 internal static class HistoryCheck
 {
@@ -52,9 +52,17 @@ internal static class HistoryCheck
         // After --force-new-cluster, an entry that is still being replayed may remove the sender.
         if (s.Incarnations is { } known && !Membership.HasUnappliedChange(s))
         {
-            known.ConflictWith = m.From;
             Elections.BecomeFollower(s, MemberId.None, fx);
-            fx.Add(new RaftEffect.StopForConflict(m.From, IsForked: false) { IsAhead = isAhead, DiffersAt = isOther ? index : 0 });
+            if (s.Recovery is null && s.Configuration.IsVoter(s.Id) && !s.Configuration.Contains(m.From))
+            {
+                // It passed for a newer member, and may owe its election to this one. The listed voters can go on without it.
+                UnlistedPeers.Dismiss(known, m.From, fx);
+            }
+            else
+            {
+                known.ConflictWith = m.From;
+                fx.Add(new RaftEffect.StopForConflict(m.From, IsForked: false) { IsAhead = isAhead, DiffersAt = isOther ? index : 0 });
+            }
         }
 
         return true;

@@ -40,7 +40,7 @@ internal static class IncarnationCheck
 
         if (UnlistedPeers.IsDismissed(s, known, message.From))
         {
-            fx.Add(new RaftEffect.UnlistedPeerIgnored(message.From));
+            fx.Add(new RaftEffect.UnlistedPeerIgnored(message.From) { Leads = Terms.IsOfLeader(message) });
             return false;
         }
 
@@ -50,6 +50,7 @@ internal static class IncarnationCheck
             return true;
         }
 
+        var met = known.Table.Peers;
         if (stamp.Sender is { } sender && !AdmitSender(s, known, message, sender, fx))
         {
             return false;
@@ -64,6 +65,13 @@ internal static class IncarnationCheck
 
         if (known.Table.Own.Follows(seen))
         {
+            // Restarts count past a run that was given up. A peer that has met a run of this directory would be remembered here.
+            if (!known.IsOfThisRun(seen) && !met.ContainsKey(message.From)
+                && !Membership.HasUnappliedChange(s) && UnlistedPeers.TryDismiss(s, known, message.From, fx))
+            {
+                return false;
+            }
+
             if (!known.IsRenewed && seen == known.Table.Own)
             {
                 known.Renew(seen.Recoveries, fx);
@@ -100,6 +108,23 @@ internal static class IncarnationCheck
         else if (isRenewed)
         {
             Probing.Send(s, fx);
+        }
+    }
+
+    /// <summary>Stops this member, with its log unchanged, because the peer has another history.</summary>
+    public static void Stop(RaftState s, MemberId peer, bool isForked, List<RaftEffect> fx)
+    {
+        var known = s.Incarnations!;
+        known.ConflictWith = peer;
+        Elections.BecomeFollower(s, MemberId.None, fx);
+        if (isForked)
+        {
+            // After a restart a sole voter would accept writes until a peer connects again, and another would pass for a mere older copy.
+            known.Update(known.Table with { Status = IncarnationStatus.Forked }, fx);
+        }
+        else
+        {
+            fx.Add(new RaftEffect.StopForConflict(peer, IsForked: false));
         }
     }
 
@@ -162,16 +187,6 @@ internal static class IncarnationCheck
 
         // Index and term identify an entry only within one history. A log from a restored snapshot, or one that this member has
         // extended after the loss, can match the leader's and still differ from it. Only the operator knows which history is wanted.
-        known.ConflictWith = peer;
-        Elections.BecomeFollower(s, MemberId.None, fx);
-        if (isForked)
-        {
-            // After a restart a sole voter would accept writes until a peer connects again, and another would pass for a mere older copy.
-            known.Update(known.Table with { Status = IncarnationStatus.Forked }, fx);
-        }
-        else
-        {
-            fx.Add(new RaftEffect.StopForConflict(peer, IsForked: false));
-        }
+        Stop(s, peer, isForked, fx);
     }
 }

@@ -3,6 +3,7 @@ namespace ActorEtcd.Raft;
 /// <summary>The <see cref="IncarnationTable"/> of a running member, and the state of its writes. Single owner: the Raft state.</summary>
 internal sealed class IncarnationState(IncarnationTable initial, uint nonce)
 {
+    private readonly Incarnation _first = initial.Own;
     private bool _isSaving;
 
     public IncarnationTable Table { get; private set; } = initial;
@@ -27,6 +28,9 @@ internal sealed class IncarnationState(IncarnationTable initial, uint nonce)
 
     /// <summary>Whether this run has its own incarnation, so that no earlier copy of the directory presents the same.</summary>
     public bool IsRenewed { get; set; }
+
+    /// <summary>Whether this run can have presented the incarnation.</summary>
+    public bool IsOfThisRun(Incarnation seen) => seen.Nonce == nonce || seen == _first;
 
     /// <summary>Takes the next incarnation. Peers see it once it is durable, or the run after it would look like a rollback.</summary>
     public void Renew(uint recoveries, List<RaftEffect> fx)

@@ -10,8 +10,11 @@ internal sealed partial class RaftActor
 {
     private const string ProbeTimer = "probe";
 
+    private static readonly TimeSpan SecondLeaderLogInterval = TimeSpan.FromMinutes(1);
+
     private readonly Dictionary<MemberId, RaftEffect.PeerRejected> _rejected = [];
     private readonly HashSet<MemberId> _unlisted = [];
+    private TimeSpan _nextSecondLeaderLog = TimeSpan.MinValue;
     private IActorRef? _incarnationWriter;
 
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(static _ => Directive.Escalate);
@@ -32,7 +35,7 @@ internal sealed partial class RaftActor
                 LogRejected(e);
                 break;
             case RaftEffect.UnlistedPeerIgnored e:
-                LogUnlisted(e.Peer);
+                LogUnlisted(e);
                 break;
             case RaftEffect.RecoveryStarted e:
                 _log.Warning("{0}; this member recovers its log from the leader and serves no clients until then", e.Reason);
@@ -59,15 +62,24 @@ internal sealed partial class RaftActor
         }
     }
 
-    private void LogUnlisted(MemberId peer)
+    private void LogUnlisted(RaftEffect.UnlistedPeerIgnored ignored)
     {
-        if (_unlisted.Add(peer))
+        if (ignored.Leads && StateData.Now >= _nextSecondLeaderLog)
+        {
+            _nextSecondLeaderLog = StateData.Now + SecondLeaderLogInterval;
+            _log.Error(
+                "member {0} leads another history of this cluster: both may be accepting writes and granting the same locks. Stop the members of the "
+                + "history that is not wanted, and move their data directories away",
+                ignored.Peer);
+        }
+
+        if (_unlisted.Add(ignored.Peer))
         {
             _log.Warning(
                 "ignoring member {0}, which is not in the member list and has another history of this cluster. If that history was given up, stop "
                 + "that member and move its data directory away. If not, this cluster lacks its writes: stop all members, copy their data "
                 + "directories, and start the one with the wanted data once with --force-new-cluster",
-                peer);
+                ignored.Peer);
         }
     }
 

@@ -124,9 +124,13 @@ internal static class RaftCore
         {
             fx.Add(new RaftEffect.Ignore(message, "the sender was removed"));
         }
+        else if (UnlistedPeers.IsForeignLeader(s, message))
+        {
+            IncarnationCheck.Stop(s, message.From, isForked: true, fx);
+        }
         else if (IncarnationCheck.Admit(s, message, fx))
         {
-            if (UnlistedPeers.IsForeignLeader(s, message))
+            if (UnlistedPeers.IsForeignCandidate(s, message))
             {
                 fx.Add(new RaftEffect.UnlistedPeerIgnored(message.From));
             }

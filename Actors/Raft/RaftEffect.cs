@@ -84,7 +84,10 @@ internal abstract record RaftEffect
     public sealed record PeerRejected(MemberId Peer, Incarnation Incarnation, bool IsMutual) : RaftEffect;
 
     /// <summary>A message was dropped because its sender belongs to another history; see <see cref="UnlistedPeers"/>.</summary>
-    public sealed record UnlistedPeerIgnored(MemberId Peer) : RaftEffect;
+    public sealed record UnlistedPeerIgnored(MemberId Peer) : RaftEffect
+    {
+        public bool Leads { get; init; }
+    }
 
     /// <summary>The recovery proceeds although a quorum has gone back to older copies.</summary>
     public sealed record RecoveryFromCopies : RaftEffect;

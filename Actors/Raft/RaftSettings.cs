@@ -76,7 +76,7 @@ public sealed record RaftSettings
     /// </summary>
     public RaftConfiguration? LostLogGroup { get; init; }
 
-    /// <summary>This run began with <c>--force-new-cluster</c>, which declares its log to be the cluster's.</summary>
+    /// <summary>This run began with <c>--force-new-cluster</c>, which has declared its log to be the cluster's.</summary>
     internal bool IsForced { get; init; }
 
     /// <summary>Lets the member and its peers detect a wiped or rolled-back data directory; null for a node without one.</summary>

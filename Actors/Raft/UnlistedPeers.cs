@@ -21,7 +21,7 @@ internal static class UnlistedPeers
         }
     }
 
-    /// <summary>Dismisses a peer that has seen this member with other data, if the cluster is known to have no such member.</summary>
+    /// <summary>Dismisses a peer that has seen this member in another history, if the cluster is known to have no such member.</summary>
     public static bool TryDismiss(RaftState s, IncarnationState known, MemberId peer, List<RaftEffect> fx)
     {
         if (s.Configuration.Contains(peer) || !(known.HasCurrentMembers || s.Settings.IsForced))
@@ -29,10 +29,15 @@ internal static class UnlistedPeers
             return false;
         }
 
+        Dismiss(known, peer, fx);
+        return true;
+    }
+
+    public static void Dismiss(IncarnationState known, MemberId peer, List<RaftEffect> fx)
+    {
         known.SeenBy.Remove(peer);
         known.Update(known.Table with { Peers = known.Table.Peers.SetItem(peer, Dismissed) }, fx);
         fx.Add(new RaftEffect.UnlistedPeerIgnored(peer));
-        return true;
     }
 
     /// <summary>A dismissal lapses if the peer is listed after all, or if this member turns out to have lost data.</summary>
@@ -40,13 +45,19 @@ internal static class UnlistedPeers
         known.Table.Peers.GetValueOrDefault(peer) == Dismissed && s.Recovery is null && !s.Configuration.Contains(peer);
 
     /// <summary>
-    /// Whether the message is from a leader although this member's log makes it the sole voter, as after a forced start. No other member
-    /// can have been elected in this history, and its checkpoint would replace the writes that were acknowledged here.
+    /// Whether the message is from a leader although this member is the sole voter, forced or not. No other member can have been elected
+    /// in this history, so a second one serves. The actor has dropped the messages of removed members.
     /// </summary>
-    public static bool IsForeignLeader(RaftState s, PeerMessage message) => message.From != s.Leader
-        && Terms.IsOfLeader(message)
-        && message.Stamp is not null
-        && s is { Incarnations: not null, Recovery: null, StartedEmpty: false }
+    public static bool IsForeignLeader(RaftState s, PeerMessage message) => message.From != s.Leader && Terms.IsOfLeader(message) && IsForeign(s, message);
+
+    /// <summary>A sole voter's vote could make a lone leftover member such a leader.</summary>
+    public static bool IsForeignCandidate(RaftState s, PeerMessage message) =>
+        message is PeerMessage.RequestPreVote or PeerMessage.RequestVote && IsForeign(s, message);
+
+    // A first member that started empty passes through its old member list while it catches up.
+    private static bool IsForeign(RaftState s, PeerMessage message) => message.Stamp is not null
+        && s is { Incarnations.ConflictWith.IsNone: true, Recovery: null }
+        && (!s.StartedEmpty || s.Leading is not null)
         && !s.Configuration.Contains(message.From)
         && Membership.PendingIndex(s) <= s.Log.CommitIndex
         && (Membership.PendingVoters(s) ?? s.Configuration).IsSoleVoter(s.Id);

@@ -37,6 +37,12 @@ internal sealed record MemberStart(DataDirectory Directory, MemberId Self, Membe
             [.. Known.Members.Values.Where(static member => member.IsLearner).Select(static member => member.Id)])
         : null;
 
+    /// <summary>
+    /// Whether <c>--force-new-cluster</c> would decide anything. It does not for an empty directory, nor if it was left on at a member
+    /// that has never had a peer: those start as without the flag.
+    /// </summary>
+    public bool HasHistoryToForce { get; init; }
+
     /// <summary>Where this start moved the previous data, if it did.</summary>
     public string? QuarantinePath { get; init; }
 

@@ -58,7 +58,7 @@ internal static class StartActions
             RecordForcedStart(data, MemberIdsWhenForced(data, settings, members));
         }
 
-        return new MemberStart(data, new MemberId(data.Metadata!.MemberId), members, IsNew: false);
+        return new MemberStart(data, new MemberId(data.Metadata!.MemberId), members, IsNew: false) { HasHistoryToForce = data.Metadata.MemberIdsWhenForced != 1 };
     }
 
     private static int MemberIdsWhenForced(DataDirectory data, StartupSettings settings, MembersFile members) =>

@@ -29,6 +29,9 @@ internal sealed class StartDecider
 
     private bool KnowsItIsRemoved => _state.Known?.IsRemoved(_state.Self) == true;
 
+    // A supervisor restarts a member with unchanged flags, which decides nothing.
+    private bool IsNewlyForced => _settings.ForceNewCluster && _state.MemberIdsWhenForced == 0;
+
     private OtherClusterCheck OtherClusters => new([.. _responses.Where(peer => peer.Members.Any(HasOwnUrls))]);
 
     /// <summary>Whether responses can affect the decision. An ordinary restart does not wait for any.</summary>
@@ -70,7 +73,7 @@ internal sealed class StartDecider
         _ when IsAnotherMembersDirectory() => Refusals.OtherMember(_settings, _state),
         _ when FindReplacement() is { } listing => Enter(listing, $"member {_state.Self} was removed, and its peer URLs now belong to member {listing.Member.Id}"),
         _ when KnowsItIsRemoved => new StartDecision.Removed(),
-        _ when _state.IsForked && !_settings.ForceNewCluster => new StartDecision.Refuse(HistoryConflict.ForkedReason),
+        _ when _state.IsForked && !IsNewlyForced => new StartDecision.Refuse(HistoryConflict.ForkedReason),
         _ when HasNeverServed(_state) && OtherClusters.BeforeFirstRun(_state.Known!) is { } refusal => refusal,
         DirectoryCondition.Intact => Restart(),
         DirectoryCondition.Repairable when _peers.Length > 0 => Restart(),

@@ -28,7 +28,7 @@ internal static class NodeSettingsBuilder
         var raft = EtcdConfig.Apply(config, new RaftSettings
         {
             Id = start.Self,
-            IsForced = member.Startup.ForceNewCluster,
+            IsForced = member.Startup.ForceNewCluster && start.HasHistoryToForce,
             InitialConfiguration = start.Configuration,
             HeartbeatInterval = member.HeartbeatInterval,
             ElectionTimeout = member.ElectionTimeout,

@@ -71,6 +71,42 @@ public sealed class UnlistedPeersSpec
         Assert.Equal(installs, Start(voters).Flush().Flush().Receive(offer).State.Install is not null);
     }
 
+    [Theory]
+    [InlineData(true, true)]
+    [InlineData(true, false)]
+    [InlineData(false, false)]
+    public void Sole_voter_stops_for_an_unlisted_leader_even_if_it_has_dismissed_it(bool isForced, bool isDismissed)
+    {
+        var member = Start(voters: 1, isForced: isForced).Flush().Flush();
+        member = isDismissed ? member.Receive(Probe(Added, LostRun)) : member;
+        member.Receive(new PeerMessage.AppendEntries(Added, Me, 1, 0, 0, 0, []) { Stamp = new(Peer, isDismissed ? LostRun : null) });
+        Assert.Equal((IncarnationStatus.Forked, RaftRole.Follower), (member.State.Incarnations!.Table.Status, member.State.Role));
+    }
+
+    [Fact]
+    public void Sole_voter_does_not_elect_an_unlisted_peer_while_it_starts()
+    {
+        var member = Start(voters: 1).Receive(new PeerMessage.RequestVote(Added, Me, 10, 80, 9, Transfer: true) { Stamp = new(Peer, null) });
+        Assert.Equal((3, Me), (member.State.Term, member.State.Vote));
+    }
+
+    [Fact]
+    public void Member_that_has_restarted_past_a_lost_run_ignores_an_unlisted_peer_that_has_seen_it()
+    {
+        AssertIgnored(Following(leaderLastIndex: 3).Receive(Probe(Added, Own with { Starts = 4, Nonce = 41 })));
+        Assert.Single(Following(leaderLastIndex: 3).Receive(Probe(Added, Own)).Sent<PeerMessage.Probe>(), static probe => probe.To == Added);
+    }
+
+    [Fact]
+    public void Voter_ignores_an_unlisted_leader_that_contradicts_its_log_and_reports_that_it_leads()
+    {
+        var append = Append(12, 2, 7, 2) with { From = Added, Stamp = new(Peer, Own) };
+        var member = Start().Receive(append);
+        AssertIgnored(member);
+        Assert.True(member.State.Leader.IsNone);
+        Assert.Contains(new RaftEffect.UnlistedPeerIgnored(Added) { Leads = true }, member.Receive(append).Effects);
+    }
+
     private static void AssertIgnored(CoreMember member)
     {
         Assert.Contains(new RaftEffect.UnlistedPeerIgnored(Added), member.Effects);

@@ -117,6 +117,39 @@ public sealed class ReplacedDirectorySpec
         });
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Founder_that_lost_its_data_with_the_force_flag_left_on_stops_and_does_not_start_alone_again(bool isWiped)
+    {
+        await using GrowingCluster cluster = await GrowingCluster.StartAsync();
+        await cluster.GuardAsync(async () =>
+        {
+            await cluster.Members[0].TerminateAsync();
+            await using var founder = MemberProcess.Of(ServerKind.ActorEtcd, cluster.Members[0].Settings with { ExtraArguments = ["--force-new-cluster"] });
+            await founder.StartAndWaitAsync();
+            await founder.TerminateAsync();
+            await CopyAsync(founder);
+            await founder.StartAndWaitAsync();
+            MemberProcess second = await cluster.AddAsync();
+            await OutdatesCopyAsync(founder, [second]);
+            await founder.KillAsync();
+            PutCopyBack(founder);
+            if (isWiped)
+            {
+                Directory.Delete(founder.Settings.DataDir, recursive: true);
+            }
+
+            founder.Start();
+            await LogsAsync(founder, "has run as a single-member cluster");
+            Assert.Equal(1, await founder.WaitForExitAsync());
+
+            await second.KillAsync();
+            founder.Start();
+            Assert.Equal(1, await founder.WaitForExitAsync());
+        });
+    }
+
     [Fact]
     public async Task One_of_two_voters_recovers_from_a_wipe_beside_a_learner_that_never_started()
     {

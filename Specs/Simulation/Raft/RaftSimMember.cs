@@ -40,6 +40,9 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
     /// <summary>It runs from a disk on which it is the only voter. What it commits is no part of the cluster's history.</summary>
     public bool IsFork { get; private set; }
 
+    /// <summary>The index of the entry that removes it.</summary>
+    public long? RemovedAt { get; private set; }
+
     /// <summary>The group by the changes applied here.</summary>
     public RaftConfiguration Group => _group;
 
@@ -153,6 +156,12 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
 
     public void Receive(PeerMessage message)
     {
+        // As the actor does. To a sole voter, a removed leader would look like one of another history.
+        if (Terms.IsOfLeader(message) && !IsFork && _group.IsSoleVoter(Id) && world.Members[(int)message.From.Value - 1].RemovedAt <= _applied)
+        {
+            return;
+        }
+
         var seen = (world.Settings.Bug, message) switch
         {
             (RaftSimBug.IncarnationsIgnored, _) when HasLostLog || world.Members[(int)message.From.Value - 1].HasLostLog => message with { Stamp = null },
@@ -444,7 +453,12 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
             _hash = RaftSimInvariants.Hash(_hash, entry);
             if (entry.Kind == EntryKind.ConfigurationChange)
             {
+                var before = _group;
                 _group = ConfigurationTransition.Apply(_group, entry);
+                foreach (var removed in before.Members.Except(_group.Members))
+                {
+                    world.Members[(int)removed.Value - 1].RemovedAt = entry.Index;
+                }
             }
 
             if (world.Invariants.Applied(this, entry, _hash))
