@@ -69,6 +69,15 @@
 #ifndef MAY_FORCE
 #define MAY_FORCE 0
 #endif
+#ifndef FLAG_LEFT_ON
+#define FLAG_LEFT_ON 0  /* the first member has had --force-new-cluster since before it had a peer */
+#endif
+#ifndef MAY_FORCE_FORK
+#define MAY_FORCE_FORK 0  /* the flag is given to a first member that has lost its data, while the others run */
+#endif
+#ifndef MAY_RETURN
+#define MAY_RETURN 0  /* the founders go back to copies, and a member that was added since returns */
+#endif
 #ifndef MAY_REMOVE
 #define MAY_REMOVE 0
 #endif

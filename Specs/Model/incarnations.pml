@@ -42,10 +42,37 @@ inline connect(p, q) {
 #define HAS_COMMITTED(p) (mem[p].voted && disk[p].commit > mem[p].first_length)
 #endif
 
+/* A flag that was left on forces nothing at a member that has never had a peer. */
+#ifdef LEFT_ON_FORCES
+#define IS_FORCED(p) (HAS(forked, p) && (MAY_FORCE_FORK || FLAG_LEFT_ON))
+#else
+#define IS_FORCED(p) (HAS(forked, p) && MAY_FORCE_FORK)
+#endif
+
+#define IGNORES(p, q) (HAS(disk[p].dismissed, ID(q)) && !disk[p].recovering && !LISTS(p, q))
+
+inline dismiss(member, peer) {
+    disk[member].dismissed = disk[member].dismissed | BIT(ID(peer));
+    disk[member].seen[ID(peer)] = 0
+}
+
+/* A peer remembers incarnation k of the member. */
+inline on_contradicted(member) {
+    no_bystander_recovers(member);
+    if
+    :: !IS_ALONE(member) && (DIRECTORY(k) == DIRECTORY(disk[member].own) -> !HAS_COMMITTED(member) : !HAS_DATA(member)) ->
+        no_fork_recovers(member);
+        disk[member].recovering = 1;
+        mem[member].group = GROUP(member);
+        become_follower(member)
+    :: else -> stop(member)
+    fi
+}
+
 /* Whether the receiver handles a message. */
 inline admit(sender, receiver) {
     k = disk[receiver].seen[ID(sender)];
-    ok = mem[sender].up && mem[receiver].up && (disk[sender].recovering || k == 0 || FOLLOWS(disk[sender].own, k));
+    ok = mem[sender].up && mem[receiver].up && !IGNORES(receiver, sender) && (disk[sender].recovering || k == 0 || FOLLOWS(disk[sender].own, k));
     if
     :: ok && !disk[sender].recovering ->
         disk[receiver].seen[ID(sender)] = disk[sender].own;
@@ -60,14 +87,9 @@ inline admit(sender, receiver) {
 #endif
         :: k != 0 && !disk[receiver].recovering && !FOLLOWS(disk[receiver].own, k) ->
             ok = 0;
-            no_bystander_recovers(receiver);
             if
-            :: !IS_ALONE(receiver) && (DIRECTORY(k) == DIRECTORY(disk[receiver].own) -> !HAS_COMMITTED(receiver) : !HAS_DATA(receiver)) ->
-                no_fork_recovers(receiver);
-                disk[receiver].recovering = 1;
-                mem[receiver].group = GROUP(receiver);
-                become_follower(receiver)
-            :: else -> stop(receiver)
+            :: !LISTS(receiver, sender) && (mem[receiver].current || IS_FORCED(receiver)) -> dismiss(receiver, sender)
+            :: else -> on_contradicted(receiver)
             fi
         :: else
         fi

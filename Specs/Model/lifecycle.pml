@@ -28,6 +28,9 @@ inline found() {
     }
     mem[0].role = LEADER;
     for (a : 0 .. VOTERS - 1) { for (b : 0 .. VOTERS - 1) { meet(a, b) } }
+#if MAY_RETURN
+    for (a : 0 .. VOTERS - 1) { copy_disk(copy[a], disk[a]) }
+#endif
     skip
 }
 
@@ -53,7 +56,7 @@ active proctype cluster() {
         STEP(p < q && mem[p].up && mem[q].up, meet(p, q))
         STEP(p == q && HAS(CANDIDATES, ID(p)) && MAY_CAMPAIGN(p) && !LEADS(p) && disk[p].term < TERM_MAX && HAS_ROOM(p), campaign(p))
         STEP(mem[p].role == CANDIDATE && HAS(GROUP(p) & ~mem[p].votes, ID(q)) && mem[q].up && MAY_TAKE_PART(p) && MAY_TAKE_PART(q), request_vote(p, q))
-        STEP(p != q && LEADS(p) && mem[q].up, replicate(p, q))
+        STEP(p != q && LEADS(p) && mem[q].up && !HAS(given_up, q), replicate(p, q))
         STEP(p == q && LEADS(p) && disk[p].commit < disk[p].length, count_replicas(p))
         STEP(p == q && LEADS(p) && HAS_ROOM(p) && writes < WRITES_MAX, writes++; append(p, NEXT_GROUP(p)))
         STEP(p != q && mem[p].up && disk[p].recovering && mem[q].up && MAY_TAKE_PART(q), ask_status(p, q))
@@ -71,6 +74,11 @@ active proctype cluster() {
         STEP(p == q && IS_MEMBER && MAY_ROLL_BACK && MAY_ACT && copied == 0 && IS_ALONE(p) && NEXT_GROUP(p) == GROUP(p), take_copy(p, 0))
         STEP(p == q && IS_MEMBER && COPIES == 1 && HAS(copied, p) && MAY_LOSE(p), roll_back(p))
         STEP(p + q == 0 && COPIES > 1 && copied == FOUNDERS && MAY_ACT && (!MAY_LEARN || HAS(informed[0], VOTERS)), roll_back_all())
+#if MAY_RETURN
+        STEP(p + q == 0 && MAY_ACT && given_up == 0 && HAS(GROUP(VOTERS), VOTERS), give_up_addition())
+        STEP(p + q == 0 && MAY_ACT && given_up != 0 && !mem[VOTERS].up, restart(0); restart(1))
+        STEP(p == q && HAS(given_up, p) && !mem[p].up && HAS_SERVED(0) && HAS_SERVED(1), start(p))
+#endif
         STEP(p == q && IS_MEMBER && MAY_CLONE && MAY_ACT && disk[CLONE].own == 0 && stale == 0 && mem[p].up, start_clone(p, 0))
         STEP(p == q && IS_MEMBER && MAY_MOVE && MAY_ACT && disk[CLONE].own == 0 && stale == 0 && mem[p].up, start_clone(p, 1))
         STEP(p == q && p == clone_id && disk[CLONE].own != 0 && !mem[p].up && MAY_ACT && IS_REMEMBERED(p),

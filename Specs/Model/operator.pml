@@ -80,6 +80,19 @@ inline roll_back_all() {
     actions++; copied = 0
 }
 
+/* The founders go back to the copies from their first run, while the member that was added since is down. */
+inline give_up_addition() {
+    actions++;
+    given_up = BIT(VOTERS); stop(VOTERS);
+    committed_length = 0; led_terms = BIT(1);
+    for (j : 0 .. LOG_ROOM - 1) { committed[j] = 0 }
+    for (j : 0 .. VOTERS - 1) { stop(j); copy_disk(disk[j], copy[j % COPIES]); record_commit(j); start(j) }
+    skip
+}
+
+/* A founder has committed an entry that contradicts the added member's log, and has caught up or restarted past the lost run. Otherwise it is a listed case. */
+#define HAS_SERVED(p)   (disk[p].commit > 1 && TERM_AT(p, 2) != TERM_AT(VOTERS, 2) && (mem[p].current || !CONTRADICTS(VOTERS, p)))
+
 /* A copy runs at another address: beside the original, or as the moved member. */
 inline start_clone(p, is_move) {
     actions++;

@@ -29,6 +29,7 @@ inline count_replicas(p) {
     if
     :: best > 0 ->
         disk[p].commit = best;
+        mem[p].current = MAY_RETURN;
         record_commit(p);
         mem[p].target = (disk[p].recovering && TERM_AT(p, best) == disk[p].term -> disk[p].term * 16 + best : 0);
         complete_recovery(p, p);
@@ -92,12 +93,20 @@ inline request_vote(p, q) {
 }
 
 /* HistoryCheck: the leader's log differs from what q has committed. */
-inline contradict(q) {
-    acknowledged_writes_kept = is_split || HAS(ahead, q);
+inline contradict(p, q) {
+    acknowledged_writes_kept = is_split || HAS(ahead, q) || given_up != 0;
     assert(acknowledged_writes_kept);
-#ifndef AHEAD_RUNS_ON
-    stop(q)
+    if
+#ifndef UNLISTED_LEADER_STOPS
+    :: !disk[q].recovering && HAS(GROUP(q), ID(q)) && !LISTS(q, p) -> dismiss(q, p)
 #endif
+    :: else ->
+        bystanders_left_alone = given_up == 0 || HAS(given_up, q);
+        assert(bystanders_left_alone);
+#ifndef AHEAD_RUNS_ON
+        stop(q)
+#endif
+    fi
 }
 
 /* The logs of p and q match in their first k entries. */
@@ -113,6 +122,7 @@ inline accept_entry(p, q) {
     mem[p].match[ID(q)] = k;
     k = (disk[p].commit < k -> disk[p].commit : k);
     disk[q].commit = (k > disk[q].commit -> k : disk[q].commit);
+    mem[q].current = mem[q].current || (MAY_RETURN && disk[q].commit == disk[p].length);
     if
     :: !HAS(ahead, q) -> record_commit(q)
     :: else
@@ -122,7 +132,15 @@ inline accept_entry(p, q) {
 
 /* Sends the first entry that q lacks, if any, and the commit index. Entries are matched by index and term alone. */
 inline replicate(p, q) {
+#ifndef FOREIGN_LEADER_IGNORED
+    /* A sole voter stops for a leader that it does not list, even a dismissed one. A removed leader is not heard. */
+    if
+    :: IS_ALONE(q) && !disk[q].recovering && !LISTS(q, p) && HAS(TRUE_GROUP, ID(p)) -> stop(q)
+    :: else
+    fi;
+#endif
     exchange(p, q);
+    no_fork_serves_beside(p, q);
     if
     :: ok && disk[p].term < disk[q].term -> adopt_term(p, disk[q].term)
     :: ok && disk[p].term >= disk[q].term && mem[p].role == LEADER && (!disk[q].recovering || mem[q].informed) ->
@@ -134,7 +152,7 @@ inline replicate(p, q) {
         :: else -> break
         od;
         if
-        :: k < disk[p].length && k < disk[q].commit -> contradict(q)
+        :: k < disk[p].length && k < disk[q].commit -> contradict(p, q)
         :: else -> accept_entry(p, q)
         fi
     :: else

@@ -22,12 +22,12 @@ inline record_commit(p) {
     :: else
     fi;
 #endif
-    for (i : 0 .. disk[p].commit - 1) {
+    for (i : 0 .. (HAS(given_up, p) -> 0 : disk[p].commit) - 1) {
         acknowledged_writes_kept = is_split || i >= committed_length || committed[i] == disk[p].log[i];
         assert(acknowledged_writes_kept);
         committed[i] = disk[p].log[i]
     }
-    committed_length = (disk[p].commit > committed_length -> disk[p].commit : committed_length)
+    committed_length = (disk[p].commit > committed_length && !HAS(given_up, p) -> disk[p].commit : committed_length)
 }
 
 inline no_bystander_recovers(p) {
@@ -46,5 +46,11 @@ inline no_fork_recovers(p) {
 /* What a forked member acknowledges alone is a listed loss, so the model leaves those writes out. It must not bring them in. */
 inline no_fork_rejoins(p, q) {
     forks_detected = !HAS(forked, p) && !HAS(forked, q);
+    assert(forks_detected)
+}
+
+/* With --force-new-cluster too, a forked member stops when the cluster's leader reaches it. */
+inline no_fork_serves_beside(leader, member) {
+    forks_detected = !(MAY_FORCE_FORK || FLAG_LEFT_ON) || !HAS(forked, member) || !mem[member].up || !mem[leader].up;
     assert(forks_detected)
 }

@@ -40,6 +40,7 @@ typedef Disk {
     short log[LOG_ROOM];
     short own;              /* this member's incarnation */
     short seen[IDS];        /* the latest of each peer */
+    byte dismissed;         /* the unlisted peers that it ignores */
     bit recovering;
     bit unconfirmed         /* release 0.2.0 only */
 };
@@ -48,6 +49,7 @@ typedef Memory {
     bit up;
     bit renewed;            /* this run has taken its own incarnation */
     bit informed;           /* recovery: the reports suffice */
+    bit current;            /* this run has committed all that a leader had; kept only with MAY_RETURN */
     bit voted;              /* in this run; kept only with MAY_FORK, like the next */
     byte first_length;      /* of the log when this run began */
     byte role;
@@ -80,6 +82,7 @@ byte stale;                 /* the processes whose disks lack what their members
 byte forked;                /* the stale ones that take themselves for the only voter */
 byte diverged;              /* the stale ones that have voted, and then committed entries that their copies lacked */
 byte ahead;                 /* the learners that have committed entries which the operator has given up */
+byte given_up;              /* the members that were added in a history which the operator has given up */
 bit is_split;               /* a stale member has voted, so there may be two histories */
 byte gone;                  /* the members that never run again */
 byte informed[IDS];        /* the peers that have met a member since it last started, grew the cluster or was copied */
@@ -91,6 +94,7 @@ byte informed[IDS];        /* the peers that have met a member since it last sta
 #define NEXT_GROUP(p)   VOTERS_AT(p, disk[p].length)
 #define TRUE_GROUP      VOTERS_OF(committed[committed_length - 1])
 #define HAS_DATA(p)     (disk[p].length > 1)
+#define LISTS(p, q)     HAS(GROUP(p) | NEXT_GROUP(p), ID(q))
 #define IS_ALONE(p)     (GROUP(p) == BIT(ID(p)))
 
 /* The end of a log as one number, so that the greater is the more up to date. */
@@ -102,7 +106,7 @@ hidden Disk no_disk;
 
 inline copy_disk(to, from) {
     to.term = from.term; to.vote = from.vote; to.length = from.length; to.commit = from.commit;
-    to.own = from.own; to.recovering = from.recovering; to.unconfirmed = from.unconfirmed;
+    to.own = from.own; to.dismissed = from.dismissed; to.recovering = from.recovering; to.unconfirmed = from.unconfirmed;
     for (i : 0 .. LOG_ROOM - 1) { to.log[i] = from.log[i] }
     for (i : 0 .. IDS - 1) { to.seen[i] = from.seen[i] }
     skip
@@ -122,7 +126,7 @@ inline forget_reports(p) {
 }
 
 inline stop(p) {
-    mem[p].up = 0; mem[p].renewed = 0; mem[p].holders = 0; mem[p].voted = 0; mem[p].first_length = 0;
+    mem[p].up = 0; mem[p].renewed = 0; mem[p].holders = 0; mem[p].current = 0; mem[p].voted = 0; mem[p].first_length = 0;
     become_follower(p);
     forget_reports(p)
 }
