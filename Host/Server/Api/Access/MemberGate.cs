@@ -7,7 +7,7 @@ namespace ActorEtcd.Host.Server.Api.Access;
 internal sealed class MemberGate(EtcdNode node)
 {
     /// <summary>Whether a call of the route needs no wait. This is on the hot path.</summary>
-    public bool IsOpen(Route route) => !route.NeedsCurrentUsers && (node.IsServing || route.RespondsEarly);
+    public bool IsOpen(Route route) => !route.NeedsCurrentUsers && (route.RespondsEarly || (node.IsServing && route.Requires != Requirement.Root));
 
     /// <exception cref="EtcdException">The member did not get there in time.</exception>
     public async ValueTask EnterAsync(Route route, bool isRead, IRemoteCaller caller)
@@ -20,6 +20,11 @@ internal sealed class MemberGate(EtcdNode node)
         if (route.NeedsCurrentUsers && !isRead)
         {
             await node.LinearizeAsync(isReserved: route.Requires == Requirement.Root).AsTask().WaitAsync(caller.CancellationToken);
+        }
+
+        // Everybody would count as root at a standby that has not copied the users.
+        if (!isRead && !route.RespondsEarly && (route.NeedsCurrentUsers || route.Requires == Requirement.Root))
+        {
             node.RefuseWithoutSourceUsers();
         }
     }

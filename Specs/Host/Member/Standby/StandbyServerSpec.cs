@@ -1,6 +1,8 @@
 using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Host.Member.Routes;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Specs.Host.Server.Api.Forwarding;
 using ActorEtcd.Specs.Host.Server.Dashboard;
 using ActorEtcd.Specs.Support;
 using Xunit;
@@ -48,6 +50,17 @@ public sealed class StandbyServerSpec : IDisposable
         await standby.AssertRefusedAsync("etcdserver: standby is still copying its source", channel => channel.UnaryAsync(AdminMethods.MemberAdd, learner));
         await standby.AssertRefusedAsync("etcdserver: standby is still copying its source", static channel => channel.UnaryAsync(
             EtcdMethods.Alarm, new AlarmRequest { Action = AlarmRequest.Types.AlarmAction.Activate, Alarm = AlarmType.Corrupt }));
+
+        await using (var channel = await standby.ConnectAsync())
+        {
+            var forRoot = AnyCall.Methods.Where(
+                static method => Rpcs.Of(method.Service.FullName, method.Name) is { Requires: Requirement.Root, ReadRequires: null, RespondsEarly: false });
+            foreach (var method in forRoot)
+            {
+                var outcome = await AnyCall.OutcomeAsync(channel, method, "early", GuardedServer.Anonymous);
+                Assert.True(outcome.Contains("standby is still copying its source", StringComparison.Ordinal), $"{method.FullName}: {outcome}");
+            }
+        }
 
         // An operator can still see what is wrong.
         await using var dashboard = await DashboardProcess.StartAsync(standby.Endpoint);
