@@ -18,12 +18,13 @@ internal sealed class ClusterUser(string name, string password, MemberConnection
     private long _requestedAt;
 
     /// <summary>Returns a cached or new auth token, or an empty string if authentication is disabled.</summary>
+    /// <param name="refused">A token that the cluster no longer accepts.</param>
     /// <exception cref="GrpcStatusException">Authentication failed or timed out.</exception>
-    public Task<string> TokenAsync()
+    public Task<string> TokenAsync(string? refused = null)
     {
         lock (_gate)
         {
-            if (_token is null || _token.IsFaulted || time.GetElapsedTime(_requestedAt) > CacheDuration)
+            if (_token is null || _token.IsFaulted || (_token.IsCompletedSuccessfully && _token.Result == refused) || time.GetElapsedTime(_requestedAt) > CacheDuration)
             {
                 _requestedAt = time.GetTimestamp();
                 _token = CallAsync();

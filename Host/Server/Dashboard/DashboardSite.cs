@@ -149,9 +149,10 @@ internal sealed class DashboardSite : IAsyncDisposable
             throw new GrpcStatusException(StatusCode.PermissionDenied, SameOriginRequired);
         }
 
-        if (_user is not null && path != SignInPath && DashboardCaller.Of(http).Token.Length == 0)
+        var actingAs = path != SignInPath && DashboardCaller.Of(http).Token.Length == 0 ? _user : null;
+        if (actingAs is not null)
         {
-            http.RequestHeaders.Authorization = await _user.TokenAsync();
+            http.RequestHeaders.Authorization = await actingAs.TokenAsync();
         }
 
         if (route.Requires != Requirement.Viewer && !path.EndsWith("/watch", StringComparison.Ordinal) && !path.EndsWith("/keepalive", StringComparison.Ordinal))
@@ -161,7 +162,7 @@ internal sealed class DashboardSite : IAsyncDisposable
         }
 
         // Only users take slots, or anonymous clients could hold them all.
-        await RequireUserAsync(http);
+        await RequireUserAsync(http, actingAs);
         try
         {
             await (Interlocked.Increment(ref _open) <= OpenMax
@@ -201,25 +202,34 @@ internal sealed class DashboardSite : IAsyncDisposable
         await GatewayOf(methods).ServeAsync(http, path[GatewayPrefix.Length..]);
     }
 
-    // Neither call needs a quorum or stops at an alarm. Old versions of etcd give anybody their status, so an unknown server gets a read.
-    // ActorEtcd's status needs a user, and unlike a read it adds no refusal to the audit log for a user with few permissions.
-    private async ValueTask RequireUserAsync(HttpCall http)
+    private async ValueTask RequireUserAsync(HttpCall http, ClusterUser? actingAs)
     {
-        var caller = DashboardCaller.Of(http);
         try
         {
-            if (_links.Local is not null || !await TryReadAsync(caller, http.Aborted))
+            await CheckUserAsync(DashboardCaller.Of(http), http.Aborted);
+        }
+        catch (GrpcStatusException refusal) when (actingAs is not null && refusal.Status.Code == StatusCode.Unauthenticated)
+        {
+            http.RequestHeaders.Authorization = await actingAs.TokenAsync(refused: DashboardCaller.Of(http).Token);
+            await CheckUserAsync(DashboardCaller.Of(http), http.Aborted);
+        }
+    }
+
+    // Neither call needs a quorum or stops at an alarm. Old versions of etcd give anybody their status, so an unknown server gets a read.
+    // ActorEtcd's status needs a user, and unlike a read it adds no refusal to the audit log for a user with few permissions.
+    private async ValueTask CheckUserAsync(DashboardCaller caller, CancellationToken cancellation)
+    {
+        try
+        {
+            if (_links.Local is not null || !await TryReadAsync(caller, cancellation))
             {
-                await _calls.CallAsync<StatusResponse>(_links.Any, "maintenance/status", new StatusRequest(), caller, UserCheckTimeout, http.Aborted);
+                await _calls.CallAsync<StatusResponse>(_links.Any, "maintenance/status", new StatusRequest(), caller, UserCheckTimeout, cancellation);
             }
         }
-        catch (GrpcStatusException refusal) when (refusal.Status.Message == EtcdErrors.UserEmpty.Message)
+        catch (GrpcStatusException refusal) when (refusal.Status.Message == EtcdErrors.UserEmpty.Message || refusal.Status.Message == EtcdErrors.AuthOldRevision.Message)
         {
+            // A revoked JWT gets the same error as one that is merely older than the users, so both must sign in again.
             throw new GrpcStatusException(StatusCode.Unauthenticated, refusal.Status.Message);
-        }
-        catch (GrpcStatusException refusal) when (refusal.Status.Message == EtcdErrors.PermissionDenied.Message || refusal.Status.Message == EtcdErrors.AuthOldRevision.Message)
-        {
-            // Only a valid token gets this far.
         }
     }
 
@@ -230,6 +240,11 @@ internal sealed class DashboardSite : IAsyncDisposable
         {
             var request = new RangeRequest { Key = ByteString.CopyFrom(0), Serializable = true, CountOnly = true };
             await _calls.CallAsync<RangeResponse>(_links.Any, "kv/range", request, caller, UserCheckTimeout, cancellation);
+            return true;
+        }
+        catch (GrpcStatusException refusal) when (refusal.Status.Message == EtcdErrors.PermissionDenied.Message)
+        {
+            // A read checks the permission only for a token that is valid and as new as the users. etcd has no call that succeeds for just those.
             return true;
         }
         catch (GrpcStatusException refusal) when (refusal.Status.Message == EtcdErrors.StandbyLoading.Message)

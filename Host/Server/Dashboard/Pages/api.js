@@ -13,7 +13,7 @@ export class ApiError extends Error {
   }
 
   get needsSignIn() {
-    return this.status === 401 || /user name is empty|invalid auth token|auth: revision/.test(this.message);
+    return this.status === 401 || /user name is empty|invalid auth token|auth: revision|revision of auth store/.test(this.message);
   }
 
   get isDenied() {

@@ -8,7 +8,7 @@ using Xunit;
 namespace ActorEtcd.Specs.Host.Server.Api.Access;
 
 /// <summary>A member in this process with every API on and auth enabled. The key "secret" and its lease 7 are beyond the user "u".</summary>
-public sealed class GuardedMember : IAsyncLifetime, IDisposable
+public class GuardedMember : IAsyncLifetime, IDisposable
 {
     private readonly TempDir _dir = new();
     private readonly HttpClient _http = new();
@@ -25,6 +25,9 @@ public sealed class GuardedMember : IAsyncLifetime, IDisposable
 
     public string RootToken { get; private set; } = string.Empty;
 
+    /// <summary>Tokens of users with the root role that were then deleted, created again or given another password.</summary>
+    public IReadOnlyList<(string Who, string Token)> RevokedTokens { get; private set; } = [];
+
     internal EtcdChannel Channel { get; private set; } = null!;
 
     public static string Basic(string credentials) => "Basic " + Convert.ToBase64String(Encoding.UTF8.GetBytes(credentials));
@@ -36,14 +39,34 @@ public sealed class GuardedMember : IAsyncLifetime, IDisposable
             [
                 $"--data-dir={_dir.Path}/data", $"--listen-client-urls={client}", $"--advertise-client-urls={client}", $"--listen-peer-urls={peer}",
                 $"--initial-advertise-peer-urls={peer}", $"--listen-metrics-urls=http://127.0.0.1:{MetricsPort}", "--enable-pprof",
-                "--auth-token-ttl=3600", GuardedServer.CheapHashes,
+                "--auth-token-ttl=3600", $"--auth-token={TokensOf(_dir.Path)}", GuardedServer.CheapHashes,
             ],
             NullLoggerFactory.Instance);
         Channel = await EtcdChannel.ConnectAsync("127.0.0.1", Port);
+        string[] revoked = ["deleted", "recreated", "changed"];
+        foreach (var name in revoked)
+        {
+            await GuardedServer.AddUserAsync(Channel, name, "pw", "root");
+        }
+
         await GuardedServer.EnableWithUserAsync(Channel);
+        foreach (var name in revoked)
+        {
+            RevokedTokens = [.. RevokedTokens, ($"a {name} user", (await GuardedServer.LoginAsync(Channel, name, "pw"))[0].Value)];
+        }
+
+        await ChangeUsersAsync("user/delete", """{"name":"deleted"}""");
+        await ChangeUsersAsync("user/delete", """{"name":"recreated"}""");
+        await ChangeUsersAsync("user/add", """{"name":"recreated","password":"pw"}""");
+        await ChangeUsersAsync("user/grant", """{"user":"recreated","role":"root"}""");
+        await ChangeUsersAsync("user/changepw", """{"name":"changed","password":"other"}""");
         UserToken = (await GuardedServer.LoginAsync(Channel, "u", "pw"))[0].Value;
         await ResetAsync();
     }
+
+    /// <summary>Calls a method under <c>/v3/auth/</c> as root. That outdates every JWT.</summary>
+    public async Task ChangeUsersAsync(string path, string body)
+        => Assert.Equal(200, (await SendAsync("POST", "/v3/auth/" + path, (await GuardedServer.LoginAsync(Channel, "root", "root"))[0].Value, body)).Status);
 
     /// <summary>Undoes what root's calls can change.</summary>
     public async Task ResetAsync()
@@ -84,7 +107,15 @@ public sealed class GuardedMember : IAsyncLifetime, IDisposable
 
     public void Dispose()
     {
+        Dispose(disposing: true);
+        GC.SuppressFinalize(this);
+    }
+
+    protected virtual void Dispose(bool disposing)
+    {
         _http.Dispose();
         _dir.Dispose();
     }
+
+    protected virtual string TokensOf(string directory) => "simple";
 }

@@ -17,10 +17,11 @@ using GrpcCall = ActorEtcd.Host.Server.Api.Grpc.GrpcCall;
 namespace ActorEtcd.Specs.Host.Server.Api.Access;
 
 /// <summary>
-/// Calls everything that a member has registered as an anonymous client, a narrow user and root. What is expected does not come from the
-/// route table: a route is for root alone, unless the security page lists it as open or this spec names it.
+/// Calls everything that a member has registered as an anonymous client, a narrow user, users whose tokens were revoked, and root. What is
+/// expected does not come from the route table: a route is for root alone, unless the security page lists it as open or this spec
+/// names it.
 /// </summary>
-public sealed partial class RouteAccessSpec(GuardedMember member) : IClassFixture<GuardedMember>
+public sealed partial class RouteAccessSpec(GuardedMember member, JwtMember jwtMember) : IClassFixture<GuardedMember>, IClassFixture<JwtMember>
 {
     private const string Secret = "\"c2VjcmV0\"";
 
@@ -48,19 +49,22 @@ public sealed partial class RouteAccessSpec(GuardedMember member) : IClassFixtur
             .Select(static method => $"/{method.Service.FullName}/{method.Name}").Order(StringComparer.Ordinal),
         Rpcs.All.Select(static route => route.Path).Order(StringComparer.Ordinal));
 
-    [Fact]
-    public async Task Every_registered_rpc_admits_only_its_callers()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Every_registered_rpc_admits_only_its_callers(bool usesJwt)
     {
+        var target = usesJwt ? jwtMember : member;
         var methods = ServiceDescriptors.All.SelectMany(static file => file.Services).SelectMany(static service => service.Methods)
             .ToDictionary(static method => $"/{method.Service.FullName}/{method.Name}");
         List<string> wrong = [];
-        Assert.Equal(methods.Count, member.Server.Surface.Registered.Methods.Paths.Count());
-        foreach (var path in member.Server.Surface.Registered.Methods.Paths)
+        Assert.Equal(methods.Count, target.Server.Surface.Registered.Methods.Paths.Count());
+        foreach (var path in target.Server.Surface.Registered.Methods.Paths)
         {
             var request = JsonParser.Default.Parse(RequestOf(methods[path].Name, path), methods[path].InputType).ToByteArray();
-            await CheckAsync(wrong, path, path, async token =>
+            await CheckAsync(target, wrong, path, path, async token =>
             {
-                await using var call = member.Channel.Duplex(
+                await using var call = target.Channel.Duplex(
                     RawMethod.Of(methods[path].Service.FullName, methods[path].Name), metadata: token is null ? [] : [new("token", token)]);
                 try
                 {
@@ -79,10 +83,13 @@ public sealed partial class RouteAccessSpec(GuardedMember member) : IClassFixtur
         Assert.True(wrong.Count == 0, string.Join('\n', wrong));
     }
 
-    [Fact]
-    public async Task Every_gateway_path_admits_only_the_callers_of_its_rpc()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Every_gateway_path_admits_only_the_callers_of_its_rpc(bool usesJwt)
     {
-        var id = System.Text.Json.Nodes.JsonNode.Parse((await member.SendAsync("POST", "/v3/auth/status", null, "{}")).Body)!["header"]!["member_id"];
+        var target = usesJwt ? jwtMember : member;
+        var id = System.Text.Json.Nodes.JsonNode.Parse((await target.SendAsync("POST", "/v3/auth/status", null, "{}")).Body)!["header"]!["member_id"];
         string[] calledAtMember = [.. CallAtMember().Matches(Repository.Read("Host/Server/Dashboard/Pages/cluster.js")).Select(static call => call.Groups[1].Value)];
         Assert.NotEmpty(calledAtMember);
         List<string> wrong = [];
@@ -93,35 +100,38 @@ public sealed partial class RouteAccessSpec(GuardedMember member) : IClassFixtur
                 var rpc = $"/{method.Service.FullName}/{method.Name}";
                 if (prefix.Contains("/member/", StringComparison.Ordinal) && !calledAtMember.Contains(path))
                 {
-                    var (status, body) = await member.SendAsync("POST", prefix + path, member.RootToken, RequestOf(method.Name, rpc));
+                    var (status, body) = await target.SendAsync("POST", prefix + path, target.RootToken, RequestOf(method.Name, rpc));
                     Assert.True(status == 404 && body.Contains("serves only", StringComparison.Ordinal), $"no page calls {prefix}{path}: {status} {body}");
                     continue;
                 }
 
-                await CheckAsync(wrong, prefix + path, rpc, async token => (await member.SendAsync("POST", prefix + path, token, RequestOf(method.Name, rpc))).Body);
+                await CheckAsync(target, wrong, prefix + path, rpc, async token => (await target.SendAsync("POST", prefix + path, token, RequestOf(method.Name, rpc))).Body);
             }
         }
 
         Assert.True(wrong.Count == 0, string.Join('\n', wrong));
     }
 
-    [Fact]
-    public async Task Every_registered_http_route_admits_only_its_callers()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Every_registered_http_route_admits_only_its_callers(bool usesJwt)
     {
-        var (_, client, metrics) = member.Server.Surface.Registered;
+        var target = usesJwt ? jwtMember : member;
+        var (_, client, metrics) = target.Server.Surface.Registered;
         List<string> wrong = [];
-        foreach (var (path, port) in client.Paths.Except(Gateways).Select(path => (path, member.Port)).Concat(metrics.Paths.Select(path => (path, member.MetricsPort))))
+        foreach (var (path, port) in client.Paths.Except(Gateways).Select(path => (path, target.Port)).Concat(metrics.Paths.Select(path => (path, target.MetricsPort))))
         {
             foreach (var method in (string[])["GET", "POST", "PUT", "DELETE"])
             {
                 // The page lists routes for reading. Root shows which methods a route has.
-                var (status, _) = await member.SendAsync(method, path, member.RootToken, method == "GET" ? null : "{}", port);
+                var (status, _) = await target.SendAsync(method, path, target.RootToken, method == "GET" ? null : "{}", port);
                 if (status != 405)
                 {
                     var rule = method == "GET" || path is "/metrics" or "/dashboard/api/snapshot/" || !IsOpen(path) ? path : $"{method} {path}";
-                    await CheckAsync(wrong, $"{method} {path}", rule, async token =>
+                    await CheckAsync(target, wrong, $"{method} {path}", rule, async token =>
                     {
-                        var (code, body) = await member.SendAsync(method, path, token, method == "GET" ? null : "{}", port);
+                        var (code, body) = await target.SendAsync(method, path, token, method == "GET" ? null : "{}", port);
                         return code == 401 ? "permission denied" : path == "/metrics" || path == "/dashboard/" ? string.Empty : body;
                     });
                 }
@@ -293,7 +303,7 @@ public sealed partial class RouteAccessSpec(GuardedMember member) : IClassFixtur
         return response;
     }
 
-    private async Task CheckAsync(List<string> wrong, string name, string rule, Func<string?, Task<string>> call)
+    private static async Task CheckAsync(GuardedMember member, List<string> wrong, string name, string rule, Func<string?, Task<string>> call)
     {
         if (rule.EndsWith("/Observe", StringComparison.Ordinal))
         {
@@ -302,10 +312,18 @@ public sealed partial class RouteAccessSpec(GuardedMember member) : IClassFixtur
         }
 
         bool? forUser = IsOpen(rule) || ForAnyUser.Contains(rule) ? true : ForTheUsersOwnKeys.Contains(rule) ? null : false;
-        foreach (var (who, token, isAdmitted) in new[] { ("anonymous", null, IsOpen(rule)), ("a user", member.UserToken, forUser), ("root", (string?)member.RootToken, true) })
+        (string Who, string? Token, bool? IsAdmitted)[] callers =
+        [
+            ("anonymous", null, IsOpen(rule)),
+            .. member.RevokedTokens.Select(revoked => (revoked.Who, (string?)revoked.Token, IsOpen(rule) ? (bool?)null : false)),
+            ("a user", member.UserToken, forUser),
+            ("root", member.RootToken, true),
+        ];
+        foreach (var (who, token, isAdmitted) in callers)
         {
             var response = await call(token).WaitAsync(TimeSpan.FromSeconds(60));
-            if (Refusal().IsMatch(response) == isAdmitted)
+            var isRevoked = member.RevokedTokens.Any(revoked => revoked.Token == token);
+            if (TokenRefusal().IsMatch(response) ? !isRevoked : Refusal().IsMatch(response) == isAdmitted)
             {
                 wrong.Add($"{name} as {who}: {response[..Math.Min(response.Length, 200)]}");
             }
@@ -319,6 +337,9 @@ public sealed partial class RouteAccessSpec(GuardedMember member) : IClassFixtur
 
     [GeneratedRegex("permission denied|user name is empty")]
     private static partial Regex Refusal();
+
+    [GeneratedRegex("invalid auth token|revision of auth store is old")]
+    private static partial Regex TokenRefusal();
 
     [GeneratedRegex(@"v3At\([^,]+, '([^']+)'")]
     private static partial Regex CallAtMember();
