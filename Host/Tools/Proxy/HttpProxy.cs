@@ -78,13 +78,21 @@ internal sealed class HttpProxy : IDisposable
 
     private async ValueTask PassAsync(HttpCall call)
     {
+        // The proxy opens no tunnels. Methods are case-sensitive, but the HTTP client would send "head" as HEAD.
+        if (call.Method == HttpMethods.Connect || call.Method.Any(char.IsAsciiLetterLower))
+        {
+            call.ResponseHeaders.Allow = "GET, HEAD, POST, PUT, DELETE, OPTIONS";
+            await ErrorAsync(call, StatusCodes.Status405MethodNotAllowed, "method not allowed");
+            return;
+        }
+
         if (await call.ReadBodyAsync(BodyBytesMax) is not { } body)
         {
             await ErrorAsync(call, StatusCodes.Status413PayloadTooLarge, "request body too large");
             return;
         }
 
-        // The HTTP client refuses to send these, which would count as a failure of every endpoint.
+        // The HTTP client refuses to send these.
         if (call.RequestHeaders.Any(static header => !Ascii.IsValid(header.Value.ToString())))
         {
             await ErrorAsync(call, StatusCodes.Status400BadRequest, "request headers must be ASCII");
@@ -123,7 +131,11 @@ internal sealed class HttpProxy : IDisposable
         }
         catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException && !call.Aborted.IsCancellationRequested)
         {
-            _endpoints.Failed(endpoint);
+            if (ConnectFailure.IsUnreachable(failure))
+            {
+                _endpoints.Failed(endpoint);
+            }
+
             _log.Write(LogSeverity.Warn, Caller, "failed to direct request", ("endpoint", endpoint.ToString()), ("error", failure.Message));
             return null;
         }

@@ -4,7 +4,6 @@ using System.Net;
 using System.Net.Sockets;
 using ActorEtcd.Host.Client.SrvRecords;
 using ActorEtcd.Host.Logging;
-using ActorEtcd.Persistence.Platform;
 
 namespace ActorEtcd.Host.Tools.Proxy;
 
@@ -24,6 +23,8 @@ internal sealed class TcpGateway : IAsyncDisposable
     private readonly Lock _reloadGate = new();
     private readonly TimeSpan _retryDelay;
     private readonly LogWriter _log;
+    private readonly GatewayConnections _connections;
+    private readonly Func<Socket> _newSocket;
     private readonly CancellationTokenSource _stopping = new();
     private readonly Task _accepting;
     private readonly Task _monitoring;
@@ -31,14 +32,15 @@ internal sealed class TcpGateway : IAsyncDisposable
     private int _picked;
 
     private TcpGateway(
-        TcpListener listener, IEnumerable<SrvRecord> endpoints, TimeSpan retryDelay, LogWriter log, Func<IReadOnlyList<SrvRecord>?>? reload)
+        TcpListener listener, IEnumerable<SrvRecord> endpoints, TimeSpan retryDelay, LogWriter log, Func<IReadOnlyList<SrvRecord>?>? reload, Func<Socket>? newSocket)
     {
         _listener = listener;
         _reload = reload;
         _remotes = [.. endpoints.Select(static endpoint => new Remote(endpoint))];
         _retryDelay = retryDelay;
         _log = log;
-        FileDescriptors.RaiseLimit();
+        _connections = new GatewayConnections(GatewayConnections.LimitOfProcess(), log);
+        _newSocket = newSocket ?? (static () => new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true });
         _accepting = AcceptAsync();
         _monitoring = Task.WhenAll(MonitorAsync(), reload is null ? Task.CompletedTask : KeepReloadingAsync());
     }
@@ -49,13 +51,19 @@ internal sealed class TcpGateway : IAsyncDisposable
     /// <param name="endpoints">Connections are distributed by weight among the reachable endpoints with the lowest priority value.</param>
     /// <param name="retryDelay">The interval between probes of unreachable endpoints.</param>
     /// <param name="reload">Returns new endpoints, or null if they are unchanged. Connections to the others are closed.</param>
+    /// <param name="newSocket">Creates the sockets to the endpoints.</param>
     /// <exception cref="SocketException">The address cannot be bound.</exception>
     public static TcpGateway Start(
-        IPEndPoint listen, IEnumerable<SrvRecord> endpoints, TimeSpan retryDelay, LogWriter log, Func<IReadOnlyList<SrvRecord>?>? reload = null)
+        IPEndPoint listen,
+        IEnumerable<SrvRecord> endpoints,
+        TimeSpan retryDelay,
+        LogWriter log,
+        Func<IReadOnlyList<SrvRecord>?>? reload = null,
+        Func<Socket>? newSocket = null)
     {
         var listener = new TcpListener(listen);
         listener.Start();
-        return new TcpGateway(listener, endpoints, retryDelay, log, reload);
+        return new TcpGateway(listener, endpoints, retryDelay, log, reload, newSocket);
     }
 
     public async ValueTask DisposeAsync()
@@ -92,8 +100,28 @@ internal sealed class TcpGateway : IAsyncDisposable
     private async Task ServeAsync(Socket client)
     {
         using var taken = client;
-        while (Pick() is { } remote)
+        var address = ((IPEndPoint)client.RemoteEndPoint!).Address;
+        if (!_connections.TryAdd(address))
         {
+            return;
+        }
+
+        try
+        {
+            await ForwardAsync(client);
+        }
+        finally
+        {
+            _connections.Remove(address);
+        }
+    }
+
+    private async Task ForwardAsync(Socket client)
+    {
+        List<Remote> tried = [];
+        while (Pick(tried) is { } remote)
+        {
+            tried.Add(remote);
             using var server = await TryConnectAsync(remote);
             if (server is not null && !remote.Removed.IsCancellationRequested)
             {
@@ -138,17 +166,24 @@ internal sealed class TcpGateway : IAsyncDisposable
 
     private async Task<Socket?> TryConnectAsync(Remote remote)
     {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        Socket? socket = null;
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token, remote.Removed.Token);
         limit.CancelAfter(ConnectTimeout);
         try
         {
+            socket = _newSocket();
             await socket.ConnectAsync(remote.Record.Target, remote.Record.Port, limit.Token);
             return socket;
         }
         catch (Exception failure) when (failure is SocketException or OperationCanceledException)
         {
-            socket.Dispose();
+            socket?.Dispose();
+            if (ConnectFailure.IsLocal(failure))
+            {
+                _log.Write(LogSeverity.Warn, Caller, "failed to open a connection", ("address", remote.ToString()), ("error", failure.Message));
+                return null;
+            }
+
             remote.IsActive = false;
             _log.Write(
                 LogSeverity.Warn, Caller, "deactivated endpoint", ("address", remote.ToString()), ("interval", _retryDelay.ToString("c", CultureInfo.InvariantCulture)), ("error", failure.Message));
@@ -157,7 +192,7 @@ internal sealed class TcpGateway : IAsyncDisposable
     }
 
     // RFC 2782: choose the lowest priority value, then by weight. Zero-weight records get a small share.
-    private Remote? Pick()
+    private Remote? Pick(List<Remote> tried)
     {
         // A client that reconnects right after a switch would otherwise be refused, and gRPC then backs off for a second.
         if (_reload is not null)
@@ -165,7 +200,7 @@ internal sealed class TcpGateway : IAsyncDisposable
             Reload();
         }
 
-        var active = _remotes.Where(static remote => remote.IsActive).ToArray();
+        var active = _remotes.Where(remote => remote.IsActive && !tried.Contains(remote)).ToArray();
         if (active.Length == 0)
         {
             return null;

@@ -73,6 +73,65 @@ public sealed class TcpGatewaySpec : IDisposable
         Assert.Equal(string.Empty, await AskAsync(gateway));
     }
 
+    [Theory]
+    [InlineData(SocketError.TooManyOpenSockets)]
+    [InlineData(SocketError.AddressNotAvailable)]
+    public async Task Endpoint_stays_active_when_the_gateway_itself_lacks_resources(SocketError error)
+    {
+        using var a = new Speaker("a");
+        int sockets = 0;
+        await using var gateway = TcpGateway.Start(
+            new IPEndPoint(IPAddress.Loopback, 0),
+            [a.Record()],
+            TimeSpan.FromHours(1),
+            _log,
+            newSocket: () => Interlocked.Increment(ref sockets) == 1 ? throw new SocketException((int)error) : new Socket(SocketType.Stream, ProtocolType.Tcp));
+
+        using var first = new TcpClient();
+        await first.ConnectAsync((IPEndPoint)gateway.EndPoint);
+        Assert.Equal(0, await first.GetStream().ReadAsync(new byte[1]).AsTask().WaitAsync(Within));
+        Assert.Equal("a: hello", await AskAsync(gateway));
+    }
+
+    [Fact]
+    public async Task Command_closes_connections_beyond_its_limit_and_serves_again_when_others_end()
+    {
+        using var a = new Speaker("a");
+        var address = new IPEndPoint(IPAddress.Loopback, FreePorts.Next());
+
+        // This heap allows 128 connections.
+        await using var gateway = new ChildProcess(
+            ActorEtcdProcess.Executable(),
+            ["gateway", "start", "--listen-addr", $"{address}", "--endpoints", $"127.0.0.1:{a.Record().Port}"],
+            [new("DOTNET_GCHeapHardLimit", "0x2000000")]);
+        await gateway.WaitForLineAsync("ready to proxy client requests");
+        List<TcpClient> clients = [.. Enumerable.Range(0, 129).Select(static _ => new TcpClient())];
+        try
+        {
+            foreach (TcpClient client in clients)
+            {
+                await client.ConnectAsync(address);
+            }
+
+            Assert.Equal(0, await clients[^1].GetStream().ReadAsync(new byte[1]).AsTask().WaitAsync(Within));
+            await gateway.WaitForLineAsync("refusing connections");
+        }
+        finally
+        {
+            clients.ForEach(static client => client.Dispose());
+        }
+
+        await Poll.UntilAsync("room for a connection", Within, async () => await AskAsync(address) == "a: hello");
+    }
+
+    [Fact]
+    public void Address_with_many_connections_leaves_room_for_another()
+    {
+        var connections = new GatewayConnections(limit: 90, _log);
+        Assert.Equal(80, Enumerable.Range(0, 90).Count(_ => connections.TryAdd(IPAddress.Loopback)));
+        Assert.True(connections.TryAdd(IPAddress.IPv6Loopback));
+    }
+
     [Fact]
     public async Task Command_passes_a_client_on_and_ends_with_the_signal()
     {
@@ -129,11 +188,13 @@ public sealed class TcpGatewaySpec : IDisposable
     private TcpGateway Start(TimeSpan retryDelay, params SrvRecord[] endpoints)
         => TcpGateway.Start(new IPEndPoint(IPAddress.Loopback, 0), endpoints, retryDelay, _log);
 
+    private static Task<string> AskAsync(TcpGateway gateway) => AskAsync((IPEndPoint)gateway.EndPoint);
+
     // Sends a message, half-closes the connection and reads the whole response.
-    private static async Task<string> AskAsync(TcpGateway gateway)
+    private static async Task<string> AskAsync(IPEndPoint gateway)
     {
         using var client = new TcpClient();
-        await client.ConnectAsync((IPEndPoint)gateway.EndPoint).WaitAsync(Within);
+        await client.ConnectAsync(gateway).WaitAsync(Within);
         await using NetworkStream stream = client.GetStream();
         await stream.WriteAsync("hello"u8.ToArray());
         client.Client.Shutdown(SocketShutdown.Send);
