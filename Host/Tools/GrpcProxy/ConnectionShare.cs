@@ -19,14 +19,21 @@ internal sealed class ConnectionShare(long streams, IGrpcGuard? log) : IGrpcGuar
 
     private readonly ConditionalWeakTable<ClientAccount, SemaphoreSlim> _longLived = [];
     private readonly ConditionalWeakTable<ClientAccount, SemaphoreSlim> _brief = [];
+    private readonly ConditionalWeakTable<ClientAccount, SemaphoreSlim> _streamRequests = [];
 
     public GrpcHandler Wrap(Route route, GrpcHandler handler)
     {
         GrpcHandler bounded = Coalesced.Contains(route) ? handler
             : LongLived.Contains(route) ? call => RunOrRefuseAsync(call, handler)
-            : call => RunInTurnAsync(call, handler);
+            : call => RunInTurnAsync(_brief, call, handler);
         return log?.Wrap(route, bounded) ?? bounded;
     }
+
+    /// <summary>
+    /// Handles one request of a watch or keep-alive stream, which can cost a call at a member. These are counted apart too, so that a
+    /// renewal never queues behind writes.
+    /// </summary>
+    public ValueTask RunStreamRequestAsync(GrpcCall call, GrpcHandler handler) => RunInTurnAsync(_streamRequests, call, handler);
 
     private static SemaphoreSlim SlotsOf(ConditionalWeakTable<ClientAccount, SemaphoreSlim> table, GrpcCall call, long count)
         => table.GetOrAdd(call.Account!, static (_, slots) => new SemaphoreSlim(slots), (int)Math.Clamp(count, 1, int.MaxValue));
@@ -49,9 +56,9 @@ internal sealed class ConnectionShare(long streams, IGrpcGuard? log) : IGrpcGuar
         }
     }
 
-    private async ValueTask RunInTurnAsync(GrpcCall call, GrpcHandler handler)
+    private async ValueTask RunInTurnAsync(ConditionalWeakTable<ClientAccount, SemaphoreSlim> table, GrpcCall call, GrpcHandler handler)
     {
-        var slots = SlotsOf(_brief, call, streams / 16);
+        var slots = SlotsOf(table, call, streams / 16);
         await slots.WaitAsync(call.CancellationToken);
         try
         {

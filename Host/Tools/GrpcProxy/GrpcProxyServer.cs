@@ -159,7 +159,8 @@ internal sealed class GrpcProxyServer : IAsyncDisposable
 
     private GrpcMethodTable Methods()
     {
-        var table = new GrpcMethodTable(_registry, new ConnectionShare(ClientLimits.OfProcess().Streams, _options.LogsCalls ? new CallLog(_log) : null));
+        var share = new ConnectionShare(ClientLimits.OfProcess().Streams, _options.LogsCalls ? new CallLog(_log) : null);
+        var table = new GrpcMethodTable(_registry, share);
         var metrics = new ProxyMetrics(_registry);
         var seen = new RevisionsSeen();
         var passage = new CallForwarder(_upstream);
@@ -168,8 +169,8 @@ internal sealed class GrpcProxyServer : IAsyncDisposable
         var access = new AnonymousAccess(_upstream, _space, TimeProvider.System);
         var leases = _space.IsWhole ? null : new NamespacedLeases(_upstream, _space, TimeProvider.System);
         new KvProxy(_upstream, KvOf(seen), access, leases, seen, metrics, _options.OrdersSerializableReads).Register(table, _space);
-        new WatchProxy(_upstream, _space, seen, hub).Register(table);
-        new LeaseProxy(_upstream, leases).Register(table);
+        new WatchProxy(_upstream, _space, seen, hub, share).Register(table);
+        new LeaseProxy(_upstream, leases, share).Register(table);
         new ClusterProxy(_upstream, _options, _registration).Register(table);
         new HealthProxy(_upstream).Register(table);
         ReflectionProxy.Register(table, _upstream);

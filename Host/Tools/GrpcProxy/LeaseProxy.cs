@@ -7,7 +7,7 @@ namespace ActorEtcd.Host.Tools.GrpcProxy;
 
 /// <summary>Coalesces <c>LeaseKeepAlive</c> streams. The other lease methods are forwarded.</summary>
 /// <param name="leases">Null without a namespace.</param>
-internal sealed class LeaseProxy(Upstream upstream, NamespacedLeases? leases)
+internal sealed class LeaseProxy(Upstream upstream, NamespacedLeases? leases, ConnectionShare share)
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<string, LeaseRenewals> _renewals = [];
@@ -23,11 +23,8 @@ internal sealed class LeaseProxy(Upstream upstream, NamespacedLeases? leases)
         {
             while (await requests.MoveNextAsync())
             {
-                var lease = requests.Current.ID;
-                var response = leases is not null && await leases.HeaderIfForeignAsync(lease, context) is { } header
-                    ? new LeaseKeepAliveResponse { Header = header, ID = lease }
-                    : await renewals.RenewAsync(lease, context.Cancellation);
-                if (!await call.RespondAndFlushAsync(response))
+                await share.RunStreamRequestAsync(call, RenewAsync);
+                if (!await call.FlushAsync())
                 {
                     return;
                 }
@@ -36,6 +33,14 @@ internal sealed class LeaseProxy(Upstream upstream, NamespacedLeases? leases)
         finally
         {
             await LeaveAsync(context.Identity, renewals);
+        }
+
+        async ValueTask RenewAsync(GrpcCall stream)
+        {
+            var lease = requests.Current.ID;
+            stream.Respond(leases is not null && await leases.HeaderIfForeignAsync(lease, context) is { } header
+                ? new LeaseKeepAliveResponse { Header = header, ID = lease }
+                : await renewals.RenewAsync(lease, context.Cancellation));
         }
     }
 

@@ -8,7 +8,7 @@ using Akka.Actor;
 namespace ActorEtcd.Host.Tools.GrpcProxy;
 
 /// <summary>The proxy's <c>Watch</c> service, which coalesces many client watches into few upstream watches.</summary>
-internal sealed class WatchProxy(Upstream upstream, KeyNamespace space, RevisionsSeen seen, IActorRef hub)
+internal sealed class WatchProxy(Upstream upstream, KeyNamespace space, RevisionsSeen seen, IActorRef hub, ConnectionShare share)
 {
     private const long FlushBytes = 64 * 1024;
 
@@ -26,7 +26,7 @@ internal sealed class WatchProxy(Upstream upstream, KeyNamespace space, Revision
             while (await requests.MoveNextAsync())
             {
                 await outbox.Responses.WaitForCapacityAsync(sending);
-                await stream.HandleAsync(requests.Current);
+                await share.RunStreamRequestAsync(call, _ => stream.HandleAsync(requests.Current));
             }
 
             // As in etcd, a half-close does not close the stream: events continue until the client disconnects.
