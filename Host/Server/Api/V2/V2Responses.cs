@@ -103,7 +103,7 @@ internal static class V2Responses
 
             // Kestrel discards writes after a disconnect without saying so.
             call.Aborted.ThrowIfCancellationRequested();
-            if (HttpMethods.IsHead(call.Method) || (await call.ResponseBody.WriteAsync(Encoding.UTF8.GetBytes(piece))).IsCompleted)
+            if (call.Method == HttpMethods.Head || (await call.ResponseBody.WriteAsync(Encoding.UTF8.GetBytes(piece))).IsCompleted)
             {
                 return;
             }

@@ -164,7 +164,9 @@ internal sealed class HttpCall : IRemoteCaller
         _response.StatusCode = status;
         _response.Headers.ContentType = contentType;
         _response.Headers.ContentLength = body.Length;
-        if (!HttpMethods.IsHead(Method))
+
+        // The web server compares the method by case, and expects a body for "head".
+        if (Method != HttpMethods.Head)
         {
             await _body.Writer.WriteAsync(body);
         }
