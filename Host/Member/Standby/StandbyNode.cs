@@ -24,7 +24,10 @@ internal sealed class StandbyNode(EtcdNode node) : IStandbyNode
     {
         foreach (var alarm in node.Alarms)
         {
-            yield return $"the standby has an alarm ({Fence.Describe(alarm)}); remove its cause and disarm it";
+            yield return Fence.IsFence(alarm)
+                ? $"a standby of this standby has fenced it ({Fence.Describe(alarm)}); if that one was promoted, this one is outdated and must stay fenced; "
+                    + "otherwise abort that promotion, and run 'etcdctl alarm disarm' here if the alarm remains"
+                : $"the standby has an alarm ({Fence.Describe(alarm)}); remove its cause and disarm it";
         }
 
         long used = SpaceUse.LiveBytes(node.View, node.V2.State);

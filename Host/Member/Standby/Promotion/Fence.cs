@@ -19,6 +19,9 @@ internal sealed class Fence(IPromotionSource source, ulong standbyId)
     public static string Describe(AlarmMember alarm)
         => $"memberID:{alarm.Member.Value} alarm:{(alarm.Alarm == AlarmType.Corrupt ? "CORRUPT" : "NOSPACE")}";
 
+    /// <summary>Whether any standby has raised the alarm.</summary>
+    public static bool IsFence(AlarmMember alarm) => alarm.Member.Value / Attempts / Standbys == Marker / Attempts / Standbys;
+
     /// <inheritdoc cref="IsAmong(IEnumerable{AlarmMember}, ulong)"/>
     public static bool IsAmong(IEnumerable<AlarmMember> alarms, ulong standby, ulong attempt) => alarms.Contains(new AlarmMember(MemberOf(standby, attempt), AlarmType.Corrupt));
 
@@ -71,8 +74,6 @@ internal sealed class Fence(IPromotionSource source, ulong standbyId)
         : IsFence(alarm)
             ? $"another standby has fenced the source ({Describe(alarm)}); if that one was promoted, the source is outdated and must stay fenced; otherwise abort its promotion"
             : $"the source has an alarm ({Describe(alarm)}); remove its cause and disarm it");
-
-    private static bool IsFence(AlarmMember alarm) => alarm.Member.Value / Attempts / Standbys == Marker / Attempts / Standbys;
 
     private static MemberId MemberOf(ulong standby, ulong attempt) => new(Marker + (standby % Standbys * Attempts) + (attempt % Attempts));
 

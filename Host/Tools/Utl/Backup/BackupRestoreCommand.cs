@@ -1,6 +1,7 @@
 using ActorEtcd.Host.Backup.Reading;
 using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Member.Import;
+using ActorEtcd.Host.Member.Standby.Promotion;
 using ActorEtcd.Host.Server.Startup;
 using ActorEtcd.Host.Tools.Restore;
 using ActorEtcd.Persistence.Import;
@@ -81,7 +82,13 @@ internal static class BackupRestoreCommand
     {
         var replay = new BackupReplay(invocation.Archive, timeline, import, invocation.Progress) { SkipsHashCheck = invocation.Flags.Switch("skip-hash-check") };
         var state = await replay.RestoreAsync(target, invocation.Interrupted);
-        if (!state.Applier.Alarms.IsEmpty)
+        if (state.Applier.Alarms.Any(Fence.IsFence))
+        {
+            invocation.Progress.Warn("a standby had fenced the cluster for its promotion, so the restored cluster rejects writes. If that standby was promoted, "
+                + "it has the newer data, and without the fence both accept writes. Run `etcdctl standby status` at every standby, "
+                + "and `etcdctl alarm disarm` only if none is promoted or promoting");
+        }
+        else if (!state.Applier.Alarms.IsEmpty)
         {
             invocation.Progress.Warn("an alarm was active then, so the restored cluster rejects writes until you run `etcdctl alarm disarm`");
         }
