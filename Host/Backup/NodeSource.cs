@@ -2,6 +2,7 @@ using ActorEtcd.Apply;
 using ActorEtcd.Backup;
 using ActorEtcd.Client;
 using ActorEtcd.Host.Backup.Writing;
+using ActorEtcd.Messages;
 using ActorEtcd.Store;
 using Akka.Actor;
 
@@ -29,6 +30,9 @@ internal sealed class NodeSource(EtcdNode node, BackupFeed feed, ActorSystem sys
     public Task<CapturedBase> CaptureAsync(CancellationToken cancellation) => OffActorAsync(node.CaptureBaseAsync(), cancellation);
 
     public Task CatchUpAsync(CancellationToken cancellation) => OffActorAsync(node.LinearizeAsync(), cancellation);
+
+    public Task CommitEmptyAsync(CancellationToken cancellation) =>
+        OffActorAsync(node.AlarmAsync(new AlarmRequest(AlarmAction.Get, MemberId.None, AlarmType.None)), cancellation);
 
     public bool MustRelease(Segment segment) => node.Settings.Apply.Space.IsFull && !node.Settings.Segments.TryGet(segment.Id, out _);
 

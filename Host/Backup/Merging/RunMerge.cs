@@ -23,7 +23,7 @@ internal sealed class RunMerge(BackupArchive archive, MergePolicy policy, Delete
         {
             foreach (var stretch in SmallStretches(cover).Where(stretch => stretch.Count >= policy.ObjectsMin))
             {
-                await MergeAsync(stretch, cancellation).ConfigureAwait(false);
+                await MergeAsync(stretch, cover[0], cancellation).ConfigureAwait(false);
             }
         }
         catch (BackupBrokenException)
@@ -65,7 +65,7 @@ internal sealed class RunMerge(BackupArchive archive, MergePolicy policy, Delete
         }
     }
 
-    private async Task MergeAsync(List<LogFile> stretch, CancellationToken cancellation)
+    private async Task MergeAsync(List<LogFile> stretch, LogFile firstOfRun, CancellationToken cancellation)
     {
         var merged = new MergedContent(policy.ObjectBytes);
         var contents = ReadAhead.SelectAsync(
@@ -73,6 +73,13 @@ internal sealed class RunMerge(BackupArchive archive, MergePolicy policy, Delete
         await foreach (var (file, content) in contents.ConfigureAwait(false))
         {
             ObjectsRead++;
+
+            // Only its end shows from where on the times of release 0.2.0 can be used.
+            if (file == firstOfRun && stretch.Count > 1 && LogObject.Decode(file, content).Entries[0].Earliest is null)
+            {
+                continue;
+            }
+
             while (!merged.TryAdd(file, content))
             {
                 await ReplacePartsAsync(merged, cancellation).ConfigureAwait(false);

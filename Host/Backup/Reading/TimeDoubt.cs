@@ -10,6 +10,9 @@ namespace ActorEtcd.Host.Backup.Reading;
 /// <param name="Step">The clock step that is the cause; null if the commit times are unknown.</param>
 internal sealed record TimeDoubt(BackupPoint? First, BackupPoint? Last, ClockStep? Step)
 {
+    /// <summary>The size of records at which release 0.2.0 closed a log object.</summary>
+    public const int FullObjectBytes = 4 << 20;
+
     /// <summary>Reads the log around the time only if a clock step concerns it.</summary>
     public static async Task<TimeDoubt?> FromClockStepsAsync(BackupArchive archive, BackupTimeline timeline, DateTimeOffset time, CancellationToken cancellation)
     {
@@ -42,13 +45,16 @@ internal sealed record TimeDoubt(BackupPoint? First, BackupPoint? Last, ClockSte
             // Entries that cannot be read may be any writes.
             differs |= slice.Run.Start.Index > last.Index;
             last = slice.Run.Start;
+
+            // In release 0.2.0, only an uploader's first run plans no base. It begins with the backlog, up to the first object that is not full.
+            var isBacklog = !slice.Run.PlansBase;
             try
             {
                 await foreach (var entries in LogReader.ReadAsync(archive, timeline.Directory, slice, cancellation).ConfigureAwait(false))
                 {
                     foreach (var entry in entries)
                     {
-                        if (entry.Point.Index > window.Index && EarliestOf(entry, slice.Run) > window.To)
+                        if (entry.Point.Index > window.Index && EarliestOf(entry, slice.Run, isBacklog) > window.To)
                         {
                             return differs ? new TimeDoubt(first, last, Step: null) : null;
                         }
@@ -57,6 +63,8 @@ internal sealed record TimeDoubt(BackupPoint? First, BackupPoint? Last, ClockSte
                         first = last.Time <= window.From ? last : first;
                         differs |= last.Time > window.From && entry is { IsWrite: true, Entry.Kind: not EntryKind.NoOp };
                     }
+
+                    isBacklog = isBacklog && entries.Sum(static entry => (long)BackupRecord.HeaderSize + entry.Entry.Data.Length) >= FullObjectBytes;
                 }
             }
             catch (BackupBrokenException)
@@ -68,9 +76,10 @@ internal sealed record TimeDoubt(BackupPoint? First, BackupPoint? Last, ClockSte
         return differs || last != first ? new TimeDoubt(first, Last: null, Step: null) : null;
     }
 
-    // Release 0.2.0 recorded when it applied an entry. For one of another term, that can be at a restart, long after the commit.
-    private static DateTimeOffset EarliestOf(BackupEntry entry, RunHeader run) =>
-        entry.Earliest ?? (entry.Entry.Term == run.Term ? entry.Point.Time : DateTimeOffset.MinValue);
+    // Release 0.2.0 recorded when it applied an entry. That can be at a restart, long after the commit: for an entry of another term, and
+    // for any in the backlog, because a header does not say whether the uploader was the leader or a follower that stood in.
+    private static DateTimeOffset EarliestOf(BackupEntry entry, RunHeader run, bool isBacklog) =>
+        entry.Earliest ?? (entry.Entry.Term == run.Term && !isBacklog ? entry.Point.Time : DateTimeOffset.MinValue);
 
     /// <param name="Index">Entries up to this one may precede the window's end whatever their times are.</param>
     private readonly record struct Window(DateTimeOffset From, DateTimeOffset To, long Index);

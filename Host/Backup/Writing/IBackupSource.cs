@@ -30,6 +30,9 @@ internal interface IBackupSource
     /// <summary>Completes when this member has applied everything that was committed before the call.</summary>
     Task CatchUpAsync(CancellationToken cancellation);
 
+    /// <summary>Completes when this member has applied a new log entry that changes nothing.</summary>
+    Task CommitEmptyAsync(CancellationToken cancellation);
+
     /// <summary>Whether the disk is full and the store has deleted the segment, so that only the backup occupies its space.</summary>
     bool MustRelease(Segment segment);
 

@@ -26,6 +26,7 @@ internal sealed class TimelineWriter(BackupContext context, RunWriter runs) : IA
     private readonly FailureLog _losses = new(context, "the audit of the backup", IdleAuditInterval);
     private readonly ArchiveAudit _archiveAudit = new(context.Archive, runs.Directory);
     private readonly LogMerger _merger = new(context, runs.Directory);
+    private readonly CloneWatch _clones = new(context, runs);
     private Task<BaseManifest>? _base;
     private Task<string?>? _pruning;
 
@@ -78,6 +79,11 @@ internal sealed class TimelineWriter(BackupContext context, RunWriter runs) : IA
             _uploadAt = context.Now + BackupContext.UploadInterval;
             await AppendAsync(context.Feed.Last.Index, cancellation).ConfigureAwait(false);
             _isBaseDue |= _base is null && IsBaseStale();
+            _clones.NoteUpload();
+        }
+        else if (!HasUpload && !NeedsBase && await _clones.IsHiddenAsync(cancellation).ConfigureAwait(false))
+        {
+            await ForkAsync(cancellation).ConfigureAwait(false);
         }
 
         if (NeedsBase && _base is null && !_baseFailures.IsBackingOff && !_losses.IsBackingOff)
@@ -218,6 +224,16 @@ internal sealed class TimelineWriter(BackupContext context, RunWriter runs) : IA
             Restorable = runs.IsCovered ? runs.End : Restorable;
             context.Feed.Release(runs.End.Index);
         }
+    }
+
+    private async Task ForkAsync(CancellationToken cancellation)
+    {
+        context.Log(
+            LogLevel.WarningLevel,
+            $"backup: another cluster, such as a copy of this one, has continued timeline {runs.Timeline} after revision {runs.End.Revision}; "
+            + "separating the two timelines. Give the other cluster its own backup URL");
+        await context.Source.CommitEmptyAsync(cancellation).ConfigureAwait(false);
+        await AppendAsync(context.Feed.Last.Index, cancellation).ConfigureAwait(false);
     }
 
     // The log is uploaded up to the captured position, and a new run begins there, so a base and its name come from one view.

@@ -154,7 +154,7 @@ internal sealed class BackupReplay(BackupArchive archive, BackupTimeline timelin
     {
         // The end of the newest revision that was replayed in full, which --to-revision reaches without the entries after it.
         BackupPoint? complete = null;
-        var unflushed = 0L;
+        var (unflushed, lacksLag) = (0L, false);
         try
         {
             await foreach (var entries in LogReader.ReadAsync(archive, timeline, checkpoint, cancellation))
@@ -166,6 +166,7 @@ internal sealed class BackupReplay(BackupArchive archive, BackupTimeline timelin
                     {
                         await CheckWasNoStandbyAsync(checkpoint, state, target, cancellation);
                         await CheckIsAfterAsync(entry, target, cancellation);
+                        WarnOfOldTimes(lacksLag || entry.Earliest is null, state, target);
                         return state;
                     }
 
@@ -174,6 +175,7 @@ internal sealed class BackupReplay(BackupArchive archive, BackupTimeline timelin
                     state = state with { Point = entry.Point };
                     Check(state, complete);
                     unflushed += entry.Entry.SizeBytes;
+                    lacksLag = entry.Earliest is null;
                 }
 
                 Compact(state);
@@ -200,7 +202,18 @@ internal sealed class BackupReplay(BackupArchive archive, BackupTimeline timelin
             throw new NotRestorableException($"{target} cannot be restored: {broken.Problem.Message}", state.Point);
         }
 
+        await CheckWasNoStandbyAsync(checkpoint, state, target, cancellation);
+        WarnOfOldTimes(lacksLag, state, target);
         return state;
+    }
+
+    private void WarnOfOldTimes(bool areUsed, RestoredState state, RestoreTarget target)
+    {
+        if (areUsed && target.Time is not null)
+        {
+            progress.Warn($"release 0.2.0 recorded the times around {target}. They show neither a step of the clock nor a write that the uploader applied late, "
+                + $"and after either the cluster may have been at another revision than {state.Point.Revision}. Check the keys, or choose a revision with --to-revision");
+        }
     }
 
     // A standby's entries have the time of the copy. Its source may have acknowledged any of the later ones before the target.

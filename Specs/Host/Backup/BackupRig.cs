@@ -29,6 +29,8 @@ internal sealed class BackupRig
 
     public long FeedBytes { get; init; } = 1 << 20;
 
+    public int ObjectBytes { get; init; } = 2048;
+
     public long BaseBytes { get; init; } = 1 << 20;
 
     public int BaseObjects { get; init; } = 2000;
@@ -68,6 +70,9 @@ internal sealed class BackupRig
         clone.Elect(0);
         return clone;
     }
+
+    /// <summary>Whether new log objects are stored as release 0.2.0 wrote them, without lags. It needs an archive without a key.</summary>
+    public void UseRelease020(bool isUsed = true) => Target.Rewrite = isUsed ? WithoutLags : null;
 
     public void Elect(int member)
     {
@@ -139,6 +144,23 @@ internal sealed class BackupRig
 
     private static string[] Keys(AppliedStore store) =>
         [.. store.Store.Range(new RangeRequest { Key = new byte[1], RangeEnd = new byte[1] }).Kvs.Select(static record => Convert.ToHexString(record.Span))];
+
+    // A record's flags are its sixth byte.
+    private static byte[] WithoutLags(string name, byte[] stored)
+    {
+        if (!name.Contains("/log/", StringComparison.Ordinal))
+        {
+            return stored;
+        }
+
+        var content = ObjectCodec.Decode(name, stored, null);
+        for (var at = LogObject.HeaderSize; at < content.Length; at += BackupRecord.LengthOf(content.AsSpan(at)))
+        {
+            content[at + 5] &= 1;
+        }
+
+        return ObjectCodec.Encode(name, content, null);
+    }
 
     private void AddMembers(int count, bool isForced = false)
     {

@@ -19,6 +19,9 @@ internal sealed class MemoryTarget : IBackupTarget
     /// <summary>Runs after a put or a delete has taken effect. It may throw, as when a response is lost.</summary>
     public Action<string, string>? After { get; set; }
 
+    /// <summary>Turns the name and the content of a put into what is stored.</summary>
+    public Func<string, byte[], byte[]>? Rewrite { get; set; }
+
     /// <summary>The names of the objects in cold storage.</summary>
     public ConcurrentDictionary<string, bool> Cold { get; } = new();
 
@@ -45,6 +48,7 @@ internal sealed class MemoryTarget : IBackupTarget
     public async Task PutAsync(string name, byte[] content, CancellationToken cancellation)
     {
         await BeginAsync("PUT", name);
+        content = Rewrite?.Invoke(name, content) ?? content;
         if (Objects.TryGetValue(name, out var stored) && !stored.AsSpan().SequenceEqual(content))
         {
             Overwritten.Enqueue(name);

@@ -1,5 +1,7 @@
-using ActorEtcd.Backup;
+using ActorEtcd.Host.Backup.Merging;
+using ActorEtcd.Host.Backup.Reading;
 using ActorEtcd.Host.Tools.Restore;
+using ActorEtcd.Specs.Actors.Apply;
 using ActorEtcd.Specs.Host.Backup.Oracle;
 using Xunit;
 
@@ -15,7 +17,7 @@ public sealed class RestoreTimeSpec
     [InlineData(true)]
     public async Task Time_in_an_outage_restores_unless_a_restart_has_lost_the_commit_times(bool isOfRelease020)
     {
-        var rig = await BusyAsync();
+        var rig = await BusyAsync(isOfRelease020);
         var survived = await OutageAsync(rig);
         await rig.RunAsync(2, Step, puts: 1);
         await rig.RunAsync(1, Step);
@@ -24,14 +26,13 @@ public sealed class RestoreTimeSpec
         rig.Leader.Restart(checkpoint: 0);
         rig.Elect(0);
         await rig.RunAsync(2, Step, puts: 1);
-        if (isOfRelease020)
-        {
-            await RemoveLagsAsync(rig);
-        }
 
-        Assert.Equal(survived.Revision, (await RestoreAsync(rig, survived.Time)).State?.Revision);
+        var restored = await RestoreAsync(rig, survived.Time);
+        Assert.Equal((survived.Revision, isOfRelease020), (restored.State?.Revision, restored.Says("warning: release 0.2.0 recorded the times")));
         var refused = await RestoreAsync(rig, lost.Time);
-        Assert.True(refused.Says($"a revision from {lost.Revision - 2} to {lost.Revision + 2}"), $"{refused}");
+
+        // The first write after the restart shares an object with the backlog.
+        Assert.True(refused.Says($"a revision from {lost.Revision - 2} to {lost.Revision + (isOfRelease020 ? 3 : 2)}"), $"{refused}");
         Assert.Equal(lost.Revision - 2, refused.Offered);
         Assert.Equal(lost.Revision + 3, (await RestoreAsync(rig, rig.Clock.GetUtcNow() - (1.5 * Step))).State?.Revision);
     }
@@ -84,9 +85,49 @@ public sealed class RestoreTimeSpec
         Assert.Equal(revision, (await RestoreAsync(rig, time)).State?.Revision);
     }
 
-    private static async Task<BackupRig> BusyAsync()
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(3 << 20, false)]
+    public async Task Backlog_of_a_follower_of_release_0_2_0_is_refused_and_its_later_times_restore(int valueBytes, bool merges)
+    {
+        var rig = new BackupRig
+        {
+            ObjectBytes = TimeDoubt.FullObjectBytes,
+            FeedBytes = 64 << 20,
+            BaseBytes = 64 << 20,
+            BaseObjects = 12,
+            Merging = merges ? new MergePolicy { Age = TimeSpan.Zero, Interval = TimeSpan.Zero, ObjectsMin = 2 } : new MergePolicy(),
+        }.Start(2);
+        rig.UseRelease020();
+        await rig.RunAsync(2, Step, puts: 1);
+        await rig.Leader.StopAsync(isGraceful: false);
+        var follower = rig.Members[1];
+        await follower.StopAsync(isGraceful: false);
+        rig.Elect(0);
+
+        // The follower applies two writes in time, and the third after a pause.
+        rig.Commit(AppliedStore.Put("a", new string('v', valueBytes)));
+        rig.Commit(AppliedStore.Put("b", new string('v', valueBytes)));
+        follower.Belief = follower.Leadership;
+        await rig.RunAsync(1, Step, puts: 1);
+        var (revision, time) = (rig.Leader.Position.Revision, rig.Clock.GetUtcNow() - (Step / 2));
+        follower.Reconnect();
+        follower.StartWithReplayedLog();
+        await rig.RunAsync(4, Step);
+        await rig.RunAsync(2, Step, puts: 1);
+        var later = rig.Clock.GetUtcNow() - (Step / 2);
+        await rig.RunAsync(30, Step, puts: 1);
+
+        Assert.True(follower.HasLogged("does not upload") && (rig.Target.Count("DELETE", "/log/") > 0) == merges);
+        var refused = await RestoreAsync(rig, time);
+        Assert.True(refused.Says($"a revision from {revision - 1} to {revision}"), $"{refused}");
+        Assert.Equal(revision + 2, (await RestoreAsync(rig, later)).State?.Revision);
+    }
+
+    private static async Task<BackupRig> BusyAsync(bool isOfRelease020 = false)
     {
         var rig = new BackupRig().Start();
+        rig.UseRelease020(isOfRelease020);
         await rig.RunAsync(8, Step, puts: 1);
         return rig;
     }
@@ -100,21 +141,6 @@ public sealed class RestoreTimeSpec
         await rig.RunAsync(2, Step, puts: 1);
         rig.Target.IsDown = false;
         return middle;
-    }
-
-    // Leaves the records as release 0.2.0 wrote them: the log object's header has 13 bytes, and a record's flags are its sixth.
-    private static async Task RemoveLagsAsync(BackupRig rig)
-    {
-        foreach (var name in rig.Target.Names("/log/"))
-        {
-            var content = await rig.Archive.ReadAsync(name, default);
-            for (var at = 13; at < content.Length; at += BackupRecord.LengthOf(content.AsSpan(at)))
-            {
-                content[at + 5] &= 1;
-            }
-
-            rig.Target.Objects[name] = rig.Archive.Encode(name, content);
-        }
     }
 
     private static async Task<RestoreAttempt> RestoreAsync(BackupRig rig, DateTimeOffset time) =>

@@ -5,6 +5,7 @@ using ActorEtcd.Host.Backup.Format;
 using ActorEtcd.Host.Backup.Writing;
 using ActorEtcd.Host.Member.Backup;
 using ActorEtcd.Log;
+using ActorEtcd.Messages;
 using ActorEtcd.Specs.Actors.Apply;
 using ActorEtcd.Store;
 using Microsoft.Extensions.Time.Testing;
@@ -94,7 +95,7 @@ internal sealed class RigMember(BackupRig rig, int rank) : IBackupSource
         var archive = new BackupArchive(rig.Target, Key) { Clock = Feed.Clock, Status = Status };
         Uploader = new BackupUploader(new BackupContext(archive, this, Status, rig.Retention, (_, message) => Log.Enqueue(message))
         {
-            ObjectBytes = 2048,
+            ObjectBytes = rig.ObjectBytes,
             BaseBytes = rig.BaseBytes,
             BaseObjects = rig.BaseObjects,
             Merging = rig.Merging,
@@ -134,6 +135,12 @@ internal sealed class RigMember(BackupRig rig, int rank) : IBackupSource
 
     public Task CatchUpAsync(CancellationToken cancellation) =>
         Store.Index == rig.Leader.Store.Index ? Task.CompletedTask : throw new EtcdException(EtcdError.NoLeader);
+
+    public Task CommitEmptyAsync(CancellationToken cancellation)
+    {
+        rig.Commit(new AlarmRequest(AlarmAction.Get, MemberId.None, AlarmType.None));
+        return Task.CompletedTask;
+    }
 
     public bool MustRelease(Segment segment) => IsDiskFull && !Store.Storage.TryGet(segment.Id, out _);
 

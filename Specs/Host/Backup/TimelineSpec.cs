@@ -218,6 +218,30 @@ public sealed class TimelineSpec
         Assert.All(timelines, static timeline => Assert.True(timeline.Problems.IsEmpty && timeline.Ranges[0].First.Revision > 205));
     }
 
+    [Theory]
+    [InlineData(false, 3600)]
+    [InlineData(true, 5)]
+    public async Task Cluster_that_stays_idle_takes_its_timeline_back_from_a_clone(bool isLocal, int seconds)
+    {
+        var original = new BackupRig { Target = new MemoryTarget { IsLocal = isLocal } }.Start();
+        await original.RunAsync(puts: 1);
+        await original.RunAsync();
+        var id = (await original.TimelineAsync()).Id;
+        var clone = original.Clone();
+        await clone.RunAsync(puts: 1);
+        await clone.RunAsync();
+
+        await original.RunAsync(1, TimeSpan.FromSeconds(seconds));
+        Assert.Equal(id, (await original.AssertRestorableAsync()).Id);
+        Assert.NotEqual(id, (await clone.AssertRestorableAsync()).Id);
+        Assert.True(original.Leader.HasLogged("Give the other cluster its own backup URL"));
+
+        var entries = (original.Entries.Count, clone.Entries.Count);
+        await original.RunAsync(3, TimeSpan.FromHours(1));
+        await clone.RunAsync(3, TimeSpan.FromHours(1));
+        Assert.Equal(entries, (original.Entries.Count, clone.Entries.Count));
+    }
+
     [Fact]
     public async Task Leader_without_a_backup_url_is_reported_and_one_follower_uploads_until_the_next_leader_does()
     {

@@ -226,6 +226,11 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
         }
 
         count(isOnly && IsOwed(time) ? "times restored as owed" : "times restored");
+        if (attempt.Says("release 0.2.0 recorded the times"))
+        {
+            count("times restored with the warning of release 0.2.0");
+        }
+
         var endsBefore = attempt.Says("the backup ends before");
         if (endsBefore)
         {

@@ -14,11 +14,13 @@ public sealed class BackupOracleSpec(ITestOutputHelper output)
 {
     private const int StoriesMax = 8;
 
-    [Fact]
-    public async Task Every_restore_and_undo_equals_the_reference_or_refuses_with_cause_and_the_metrics_are_true()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Every_restore_and_undo_equals_the_reference_or_refuses_with_cause_and_the_metrics_are_true(bool isRelease020)
     {
         var runs = int.TryParse(Environment.GetEnvironmentVariable("BACKUP_ORACLE_RUNS"), out var given) ? given
-            : SpecEnvironment.Seed is null ? SpecEnvironment.Length(brief: 40, full: 5000) : 1;
+            : SpecEnvironment.Seed is null ? SpecEnvironment.Length(brief: isRelease020 ? 20 : 40, full: isRelease020 ? 1000 : 5000) : 1;
         var first = SpecEnvironment.Seed ?? (SpecEnvironment.IsLong ? Random.Shared.Next(1 << 30) : 1);
         output.WriteLine($"{runs} seeds from ACTOR_ETCD_SPECS_SEED={first}");
         ConcurrentDictionary<string, int> outcomes = new();
@@ -26,7 +28,7 @@ public sealed class BackupOracleSpec(ITestOutputHelper output)
         List<string> stories = [];
         for (var seed = first; seed < first + runs; seed++)
         {
-            var history = new GeneratedHistory(seed, outcome => outcomes.AddOrUpdate(outcome, 1, static (_, count) => count + 1));
+            var history = new GeneratedHistory(seed, outcome => outcomes.AddOrUpdate(outcome, 1, static (_, count) => count + 1), isRelease020);
             if (await Record.ExceptionAsync(history.RunAsync) is { } failure)
             {
                 failures.Add($"ACTOR_ETCD_SPECS_SEED={seed} ({history.Story[0]}): {failure.Message.ReplaceLineEndings(" ")}");
@@ -45,5 +47,6 @@ public sealed class BackupOracleSpec(ITestOutputHelper output)
             "undos planned as owed", "undos refused as foreign", "undos refused as beyond the backup",
         ];
         Assert.Empty(expected.Except(outcomes.Keys));
+        Assert.True(runs < 20 || outcomes.ContainsKey("times restored with the warning of release 0.2.0") == isRelease020);
     }
 }

@@ -1,5 +1,6 @@
 using ActorEtcd.Host.Backup.Format;
 using ActorEtcd.Host.Backup.Merging;
+using ActorEtcd.Host.Backup.Reading;
 using ActorEtcd.Host.Backup.Writing;
 using ActorEtcd.Host.Member.Backup;
 using ActorEtcd.Messages;
@@ -12,6 +13,10 @@ namespace ActorEtcd.Specs.Host.Backup.Oracle;
 internal sealed class GeneratedHistory
 {
     private const int Rounds = 50;
+
+    /// <summary>What the times of release 0.2.0 cannot show, and the key, which the rig cannot rewrite its objects with.</summary>
+    private const BackupFaults NotInRelease020 =
+        BackupFaults.SlowApplies | BackupFaults.Partitions | BackupFaults.ClockSteps | BackupFaults.ClockSkews | BackupFaults.WrongKeys;
 
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
 
@@ -28,15 +33,22 @@ internal sealed class GeneratedHistory
     private Func<string, string, bool>? _losesResponse;
     private TimeSpan _uploadTime;
     private int _steps;
+    private bool _isRelease020;
+
+    /// <summary>Whether the present leader's first upload is over.</summary>
+    private bool _isPastBacklog;
 
     /// <param name="count">Receives the outcome of each restore to a time, and what else the history has exercised.</param>
-    public GeneratedHistory(int seed, Action<string> count)
+    /// <param name="isRelease020">Whether the cluster begins with release 0.2.0. It may be upgraded on the way.</param>
+    public GeneratedHistory(int seed, Action<string> count, bool isRelease020)
     {
-        (_random, _count) = (new Random(seed), count);
+        (_random, _count, _isRelease020) = (new Random(seed), count, isRelease020);
         var share = _random.Next(2, 8);
         _faults = Enum.GetValues<BackupFaults>().Where(_ => _random.Next(share) == 0).Aggregate(BackupFaults.None, static (all, one) => all | one);
+        _faults &= isRelease020 ? ~NotInRelease020 : ~BackupFaults.None;
         _rig = new BackupRig
         {
+            ObjectBytes = isRelease020 ? TimeDoubt.FullObjectBytes : 2048,
             Key = Has(BackupFaults.WrongKeys) ? new BackupKey("right"u8) : null,
             FeedBytes = Has(BackupFaults.SmallFeed) ? 4096 : 1 << 20,
             Retention = Has(BackupFaults.ShortRetention) || _random.Next(5) == 0 ? _random.Next(1, 12) * Minute / 2 : TimeSpan.Zero,
@@ -45,6 +57,7 @@ internal sealed class GeneratedHistory
                 ? new MergePolicy()
                 : new MergePolicy { Age = _random.Next(3) * Minute / 4, Interval = TimeSpan.Zero, ObjectsMin = 2, ObjectBytes = 1024 << _random.Next(4) },
         }.Start(_random.Next(3) == 0 ? 1 : 3);
+        _rig.UseRelease020(isRelease020);
         _oracle = new BackupOracle(_rig, _random, count);
         _rig.Target.Before = (verb, name) =>
         {
@@ -72,6 +85,11 @@ internal sealed class GeneratedHistory
             if (enabled.Length > 0 && _random.Next(3) == 0)
             {
                 await InjectAsync(enabled[_random.Next(enabled.Length)]);
+            }
+
+            if (_isRelease020 && _random.Next(12) == 0)
+            {
+                await (_rig.Members.Count > 1 && _random.Next(4) > 0 ? StandInAsync() : UpgradeAsync());
             }
 
             await TickAsync(TimeSpan.FromMilliseconds(_random.Next(4) == 0 ? _random.Next(2000, 40_000) : _random.Next(250, 1000)));
@@ -143,6 +161,7 @@ internal sealed class GeneratedHistory
     {
         member.Reconnect();
         _pending.Clear();
+        _isPastBacklog = false;
         _rig.Clock.Advance(TimeSpan.FromMilliseconds(10));
         _rig.Elect(member.Rank);
         Record();
@@ -164,6 +183,13 @@ internal sealed class GeneratedHistory
             _leading = _leading is var (known, term, _) && known == status && term == _rig.Term ? _leading : (status, _rig.Term, Now);
             _oracle.CheckAge(status, _leading.Value.Since);
             _oracle.Promise(status.Revision);
+            if (_isRelease020 && !_isPastBacklog)
+            {
+                _isPastBacklog = _pending.Exists(state => state.Revision <= status.Revision && IsPut(state));
+                _pending.RemoveAll(_ => _isPastBacklog);
+                return;
+            }
+
             _pending.RemoveAll(state => state.IsTimely = state.Revision < status.Revision || (state.Revision == status.Revision && IsPut(state)));
         }
         else
@@ -277,6 +303,41 @@ internal sealed class GeneratedHistory
         {
             Elect(AnyMember);
         }
+    }
+
+    // Nobody uploads the writes of a term, until a follower is restarted, applies them again and stands in for the leader.
+    private async Task StandInAsync()
+    {
+        Note("no member can upload");
+        foreach (var member in _rig.Members)
+        {
+            await StopAsync(member, isGraceful: false);
+        }
+
+        Elect(AnyMember);
+        for (var round = 0; round < 4; round++)
+        {
+            Write(_random.Next(1, 4));
+            await TickAsync(TimeSpan.FromSeconds(_random.Next(2, 20)));
+        }
+
+        await RestartAsync(_rig.Members[(_rig.Leader.Rank + _random.Next(1, _rig.Members.Count)) % _rig.Members.Count]);
+        for (var round = 0; round < 6; round++)
+        {
+            await TickAsync(TimeSpan.FromSeconds(8));
+            Write(_random.Next(2));
+        }
+
+        await CheckAsync(times: 4);
+        await (_random.Next(2) == 0 ? SettleAsync() : Task.CompletedTask);
+    }
+
+    private async Task UpgradeAsync()
+    {
+        Note("all members are upgraded");
+        await RestartAllAsync(key: null);
+        _isRelease020 = false;
+        _rig.UseRelease020(false);
     }
 
     private async Task StepClocksAsync()

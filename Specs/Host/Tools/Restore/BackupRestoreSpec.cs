@@ -65,6 +65,16 @@ public sealed class BackupRestoreSpec : IDisposable
     }
 
     [Fact]
+    public async Task Fenced_source_is_restored_with_a_warning_that_names_the_fence()
+    {
+        await _backup.CheckpointAsync();
+        await _backup.UploadAsync([.. Puts(2), new AlarmRequest(AlarmAction.Activate, new MemberId(7_771_234_567_000_000_001), AlarmType.Corrupt)]);
+        var errors = (await RestoreAsync()).Errors;
+        Assert.Contains("a standby had fenced the cluster", errors, StringComparison.Ordinal);
+        Assert.DoesNotContain("until you run", errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Revision_whose_later_changes_of_users_are_lost_is_restored_with_a_warning_that_names_them()
     {
         await _backup.CheckpointAsync();
@@ -273,6 +283,7 @@ public sealed class BackupRestoreSpec : IDisposable
     {
         await _backup.CheckpointAsync();
         await _backup.UploadAsync([.. StandbySalvageSpec.FirstCopy, StandbySalvageSpec.CatchUp, StandbySalvageSpec.CatchUpCommit]);
+        await AssertOffersAsync(10, "its source was then at revision 10 or a later one", "--to-time=1h");
         await _backup.UploadAsync([new StandbyRequest.ForcePromotion(1), .. Puts(11, 12)]);
 
         await AssertOffersAsync(2, "its source was then at revision 2 or a later one", $"--to-time={TimeText.Of(Start.AddSeconds(3))}");

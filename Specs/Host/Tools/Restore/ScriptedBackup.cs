@@ -101,6 +101,8 @@ internal sealed class ScriptedBackup : IBackupSource, IDisposable
 
     public Task CatchUpAsync(CancellationToken cancellation) => Task.CompletedTask;
 
+    public Task CommitEmptyAsync(CancellationToken cancellation) => throw new NotSupportedException();
+
     public bool MustRelease(Segment segment) => false;
 
     public void ReportCorruption(Segment segment) => throw new InvalidOperationException($"segment {segment.Id} is corrupt");
