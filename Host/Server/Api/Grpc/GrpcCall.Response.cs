@@ -210,7 +210,8 @@ internal sealed partial class GrpcCall
     // Buffers grow in powers of two.
     private bool HasRoom(long bytes) => Account?.HasRoom(ClientResource.BufferedBytes, 2 * bytes) != false;
 
-    private int NextPieceBytes() => HasRoom(PieceBytes) ? Math.Min(PieceBytes, WholeBytesMax) : SmallPieceBytes;
+    // Handlers that wake together would all see the same room, exceed the budget, and have their connection closed.
+    private int ReservePiece(BufferCharge reserved) => reserved.TrySet(2 * PieceBytes) ? Math.Min(PieceBytes, WholeBytesMax) : SmallPieceBytes;
 
     private void WriteFrame(byte flag, ReadOnlySpan<byte> message)
     {
@@ -227,21 +228,32 @@ internal sealed partial class GrpcCall
         WritePrefix(output.GetSpan(PrefixBytes), 0, (int)size);
         output.Advance(PrefixBytes);
         long written = 0;
-        int room = NextPieceBytes();
-        foreach (ReadOnlyMemory<byte> piece in pieces)
+        var reserved = new BufferCharge(Account);
+        try
         {
-            for (ReadOnlyMemory<byte> rest = piece; !rest.IsEmpty;)
+            int room = ReservePiece(reserved);
+            foreach (ReadOnlyMemory<byte> piece in pieces)
             {
-                int length = Math.Min(room, rest.Length);
-                output.Write(rest.Span[..length]);
-                rest = rest[length..];
-                written += length;
-                room -= length;
-                if (room == 0)
+                for (ReadOnlyMemory<byte> rest = piece; !rest.IsEmpty;)
                 {
-                    room = await FlushAsync() ? NextPieceBytes() : throw new OperationCanceledException("the client disconnected");
+                    int length = Math.Min(room, rest.Length);
+                    output.Write(rest.Span[..length]);
+                    rest = rest[length..];
+                    written += length;
+                    room -= length;
+                    if (room == 0)
+                    {
+                        // From here on the connection charges the piece.
+                        ValueTask<bool> flushed = FlushAsync();
+                        reserved.Set(0);
+                        room = await flushed ? ReservePiece(reserved) : throw new OperationCanceledException("the client disconnected");
+                    }
                 }
             }
+        }
+        finally
+        {
+            reserved.Set(0);
         }
 
         Require(written, size);

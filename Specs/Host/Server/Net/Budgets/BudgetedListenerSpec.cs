@@ -121,6 +121,30 @@ public sealed class BudgetedListenerSpec : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Pieces_that_are_written_at_the_same_moment_stay_within_the_budget()
+    {
+        const int Calls = 60;
+        using var together = new Barrier(Calls);
+        await using GrpcTestServer server = await GrpcTestServer.StartAsync(
+            table => table.Add(Service, "Large", GrpcMethodType.Unary, async call => await Task.Factory.StartNew(
+                () => call.RespondAsync(new PausedPieces(together)).AsTask(),
+                CancellationToken.None,
+                TaskCreationOptions.LongRunning,
+                TaskScheduler.Default).Unwrap()),
+            options => options with { Budgets = _budgets });
+        await using Http2Client client = await ConnectAsync(server.EndPoint, (Frames.SettingInitialWindow, 0));
+
+        await client.SendAsync([.. Ids(Calls).SelectMany(static id => Call(id, "Large"))]);
+
+        for (int count = 0; count < Calls; count++)
+        {
+            Assert.Equal(Frames.Headers, (await client.ReceiveAsync())?.Type);
+        }
+
+        Assert.InRange(_budgets.Used[ClientResource.BufferedBytes], LargeBytes, BufferedBytesMax);
+    }
+
+    [Fact]
     public async Task Responses_beyond_the_budget_wait_for_the_client_and_arrive_whole()
     {
         const int Calls = 60;
@@ -136,11 +160,13 @@ public sealed class BudgetedListenerSpec : IAsyncLifetime
         {
             await client.SendAsync(Frame(Frames.WindowUpdate, 0, id, Number(1 << 20)));
             long received = 0;
-            while (await client.ReceiveAsync() is { Type: Frames.Data } frame)
+            var next = await client.ReceiveAsync();
+            for (; next is { Type: Frames.Data } frame; next = await client.ReceiveAsync())
             {
                 received += frame.Payload.Length;
             }
 
+            Assert.Equal((Frames.Headers, id), (next?.Type, next?.Stream));
             Assert.Equal(5 + Events(Large).ComputeSize(), received);
         }
 
@@ -340,6 +366,27 @@ public sealed class BudgetedListenerSpec : IAsyncLifetime
         for (; seconds > 0; seconds--)
         {
             _time.Advance(TimeSpan.FromSeconds(1));
+        }
+    }
+
+    /// <summary>Holds each handler between choosing the size of its first piece and writing it, as a busy scheduler can.</summary>
+    private readonly struct PausedPieces(Barrier together) : IGrpcPieces
+    {
+        private const int Count = 3;
+
+        public long ComputeSize() => Count * LargeBytes;
+
+        public void WriteTo(ref WireWriter writer) => throw new InvalidOperationException("A response of this size is written in pieces.");
+
+        public IEnumerable<ReadOnlyMemory<byte>> Pieces() => After(together);
+
+        private static IEnumerable<ReadOnlyMemory<byte>> After(Barrier together)
+        {
+            Assert.True(together.SignalAndWait(GrpcTestClient.WaitTimeout));
+            for (int count = 0; count < Count; count++)
+            {
+                yield return Large;
+            }
         }
     }
 }
