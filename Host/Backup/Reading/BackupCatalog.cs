@@ -20,7 +20,7 @@ internal sealed record BackupCatalog(ImmutableArray<BackupTimeline> Timelines, I
             {
                 var tree = await RunTree.ReadAsync(archive, directory, int.MaxValue, cancellation).ConfigureAwait(false);
                 var found = await new TimelineFinder(archive, tree).FindAsync(cancellation).ConfigureAwait(false);
-                var lost = await LostRunsAsync(archive, tree, cancellation).ConfigureAwait(false);
+                var lost = await LostRunsAsync(archive, tree, found, cancellation).ConfigureAwait(false);
                 var ends = await ReadAhead.AllAsync(lost, (run, token) => EndOfAsync(archive, directory, run.Key, run.Value, token), cancellation).ConfigureAwait(false);
                 timelines.AddRange(found.Select(timeline => WithLostTail(timeline, ends)));
                 var reported = timelines.SelectMany(static timeline => timeline.Problems).Select(static problem => problem.Name).ToHashSet();
@@ -43,24 +43,24 @@ internal sealed record BackupCatalog(ImmutableArray<BackupTimeline> Timelines, I
     {
         var last = timeline.Slices[^1];
         var newer = lost
-            .Where(run => run.End is { } end ? end > timeline.End.Index : ObjectNames.SequenceOf(run.Run) > ObjectNames.SequenceOf(last.Run.Run))
+            .Where(run => run.End is { } end ? end > timeline.End.Index : ObjectNames.SequenceOf(run.Run) >= ObjectNames.SequenceOf(last.Run.Run))
             .MinBy(static run => run.Run, StringComparer.Ordinal);
-        return newer is null || last.Break is not null
-            ? timeline
-            : timeline.With(timeline.Id, timeline.Slices.SetItem(timeline.Slices.Length - 1, last with { Break = newer.Problem }), timeline.Redundant);
+        return timeline.EndingWith(newer?.Problem);
     }
 
     private static async Task<LostRun> EndOfAsync(BackupArchive archive, string directory, string run, BackupProblem problem, CancellationToken cancellation) =>
         new(run, problem, await archive.ListLogAsync(directory, run, cancellation).ConfigureAwait(false) is [.., var file] ? file.Last : null);
 
-    // The runs with a broken header, and the newest runs of which only the log is left.
-    private static async Task<Dictionary<string, BackupProblem>> LostRunsAsync(BackupArchive archive, RunTree tree, CancellationToken cancellation)
+    // The runs with a broken header, and those of which only the log is left and that no later run names.
+    private static async Task<Dictionary<string, BackupProblem>> LostRunsAsync(BackupArchive archive, RunTree tree, BackupTimeline[] timelines, CancellationToken cancellation)
     {
         var newest = tree.Runs.Keys.Select(ObjectNames.SequenceOf).DefaultIfEmpty().Max();
+        var children = tree.Children();
         Dictionary<string, BackupProblem> problems = new(tree.Broken);
         foreach (var listed in (await archive.ListAsync(ObjectNames.Logs(tree.Directory), cancellation).ConfigureAwait(false)).Keys)
         {
-            if (ObjectNames.RunOf(listed) is { } run && ObjectNames.SequenceOf(run) > newest && !tree.IsPruned(run))
+            if (ObjectNames.RunOf(listed) is { } run && !tree.Runs.ContainsKey(run) && !children.Contains(run) && !tree.IsPruned(run)
+                && (ObjectNames.SequenceOf(run) > newest || await GoesOnAsync(run).ConfigureAwait(false)))
             {
                 // The run may have begun since the listing.
                 var name = ObjectNames.OfRun(tree.Directory, run, ObjectNames.HeaderSuffix);
@@ -72,6 +72,11 @@ internal sealed record BackupCatalog(ImmutableArray<BackupTimeline> Timelines, I
         }
 
         return problems;
+
+        // Branches number their runs independently, so the log decides. One that precedes a timeline is a leftover of retention.
+        async Task<bool> GoesOnAsync(string run) => await archive.ListLogAsync(tree.Directory, run, cancellation).ConfigureAwait(false) is [.., var file]
+            && timelines.Any(timeline => timeline.End.Index < file.Last)
+            && timelines.All(timeline => timeline.Slices[0].Run.Start.Index < file.Last);
     }
 
     /// <param name="End">The last index in its log; null if it has none.</param>

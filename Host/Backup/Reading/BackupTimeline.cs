@@ -98,6 +98,10 @@ internal sealed class BackupTimeline
     /// <summary>The newest base at or before a time.</summary>
     public BackupBase? BaseFor(DateTimeOffset time) => Bases.LastOrDefault(found => found.Point.Time <= time);
 
+    /// <summary>The timeline with a reason why its log does not go on, unless it has one.</summary>
+    public BackupTimeline EndingWith(BackupProblem? problem) =>
+        problem is null || Slices[^1].Break is not null ? this : With(Id, Slices.SetItem(Slices.Length - 1, Slices[^1] with { Break = problem }), Redundant);
+
     public BackupTimeline With(string id, IEnumerable<RunSlice> slices, IEnumerable<RunSlice> redundant, long bytes = 0) =>
         new(id, Directory, [.. slices], End, FeatureLevel, Before) { Redundant = [.. redundant], Bytes = bytes };
 }

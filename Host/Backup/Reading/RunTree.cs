@@ -7,7 +7,8 @@ namespace ActorEtcd.Host.Backup.Reading;
 /// <param name="FollowsBase">Whether the run's base is known to have been completed.</param>
 /// <param name="Problem">Why the log should be longer, if it should.</param>
 /// <param name="HasHole">Whether an object before the end is missing.</param>
-internal sealed record RunTail(RunHeader Run, BackupPoint End, int FeatureLevel, bool FollowsBase, BackupProblem? Problem, bool HasHole);
+/// <param name="Reach">The last index that the run is known to have archived. Only a problem puts it beyond the end.</param>
+internal sealed record RunTail(RunHeader Run, BackupPoint End, int FeatureLevel, bool FollowsBase, BackupProblem? Problem, bool HasHole, long Reach);
 
 /// <summary>The runs in one directory of an archive, as of one listing. Runs that retention has marked are left out.</summary>
 internal sealed class RunTree
@@ -67,14 +68,23 @@ internal sealed class RunTree
 
     public bool IsPruned(string run) => _listed.Contains(run + ObjectNames.PrunedSuffix);
 
-    /// <summary>The ends of the runs that no other run continues. An uploader may go on after another has branched off.</summary>
-    public async Task<RunTail[]> ReadTipsAsync(CancellationToken cancellation)
+    /// <summary>The ends of the runs that their own uploaders have not continued. An uploader may go on after another has branched off.</summary>
+    public ValueTask<RunTail[]> ReadTailsAsync(CancellationToken cancellation)
     {
-        var children = Runs.Values.Where(static run => run.Parent is not null).ToLookup(static run => run.Parent!.Run);
+        var children = Children();
         var open = Runs.Values.Where(run => !children[run.Run].Any(child => child.Writer == run.Writer));
-        var tails = await ReadAhead.AllAsync(open, ReadTailAsync, cancellation).ConfigureAwait(false);
+        return ReadAhead.AllAsync(open, ReadTailAsync, cancellation);
+    }
+
+    /// <summary>The tails that no other run continues.</summary>
+    public RunTail[] TipsAmong(RunTail[] tails)
+    {
+        var children = Children();
         return [.. tails.Where(tail => children[tail.Run.Run].All(child => child.Parent!.Point.Index < tail.End.Index))];
     }
+
+    /// <summary>The readable headers, by the run that they continue.</summary>
+    public ILookup<string, RunHeader> Children() => Runs.Values.Where(static run => run.Parent is not null).ToLookup(static run => run.Parent!.Run);
 
     private async Task<(string Run, RunHeader? Header, BackupProblem? Problem)> ReadHeaderAsync(string run, CancellationToken cancellation)
     {
@@ -97,7 +107,7 @@ internal sealed class RunTree
     private async Task<RunTail> ReadTailAsync(RunHeader run, CancellationToken cancellation)
     {
         var files = await _archive.ListLogAsync(Directory, run.Run, cancellation).ConfigureAwait(false);
-        var tail = new RunTail(run, run.Start, run.FeatureLevel, FollowsBase: false, Problem: null, HasHole: false);
+        var tail = new RunTail(run, run.Start, run.FeatureLevel, FollowsBase: false, Problem: null, HasHole: false, files is [.., var newest] ? newest.Last : run.Start.Index);
         for (var count = files.Length; count > 0; count--)
         {
             try
@@ -114,22 +124,22 @@ internal sealed class RunTree
             }
         }
 
-        return tail.Problem is null && _listed.Contains(run.Run + ObjectNames.EndSuffix)
-            ? tail with { Problem = await CheckEndAsync(tail, cancellation).ConfigureAwait(false) }
-            : tail;
+        return _listed.Contains(run.Run + ObjectNames.EndSuffix) ? await CheckEndAsync(tail, cancellation).ConfigureAwait(false) : tail;
     }
 
-    private async Task<BackupProblem?> CheckEndAsync(RunTail tail, CancellationToken cancellation)
+    private async Task<RunTail> CheckEndAsync(RunTail tail, CancellationToken cancellation)
     {
         try
         {
             var name = ObjectNames.OfRun(Directory, tail.Run.Run, ObjectNames.EndSuffix);
             var end = await _archive.ReadAsync(name, ArchiveJson.Default.BackupPoint, cancellation).ConfigureAwait(false);
-            return end.Index > tail.End.Index ? LogReader.MissingEntries(Directory, tail.Run.Run, tail.End.Index + 1, end.Index) : null;
+            return end.Index > tail.Reach
+                ? tail with { Problem = tail.Problem ?? LogReader.MissingEntries(Directory, tail.Run.Run, tail.End.Index + 1, end.Index), Reach = end.Index }
+                : tail;
         }
         catch (BackupBrokenException broken)
         {
-            return broken.Problem;
+            return tail with { Problem = tail.Problem ?? broken.Problem };
         }
     }
 }

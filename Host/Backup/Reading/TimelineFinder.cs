@@ -11,7 +11,8 @@ internal sealed class TimelineFinder(BackupArchive archive, RunTree tree)
 {
     public async Task<BackupTimeline[]> FindAsync(CancellationToken cancellation)
     {
-        var tips = await tree.ReadTipsAsync(cancellation).ConfigureAwait(false);
+        var tails = await tree.ReadTailsAsync(cancellation).ConfigureAwait(false);
+        var tips = tree.TipsAmong(tails);
         List<BackupTimeline> found = [];
 
         // Of two equal branches, a leader's knows the commit times.
@@ -35,8 +36,14 @@ internal sealed class TimelineFinder(BackupArchive archive, RunTree tree)
             }
         }
 
-        return [.. found.GroupBy(static timeline => timeline.Id).SelectMany(static forks => Name([.. forks]))];
+        RunTail[] passed = [.. tails.ExceptBy(found.Select(static timeline => timeline.Slices[^1].Run.Run), static tail => tail.Run.Run)];
+        return [.. found.Select(timeline => WithBrokenTail(timeline, passed)).GroupBy(static timeline => timeline.Id).SelectMany(static forks => Name([.. forks]))];
     }
+
+    // A short branch, such as that of a follower that stopped, looks like the longest if the newest objects of another cannot be read.
+    private static BackupTimeline WithBrokenTail(BackupTimeline timeline, RunTail[] passed) => timeline.EndingWith(passed
+        .Where(tail => tail.End.Index <= timeline.End.Index && timeline.End.Index < tail.Reach)
+        .FirstOrDefault(tail => timeline.Slices.Concat(timeline.Redundant).Any(slice => slice.Run.Run == tail.Run.Run))?.Problem);
 
     // The branch whose uploader was there first keeps the id. The others are named after their first run, and their uploaders adopt that.
     private static IEnumerable<BackupTimeline> Name(BackupTimeline[] forks)

@@ -172,7 +172,8 @@ internal sealed class BackupUploader(BackupContext context)
 
         // The trees are read even for a new timeline, so that another key is refused.
         var trees = await _takeover.ReadTreesAsync(cancellation).ConfigureAwait(false);
-        await (trees.Length == 0 ? KeyCheck.RunAsync(context.Archive, _source.ClusterId, cancellation) : Task.CompletedTask).ConfigureAwait(false);
+        var fitsKey = trees.Any(static tree => tree.Runs.Count > 0);
+        await (fitsKey ? Task.CompletedTask : KeyCheck.RunAsync(context.Archive, _source.ClusterId, cancellation)).ConfigureAwait(false);
         var tip = _mustBeginTimeline ? null : await _takeover.FindAsync(trees, cancellation).ConfigureAwait(false);
         var runs = tip is null ? new RunWriter(context, _leadership.Term) : new RunWriter(context, _leadership.Term, tip.Tree, tip.Tail);
         _mustBeginTimeline = false;

@@ -27,12 +27,13 @@ internal sealed class Takeover(BackupContext context)
 
     public static async Task<ArchiveTip[]> TipsOfAsync(RunTree[] trees, CancellationToken cancellation)
     {
-        var tips = await ActorEtcd.Host.Backup.Format.ReadAhead.AllAsync(trees, static (tree, token) => tree.ReadTipsAsync(token), cancellation).ConfigureAwait(false);
-        return [.. trees.Zip(tips).SelectMany(static pair => pair.Second.Select(tail => new ArchiveTip(pair.First, tail)))];
+        var tails = await ActorEtcd.Host.Backup.Format.ReadAhead.AllAsync(
+            trees, static (tree, token) => tree.ReadTailsAsync(token).AsTask(), cancellation).ConfigureAwait(false);
+        return [.. trees.Zip(tails).SelectMany(static pair => pair.First.TipsAmong(pair.Second).Select(tail => new ArchiveTip(pair.First, tail)))];
     }
 
     /// <summary>The furthest tip that this member has recently passed through.</summary>
-    public ArchiveTip? Passed(ArchiveTip[] tips) => Timely(tips).Where(tip => context.Feed.HasPassed(tip.End.Position)).MaxBy(static tip => tip.End.Index);
+    public ArchiveTip? Passed(ArchiveTip[] tips) => Candidates(tips).Where(tip => context.Feed.HasPassed(tip.End.Position)).MaxBy(static tip => tip.End.Index);
 
     /// <returns>Null if this member cannot prove that it continues any timeline.</returns>
     public async Task<ArchiveTip?> FindAsync(RunTree[] trees, CancellationToken cancellation)
@@ -40,7 +41,7 @@ internal sealed class Takeover(BackupContext context)
         var tips = await TipsOfAsync(trees, cancellation).ConfigureAwait(false);
 
         // A follower or a deposed leader may not have applied the tip yet.
-        if (tips.Any(tip => tip.End.Index > context.Feed.Last.Index && tip.Tree == (Passed(tips) ?? tip).Tree))
+        if (tips.Any(tip => tip.Tail.Reach > context.Feed.Last.Index && tip.Tree == (Passed(tips) ?? tip).Tree))
         {
             await context.Source.CatchUpAsync(cancellation).ConfigureAwait(false);
         }
@@ -84,12 +85,14 @@ internal sealed class Takeover(BackupContext context)
         return hash == now.Position.StoreHash;
     }
 
-    private IEnumerable<ArchiveTip> Timely(ArchiveTip[] tips) => tips.Where(tip => tip.End.Time - context.UtcNow < BackupContext.ClockLeadMax);
+    // A cluster that was put back to an earlier state may pass through the readable end of a longer history.
+    private IEnumerable<ArchiveTip> Candidates(ArchiveTip[] tips) =>
+        tips.Where(tip => tip.Tail.Reach <= context.Feed.Last.Index && tip.End.Time - context.UtcNow < BackupContext.ClockLeadMax);
 
     // For tips from before this member's newest checkpoint or its oldest fingerprint. Every store continues an empty one.
     private async Task<ArchiveTip?> ProvedByStoreAsync(ArchiveTip[] tips, CancellationToken cancellation)
     {
-        var older = Timely(tips).Where(tip => tip.End.Index < context.Feed.OldestKnown && tip.End.Position.StoreHash != 0).ToArray();
+        var older = Candidates(tips).Where(tip => tip.End.Index < context.Feed.OldestKnown && tip.End.Position.StoreHash != 0).ToArray();
         if (older.Length == 0)
         {
             return null;

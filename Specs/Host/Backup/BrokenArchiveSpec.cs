@@ -1,5 +1,7 @@
 using ActorEtcd.Host.Backup.Format;
 using ActorEtcd.Host.Backup.Reading;
+using ActorEtcd.Host.Tools.Restore;
+using ActorEtcd.Specs.Host.Backup.Oracle;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Backup;
@@ -67,6 +69,55 @@ public sealed class BrokenArchiveSpec
         rig.Elect(0);
         await rig.RunAsync();
         Assert.Empty((await rig.AssertRestorableAsync()).Problems);
+    }
+
+    [Theory]
+    [InlineData("corrupt log", false)]
+    [InlineData("cold log", false)]
+    [InlineData("missing log", false)]
+    [InlineData("missing header", true)]
+    public async Task Latest_state_beyond_the_branch_of_a_stopped_follower_is_refused_after_a_loss(string loss, bool changesLeader)
+    {
+        var rig = new BackupRig().Start(3);
+        await rig.RunAsync(puts: 1);
+        rig.Put(2);
+        await rig.Members[2].StopAsync(isGraceful: true);
+        if (changesLeader)
+        {
+            rig.Put();
+            await rig.Leader.StopAsync(isGraceful: true);
+            rig.Elect(1);
+        }
+
+        rig.Put(2);
+        await rig.RunAsync();
+        await rig.Leader.StopAsync(isGraceful: loss == "missing log");
+        Assert.NotEmpty((await rig.AssertRestorableAsync()).Redundant);
+
+        Action<string> lose = loss switch { "corrupt log" => rig.Target.FlipBit, "cold log" => name => rig.Target.Cold[name] = true, _ => rig.Target.Remove };
+        lose(rig.Target.NamesInUploadOrder(loss == "missing header" ? ".run" : "/log/")[^1]);
+        var timeline = Assert.Single((await BackupCatalog.ReadAsync(rig.Archive, default)).Timelines);
+        var attempt = await RestoreAttempt.RunAsync(rig.Archive, timeline, RestoreTarget.Latest);
+        Assert.True(attempt is { State: null, Offered: not null }, $"the cluster reached revision {rig.Leader.Position.Revision}, and a restore {attempt}");
+        Assert.NotEmpty((await rig.TimelineAsync()).Problems);
+    }
+
+    [Fact]
+    public async Task Cluster_that_was_put_back_to_before_a_corrupt_newest_object_begins_its_own_timeline()
+    {
+        var rig = new BackupRig().Start();
+        await rig.RunAsync(puts: 1);
+        await rig.RunAsync();
+        var copied = rig.Entries.Count;
+        rig.Put(5);
+        await rig.Leader.StopAsync(isGraceful: true);
+        rig.Target.FlipBit(rig.Target.Names("/log/")[^1]);
+
+        rig.Rewind(copied);
+        rig.Elect(0);
+        await rig.RunAsync();
+        Assert.Empty((await rig.AssertRestorableAsync()).Problems);
+        Assert.Single(await Replay.TimelinesAsync(rig.Archive), static timeline => !timeline.Problems.IsEmpty);
     }
 
     [Fact]

@@ -241,6 +241,25 @@ public sealed class UploaderSpec
         Assert.Equal((uploads, !uploads), (first.Target.Names("").Length > names.Length, other.Leader.HasLogged("--backup-key-file")));
     }
 
+    [Theory]
+    [InlineData(".run", false, 7, "another encryption")]
+    [InlineData("/runs/", false, 8, "another encryption")]
+    [InlineData("", false, 7, "cannot tell whether the archive is encrypted")]
+    [InlineData("", true, 8, "cannot tell whether the archive is encrypted")]
+    public async Task Cluster_without_a_key_stores_nothing_beside_encrypted_objects_that_it_cannot_read(string objects, bool isDenied, ulong clusterId, string reason)
+    {
+        var first = new BackupRig { Key = new BackupKey("first"u8) }.Start();
+        await first.RunAsync(puts: 1);
+        var (target, names) = (first.Target, first.Target.Names(""));
+        Array.ForEach(isDenied ? [] : target.Names(objects), name => target.Cold[name] = true);
+        target.Before = (verb, _) => isDenied && verb == "GET" ? throw MemoryTarget.Failure() : Task.CompletedTask;
+
+        var plain = new BackupRig { Target = target, ClusterId = clusterId }.Start();
+        await plain.RunAsync(puts: 1);
+        Assert.Equal(names, target.Names(""));
+        Assert.True(plain.Leader.HasLogged(reason) && plain.Leader.Status.Age > TimeSpan.Zero);
+    }
+
     [Fact]
     public async Task Plain_archive_that_an_encrypted_one_has_joined_is_continued()
     {

@@ -79,6 +79,7 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
         if (timelines is [var only] && !WasCorrupted)
         {
             await CheckBrokenDownloadsAsync(only, random.Next(2) == 0 ? RestoreTarget.Latest : new RestoreTarget(Time: SomeTime(HistoryOf(only))));
+            await CheckLostEndAsync(only);
         }
     }
 
@@ -174,6 +175,34 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
         finally
         {
             rig.Target.Before = before;
+        }
+    }
+
+    // Random losses seldom hit the end of the longest branch while a shorter one can take its place.
+    private async Task CheckLostEndAsync(BackupTimeline whole)
+    {
+        var run = whole.Slices[^1].Run.Run;
+        var (header, log) = (ObjectNames.OfRun(whole.Directory, run, ObjectNames.HeaderSuffix), rig.Target.Names(ObjectNames.Log(whole.Directory, run)));
+        if (log.Length == 0)
+        {
+            return;
+        }
+
+        Array.ForEach(log, rig.Target.FlipBit);
+        await CheckIsReportedAsync("log");
+        Array.ForEach(log, rig.Target.FlipBit);
+
+        var intact = rig.Target.Objects[header];
+        rig.Target.Remove(header);
+        await CheckIsReportedAsync("header");
+        rig.Target.Objects[header] = intact;
+
+        async Task CheckIsReportedAsync(string lost)
+        {
+            if (await TimelinesAsync() is [var timeline] && await RestoreAttempt.RunAsync(rig.Archive, timeline, RestoreTarget.Latest) is { State: { } state } attempt)
+            {
+                Assert.True(state.Index == whole.End.Index, $"entry {whole.End.Index} was archived, and without the newest run's {lost} a restore {attempt}");
+            }
         }
     }
 

@@ -432,6 +432,8 @@ internal sealed class GeneratedHistory
         await RestartAllAsync(key);
         await (isRestored ? RestoreAsync(keepsId: false) : Task.CompletedTask);
         var names = _rig.Target.Names("");
+        var cold = _random.Next(3) switch { 0 => _rig.Target.Names(".run"), 1 when key is null => names, _ => [] };
+        Array.ForEach(cold, name => _rig.Target.Cold[name] = true);
         for (var round = 0; round < 4; round++)
         {
             Put();
@@ -439,6 +441,7 @@ internal sealed class GeneratedHistory
         }
 
         await RestartAllAsync(_rig.Key);
+        _rig.Target.Cold.Clear();
         Assert.True(!_rig.Target.Names("").Except(names).Any(), "the cluster has uploaded without the archive's key");
     }
 
@@ -470,6 +473,13 @@ internal sealed class GeneratedHistory
         foreach (var seconds in (int[])[5, 1, 61, 1, 1, 1, 1])
         {
             await TickAsync(TimeSpan.FromSeconds(seconds));
+        }
+
+        if (!_rig.Target.Cold.IsEmpty && _rig.Leader.Status.Revision == 0 && _rig.Leader.HasLogged("cannot tell whether the archive is encrypted"))
+        {
+            Note("the operator restores the cold objects, as the leader asks");
+            _rig.Target.Cold.Clear();
+            await SettleAsync();
         }
     }
 }
