@@ -123,6 +123,8 @@ public sealed partial class EtcdNode
     /// <summary>All leases, for a requester who may read the keys of all of them.</summary>
     public async ValueTask<ImmutableArray<LeaseId>> LeasesAsync(Credentials credentials)
     {
+        // Listing holds up the apply actor, which a caller with an invalid token must not be able to do.
+        await RequireUserAsync(credentials).ConfigureAwait(false);
         var leases = await LeasesAsync().ConfigureAwait(false);
         if (!Auth.IsEnabled || credentials.IsInternal)
         {

@@ -62,6 +62,28 @@ public sealed class EtcdNodeAuthSpec : LongTimeoutTestKit
     }
 
     [Fact]
+    public async Task Lease_requests_with_an_invalid_token_are_refused_without_asking_an_actor()
+    {
+        Enable();
+        var (node, stranger, lease) = (_edge.Node, new Credentials("unknown-token"), new LeaseId(1));
+
+        Task[] calls =
+        [
+            node.LeaseGrantAsync(new LeaseGrantRequest(lease, 60), stranger).AsTask(),
+            node.LeaseRevokeAsync(lease, stranger).AsTask(),
+            node.LeaseRenewAsync(lease, stranger).AsTask(),
+            node.LeaseTimeToLiveAsync(lease, withKeys: true, stranger).AsTask(),
+            node.LeasesAsync(stranger).AsTask(),
+        ];
+
+        Assert.All(calls, static call => Assert.True(call.IsCompleted));
+        foreach (var call in calls)
+        {
+            Assert.Equal(EtcdError.InvalidAuthToken, (await Assert.ThrowsAsync<EtcdException>(() => call)).Error);
+        }
+    }
+
+    [Fact]
     public async Task Write_with_a_range_is_refused_only_after_the_member_has_caught_up()
     {
         Enable();
