@@ -120,7 +120,7 @@ internal sealed class RpcGuard(EtcdNode node, MemberGate gate, AuditTrail trail)
         // Both are taken first, because the call can delete the user and release the request.
         var record = call.Audit = new AuditRecord(operation, call.RemoteEndPoint) { User = CallUsers.Of(node, call) };
         var isRead = OnlyListsAlarms(route, call);
-        var neededUser = node.Auth.IsEnabled;
+        var neededUser = node.Auth.IsEnabled && route.Requires != Requirement.Nothing;
         RpcDetails.AddRequest(record, call);
         try
         {

@@ -5,6 +5,7 @@ using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Logging;
 using ActorEtcd.Host.Member.Routes;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Host.Server.Api.Forwarding;
 using ActorEtcd.Host.Server.Observability.Audit;
 using ActorEtcd.Host.Server.Observability.Logging;
 using ActorEtcd.Host.Server.Observability.Metrics;
@@ -83,6 +84,21 @@ public sealed class AuditTrailSpec
         ];
         await Poll.UntilAsync("the log lines", Within, () => Task.FromResult(expected.All(parts => server.Process.Log.Split('\n')
             .Any(line => parts.Append("\"address\":\"127.0.0.1:").All(part => line.Contains(part, StringComparison.Ordinal))))));
+    }
+
+    [Fact]
+    public async Task Call_that_needs_no_user_and_is_cancelled_is_no_refusal()
+    {
+        await using var server = await SingleServer.StartAsync(ServerKind.ActorEtcd, GuardedServer.CheapHashes, "--audit-log=log");
+        await GuardedServer.EnableAsync(server.Channel);
+        await using (var health = server.Channel.ServerStreaming(RawMethod.Of(Rpcs.HealthWatch.Service, Rpcs.HealthWatch.Method), ReadOnlyMemory<byte>.Empty))
+        {
+            await health.ReadAsync();
+        }
+
+        await server.Process.TerminateAsync();
+
+        Assert.Empty(RecordsOf(server.Process, "Health.Watch"));
     }
 
     [Fact]
