@@ -42,4 +42,8 @@ internal readonly record struct Incarnation(ulong DirectoryId, uint Recoveries, 
 /// <summary>The incarnations that travel with a Raft message. Release 0.1 neither sends nor reads them.</summary>
 /// <param name="Sender">The sender's own; null during its log recovery, when it makes no claim about its data.</param>
 /// <param name="Receiver">The latest incarnation of the receiver that the sender has seen.</param>
-internal sealed record IncarnationStamp(Incarnation? Sender, Incarnation? Receiver);
+internal sealed record IncarnationStamp(Incarnation? Sender, Incarnation? Receiver)
+{
+    /// <summary>That of <see cref="Sender"/>.</summary>
+    public Lineage Lineage { get; init; }
+}

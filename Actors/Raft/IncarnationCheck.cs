@@ -6,6 +6,7 @@ namespace ActorEtcd.Raft;
 /// the one that it remembers of the receiver, and both are checked before any other rule sees the message:
 /// <code>
 /// the sender's does not follow the one remembered here     the message is dropped
+/// each remembers a run outside the other's lineage         the same
 /// this member's does not follow the one remembered there   log recovery, if its log is empty or an older state of the same log;
 ///                                                          otherwise the member stops; but see <see cref="UnlistedPeers"/>
 /// the one remembered there is this member's own            it takes a new one, once in each run
@@ -21,7 +22,10 @@ internal static class IncarnationCheck
         {
             Stamp = new IncarnationStamp(
                 s.Recovery is null ? known.Durable.Own : null,
-                known.Table.Peers.TryGetValue(message.To, out var peer) && peer != UnlistedPeers.Dismissed ? peer : null),
+                known.Table.Peers.TryGetValue(message.To, out var peer) && peer != UnlistedPeers.Dismissed ? peer : null)
+            {
+                Lineage = known.Durable.Lineage,
+            },
         }
         : message;
 
@@ -136,11 +140,12 @@ internal static class IncarnationCheck
     private static bool AdmitSender(RaftState s, IncarnationState known, PeerMessage message, Incarnation sender, List<RaftEffect> fx)
     {
         var isKnown = known.Table.Peers.TryGetValue(message.From, out var latest) && latest != UnlistedPeers.Dismissed;
-        if (isKnown && !sender.Follows(latest))
-        {
-            // Neither of two members that reject each other can tell which has the wanted history, so both only report it.
-            var isMutual = s.Recovery is null && message.Stamp?.Receiver is { } seen && !known.Table.Own.Follows(seen);
 
+        // Neither of two members that reject each other can tell which has the wanted history, so both only report it.
+        var isMutual = isKnown && s.Recovery is null && message.Stamp is { Receiver: { } seen } stamp
+            && stamp.Lineage.Excludes(sender, latest) && known.Table.Lineage.Excludes(known.Table.Own, seen);
+        if (isMutual || (isKnown && !sender.Follows(latest)))
+        {
             // Just after the peer has taken its next incarnation, an earlier message may have been overtaken on another connection.
             var mayBeOvertaken = known.AdvancedAt.TryGetValue(message.From, out var advanced) && s.Now - advanced <= s.Settings.ElectionTimeout;
             if (message is PeerMessage.Probe probe && (isMutual || !probe.IsResponse) && !mayBeOvertaken)

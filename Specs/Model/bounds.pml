@@ -78,6 +78,9 @@
 #ifndef MAY_RETURN
 #define MAY_RETURN 0  /* the founders go back to copies, and a member that was added since returns */
 #endif
+#ifndef MAY_SWAP
+#define MAY_SWAP 0  /* the founders go back to copies, and the last one later gets its given-up disk again */
+#endif
 #ifndef MAY_REMOVE
 #define MAY_REMOVE 0
 #endif

@@ -73,6 +73,13 @@ inline on_contradicted(member) {
 inline admit(sender, receiver) {
     k = disk[receiver].seen[ID(sender)];
     ok = mem[sender].up && mem[receiver].up && !IGNORES(receiver, sender) && (disk[sender].recovering || k == 0 || FOLLOWS(disk[sender].own, k));
+#if MAY_SWAP
+#ifndef RUNS_ONLY_COUNTED
+    ok = ok && (disk[sender].recovering || disk[receiver].recovering || !EXCLUDES(sender, k) || !EXCLUDES(receiver, disk[sender].seen[ID(receiver)]));
+#endif
+    forks_detected = !ok || HAS(given_up, sender) == HAS(given_up, receiver);
+    assert(forks_detected);
+#endif
     if
     :: ok && !disk[sender].recovering ->
         disk[receiver].seen[ID(sender)] = disk[sender].own;
@@ -82,6 +89,7 @@ inline admit(sender, receiver) {
         :: k == disk[receiver].own -> disk[receiver].unconfirmed = 0
 #else
         :: k == disk[receiver].own && !mem[receiver].renewed && !disk[receiver].recovering ->
+            disk[receiver].lineage = (MAY_SWAP -> disk[receiver].lineage % 256 * 16 + k % 16 : 0);
             disk[receiver].own = NEXT_RUN(k, NONCE(receiver));
             mem[receiver].renewed = 1
 #endif

@@ -28,7 +28,7 @@ inline found() {
     }
     mem[0].role = LEADER;
     for (a : 0 .. VOTERS - 1) { for (b : 0 .. VOTERS - 1) { meet(a, b) } }
-#if MAY_RETURN
+#if MAY_RETURN || MAY_SWAP
     for (a : 0 .. VOTERS - 1) { copy_disk(copy[a], disk[a]) }
 #endif
     skip
@@ -78,6 +78,10 @@ active proctype cluster() {
         STEP(p + q == 0 && MAY_ACT && given_up == 0 && HAS(GROUP(VOTERS), VOTERS), give_up_addition())
         STEP(p + q == 0 && MAY_ACT && given_up != 0 && !mem[VOTERS].up, restart(0); restart(1))
         STEP(p == q && HAS(given_up, p) && !mem[p].up && HAS_SERVED(0) && HAS_SERVED(1), start(p))
+#endif
+#if MAY_SWAP
+        STEP(p + q == 0 && MAY_ACT && disk[CLONE].own == 0 && HAS_MET_SINCE_COPY(1, 0), shelve_disk())
+        STEP(p + q == 0 && MAY_ACT && disk[CLONE].own != 0 && given_up == 0 && HAS_MET_SINCE_COPY(0, 1), swap_disk(1))
 #endif
         STEP(p == q && IS_MEMBER && MAY_CLONE && MAY_ACT && disk[CLONE].own == 0 && stale == 0 && mem[p].up, start_clone(p, 0))
         STEP(p == q && IS_MEMBER && MAY_MOVE && MAY_ACT && disk[CLONE].own == 0 && stale == 0 && mem[p].up, start_clone(p, 1))

@@ -80,15 +80,35 @@ inline roll_back_all() {
     actions++; copied = 0
 }
 
-/* The founders go back to the copies from their first run, while the member that was added since is down. */
-inline give_up_addition() {
+/* The founders go back to the copies from their first run. */
+inline give_up_history() {
     actions++;
-    given_up = BIT(VOTERS); stop(VOTERS);
     committed_length = 0; led_terms = BIT(1);
     for (j : 0 .. LOG_ROOM - 1) { committed[j] = 0 }
     for (j : 0 .. VOTERS - 1) { stop(j); copy_disk(disk[j], copy[j % COPIES]); record_commit(j); start(j) }
     skip
 }
+
+/* The member that was added since is down meanwhile. */
+inline give_up_addition() {
+    given_up = BIT(VOTERS); stop(VOTERS);
+    give_up_history()
+}
+
+/* The clone's place keeps the disk that the last founder gives up. */
+inline shelve_disk() {
+    copy_disk(disk[CLONE], disk[VOTERS - 1]);
+    give_up_history()
+}
+
+inline swap_disk(p) {
+    actions++;
+    given_up = BIT(p); stop(p);
+    copy_disk(disk[p], disk[CLONE]);
+    start(p)
+}
+
+#define HAS_MET_SINCE_COPY(p, q) (disk[p].seen[q] != copy[q].own)
 
 /* A founder has committed an entry that contradicts the added member's log, and has caught up or restarted past the lost run. Otherwise it is a listed case. */
 #define HAS_SERVED(p)   (disk[p].commit > 1 && TERM_AT(p, 2) != TERM_AT(VOTERS, 2) && (mem[p].current || !CONTRADICTS(VOTERS, p)))

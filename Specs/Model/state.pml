@@ -27,6 +27,11 @@
 #define FOLLOWS(i, earlier) (RECOVERIES(i) > RECOVERIES(earlier) || (i) == (earlier) \
     || (RECOVERIES(i) == RECOVERIES(earlier) && DIRECTORY(i) == DIRECTORY(earlier) && STARTS(i) > STARTS(earlier)))
 
+/* Whether the disk of p is known not to continue a run. Its lineage has the nonces of three earlier ones. */
+#define RUNS_SINCE(p, i)    (RECOVERIES(disk[p].own) == RECOVERIES(i) -> STARTS(disk[p].own) - STARTS(i) : 0)
+#define NONCE_AT(p, runs)   ((runs) > 0 && (runs) < 4 -> (disk[p].lineage >> (4 * (runs) - 4)) % 16 : 0)
+#define EXCLUDES(p, i)      ((i) != 0 && (!FOLLOWS(disk[p].own, i) || (NONCE_AT(p, RUNS_SINCE(p, i)) != 0 && NONCE_AT(p, RUNS_SINCE(p, i)) != (i) % 16)))
+
 /* An entry is its term and the voters after it. Every entry stands for a write, so two at one index would share a revision. */
 #define ENTRY(term, voters) ((term) * 32 + (voters))
 #define TERM_OF(entry)      ((entry) / 32)
@@ -39,6 +44,7 @@ typedef Disk {
     byte commit;            /* committed entries are applied at once */
     short log[LOG_ROOM];
     short own;              /* this member's incarnation */
+    short lineage;          /* kept only with MAY_SWAP */
     short seen[IDS];        /* the latest of each peer */
     byte dismissed;         /* the unlisted peers that it ignores */
     bit recovering;
@@ -82,7 +88,7 @@ byte stale;                 /* the processes whose disks lack what their members
 byte forked;                /* the stale ones that take themselves for the only voter */
 byte diverged;              /* the stale ones that have voted, and then committed entries that their copies lacked */
 byte ahead;                 /* the learners that have committed entries which the operator has given up */
-byte given_up;              /* the members that were added in a history which the operator has given up */
+byte given_up;              /* the members whose disks are from a history which the operator has given up */
 bit is_split;               /* a stale member has voted, so there may be two histories */
 byte gone;                  /* the members that never run again */
 byte informed[IDS];        /* the peers that have met a member since it last started, grew the cluster or was copied */
@@ -105,7 +111,7 @@ hidden int i, j, k, ok, set, sound, best, voters;
 hidden Disk no_disk;
 
 inline copy_disk(to, from) {
-    to.term = from.term; to.vote = from.vote; to.length = from.length; to.commit = from.commit;
+    to.term = from.term; to.vote = from.vote; to.length = from.length; to.commit = from.commit; to.lineage = from.lineage;
     to.own = from.own; to.dismissed = from.dismissed; to.recovering = from.recovering; to.unconfirmed = from.unconfirmed;
     for (i : 0 .. LOG_ROOM - 1) { to.log[i] = from.log[i] }
     for (i : 0 .. IDS - 1) { to.seen[i] = from.seen[i] }

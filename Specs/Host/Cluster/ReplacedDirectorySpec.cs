@@ -254,6 +254,56 @@ public sealed class ReplacedDirectorySpec
         });
     }
 
+    [Theory]
+    [InlineData(1, 2)]
+    [InlineData(2, 1)]
+    public async Task Directory_of_a_given_up_history_is_ignored_whichever_history_had_more_runs(int givenUpRuns, int laterRuns)
+    {
+        await using ThreeNodeCluster cluster = await ThreeNodeCluster.StartAsync(ServerKind.ActorEtcd);
+        await cluster.GuardAsync(async () =>
+        {
+            var (bystander, returner) = (cluster.Members[0], cluster.Members[2]);
+            string directory = returner.Settings.DataDir;
+            await Task.WhenAll(cluster.Members.Select(static member => member.KillAsync()));
+            await Task.WhenAll(cluster.Members.Select(CopyAsync));
+            await RestartAllAsync(cluster, givenUpRuns);
+            await Task.WhenAll(cluster.Members.Select(static member => member.KillAsync()));
+            await DirectoryCopy.MakeAsync(directory, $"{directory}.given-up");
+            cluster.Members.ToList().ForEach(PutCopyBack);
+            await RestartAllAsync(cluster, laterRuns);
+
+            await returner.KillAsync();
+            Directory.Move($"{directory}.given-up", $"{directory}.copy");
+            PutCopyBack(returner);
+            returner.Start();
+            await LogsAsync(bystander, "have each seen the other run with other data");
+            await LogsAsync(returner, "have each seen the other run with other data");
+            await PutAsync(bystander);
+            Assert.All(cluster.Members, static member => Assert.DoesNotContain("recovers its log", member.Log, StringComparison.Ordinal));
+        });
+    }
+
+    /// <summary>Starts the stopped members so many times, each time until all have recorded each other's new run.</summary>
+    private static async Task RestartAllAsync(ThreeNodeCluster cluster, int runs)
+    {
+        for (var run = 0; run < runs; run++)
+        {
+            if (run > 0)
+            {
+                await Task.WhenAll(cluster.Members.Select(static member => member.KillAsync()));
+            }
+
+            await Task.WhenAll(cluster.Members.Select(async member =>
+            {
+                Incarnation before = TableIn(member.Settings.DataDir).Own;
+                await member.StartAndWaitAsync();
+                await OutdatesAsync(member, before, cluster.Members);
+            }));
+        }
+    }
+
+    private static IncarnationTable TableIn(string directory) => IncarnationFile.Decode(File.ReadAllBytes($"{directory}/member/incarnations"))!;
+
     private static async Task PutAsync(MemberProcess member) => (await Etcdctl.UntilTakenAsync(member.Endpoint, "put", "order", "paid")).Succeeded();
 
     private static Task LogsAsync(MemberProcess member, string text) =>
@@ -273,14 +323,15 @@ public sealed class ReplacedDirectorySpec
     }
 
     /// <summary>Waits until every peer has stored an incarnation of the member that is later than the one in its copy.</summary>
-    private static Task OutdatesCopyAsync(MemberProcess member, IEnumerable<MemberProcess> peers) => Poll.UntilAsync(
+    private static Task OutdatesCopyAsync(MemberProcess member, IEnumerable<MemberProcess> peers) =>
+        OutdatesAsync(member, TableIn($"{member.Settings.DataDir}.copy").Own, peers);
+
+    private static Task OutdatesAsync(MemberProcess member, Incarnation earlier, IEnumerable<MemberProcess> peers) => Poll.UntilAsync(
         $"the peers of {member.Settings.Name} to record its next run",
         Timeout,
         () =>
         {
-            static IncarnationTable Table(string directory) => IncarnationFile.Decode(File.ReadAllBytes($"{directory}/member/incarnations"))!;
-            Incarnation own = Table(member.Settings.DataDir).Own;
-            return Task.FromResult(
-                own != Table($"{member.Settings.DataDir}.copy").Own && peers.All(peer => peer == member || Table(peer.Settings.DataDir).Peers.ContainsValue(own)));
+            Incarnation own = TableIn(member.Settings.DataDir).Own;
+            return Task.FromResult(own != earlier && peers.All(peer => peer == member || TableIn(peer.Settings.DataDir).Peers.ContainsValue(own)));
         });
 }
