@@ -65,10 +65,16 @@ internal sealed class RetentionPass(BackupContext context, string directory)
         return own.Id;
     }
 
+    // Only the header that records a step back shows that the times after this base were shown twice. A larger step ends the timeline.
+    private static bool NeedsEarlierStep(BackupTimeline own, RunHeader run) => own.Slices
+        .TakeWhile(slice => slice.Run.Run != run.Run)
+        .SelectMany(static slice => slice.Run.ClockSteps ?? [])
+        .Any(step => step.By < TimeSpan.Zero && -step.By < BackupContext.ClockLeadMax && run.Start.Time <= step.To);
+
     private async Task<RunHeader?> OldestNeededAsync(BackupTimeline own, RunLink newest, TimelineCheck check, CancellationToken cancellation)
     {
         var bases = own.Slices.Where(slice => slice.HasBase && ObjectNames.SequenceOf(slice.Run.Run) <= ObjectNames.SequenceOf(newest.Run));
-        foreach (var slice in bases.Reverse().Where(slice => _now - slice.Run.Start.Time >= context.Retention))
+        foreach (var slice in bases.Reverse().Where(slice => _now - slice.Run.Start.Time >= context.Retention && !NeedsEarlierStep(own, slice.Run)))
         {
             if (await check.CheckBaseAsync(slice.Run.Run, cancellation).ConfigureAwait(false) is null)
             {

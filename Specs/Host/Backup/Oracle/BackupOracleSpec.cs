@@ -14,6 +14,9 @@ public sealed class BackupOracleSpec(ITestOutputHelper output)
 {
     private const int StoriesMax = 8;
 
+    [Fact]
+    public Task Time_that_was_shown_twice_stays_uncertain_after_retention() => new GeneratedHistory(1021, static _ => { }, isRelease020: false).RunAsync();
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -26,6 +26,9 @@ internal sealed class GeneratedHistory
     private readonly BackupOracle _oracle;
     private readonly Action<string> _count;
 
+    /// <summary>The corrupted objects. The repetition of a write whose response was lost may put their bytes back.</summary>
+    private readonly List<string> _flipped = [];
+
     /// <summary>The entries of the present leader that it has not yet reported as archived.</summary>
     private readonly List<TrueState> _pending = [];
     private (BackupStatus Status, long Term, DateTimeOffset Since)? _leading;
@@ -103,7 +106,7 @@ internal sealed class GeneratedHistory
         await CheckAsync(times: 12);
         Assert.True(await _oracle.IsPresentRestorableAsync(), "the faults are over, and the present state cannot be restored");
         Assert.Equal((TimeSpan.Zero, _rig.Leader.Position.Revision), (_rig.Leader.Status.Age, _rig.Leader.Status.Revision));
-        Assert.Empty(_rig.Target.Overwritten);
+        Assert.Empty(_rig.Target.Overwritten.Except(_flipped));
         _count(_rig.Target.Count("PUT", ObjectNames.PrunedSuffix) > 0 ? "histories with retention" : "histories without retention");
         if (_rig.Target.Requests.Any(request => request.Verb == "DELETE" && IsLogOfKeptRun(request.Name)))
         {
@@ -374,6 +377,7 @@ internal sealed class GeneratedHistory
         {
             Action<string> corrupt = how switch { 0 => _rig.Target.Remove, 1 => _rig.Target.FlipBit, _ => cold => _rig.Target.Cold[cold] = true };
             corrupt(name);
+            _flipped.AddRange(how == 1 ? [name] : []);
             (_oracle.WasCorrupted, _oracle.WasDeleted) = (true, _oracle.WasDeleted || how == 0);
             Note($"{name} is {how switch { 0 => "deleted", 1 => "corrupt", _ => "cold" }}");
         }
