@@ -57,9 +57,13 @@ internal sealed record BackupCatalog(ImmutableArray<BackupTimeline> Timelines, I
         var newest = tree.Runs.Keys.Select(ObjectNames.SequenceOf).DefaultIfEmpty().Max();
         var children = tree.Children();
         Dictionary<string, BackupProblem> problems = new(tree.Broken);
-        foreach (var listed in (await archive.ListAsync(ObjectNames.Logs(tree.Directory), cancellation).ConfigureAwait(false)).Keys)
+        var logs = await archive.ListAsync(ObjectNames.Logs(tree.Directory), cancellation).ConfigureAwait(false);
+
+        // Pieces outlive their runs, so they show a loss only where no run is left. Another timeline would otherwise pass for the only one.
+        var pieces = tree.Runs.Count > 0 ? [] : (await archive.ListAsync(ObjectNames.Pieces(tree.Directory), cancellation).ConfigureAwait(false)).Keys;
+        foreach (var run in logs.Keys.Concat(pieces).Select(ObjectNames.RunOf).OfType<string>().Distinct())
         {
-            if (ObjectNames.RunOf(listed) is { } run && !tree.Runs.ContainsKey(run) && !children.Contains(run) && !tree.IsPruned(run)
+            if (!tree.Runs.ContainsKey(run) && !children.Contains(run) && !tree.IsPruned(run)
                 && (ObjectNames.SequenceOf(run) > newest || await GoesOnAsync(run).ConfigureAwait(false)))
             {
                 // The run may have begun since the listing.

@@ -120,6 +120,22 @@ public sealed class BrokenArchiveSpec
         Assert.Single(await Replay.TimelinesAsync(rig.Archive), static timeline => !timeline.Problems.IsEmpty);
     }
 
+    [Theory]
+    [InlineData("/runs/")]
+    [InlineData("/log/")]
+    [InlineData("/segments/")]
+    public async Task Timeline_with_one_kind_of_object_left_is_reported(string kind)
+    {
+        var rig = await ArchivedAsync();
+        foreach (var name in rig.Target.Names("").Except(rig.Target.Names(kind)).Union(rig.Target.Names(".run")))
+        {
+            rig.Target.Remove(name);
+        }
+
+        var catalog = await BackupCatalog.ReadAsync(rig.Archive, default);
+        Assert.Contains(catalog.Problems, static problem => problem.Kind == BackupProblemKind.Missing);
+    }
+
     [Fact]
     public async Task Foreign_objects_are_ignored()
     {
