@@ -7,4 +7,8 @@ namespace ActorEtcd.Log;
 /// (leases, alarms and so on).
 /// </summary>
 internal sealed record CheckpointManifest(
-    long Index, long Term, RaftConfiguration Configuration, StoreManifest Store, Bytes State);
+    long Index, long Term, RaftConfiguration Configuration, StoreManifest Store, Bytes State)
+{
+    /// <summary>That of the entry at the index, which a restarted member no longer holds; 0 if it is unknown.</summary>
+    public ulong RequestId { get; init; }
+}

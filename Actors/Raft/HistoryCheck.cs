@@ -1,5 +1,4 @@
 using ActorEtcd.Log;
-using ActorEtcd.Messages;
 
 namespace ActorEtcd.Raft;
 
@@ -11,15 +10,16 @@ namespace ActorEtcd.Raft;
 /// </summary>
 internal static class HistoryCheck
 {
-    /// <summary>0 if the entry is not held, or has no id.</summary>
-    public static ulong RequestIdAt(RaftLog log, long index) => index > log.BaseIndex && index <= log.LastIndex ? RequestIdOf(log[index]) : 0;
+    /// <summary>0 if it is unknown.</summary>
+    public static ulong RequestIdAt(RaftState s, long index) => index > s.Log.BaseIndex && index <= s.Log.LastIndex ? EntryRequestId.Of(s.Log[index])
+        : s.Checkpoint is { } checkpoint && checkpoint.Index == index ? checkpoint.RequestId : 0;
 
     public static bool Rejects(RaftState s, PeerMessage.AppendEntries m, List<RaftEffect> fx)
     {
         var isRejected = Rejects(s, m, m.PrevIndex, m.PrevTerm, m.PrevRequestId, fx);
         for (var i = 0; !isRejected && i < m.Entries.Length && m.Entries[i].Index <= s.Log.LastIndex; i++)
         {
-            isRejected = Rejects(s, m, m.Entries[i].Index, m.Entries[i].Term, RequestIdOf(m.Entries[i]), fx);
+            isRejected = Rejects(s, m, m.Entries[i].Index, m.Entries[i].Term, EntryRequestId.Of(m.Entries[i]), fx);
         }
 
         return isRejected;
@@ -30,18 +30,37 @@ internal static class HistoryCheck
     {
         var commit = s.Log.CommitIndex;
         var term = m.TermStarts.LastOrDefault(start => start.Index <= commit).Term;
-        return Rejects(s, m, m.Manifest.Index, m.Manifest.Term, requestId: 0, fx)
+        return Rejects(s, m, m.Manifest.Index, m.Manifest.Term, m.Manifest.RequestId, fx)
             || (term > 0 && m.Manifest.Index > commit && Rejects(s, m, commit, term, requestId: 0, fx));
     }
 
-    private static ulong RequestIdOf(LogEntry entry) => entry.Kind == EntryKind.Command ? CommandCodec.LeadingRequestIdOf(entry.Data) : 0;
+    /// <summary>
+    /// Some voter of an intact quorum has every entry that an older copy has committed. A directory with more only passes for a copy,
+    /// and its log would win an election. It waits until one of them leads, since they may yet turn out to be copies themselves.
+    /// </summary>
+    public static bool Rejects(RaftState s, PeerMessage.RecoveryStatusReply m, LogEnd floor, List<RaftEffect> fx)
+    {
+        var commit = s.Log.CommitIndex;
+        if (s.Recovery is not { Floor: null, Survey.IsQuorumIntact: true } || floor.Reaches(new LogEnd(s.Log.TermAt(commit), commit)))
+        {
+            return false;
+        }
+
+        if (m.Status == RecoveryStatus.Leading && s.Incarnations is { } known)
+        {
+            known.ConflictWith = m.From;
+            fx.Add(new RaftEffect.StopForConflict(m.From, IsForked: false) { IsAhead = true });
+        }
+
+        return true;
+    }
 
     private static bool Rejects(RaftState s, PeerMessage m, long index, long term, ulong requestId, List<RaftEffect> fx)
     {
         var isAhead = s.Log.Contradicts(index, term);
 
         // An entry beyond the commit index counts too: the stored commit index lags, and no single history has two such entries.
-        var isOther = requestId != 0 && s.Log.Matches(index, term) && RequestIdAt(s.Log, index) is not 0 and var own && own != requestId;
+        var isOther = requestId != 0 && s.Log.Matches(index, term) && RequestIdAt(s, index) is not 0 and var own && own != requestId;
         if (!isAhead && !isOther)
         {
             return false;

@@ -117,7 +117,7 @@ internal static class LogRecovery
         }
 
         Request(s, recovery, [.. PeersOf(s, recovery).Except(asked)], fx);
-        if (recovery.Survey.Floor(RecoveryDetails.Of(s)) is { } floor)
+        if (recovery.Survey.Floor(RecoveryDetails.Of(s)) is { } floor && !HistoryCheck.Rejects(s, m, floor, fx))
         {
             if (recovery.Floor is null && recovery.Survey.IsQuorumLost)
             {

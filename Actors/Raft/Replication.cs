@@ -165,7 +165,7 @@ internal static class Replication
         Invariant.Check(prevTerm >= 0, $"the term before {progress.Next} is not known, base is {s.Log.BaseIndex}");
         return new PeerMessage.AppendEntries(s.Id, progress.Id, s.Term, prevIndex, prevTerm, s.Log.CommitIndex, entries, progress.Match)
         {
-            PrevRequestId = HistoryCheck.RequestIdAt(s.Log, prevIndex),
+            PrevRequestId = HistoryCheck.RequestIdAt(s, prevIndex),
         };
     }
 }

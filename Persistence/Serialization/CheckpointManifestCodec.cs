@@ -8,7 +8,7 @@ namespace ActorEtcd.Persistence.Serialization;
 /// <summary>
 /// The wire form of <see cref="CheckpointManifest"/>: 1 index; 2 term; 3 configuration {1 voter, 3 learner}; 4 store {1 revision, 2 compact revision, 3 history hash, 4 segment {1 id,
 /// 2 min revision, 3 max revision, 4 length, 5 crc, 6 records, 7 live records, 8 live bytes, 9 sealed}, 5 segment of the
-/// state, 6 number of staged segments}; 5 state.
+/// state, 6 number of staged segments}; 5 state; 6 request id, which releases before 0.3.0 skip.
 /// </summary>
 internal static class CheckpointManifestCodec
 {
@@ -17,7 +17,8 @@ internal static class CheckpointManifestCodec
         + ProtoSize.Int64(2, manifest.Term)
         + ProtoSize.Message(3, Size(manifest.Configuration))
         + ProtoSize.Message(4, Size(manifest.Store))
-        + ProtoSize.Bytes(5, manifest.State.Span);
+        + ProtoSize.Bytes(5, manifest.State.Span)
+        + ProtoSize.UInt64(6, manifest.RequestId);
 
     public static void Write(ref ProtoWriter writer, CheckpointManifest manifest)
     {
@@ -44,6 +45,7 @@ internal static class CheckpointManifestCodec
 
         writer.Int64(6, manifest.Store.StagedSegments);
         writer.Bytes(5, manifest.State.Span);
+        writer.UInt64(6, manifest.RequestId);
     }
 
     public static CheckpointManifest Decode(ReadOnlyMemory<byte> bytes)
@@ -53,6 +55,7 @@ internal static class CheckpointManifestCodec
         RaftConfiguration? configuration = null;
         StoreManifest? store = null;
         var state = Bytes.Empty;
+        var requestId = 0UL;
         var reader = new ProtoReader(bytes);
         while (reader.Next())
         {
@@ -73,6 +76,9 @@ internal static class CheckpointManifestCodec
                 case 5:
                     state = reader.Bytes();
                     break;
+                case 6:
+                    requestId = reader.UInt64();
+                    break;
                 default:
                     reader.Skip();
                     break;
@@ -84,7 +90,7 @@ internal static class CheckpointManifestCodec
             throw new MalformedMessageException($"checkpoint {index} of term {term} is incomplete");
         }
 
-        return new CheckpointManifest(index, term, configuration, store, state);
+        return new CheckpointManifest(index, term, configuration, store, state) { RequestId = requestId };
     }
 
     private static int Size(RaftConfiguration configuration) => Size(1, configuration.Voters) + Size(3, configuration.Learners);

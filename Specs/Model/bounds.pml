@@ -81,6 +81,9 @@
 #ifndef MAY_SWAP
 #define MAY_SWAP 0  /* the founders go back to copies, and the last one later gets its given-up disk again */
 #endif
+#ifndef MAY_SWAP_LIVE
+#define MAY_SWAP_LIVE 0  /* the same with snapshots of three running founders, so the given-up history has no run of its own */
+#endif
 #ifndef MAY_REMOVE
 #define MAY_REMOVE 0
 #endif

@@ -28,7 +28,7 @@ inline found() {
     }
     mem[0].role = LEADER;
     for (a : 0 .. VOTERS - 1) { for (b : 0 .. VOTERS - 1) { meet(a, b) } }
-#if MAY_RETURN || MAY_SWAP
+#if MAY_RETURN || MAY_SWAP || MAY_SWAP_LIVE
     for (a : 0 .. VOTERS - 1) { copy_disk(copy[a], disk[a]) }
 #endif
     skip
@@ -82,6 +82,10 @@ active proctype cluster() {
 #if MAY_SWAP
         STEP(p + q == 0 && MAY_ACT && disk[CLONE].own == 0 && HAS_MET_SINCE_COPY(1, 0), shelve_disk())
         STEP(p + q == 0 && MAY_ACT && disk[CLONE].own != 0 && given_up == 0 && HAS_MET_SINCE_COPY(0, 1), swap_disk(1))
+#endif
+#if MAY_SWAP_LIVE
+        STEP(p + q == 0 && actions == 0 && disk[2].commit > 1 && disk[2].commit == disk[2].length, shelve_disk())
+        STEP(p + q == 0 && actions == 1 && HAS_MET_SINCE_COPY(0, 2) && HAS_MET_SINCE_COPY(1, 2) && END(0) < END(CLONE) && END(1) < END(CLONE), swap_disk(2); stale = BIT(2))
 #endif
         STEP(p == q && IS_MEMBER && MAY_CLONE && MAY_ACT && disk[CLONE].own == 0 && stale == 0 && mem[p].up, start_clone(p, 0))
         STEP(p == q && IS_MEMBER && MAY_MOVE && MAY_ACT && disk[CLONE].own == 0 && stale == 0 && mem[p].up, start_clone(p, 1))

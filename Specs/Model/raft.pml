@@ -49,6 +49,10 @@ inline append(leader, after) {
 inline count_votes(p) {
     if
     :: mem[p].role == CANDIDATE && IS_QUORUM(mem[p].votes, GROUP(p)) ->
+#if MAY_SWAP_LIVE
+        forks_detected = !HAS(given_up, p);
+        assert(forks_detected);
+#endif
         record_leader(p);
         mem[p].role = LEADER; mem[p].votes = 0;
         append(p, NEXT_GROUP(p))

@@ -29,6 +29,25 @@ public sealed class HistoryCheckSpec
         Assert.Equal(3, Assert.Single(Stops(follower)).DiffersAt);
     }
 
+    [Theory]
+    [InlineData(20, 21, true)]
+    [InlineData(20, 20, false)]
+    [InlineData(0, 21, false)]
+    [InlineData(20, 0, false)]
+    public void Follower_that_started_from_a_checkpoint_stops_only_if_it_ends_with_another_command(ulong own, ulong leaders, bool stops)
+    {
+        PeerMessage[] offers =
+        [
+            Append(2, 2, 2, 2) with { PrevRequestId = leaders },
+            new PeerMessage.InstallSnapshot(Second, Me, 2, Manifest(2, 2) with { RequestId = leaders }),
+        ];
+        Assert.All(offers, offer => Assert.Equal(stops, Stops(Start(Log(2) with { Manifest = Manifest(2, 2) with { RequestId = own } }).Receive(offer)).Any()));
+    }
+
+    [Fact]
+    public void Follower_with_a_no_op_where_the_leader_has_a_command_stops() =>
+        Assert.Single(Stops(Start(Log(1, new LogEntry(1, 2, EntryKind.NoOp, default))).Receive(Append(2, 1, 2, 1) with { PrevRequestId = 10 })));
+
     [Fact]
     public void Follower_accepts_its_command_in_other_bytes_an_entry_without_an_id_and_a_later_term()
     {

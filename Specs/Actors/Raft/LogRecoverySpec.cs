@@ -114,6 +114,19 @@ public sealed class LogRecoverySpec
         Assert.True(Follows(Report(Report(member, Third), Second, static reply => reply with { MemberTerm = 3 }), term: 3));
     }
 
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(2, true)]
+    public void Copy_that_has_committed_beyond_an_intact_quorum_cannot_campaign_and_stops_once_one_of_it_leads(long commit, bool isAhead)
+    {
+        var table = IncarnationTable.New(1) with { Status = IncarnationStatus.Recovering };
+        var member = Report(Report(Recovering(new(3, MemberId.None, null, [Entry(1, 2), Entry(2, 3)], commit), table), Second), Third);
+        Assert.Empty(member.Effects.OfType<RaftEffect.StopForConflict>());
+        Assert.Equal(!isAhead, LogRecovery.Allows(member.State, 4, new LogEnd(3, 2)));
+        Report(member, Second, static reply => reply with { Status = RecoveryStatus.Leading });
+        Assert.Equal(isAhead, member.Effects.OfType<RaftEffect.StopForConflict>().Any());
+    }
+
     private static CoreMember Recovering(LogRecovered log, IncarnationTable table) => new(
         3, log, settings => settings with { LostLogGroup = settings.InitialConfiguration, Incarnations = new MemoryIncarnationStore(table) });
 

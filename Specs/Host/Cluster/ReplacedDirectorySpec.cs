@@ -283,6 +283,40 @@ public sealed class ReplacedDirectorySpec
         });
     }
 
+    [Fact]
+    public async Task Directory_of_a_given_up_history_without_a_run_of_its_own_exits()
+    {
+        await using ThreeNodeCluster cluster = await ThreeNodeCluster.StartAsync(ServerKind.ActorEtcd);
+        await cluster.GuardAsync(async () =>
+        {
+            var (bystander, returner) = (cluster.Members[0], cluster.Members[2]);
+            string directory = returner.Settings.DataDir;
+            await Task.WhenAll(cluster.Members.Select(static member => member.KillAsync()));
+            await Task.WhenAll(cluster.Members.Select(CopyAsync));
+            await RestartAllAsync(cluster, runs: 1);
+            await PutAsync(returner);
+
+            // The checkpoint replaces the entries that would show the difference.
+            (await Etcdctl.UntilTakenAsync(returner.Endpoint, "defrag")).Succeeded();
+            await returner.KillAsync();
+            await Task.WhenAll(cluster.Members.Take(2).Select(static member => member.KillAsync()));
+            await DirectoryCopy.MakeAsync(directory, $"{directory}.given-up");
+
+            // As if the copies were volume snapshots of members that kept running.
+            File.Copy($"{directory}.copy/member/incarnations", $"{directory}.given-up/member/incarnations", overwrite: true);
+            cluster.Members.ToList().ForEach(PutCopyBack);
+            await RestartAllAsync(cluster, runs: 1);
+            await Task.WhenAll(cluster.Members.Select(PutAsync));
+
+            await returner.KillAsync();
+            Directory.Move($"{directory}.given-up", $"{directory}.copy");
+            PutCopyBack(returner);
+            returner.Start();
+            await LogsAsync(returner, "there are two histories");
+            await PutAsync(bystander);
+        });
+    }
+
     /// <summary>Starts the stopped members so many times, each time until all have recorded each other's new run.</summary>
     private static async Task RestartAllAsync(ThreeNodeCluster cluster, int runs)
     {
