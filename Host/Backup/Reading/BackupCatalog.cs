@@ -19,12 +19,20 @@ internal sealed record BackupCatalog(ImmutableArray<BackupTimeline> Timelines, I
             try
             {
                 var tree = await RunTree.ReadAsync(archive, directory, int.MaxValue, cancellation).ConfigureAwait(false);
-                var found = await new TimelineFinder(archive, tree).FindAsync(cancellation).ConfigureAwait(false);
+                var tails = await tree.ReadTailsAsync(cancellation).ConfigureAwait(false);
+                var found = await new TimelineFinder(archive, tree).FindAsync(tails, cancellation).ConfigureAwait(false);
                 var lost = await LostRunsAsync(archive, tree, found, cancellation).ConfigureAwait(false);
                 var ends = await ReadAhead.AllAsync(lost, (run, token) => EndOfAsync(archive, directory, run.Key, run.Value, token), cancellation).ConfigureAwait(false);
                 timelines.AddRange(found.Select(timeline => WithLostTail(timeline, ends)));
                 var reported = timelines.SelectMany(static timeline => timeline.Problems).Select(static problem => problem.Name).ToHashSet();
-                problems.AddRange(lost.Values.Where(problem => !reported.Contains(problem.Name)));
+                var branches = LostBranches.Of(tree, tails, ends, timelines);
+                problems.AddRange(branches.UnionBy(lost.Values.Where(problem => !reported.Contains(problem.Name)), static problem => problem.Name));
+
+                // Retention always keeps a run.
+                if (found.Length == 0 && lost.Count == 0 && tree.RunsWith(ObjectNames.PrunedSuffix).Any())
+                {
+                    problems.Add(new BackupProblem(BackupProblemKind.Missing, directory, $"all runs of {directory} are missing"));
+                }
             }
             catch (BackupUnreadableException refusal)
             {
@@ -49,9 +57,11 @@ internal sealed record BackupCatalog(ImmutableArray<BackupTimeline> Timelines, I
     }
 
     private static async Task<LostRun> EndOfAsync(BackupArchive archive, string directory, string run, BackupProblem problem, CancellationToken cancellation) =>
-        new(run, problem, await archive.ListLogAsync(directory, run, cancellation).ConfigureAwait(false) is [.., var file] ? file.Last : null);
+        await archive.ListLogAsync(directory, run, cancellation).ConfigureAwait(false) is [var first, ..] files
+            ? new LostRun(run, problem, first.First, files[^1].Last)
+            : new LostRun(run, problem, null, null);
 
-    // The runs with a broken header, and those of which only the log is left and that no later run names.
+    // The runs with a broken header, and those of which only the log is left and whose end no later run continues.
     private static async Task<Dictionary<string, BackupProblem>> LostRunsAsync(BackupArchive archive, RunTree tree, BackupTimeline[] timelines, CancellationToken cancellation)
     {
         var newest = tree.Runs.Keys.Select(ObjectNames.SequenceOf).DefaultIfEmpty().Max();
@@ -63,7 +73,7 @@ internal sealed record BackupCatalog(ImmutableArray<BackupTimeline> Timelines, I
         var pieces = tree.Runs.Count > 0 ? [] : (await archive.ListAsync(ObjectNames.Pieces(tree.Directory), cancellation).ConfigureAwait(false)).Keys;
         foreach (var run in logs.Keys.Concat(pieces).Select(ObjectNames.RunOf).OfType<string>().Distinct())
         {
-            if (!tree.Runs.ContainsKey(run) && !children.Contains(run) && !tree.IsPruned(run)
+            if (!tree.Runs.ContainsKey(run) && !tree.IsPruned(run)
                 && (ObjectNames.SequenceOf(run) > newest || await GoesOnAsync(run).ConfigureAwait(false)))
             {
                 // The run may have begun since the listing.
@@ -79,10 +89,7 @@ internal sealed record BackupCatalog(ImmutableArray<BackupTimeline> Timelines, I
 
         // Branches number their runs independently, so the log decides. One that precedes a timeline is a leftover of retention.
         async Task<bool> GoesOnAsync(string run) => await archive.ListLogAsync(tree.Directory, run, cancellation).ConfigureAwait(false) is [.., var file]
-            && timelines.Any(timeline => timeline.End.Index < file.Last)
+            && children[run].All(child => child.Parent!.Point.Index < file.Last)
             && timelines.All(timeline => timeline.Slices[0].Run.Start.Index < file.Last);
     }
-
-    /// <param name="End">The last index in its log; null if it has none.</param>
-    private sealed record LostRun(string Run, BackupProblem Problem, long? End);
 }

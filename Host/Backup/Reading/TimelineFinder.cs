@@ -9,9 +9,11 @@ namespace ActorEtcd.Host.Backup.Reading;
 /// </summary>
 internal sealed class TimelineFinder(BackupArchive archive, RunTree tree)
 {
-    public async Task<BackupTimeline[]> FindAsync(CancellationToken cancellation)
+    public async Task<BackupTimeline[]> FindAsync(CancellationToken cancellation) =>
+        await FindAsync(await tree.ReadTailsAsync(cancellation).ConfigureAwait(false), cancellation).ConfigureAwait(false);
+
+    public async Task<BackupTimeline[]> FindAsync(RunTail[] tails, CancellationToken cancellation)
     {
-        var tails = await tree.ReadTailsAsync(cancellation).ConfigureAwait(false);
         var tips = tree.TipsAmong(tails);
         List<BackupTimeline> found = [];
 

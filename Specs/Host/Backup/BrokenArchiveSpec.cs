@@ -1,6 +1,8 @@
 using ActorEtcd.Host.Backup.Format;
 using ActorEtcd.Host.Backup.Reading;
+using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Tools.Restore;
+using ActorEtcd.Host.Tools.Utl.Backup;
 using ActorEtcd.Specs.Host.Backup.Oracle;
 using Xunit;
 
@@ -134,6 +136,45 @@ public sealed class BrokenArchiveSpec
 
         var catalog = await BackupCatalog.ReadAsync(rig.Archive, default);
         Assert.Contains(catalog.Problems, static problem => problem.Kind == BackupProblemKind.Missing);
+    }
+
+    [Theory]
+    [InlineData(2, 9)]
+    [InlineData(9, 2)]
+    public async Task Fork_that_has_lost_objects_does_not_let_the_other_pass_for_the_only_timeline(int ownPuts, int clonePuts)
+    {
+        var rig = new BackupRig().Start();
+        await rig.RunAsync(puts: 1);
+        await rig.RunAsync();
+        var shared = rig.Target.Names("");
+        var clone = rig.Clone();
+        clone.Put(clonePuts);
+        await clone.RunAsync();
+        await clone.Leader.StopAsync(isGraceful: true);
+        string[] cloned = [.. rig.Target.Names("").Except(shared)];
+        rig.Put(ownPuts);
+        await rig.Leader.StopAsync(isGraceful: true);
+        Assert.Equal(2, (await Replay.TimelinesAsync(rig.Archive)).Length);
+
+        string[][] losses =
+        [
+            [.. rig.Target.Names("/log/").Except(shared).Except(cloned)],
+            [.. rig.Target.Names("/log/").Intersect(cloned)],
+            [.. rig.Target.Names(".run").Intersect(cloned)],
+            [.. rig.Target.Names("/runs/").Intersect(cloned)],
+        ];
+        foreach (var names in losses)
+        {
+            foreach (var lose in new Action<string>[] { rig.Target.Remove, rig.Target.FlipBit, name => rig.Target.Cold[name] = true })
+            {
+                var intact = names.ToDictionary(static name => name, name => rig.Target.Objects[name].ToArray());
+                Array.ForEach(names, lose);
+                var catalog = await BackupCatalog.ReadAsync(rig.Archive, default);
+                Assert.Throws<CtlException>(() => TimelineChoice.Of(new UndoAttempt(rig, timelineName: null), catalog));
+                Array.ForEach(names, name => rig.Target.Objects[name] = intact[name]);
+                rig.Target.Cold.Clear();
+            }
+        }
     }
 
     [Fact]

@@ -30,7 +30,7 @@ internal static class TimelineChoice
         }
 
         // What cannot be read may be the timeline that the operator wants.
-        if (matching is [var only] && (isNamed || catalog.Problems.All(problem => Concerns(problem, only))))
+        if (matching is [var only] && (isNamed || catalog.Problems.All(problem => !problem.MayHideFork && Concerns(problem, only))))
         {
             return only;
         }

@@ -104,6 +104,7 @@ internal sealed class GeneratedHistory
 
         await (_oracle.WasCorrupted ? RepairAsync() : SettleAsync());
         await CheckAsync(times: 12);
+        await _oracle.CheckLossesAsync();
         Assert.True(await _oracle.IsPresentRestorableAsync(), "the faults are over, and the present state cannot be restored");
         Assert.Equal((TimeSpan.Zero, _rig.Leader.Position.Revision), (_rig.Leader.Status.Age, _rig.Leader.Status.Revision));
         Assert.Empty(_rig.Target.Overwritten.Except(_flipped));
