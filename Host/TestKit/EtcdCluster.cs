@@ -166,7 +166,7 @@ public sealed partial class EtcdCluster : IAsyncDisposable
 
         try
         {
-            await node.LinearizeAsync().AsTask().WaitAsync(ConfirmWithin, cancellationToken).ConfigureAwait(false);
+            await node.LinearizeAsync().AsTask().Observed().WaitAsync(ConfirmWithin, cancellationToken).ConfigureAwait(false);
             return node.Status.Role == RaftRole.Leader ? leader.Member : null;
         }
         catch (Exception refusal) when (refusal is EtcdException or TimeoutException)

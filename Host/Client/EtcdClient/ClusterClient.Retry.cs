@@ -208,7 +208,7 @@ internal sealed partial class ClusterClient
         {
             if (_needsToken)
             {
-                await RenewTokenAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+                await RenewTokenAsync().Observed().WaitAsync(cancellationToken).ConfigureAwait(false);
             }
 
             var channel = await ChannelAsync(default, cancellationToken).ConfigureAwait(false);

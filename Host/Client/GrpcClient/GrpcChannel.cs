@@ -57,7 +57,7 @@ internal sealed class GrpcChannel : IAsyncDisposable
                 ? null
                 : await ClientHandshake.MakeAsync(new NetworkStream(socket, ownsSocket: false), options.Tls, timeout.Token).ConfigureAwait(false);
             connection = new ClientConnection(socket, tls, authority, options);
-            await connection.StartAsync().WaitAsync(timeout.Token).ConfigureAwait(false);
+            await connection.StartAsync().Observed().WaitAsync(timeout.Token).ConfigureAwait(false);
             return new GrpcChannel(connection);
         }
         catch (Exception failure) when (failure is SocketException or OperationCanceledException or GrpcCallException

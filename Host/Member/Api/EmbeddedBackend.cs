@@ -162,7 +162,7 @@ internal sealed class EmbeddedBackend : IEtcdBackend
     public async Task<ImmutableArray<ActorEtcd.Members.Member>> MembersAsync(CancellationToken cancellationToken)
     {
         var node = await NodeAsync(cancellationToken).ConfigureAwait(false);
-        await node.LinearizeAsync().AsTask().WaitAsync(cancellationToken).ConfigureAwait(false);
+        await node.LinearizeAsync().AsTask().Observed().WaitAsync(cancellationToken).ConfigureAwait(false);
         return [.. node.Members.Members.Values];
     }
 

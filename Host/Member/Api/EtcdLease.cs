@@ -104,7 +104,7 @@ public sealed class EtcdLease : Akka.Coordination.Lease
             if (_holding?.Session != session)
             {
                 // Also undoes a write of unknown outcome, and continues after the operation's timeout.
-                await session.DisposeAsync().AsTask().WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await session.DisposeAsync().AsTask().Observed().WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }

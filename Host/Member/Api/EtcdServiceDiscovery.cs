@@ -26,7 +26,7 @@ public sealed class EtcdServiceDiscovery : ServiceDiscovery
     /// <exception cref="TimeoutException">The store did not respond in time.</exception>
     public override async Task<Resolved> Lookup(Lookup lookup, TimeSpan resolveTimeout)
     {
-        var found = await _etcd.GetPrefixAsync(PrefixOf(lookup.ServiceName, lookup.PortName)).WaitAsync(resolveTimeout).ConfigureAwait(false);
+        var found = await _etcd.GetPrefixAsync(PrefixOf(lookup.ServiceName, lookup.PortName)).Observed().WaitAsync(resolveTimeout).ConfigureAwait(false);
         return new Resolved(lookup.ServiceName, found.Select(static entry => Parse(entry.ToString())).OfType<ResolvedTarget>().Distinct());
     }
 

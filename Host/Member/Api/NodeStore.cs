@@ -19,7 +19,7 @@ internal sealed class NodeStore(EtcdNode node, Credentials credentials) : ILease
     {
         // The node retries internally too, but a new attempt gets a later deadline.
         var renewal = CallAsync(client => node.LeaseRenewAsync(lease, client), cancellationToken);
-        return (await renewal.WaitAsync(timeout, cancellationToken).ConfigureAwait(false)).RemainingSeconds;
+        return (await renewal.Observed().WaitAsync(timeout, cancellationToken).ConfigureAwait(false)).RemainingSeconds;
     }
 
     public async Task RevokeAsync(LeaseId lease, CancellationToken cancellationToken)

@@ -4,5 +4,19 @@ namespace ActorEtcd.Host.Member.Api;
 internal static class Waiting
 {
     public static ValueTask<T> WaitAsync<T>(this ValueTask<T> response, CancellationToken cancellationToken)
-        => cancellationToken.CanBeCanceled && !response.IsCompleted ? new(response.AsTask().WaitAsync(cancellationToken)) : response;
+        => cancellationToken.CanBeCanceled && !response.IsCompleted ? WaitOrAbandonAsync(response.AsTask(), cancellationToken) : response;
+
+    // This is the path of every cancellable request, so only an abandoned one gets a second continuation.
+    private static async ValueTask<T> WaitOrAbandonAsync<T>(Task<T> response, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await response.WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            _ = response.Observed();
+            throw;
+        }
+    }
 }

@@ -26,7 +26,7 @@ internal sealed class LearnerPromoter(TimeSpan interval, TimeProvider time, Memb
         while (true)
         {
             await Task.Delay(interval, time, stopping).ConfigureAwait(false);
-            await CheckAsync(stopping).WaitAsync(stopping).ConfigureAwait(false);
+            await CheckAsync(stopping).Observed().WaitAsync(stopping).ConfigureAwait(false);
         }
     }
 

@@ -61,7 +61,7 @@ internal sealed partial class MemberRun
         using var limit = new CancellationTokenSource(CatchUpTimeout, _time);
         try
         {
-            await node.LinearizeAsync(isReserved: true).AsTask().WaitAsync(limit.Token).ConfigureAwait(false);
+            await node.LinearizeAsync(isReserved: true).AsTask().Observed().WaitAsync(limit.Token).ConfigureAwait(false);
 
             // A member can apply what the others have committed while its own disk is stalled.
             var applied = node.AppliedIndex;

@@ -90,7 +90,7 @@ internal sealed partial class MemberRun(MemberRuntime member, ActorSystem system
             }
         }
 
-        return await started.Completion.AsTask().WaitAsync(_stopping.Token).ConfigureAwait(false);
+        return await started.Completion.AsTask().Observed().WaitAsync(_stopping.Token).ConfigureAwait(false);
     }
 
     private EtcdSettings Wire()
@@ -127,7 +127,7 @@ internal sealed partial class MemberRun(MemberRuntime member, ActorSystem system
 
     private async Task ServeAsync(EtcdNode node)
     {
-        var published = PublishAsync(node);
+        var published = PublishAsync(node).Observed();
         await (surface?.ListenAsync(node, SurveyOf(node), _backup, _standby) ?? Task.CompletedTask).ConfigureAwait(false);
         member.Notify(this, static host => host.OnListening());
         await node.Serving.WaitAsync(static state => state == ServingState.Serving, _stopping.Token).ConfigureAwait(false);
@@ -162,7 +162,7 @@ internal sealed partial class MemberRun(MemberRuntime member, ActorSystem system
         {
             try
             {
-                await node.LinearizeAsync().AsTask().WaitAsync(_stopping.Token).ConfigureAwait(false);
+                await node.LinearizeAsync().AsTask().Observed().WaitAsync(_stopping.Token).ConfigureAwait(false);
                 return;
             }
             catch (EtcdException refusal) when (refusal.Error != EtcdError.Stopped)
@@ -186,7 +186,7 @@ internal sealed partial class MemberRun(MemberRuntime member, ActorSystem system
         {
             try
             {
-                await node.PublishAsync(name, urls).AsTask().WaitAsync(_stopping.Token).ConfigureAwait(false);
+                await node.PublishAsync(name, urls).AsTask().Observed().WaitAsync(_stopping.Token).ConfigureAwait(false);
                 member.Log(LogLevel.InfoLevel, $"published {{Name:{name} ClientURLs:[{string.Join(' ', urls)}]}} to cluster {member.Start.ClusterId:x}");
                 return;
             }

@@ -19,7 +19,7 @@ internal sealed class MemberGate(EtcdNode node)
 
         if (route.NeedsCurrentUsers && !isRead)
         {
-            await node.LinearizeAsync(isReserved: route.Requires == Requirement.Root).AsTask().WaitAsync(caller.CancellationToken);
+            await node.LinearizeAsync(isReserved: route.Requires == Requirement.Root).AsTask().Observed().WaitAsync(caller.CancellationToken);
         }
 
         // Everybody would count as root at a standby that has not copied the users.

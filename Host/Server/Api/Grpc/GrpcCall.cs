@@ -207,7 +207,7 @@ internal sealed partial class GrpcCall : IRemoteCaller
     {
         try
         {
-            return await response.AsTask().WaitAsync(Remaining!.Value);
+            return await response.AsTask().Observed().WaitAsync(Remaining!.Value);
         }
         catch (TimeoutException)
         {

@@ -37,7 +37,7 @@ internal sealed class SafeToStopEndpoint
         }
 
         string member = call.Query.TryGetValue(SafeToStopReport.MemberParameter, out var given) ? given.ToString() : _self.ToString();
-        ClusterReadiness cluster = await _survey.RunAsync().WaitAsync(call.Aborted);
+        ClusterReadiness cluster = await _survey.RunAsync().Observed().WaitAsync(call.Aborted);
         await RespondAsync(call, cluster, cluster.Judge(member));
     }
 
