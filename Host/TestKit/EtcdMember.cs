@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using ActorEtcd.Client;
 using ActorEtcd.Host.Member.Embedding;
 using Akka.Actor;
+using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Hosting;
 using Microsoft.Extensions.Hosting;
@@ -278,12 +279,14 @@ public sealed class EtcdMember
 
     private void Configure(AkkaConfigurationBuilder akka, ClientRelay[] relays)
     {
-        akka.AddSetup(new MemberLinksSetup(Id, _links));
+        var links = new MemberLinksSetup(Id, _links);
+        akka.AddSetup(links);
         akka.AddSetup(new EmbeddedNodeSetup
         {
             Files = _disk,
             Wire = (other, connection) => new LinkStream((NetworkStream)connection, _links, other, Id),
             RandomSeed = _random.Next(),
+            SystemSetup = ActorSystemSetup.Create(links),
         });
         _cluster.ConfigureAkka?.Invoke(akka, this);
         if (_cluster.IncludeRemoting)

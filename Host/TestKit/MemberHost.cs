@@ -15,13 +15,10 @@ internal sealed record MemberHost(IHost Host, ActorSystem System, Task Started, 
     public async Task KillAsync()
     {
         Array.ForEach(Relays, static relay => relay.Dispose());
-        var runtime = Relays.Length == 0 ? EmbeddedMember.Get(System).Runtime : null;
-        await System.Terminate().ConfigureAwait(false);
-        if (runtime is not null)
-        {
-            await runtime.DisposeAsync().ConfigureAwait(false);
-        }
 
+        // The node would otherwise serve the application's actors while they stop.
+        var node = Relays.Length == 0 ? EmbeddedMember.Get(System).StopAsync(isGraceful: false) : Task.CompletedTask;
+        await Task.WhenAll(node, System.Terminate()).ConfigureAwait(false);
         await Starting.CancelAsync().ConfigureAwait(false);
         Starting.Dispose();
         Host.Dispose();

@@ -171,7 +171,8 @@ internal sealed class EmbeddedBackend : IEtcdBackend
         if (!EmbeddedSettings.HasTransport(_system.Settings.Config))
         {
             // The new member could never connect, and a voter would take the quorum with it.
-            throw new InvalidOperationException("this node has no peer listener; set akka.etcd.initial-cluster and restart the application before adding a member");
+            throw new InvalidOperationException(
+                "this node has no peer listener; set akka.etcd.initial-cluster and listen-for-peers, and restart the application before adding a member");
         }
 
         var node = await NodeAsync(cancellationToken).ConfigureAwait(false);

@@ -23,12 +23,12 @@ public sealed class EtcdExtension : ExtensionIdProvider<Etcd>
         var etcd = new Etcd(system);
         if (remote is not null)
         {
-            system.Settings.InjectTopLevelFallback(EtcdConfig.Default());
+            AddDefaults(system);
             etcd.Connect(remote);
         }
         else if (config.GetString("data-directory").Length > 0)
         {
-            system.Settings.InjectTopLevelFallback(EtcdConfig.Default());
+            AddDefaults(system);
             var backend = etcd.Embed();
             backend.Start(EmbeddedSettings.CustomClass(config, "embedded-class", typeof(EmbeddedNode).FullName!) is { } name
                 ? CustomNode(system, name)
@@ -40,6 +40,12 @@ public sealed class EtcdExtension : ExtensionIdProvider<Etcd>
         }
 
         return etcd;
+    }
+
+    private static void AddDefaults(ExtendedActorSystem system)
+    {
+        system.Settings.InjectTopLevelFallback(EtcdConfig.Default());
+        FormerSerializers.AddTo(system);
     }
 
     // A server creates the extension without either setting, and hosts the node itself.

@@ -145,9 +145,6 @@ public sealed class EtcdOptions
     /// </summary>
     public IDictionary<string, string> Server { get; } = new Dictionary<string, string>();
 
-    /// <summary>Whether the node needs the peer transport.</summary>
-    internal bool HasPeers => !string.IsNullOrEmpty(InitialCluster) || !string.IsNullOrEmpty(ListenPeerUrls);
-
     internal string ToHocon()
     {
         var hocon = new StringBuilder("akka.etcd {\n");
@@ -165,6 +162,7 @@ public sealed class EtcdOptions
         Add("initial-cluster-state", JoinsExistingCluster ? "existing" : null);
         Add("initial-cluster-token", InitialClusterToken);
         Add("listen-peer-urls", ListenPeerUrls);
+        Add("listen-for-peers", string.IsNullOrEmpty(InitialCluster) ? null : "on");
         Add("client-urls", ClientUrls);
         Add("heartbeat-interval", HeartbeatInterval);
         Add("election-timeout", ElectionTimeout);

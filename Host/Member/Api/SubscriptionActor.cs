@@ -84,5 +84,5 @@ internal sealed class SubscriptionActor(IAsyncEnumerable<EtcdEvent> events, IAct
     }
 
     /// <summary>Harmless as a dead letter.</summary>
-    private sealed record Ended(EtcdWatchEnded? Reason) : INodeMessage;
+    private sealed record Ended(EtcdWatchEnded? Reason) : INodeMessage, INoSerializationVerificationNeeded;
 }

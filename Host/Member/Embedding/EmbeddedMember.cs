@@ -2,7 +2,6 @@ using System.Reflection;
 using ActorEtcd.Auth;
 using ActorEtcd.Host.Member.Embedding;
 using ActorEtcd.Host.Member.Runtime;
-using ActorEtcd.Host.Member.Transport;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
@@ -11,16 +10,17 @@ using Akka.Event;
 namespace ActorEtcd.Persistence.Embedding;
 
 /// <summary>
-/// Opens the member of an application's actor system, once: for remoting if the member has peers, otherwise for the node. The data
-/// directory stays locked until the system terminates.
+/// Opens the member of an application, once, and starts its <see cref="NodeSystem"/>. The data directory stays locked until the
+/// application's actor system terminates.
 /// </summary>
 internal sealed class EmbeddedMember : IExtension
 {
+    private readonly Task _released;
+
     public EmbeddedMember(ActorSystem system)
     {
         var section = EmbeddedSettings.SectionOf(system.Settings.Config);
         var settings = EmbeddedSettings.Read(section);
-        EmbeddedSettings.CheckTransport(system.Settings.Config, settings);
         Plugin = EmbeddedSettings.PluginClassOf(section) is { } name ? LoadPlugin(name, [system, section, settings]) : null;
         var setup = EmbeddedNodeSetup.Of(system);
         settings = settings with
@@ -32,37 +32,55 @@ internal sealed class EmbeddedMember : IExtension
             RandomSeed = setup.RandomSeed,
         };
 
-        // Akka creates extensions and runs termination callbacks synchronously.
+        // Akka creates extensions synchronously.
         Runtime = Task.Run(() => MemberRuntime.OpenAsync(settings, LogOf(system), CancellationToken.None)).GetAwaiter().GetResult();
         try
         {
-            Transport = EmbeddedSettings.HasTransport(system.Settings.Config) ? MemberTransport.SetupOf(Runtime) : null;
-            Plugin?.ReportIneffectiveSettings(Transport is null ? [] : Transport.Listen);
+            var transport = EmbeddedSettings.HasTransport(system.Settings.Config) ? MemberTransport.SetupOf(Runtime) : null;
+            Plugin?.ReportIneffectiveSettings(transport is null ? [] : transport.Listen);
+            System = NodeSystem.Start(system, Runtime, transport);
         }
         catch
         {
-            Release();
+            Runtime.DisposeAsync().AsTask().GetAwaiter().GetResult();
             throw;
         }
 
-        system.RegisterOnTermination(Release);
+        _released = ReleaseAfterTerminationAsync();
+
+        // For an application that terminates before its NodeStopActor is registered.
+        _ = system.WhenTerminated.ContinueWith(_ => StopAsync(isGraceful: false).Observed(), TaskScheduler.Default);
     }
 
     public MemberRuntime Runtime { get; }
 
-    /// <summary>Null for a node without the peer transport.</summary>
-    public PeerTransportSetup? Transport { get; }
+    /// <summary>The node's own actor system.</summary>
+    public ExtendedActorSystem System { get; }
 
     /// <summary>Null for a node without listeners, TLS and tokens.</summary>
     public IServerPlugin? Plugin { get; }
 
-    /// <summary>The configuration of the journal, the snapshot store and the transport, unless the application overrides it.</summary>
-    public Config Defaults => MemberHocon.Of(Runtime.Settings, Runtime.Start).WithFallback(PersistenceConfig.Default());
-
     public static EmbeddedMember Get(ActorSystem system) => system.WithExtension<EmbeddedMember, EmbeddedMemberProvider>();
 
-    /// <summary>Closes the listeners and unlocks the data directory after the actor system has terminated.</summary>
-    public void Release() => Runtime.DisposeAsync().AsTask().GetAwaiter().GetResult();
+    /// <summary>Stops the node and its actor system, and unlocks the data directory. May be called repeatedly.</summary>
+    public async Task StopAsync(bool isGraceful)
+    {
+        try
+        {
+            await (isGraceful ? Runtime.StopAsync() : Task.CompletedTask).ConfigureAwait(false);
+        }
+        finally
+        {
+            _ = System.Terminate();
+            await _released.ConfigureAwait(false);
+        }
+    }
+
+    private async Task ReleaseAfterTerminationAsync()
+    {
+        await System.WhenTerminated.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Runtime.DisposeAsync().ConfigureAwait(false);
+    }
 
     private static MemberLog LogOf(ActorSystem system)
     {

@@ -1,20 +1,17 @@
 using ActorEtcd.Client;
+using ActorEtcd.Host.Member.Embedding;
 using ActorEtcd.Host.Member.Lifecycle;
 using ActorEtcd.Host.Member.Runtime;
 using ActorEtcd.Persistence.Journal;
 using Akka;
 using Akka.Actor;
 using Akka.Event;
-using PersistenceProvider = Akka.Persistence.Persistence;
 
 #pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Persistence.Embedding;
 
-/// <summary>
-/// Hosts a member in an application's actor system. It adds serializers, dispatchers and a journal under names of its own, leaves the
-/// application's settings alone, and never exits the process.
-/// </summary>
-internal sealed class EmbeddedNode(ActorSystem system, Action starting, Action<EtcdNode> serving) : IEmbeddedNode, IMemberHost
+/// <summary>Hosts a member for an application, for as long as the application's actor system runs. It never exits the process.</summary>
+internal sealed class EmbeddedNode(ExtendedActorSystem system, Action starting, Action<EtcdNode> serving) : IEmbeddedNode, IMemberHost
 {
     public const string Removed = "this member was removed from the cluster; its data directory must not be used again";
 
@@ -30,26 +27,16 @@ internal sealed class EmbeddedNode(ActorSystem system, Action starting, Action<E
         {
             _member = EmbeddedMember.Get(system);
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception failure) when (failure is not OutOfMemoryException && !EmbeddedSettings.HasTransport(system.Settings.Config))
         {
+            // With peers the application's start fails instead, so that a rolling update stops before it takes the quorum.
             OnFailed(failure);
             return;
         }
 
-        var runtime = _member.Runtime;
-        system.Settings.InjectTopLevelFallback(_member.Defaults);
-
-        // Akka.Persistence injects its defaults too, which is not thread-safe: load it before the actors run.
-        PersistenceProvider.Instance.Apply(system);
-        CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "etcd-stop", async () =>
-        {
-            await runtime.StopAsync().ConfigureAwait(false);
-            return Done.Instance;
-        });
-
-        // For a termination without CoordinatedShutdown: WhenTerminated waits only for the callback that was registered last.
-        system.RegisterOnTermination(_member.Release);
-        runtime.Run(system, this);
+        StopWithApplication(_member);
+        NodePathAlias.Add(system, _member.System);
+        _member.Runtime.Run(_member.System, this);
     }
 
     public Task RestartAsync()
@@ -59,7 +46,7 @@ internal sealed class EmbeddedNode(ActorSystem system, Action starting, Action<E
         return Task.CompletedTask;
     }
 
-    public IClientSurface? CreateClientSurface() => _member?.Plugin?.CreateClientSurface();
+    public IClientSurface? CreateClientSurface() => _member?.Plugin?.CreateClientSurface(_member.System);
 
     public void OnStarting() => starting();
 
@@ -78,5 +65,19 @@ internal sealed class EmbeddedNode(ActorSystem system, Action starting, Action<E
         var reason = failure is MemberRemovedException ? Removed : failure.Message;
         Logging.GetLogger(system, "etcd").Error("the embedded node failed: {0}", reason);
         _failed(new NodeFailedException(reason));
+    }
+
+    private void StopWithApplication(EmbeddedMember member)
+    {
+        var shutdown = CoordinatedShutdown.Get(system);
+        NodeStopActor.Start(system, () => member.StopAsync(isGraceful: shutdown.ShutdownReason is not null));
+        if (!system.Settings.CoordinatedShutdownTerminateActorSystem)
+        {
+            shutdown.AddTask(CoordinatedShutdown.PhaseActorSystemTerminate, "etcd-stop", async () =>
+            {
+                await member.StopAsync(isGraceful: true).ConfigureAwait(false);
+                return Done.Instance;
+            });
+        }
     }
 }

@@ -17,5 +17,8 @@ internal sealed class EmbeddedNodeSetup : Setup
     /// <summary>Seeds the election timeouts; null for a random seed.</summary>
     public int? RandomSeed { get; init; }
 
+    /// <summary>For the transport adapters in the node's own actor system.</summary>
+    public ActorSystemSetup SystemSetup { get; init; } = ActorSystemSetup.Empty;
+
     public static EmbeddedNodeSetup Of(ActorSystem system) => system.Settings.Setup.Get<EmbeddedNodeSetup>().GetOrElse(new EmbeddedNodeSetup());
 }

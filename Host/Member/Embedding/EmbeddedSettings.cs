@@ -9,7 +9,6 @@ using ActorEtcd.Host.Member.Standby;
 using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Nodes;
 using ActorEtcd.Persistence.Files;
-using ActorEtcd.Persistence.Transport;
 using Akka.Configuration;
 
 namespace ActorEtcd.Host.Member.Embedding;
@@ -79,18 +78,15 @@ internal static class EmbeddedSettings
     public static string? CustomClass(Akka.Configuration.Config etcd, string key, string formerDefault)
         => TextOrNull(etcd, key) is { } name && name.Split(',')[0].Trim() != formerDefault ? name : null;
 
-    public static bool HasTransport(Akka.Configuration.Config config) => config.GetStringList(TransportsKey, []).Contains(OwnTransport);
-
-    /// <exception cref="ConfigurationException">The member has peers and no transport, so it would wait for them forever.</exception>
-    public static void CheckTransport(Akka.Configuration.Config config, MemberSettings settings)
+    /// <summary>Whether the node listens for peers. Until release 0.2.0, HOCON said so by listing the transport in the application's remoting.</summary>
+    public static bool HasTransport(Akka.Configuration.Config config)
     {
-        var hasPeers = settings.Startup.InitialCluster.Count > 1 || settings.Startup.IsJoining || !settings.PeerListeners.IsEmpty;
-        if (hasPeers && !HasTransport(config))
-        {
-            throw new ConfigurationException(
-                $"akka.etcd: a member with peers needs the peer transport; call WithEtcd, or add \"{OwnTransport}\" to {TransportsKey} and set "
-                + $"{OwnTransport}.transport-class = \"{typeof(PeerTransport).FullName}, {typeof(PeerTransport).Assembly.GetName().Name}\"");
-        }
+        var etcd = SectionOf(config);
+        return Parts(etcd.GetString("initial-cluster")).DistinctBy(static member => member.Split('=')[0]).Count() > 1
+            || TextOrNull(etcd, "listen-peer-urls") is not null
+            || etcd.GetString("initial-cluster-state") == "existing"
+            || Switch(etcd, "listen-for-peers")
+            || config.GetStringList(TransportsKey, []).Contains(OwnTransport);
     }
 
     public static TimeSpan Interval(Akka.Configuration.Config etcd, string key)

@@ -1,6 +1,7 @@
 using ActorEtcd.Auth;
 using ActorEtcd.Host.Member.Runtime;
 using ActorEtcd.Host.Member.Transport;
+using Akka.Actor;
 
 namespace ActorEtcd.Host.Member.Embedding;
 
@@ -19,5 +20,5 @@ internal interface IServerPlugin
     void ReportIneffectiveSettings(IEnumerable<PeerListenEndPoint> peerListeners);
 
     /// <inheritdoc cref="IMemberHost.CreateClientSurface"/>
-    IClientSurface CreateClientSurface();
+    IClientSurface CreateClientSurface(ActorSystem nodeSystem);
 }

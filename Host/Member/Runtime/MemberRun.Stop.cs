@@ -17,7 +17,7 @@ internal sealed partial class MemberRun
 
     public bool IsStopping => _stopped is not null;
 
-    // An embedded node stops within one phase of CoordinatedShutdown, which lasts five seconds by default.
+    // An embedded node stops within the last phase of CoordinatedShutdown, which lasts ten seconds by default.
     private TimeSpan DrainTimeout => TimeSpan.FromSeconds(member.Settings.IsEmbedded ? 2 : 5);
 
     /// <summary>Transfers leadership, closes the client listeners and uploads the end of the backup, once. The actors keep running.</summary>

@@ -60,7 +60,7 @@ internal sealed class ServerPlugin : IServerPlugin
     public void ReportIneffectiveSettings(IEnumerable<PeerListenEndPoint> peerListeners)
         => IneffectiveFlags.Report(_options with { ListenPeerUrls = [.. peerListeners.Select(UrlOf)] }, CreateLog());
 
-    public IClientSurface CreateClientSurface() => new ClientSurface(_system, _options, CreateLog());
+    public IClientSurface CreateClientSurface(ActorSystem nodeSystem) => new ClientSurface(nodeSystem, _options, CreateLog());
 
     private static EtcdUrl UrlOf(PeerListenEndPoint listener) => listener.EndPoint is IPEndPoint address
         ? new EtcdUrl(listener.IsTls ? "https" : "http", address.Address.ToString(), address.Port)

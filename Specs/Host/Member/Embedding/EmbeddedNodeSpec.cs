@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using ActorEtcd.Client;
-using ActorEtcd.Persistence.Serialization;
-using ActorEtcd.Raft;
+using ActorEtcd.Persistence.Embedding;
 using ActorEtcd.Specs.Support;
 using Akka.Actor;
 using Akka.Event;
@@ -38,7 +37,6 @@ public sealed class EmbeddedNodeSpec : IDisposable
         await application.Etcd.PutAsync("a", "1");
 
         Assert.IsType<NewtonSoftJsonSerializer>(application.System.Serialization.FindSerializerForType(typeof(Uri)));
-        Assert.IsType<RaftMessageSerializer>(application.System.Serialization.FindSerializerForType(typeof(PeerMessage)));
         var journal = await application.System.ActorOf(Props.Create(() => new OwnActor())).Ask<string>("which", Application.WaitTimeout);
         Assert.EndsWith("inmem", journal, StringComparison.Ordinal);
     }
@@ -90,12 +88,53 @@ public sealed class EmbeddedNodeSpec : IDisposable
     }
 
     [Fact]
-    public async Task Members_without_their_transport_fail_with_the_setting_to_configure()
+    public async Task Members_configured_by_hocon_need_no_remoting()
     {
-        await using var application = Application.Start(
-            _data, $"akka.etcd.initial-cluster = \"default=http://127.0.0.1:{FreePorts.Next()},other=http://127.0.0.1:{FreePorts.Next()}\"");
-        var failure = await Assert.ThrowsAsync<NodeFailedException>(() => application.Etcd.Node);
-        Assert.Contains("akka.remote.enabled-transports", failure.Message, StringComparison.Ordinal);
+        using var otherData = new TempDir();
+        var cluster = $"akka.etcd.initial-cluster = \"default=http://127.0.0.1:{FreePorts.Next()},other=http://127.0.0.1:{FreePorts.Next()}\"";
+        await using var one = Application.Start(_data, cluster);
+        await using var other = Application.Start(otherData, $"{cluster}\nakka.etcd.name = other");
+        await Task.WhenAll(one.Etcd.Node, other.Etcd.Node).WaitAsync(Application.WaitTimeout);
+    }
+
+    [Fact]
+    public async Task Selection_of_a_released_path_reaches_the_node_whose_log_reaches_the_application()
+    {
+        await using var application = Application.Start(_data, "akka.loggers = [\"Akka.Event.StandardOutLogger\"]");
+        await application.Etcd.Node.WaitAsync(Application.WaitTimeout);
+        var logged = new TaskCompletionSource<Error>(TaskCreationOptions.RunContinuationsAsynchronously);
+        application.System.EventStream.Subscribe(application.System.ActorOf(Props.Create(() => new Receiver<Error>(logged))), typeof(Error));
+
+        foreach (var path in new[] { "/user/etcd", "akka://shop/user/etcd/raft" })
+        {
+            Assert.EndsWith(path, (await application.System.ActorSelection(path).ResolveOne(Application.WaitTimeout)).Path.ToString(), StringComparison.Ordinal);
+        }
+
+        EmbeddedMember.Get(application.System).System.Log.Error("of the node");
+        Assert.Equal("of the node", (await logged.Task.WaitAsync(Application.WaitTimeout)).Message.ToString());
+    }
+
+    [Fact]
+    public async Task Shutdown_that_keeps_the_actor_system_releases_the_data_directory()
+    {
+        await using var first = Application.Start(_data, "akka.coordinated-shutdown { terminate-actor-system = off, run-by-actor-system-terminate = off }");
+        await first.Etcd.PutAsync("a", "1");
+        await CoordinatedShutdown.Get(first.System).Run(CoordinatedShutdown.UnknownReason.Instance);
+
+        await using var second = Application.Start(_data);
+        Assert.Equal("1", await second.Etcd.GetAsync("a"));
+    }
+
+    [Fact]
+    public async Task Serializer_of_the_application_with_an_id_of_remoting_keeps_it()
+    {
+        await using var application = Application.Start(_data, $$"""
+            akka.actor.serializers.own = "{{typeof(OwnSerializer).AssemblyQualifiedName}}"
+            akka.actor.serialization-bindings { "System.Version" = own }
+            """);
+        await application.Etcd.Node.WaitAsync(Application.WaitTimeout);
+
+        Assert.Equal(new Version(), application.System.Serialization.Deserialize([], 17, typeof(Version)));
     }
 
     public void Dispose() => _data.Dispose();
@@ -127,6 +166,17 @@ public sealed class EmbeddedNodeSpec : IDisposable
         }
 
         private static bool IsOfNode(IActorRef actor) => actor.Path.Elements.Contains("etcd");
+    }
+
+    private sealed class OwnSerializer(ExtendedActorSystem system) : Serializer(system)
+    {
+        public override int Identifier => 17;
+
+        public override bool IncludeManifest => false;
+
+        public override byte[] ToBinary(object obj) => [];
+
+        public override object FromBinary(byte[] bytes, Type type) => new Version();
     }
 
     private sealed class OwnActor : UntypedPersistentActor

@@ -8,7 +8,7 @@ using Xunit;
 
 namespace ActorEtcd.Specs.Host.Member.Embedding;
 
-/// <summary>An embedded node restarts and recovers its data inside the application's actor system.</summary>
+/// <summary>An embedded node restarts and recovers its data while the application runs.</summary>
 public sealed class EmbeddedRecoverySpec
 {
     private const string SmallLog = "akka.persistence.journal.etcd-wal.segment-bytes = 1048576";

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using ActorEtcd.Client;
+using ActorEtcd.Persistence.Embedding;
 using ActorEtcd.Specs.Support;
 using ActorEtcd.TestKit;
 using Akka.Actor;
@@ -97,7 +98,7 @@ public sealed class EtcdClusterSpec : IAsyncLifetime
     {
         var member = _cluster.Members[0];
         using var inbox = Inbox.Create(member.System);
-        member.System.EventStream.Subscribe(inbox.Receiver, typeof(DisassociatedEvent));
+        EmbeddedMember.Get(member.System).System.EventStream.Subscribe(inbox.Receiver, typeof(DisassociatedEvent));
         _cluster.BreakConnections(member);
         Assert.IsType<DisassociatedEvent>(await inbox.ReceiveAsync(EtcdCluster.OperationTimeout));
 
