@@ -36,6 +36,7 @@ internal sealed class EmbeddedNode(ExtendedActorSystem system, Action starting, 
 
         StopWithApplication(_member);
         NodePathAlias.Add(system, _member.System);
+        DowningReport.Log(system);
         _member.Runtime.Run(_member.System, this);
     }
 
