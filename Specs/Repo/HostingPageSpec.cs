@@ -153,6 +153,22 @@ public sealed class HostingPageSpec : IDisposable
     }
 
     [Fact]
+    public void One_call_sets_the_lease_the_resolver_and_discovery()
+    {
+        var (akka, host, managementPort) = (new AkkaConfigurationBuilder(new ServiceCollection(), "shop"), "127.0.0.1", 8558);
+
+        akka.WithClustering()
+            .WithAkkaManagement(hostName: host, port: managementPort)
+            .WithClusterBootstrap(serviceName: "shop", requiredContactPoints: 2)
+            .WithEtcdClustering();
+
+        var config = akka.Configuration.Value;
+        Assert.Equal(TimeSpan.FromSeconds(10), config.GetTimeSpan("akka.etcd.coordination.heartbeat-timeout"));
+        Assert.Equal("lease-majority", config.GetString("akka.cluster.split-brain-resolver.active-strategy"));
+        Assert.Equal("etcd", config.GetString("akka.discovery.method"));
+    }
+
+    [Fact]
     public void Discovery_registers_under_the_name_that_cluster_bootstrap_is_given()
     {
         var (akka, host, managementPort) = (new AkkaConfigurationBuilder(new ServiceCollection(), "other"), "127.0.0.1", 8558);

@@ -33,6 +33,21 @@ public static class EtcdHostingExtensions
         return builder.Add(source);
     }
 
+    /// <summary>
+    /// Sets up the lease, discovery, and a split brain resolver that keeps the side with the store's quorum. Call it on every instance,
+    /// after <c>WithClustering</c>.
+    /// </summary>
+    /// <param name="builder">The actor system's configuration, which also needs <c>WithEtcd</c>.</param>
+    /// <param name="configure">Sets the options of the lease and of discovery.</param>
+    /// <exception cref="Akka.Configuration.ConfigurationException">An option is invalid; the message names it.</exception>
+    public static AkkaConfigurationBuilder WithEtcdClustering(this AkkaConfigurationBuilder builder, Action<EtcdClusteringOptions>? configure = null)
+    {
+        var options = new EtcdClusteringOptions();
+        configure?.Invoke(options);
+        options.Apply(builder);
+        return builder;
+    }
+
     /// <summary>Configures the Akka.Coordination lease, by default with a TTL of 10 seconds in place of Akka's 120.</summary>
     /// <param name="builder">The actor system's configuration, which also needs <c>WithEtcd</c>.</param>
     /// <param name="options">The options, which singletons, sharding and the split brain resolver take as their <c>LeaseImplementation</c>.</param>
