@@ -39,6 +39,16 @@ public sealed class HostingPageSpec : IDisposable
     public void Dispose() => _data.Dispose();
 
     [Fact]
+    public async Task Plain_application_has_the_store()
+    {
+        var (builder, data) = (TestHosts.NewBuilder(), _data.Path);
+
+        builder.Services.AddEtcd(etcd => etcd.DataDirectory = data);
+
+        await builder.RunAsync(static async services => Assert.Equal(2, await services.GetRequiredService<IEtcd>().PutAsync("k", "v")));
+    }
+
+    [Fact]
     public async Task Decorator_sees_the_transactions_of_the_application()
     {
         var (builder, data) = (TestHosts.NewBuilder(), _data.Path);
