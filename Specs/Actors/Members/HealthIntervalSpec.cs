@@ -27,6 +27,8 @@ public sealed class HealthIntervalSpec() : LongTimeoutTestKit(VirtualTimeSchedul
             MembersActor.Props(Self, static () => Table, new PeerReachability(), new PeerBook(Table), new QuorumStanding(new RaftStatusHolder()), TimeSpan.FromMinutes(1)), TestActor);
         for (int now = Step; now <= ConnectedAt + connectedForMilliseconds; now += Step)
         {
+            // The actor may start on another thread, and must have read the clock before it moves.
+            await members.Ask<ActorIdentity>(new Identify(now));
             ((TestScheduler)Sys.Scheduler).Advance(TimeSpan.FromMilliseconds(Step));
             if (now > ConnectedAt && now % ProbeInterval == 0)
             {
