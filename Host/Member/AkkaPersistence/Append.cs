@@ -41,6 +41,9 @@ internal sealed class Append
 
     public bool HasTags { get; private set; }
 
+    /// <summary>Whether these are events of Cluster Sharding itself, without which no entity starts.</summary>
+    public bool IsOfSharding => _id.StartsWith("/sharding/", StringComparison.Ordinal) || _id.StartsWith("/system/sharding/", StringComparison.Ordinal);
+
     /// <summary>A revision that the store had before this append was sent.</summary>
     public long Revision { get; set; }
 

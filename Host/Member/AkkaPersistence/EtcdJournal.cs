@@ -5,6 +5,7 @@ using ActorEtcd.Persistence.Journal;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
+using Akka.Pattern;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
 
@@ -20,12 +21,22 @@ internal sealed class EtcdJournal : AsyncWriteJournal
     private readonly ActorEtcd.Host.Member.AkkaPersistence.EventLog _events;
     private readonly EventWriter _writer;
 
+    /// <summary>For writes. The base class keeps its own to itself.</summary>
+    private readonly CircuitBreaker _breaker;
+
     public EtcdJournal(Config config)
     {
-        _store = new PluginStore(_system, PluginSettings.Read(config));
+        // Akka names the actor by its plug-in id.
+        _store = new PluginStore(_system, PluginSettings.Read(_system, Self.Path.Name));
         _events = new ActorEtcd.Host.Member.AkkaPersistence.EventLog(_store);
         _writer = new EventWriter(_store);
+        var breaker = config.GetConfig("circuit-breaker");
+        _breaker = new CircuitBreaker(_system.Scheduler, breaker.GetInt("max-failures"), breaker.GetTimeSpan("call-timeout"), breaker.GetTimeSpan("reset-timeout"));
     }
+
+    public override Task<PersistenceHealthCheckResult> CheckHealthAsync(CancellationToken cancellationToken = default) => _breaker.IsOpen
+        ? Task.FromResult(new PersistenceHealthCheckResult(PersistenceHealthStatus.Unhealthy, "The circuit breaker refuses writes.", _breaker.LastCaughtException))
+        : PluginHealth.CheckAsync(_store, base.CheckHealthAsync(cancellationToken), helpsToFreeSpace: false, cancellationToken);
 
     public override Task<long> ReadHighestSequenceNrAsync(string persistenceId, long fromSequenceNr, CancellationToken cancellationToken)
         => _queue.RunAsync(persistenceId, () => _events.FenceAsync(persistenceId, cancellationToken));
@@ -109,19 +120,35 @@ internal sealed class EtcdJournal : AsyncWriteJournal
 
         _ = _queue.RunAsync(id, async () =>
         {
+            var writing = Task.CompletedTask;
             try
             {
-                await _writer.WriteAsync(batch.Appends, revision).ConfigureAwait(false);
+                await _breaker.WithCircuitBreaker(limit => FailIfUnavailableAsync(writing = _writer.WriteAsync(batch.Appends, revision), limit)).ConfigureAwait(false);
+                await writing.ConfigureAwait(false);
                 self.Tell(new Written(request, batch.Rejected, Failure: null));
             }
             catch (Exception failure)
             {
                 self.Tell(new Written(request, batch.Rejected, failure));
+
+                // The breaker's timeout does not end the write, and the id's next operation must follow it.
+                await writing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         });
     }
 
-    private EventRecord Serialize(AtomicWrite write) => EventRecord.Of(_system, PreparePersistentBatch([write]).Single());
+    // A refusal, such as that of a second writer, must not open the breaker for all other actors.
+    private static async Task FailIfUnavailableAsync(Task writing, CancellationToken limit)
+    {
+        await writing.WaitAsync(limit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        limit.ThrowIfCancellationRequested();
+        if (writing.Exception?.InnerException is TimeoutException)
+        {
+            await writing.ConfigureAwait(false);
+        }
+    }
+
+    private EventRecord Serialize(AtomicWrite write) => EventRecord.Of(_system, PreparePersistentBatch([write]).Single(), _store.Settings.Serializer);
 
     /// <summary>The journal sends all responses itself, so that those of an actor's next request cannot overtake them.</summary>
     private sealed record Written(WriteMessages Request, Dictionary<AtomicWrite, Exception>? Rejected, Exception? Failure)

@@ -36,7 +36,7 @@ public static class EtcdPersistence
         configure?.Invoke(options);
         if (options.ToHocon() is { Length: > 0 } hocon)
         {
-            builder.AddHocon(ConfigurationFactory.ParseString(hocon), HoconAddMode.Prepend);
+            AdapterBindings.Merge(builder, JournalPluginId, () => builder.AddHocon(hocon, HoconAddMode.Prepend));
         }
 
         return builder.AddHocon(DefaultConfiguration(), HoconAddMode.Append).StartActors(static (system, _) => Check(system));
@@ -50,7 +50,7 @@ public static class EtcdPersistence
             throw new ConfigurationException($"{nameof(WithEtcdPersistence)} needs a store: call WithEtcd, or set {string.Join(" or ", StoreKeys)}");
         }
 
-        PluginSettings.Read(config.GetConfig(JournalPluginId));
-        PluginSettings.Read(config.GetConfig(SnapshotPluginId));
+        PluginSettings.Read(system, JournalPluginId);
+        PluginSettings.Read(system, SnapshotPluginId);
     }
 }

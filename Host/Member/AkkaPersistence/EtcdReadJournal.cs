@@ -4,6 +4,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Persistence.Journal;
 using Akka.Persistence.Query;
+using Akka.Streams;
 using Akka.Streams.Dsl;
 using PersistenceProvider = Akka.Persistence.Persistence;
 
@@ -32,7 +33,7 @@ public sealed class EtcdReadJournal : IPersistenceIdsQuery, ICurrentPersistenceI
         var journal = config.GetString("write-plugin", EtcdPersistence.JournalPluginId);
         _system = system;
         _adapters = PersistenceProvider.Instance.Apply(system).AdaptersFor(journal);
-        var settings = PluginSettings.Read(system.Settings.Config.GetConfig(journal));
+        var settings = PluginSettings.Read(system, journal);
         _current = new EventQueries(new PluginStore(system, settings), isLive: false);
         _live = new EventQueries(new PluginStore(system, settings with { Timeout = Timeout.InfiniteTimeSpan }), isLive: true);
     }
@@ -41,7 +42,7 @@ public sealed class EtcdReadJournal : IPersistenceIdsQuery, ICurrentPersistenceI
     public Source<string, NotUsed> PersistenceIds() => Source.From(() => _live.IdsAsync());
 
     /// <summary>Each id that has persisted an event, once and in no particular order. Deleting its events does not remove an id.</summary>
-    public Source<string, NotUsed> CurrentPersistenceIds() => Source.From(() => _current.IdsAsync());
+    public Source<string, NotUsed> CurrentPersistenceIds() => ReadingAhead(Source.From(() => _current.IdsAsync()));
 
     /// <summary>The events of an id in an inclusive interval of sequence numbers. It completes when it has reached the end of the interval.</summary>
     public Source<EventEnvelope, NotUsed> EventsByPersistenceId(string persistenceId, long fromSequenceNr, long toSequenceNr)
@@ -61,6 +62,9 @@ public sealed class EtcdReadJournal : IPersistenceIdsQuery, ICurrentPersistenceI
     /// <inheritdoc cref="EventsByTag"/>
     public Source<EventEnvelope, NotUsed> CurrentEventsByTag(string tag, Offset offset) => ByTag(_current, tag, offset);
 
+    // An enumeration shows its end only when it is asked for more, but a query must complete without further demand.
+    private static Source<T, NotUsed> ReadingAhead<T>(Source<T, NotUsed> source) => source.Buffer(1, OverflowStrategy.Backpressure);
+
     private Source<EventEnvelope, NotUsed> ByTag(EventQueries queries, string tag, Offset? offset)
     {
         var after = offset switch
@@ -72,7 +76,7 @@ public sealed class EtcdReadJournal : IPersistenceIdsQuery, ICurrentPersistenceI
         return Envelopes(() => queries.ByTagAsync(tag, after));
     }
 
-    private Source<EventEnvelope, NotUsed> Envelopes(Func<IAsyncEnumerable<FoundEvent>> query) => Source.From(query).SelectMany(Adapt);
+    private Source<EventEnvelope, NotUsed> Envelopes(Func<IAsyncEnumerable<FoundEvent>> query) => ReadingAhead(Source.From(query).SelectMany(Adapt));
 
     private IEnumerable<EventEnvelope> Adapt(FoundEvent found)
     {

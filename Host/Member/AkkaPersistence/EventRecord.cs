@@ -15,7 +15,7 @@ internal sealed record EventRecord(long Last, long Bucket, string WriterGuid, St
     public IEnumerable<string> Tags => Events.SelectMany(static stored => stored.Tags).Distinct();
 
     /// <summary>Serializes a write that has passed the event adapters.</summary>
-    public static EventRecord Of(ExtendedActorSystem system, AtomicWrite write)
+    public static EventRecord Of(ExtendedActorSystem system, AtomicWrite write, string? defaultSerializer = null)
     {
         var events = (IReadOnlyList<IPersistentRepresentation>)write.Payload;
         if (write.LowestSequenceNr <= 0 || events.Index().Any(found => found.Item.SequenceNr != write.LowestSequenceNr + found.Index))
@@ -30,7 +30,7 @@ internal sealed record EventRecord(long Last, long Bucket, string WriterGuid, St
             now,
             persistent.Manifest ?? string.Empty,
             persistent.Payload is Tagged { Tags: { } tags } ? [.. tags.Order(StringComparer.Ordinal)] : [],
-            Payload.Of(system, persistent.Payload is Tagged tagged ? tagged.Payload : persistent.Payload));
+            Payload.Of(system, persistent.Payload is Tagged tagged ? tagged.Payload : persistent.Payload, defaultSerializer));
     }
 
     public static EventRecord Decode(EtcdEntry entry) => StoredValue.Decode(entry, reader => new EventRecord(

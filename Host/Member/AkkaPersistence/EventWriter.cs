@@ -54,6 +54,7 @@ internal sealed class EventWriter
             var group = waiting[..GroupSize(CollectionsMarshal.AsSpan(waiting))];
             try
             {
+                using var space = await AdmitAsync(group).ConfigureAwait(false);
                 await CommitAsync(group).ConfigureAwait(false);
                 Expire(waiting, cause: null);
             }
@@ -78,6 +79,26 @@ internal sealed class EventWriter
         {
             append.Fail(cause ?? PluginStore.TimedOut(outage: null));
         }
+    }
+
+    private static TimeSpan TimeLeft(List<Append> group) => TimeSpan.FromMilliseconds(Math.Max(1, group[0].Deadline - Environment.TickCount64));
+
+    // In a nearly full store, only the appends of Cluster Sharding stay in the group.
+    private async Task<IDisposable> AdmitAsync(List<Append> group)
+    {
+        try
+        {
+            return await AskAsync(helpsToFreeSpace: false).ConfigureAwait(false);
+        }
+        catch (EtcdException full) when (full.Error == EtcdError.NoSpace && group.Exists(static append => append.IsOfSharding))
+        {
+            group.FindAll(static append => !append.IsOfSharding).ForEach(append => append.Fail(full));
+            group.RemoveAll(static append => !append.IsOfSharding);
+            return await AskAsync(helpsToFreeSpace: true).ConfigureAwait(false);
+        }
+
+        Task<IDisposable> AskAsync(bool helpsToFreeSpace)
+            => _store.AdmitAsync(group.Sum(static append => append.Size), helpsToFreeSpace, TimeLeft(group), CancellationToken.None);
     }
 
     private int GroupSize(ReadOnlySpan<Append> waiting)
@@ -132,8 +153,7 @@ internal sealed class EventWriter
             }
         }
 
-        Task<EtcdTransactionResult> SendAsync(EtcdTransaction request)
-            => _store.CommitAsync(request, TimeSpan.FromMilliseconds(Math.Max(1, group[0].Deadline - Environment.TickCount64)), CancellationToken.None);
+        Task<EtcdTransactionResult> SendAsync(EtcdTransaction request) => _store.CommitAsync(request, TimeLeft(group), CancellationToken.None);
     }
 
     private EtcdTransaction InBucket(EtcdTransaction transaction)

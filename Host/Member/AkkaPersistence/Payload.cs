@@ -7,9 +7,9 @@ namespace ActorEtcd.Host.Member.AkkaPersistence;
 internal sealed record Payload(int SerializerId, string Manifest, byte[] Data)
 {
     // Actor references are written with the system's address.
-    public static Payload Of(ExtendedActorSystem system, object value) => Serialization.WithTransport(system, (system, value), static state =>
+    public static Payload Of(ExtendedActorSystem system, object value, string? defaultSerializer = null) => Serialization.WithTransport(system, (system, value, defaultSerializer), static state =>
     {
-        var serializer = state.system.Serialization.FindSerializerFor(state.value);
+        var serializer = state.system.Serialization.FindSerializerFor(state.value, state.defaultSerializer);
         return new Payload(serializer.Identifier, Serialization.ManifestFor(serializer, state.value) ?? string.Empty, serializer.ToBinary(state.value));
     });
 

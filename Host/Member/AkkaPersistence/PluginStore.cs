@@ -18,7 +18,9 @@ internal class PluginStore(ActorSystem system, PluginSettings settings)
 
     private readonly Etcd _etcd = Etcd.Get(system);
     private readonly Lock _gate = new();
+    private readonly SpaceGuard _space = new(Etcd.Get(system).Space, settings, Etcd.Get(system).SessionTime);
     private long _revision;
+    private long _refusedBytes;
 
     public PluginSettings Settings => settings;
 
@@ -27,39 +29,30 @@ internal class PluginStore(ActorSystem system, PluginSettings settings)
     /// <summary>The highest revision in a response so far.</summary>
     public long Revision => Volatile.Read(ref _revision);
 
+    /// <summary>The size of the last write, up to that of one request, if it was refused for lack of space; otherwise 0.</summary>
+    public long RefusedBytes => Volatile.Read(ref _refusedBytes);
+
     public EtcdTransaction Transaction() => _etcd.Transaction();
 
     public Task<EtcdTransactionResult> CommitAsync(EtcdTransaction transaction, CancellationToken cancellationToken)
         => CommitAsync(transaction, settings.Timeout, cancellationToken);
 
     public async Task<EtcdTransactionResult> CommitAsync(EtcdTransaction transaction, TimeSpan timeout, CancellationToken cancellationToken)
+        => Observe(await RetryAsync(limit => SendAsync(transaction, limit), timeout, cancellationToken).ConfigureAwait(false));
+
+    /// <inheritdoc cref="SpaceGuard.AdmitAsync"/>
+    public async Task<IDisposable> AdmitAsync(long bytes, bool helpsToFreeSpace, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(timeout);
-        Exception? outage = null;
         try
         {
-            for (var retries = 0; ; retries++)
-            {
-                try
-                {
-                    return Observe(await SendAsync(transaction, limit.Token).ConfigureAwait(false));
-                }
-                catch (Exception failure) when (IsOutage(failure))
-                {
-                    outage = failure;
-                    await Retry.WaitAsync(_etcd.SessionTime, limit.Token, retries).ConfigureAwait(false);
-                }
-            }
+            var admission = await RetryAsync(limit => _space.AdmitAsync(bytes, helpsToFreeSpace, limit), timeout, cancellationToken).ConfigureAwait(false);
+            Volatile.Write(ref _refusedBytes, 0);
+            return admission;
         }
-        catch (OperationCanceledException) when (limit.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+        catch (EtcdException full) when (full.Error == EtcdError.NoSpace)
         {
-            throw TimedOut(outage);
-        }
-        catch (EtcdException refusal) when (refusal.Error is EtcdError.TooManyOps or EtcdError.RequestTooLarge)
-        {
-            throw new InvalidOperationException(
-                $"{refusal.Message}; lower txn-ops-max and request-bytes-max of the persistence plug-in to fit the cluster's limits", refusal);
+            Volatile.Write(ref _refusedBytes, Math.Min(bytes, settings.RequestBytesMax));
+            throw;
         }
     }
 
@@ -147,6 +140,37 @@ internal class PluginStore(ActorSystem system, PluginSettings settings)
 
     protected virtual IAsyncEnumerable<EtcdEvent> WatchAsync(EtcdRange range, long fromRevision, CancellationToken cancellationToken)
         => _etcd.WatchAsync(range, new EtcdWatchOptions { FromRevision = fromRevision }, cancellationToken);
+
+    private async Task<T> RetryAsync<T>(Func<CancellationToken, Task<T>> attempt, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        limit.CancelAfter(timeout);
+        Exception? outage = null;
+        try
+        {
+            for (var retries = 0; ; retries++)
+            {
+                try
+                {
+                    return await attempt(limit.Token).ConfigureAwait(false);
+                }
+                catch (Exception failure) when (IsOutage(failure))
+                {
+                    outage = failure;
+                    await Retry.WaitAsync(_etcd.SessionTime, limit.Token, retries).ConfigureAwait(false);
+                }
+            }
+        }
+        catch (OperationCanceledException) when (limit.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+        {
+            throw TimedOut(outage);
+        }
+        catch (EtcdException refusal) when (refusal.Error is EtcdError.TooManyOps or EtcdError.RequestTooLarge)
+        {
+            throw new InvalidOperationException(
+                $"{refusal.Message}; lower txn-ops-max and request-bytes-max of the persistence plug-in to fit the cluster's limits", refusal);
+        }
+    }
 
     private async ValueTask<bool> NextAsync(IAsyncEnumerator<EtcdEvent> changes, CancellationToken cancellationToken)
     {

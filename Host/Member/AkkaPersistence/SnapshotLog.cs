@@ -20,6 +20,7 @@ internal sealed class SnapshotLog(PluginStore store, TimeProvider time)
 
     public async Task SaveAsync(SnapshotMetadata metadata, Payload payload, CancellationToken cancellationToken)
     {
+        using var space = await store.AdmitAsync(payload.Data.Length, helpsToFreeSpace: true, store.Settings.Timeout, cancellationToken).ConfigureAwait(false);
         var record = new SnapshotRecord(metadata.Timestamp, Upload: string.Empty, payload.Data.Length, payload);
         EtcdEntry? marker = null;
         if (payload.Data.Length > Math.Min(InlineBytesMax, store.Settings.RequestBytesMax / 2))
@@ -63,8 +64,22 @@ internal sealed class SnapshotLog(PluginStore store, TimeProvider time)
             await store.CommitAsync(record.HasChunks ? WithoutChunks(deletion, record.Upload) : deletion, cancellationToken).ConfigureAwait(false);
         }
 
-        // Akka deletes a snapshot whose save has failed, so this also cleans up after it.
         await SweepAsync(id, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Removes the unfinished uploads of this id, and the abandoned ones of all ids.</summary>
+    public async Task SweepAsync(string id, CancellationToken cancellationToken)
+    {
+        var (own, abandoned) = ($"{KeyLayout.Escape(id)}/", (time.GetUtcNow() - AbandonedAfter).UtcTicks);
+        await foreach (var marker in store.ListAsync(EtcdRange.Prefix(Keys.Uploads), PluginStore.PageKeys, cancellationToken).ConfigureAwait(false))
+        {
+            var upload = marker.Key.ToString()[Keys.Uploads.Length..];
+            if (upload.StartsWith(own, StringComparison.Ordinal) || KeyLayout.NumberAt(marker.Value.ToString(), 0) < abandoned)
+            {
+                var deletion = store.Transaction().IfExists(marker.Key).ThenDelete(marker.Key);
+                await store.CommitAsync(WithoutChunks(deletion, upload), cancellationToken).ConfigureAwait(false);
+            }
+        }
     }
 
     private static InvalidOperationException Aborted()
@@ -148,21 +163,6 @@ internal sealed class SnapshotLog(PluginStore store, TimeProvider time)
         }
 
         return data.ToArray();
-    }
-
-    // Removes the unfinished uploads of this id, and the abandoned ones of all ids.
-    private async Task SweepAsync(string id, CancellationToken cancellationToken)
-    {
-        var (own, abandoned) = ($"{KeyLayout.Escape(id)}/", (time.GetUtcNow() - AbandonedAfter).UtcTicks);
-        await foreach (var marker in store.ListAsync(EtcdRange.Prefix(Keys.Uploads), PluginStore.PageKeys, cancellationToken).ConfigureAwait(false))
-        {
-            var upload = marker.Key.ToString()[Keys.Uploads.Length..];
-            if (upload.StartsWith(own, StringComparison.Ordinal) || KeyLayout.NumberAt(marker.Value.ToString(), 0) < abandoned)
-            {
-                var deletion = store.Transaction().IfExists(marker.Key).ThenDelete(marker.Key);
-                await store.CommitAsync(WithoutChunks(deletion, upload), cancellationToken).ConfigureAwait(false);
-            }
-        }
     }
 
     private sealed record Found(EtcdEntry Entry, long SequenceNr, SnapshotRecord Record);

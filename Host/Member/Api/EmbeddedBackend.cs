@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
+using ActorEtcd.Alarms;
 using ActorEtcd.Auth;
 using ActorEtcd.Client;
 using ActorEtcd.Host.Member.Embedding;
@@ -99,6 +100,23 @@ internal sealed class EmbeddedBackend : IEtcdBackend
             _next.TrySetResult(node);
             _next = NewNode();
         }
+    }
+
+    public async Task<(long Used, long Quota)> SizeAsync(CancellationToken cancellationToken)
+    {
+        var node = await NodeAsync(cancellationToken).ConfigureAwait(false);
+        return (SpaceUse.LiveBytes(node.View, node.V2.State), node.Settings.QuotaBytes);
+    }
+
+    public async Task<bool> TryCompactAsync(CancellationToken cancellationToken)
+    {
+        var node = await NodeAsync(cancellationToken).ConfigureAwait(false);
+        return node.Settings.AutoCompaction.CompactsNearQuota && await node.CompactOnceAsync(node.View).WaitAsync(cancellationToken).ConfigureAwait(false) switch
+        {
+            EtcdError.None => true,
+            EtcdError.NoSpace => false,
+            var error => throw new EtcdException(error),
+        };
     }
 
     public async ValueTask<OpResult> ExecuteAsync(RequestOp request, CancellationToken cancellationToken)

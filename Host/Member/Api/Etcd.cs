@@ -31,6 +31,8 @@ public sealed partial class Etcd : IExtension
     /// <summary>Whether the store can serve requests, and the reason if not. A remote cluster is probed every two seconds.</summary>
     public EtcdHealth Health => Backend.Health;
 
+    internal IStoreSpace Space => Backend;
+
     private IEtcdBackend Backend => Volatile.Read(ref _backend) ?? throw new ConfigurationException(RemoteSettings.NeitherIsSet);
 
     /// <summary>Sends each request once, apart from the retries that the back end knows to be safe.</summary>

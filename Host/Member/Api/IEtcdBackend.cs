@@ -11,7 +11,7 @@ namespace ActorEtcd.Host.Member.Api;
 /// Where <see cref="Etcd"/> sends its requests: an embedded node or a remote cluster. Failures are <see cref="EtcdException"/>s, with
 /// <see cref="EtcdError.Stopped"/> once the actor system has terminated.
 /// </summary>
-internal interface IEtcdBackend : ILeaseStore
+internal interface IEtcdBackend : ILeaseStore, IStoreSpace
 {
     /// <summary>The name of the implementation in metrics and traces.</summary>
     string Kind { get; }

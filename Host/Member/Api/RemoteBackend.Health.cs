@@ -21,6 +21,23 @@ internal sealed partial class RemoteBackend
         ? new EtcdHealth(IsHealthy: false, "the actor system has terminated")
         : _fault is var fault && fault.Length > 0 ? new EtcdHealth(IsHealthy: false, fault) : new EtcdHealth(IsHealthy: true, string.Empty);
 
+    public async Task<(long Used, long Quota)> SizeAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            var status = await CallAsync(EtcdMethods.Status, new Rpc.StatusRequest(), isIdempotent: true, cancellationToken).ConfigureAwait(false);
+            return (status.DbSizeInUse, status.DbSizeQuota);
+        }
+        catch (EtcdException)
+        {
+            // A proxy or etcd may refuse the status to a user who can write. Any other cause fails that write too.
+            return default;
+        }
+    }
+
+    // The history of a remote cluster is its operator's to compact.
+    public Task<bool> TryCompactAsync(CancellationToken cancellationToken) => Task.FromResult(false);
+
     private async Task MonitorAsync()
     {
         // Keeps the first connection off the thread that starts the actor system.

@@ -51,6 +51,8 @@ public sealed partial class PluginApplicationSpec : IDisposable
     [InlineData("journal.etcd.prefix = \"\"", "prefix")]
     [InlineData("journal.etcd.txn-ops-max = 2", "txn-ops-max")]
     [InlineData("journal.etcd.timeout = 0s", "timeout")]
+    [InlineData("journal.etcd.serializer = jsno", "journal.etcd.serializer")]
+    [InlineData("snapshot-store.etcd.quota-reserve-percent = 100", "quota-reserve-percent")]
     [InlineData("snapshot-store.etcd.request-bytes-max = 1GiB", "request-bytes-max")]
     public async Task Misconfiguration_fails_the_start_and_names_the_setting(string setting, string expected)
     {

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Threading.Channels;
 using ActorEtcd.Client;
+using ActorEtcd.Specs.Support;
 using Akka;
 using Akka.Actor;
 using Akka.Persistence;
@@ -8,21 +9,22 @@ using Akka.Persistence.Journal;
 using Akka.Persistence.Query;
 using Akka.Streams;
 using Akka.Streams.Dsl;
+using Reactive.Streams;
 using Xunit;
 using PersistenceProvider = Akka.Persistence.Persistence;
 
 namespace ActorEtcd.Specs.Host.Member.AkkaPersistence;
 
 /// <summary>Speaks the protocol between a persistent actor and its plug-ins.</summary>
-internal sealed class PluginClient(ActorSystem system)
+internal sealed class PluginClient(ActorSystem system, string name = "etcd")
 {
     public const string Writer = "writer-1";
 
-    public EtcdReadJournal Queries => system.ReadJournalFor<EtcdReadJournal>(EtcdReadJournal.Identifier);
+    public EtcdReadJournal Queries => system.ReadJournalFor<EtcdReadJournal>($"akka.persistence.query.journal.{name}");
 
-    private IActorRef Journal => PersistenceProvider.Instance.Apply(system).JournalFor(EtcdPersistence.JournalPluginId);
+    private IActorRef Journal => PersistenceProvider.Instance.Apply(system).JournalFor($"akka.persistence.journal.{name}");
 
-    private IActorRef Snapshots => PersistenceProvider.Instance.Apply(system).SnapshotStoreFor(EtcdPersistence.SnapshotPluginId);
+    private IActorRef Snapshots => PersistenceProvider.Instance.Apply(system).SnapshotStoreFor($"akka.persistence.snapshot-store.{name}");
 
     public static string Unique() => Guid.NewGuid().ToString("N");
 
@@ -68,6 +70,18 @@ internal sealed class PluginClient(ActorSystem system)
 
     public async Task<T[]> AllAsync<T>(Source<T, NotUsed> source) => [.. await source.RunWith(Sink.Seq<T>(), system.Materializer()).WaitAsync(PluginFixture.WaitTimeout)];
 
+    /// <summary>Requests this many elements, one at a time, and waits for the query to complete.</summary>
+    public Task<T[]> ExactlyAsync<T>(Source<T, NotUsed> source, int demand)
+    {
+        var subscriber = new LimitedSubscriber<T>(demand);
+        source.RunWith(Sink.FromSubscriber(subscriber), system.Materializer());
+        return subscriber.Completed.Task.WaitAsync(PluginFixture.WaitTimeout);
+    }
+
+    /// <summary>Waits until the journal's health check reports this status.</summary>
+    public Task UntilJournalIsAsync(PersistenceHealthStatus status) => Poll.UntilAsync($"the status {status}", PluginFixture.WaitTimeout, async () =>
+        (await PersistenceProvider.Instance.Apply(system).CheckJournalHealthAsync(Journal.Path.Name)).Status == status);
+
     /// <summary>Runs a query. The function returns its next element, or null at its end.</summary>
     public Func<Task<T?>> Open<T>(Source<T, NotUsed> source)
         where T : class
@@ -98,6 +112,38 @@ internal sealed class PluginClient(ActorSystem system)
 
         system.Stop(reply);
         return responses;
+    }
+
+    private sealed class LimitedSubscriber<T>(int demand) : ISubscriber<T>
+    {
+        private readonly List<T> _elements = [];
+        private ISubscription? _subscription;
+
+        public TaskCompletionSource<T[]> Completed { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public void OnSubscribe(ISubscription subscription)
+        {
+            _subscription = subscription;
+            RequestNext();
+        }
+
+        public void OnNext(T element)
+        {
+            _elements.Add(element);
+            RequestNext();
+        }
+
+        public void OnError(Exception cause) => Completed.SetException(cause);
+
+        public void OnComplete() => Completed.SetResult([.. _elements]);
+
+        private void RequestNext()
+        {
+            if (_elements.Count < demand)
+            {
+                _subscription!.Request(1);
+            }
+        }
     }
 
     private sealed class Receiver(ChannelWriter<object> received) : UntypedActor

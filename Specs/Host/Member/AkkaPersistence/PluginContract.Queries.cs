@@ -82,6 +82,16 @@ public abstract partial class PluginContract
         Assert.Equal($"{_id}/new", await next());
     }
 
+    [Fact]
+    public async Task Current_queries_complete_without_demand_beyond_their_last_element()
+    {
+        await WriteFiveAsync();
+        Assert.Equal(5, (await _client.ExactlyAsync(_client.Queries.CurrentEventsByPersistenceId(_id, 0, All), 5)).Length);
+        Assert.Equal(5, (await _client.ExactlyAsync(_client.Queries.CurrentEventsByTag(_tag, Offset.NoOffset()), 5)).Length);
+        var ids = await _client.AllAsync(_client.Queries.CurrentPersistenceIds());
+        Assert.Equal(ids, await _client.ExactlyAsync(_client.Queries.CurrentPersistenceIds(), ids.Length));
+    }
+
     private async Task<string> TaggedAsync(string tag, Offset? after = null)
         => string.Join(' ', await _client.AllAsync(_client.Queries.CurrentEventsByTag(tag, after ?? Offset.NoOffset()).Select(static found => found.Event)));
 }

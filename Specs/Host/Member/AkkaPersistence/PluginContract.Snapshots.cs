@@ -71,11 +71,13 @@ public abstract partial class PluginContract
         Assert.Empty(await _client.KeysAsync("uploads", _id));
     }
 
-    [Fact]
-    public async Task Snapshot_that_cannot_be_serialized_fails_and_the_older_one_stays()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task Snapshot_that_cannot_be_serialized_fails_and_the_older_one_stays(long sequenceNr)
     {
-        await _client.SaveAsync(_id, 1, "old");
-        await _client.AskSnapshotsAsync<SaveSnapshotFailure>(new SaveSnapshot(new SnapshotMetadata(_id, 2, Noon), new Strict("")));
+        await _client.SaveAsync(_id, 1, "old", Noon);
+        await _client.AskSnapshotsAsync<SaveSnapshotFailure>(new SaveSnapshot(new SnapshotMetadata(_id, sequenceNr, Noon.AddSeconds(1)), new Strict("")));
         Assert.Equal("old", (await _client.LoadAsync(_id))?.Snapshot);
     }
 

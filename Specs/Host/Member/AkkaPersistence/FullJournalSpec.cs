@@ -1,0 +1,76 @@
+using ActorEtcd.Client;
+using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Specs.Support;
+using Akka.Persistence;
+using Xunit;
+using static ActorEtcd.Specs.Host.Member.AkkaPersistence.PluginClient;
+using Rpc = ActorEtcd.Host.Protos.Etcdserverpb;
+
+namespace ActorEtcd.Specs.Host.Member.AkkaPersistence;
+
+/// <summary>An application whose events have filled the store can still start and delete them.</summary>
+public sealed class FullJournalSpec
+{
+    private const int Quota = 4 << 20;
+
+    [Fact]
+    public async Task Full_journal_of_an_embedded_node_leaves_space_to_start_and_delete()
+    {
+        using var data = new TempDir();
+        await FillAndDeleteAsync($"{EmbeddedFixture.In(data)}akka.etcd.quota-bytes = {Quota}", compact: static _ => Task.CompletedTask);
+    }
+
+    [Theory]
+    [Trait("Category", "Processes")]
+    [InlineData(ServerKind.ActorEtcd, Quota, 0)]
+    [InlineData(ServerKind.Etcd, 8 * Quota, 8 * Quota)]
+    public async Task Full_journal_in_a_remote_cluster_leaves_space_to_start_and_delete(ServerKind kind, int quota, int configured)
+    {
+        // etcd updates its size when it commits a batch, which a small quota cannot wait for.
+        await using var server = await SingleServer.StartAsync(kind, $"--quota-backend-bytes={quota}", "--backend-batch-limit=1");
+        await FillAndDeleteAsync(
+            $"""
+            akka.etcd.endpoints = "{server.Process.Settings.ClientUrl}"
+            akka.persistence.journal.etcd.cluster-quota-bytes = {configured}
+            akka.persistence.snapshot-store.etcd.cluster-quota-bytes = {configured}
+            """,
+            async etcd =>
+            {
+                await server.Channel.UntilDoneAsync(EtcdMethods.Compact, new Rpc.CompactionRequest { Revision = await etcd.PutAsync("other", ""), Physical = true });
+                await etcd.PutAsync("other", "");
+            });
+    }
+
+    private static async Task FillAndDeleteAsync(string hocon, Func<Etcd, Task> compact)
+    {
+        var system = PluginFixture.Create(hocon);
+        try
+        {
+            var (client, etcd, next) = (new PluginClient(system), Etcd.Get(system), 0L);
+            object response;
+            do
+            {
+                response = (await client.TryWriteAsync(Atomic("p", ++next, new byte[40_000])))[0];
+            }
+            while (response is WriteMessageSuccess);
+
+            Assert.Contains("quota-reserve-percent", Assert.IsType<WriteMessageFailure>(response).Cause.Message, StringComparison.Ordinal);
+            Assert.True(next * 40_000 > Quota * 0.8);
+            await client.UntilJournalIsAsync(PersistenceHealthStatus.Unhealthy);
+
+            await using var held = await etcd.LockAsync("shard-1");
+            await client.WriteAsync(Atomic("/system/sharding/ordersCoordinator/singleton/coordinator", 1, new byte[40_000]));
+            await client.SaveAsync("p", next - 1, new byte[40_000]);
+            await client.AskSnapshotsAsync<SaveSnapshotFailure>(new SaveSnapshot(new SnapshotMetadata("q", 1, DateTime.UtcNow), new byte[Quota / 2]));
+            await client.DeleteAsync("p", next - 1);
+            await compact(etcd);
+
+            await client.UntilJournalIsAsync(PersistenceHealthStatus.Healthy);
+            await client.WriteAsync(Atomic("p", next, new byte[40_000]));
+        }
+        finally
+        {
+            await system.Terminate();
+        }
+    }
+}

@@ -1,0 +1,99 @@
+using ActorEtcd.Client;
+using ActorEtcd.Host.Member.AkkaPersistence;
+using ActorEtcd.Specs.Support;
+using ActorEtcd.TestKit;
+using Akka.Configuration;
+using Akka.Hosting;
+using Akka.Pattern;
+using Akka.Persistence;
+using Akka.Persistence.Journal;
+using Akka.Persistence.Query;
+using Microsoft.Extensions.DependencyInjection;
+using Xunit;
+using static ActorEtcd.Specs.Host.Member.AkkaPersistence.PluginApplicationSpec;
+using static ActorEtcd.Specs.Host.Member.AkkaPersistence.PluginClient;
+
+namespace ActorEtcd.Specs.Host.Member.AkkaPersistence;
+
+/// <summary>The settings that Akka.Persistence defines for every plug-in.</summary>
+public sealed class PluginSettingsSpec
+{
+    private const int HyperionId = -5;
+
+    [Fact]
+    public async Task Serializer_setting_applies_to_events_and_snapshots_without_a_binding()
+    {
+        await using var cluster = await StartAsync(akka => akka.WithEtcdPersistence().AddHocon(
+            """
+            akka.actor.serializers.compact = "Akka.Serialization.HyperionSerializer, Akka.Serialization.Hyperion"
+            akka.persistence { journal.etcd.serializer = compact, snapshot-store.etcd.serializer = compact }
+            """,
+            HoconAddMode.Prepend));
+        var (client, etcd) = (new PluginClient(cluster.Members[0].System), cluster.Members[0].Etcd);
+        await client.WriteAsync(Atomic("p", 1, new OrderPlaced("tea")));
+        await client.SaveAsync("p", 1, new Strict("tea"));
+
+        Assert.Equal(HyperionId, EventRecord.Decode(Assert.Single(await etcd.GetPrefixAsync("/akka/persistence/v1/events/"))).Events[0].Payload.SerializerId);
+        Assert.Equal(HyperionId, SnapshotRecord.Decode(Assert.Single(await etcd.GetPrefixAsync("/akka/persistence/v1/snapshots/"))).Payload.SerializerId);
+    }
+
+    [Fact]
+    public async Task Adapters_of_separate_calls_all_apply_once()
+    {
+        await using var cluster = await StartAsync(akka => akka
+            .WithEtcdPersistence(options => options.AddEventAdapter<OrderPlaced, OrderTagger>())
+            .WithEtcdPersistence(options => options.AddEventAdapter<OrderPlaced, ItemReader>())
+            .WithEtcdPersistence(options => options.AddEventAdapter<OrderPlaced, ItemReader>()));
+        var client = new PluginClient(cluster.Members[0].System);
+        await client.WriteAsync(Atomic("p", 1, new OrderPlaced("tea")));
+
+        Assert.Equal("tea", Assert.Single(await client.AllAsync(client.Queries.CurrentEventsByTag("orders", Offset.NoOffset()))).Event);
+    }
+
+    [Fact]
+    public void Adapters_that_Akka_cannot_combine_are_refused()
+    {
+        var akka = new AkkaConfigurationBuilder(new ServiceCollection(), "shop").WithEtcdPersistence(options => options.AddEventAdapter<Priced, PricedAdapter>());
+        var refusal = Assert.Throws<ConfigurationException>(() => akka.WithEtcdPersistence(options => options.AddEventAdapter<Priced, ItemReader>()));
+        Assert.Contains(nameof(PricedAdapter), refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Circuit_breaker_stays_closed_when_second_writers_are_refused()
+    {
+        await using var cluster = await StartAsync(akka => akka.WithEtcdPersistence()
+            .AddHocon("akka.persistence.journal.etcd.circuit-breaker { max-failures = 1, reset-timeout = 1h }", HoconAddMode.Prepend));
+        var client = new PluginClient(cluster.Members[0].System);
+        await client.WriteAsync(Atomic("p", 1, "a"));
+        Assert.IsType<WriteMessageFailure>((await client.TryWriteAsync(Atomic("p", 1, "x")))[0]);
+        await client.WriteAsync(Atomic("p", 2, "b"));
+    }
+
+    [Fact]
+    public async Task Journal_without_a_reachable_store_is_unhealthy_and_opens_its_circuit_breaker()
+    {
+        var system = PluginFixture.Create($$"""
+            akka.etcd.endpoints = "http://127.0.0.1:{{FreePorts.Next()}}"
+            akka.persistence.journal.etcd.circuit-breaker { max-failures = 1, call-timeout = 50ms, reset-timeout = 1h }
+            """);
+        try
+        {
+            var client = new PluginClient(system);
+            await client.UntilJournalIsAsync(PersistenceHealthStatus.Unhealthy);
+            Assert.IsType<WriteMessageFailure>((await client.TryWriteAsync(Atomic("p", 1, "a")))[0]);
+            Assert.IsType<OpenCircuitException>(Assert.IsType<WriteMessageFailure>((await client.TryWriteAsync(Atomic("q", 1, "a")))[0]).Cause);
+        }
+        finally
+        {
+            await system.Terminate();
+        }
+    }
+
+    internal static Task<EtcdCluster> StartAsync(Action<AkkaConfigurationBuilder> configure)
+        => EtcdCluster.StartAsync(1, 1, akka => configure(akka.AddHocon(PluginFixture.LongTimeouts, HoconAddMode.Prepend)));
+
+    public sealed class ItemReader : IReadEventAdapter
+    {
+        public IEventSequence FromJournal(object evt, string manifest) => EventSequence.Single(((OrderPlaced)evt).Item);
+    }
+}
