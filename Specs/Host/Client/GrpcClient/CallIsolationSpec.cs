@@ -1,4 +1,5 @@
 using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Specs.Support;
 using Xunit;
 using Xunit.Abstractions;
 using RawCall = ActorEtcd.Host.Client.GrpcClient.GrpcMethod<System.ReadOnlyMemory<byte>, byte[]>;
@@ -18,7 +19,7 @@ public sealed class CallIsolationSpec(ITestOutputHelper output)
     [InlineData(true)]
     public async Task Random_headers_leave_the_other_calls_working(bool waitsForStream)
     {
-        int seed = Random.Shared.Next();
+        int seed = SpecEnvironment.Seed ?? Random.Shared.Next();
         output.WriteLine($"seed {seed}");
         var headers = new RandomHeaders(new Random(seed));
         await using EchoServer server = await EchoServer.StartAsync();
