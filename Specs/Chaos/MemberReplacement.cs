@@ -25,6 +25,7 @@ internal sealed class MemberReplacement(ChaosCluster cluster, ChaosLog log)
         MemberSettings successor = cluster.MakeSuccessor(place, Others(place));
         await AddAsync(successor, isLearner: false, Others(place), tryFor: null, stop);
         cluster.Replace(place, successor);
+        await cluster.StartNewAsync(cluster.Members[place], isLearner: false);
         await cluster.StartAllAsync();
         log.Fault($"{successor.Name} is up");
     }
