@@ -45,7 +45,7 @@ internal static class AdapterBindings
     // Akka itself reports names that do not resolve.
     private static Binding[] Read(AkkaConfigurationBuilder builder, string journal)
     {
-        var config = builder.Configuration.GetOrElse(Config.Empty);
+        var config = builder.Configuration.GetOrElse(ConfigurationFactory.Empty);
         var adapters = (config.GetConfig($"{journal}.event-adapters")?.AsEnumerable() ?? []).ToDictionary(static pair => pair.Key, static pair => pair.Value.GetString());
         return
         [

@@ -18,7 +18,7 @@ namespace ActorEtcd.Client;
 /// outages. Neither has gaps or duplicates.
 /// </summary>
 public sealed class EtcdReadJournal : IPersistenceIdsQuery, ICurrentPersistenceIdsQuery, IEventsByPersistenceIdQuery,
-    ICurrentEventsByPersistenceIdQuery, IEventsByTagQuery, ICurrentEventsByTagQuery
+    ICurrentEventsByPersistenceIdQuery, IEventsByTagQuery, ICurrentEventsByTagQuery, IAllEventsQuery, ICurrentAllEventsQuery
 {
     /// <summary>The configuration path of the read journal.</summary>
     public const string Identifier = "akka.persistence.query.journal.etcd";
@@ -54,27 +54,36 @@ public sealed class EtcdReadJournal : IPersistenceIdsQuery, ICurrentPersistenceI
 
     /// <summary>The stored and future events with a tag, in commit order, which is the same for every reader.</summary>
     /// <param name="tag">The tag.</param>
-    /// <param name="offset"><see cref="NoOffset"/> for all events, or the offset of the last event that was processed.</param>
+    /// <param name="offset"><see cref="NoOffset"/> for all events, <see cref="FromEnd"/> for the last ones, or the offset of the last event that was processed.</param>
     /// <exception cref="ArgumentException">The offset is of another type.</exception>
-    public Source<EventEnvelope, NotUsed> EventsByTag(string tag, Offset offset) => ByTag(_live, tag, offset);
+    public Source<EventEnvelope, NotUsed> EventsByTag(string tag, Offset offset) => After(offset, _live, (queries, after) => queries.ByTagAsync(tag, after));
 
     /// <summary>The stored events with a tag, in commit order, which is the same for every reader.</summary>
     /// <inheritdoc cref="EventsByTag"/>
-    public Source<EventEnvelope, NotUsed> CurrentEventsByTag(string tag, Offset offset) => ByTag(_current, tag, offset);
+    public Source<EventEnvelope, NotUsed> CurrentEventsByTag(string tag, Offset offset) => After(offset, _current, (queries, after) => queries.ByTagAsync(tag, after));
+
+    /// <summary>
+    /// All stored and future events, in commit order. Its offsets differ from those of the queries by tag. A query that resumes after
+    /// unread events were deleted may repeat events that were committed together with them.
+    /// </summary>
+    /// <inheritdoc cref="EventsByTag"/>
+    public Source<EventEnvelope, NotUsed> AllEvents(Offset offset) => After(offset, _live, static (queries, after) => queries.AllAsync(after));
+
+    /// <summary>All stored events, with the order and the offsets of <see cref="AllEvents"/>.</summary>
+    /// <inheritdoc cref="EventsByTag"/>
+    public Source<EventEnvelope, NotUsed> CurrentAllEvents(Offset offset) => After(offset, _current, static (queries, after) => queries.AllAsync(after));
 
     // An enumeration shows its end only when it is asked for more, but a query must complete without further demand.
     private static Source<T, NotUsed> ReadingAhead<T>(Source<T, NotUsed> source) => source.Buffer(1, OverflowStrategy.Backpressure);
 
-    private Source<EventEnvelope, NotUsed> ByTag(EventQueries queries, string tag, Offset? offset)
+    private Source<EventEnvelope, NotUsed> After(Offset? offset, EventQueries queries, Func<EventQueries, long, IAsyncEnumerable<FoundEvent>> query) => offset switch
     {
-        var after = offset switch
-        {
-            null or NoOffset => 0,
-            Sequence sequence => Math.Max(0, sequence.Value),
-            _ => throw new ArgumentException($"{offset.GetType().Name} is not supported; pass NoOffset or the offset of an event", nameof(offset)),
-        };
-        return Envelopes(() => queries.ByTagAsync(tag, after));
-    }
+        null or NoOffset => Envelopes(() => query(queries, 0)),
+        Sequence sequence => Envelopes(() => query(queries, Math.Max(0, sequence.Value))),
+        FromEnd last => Envelopes(() => query(_current, 0).Select(static found => found.Offset - 1).TakeLast(last.Count).Take(1).DefaultIfEmpty()
+            .SelectMany(after => query(queries, after))),
+        _ => throw new ArgumentException($"{offset.GetType().Name} is not supported; pass NoOffset, FromEnd or the offset of an event", nameof(offset)),
+    };
 
     private Source<EventEnvelope, NotUsed> Envelopes(Func<IAsyncEnumerable<FoundEvent>> query) => ReadingAhead(Source.From(query).SelectMany(Adapt));
 

@@ -69,6 +69,9 @@ internal sealed class EventQueries(PluginStore store, bool isLive)
         }
     }
 
+    /// <inheritdoc cref="AllEventsQuery.ReadAsync"/>
+    public IAsyncEnumerable<FoundEvent> AllAsync(long after) => new AllEventsQuery(store, isLive).ReadAsync(after);
+
     /// <summary>The events with a tag whose offset is greater than <paramref name="after"/>.</summary>
     public async IAsyncEnumerable<FoundEvent> ByTagAsync(string tag, long after, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
@@ -139,7 +142,7 @@ internal sealed class EventQueries(PluginStore store, bool isLive)
     }
 
     private IAsyncEnumerable<EtcdEntry> PutsAsync(string prefix, long after, CancellationToken cancellationToken)
-        => isLive ? store.PutsAsync(prefix, after, cancellationToken) : AsyncEnumerable.Empty<EtcdEntry>();
+        => isLive ? store.PutsAsync(prefix, after, cancellationToken).SelectMany(static puts => puts) : AsyncEnumerable.Empty<EtcdEntry>();
 
     // Lists of tag entries, each later than the one before but not sorted: whole buckets, and then those of the watch.
     private async IAsyncEnumerable<List<EtcdEntry>> TagEntriesAsync(string prefix, long bucket, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -170,22 +173,24 @@ internal sealed class EventQueries(PluginStore store, bool isLive)
         }
     }
 
-    // A record is missing if it was deleted after its tag entry was read.
+    // A record is missing if it was deleted after its tag entry was read. After a purge, its key may hold a later record.
     private async Task<IEnumerable<FoundEvent>> FetchAsync(List<Link> links, CancellationToken cancellationToken)
     {
         var read = links.Aggregate(store.Transaction(), (transaction, link) => transaction.ThenGet(Keys.Record(link.Name)));
         var records = (await store.CommitAsync(read, cancellationToken).ConfigureAwait(false)).Entries.ToDictionary(static entry => entry.Key);
-        return links.SelectMany(link => records.TryGetValue(Keys.Record(link.Name), out var entry) ? link.EventsIn(EventRecord.Decode(entry)) : []);
+        return links.SelectMany(link => records.TryGetValue(Keys.Record(link.Name), out var entry) && entry.CreateRevision == link.Revision
+            ? link.EventsIn(EventRecord.Decode(entry))
+            : []);
     }
 
     /// <summary>A tag entry: the name of a record, and the offset of its last event.</summary>
-    private sealed record Link(string Name, long LastOffset)
+    private sealed record Link(string Name, long Revision, long LastOffset)
     {
         public static Link Of(EtcdEntry entry, int tagLength)
         {
             var key = entry.Key.ToString();
             var offset = TagOffsets.Of(KeyLayout.NumberAt(key, tagLength), entry.CreateRevision, KeyLayout.NumberAt(entry.Value.ToString(), 0));
-            return new Link(KeyLayout.RecordNameIn(key, tagLength), offset);
+            return new Link(KeyLayout.RecordNameIn(key, tagLength), entry.CreateRevision, offset);
         }
 
         public IEnumerable<FoundEvent> EventsIn(EventRecord record)

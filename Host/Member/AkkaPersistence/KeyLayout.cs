@@ -4,7 +4,7 @@ using System.Text;
 namespace ActorEtcd.Host.Member.AkkaPersistence;
 
 /// <summary>
-/// The keys of the plug-in, a stored format that <c>docs/embedding/persistence.md</c> describes. Ids and tags are escaped, so that none
+/// The keys of the plug-in, a stored format that <c>docs/internals/persistence.md</c> describes. Ids and tags are escaped, so that none
 /// is a prefix of another's keys. Numbers have a fixed width, so that keys sort by them.
 /// </summary>
 internal sealed class KeyLayout(string prefix)
@@ -18,6 +18,10 @@ internal sealed class KeyLayout(string prefix)
     public string TagClock => $"{_root}tag-clock";
 
     public string Ids => $"{_root}ids/";
+
+    public string Heads => $"{_root}heads/";
+
+    public string AllSnapshots => $"{_root}snapshots/";
 
     public string Uploads => $"{_root}uploads/";
 
@@ -66,7 +70,7 @@ internal sealed class KeyLayout(string prefix)
 
     public string Id(string id) => Ids + Escape(id);
 
-    public string Head(string id) => $"{_root}heads/{Escape(id)}";
+    public string Head(string id) => Heads + Escape(id);
 
     /// <summary>Ids share fences by their FNV-1a hash, so that an actor that never persists leaves no key of its own.</summary>
     public string Fence(string id)
@@ -88,7 +92,7 @@ internal sealed class KeyLayout(string prefix)
 
     public string TagEntry(string tag, long bucket, string recordName) => $"{Tagged(tag)}{Number(bucket)}/{recordName}";
 
-    public string Snapshots(string id) => $"{_root}snapshots/{Escape(id)}/";
+    public string Snapshots(string id) => $"{AllSnapshots}{Escape(id)}/";
 
     /// <summary>The newest snapshot sorts first, because etcd reads a whole range to sort it in descending order.</summary>
     public string Snapshot(string id, long sequenceNr) => Snapshots(id) + Number(long.MaxValue - sequenceNr);

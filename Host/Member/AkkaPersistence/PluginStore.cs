@@ -118,18 +118,18 @@ internal class PluginStore(ActorSystem system, PluginSettings settings)
         }
     }
 
-    /// <summary>The puts below a prefix after a revision. It ends at a compaction or an outage, and the caller must read the keys again.</summary>
-    public async IAsyncEnumerable<EtcdEntry> PutsAsync(string prefix, long after, [EnumeratorCancellation] CancellationToken cancellationToken)
+    /// <summary>
+    /// The puts below a prefix after a revision, in batches of whole revisions. It ends at a compaction or an outage, and the caller must
+    /// read the keys again.
+    /// </summary>
+    public async IAsyncEnumerable<IEnumerable<EtcdEntry>> PutsAsync(string prefix, long after, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var changes = WatchAsync(EtcdRange.Prefix(prefix), after + 1, cancellationToken).GetAsyncEnumerator(cancellationToken);
         await using (changes.ConfigureAwait(false))
         {
             while (await NextAsync(changes, cancellationToken).ConfigureAwait(false))
             {
-                if (!changes.Current.IsDelete)
-                {
-                    yield return changes.Current.Entry;
-                }
+                yield return changes.Current.Where(static change => !change.IsDelete).Select(static change => change.Entry);
             }
         }
     }
@@ -138,8 +138,8 @@ internal class PluginStore(ActorSystem system, PluginSettings settings)
     protected virtual Task<EtcdTransactionResult> SendAsync(EtcdTransaction transaction, CancellationToken cancellationToken)
         => transaction.CommitAsync(cancellationToken);
 
-    protected virtual IAsyncEnumerable<EtcdEvent> WatchAsync(EtcdRange range, long fromRevision, CancellationToken cancellationToken)
-        => _etcd.WatchAsync(range, new EtcdWatchOptions { FromRevision = fromRevision }, cancellationToken);
+    protected virtual IAsyncEnumerable<IEnumerable<EtcdEvent>> WatchAsync(EtcdRange range, long fromRevision, CancellationToken cancellationToken)
+        => _etcd.WatchRevisionsAsync(range, fromRevision, cancellationToken);
 
     private async Task<T> RetryAsync<T>(Func<CancellationToken, Task<T>> attempt, TimeSpan timeout, CancellationToken cancellationToken)
     {
@@ -172,7 +172,7 @@ internal class PluginStore(ActorSystem system, PluginSettings settings)
         }
     }
 
-    private async ValueTask<bool> NextAsync(IAsyncEnumerator<EtcdEvent> changes, CancellationToken cancellationToken)
+    private async ValueTask<bool> NextAsync(IAsyncEnumerator<IEnumerable<EtcdEvent>> changes, CancellationToken cancellationToken)
     {
         try
         {

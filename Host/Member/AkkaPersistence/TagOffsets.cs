@@ -13,10 +13,10 @@ internal static class TagOffsets
 {
     public const long BucketRevisions = 512;
 
-    private const long Slots = BucketRevisions + 1;
-
     /// <summary>A request of 8 MiB holds fewer events than this.</summary>
-    private const long Positions = 1 << 20;
+    public const long Positions = 1 << 20;
+
+    private const long Slots = BucketRevisions + 1;
 
     public static long BucketAfter(long clockRevision) => clockRevision / BucketRevisions;
 

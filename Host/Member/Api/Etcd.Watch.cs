@@ -43,6 +43,10 @@ public sealed partial class Etcd
         return ReadAsync(range, from, options.WithPrevious, cancellationToken);
     }
 
+    /// <summary>Streams the changes in batches of whole revisions.</summary>
+    internal IAsyncEnumerable<IEnumerable<EtcdEvent>> WatchRevisionsAsync(EtcdRange range, long from, CancellationToken cancellationToken)
+        => DirectStore.WatchAsync(new WatchRange(range.Start, range.End), from, withPrevious: false, cancellationToken).Select(static changes => changes.Select(EventOf));
+
     private async IAsyncEnumerable<EtcdEvent> ReadAsync(
         EtcdRange range, long from, bool withPrevious, [EnumeratorCancellation] CancellationToken cancellationToken)
     {

@@ -67,7 +67,7 @@ internal sealed class FaultyStore : PluginStore
         return result;
     }
 
-    protected override async IAsyncEnumerable<EtcdEvent> WatchAsync(EtcdRange range, long fromRevision, [EnumeratorCancellation] CancellationToken cancellationToken)
+    protected override async IAsyncEnumerable<IEnumerable<EtcdEvent>> WatchAsync(EtcdRange range, long fromRevision, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         await BeforeWatch();
         await foreach (var change in base.WatchAsync(range, fromRevision, cancellationToken))

@@ -118,6 +118,7 @@ public sealed class JournalFaultSpec : IClassFixture<EmbeddedFixture>
     [InlineData("ids")]
     [InlineData("id")]
     [InlineData("tag")]
+    [InlineData("all")]
     public async Task Live_query_has_no_gap_or_duplicate_after_a_compaction_and_an_outage(string kind)
     {
         var written = 0;
@@ -139,6 +140,7 @@ public sealed class JournalFaultSpec : IClassFixture<EmbeddedFixture>
         {
             "ids" => live.IdsAsync(),
             "id" => live.ByIdAsync("p", 1, long.MaxValue).Select(_here.Text),
+            "all" => live.AllAsync(after: 0).Select(_here.Text),
             _ => live.ByTagAsync("t", after: 0).Select(_here.Text),
         };
         Assert.Equal(new[] { "1", "2", "3", "4", "5" }, await results.Take(5).ToArrayAsync().AsTask().WaitAsync(PluginFixture.WaitTimeout));
@@ -163,6 +165,50 @@ public sealed class JournalFaultSpec : IClassFixture<EmbeddedFixture>
         Assert.Equal(new[] { "p" }, await current.IdsAsync().ToArrayAsync());
         Assert.Equal(next, await current.ByTagAsync("t", after: 0).CountAsync());
         Assert.Equal(next, await current.ByIdAsync("p", 1, long.MaxValue).CountAsync());
+        Assert.Equal((2 * next) - 1, await current.AllAsync(after: 0).CountAsync());
+    }
+
+    [Fact]
+    public async Task All_events_resumed_within_a_transaction_skips_nothing_after_deletions()
+    {
+        var open = new TaskCompletionSource();
+        _here.Send = async transaction =>
+        {
+            await open.Task;
+            return await FaultyStore.Deliver(transaction);
+        };
+        var writes = Task.WhenAll(Enumerable.Range(0, 6).Select(id => _here.WriteAsync(Atomic($"{id}", 1, $"{id}a", $"{id}b"))).ToArray());
+        open.SetResult();
+        await writes;
+        var queries = new EventQueries(_there, isLive: false);
+        var all = await queries.AllAsync(after: 0).ToArrayAsync();
+        Assert.InRange(all.DistinctBy(static found => found.Offset / TagOffsets.Positions).Count(), 1, 2);
+
+        await new EventLog(_there).DeleteAsync("1", to: 2, highest: 2, CancellationToken.None);
+        await new EventLog(_there).DeleteAsync("2", to: 1, highest: 2, CancellationToken.None);
+        Assert.Equal("3b 4a 4b 5a 5b", await ResumeAsync());
+
+        await new EventLog(_there).DeleteAsync("4", to: 2, highest: 2, CancellationToken.None);
+        Assert.EndsWith("3b 5a 5b", await ResumeAsync(), StringComparison.Ordinal);
+
+        async Task<string> ResumeAsync() => string.Join(' ', await queries.AllAsync(all[6].Offset).Select(_there.Text).ToArrayAsync());
+    }
+
+    [Fact]
+    public async Task Purge_beside_a_running_writer_fails_and_keeps_the_events()
+    {
+        var next = 0;
+        _here.Send = async transaction =>
+        {
+            await _there.WriteAsync(Atomic("p", ++next, "a"));
+            return await FaultyStore.Deliver(transaction);
+        };
+        await Assert.ThrowsAsync<InvalidOperationException>(() => new EventLog(_here).PurgeAsync("p", snapshots: null, CancellationToken.None));
+        Assert.Equal(next, (await _there.EventsAsync("p")).Split(' ').Length);
+
+        _here.LoseResponses();
+        await new EventLog(_here).PurgeAsync("p", snapshots: null, CancellationToken.None);
+        Assert.Equal(0, await _there.RecoverAsync("p"));
     }
 
     [Fact]
@@ -214,13 +260,15 @@ public sealed class JournalFaultSpec : IClassFixture<EmbeddedFixture>
         Task BumpAsync() => Task.WhenAll(Enumerable.Range(0, 3 * (int)TagOffsets.BucketRevisions).Select(_ => Etcd.Get(_fixture.System).PutAsync("other", "")));
     }
 
-    [Fact]
-    public async Task Tag_query_beside_concurrent_writers_sees_every_event_in_one_order()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Live_query_beside_concurrent_writers_sees_every_event_in_one_order(bool byTag)
     {
-        var live = new EventQueries(_here, isLive: true).ByTagAsync("t", after: 0).Take(600).ToArrayAsync().AsTask();
+        var live = Read(new EventQueries(_here, isLive: true)).Take(600).ToArrayAsync().AsTask();
         await Task.WhenAll(Enumerable.Range(0, 30).Select(async actor =>
         {
-            var node = new FaultyStore(_fixture.System, _here.Settings);
+            var node = actor % 2 == 0 ? _there : new FaultyStore(_fixture.System, _here.Settings);
             for (var number = 1; number <= 20; number++)
             {
                 await node.WriteAsync(Atomic($"{actor}", number, Tag("e", "t")));
@@ -228,8 +276,11 @@ public sealed class JournalFaultSpec : IClassFixture<EmbeddedFixture>
         }));
 
         var seen = await live.WaitAsync(PluginFixture.WaitTimeout);
-        Assert.Equal((await TaggedAsync("t")).Select(static found => (found.Offset, found.PersistenceId)), seen.Select(static found => (found.Offset, found.PersistenceId)));
+        var stored = await Read(new EventQueries(_there, isLive: false)).ToArrayAsync();
+        Assert.Equal(stored.Select(static found => (found.Offset, found.PersistenceId)), seen.Select(static found => (found.Offset, found.PersistenceId)));
         Assert.All(seen.GroupBy(static found => found.PersistenceId), static events => Assert.Equal(Enumerable.Range(1, 20), events.Select(static found => (int)found.SequenceNr)));
+
+        IAsyncEnumerable<FoundEvent> Read(EventQueries queries) => byTag ? queries.ByTagAsync("t", after: 0) : queries.AllAsync(after: 0);
     }
 
     private async Task<FoundEvent[]> TaggedAsync(string tag, long after = 0) => await new EventQueries(_there, isLive: false).ByTagAsync(tag, after).ToArrayAsync();

@@ -20,7 +20,9 @@ internal sealed class PluginClient(ActorSystem system, string name = "etcd")
 {
     public const string Writer = "writer-1";
 
-    public EtcdReadJournal Queries => system.ReadJournalFor<EtcdReadJournal>($"akka.persistence.query.journal.{name}");
+    public EtcdReadJournal Queries => (EtcdReadJournal)ReadJournal;
+
+    public IReadJournal ReadJournal => system.ReadJournalFor<IReadJournal>($"akka.persistence.query.journal.{name}");
 
     private IActorRef Journal => PersistenceProvider.Instance.Apply(system).JournalFor($"akka.persistence.journal.{name}");
 

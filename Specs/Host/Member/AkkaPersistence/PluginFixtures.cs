@@ -21,8 +21,10 @@ public abstract class PluginFixture : IAsyncLifetime
         akka.persistence.snapshot-store.etcd { timeout = 2m, circuit-breaker.call-timeout = 2m }
         """);
 
-    public static ActorSystem Create(string hocon) => ActorSystem.Create("shop", ConfigurationFactory.ParseString(hocon)
-        .WithFallback(ConfigurationFactory.ParseString(new EtcdPersistenceOptions().AddEventAdapter<Priced, PricedAdapter>().ToHocon()))
+    public static ActorSystem Create(Config hocon)
+        => CreateWithoutAdapters(hocon.WithFallback(new EtcdPersistenceOptions().AddEventAdapter<Priced, PricedAdapter>().ToHocon()));
+
+    public static ActorSystem CreateWithoutAdapters(Config hocon) => ActorSystem.Create("shop", hocon
         .WithFallback(ConfigurationFactory.ParseString($$"""
             akka.actor.serializers.strict = "{{typeof(StrictSerializer).AssemblyQualifiedName}}"
             akka.actor.serialization-bindings { "{{typeof(Strict).AssemblyQualifiedName}}" = strict }
