@@ -110,8 +110,10 @@ internal sealed class EventLog(PluginStore store)
         while (entry is not null && EventRecord.Decode(entry) is var record && record.First <= to)
         {
             var rest = record with { Events = record.Events[(int)(to - record.First + 1)..] };
+            var value = rest.Encode();
+            using var space = await store.AdmitAsync(value.Length, helpsToFreeSpace: true, store.Settings.Timeout, cancellationToken).ConfigureAwait(false);
             var rewrite = TagEntries(entry, record, rest.Tags).Aggregate(
-                store.Transaction().IfUnchanged(entry.Key, entry.ModRevision).ThenPut(entry.Key, rest.Encode()).ElseGet(entry.Key),
+                store.Transaction().IfUnchanged(entry.Key, entry.ModRevision).ThenPut(entry.Key, value).ElseGet(entry.Key),
                 static (transaction, tag) => transaction.ThenDelete(tag));
             entry = (await store.CommitAsync(rewrite, cancellationToken).ConfigureAwait(false)).Entries.FirstOrDefault();
         }

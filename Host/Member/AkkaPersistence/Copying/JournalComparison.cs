@@ -1,11 +1,13 @@
-using Akka.Actor;
+using ActorEtcd.Client;
 using Akka.Persistence;
 
 namespace ActorEtcd.Host.Member.AkkaPersistence.Copying;
 
 /// <summary>Compares what two plug-ins hold of a persistence id. Each method describes the first difference, or returns null.</summary>
-internal sealed class JournalComparison(ActorSystem system, PluginProtocol source, JournalIndex sourceIndex, PluginProtocol target, JournalIndex targetIndex, CopyPhase phase)
+internal sealed class JournalComparison(JournalCopyOptions options, PluginProtocol source, JournalIndex sourceIndex, PluginProtocol target, JournalIndex targetIndex, CopyPhase phase)
 {
+    private const string Content = "content (both sides need the same serializer)";
+
     /// <summary>Whether the target holds nothing but the start of the source, which ends at <paramref name="copied"/>.</summary>
     public async Task<string?> StartAsync(string id, long copied)
     {
@@ -56,9 +58,10 @@ internal sealed class JournalComparison(ActorSystem system, PluginProtocol sourc
 
         // Some journals return the serializer's manifest for an event that had none.
         phase.AddEvent(sourceIndex.TagsOf(original));
-        var part = !AreEqual(original.Payload, copy.Payload) ? "content"
+        var part = !options.AreEqual(original.Payload, copy.Payload) ? Content
             : !sourceIndex.TagsOf(original).SequenceEqual(targetIndex.TagsOf(copy)) ? "tags"
-            : !string.IsNullOrEmpty(original.Manifest) && original.Manifest != copy.Manifest ? "manifest"
+            : !options.IgnoreManifests && !string.IsNullOrEmpty(original.Manifest) && original.Manifest != copy.Manifest
+                ? "manifest (set IgnoreManifests if the target stores none and no event adapter needs it)"
             : null;
         return part is null ? null : $"event {original.SequenceNr} differs in its {part}";
     }
@@ -67,11 +70,7 @@ internal sealed class JournalComparison(ActorSystem system, PluginProtocol sourc
     {
         phase.Add(snapshots: 1);
         return original is null || copy is null || original.Metadata.SequenceNr != copy.Metadata.SequenceNr ? Mismatch("snapshot", original?.Metadata.SequenceNr, copy?.Metadata.SequenceNr)
-            : AreEqual(original.Snapshot, copy.Snapshot) ? null
-            : $"snapshot {original.Metadata.SequenceNr} differs in its content";
+            : options.AreEqual(original.Snapshot, copy.Snapshot) ? null
+            : $"snapshot {original.Metadata.SequenceNr} differs in its {Content}";
     }
-
-    // Many types of event have no equality of their own.
-    private bool AreEqual(object original, object copy) => original.Equals(copy) || (original.GetType() == copy.GetType()
-        && Payload.Of((ExtendedActorSystem)system, original).Data.AsSpan().SequenceEqual(Payload.Of((ExtendedActorSystem)system, copy).Data));
 }

@@ -34,7 +34,7 @@ internal sealed class JournalCopy(ActorSystem system, JournalCopyOptions options
             "checking the target",
             index,
             async (comparison, id) => await comparison.StartAsync(id, _copied[id] = await _target.HighestAsync(id).ConfigureAwait(false)).ConfigureAwait(false),
-            "nothing was copied, so choose an empty target").ConfigureAwait(false);
+            "this run has written nothing. Choose an empty target, or purge that id").ConfigureAwait(false);
 
         var phase = new CopyPhase("copying", index.Ids.Count, options.Progress, system.Scheduler);
         foreach (var page in index.Order.Where(found => found.SequenceNr > _copied[found.Id]).Chunk(PluginProtocol.PageEvents))
@@ -75,7 +75,7 @@ internal sealed class JournalCopy(ActorSystem system, JournalCopyOptions options
     private async Task<JournalCopyProgress> CompareAsync(string name, JournalIndex index, Func<JournalComparison, string, Task<string?>> compare, string advice)
     {
         var phase = new CopyPhase(name, index.Ids.Count, options.Progress, system.Scheduler);
-        var comparison = new JournalComparison(system, _source, index, _target, await ListAsync(options.To).ConfigureAwait(false), phase);
+        var comparison = new JournalComparison(options, _source, index, _target, await ListAsync(options.To).ConfigureAwait(false), phase);
         await ForEachAsync(index.Ids, async id =>
         {
             if (await compare(comparison, id).ConfigureAwait(false) is { } difference)
@@ -94,23 +94,23 @@ internal sealed class JournalCopy(ActorSystem system, JournalCopyOptions options
         var replayed = new ConcurrentDictionary<string, List<IPersistentRepresentation>>();
         await ForEachAsync(page.GroupBy(static found => found.Id, static found => found.SequenceNr), async numbers =>
             replayed[numbers.Key] = await _source.EventsAsync(numbers.Key, _copied[numbers.Key] + 1, numbers.Max()).ToListAsync(cancellationToken).ConfigureAwait(false)).ConfigureAwait(false);
-        foreach (var (id, last) in page.Where((found, position) => position + 1 == page.Length || page[position + 1].Id != found.Id))
+        foreach (var found in page.SelectMany(next => replayed[next.Id].FindAll(found => found.SequenceNr > _copied[next.Id] && found.SequenceNr <= next.SequenceNr)))
         {
-            await WriteAsync(replayed[id].FindAll(found => found.SequenceNr > _copied[id] && found.SequenceNr <= last), index, phase).ConfigureAwait(false);
+            await WriteAsync(found, index, phase).ConfigureAwait(false);
         }
     }
 
     private async Task CopyRestAsync(string id, JournalIndex index, CopyPhase phase)
     {
         var highest = await _source.HighestAsync(id).ConfigureAwait(false);
-        await foreach (var events in _source.EventsAsync(id, _copied[id] + 1, highest).Chunk(PluginProtocol.PageEvents).ConfigureAwait(false))
+        await foreach (var found in _source.EventsAsync(id, _copied[id] + 1, highest).ConfigureAwait(false))
         {
-            await WriteAsync(events, index, phase).ConfigureAwait(false);
+            await WriteAsync(found, index, phase).ConfigureAwait(false);
         }
 
         if (highest > 0 && !await _target.EventsAsync(id, Math.Max(1, _copied[id]), _copied[id]).AnyAsync(static found => found.Payload is not Placeholder, cancellationToken).ConfigureAwait(false))
         {
-            await (_copied[id] < highest ? _target.WriteAsync([new Persistent(Placeholder, highest, id, writerGuid: string.Empty)]) : Task.CompletedTask).ConfigureAwait(false);
+            await (_copied[id] < highest ? _target.WriteAsync(new Persistent(Placeholder, highest, id, writerGuid: string.Empty)) : Task.CompletedTask).ConfigureAwait(false);
             await _target.DeleteAsync(id, highest).ConfigureAwait(false);
         }
 
@@ -126,16 +126,12 @@ internal sealed class JournalCopy(ActorSystem system, JournalCopyOptions options
         phase.Add(ids: 1);
     }
 
-    private async Task WriteAsync(IReadOnlyList<IPersistentRepresentation> events, JournalIndex index, CopyPhase phase)
+    private async Task WriteAsync(IPersistentRepresentation found, JournalIndex index, CopyPhase phase)
     {
-        if (events is not [.., var last])
-        {
-            return;
-        }
-
-        await _target.WriteAsync([.. events.Select(found => index.TagsOf(found) is [_, ..] tags ? found.WithPayload(new Tagged(found.Payload, tags)) : found)]).ConfigureAwait(false);
-        _copied[last.PersistenceId] = last.SequenceNr;
-        phase.Add(events: events.Count, tagged: events.Count(found => index.TagsOf(found).Length > 0));
+        var tags = index.TagsOf(found);
+        await _target.WriteAsync(tags is [] ? found : found.WithPayload(new Tagged(found.Payload, tags))).ConfigureAwait(false);
+        _copied[found.PersistenceId] = found.SequenceNr;
+        phase.AddEvent(tags);
     }
 
     private Task ForEachAsync<T>(IEnumerable<T> items, Func<T, Task> process)

@@ -1,3 +1,5 @@
+using ActorEtcd.Host.Member.AkkaPersistence.Copying;
+
 #pragma warning disable IDE0130 // Applications import one namespace, the released one.
 namespace ActorEtcd.Client;
 
@@ -16,8 +18,14 @@ public sealed class JournalCopyOptions
     /// </summary>
     public IReadOnlyCollection<string>? PersistenceIds { get; init; }
 
-    /// <summary>All tags, for a read journal that does not report them in <c>EventEnvelope.Tags</c>.</summary>
+    /// <summary>The tags that a read journal omits or alters in <c>EventEnvelope.Tags</c>.</summary>
     public IReadOnlyCollection<string> Tags { get; init; } = [];
+
+    /// <summary>Accepts a target that does not store the manifests of event adapters, such as Akka.Persistence.Sql.</summary>
+    public bool IgnoreManifests { get; init; }
+
+    /// <summary>Compares an event or snapshot with its copy. By default all fields must be equal, including private ones.</summary>
+    public Func<object, object, bool> AreEqual { get; init; } = ObjectDigest.AreEqual;
 
     /// <summary>Receives the progress about once a second, and at the end of each phase.</summary>
     public IProgress<JournalCopyProgress>? Progress { get; init; }

@@ -46,14 +46,27 @@ internal sealed class JournalIndex
             phase.AddEvent(found.Tags);
         }).ConfigureAwait(false);
 
+        var byTag = queries as ICurrentEventsByTagQuery;
         foreach (var tag in options.Tags)
         {
-            var byTag = queries as ICurrentEventsByTagQuery ?? throw new ArgumentException($"Tags needs a read journal of {plugins.Journal} with CurrentEventsByTag", nameof(options));
-            await RunAsync(byTag.CurrentEventsByTag(tag, Offset.NoOffset()), found => index.Add(found, [tag])).ConfigureAwait(false);
+            await RunAsync(Tagged(tag), found => index.Add(found, [tag])).ConfigureAwait(false);
+        }
+
+        if (byTag is not (null or EtcdReadJournal))
+        {
+            foreach (var reported in index._tags.SelectMany(static pair => pair.Value, static (pair, tag) => (tag, pair.Key)).ToLookup(static pair => pair.tag, static pair => pair.Key))
+            {
+                var unconfirmed = reported.ToHashSet();
+                await RunAsync(Tagged(reported.Key), found => unconfirmed.Remove((found.PersistenceId, found.SequenceNr))).ConfigureAwait(false);
+                index.RemoveFragment(reported.Key, unconfirmed, plugins, options);
+            }
         }
 
         phase.Report();
         return index;
+
+        Source<EventEnvelope, NotUsed> Tagged(string tag) => byTag?.CurrentEventsByTag(tag, Offset.NoOffset())
+            ?? throw new ArgumentException($"Tags needs a read journal of {plugins.Journal} with CurrentEventsByTag", nameof(options));
 
         Task RunAsync<T>(Source<T, NotUsed> query, Action<T> use)
             => query.IdleTimeout(options.Timeout).Via(cancellationToken.AsFlow<T>()).RunForeach(use, system.Materializer());
@@ -61,6 +74,21 @@ internal sealed class JournalIndex
 
     /// <summary>The tags of an event, sorted.</summary>
     public string[] TagsOf(IPersistentRepresentation found) => _tags.GetValueOrDefault((found.PersistenceId, found.SequenceNr), []);
+
+    // Akka.Persistence.Sql reports the tag "a;b" as "a" and "b", under which its queries do not find the event.
+    private void RemoveFragment(string fragment, IEnumerable<(string Id, long SequenceNr)> events, PersistencePlugins plugins, JournalCopyOptions options)
+    {
+        foreach (var key in events)
+        {
+            _tags[key] = [.. _tags[key].Except([fragment])];
+            if (!_tags[key].Any(tag => tag.Contains(fragment, StringComparison.Ordinal) && options.Tags.Contains(tag)))
+            {
+                throw new InvalidOperationException(
+                    $"{plugins.ReadJournal} reports the tag {KeyLayout.Escape(fragment)} for event {key.SequenceNr} of {KeyLayout.Escape(key.Id)}, but does not "
+                    + "find the event by that tag; if it is a part of a tag with a separator, name the whole tag in Tags");
+            }
+        }
+    }
 
     private (string Id, long SequenceNr) Add(EventEnvelope found, string[] tags)
     {

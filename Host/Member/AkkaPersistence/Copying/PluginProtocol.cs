@@ -26,15 +26,9 @@ internal sealed class PluginProtocol(ActorSystem system, PersistencePlugins plug
         }
     }
 
-    /// <summary>Writes events of one id.</summary>
-    public Task WriteAsync(IReadOnlyList<IPersistentRepresentation> events)
-    {
-        var left = events.Count;
-        return AskJournalAsync(
-            events[0].PersistenceId,
-            reply => new WriteMessages([.. events.Select(static found => new AtomicWrite(found))], reply, actorInstanceId: 0),
-            response => response is WriteMessageSuccess && --left == 0);
-    }
+    /// <summary>Writes one event. In a batch, a rejected event would leave a hole before the later ones.</summary>
+    public Task WriteAsync(IPersistentRepresentation found) => AskJournalAsync(
+        found.PersistenceId, reply => new WriteMessages([new AtomicWrite(found)], reply, actorInstanceId: 0), static response => response is WriteMessageSuccess);
 
     public Task DeleteAsync(string id, long to) => AskJournalAsync(id, reply => new DeleteMessagesTo(id, to, reply), static _ => true);
 

@@ -1,6 +1,8 @@
 using ActorEtcd.Client;
 using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Host.Member.AkkaPersistence;
 using ActorEtcd.Specs.Support;
+using Akka.Hosting;
 using Akka.Persistence;
 using Xunit;
 using static ActorEtcd.Specs.Host.Member.AkkaPersistence.PluginClient;
@@ -39,6 +41,16 @@ public sealed class FullJournalSpec
                 await server.Channel.UntilDoneAsync(EtcdMethods.Compact, new Rpc.CompactionRequest { Revision = await etcd.PutAsync("other", ""), Physical = true });
                 await etcd.PutAsync("other", "");
             });
+    }
+
+    [Fact]
+    public async Task Deletion_whose_rewrite_does_not_fit_fails_before_the_quota()
+    {
+        await using var cluster = await PluginSettingsSpec.StartAsync(static akka => akka.WithEtcdPersistence().AddHocon("akka.etcd.quota-bytes = 1MiB", HoconAddMode.Prepend));
+        var store = new FaultyStore(cluster.Members[0].System, PluginSettings.Read(cluster.Members[0].System, EtcdPersistence.JournalPluginId));
+        await store.WriteAsync(Atomic("p", 1, "a", new byte[700_000]));
+        var failure = await Assert.ThrowsAsync<EtcdException>(() => new EventLog(store).DeleteAsync("p", to: 1, highest: 2, CancellationToken.None));
+        Assert.Contains("quota-reserve-percent", failure.Message, StringComparison.Ordinal);
     }
 
     private static async Task FillAndDeleteAsync(string hocon, Func<Etcd, Task> compact)

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using ActorEtcd.Client;
 using ActorEtcd.Host.Member.AkkaPersistence.Copying;
 using ActorEtcd.TestKit;
@@ -11,6 +12,8 @@ namespace ActorEtcd.Specs.Host.Member.AkkaPersistence;
 /// <summary>Copies that are interrupted, disturbed or misconfigured. <see cref="Sql.SqlOracleSpec"/> copies generated journals.</summary>
 public sealed class JournalCopySpec : IAsyncLifetime
 {
+    private static readonly PersistencePlugins Memory = new("akka.persistence.journal.inmem", snapshotStore: null, readJournal: null);
+
     private EtcdCluster _cluster = null!;
     private PluginClient _source = null!;
     private PluginClient _target = null!;
@@ -85,12 +88,33 @@ public sealed class JournalCopySpec : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Event_that_the_target_rejects_ends_the_copy_without_a_hole()
+    {
+        await new PluginClient(_cluster.Members[0].System, "inmem").WriteAsync(Atomic("m", 1, "a", new byte[2 << 20], "c"));
+        await Assert.ThrowsAsync<InvalidOperationException>(() => CopyAsync(Memory, ["m"]));
+        Assert.Equal("a", await _target.EventsAsync("m"));
+    }
+
+    [Fact]
+    public async Task Field_that_the_serializer_of_the_target_drops_fails_the_comparison()
+    {
+        await new PluginClient(_cluster.Members[0].System, "inmem").WriteAsync(Atomic("m", 1, new Item().WithHiddenCount(5)));
+        Assert.Contains("same serializer", (await Assert.ThrowsAsync<InvalidOperationException>(() => CopyAsync(Memory, ["m"]))).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Set_whose_order_changes_passes_the_comparison()
+    {
+        await _source.SaveAsync("p", 1, Enumerable.Range(0, 20).Select(static number => new Item { Name = $"{number}" }).ToImmutableHashSet());
+        Assert.Equal(2, (await CopyAsync()).Snapshots);
+    }
+
+    [Fact]
     public async Task Journal_without_queries_is_copied_only_with_a_list_of_ids()
     {
-        var memory = new PersistencePlugins("akka.persistence.journal.inmem", snapshotStore: null, readJournal: null);
         await new PluginClient(_cluster.Members[0].System, "inmem").WriteAsync(Atomic("m", 1, "a", "b"));
-        Assert.Contains("PersistenceIds", (await Assert.ThrowsAsync<ArgumentException>(() => CopyAsync(memory))).Message, StringComparison.Ordinal);
-        await CopyAsync(memory, ["m"]);
+        Assert.Contains("PersistenceIds", (await Assert.ThrowsAsync<ArgumentException>(() => CopyAsync(Memory))).Message, StringComparison.Ordinal);
+        await CopyAsync(Memory, ["m"]);
         Assert.Equal("a b", await _target.EventsAsync("m"));
     }
 
@@ -101,6 +125,15 @@ public sealed class JournalCopySpec : IAsyncLifetime
     private Task<JournalCopyProgress> CopyAsync(PersistencePlugins? from = null, string[]? ids = null, IProgress<JournalCopyProgress>? progress = null) => EtcdPersistence.CopyAsync(
         _cluster.Members[0].System,
         new JournalCopyOptions { From = from ?? PersistencePlugins.Named("etcd"), To = PersistencePlugins.Named("copy"), PersistenceIds = ids, Progress = progress });
+
+    public sealed class Item
+    {
+        private int _count;
+
+        public string Name { get; init; } = string.Empty;
+
+        public Item WithHiddenCount(int count) => new() { _count = _count + count };
+    }
 
     private sealed class AfterCopying(Lazy<Task> change) : IProgress<JournalCopyProgress>
     {

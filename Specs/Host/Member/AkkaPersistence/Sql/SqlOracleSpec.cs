@@ -2,6 +2,8 @@ using ActorEtcd.Client;
 using ActorEtcd.Specs.Support;
 using Akka.Actor;
 using Akka.Configuration;
+using Akka.Persistence;
+using Akka.Persistence.Query;
 using Npgsql;
 using Xunit;
 using Xunit.Abstractions;
@@ -47,6 +49,38 @@ public sealed class SqlOracleSpec(PostgresFixture postgres, ITestOutputHelper ou
                 await system.Terminate();
             }
         }
+    }
+
+    [PostgresTheory]
+    [InlineData("sql", "etcd")]
+    [InlineData("etcd", "sql")]
+    public async Task Tag_with_the_separator_of_Sql_fails_the_copy_until_it_is_named(string from, string to)
+    {
+        using var data = new TempDir();
+        var system = PluginFixture.CreateWithoutAdapters((await postgres.NewDatabaseAsync()).WithFallback(EmbeddedFixture.In(data)));
+        try
+        {
+            await new PluginClient(system, from).WriteAsync(new AtomicWrite(new Persistent(PluginClient.Tag("a", "x;y"), 1, "p", manifest: "v2")));
+            Assert.Contains("in Tags", (await Assert.ThrowsAsync<InvalidOperationException>(() => CopyAsync())).Message, StringComparison.Ordinal);
+            await CopyAsync("x;y");
+
+            var target = new PluginClient(system, to);
+            Assert.Single(await target.AllAsync(((ICurrentEventsByTagQuery)target.ReadJournal).CurrentEventsByTag("x;y", Offset.NoOffset())));
+            Assert.Empty(await target.AllAsync(((ICurrentEventsByTagQuery)target.ReadJournal).CurrentEventsByTag("x", Offset.NoOffset())));
+        }
+        finally
+        {
+            await system.Terminate();
+        }
+
+        Task CopyAsync(params string[] tags) => EtcdPersistence.CopyAsync(system, new JournalCopyOptions
+        {
+            From = PersistencePlugins.Named(from),
+            To = PersistencePlugins.Named(to),
+            PersistenceIds = [],
+            Tags = tags,
+            IgnoreManifests = true,
+        });
     }
 
     private static async Task CopyInAsync(ActorSystem system)
