@@ -43,7 +43,7 @@ internal sealed class NodeSource(EtcdNode node, BackupFeed feed, ActorSystem sys
     {
         try
         {
-            return await request.AsTask().WaitAsync(cancellation).ConfigureAwait(false);
+            return await request.AsTask().Observed().WaitAsync(cancellation).ConfigureAwait(false);
         }
         finally
         {

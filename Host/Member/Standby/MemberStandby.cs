@@ -113,7 +113,7 @@ internal sealed class MemberStandby(StandbySettings? settings, ActorSystem syste
         do
         {
             await Task.Delay(FlagCheckInterval, _stopping.Token).ConfigureAwait(false);
-            read = node.LinearizeAsync().AsTask().WaitAsync(_stopping.Token);
+            read = node.LinearizeAsync().AsTask().Observed().WaitAsync(_stopping.Token);
             await read.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
         while (!read.IsCompletedSuccessfully);

@@ -43,13 +43,13 @@ internal sealed class StandbyNode(EtcdNode node) : IStandbyNode
     }
 
     public async Task LinearizeAsync(CancellationToken cancellationToken)
-        => await node.LinearizeAsync().AsTask().WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        => await node.LinearizeAsync().AsTask().Observed().WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
 
     public async Task<CapturedState> CaptureStateAsync(CancellationToken cancellationToken)
-        => await node.CaptureStateAsync().AsTask().WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        => await node.CaptureStateAsync().AsTask().Observed().WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
 
     public async Task SubmitAsync(StandbyRequest request, CancellationToken cancellationToken)
-        => await node.StandbyAsync(request).AsTask().WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        => await node.StandbyAsync(request).AsTask().Observed().WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
 
     public Task<T> RunLongAsync<T>(Func<T> work, CancellationToken cancellationToken)
         => Task.Factory.StartNew(work, cancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default);
