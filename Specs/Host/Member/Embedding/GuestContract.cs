@@ -32,7 +32,7 @@ public abstract class GuestContract : IAsyncLifetime, IDisposable
     [
         "akka.etcd.", "akka.discovery.etcd.", "akka.extensions", "akka.actor.serialization-bindings.ActorEtcd.Client.",
         "akka.actor.serializers.", "akka.actor.serialization-identifiers.", "akka.actor.serialization-settings.primitive.",
-        "akka.coordinated-shutdown.run-by-clr-shutdown-hook",
+        "akka.coordinated-shutdown.run-by-clr-shutdown-hook", "akka.actor.serialization-bindings.Google.Protobuf.IMessage",
     ];
 
     private static readonly TimeSpan Timeout = Application.WaitTimeout;
@@ -156,6 +156,13 @@ public abstract class GuestContract : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public Task Protobuf_messages_keep_the_serializer_that_they_had_in_release_0_2() => RunAsync(system =>
+    {
+        Assert.Equal(_options.InitialCluster is null ? 1 : 2, system.Serialization.FindSerializerFor(new Duration()).Identifier);
+        return Task.CompletedTask;
+    });
+
+    [Fact]
     public Task Remoting_added_after_the_store_has_only_its_own_transport() => HostAsync(
         akka => akka.WithEtcd(_options).WithRemoting("127.0.0.1", 0),
         static system =>
@@ -169,7 +176,7 @@ public abstract class GuestContract : IAsyncLifetime, IDisposable
     [
         $"address {((ExtendedActorSystem)system).Provider.DefaultAddress}",
         .. ((ActorRefWithCell)((ExtendedActorSystem)system).Guardian).Children.Select(static child => $"actor {child.Path}"),
-        .. new object[] { "text", 1, 1L, new Duration(), PoisonPill.Instance, system.DeadLetters }
+        .. new object[] { "text", 1, 1L, PoisonPill.Instance, system.DeadLetters }
             .Select(value => $"serializer {system.Serialization.FindSerializerFor(value).Identifier} for {value}"),
         .. Flatten("akka", system.Settings.Config.GetValue("akka")),
     ];
