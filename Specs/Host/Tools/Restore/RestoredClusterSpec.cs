@@ -139,6 +139,7 @@ public sealed class RestoredClusterSpec : IDisposable
     {
         await using var cluster = await ThreeNodeCluster.StartAsync(ServerKind.ActorEtcd, "--backup-url", Url);
         var leader = await cluster.LeaderAsync();
+        await BackupTool.UntilArchivedAsync(leader, 1);
         await using (var channel = await leader.ConnectAsync())
         {
             (await BackupTool.RunAsync("verify", Url, "--endpoints", leader.Endpoint)).Succeeded();
