@@ -5,24 +5,28 @@ using Xunit;
 
 namespace ActorEtcd.Specs.Host.Cluster;
 
-/// <summary>The executable of release 0.1.0, built once from the git history into <c>.cache</c>.</summary>
-internal static class OldRelease
+/// <summary>The executable of an earlier release, built once from the git history into <c>.cache</c>.</summary>
+internal sealed class OldRelease
 {
-    private const string Commit = "41b8a4b";
+    private readonly Lazy<Task<string>> _binary;
 
-    private static readonly Lazy<Task<string>> Built = new(BuildAsync);
+    private OldRelease(string commit, string? given = null) => _binary = new(() => given is null ? BuildAsync(commit) : Task.FromResult(given));
 
-    public static Task<string> BinaryAsync() => SpecEnvironment.OldBinary is { } binary ? Task.FromResult(binary) : Built.Value;
+    public static OldRelease V010 { get; } = new("41b8a4b", SpecEnvironment.OldBinary);
 
-    private static async Task<string> BuildAsync()
+    public static OldRelease V020 { get; } = new("d6271dc6");
+
+    public Task<string> BinaryAsync() => _binary.Value;
+
+    private static async Task<string> BuildAsync(string commit)
     {
-        string cache = Path.Combine(Repository.Root, ".cache", $"release-{Commit}");
+        string cache = Path.Combine(Repository.Root, ".cache", $"release-{commit}");
         if (!Directory.Exists(cache))
         {
             // Outside the repository, whose build settings and source rules must not apply to the old sources.
             using var source = new TempDir();
             string archive = Path.Combine(source.Path, "source.tar");
-            await RunAsync(Repository.Root, "git", "archive", "--output", archive, Commit);
+            await RunAsync(Repository.Root, "git", "archive", "--output", archive, commit);
             await RunAsync(source.Path, "tar", "-xf", archive);
             await RunAsync(
                 source.Path, "dotnet", "build", "Host/Host.csproj", "-c", "Release", "-o", cache + ".partial",
@@ -41,6 +45,6 @@ internal static class OldRelease
         await process.WaitForExitAsync();
         Assert.True(
             process.ExitCode == 0,
-            $"cannot build {Commit}; fetch the full git history or set ACTOR_ETCD_OLD_BINARY. {program}: {string.Concat(output)}");
+            $"cannot build an earlier release; fetch the full git history. {program}: {string.Concat(output)}");
     }
 }

@@ -23,7 +23,7 @@ public sealed class OlderBinarySpec
     [LongFact]
     [Trait("Speed", "Slow")]
     public async Task First_release_below_the_level_in_use_is_refused_by_peers_and_at_start()
-        => await AssertRefusedAsync(await OldRelease.BinaryAsync(), $"it has format version {Next}");
+        => await AssertRefusedAsync(await OldRelease.V010.BinaryAsync(), $"it has format version {Next}");
 
     private static async Task AssertRefusedAsync(string? binary, string startError)
     {

@@ -8,7 +8,7 @@ using Xunit.Abstractions;
 
 namespace ActorEtcd.Specs.Host.Cluster;
 
-/// <summary>The documented upgrade and rollback procedures, between release 0.1.0 and this build.</summary>
+/// <summary>The documented upgrade and rollback procedures, between an earlier release and this build.</summary>
 [Trait("Category", "Processes")]
 [Trait("Speed", "Slow")]
 public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IDisposable
@@ -33,9 +33,14 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IDisposable
     }
 
     [LongFact]
-    public async Task Cluster_upgraded_rolled_back_and_upgraded_again_under_load_loses_nothing()
+    public Task Cluster_of_0_1_0_upgraded_rolled_back_and_upgraded_again_under_load_loses_nothing() => RunAsync(OldRelease.V010);
+
+    [LongFact]
+    public Task Cluster_of_0_2_0_upgraded_rolled_back_and_upgraded_again_under_load_loses_nothing() => RunAsync(OldRelease.V020);
+
+    private async Task RunAsync(OldRelease release)
     {
-        string old = await OldRelease.BinaryAsync();
+        string old = await release.BinaryAsync();
         string key = Path.Combine(_dir.Path, "jwt.key");
         await File.WriteAllTextAsync(key, new string('k', 32));
         await using ThreeNodeCluster cluster = await ThreeNodeCluster.StartAsync(
@@ -59,7 +64,7 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IDisposable
             {
                 foreach (MemberProcess member in cluster.Members)
                 {
-                    await ReplaceBinaryAsync(cluster, member, upgrade, load);
+                    await ReplaceBinaryAsync(cluster, member, release, upgrade, load);
                     await AssertStateAsync(member);
                     await AssertMembersAgreeAsync(cluster);
                     output.WriteLine($"step {_step}: {_upgraded.Count} members upgraded, {load.Acknowledged.Count} puts acknowledged");
@@ -103,7 +108,7 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IDisposable
         }
     }
 
-    private async Task ReplaceBinaryAsync(ThreeNodeCluster cluster, MemberProcess member, bool upgrade, PutLoad load)
+    private async Task ReplaceBinaryAsync(ThreeNodeCluster cluster, MemberProcess member, OldRelease release, bool upgrade, PutLoad load)
     {
         // One member of each pass crashes, so that the other release also recovers from an unclean shutdown.
         if (++_step % 3 == 2)
@@ -124,7 +129,7 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IDisposable
         // Release 0.1.0 lacks these metrics, so they also show which binary runs.
         foreach (string level in (string[])["supported", "cluster", "in_use"])
         {
-            Assert.Equal(upgrade, await MetricAsync(member, $"actor_etcd_feature_level_{level}") >= 1);
+            Assert.Equal(upgrade || release != OldRelease.V010, await MetricAsync(member, $"actor_etcd_feature_level_{level}") >= 1);
         }
 
         foreach ((ulong id, MemberProcess sender) in _byId)
