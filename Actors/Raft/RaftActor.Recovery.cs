@@ -96,8 +96,8 @@ internal sealed partial class RaftActor
             // A warning, because the server hides the errors of actors while it starts.
             _log.Warning(
                 "member {0} and this member have each seen the other run with other data, and ignore each other: one data directory is from a history "
-                + "that was given up. Stop the member that has no leader in `etcdctl endpoint status`, move its data directory away, and start it with "
-                + "--initial-cluster-state=existing. If no member has a leader, stop all and start the one with the wanted data once with --force-new-cluster",
+                + "that was given up. Compare their keys with `etcdctl get --consistency=s`. Stop the one with the unwanted data, move its data directory away, "
+                + "and start it with --initial-cluster-state=existing. If the wanted data has no leader, stop all and start its member once with --force-new-cluster",
                 rejected.Peer);
         }
         else
