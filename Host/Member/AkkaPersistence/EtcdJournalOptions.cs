@@ -28,6 +28,6 @@ public sealed class EtcdJournalOptions(bool isDefaultPlugin = true, string ident
     {
         var provider = EtcdPersistence.DefaultConfiguration().GetString($"{EtcdReadJournal.Identifier}.class");
         var queries = $"{QueryPluginId} {{ class = \"{provider}\", write-plugin = \"{PluginId}\" }}";
-        return base.Build(NamedPlugin.WithPrefix(sb, Prefix)).AppendLine(queries);
+        return base.Build(NamedPlugin.WithPrefix(sb, Prefix)).WithoutUnsetSerializer().AppendLine(queries);
     }
 }

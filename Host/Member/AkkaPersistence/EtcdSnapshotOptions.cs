@@ -21,5 +21,5 @@ public sealed class EtcdSnapshotOptions(bool isDefaultPlugin = true, string iden
     protected override Config InternalDefaultConfig => NamedPlugin.Defaults(EtcdPersistence.SnapshotPluginId, Identifier);
 
     /// <inheritdoc/>
-    protected override StringBuilder Build(StringBuilder sb) => base.Build(NamedPlugin.WithPrefix(sb, Prefix));
+    protected override StringBuilder Build(StringBuilder sb) => base.Build(NamedPlugin.WithPrefix(sb, Prefix)).WithoutUnsetSerializer();
 }

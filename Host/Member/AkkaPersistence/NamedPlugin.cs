@@ -22,5 +22,8 @@ internal static class NamedPlugin
         return defaults;
     }
 
+    /// <summary>Akka's options write an unset serializer as null, which would replace the one of the HOCON or of an earlier call.</summary>
+    public static StringBuilder WithoutUnsetSerializer(this StringBuilder hocon) => hocon.Replace($"serializer = null{Environment.NewLine}", string.Empty);
+
     public static StringBuilder WithPrefix(StringBuilder hocon, string? prefix) => prefix is null ? hocon : hocon.Append("prefix = ").AppendLine(MemberHocon.Quote(prefix));
 }

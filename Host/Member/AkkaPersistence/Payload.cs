@@ -10,6 +10,7 @@ internal sealed record Payload(int SerializerId, string Manifest, byte[] Data)
     public static Payload Of(ExtendedActorSystem system, object value, string? defaultSerializer = null) => Serialization.WithTransport(system, (system, value, defaultSerializer), static state =>
     {
         var serializer = state.system.Serialization.FindSerializerFor(state.value, state.defaultSerializer);
+        serializer = serializer is NewtonSoftJsonSerializer ? FormerBindings.Find(state.system, state.value.GetType()) ?? serializer : serializer;
         return new Payload(serializer.Identifier, Serialization.ManifestFor(serializer, state.value) ?? string.Empty, serializer.ToBinary(state.value));
     });
 

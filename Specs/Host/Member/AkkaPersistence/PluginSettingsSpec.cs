@@ -28,13 +28,30 @@ public sealed class PluginSettingsSpec
             akka.actor.serializers.compact = "Akka.Serialization.HyperionSerializer, Akka.Serialization.Hyperion"
             akka.persistence { journal.etcd.serializer = compact, snapshot-store.etcd.serializer = compact }
             """,
-            HoconAddMode.Prepend));
+            HoconAddMode.Prepend).WithEtcdPersistence(new EtcdJournalOptions(), new EtcdSnapshotOptions()));
         var (client, etcd) = (new PluginClient(cluster.Members[0].System), cluster.Members[0].Etcd);
         await client.WriteAsync(Atomic("p", 1, new OrderPlaced("tea")));
         await client.SaveAsync("p", 1, new Strict("tea"));
 
         Assert.Equal(HyperionId, EventRecord.Decode(Assert.Single(await etcd.GetPrefixAsync("/akka/persistence/v1/events/"))).Events[0].Payload.SerializerId);
         Assert.Equal(HyperionId, SnapshotRecord.Decode(Assert.Single(await etcd.GetPrefixAsync("/akka/persistence/v1/snapshots/"))).Payload.SerializerId);
+    }
+
+    [Fact]
+    [Trait("Category", "Extended")]
+    public async Task Values_that_JSON_alters_are_stored_whole_by_a_member_and_read_by_a_client()
+    {
+        const string Date = "2024-01-01T10:00:00+02:00";
+        await using var cluster = await EtcdCluster.StartAsync(new EtcdClusterOptions
+        {
+            Members = 3,
+            Clients = 1,
+            ConfigureAkka = static (akka, _) => akka.WithEtcdPersistence().AddHocon(PluginFixture.LongTimeouts, HoconAddMode.Prepend),
+        });
+        await new PluginClient(cluster.Members[0].System).WriteAsync(Atomic("p", 1, Date, ConfigurationFactory.ParseString("a = 1")));
+
+        var (events, _) = await new PluginClient(cluster.Clients[0].System).ReplayAsync("p");
+        Assert.Equal((Date, 1), (events[0].Payload as string, ((Config)events[1].Payload).GetInt("a")));
     }
 
     [Fact]
