@@ -20,7 +20,7 @@ internal sealed class TimelineFinder(BackupArchive archive, RunTree tree)
         // Of two equal branches, a leader's knows the commit times.
         foreach (var tip in tips.OrderByDescending(static tip => (tip.End.Index, tip.Run.Term)).ThenByDescending(static tip => tip.Run.Run, StringComparer.Ordinal))
         {
-            var path = PathTo(tip, tips);
+            var path = await PathToAsync(tip, tips, cancellation).ConfigureAwait(false);
             var isRedundant = false;
             for (var at = 0; at < found.Count && !isRedundant; at++)
             {
@@ -62,7 +62,7 @@ internal sealed class TimelineFinder(BackupArchive archive, RunTree tree)
             .Select(static (branch, rank) => rank == 0 ? branch.Fork : branch.Fork.With(ObjectNames.IdOf(branch.Own.Run), branch.Fork.Slices, branch.Fork.Redundant));
     }
 
-    private BackupTimeline PathTo(RunTail tip, RunTail[] tips)
+    private async Task<BackupTimeline> PathToAsync(RunTail tip, RunTail[] tips, CancellationToken cancellation)
     {
         List<RunSlice> slices = [];
         HashSet<string> completed = tip.FollowsBase ? [tip.Run.Run] : [];
@@ -89,15 +89,21 @@ internal sealed class TimelineFinder(BackupArchive archive, RunTree tree)
 
             // The parent's header is lost, and with it the link to the run before.
             var lost = tree.Broken.GetValueOrDefault(link.Run) ?? BackupProblem.Missing(ObjectNames.OfRun(tree.Directory, link.Run, ObjectNames.HeaderSuffix));
-            var earlier = tips
-                .Where(other => other.Run.Timeline == run.Timeline && other.End.Index <= link.Point.Index)
-                .Where(other => ObjectNames.SequenceOf(other.Run.Run) < ObjectNames.SequenceOf(link.Run))
-                .MaxBy(static other => other.End.Index);
+            var earlier = await TipBeforeAsync(link, run.Timeline, tips, cancellation).ConfigureAwait(false);
             (slice, before) = earlier is null ? (null, lost) : (new RunSlice(earlier.Run, earlier.End) { Break = lost }, (BackupProblem?)null);
         }
 
         slices.Reverse();
         return new BackupTimeline(tip.Run.Timeline, tree.Directory, [.. slices], tip.End, Math.Max(tip.FeatureLevel, slices.Max(static slice => slice.Run.FeatureLevel)), before);
+    }
+
+    // A tip that ends anywhere but at the start of the lost run may be a fork's, and stays a timeline of its own.
+    private async Task<RunTail?> TipBeforeAsync(RunLink lost, string timeline, RunTail[] tips, CancellationToken cancellation)
+    {
+        var log = await archive.ListLogAsync(tree.Directory, lost.Run, cancellation).ConfigureAwait(false);
+        var start = log is [var first, ..] ? first.First - 1 : lost.Point.Index;
+        var adjacent = tips.Where(tip => tip.Run.Timeline == timeline && tip.Reach == start && ObjectNames.SequenceOf(tip.Run.Run) < ObjectNames.SequenceOf(lost.Run));
+        return adjacent.DistinctBy(static tip => tip.End.Position).ToArray() is [var only] ? only : null;
     }
 
     private BackupProblem? BaseProblemOf(RunHeader run, HashSet<string> completed)

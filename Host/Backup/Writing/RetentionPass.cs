@@ -22,7 +22,8 @@ internal sealed class RetentionPass(BackupContext context, string directory)
         // Pieces first: a run's header is written before its pieces, so the owner of each listed piece is in the tree unless it is gone.
         var pieces = await _archive.ListAsync(ObjectNames.Pieces(directory), cancellation).ConfigureAwait(false);
         var tree = await RunTree.ReadAsync(_archive, directory, int.MaxValue, cancellation).ConfigureAwait(false);
-        var timelines = await new TimelineFinder(_archive, tree).FindAsync(cancellation).ConfigureAwait(false);
+        var tails = await tree.ReadTailsAsync(cancellation).ConfigureAwait(false);
+        var timelines = await new TimelineFinder(_archive, tree).FindAsync(tails, cancellation).ConfigureAwait(false);
 
         // What the target refuses to return may be a fork's.
         var breaks = timelines.SelectMany(static timeline => timeline.Slices.Concat(timeline.Redundant)).Select(static slice => slice.Break);
@@ -40,7 +41,7 @@ internal sealed class RetentionPass(BackupContext context, string directory)
         var pruned = tree.RunsWith(ObjectNames.PrunedSuffix).ToHashSet();
         if (await OldestNeededAsync(own, newest, check, cancellation).ConfigureAwait(false) is { } kept)
         {
-            var expired = Expired(tree, own, kept, [.. timelines.Where(timeline => timeline != own)]);
+            var expired = Expired(tree, own, kept, [.. timelines.Where(timeline => timeline != own)]).Except(NeededByWithheld(tree, tails)).ToArray();
             foreach (var run in expired)
             {
                 var marker = ObjectNames.OfRun(directory, run, ObjectNames.PrunedSuffix);
@@ -63,6 +64,21 @@ internal sealed class RetentionPass(BackupContext context, string directory)
         }
 
         return own.Id;
+    }
+
+    // A log that the target withholds, and that no run continues, may be a fork's. It stays with the runs back to its base.
+    private static IEnumerable<string> NeededByWithheld(RunTree tree, RunTail[] tails)
+    {
+        var children = tree.Children();
+        var withheld = tails.Where(tail => tail is { Problem.Kind: BackupProblemKind.Cold or BackupProblemKind.Unreadable } && tail.Reach > tail.End.Index
+            && children[tail.Run.Run].All(child => child.Parent!.Point.Index < tail.Reach));
+        foreach (var tail in withheld)
+        {
+            for (var run = tail.Run; run is not null; run = tree.HasBase(run.Run) || run.Parent is null ? null : tree.Runs.GetValueOrDefault(run.Parent.Run))
+            {
+                yield return run.Run;
+            }
+        }
     }
 
     // Only the header that records a step back shows that the times after this base were shown twice. A larger step ends the timeline.

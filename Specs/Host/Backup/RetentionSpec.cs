@@ -142,6 +142,38 @@ public sealed class RetentionSpec
     }
 
     [Fact]
+    public async Task Stopped_original_survives_the_retention_of_its_clone_whichever_object_is_lost_or_cold()
+    {
+        for (var victim = 0; ; victim++)
+        {
+            var original = new BackupRig { Retention = TimeSpan.Zero }.Start();
+            await original.RunAsync(puts: 1);
+            await original.RunAsync();
+            var shared = original.Target.Names("");
+            var clone = original.Clone(Hour);
+            clone.Put(9);
+            await clone.RunAsync(4, Step, puts: 1);
+            var cloned = original.Target.Names("").Except(shared).ToHashSet();
+            original.Put(2);
+            await original.Leader.StopAsync(isGraceful: true);
+            var names = original.Target.Names("");
+            if (names.ElementAtOrDefault(victim) is not { } name)
+            {
+                return;
+            }
+
+            // The clone's objects are lost for good. The original's return, so it must be whole afterwards.
+            Action<string> lose = cloned.Contains(name) ? original.Target.Remove : cold => original.Target.Cold[cold] = true;
+            lose(name);
+            await clone.RunAsync(12, 3 * Step, puts: 1);
+            original.Target.Cold.Clear();
+
+            Assert.True(!names.Except(cloned).Except(original.Target.Names("")).Any(), $"without {name}, retention deleted objects of the original");
+            await original.AssertRestorableAsync();
+        }
+    }
+
+    [Fact]
     public async Task Full_target_is_freed_by_retention_and_the_backup_resumes()
     {
         var rig = new BackupRig { Retention = Hour }.Start();
