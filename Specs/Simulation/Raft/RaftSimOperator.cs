@@ -163,7 +163,9 @@ internal sealed class RaftSimOperator(RaftSimWorld world)
         if (taken < world.Members.Count)
         {
             var next = world.Members[taken];
-            if (!Lost.Any() && next.Disk.Copy().LastTerm > RaftLog.BootstrapTerm
+
+            // As in the model, the member has recorded a run. Before that, its copy cannot be told from a refilled directory.
+            if (!Lost.Any() && next.Disk.Copy() is { Incarnations.Own.Starts: > 0, LastTerm: > RaftLog.BootstrapTerm }
                 && (taken == 0 || (IsFromEarlierRun(_coldCopies[^1], world.Members[taken - 1]) && IsRemembered(world.Members[taken - 1]))))
             {
                 world.Trace($"cold copy of {next.Id}");
