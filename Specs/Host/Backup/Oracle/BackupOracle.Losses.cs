@@ -10,7 +10,9 @@ internal sealed partial class BackupOracle
     public async Task CheckLossesAsync()
     {
         var catalog = await BackupCatalog.ReadAsync(rig.Archive, default);
-        Assert.True(WasCorrupted || catalog.Problems.IsEmpty, $"nothing was lost, but: {string.Join("; ", catalog.Problems)}");
+
+        // A leader that was cut off for longer than the retention may still upload to a deleted run. Readers must then suspect a loss.
+        Assert.True(WasCorrupted || catalog.Problems.All(problem => rig.Target.Count("DELETE", problem.Name) > 0), $"nothing was lost, but: {string.Join("; ", catalog.Problems)}");
         foreach (var directory in catalog.Timelines.Select(static timeline => timeline.Directory).Distinct())
         {
             await CheckLostKindsAsync(directory);
