@@ -9,6 +9,9 @@ namespace ActorEtcd.Host.Backup.Reading;
 /// </summary>
 internal sealed class TimelineFinder(BackupArchive archive, RunTree tree)
 {
+    /// <summary>The tips that a run without a header may continue.</summary>
+    private readonly Dictionary<string, BackupProblem> _mayContinue = [];
+
     public async Task<BackupTimeline[]> FindAsync(CancellationToken cancellation) =>
         await FindAsync(await tree.ReadTailsAsync(cancellation).ConfigureAwait(false), cancellation).ConfigureAwait(false);
 
@@ -39,7 +42,8 @@ internal sealed class TimelineFinder(BackupArchive archive, RunTree tree)
         }
 
         RunTail[] passed = [.. tails.ExceptBy(found.Select(static timeline => timeline.Slices[^1].Run.Run), static tail => tail.Run.Run)];
-        return [.. found.Select(timeline => WithBrokenTail(timeline, passed)).GroupBy(static timeline => timeline.Id).SelectMany(static forks => Name([.. forks]))];
+        var ended = found.Select(timeline => WithBrokenTail(timeline, passed).EndingWith(_mayContinue.GetValueOrDefault(timeline.Slices[^1].Run.Run)));
+        return [.. ended.GroupBy(static timeline => timeline.Id).SelectMany(static forks => Name([.. forks]))];
     }
 
     // A short branch, such as that of a follower that stopped, looks like the longest if the newest objects of another cannot be read.
@@ -89,7 +93,7 @@ internal sealed class TimelineFinder(BackupArchive archive, RunTree tree)
 
             // The parent's header is lost, and with it the link to the run before.
             var lost = tree.Broken.GetValueOrDefault(link.Run) ?? BackupProblem.Missing(ObjectNames.OfRun(tree.Directory, link.Run, ObjectNames.HeaderSuffix));
-            var earlier = await TipBeforeAsync(link, run.Timeline, tips, cancellation).ConfigureAwait(false);
+            var earlier = await TipBeforeAsync(link, lost, tips.Where(other => other.Run.Timeline == run.Timeline), cancellation).ConfigureAwait(false);
             (slice, before) = earlier is null ? (null, lost) : (new RunSlice(earlier.Run, earlier.End) { Break = lost }, (BackupProblem?)null);
         }
 
@@ -97,13 +101,14 @@ internal sealed class TimelineFinder(BackupArchive archive, RunTree tree)
         return new BackupTimeline(tip.Run.Timeline, tree.Directory, [.. slices], tip.End, Math.Max(tip.FeatureLevel, slices.Max(static slice => slice.Run.FeatureLevel)), before);
     }
 
-    // A tip that ends anywhere but at the start of the lost run may be a fork's, and stays a timeline of its own.
-    private async Task<RunTail?> TipBeforeAsync(RunLink lost, string timeline, RunTail[] tips, CancellationToken cancellation)
+    // A tip that goes past the start of the lost run may be a fork's. It stays a timeline of its own, whose latest state is unknown.
+    private async Task<RunTail?> TipBeforeAsync(RunLink lost, BackupProblem problem, IEnumerable<RunTail> tips, CancellationToken cancellation)
     {
         var log = await archive.ListLogAsync(tree.Directory, lost.Run, cancellation).ConfigureAwait(false);
         var start = log is [var first, ..] ? first.First - 1 : lost.Point.Index;
-        var adjacent = tips.Where(tip => tip.Run.Timeline == timeline && tip.Reach == start && ObjectNames.SequenceOf(tip.Run.Run) < ObjectNames.SequenceOf(lost.Run));
-        return adjacent.DistinctBy(static tip => tip.End.Position).ToArray() is [var only] ? only : null;
+        var earlier = tips.Where(tip => tip.End.Index <= lost.Point.Index && ObjectNames.SequenceOf(tip.Run.Run) < ObjectNames.SequenceOf(lost.Run)).ToList();
+        earlier.FindAll(tip => tip.End.Index > start).ForEach(tip => _mayContinue[tip.Run.Run] = problem);
+        return earlier.Where(tip => tip.End.Index <= start).MaxBy(static tip => tip.End.Index);
     }
 
     private BackupProblem? BaseProblemOf(RunHeader run, HashSet<string> completed)

@@ -178,6 +178,20 @@ public sealed class BrokenArchiveSpec
     }
 
     [Fact]
+    public async Task Archive_that_has_lost_a_whole_run_stays_one_timeline_with_its_latest_state()
+    {
+        var rig = new BackupRig { BaseObjects = 2 }.Start();
+        await rig.RunAsync(24, puts: 1);
+        await rig.RunAsync();
+        var lost = (await rig.TimelineAsync()).Slices[1].Run.Run;
+        Array.ForEach([.. rig.Target.Names($"/runs/{lost}"), .. rig.Target.Names($"/log/{lost}")], rig.Target.Remove);
+
+        var timeline = await rig.TimelineAsync();
+        Assert.NotEmpty(timeline.Problems);
+        Assert.Equal(rig.Leader.Position, timeline.Ranges[^1].Last.Position);
+    }
+
+    [Fact]
     public async Task Foreign_objects_are_ignored()
     {
         var rig = await ArchivedAsync();
