@@ -38,7 +38,7 @@ internal sealed class SpaceGuard(IStoreSpace store, PluginSettings settings, Tim
 
         for (var compactions = 0; ; compactions++)
         {
-            var (used, reported) = await store.SizeAsync(cancellationToken).ConfigureAwait(false);
+            var (used, reported) = await SizeAsync(cancellationToken).ConfigureAwait(false);
             var quota = reported > 0 ? reported : settings.QuotaBytes;
             var reserve = quota / 100 * settings.ReservePercent;
             lock (_gate)
@@ -58,6 +58,19 @@ internal sealed class SpaceGuard(IStoreSpace store, PluginSettings settings, Tim
                     $"the store uses {used} of {quota} bytes, and {bytes} more would take the space that quota-reserve-percent keeps for leases and "
                     + "discovery; delete events or snapshots, compact a remote cluster's history, or raise the quota");
             }
+        }
+    }
+
+    private async Task<(long Used, long Quota)> SizeAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await store.SizeAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (EtcdException refusal) when (!PluginStore.IsTransient(refusal))
+        {
+            // A proxy or etcd may refuse the status to a user who can write.
+            return default;
         }
     }
 

@@ -23,16 +23,8 @@ internal sealed partial class RemoteBackend
 
     public async Task<(long Used, long Quota)> SizeAsync(CancellationToken cancellationToken)
     {
-        try
-        {
-            var status = await CallAsync(EtcdMethods.Status, new Rpc.StatusRequest(), isIdempotent: true, cancellationToken).ConfigureAwait(false);
-            return (status.DbSizeInUse, status.DbSizeQuota);
-        }
-        catch (EtcdException)
-        {
-            // A proxy or etcd may refuse the status to a user who can write. Any other cause fails that write too.
-            return default;
-        }
+        var status = await CallAsync(EtcdMethods.Status, new Rpc.StatusRequest(), isIdempotent: true, cancellationToken).ConfigureAwait(false);
+        return (status.DbSizeInUse, status.DbSizeQuota);
     }
 
     // The history of a remote cluster is its operator's to compact.

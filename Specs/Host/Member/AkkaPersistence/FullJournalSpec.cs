@@ -1,6 +1,7 @@
 using ActorEtcd.Client;
 using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Member.AkkaPersistence;
+using ActorEtcd.Host.Member.Api;
 using ActorEtcd.Specs.Support;
 using Akka.Hosting;
 using Akka.Persistence;
@@ -53,6 +54,15 @@ public sealed class FullJournalSpec
         Assert.Contains("quota-reserve-percent", failure.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(EtcdError.PermissionDenied, true)]
+    [InlineData(EtcdError.Timeout, false)]
+    public async Task Write_without_a_known_size_is_admitted_only_if_the_cluster_refuses_to_report_it(EtcdError error, bool isAdmitted)
+    {
+        var guard = new SpaceGuard(new FailingSpace(error), FaultyStore.NewSettings() with { ReservePercent = 10, QuotaBytes = Quota }, TimeProvider.System);
+        Assert.Equal(isAdmitted, await Record.ExceptionAsync(() => guard.AdmitAsync(1, helpsToFreeSpace: false, CancellationToken.None)) is null);
+    }
+
     private static async Task FillAndDeleteAsync(string hocon, Func<Etcd, Task> compact)
     {
         var system = PluginFixture.Create(hocon);
@@ -84,5 +94,12 @@ public sealed class FullJournalSpec
         {
             await system.Terminate();
         }
+    }
+
+    private sealed class FailingSpace(EtcdError error) : IStoreSpace
+    {
+        public Task<(long Used, long Quota)> SizeAsync(CancellationToken cancellationToken) => throw new EtcdException(error);
+
+        public Task<bool> TryCompactAsync(CancellationToken cancellationToken) => Task.FromResult(false);
     }
 }
