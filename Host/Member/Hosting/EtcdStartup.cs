@@ -12,7 +12,7 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorEtcd.Host.Member.Hosting;
 
-/// <summary>When the host starts, checks the settings and loads the configuration from the store.</summary>
+/// <summary>What <c>WithEtcd</c> does when the host starts: it checks the settings, and loads the configuration from the store.</summary>
 internal static class EtcdStartup
 {
     /// <summary>Keys of release 0.1.0 that are still accepted.</summary>
@@ -20,32 +20,16 @@ internal static class EtcdStartup
 
     public static AkkaConfigurationBuilder WithEtcdStartup(this AkkaConfigurationBuilder builder) => builder.StartActors(StartAsync);
 
-    public static void Check(ActorSystem system)
+    private static async Task StartAsync(ActorSystem system, IActorRegistry registry, IDependencyResolver services)
     {
         CheckKeys(system.Settings.Config, "akka.etcd");
         CheckKeys(system.Settings.Config, "akka.etcd.remote");
         CheckNode(system);
         CheckLease(system.Settings.Config);
-    }
-
-    public static async Task LoadConfigurationAsync(ActorSystem system, Func<Type, object?> serviceOf)
-    {
-        foreach (var provider in ProvidersOf(serviceOf(typeof(IConfiguration)) as IConfiguration))
+        foreach (var provider in ProvidersOf(services.GetService<IConfiguration>()))
         {
-            var etcd = serviceOf(typeof(IEtcd)) as IEtcd ?? Etcd.Get(system);
-            await provider.AttachAsync(etcd, serviceOf(typeof(ILoggerFactory)) as ILoggerFactory).ConfigureAwait(false);
+            await provider.AttachAsync(services.GetService<IEtcd>() ?? Etcd.Get(system), services.GetService<ILoggerFactory>()).ConfigureAwait(false);
         }
-    }
-
-    private static Task StartAsync(ActorSystem system, IActorRegistry registry, IDependencyResolver services)
-    {
-        if (services.GetService<EtcdService>() is not null)
-        {
-            throw new ConfigurationException("WithEtcd and AddEtcd with options configure two stores; call AddEtcd() without options");
-        }
-
-        Check(system);
-        return LoadConfigurationAsync(system, services.GetService);
     }
 
     // A misspelled key would leave its setting at the default. Sections are not checked: applications define their own for leases.
