@@ -80,7 +80,7 @@ public sealed class FailoverSimulationSpec
 
     private static void Run(int members, double resetRate, Action<SimWorld, SimMember> fault)
     {
-        foreach (int seed in Enumerable.Range(1, Seeds))
+        foreach (int seed in SpecEnvironment.Seed is { } given ? [given] : Enumerable.Range(1, Seeds))
         {
             SimRun run = SimRun.Of(new SimSettings
             {
@@ -97,7 +97,9 @@ public sealed class FailoverSimulationSpec
                 ResetRate = resetRate,
                 Script = world =>
                 {
-                    world.RunUntil(TimeSpan.FromSeconds(4 + world.Random.NextDouble()));
+                    // The simulator also crashes first starts, and a member that is still down would be a second fault.
+                    world.RunUntil(TimeSpan.FromMinutes(1), () => world.Members.All(static member => member.IsUp));
+                    world.RunUntil(world.Now + TimeSpan.FromSeconds(4 + world.Random.NextDouble()));
                     world.Load.SlowestCall = TimeSpan.Zero;
                     fault(world, LeaderOf(world)!);
                 },
