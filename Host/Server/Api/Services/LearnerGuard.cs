@@ -12,15 +12,18 @@ namespace ActorEtcd.Host.Server.Api.Services;
 /// </summary>
 internal sealed class LearnerGuard(EtcdNode node, IGrpcGuard next) : IGrpcGuard
 {
+    // Raft's status learns of an applied change later, possibly after the member has begun to serve.
+    private bool IsLearner => node.Members.Find(node.Settings.Raft.Id) is { IsLearner: true };
+
     public GrpcHandler Wrap(Route route, GrpcHandler handler)
     {
         var guarded = next.Wrap(route, handler);
         return (route.Service, route.Method) switch
         {
             ("etcdserverpb.Maintenance", "Status" or "Snapshot") or ("actoretcdpb.Usage", _) or ("actoretcdpb.Standby", "Status") => guarded,
-            ("etcdserverpb.KV", "Range") => OnceServing(call => node.Status.IsLearner && !IsSerializable(call) ? throw Refusal() : guarded(call)),
+            ("etcdserverpb.KV", "Range") => OnceServing(call => IsLearner && !IsSerializable(call) ? throw Refusal() : guarded(call)),
             _ when route.Service.StartsWith("grpc.", StringComparison.Ordinal) => guarded,
-            _ => OnceServing(call => node.Status.IsLearner ? throw Refusal() : guarded(call)),
+            _ => OnceServing(call => IsLearner ? throw Refusal() : guarded(call)),
         };
     }
 
