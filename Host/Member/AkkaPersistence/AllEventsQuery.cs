@@ -91,7 +91,7 @@ internal sealed class AllEventsQuery(PluginStore store, bool isLive)
         {
             var read = batch.Aggregate(store.Transaction(), static (transaction, key) => transaction.ThenGet(key));
 
-            // A purged id may have written the same key again.
+            // An id whose keys were all deleted may have written the same key again.
             foreach (var entry in (await store.CommitAsync(read, cancellationToken).ConfigureAwait(false)).Entries.Where(entry => entry.CreateRevision <= to))
             {
                 yield return entry;

@@ -173,7 +173,7 @@ internal sealed class EventQueries(PluginStore store, bool isLive)
         }
     }
 
-    // A record is missing if it was deleted after its tag entry was read. After a purge, its key may hold a later record.
+    // A record is missing if it was deleted after its tag entry was read. If the id has started over, its key may hold a later record.
     private async Task<IEnumerable<FoundEvent>> FetchAsync(List<Link> links, CancellationToken cancellationToken)
     {
         var read = links.Aggregate(store.Transaction(), (transaction, link) => transaction.ThenGet(Keys.Record(link.Name)));
