@@ -46,7 +46,7 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
     private Applier _applier;
     private long _index;
     private long _term;
-    private ulong _requestId;
+    private TermHistory _terms;
     private long _checkpointIndex;
     private long _bytesSinceCheckpoint;
     private long _bytesInProgress;
@@ -69,7 +69,7 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
         _settings = settings;
         _index = _checkpointIndex = manifest.Index;
         _term = manifest.Term;
-        _requestId = manifest.RequestId;
+        _terms = manifest.Terms ?? TermHistory.From(_index, _term);
         _durableMark = MarkOf(manifest.Store);
         _replicated.Sums.Begin(_index, _applier.Store.WrittenSum, _applier.StateDigest);
         _settings.BackupFeed?.Begin(BackupPositions.Of(_applier, _index, _term));
@@ -243,7 +243,7 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
             begun = ended;
             _index = entry.Index;
             _term = entry.Term;
-            _requestId = EntryRequestId.Of(entry);
+            _terms = _terms.After(entry);
             _replicated.Sums.Note(_index, _applier.Store.WrittenSum, _applier.StateDigest);
             _bytesSinceCheckpoint += entry.Data.Length;
             if (feed is not null)
@@ -329,7 +329,7 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
         _applier = replace.Applier;
         _index = _checkpointIndex = replace.Manifest.Index;
         _term = replace.Manifest.Term;
-        _requestId = replace.Manifest.RequestId;
+        _terms = replace.Manifest.Terms ?? TermHistory.From(_index, _term);
         _bytesSinceCheckpoint = _bytesInProgress = 0;
         _durableMark = _markInProgress = MarkOf(replace.Manifest.Store);
         _settings.Space.IsCheckpointOverdue = false;
@@ -372,7 +372,7 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
         _checkpointInProgress = true;
         _bytesInProgress = _bytesSinceCheckpoint;
         CountOnCheckpoint();
-        var manifest = new CheckpointManifest(_index, _term, _applier.Configuration, _applier.Store.Capture(), Bytes.Empty) { RequestId = _requestId };
+        var manifest = new CheckpointManifest(_index, _term, _applier.Configuration, _applier.Store.Capture(), Bytes.Empty) { Terms = _terms };
         _markInProgress = MarkOf(manifest.Store);
         _nextTrimAt = Context.System.Scheduler.HighResMonotonicClock + ApplySettings.CheckpointRetry;
         _listeners.Checkpoint.Tell(new TakeCheckpoint(manifest, _applier.CaptureState()));

@@ -9,6 +9,6 @@ namespace ActorEtcd.Log;
 internal sealed record CheckpointManifest(
     long Index, long Term, RaftConfiguration Configuration, StoreManifest Store, Bytes State)
 {
-    /// <summary>That of the entry at the index, which a restarted member no longer holds; 0 if it is unknown.</summary>
-    public ulong RequestId { get; init; }
+    /// <summary>Null for an imported state, and before release 0.3.0.</summary>
+    public TermHistory? Terms { get; init; }
 }

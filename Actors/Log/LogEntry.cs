@@ -17,7 +17,7 @@ public sealed record LogEntry(long Index, long Term, EntryKind Kind, ReadOnlyMem
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum EntryKind
 {
-    /// <summary>The empty entry with which a leader opens its term.</summary>
+    /// <summary>The entry with which a leader opens its term. It changes no state.</summary>
     NoOp = 0,
 
     /// <summary>An encoded request of a client; opaque to Raft and to the log.</summary>

@@ -16,9 +16,6 @@ internal static class CommandCodec
     private const int FenceTermField = 100;
     private const int ServerVersionField = 100;
 
-    /// <summary>The tag of <see cref="HeaderField"/>, as a varint.</summary>
-    private static ReadOnlySpan<byte> HeaderTag => [0xa2, 0x06];
-
     /// <param name="requestId">Matches the result to the waiting request.</param>
     /// <param name="requester">The user, if auth is enabled.</param>
     public static byte[] Encode(ulong requestId, RaftCommand command, AuthInfo? requester = null)
@@ -128,26 +125,6 @@ internal static class CommandCodec
         }
 
         return 0;
-    }
-
-    /// <summary>The request id if the payload begins with it, as every one that is encoded here does; otherwise 0.</summary>
-    public static ulong LeadingRequestIdOf(ReadOnlyMemory<byte> payload)
-    {
-        try
-        {
-            var reader = new ProtoReader(payload);
-            if (!payload.Span.StartsWith(HeaderTag) || !reader.Next())
-            {
-                return 0;
-            }
-
-            var header = new ProtoReader(reader.Bytes());
-            return header.Next() && header.Field == 1 ? header.UInt64() : 0;
-        }
-        catch (MalformedMessageException)
-        {
-            return 0;
-        }
     }
 
     /// <summary>The key of a put whose first field is the key, as all common clients encode it; otherwise empty.</summary>

@@ -110,11 +110,11 @@ internal static class Checkpointing
             s.Persist.Truncated(index + 1);
         }
 
-        s.Log.Reset(index, term);
+        s.Log.Reset(index, term, manifest!.Terms);
         s.Applying.Clear();
         s.ApplyingBytes = 0;
-        s.Checkpoint = manifest!;
-        s.Configuration = manifest!.Configuration;
+        s.Checkpoint = manifest;
+        s.Configuration = manifest.Configuration;
         s.Install = null;
         s.VerifiedIndex = Math.Max(s.VerifiedIndex, index);
         Committing.ApplyReady(s, fx);

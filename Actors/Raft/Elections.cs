@@ -125,7 +125,7 @@ internal static class Elections
 
     public static void OnRequestPreVote(RaftState s, PeerMessage.RequestPreVote m, List<RaftEffect> fx)
     {
-        var granted = m.Term > s.Term && LogRecovery.Allows(s, m.Term, new LogEnd(m.LastTerm, m.LastIndex)) && IsEligible(s, m.LastIndex, m.LastTerm);
+        var granted = m.Term > s.Term && MaySupport(s, m, m.LastIndex, m.LastTerm);
         if (granted && !Failover.TryYield(s, m, fx))
         {
             return;
@@ -146,7 +146,7 @@ internal static class Elections
     public static void OnRequestVote(RaftState s, PeerMessage.RequestVote m, List<RaftEffect> fx)
     {
         var isFree = s.Vote == m.From || (s.Vote.IsNone && s.Leader.IsNone);
-        if (!isFree || !LogRecovery.Allows(s, m.Term, new LogEnd(m.LastTerm, m.LastIndex)) || !IsEligible(s, m.LastIndex, m.LastTerm))
+        if (!isFree || !MaySupport(s, m, m.LastIndex, m.LastTerm))
         {
             fx.Add(new RaftEffect.Send(new PeerMessage.VoteReply(s.Id, m.From, s.Term, Granted: false)));
             SendCommitHint(s, m.From, m.LastIndex, fx);
@@ -239,6 +239,11 @@ internal static class Elections
 
         OnVote(s, s.Id, granted: true, fx);
     }
+
+    private static bool MaySupport(RaftState s, PeerMessage request, long lastIndex, long lastTerm) =>
+        LogRecovery.Allows(s, request.Term, new LogEnd(lastTerm, lastIndex))
+        && IsEligible(s, lastIndex, lastTerm)
+        && !HistoryCheck.LacksCommitted(s.Log, request, lastIndex);
 
     /// <summary>Whether a candidate whose log ends like this may have this member's vote.</summary>
     private static bool IsEligible(RaftState s, long lastIndex, long lastTerm) =>

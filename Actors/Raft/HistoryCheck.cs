@@ -2,88 +2,82 @@ using ActorEtcd.Log;
 
 namespace ActorEtcd.Raft;
 
+/// <summary>What a peer needs to compare its log with the sender's.</summary>
+internal sealed record LogSummary(long CommitIndex, TermHistory Terms);
+
 /// <summary>
-/// Stops a follower, with its data unchanged, whose history is not the leader's. That needs a quorum that has served after losing data.
-/// Such a quorum also uses terms a second time, so index and term do not identify an entry, and commands are compared by request id too.
-/// Their bytes may differ legitimately: each member that is converted from etcd salts the passwords in its log. A voter dismisses
-/// a leader that it does not list instead. Each method returns whether the message must be dropped.
+/// Keeps apart two histories of one cluster, which exist once a quorum has served after losing data. Two logs are of different histories if they
+/// differ at an index that both have committed, or if different runs have led one term in them. Raft alone would overwrite or mix them.
 /// </summary>
 internal static class HistoryCheck
 {
-    /// <summary>0 if it is unknown.</summary>
-    public static ulong RequestIdAt(RaftState s, long index) => index > s.Log.BaseIndex && index <= s.Log.LastIndex ? EntryRequestId.Of(s.Log[index])
-        : s.Checkpoint is { } checkpoint && checkpoint.Index == index ? checkpoint.RequestId : 0;
+    /// <summary>Null between a leader and a follower whose logs have matched in this term, which is nearly all traffic.</summary>
+    public static LogSummary? SummaryFor(RaftState s, PeerMessage message)
+    {
+        var hasMatched = s.Leading is { } leading
+            ? leading.Find(message.To)?.State == ProgressState.Replicate
+            : message.To == s.Leader && s.VerifiedIndex >= s.Log.CommitIndex;
+        return s.Log.IsEmpty || (hasMatched && message is not PeerMessage.Probe) ? null : new LogSummary(s.Log.CommitIndex, s.Log.Terms);
+    }
 
+    /// <summary>Whether the peer's log is of another history. The peer comes to the same result.</summary>
+    public static bool IsOther(RaftLog log, LogSummary peer) => !log.IsEmpty
+        && (log.Terms.DiffersAt(Math.Min(log.CommitIndex, peer.CommitIndex), peer.Terms)
+            || peer.Terms.Starts.Any(start => log.Terms.HasOtherLeader(start.Term, start.Nonce)));
+
+    /// <summary>A later term makes a candidate's log the better one only within one history. It may not know that it has committed that term.</summary>
+    public static bool LacksCommitted(RaftLog log, PeerMessage request, long lastIndex) =>
+        request.Stamp?.Log is { } candidate && !log.IsEmpty && (lastIndex < log.CommitIndex || log.Terms.DiffersAt(log.CommitIndex, candidate.Terms));
+
+    /// <summary>Whether the message must be dropped. Its sender may not have committed anything yet, or have matched another disk of this member.</summary>
     public static bool Rejects(RaftState s, PeerMessage.AppendEntries m, List<RaftEffect> fx)
     {
-        var isRejected = Rejects(s, m, m.PrevIndex, m.PrevTerm, m.PrevRequestId, fx);
+        var isRejected = Rejects(s, m, m.PrevIndex, m.PrevTerm, m.PrevNonce, fx);
         for (var i = 0; !isRejected && i < m.Entries.Length && m.Entries[i].Index <= s.Log.LastIndex; i++)
         {
-            isRejected = Rejects(s, m, m.Entries[i].Index, m.Entries[i].Term, EntryRequestId.Of(m.Entries[i]), fx);
+            isRejected = Rejects(s, m, m.Entries[i].Index, m.Entries[i].Term, TermHistory.NonceOf(m.Entries[i]), fx);
         }
 
         return isRejected;
     }
 
-    /// <summary>A later checkpoint replaces the committed entries, so the leader's log must have had the last of them.</summary>
-    public static bool Rejects(RaftState s, PeerMessage.InstallSnapshot m, List<RaftEffect> fx)
-    {
-        var commit = s.Log.CommitIndex;
-        var term = m.TermStarts.LastOrDefault(start => start.Index <= commit).Term;
-        return Rejects(s, m, m.Manifest.Index, m.Manifest.Term, m.Manifest.RequestId, fx)
-            || (term > 0 && m.Manifest.Index > commit && Rejects(s, m, commit, term, requestId: 0, fx));
-    }
+    public static bool Rejects(RaftState s, PeerMessage.InstallSnapshot m, List<RaftEffect> fx) => Rejects(s, m, m.Manifest.Index, m.Manifest.Term, nonce: 0, fx);
 
-    /// <summary>
-    /// Some voter of an intact quorum has every entry that an older copy has committed. A directory with more only passes for a copy,
-    /// and its log would win an election. It waits until one of them leads, since they may yet turn out to be copies themselves.
-    /// </summary>
-    public static bool Rejects(RaftState s, PeerMessage.RecoveryStatusReply m, LogEnd floor, List<RaftEffect> fx)
+    /// <summary>Stops this member with its data unchanged. A voter dismisses a leader that it does not list instead.</summary>
+    public static void OnOtherLeader(RaftState s, MemberId leader, List<RaftEffect> fx)
     {
-        var commit = s.Log.CommitIndex;
-        if (s.Recovery is not { Floor: null, Survey.IsQuorumIntact: true } || floor.Reaches(new LogEnd(s.Log.TermAt(commit), commit)))
+        // After --force-new-cluster, an entry that is still being replayed may remove the sender.
+        if (s.Incarnations is not { } known || Membership.HasUnappliedChange(s))
         {
-            return false;
+            return;
         }
 
-        if (m.Status == RecoveryStatus.Leading && s.Incarnations is { } known)
+        var isDismissed = s.Recovery is null && s.Configuration.IsVoter(s.Id) && !s.Configuration.Contains(leader);
+        if (!isDismissed || s.Leader == leader)
         {
-            known.ConflictWith = m.From;
-            fx.Add(new RaftEffect.StopForConflict(m.From, IsForked: false) { IsAhead = true });
+            Elections.BecomeFollower(s, MemberId.None, fx);
         }
 
-        return true;
+        if (isDismissed)
+        {
+            UnlistedPeers.Dismiss(known, leader, fx);
+        }
+        else
+        {
+            known.ConflictWith = leader;
+            fx.Add(new RaftEffect.StopForConflict(leader, IsForked: false) { Leads = true });
+        }
     }
 
-    private static bool Rejects(RaftState s, PeerMessage m, long index, long term, ulong requestId, List<RaftEffect> fx)
+    private static bool Rejects(RaftState s, PeerMessage m, long index, long term, uint nonce, List<RaftEffect> fx)
     {
-        var isAhead = s.Log.Contradicts(index, term);
-
-        // An entry beyond the commit index counts too: the stored commit index lags, and no single history has two such entries.
-        var isOther = requestId != 0 && s.Log.Matches(index, term) && RequestIdAt(s, index) is not 0 and var own && own != requestId;
-        if (!isAhead && !isOther)
+        if (!s.Log.Contradicts(index, term) && !s.Log.Terms.HasOtherLeader(term, nonce))
         {
             return false;
         }
 
         fx.Add(new RaftEffect.Ignore(m, $"entry {index} contradicts this log, committed up to {s.Log.CommitIndex}", IsFault: true));
-
-        // After --force-new-cluster, an entry that is still being replayed may remove the sender.
-        if (s.Incarnations is { } known && !Membership.HasUnappliedChange(s))
-        {
-            Elections.BecomeFollower(s, MemberId.None, fx);
-            if (s.Recovery is null && s.Configuration.IsVoter(s.Id) && !s.Configuration.Contains(m.From))
-            {
-                // It passed for a newer member, and may owe its election to this one. The listed voters can go on without it.
-                UnlistedPeers.Dismiss(known, m.From, fx);
-            }
-            else
-            {
-                known.ConflictWith = m.From;
-                fx.Add(new RaftEffect.StopForConflict(m.From, IsForked: false) { IsAhead = isAhead, DiffersAt = isOther ? index : 0 });
-            }
-        }
-
+        OnOtherLeader(s, m.From, fx);
         return true;
     }
 }

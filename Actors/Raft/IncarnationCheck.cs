@@ -6,7 +6,7 @@ namespace ActorEtcd.Raft;
 /// the one that it remembers of the receiver, and both are checked before any other rule sees the message:
 /// <code>
 /// the sender's does not follow the one remembered here     the message is dropped
-/// each remembers a run outside the other's lineage         the same
+/// the sender has another history                           the same; see <see cref="HistoryCheck"/>
 /// this member's does not follow the one remembered there   log recovery, if its log is empty or an older state of the same log;
 ///                                                          otherwise the member stops; but see <see cref="UnlistedPeers"/>
 /// the one remembered there is this member's own            it takes a new one, once in each run
@@ -24,7 +24,7 @@ internal static class IncarnationCheck
                 s.Recovery is null ? known.Durable.Own : null,
                 known.Table.Peers.TryGetValue(message.To, out var peer) && peer != UnlistedPeers.Dismissed ? peer : null)
             {
-                Lineage = known.Durable.Lineage,
+                Log = HistoryCheck.SummaryFor(s, message),
             },
         }
         : message;
@@ -54,13 +54,17 @@ internal static class IncarnationCheck
             return true;
         }
 
-        var met = known.Table.Peers;
+        if (stamp.Log is { } log && HistoryCheck.IsOther(s.Log, log))
+        {
+            OnOtherHistory(s, known, message, stamp, fx);
+            return false;
+        }
+
         if (stamp.Sender is { } sender && !AdmitSender(s, known, message, sender, fx))
         {
             return false;
         }
 
-        var seenBefore = known.SeenBy.GetValueOrDefault(message.From);
         known.SeenBy[message.From] = stamp.Receiver;
         if (s.Recovery is not null || stamp.Sender is null || stamp.Receiver is not { } seen)
         {
@@ -69,13 +73,6 @@ internal static class IncarnationCheck
 
         if (known.Table.Own.Follows(seen))
         {
-            // Restarts count past a run that was given up. A peer that has met a run of this directory would be remembered here.
-            if (!known.IsOfThisRun(seen) && !met.ContainsKey(message.From)
-                && !Membership.HasUnappliedChange(s) && UnlistedPeers.TryDismiss(s, known, message.From, fx))
-            {
-                return false;
-            }
-
             if (!known.IsRenewed && seen == known.Table.Own)
             {
                 known.Renew(seen.Recoveries, fx);
@@ -84,14 +81,7 @@ internal static class IncarnationCheck
             return true;
         }
 
-        // The sender may have been removed by an entry that is still being replayed, as after --force-new-cluster. If not, it sends again.
-        if (!Membership.HasUnappliedChange(s) && !UnlistedPeers.TryDismiss(s, known, message.From, fx))
-        {
-            // An informed peer that had accepted this run has met a copy of it since. The log here is then the original.
-            var hadAccepted = seenBefore is { } before && known.Table.Own.Follows(before);
-            OnContradicted(s, known, message.From, seen, !hadAccepted && HasCommittedWithout(s, message.From), fx);
-        }
-
+        OnContradicted(s, known, message.From, seen, fx);
         return false;
     }
 
@@ -123,7 +113,7 @@ internal static class IncarnationCheck
         Elections.BecomeFollower(s, MemberId.None, fx);
         if (isForked)
         {
-            // After a restart a sole voter would accept writes until a peer connects again, and another would pass for a mere older copy.
+            // After a restart a sole voter would accept writes until a peer connects again.
             known.Update(known.Table with { Status = IncarnationStatus.Forked }, fx);
         }
         else
@@ -140,12 +130,11 @@ internal static class IncarnationCheck
     private static bool AdmitSender(RaftState s, IncarnationState known, PeerMessage message, Incarnation sender, List<RaftEffect> fx)
     {
         var isKnown = known.Table.Peers.TryGetValue(message.From, out var latest) && latest != UnlistedPeers.Dismissed;
-
-        // Neither of two members that reject each other can tell which has the wanted history, so both only report it.
-        var isMutual = isKnown && s.Recovery is null && message.Stamp is { Receiver: { } seen } stamp
-            && stamp.Lineage.Excludes(sender, latest) && known.Table.Lineage.Excludes(known.Table.Own, seen);
-        if (isMutual || (isKnown && !sender.Follows(latest)))
+        if (isKnown && !sender.Follows(latest))
         {
+            // Neither of two members that reject each other can tell which has the wanted history, so both only report it.
+            var isMutual = s.Recovery is null && message.Stamp?.Receiver is { } seen && !known.Table.Own.Follows(seen);
+
             // Just after the peer has taken its next incarnation, an earlier message may have been overtaken on another connection.
             var mayBeOvertaken = known.AdvancedAt.TryGetValue(message.From, out var advanced) && s.Now - advanced <= s.Settings.ElectionTimeout;
             if (message is PeerMessage.Probe probe && (isMutual || !probe.IsResponse) && !mayBeOvertaken)
@@ -175,14 +164,41 @@ internal static class IncarnationCheck
         return true;
     }
 
-    /// <summary>Whether this run has voted and then committed entries, which may stand in the place of some that this voter has committed.</summary>
-    private static bool HasCommittedWithout(RaftState s, MemberId peer) =>
-        s.Configuration.IsVoter(peer) && s.HasVoted && s.Log.CommitIndex > s.InitialLastIndex;
-
-    private static void OnContradicted(RaftState s, IncarnationState known, MemberId peer, Incarnation seen, bool hasCommitted, List<RaftEffect> fx)
+    /// <summary>Two histories count their runs independently, so nothing that the peer says is recorded, and it starts no recovery.</summary>
+    private static void OnOtherHistory(RaftState s, IncarnationState known, PeerMessage message, IncarnationStamp stamp, List<RaftEffect> fx)
     {
+        var (peer, own) = (message.From, known.Table.Own);
+        var mayBeIntact = stamp.Sender is { } sender && (!known.Table.Peers.TryGetValue(peer, out var latest) || sender.Follows(latest));
+        if (mayBeIntact && s.Recovery is null && stamp.Receiver is { } seen && !own.Follows(seen)
+            && (seen.DirectoryId != own.DirectoryId || s.Configuration.IsSoleVoter(s.Id)))
+        {
+            OnContradicted(s, known, peer, seen, fx);
+        }
+        else if (mayBeIntact && Terms.IsOfLeader(message))
+        {
+            HistoryCheck.OnOtherLeader(s, peer, fx);
+        }
+        else
+        {
+            s.Leading?.Find(peer)?.LostLog(s.Log.LastIndex);
+            fx.Add(s.Configuration.Contains(peer) ? new RaftEffect.PeerRejected(peer, stamp.Sender, IsMutual: true) : new RaftEffect.UnlistedPeerIgnored(peer));
+            if (message is not PeerMessage.Probe { IsResponse: true })
+            {
+                Probing.Respond(s, peer, fx);
+            }
+        }
+    }
+
+    private static void OnContradicted(RaftState s, IncarnationState known, MemberId peer, Incarnation seen, List<RaftEffect> fx)
+    {
+        // The peer may have been removed by an entry that is still being replayed, as after --force-new-cluster. If not, it sends again.
+        if (Membership.HasUnappliedChange(s) || UnlistedPeers.TryDismiss(s, known, peer, fx))
+        {
+            return;
+        }
+
         var isSameDirectory = seen.DirectoryId == known.Table.Own.DirectoryId;
-        var isForked = s.Configuration.IsSoleVoter(s.Id) || (isSameDirectory && hasCommitted);
+        var isForked = s.Configuration.IsSoleVoter(s.Id);
         if (!isForked && (isSameDirectory || s.Log.IsEmpty))
         {
             var cause = isSameDirectory ? "is an older copy" : "was emptied";

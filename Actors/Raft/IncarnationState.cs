@@ -3,7 +3,6 @@ namespace ActorEtcd.Raft;
 /// <summary>The <see cref="IncarnationTable"/> of a running member, and the state of its writes. Single owner: the Raft state.</summary>
 internal sealed class IncarnationState(IncarnationTable initial, uint nonce)
 {
-    private readonly Incarnation _first = initial.Own;
     private bool _isSaving;
 
     public IncarnationTable Table { get; private set; } = initial;
@@ -29,15 +28,12 @@ internal sealed class IncarnationState(IncarnationTable initial, uint nonce)
     /// <summary>Whether this run has its own incarnation, so that no earlier copy of the directory presents the same.</summary>
     public bool IsRenewed { get; set; }
 
-    /// <summary>Whether this run can have presented the incarnation.</summary>
-    public bool IsOfThisRun(Incarnation seen) => seen.Nonce == nonce || seen == _first;
-
     /// <summary>Takes the next incarnation. Peers see it once it is durable, or the run after it would look like a rollback.</summary>
     public void Renew(uint recoveries, List<RaftEffect> fx)
     {
         IsRenewed = true;
         var own = Table.Own with { Recoveries = recoveries, Starts = Table.Own.Starts + 1, Nonce = nonce };
-        Update(Table with { Own = own, Lineage = Table.Lineage.After(Table.Own), Status = IncarnationStatus.Current }, fx);
+        Update(Table with { Own = own, Status = IncarnationStatus.Current }, fx);
     }
 
     /// <summary>Changes the table. One write is in flight at a time; changes made meanwhile share the next.</summary>

@@ -5,9 +5,6 @@ namespace ActorEtcd.Raft;
 /// <summary>A member's own incarnation and the latest that it has seen of each peer, as stored in its data directory.</summary>
 internal sealed record IncarnationTable(Incarnation Own, IncarnationStatus Status, ImmutableSortedDictionary<MemberId, Incarnation> Peers)
 {
-    /// <summary>That of <see cref="Own"/>.</summary>
-    public Lineage Lineage { get; init; }
-
     /// <summary>The table of a directory from which no member has started yet.</summary>
     public static IncarnationTable New(ulong directoryId) =>
         new(new Incarnation(directoryId, 0, 0, 0), IncarnationStatus.Current, ImmutableSortedDictionary<MemberId, Incarnation>.Empty);
@@ -22,7 +19,7 @@ internal enum IncarnationStatus : byte
     /// <summary>It lacks data that the member acknowledged; see <see cref="LogRecovery"/>.</summary>
     Recovering = 1,
 
-    /// <summary>It has run alone although the member belongs to a larger cluster, or has committed as an older copy, and must not serve again.</summary>
+    /// <summary>It has run alone although the member belongs to a larger cluster, and must not serve again.</summary>
     Forked = 2,
 }
 

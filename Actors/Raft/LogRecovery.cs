@@ -16,12 +16,6 @@ namespace ActorEtcd.Raft;
 /// </summary>
 internal static class LogRecovery
 {
-    /// <summary>
-    /// The terms that are skipped when the voters may all have gone back to copies. A learner may still hold entries from after them, and would take
-    /// new entries with the same index and term for its own.
-    /// </summary>
-    private const int TermsAfterCopies = 1000;
-
     private const int RoundsBeforeWarning = 4;
 
     /// <summary>Starts a recovery in a running member. It keeps its log, which is a valid earlier state of the one that it lost.</summary>
@@ -29,7 +23,6 @@ internal static class LogRecovery
     {
         s.Recovery = new LogRecoveryState(s.Id, s.Configuration, s.TakeContext());
         s.EarlierRunsTerm = long.MaxValue;
-        s.HasVoted = false;
         s.CampaignIsDeferred = false;
         Elections.BecomeFollower(s, MemberId.None, fx);
         fx.Add(new RaftEffect.RecoveryStarted(reason));
@@ -117,16 +110,11 @@ internal static class LogRecovery
         }
 
         Request(s, recovery, [.. PeersOf(s, recovery).Except(asked)], fx);
-        if (recovery.Survey.Floor(RecoveryDetails.Of(s)) is { } floor && !HistoryCheck.Rejects(s, m, floor, fx))
+        if (recovery.Survey.Floor(RecoveryDetails.Of(s)) is { } floor)
         {
             if (recovery.Floor is null && recovery.Survey.IsQuorumLost)
             {
                 fx.Add(new RaftEffect.RecoveryFromCopies());
-            }
-
-            if (recovery.Floor is null && !recovery.Survey.IsQuorumIntact && !s.Log.IsEmpty)
-            {
-                Elections.StepDown(s, s.Term + TermsAfterCopies, MemberId.None, fx);
             }
 
             recovery.Floor = floor;

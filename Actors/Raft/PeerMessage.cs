@@ -44,8 +44,8 @@ internal abstract record PeerMessage(MemberId From, MemberId To, long Term) : IN
         long MatchIndex = 0)
         : PeerMessage(From, To, Term)
     {
-        /// <summary>Identifies the command at <see cref="PrevIndex"/> for the <see cref="HistoryCheck"/>; 0 if unknown, and before release 0.3.0.</summary>
-        public ulong PrevRequestId { get; init; }
+        /// <summary>The nonce of <see cref="PrevTerm"/> for the <see cref="HistoryCheck"/>; 0 if unknown, and before release 0.3.0.</summary>
+        public uint PrevNonce { get; init; }
     }
 
     /// <summary>
@@ -78,11 +78,7 @@ internal abstract record PeerMessage(MemberId From, MemberId To, long Term) : IN
         : PeerMessage(From, To, 0);
 
     public sealed record InstallSnapshot(MemberId From, MemberId To, long Term, CheckpointManifest Manifest)
-        : PeerMessage(From, To, Term)
-    {
-        /// <summary>The sender's <see cref="RaftLog.TermStarts"/>; empty before release 0.3.0.</summary>
-        public ImmutableArray<TermStart> TermStarts { get; init; } = [];
-    }
+        : PeerMessage(From, To, Term);
 
     public sealed record InstallSnapshotReply(MemberId From, MemberId To, long Term, bool Installed, long Index)
         : PeerMessage(From, To, Term);

@@ -156,7 +156,7 @@ internal static class Proposing
 
     /// <summary>The entry that opens a leader's term: committing it commits everything before it.</summary>
     public static void AppendNoOp(RaftState s, Leadership leading, List<RaftEffect> fx) =>
-        Append(s, leading, EntryKind.NoOp, [ReadOnlyMemory<byte>.Empty], fx);
+        Append(s, leading, EntryKind.NoOp, [s.Settings.Incarnations is { } run ? TermHistory.Encode(run.Nonce) : ReadOnlyMemory<byte>.Empty], fx);
 
     // An earlier run of this member may have appended the batch, so a batch for one of its terms is neither appended nor refused.
     private static bool IsNewBatch(RaftState s, PeerMessage m, long leaderTerm, long origin, long sequence, List<RaftEffect> fx)

@@ -55,7 +55,7 @@ internal sealed partial class RaftActor
                 Context.Parent.Tell(new LogRecoveryCompleted(e.Index));
                 break;
             case RaftEffect.StopForConflict e:
-                Context.Parent.Tell(new HistoryConflict(e.Peer, e.IsForked) { IsAhead = e.IsAhead, DiffersAt = e.DiffersAt });
+                Context.Parent.Tell(new HistoryConflict(e.Peer, e.IsForked) { Leads = e.Leads });
                 break;
             default:
                 throw new InvariantViolatedException($"effect {effect.GetType().Name} is not handled");
@@ -95,8 +95,8 @@ internal sealed partial class RaftActor
         {
             // A warning, because the server hides the errors of actors while it starts.
             _log.Warning(
-                "member {0} and this member have each seen the other run with other data, and ignore each other: one data directory is from a history "
-                + "that was given up. Compare their keys with `etcdctl get --consistency=s`. Stop the one with the unwanted data, move its data directory away, "
+                "member {0} and this member have two histories of the cluster, and ignore each other: a quorum has run on older or emptied data "
+                + "directories. Compare their keys with `etcdctl get --consistency=s`. Stop the one with the unwanted data, move its data directory away, "
                 + "and start it with --initial-cluster-state=existing. If the wanted data has no leader, stop all and start its member once with --force-new-cluster",
                 rejected.Peer);
         }

@@ -80,8 +80,8 @@ internal abstract record RaftEffect
     /// <summary>Write the table, and call <see cref="RaftCore.IncarnationsSaved"/> when it is durable.</summary>
     public sealed record SaveIncarnations(IncarnationTable Table) : RaftEffect;
 
-    /// <summary>The peer's incarnation does not follow the one remembered here, so its messages are dropped. If mutual, it drops this member's too.</summary>
-    public sealed record PeerRejected(MemberId Peer, Incarnation Incarnation, bool IsMutual) : RaftEffect;
+    /// <summary>The peer's messages are dropped, because it has lost data. If mutual, the two have different histories and drop each other's.</summary>
+    public sealed record PeerRejected(MemberId Peer, Incarnation? Incarnation, bool IsMutual) : RaftEffect;
 
     /// <summary>A message was dropped because its sender belongs to another history; see <see cref="UnlistedPeers"/>.</summary>
     public sealed record UnlistedPeerIgnored(MemberId Peer) : RaftEffect
@@ -95,9 +95,7 @@ internal abstract record RaftEffect
     /// <summary>Stop the node; see <see cref="HistoryConflict"/>.</summary>
     public sealed record StopForConflict(MemberId Peer, bool IsForked) : RaftEffect
     {
-        public bool IsAhead { get; init; }
-
-        public long DiffersAt { get; init; }
+        public bool Leads { get; init; }
     }
 
     /// <summary>This member has found that it lacks data which it acknowledged.</summary>

@@ -14,19 +14,17 @@ internal sealed class RaftLog
     /// <summary>The term of the entries that create a cluster. No leader writes in it.</summary>
     public const long BootstrapTerm = 1;
 
-    private const int TermStartsMax = 64;
-
     private LogEntry[] _entries = new LogEntry[64];
     private int _head;
     private int _count;
     private ImmutableArray<LogEntry> _shared = [];
 
-    public RaftLog(long baseIndex, long baseTerm)
+    public RaftLog(long baseIndex, long baseTerm, TermHistory? terms = null)
     {
         BaseIndex = baseIndex;
         BaseTerm = baseTerm;
         CommitIndex = ApplyingIndex = AppliedIndex = DurableIndex = baseIndex;
-        TermStarts = [new(baseIndex, baseTerm)];
+        Terms = terms ?? TermHistory.From(baseIndex, baseTerm);
     }
 
     /// <summary>The last entry that is not held any more; its term is still known. 0 before the first entry.</summary>
@@ -40,8 +38,7 @@ internal sealed class RaftLog
 
     public long LastTerm => _count == 0 ? BaseTerm : _entries[_head + _count - 1].Term;
 
-    /// <summary>Where the latest terms begin, in order. Compaction keeps them, but they are not stored.</summary>
-    public ImmutableArray<TermStart> TermStarts { get; private set; }
+    public TermHistory Terms { get; private set; }
 
     /// <summary>It has neither a checkpoint nor an entry of a leader.</summary>
     public bool IsEmpty => BaseIndex == 0 && LastTerm <= BootstrapTerm;
@@ -117,11 +114,7 @@ internal sealed class RaftLog
         {
             Invariant.Check(entry.Index == LastIndex + 1, $"entry {entry.Index} does not follow {LastIndex}");
             Invariant.Check(entry.Term >= LastTerm, $"entry {entry.Index}: term {entry.Term} after {LastTerm}");
-            if (entry.Term != LastTerm)
-            {
-                TermStarts = [.. TermStarts.TakeLast(TermStartsMax - 1), new(entry.Index, entry.Term)];
-            }
-
+            Terms = Terms.After(entry);
             EnsureCapacity();
             _entries[_head + _count] = entry;
             _count++;
@@ -146,7 +139,7 @@ internal sealed class RaftLog
         }
 
         DurableIndex = Math.Min(DurableIndex, LastIndex);
-        TermStarts = TermStarts.RemoveAll(start => start.Index >= index);
+        Terms = Terms.Before(index);
         _shared = [];
     }
 
@@ -258,7 +251,7 @@ internal sealed class RaftLog
     /// <summary>
     /// The state now comes from a checkpoint. Entries after it survive only if the log agrees with it.
     /// </summary>
-    public void Reset(long index, long term)
+    public void Reset(long index, long term, TermHistory? terms)
     {
         Invariant.Check(index > ApplyingIndex, $"checkpoint {index} is not beyond {ApplyingIndex}, already applying");
         if (Matches(index, term))
@@ -277,7 +270,7 @@ internal sealed class RaftLog
         SizeBytes = UncommittedBytes = 0;
         BaseIndex = index;
         BaseTerm = term;
-        TermStarts = [new(index, term)];
+        Terms = terms ?? TermHistory.From(index, term);
         CommitIndex = ApplyingIndex = AppliedIndex = DurableIndex = index;
     }
 

@@ -17,7 +17,7 @@ internal sealed class RaftState
         Checkpoint = recovered.Manifest;
         Term = recovered.Term;
         Vote = recovered.Vote;
-        Log = new RaftLog(recovered.BaseIndex, recovered.BaseTerm);
+        Log = new RaftLog(recovered.BaseIndex, recovered.BaseTerm, recovered.Manifest?.Terms);
         Log.Append(recovered.Entries);
         Log.DurableTo(Log.LastIndex);
         Invariant.Check(Term >= Log.LastTerm, $"the log ends in term {Log.LastTerm}, beyond the recovered term {Term}");
@@ -134,9 +134,6 @@ internal sealed class RaftState
 
     /// <summary>The highest term in which an earlier run of this member can have led or voted.</summary>
     public long EarlierRunsTerm { get; internal set; }
-
-    /// <summary>Whether this run has voted in a term after <see cref="EarlierRunsTerm"/>.</summary>
-    public bool HasVoted { get; internal set; }
 
     /// <summary>Forwarded batches that this run has accepted.</summary>
     public ForwardedBatches ForwardedFrom { get; } = new();

@@ -35,8 +35,6 @@ internal sealed class RecoverySurvey(MemberId self, RaftConfiguration group)
     /// <summary>Whether this member and the peers that have lost data too are a quorum.</summary>
     public bool IsQuorumLost => Group.Voters.Count(HasLostData) >= RaftConfiguration.Majority(Group.Voters.Length);
 
-    public bool IsQuorumIntact => Group.Voters.Count(voter => !HasLostData(voter)) >= RaftConfiguration.Majority(Group.Voters.Length);
-
     private IEnumerable<ImmutableArray<MemberId>> VoterLists => Group.Voters
         .Select(_reports.GetValueOrDefault)
         .SelectMany(report => new[] { report?.Details?.NextVoters ?? [], report?.AppliedIndex > _groupIndex ? report.Configuration?.Voters ?? [] : [] })

@@ -132,7 +132,7 @@ internal static class Replication
             manifest is not null && manifest.Index >= s.Log.BaseIndex,
             $"entries up to {s.Log.BaseIndex} are gone but the checkpoint is at {manifest?.Index ?? 0}");
         progress.BecomeCheckpoint(manifest!.Index, s.Now);
-        fx.Add(new RaftEffect.Send(new PeerMessage.InstallSnapshot(s.Id, progress.Id, s.Term, manifest) { TermStarts = s.Log.TermStarts }));
+        fx.Add(new RaftEffect.Send(new PeerMessage.InstallSnapshot(s.Id, progress.Id, s.Term, manifest)));
     }
 
     private static bool MaySend(RaftState s, Progress progress) => progress.State switch
@@ -165,7 +165,7 @@ internal static class Replication
         Invariant.Check(prevTerm >= 0, $"the term before {progress.Next} is not known, base is {s.Log.BaseIndex}");
         return new PeerMessage.AppendEntries(s.Id, progress.Id, s.Term, prevIndex, prevTerm, s.Log.CommitIndex, entries, progress.Match)
         {
-            PrevRequestId = HistoryCheck.RequestIdAt(s, prevIndex),
+            PrevNonce = s.Log.Terms.At(prevIndex)?.Nonce ?? 0,
         };
     }
 }

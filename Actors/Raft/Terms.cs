@@ -33,7 +33,6 @@ internal static class Terms
     public static void SetVote(RaftState s, MemberId vote, List<RaftEffect> fx)
     {
         s.Vote = vote;
-        s.HasVoted |= !vote.IsNone && s.Term > s.EarlierRunsTerm;
         fx.Add(new RaftEffect.WriteTermAndVote(s.Persist.Request(lastIndex: 0, s.Now), s.Term, vote));
     }
 

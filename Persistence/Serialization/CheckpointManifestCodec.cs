@@ -8,7 +8,7 @@ namespace ActorEtcd.Persistence.Serialization;
 /// <summary>
 /// The wire form of <see cref="CheckpointManifest"/>: 1 index; 2 term; 3 configuration {1 voter, 3 learner}; 4 store {1 revision, 2 compact revision, 3 history hash, 4 segment {1 id,
 /// 2 min revision, 3 max revision, 4 length, 5 crc, 6 records, 7 live records, 8 live bytes, 9 sealed}, 5 segment of the
-/// state, 6 number of staged segments}; 5 state; 6 request id, which releases before 0.3.0 skip.
+/// state, 6 number of staged segments}; 5 state; 6 is reserved; 7 term history, which releases before 0.3.0 skip.
 /// </summary>
 internal static class CheckpointManifestCodec
 {
@@ -18,7 +18,7 @@ internal static class CheckpointManifestCodec
         + ProtoSize.Message(3, Size(manifest.Configuration))
         + ProtoSize.Message(4, Size(manifest.Store))
         + ProtoSize.Bytes(5, manifest.State.Span)
-        + ProtoSize.UInt64(6, manifest.RequestId);
+        + TermHistoryCodec.Size(7, manifest.Terms);
 
     public static void Write(ref ProtoWriter writer, CheckpointManifest manifest)
     {
@@ -45,7 +45,7 @@ internal static class CheckpointManifestCodec
 
         writer.Int64(6, manifest.Store.StagedSegments);
         writer.Bytes(5, manifest.State.Span);
-        writer.UInt64(6, manifest.RequestId);
+        TermHistoryCodec.Write(ref writer, 7, manifest.Terms);
     }
 
     public static CheckpointManifest Decode(ReadOnlyMemory<byte> bytes)
@@ -55,7 +55,7 @@ internal static class CheckpointManifestCodec
         RaftConfiguration? configuration = null;
         StoreManifest? store = null;
         var state = Bytes.Empty;
-        var requestId = 0UL;
+        TermHistory? terms = null;
         var reader = new ProtoReader(bytes);
         while (reader.Next())
         {
@@ -76,8 +76,8 @@ internal static class CheckpointManifestCodec
                 case 5:
                     state = reader.Bytes();
                     break;
-                case 6:
-                    requestId = reader.UInt64();
+                case 7:
+                    terms = TermHistoryCodec.Decode(reader.Bytes().Span);
                     break;
                 default:
                     reader.Skip();
@@ -90,7 +90,7 @@ internal static class CheckpointManifestCodec
             throw new MalformedMessageException($"checkpoint {index} of term {term} is incomplete");
         }
 
-        return new CheckpointManifest(index, term, configuration, store, state) { RequestId = requestId };
+        return new CheckpointManifest(index, term, configuration, store, state) { Terms = terms };
     }
 
     private static int Size(RaftConfiguration configuration) => Size(1, configuration.Voters) + Size(3, configuration.Learners);

@@ -8,9 +8,9 @@ namespace ActorEtcd.Persistence.Serialization;
 
 /// <summary>
 /// The wire form of <see cref="PeerMessage"/>. Every message: 1 from, 2 to, 3 term, then its own numbers in the
-/// order of the record from field 4 on; 9 has the term starts of a checkpoint offer; 10 has the details of a recovery status;
+/// order of the record from field 4 on; 9 is reserved; 10 has the details of a recovery status;
 /// 11 and 12 are the incarnations of sender and receiver; 14 is the cluster; 15 is the bulk: entries, proposals or a checkpoint manifest.
-/// The sender's incarnation is followed by its lineage, which earlier releases ignore.
+/// 16 and 17 are the terms and the commit index of the sender's log; 18 is the nonce of the term before the entries.
 /// The last field, 13, is a checksum over all earlier fields and the manifest's name, so that corruption which passes the network's
 /// own checksums never reaches the log.
 /// Invariant: a manifest's fields never change their meaning; a new field gets a new number.
@@ -19,16 +19,15 @@ internal static class RaftMessageCodec
 {
     private const int FirstNumber = 4;
     private const int NumbersMax = 5;
-    private const int TermStartField = 9;
     private const int DetailsField = 10;
     private const int SenderField = 11;
     private const int ReceiverField = 12;
     private const int ChecksumField = 13;
     private const int ClusterField = 14;
     private const int BulkField = 15;
-
-    /// <summary>Index and term, little endian.</summary>
-    private const int TermStartSize = 2 * sizeof(long);
+    private const int TermsField = 16;
+    private const int CommitField = 17;
+    private const int PrevNonceField = 18;
 
     private const long ProbeRequest = 1;
     private const long ProbeResponse = 2;
@@ -81,8 +80,10 @@ internal static class RaftMessageCodec
         var size = ProtoSize.UInt64(1, message.From.Value)
             + ProtoSize.UInt64(2, message.To.Value)
             + ProtoSize.Int64(3, message.Term)
-            + (message.Stamp?.Sender is null ? 0 : ProtoSize.Message(SenderField, Incarnation.Size + Lineage.Size))
+            + (message.Stamp?.Sender is null ? 0 : ProtoSize.Message(SenderField, Incarnation.Size))
             + (message.Stamp?.Receiver is null ? 0 : ProtoSize.Message(ReceiverField, Incarnation.Size))
+            + TermHistoryCodec.Size(TermsField, message.Stamp?.Log?.Terms)
+            + ProtoSize.Int64(CommitField, message.Stamp?.Log?.CommitIndex ?? 0)
             + ProtoSize.UInt64(ClusterField, clusterId);
         for (var i = NumbersOf(message, numbers) - 1; i >= 0; i--)
         {
@@ -96,12 +97,11 @@ internal static class RaftMessageCodec
 
         return size + ChecksumSize + message switch
         {
-            PeerMessage.AppendEntries m => EntryCodec.Size(BulkField, m.Entries),
+            PeerMessage.AppendEntries m => ProtoSize.UInt64(PrevNonceField, m.PrevNonce) + EntryCodec.Size(BulkField, m.Entries),
             PeerMessage.ForwardProposals m => Size(m.Payloads),
             PeerMessage.ForwardConfigurationChange m => ProtoSize.Message(BulkField, m.Change.Length),
             PeerMessage.ForwardedProposalsRefused m => Size(m.Payloads),
-            PeerMessage.InstallSnapshot m => ProtoSize.Message(BulkField, CheckpointManifestCodec.Size(m.Manifest))
-                + (m.TermStarts.Length * ProtoSize.Message(TermStartField, TermStartSize)),
+            PeerMessage.InstallSnapshot m => ProtoSize.Message(BulkField, CheckpointManifestCodec.Size(m.Manifest)),
             PeerMessage.RecoveryStatusReply { Configuration: { } group } => Size(Encode(group)),
             _ => 0,
         };
@@ -128,12 +128,15 @@ internal static class RaftMessageCodec
             RecoveryDetailsCodec.Write(ref writer, details);
         }
 
-        Write(ref writer, SenderField, message.Stamp?.Sender, message.Stamp?.Lineage);
-        Write(ref writer, ReceiverField, message.Stamp?.Receiver, lineage: null);
+        Write(ref writer, SenderField, message.Stamp?.Sender);
+        Write(ref writer, ReceiverField, message.Stamp?.Receiver);
+        TermHistoryCodec.Write(ref writer, TermsField, message.Stamp?.Log?.Terms);
+        writer.Int64(CommitField, message.Stamp?.Log?.CommitIndex ?? 0);
         writer.UInt64(ClusterField, clusterId);
         switch (message)
         {
             case PeerMessage.AppendEntries m:
+                writer.UInt64(PrevNonceField, m.PrevNonce);
                 EntryCodec.Write(ref writer, BulkField, m.Entries);
                 break;
             case PeerMessage.ForwardProposals m:
@@ -146,7 +149,6 @@ internal static class RaftMessageCodec
                 Write(ref writer, m.Payloads);
                 break;
             case PeerMessage.InstallSnapshot m:
-                Write(ref writer, m.TermStarts);
                 writer.MessageHeader(BulkField, CheckpointManifestCodec.Size(m.Manifest));
                 CheckpointManifestCodec.Write(ref writer, m.Manifest);
                 break;
@@ -176,13 +178,13 @@ internal static class RaftMessageCodec
         }
 
         bytes = bytes[..end];
-        Span<long> n = stackalloc long[FirstNumber + NumbersMax];
+        Span<long> n = stackalloc long[PrevNonceField + 1];
         n.Clear();
-        var bulk = DecodeFields(bytes, n, out var sendingCluster, out var stamp, out var details, out var termStarts);
+        var bulk = DecodeFields(bytes, n, out var sendingCluster, out var stamp, out var details);
         var isForeign = sendingCluster != 0 && clusterId != 0 && sendingCluster != clusterId;
         return isForeign
             ? new ForeignPeerMessage(new MemberId((ulong)n[1]), sendingCluster)
-            : Decode(manifest, n, bulk, details, termStarts) with { Stamp = stamp };
+            : Decode(manifest, n, bulk, details) with { Stamp = stamp };
     }
 
     private static uint ChecksumOf(ReadOnlySpan<byte> bytes, string manifest)
@@ -197,12 +199,12 @@ internal static class RaftMessageCodec
     }
 
     private static PeerMessage Decode(
-        string manifest, ReadOnlySpan<long> n, List<ReadOnlyMemory<byte>> bulk, RecoveryDetails? details, List<TermStart>? termStarts)
+        string manifest, ReadOnlySpan<long> n, List<ReadOnlyMemory<byte>> bulk, RecoveryDetails? details)
     {
         var (from, to, term) = (new MemberId((ulong)n[1]), new MemberId((ulong)n[2]), n[3]);
         return manifest switch
         {
-            "AE1" => new PeerMessage.AppendEntries(from, to, term, n[4], n[5], n[6], EntriesOf(bulk, n[4]), n[7]) { PrevRequestId = (ulong)n[8] },
+            "AE1" => new PeerMessage.AppendEntries(from, to, term, n[4], n[5], n[6], EntriesOf(bulk, n[4]), n[7]) { PrevNonce = (uint)n[PrevNonceField] },
             "AR1" => new PeerMessage.AppendReply(from, to, term, n[4] != 0, n[5], n[6], n[7]),
             "HB1" => new PeerMessage.Heartbeat(from, to, term, n[4], n[5], n[6]),
             "HR1" => new PeerMessage.HeartbeatReply(from, to, term, n[4], n[5], n[6]),
@@ -220,7 +222,7 @@ internal static class RaftMessageCodec
             "PR1" => new PeerMessage.PreVoteReply(from, to, term, n[4] != 0),
             "RV1" => new PeerMessage.RequestVote(from, to, term, n[4], n[5], n[6] != 0),
             "VR1" => new PeerMessage.VoteReply(from, to, term, n[4] != 0),
-            "IS1" or "IS2" => new PeerMessage.InstallSnapshot(from, to, term, ManifestOf(bulk)) { TermStarts = [.. termStarts ?? []] },
+            "IS1" or "IS2" => new PeerMessage.InstallSnapshot(from, to, term, ManifestOf(bulk)),
             "IR1" => new PeerMessage.InstallSnapshotReply(from, to, term, n[4] != 0, n[5]),
             "TN1" => new PeerMessage.TimeoutNow(from, to, term),
             "RS1" => new PeerMessage.RequestRecoveryStatus(from, to, n[4]),
@@ -237,7 +239,7 @@ internal static class RaftMessageCodec
     /// <summary>Writes the message's own numeric fields in order, and returns their count.</summary>
     private static int NumbersOf(PeerMessage message, Span<long> n) => message switch
     {
-        PeerMessage.AppendEntries m => Fill(n, m.PrevIndex, m.PrevTerm, m.CommitIndex, m.MatchIndex, (long)m.PrevRequestId),
+        PeerMessage.AppendEntries m => Fill(n, m.PrevIndex, m.PrevTerm, m.CommitIndex, m.MatchIndex),
         PeerMessage.AppendReply m => Fill(n, m.Accepted ? 1 : 0, m.Index, m.HintIndex, m.HintTerm),
         PeerMessage.Heartbeat m => Fill(n, m.CommitIndex, m.ReadRound, m.SentAtTicks),
         PeerMessage.HeartbeatReply m => Fill(n, m.CommitIndex, m.ReadRound, m.SentAtTicks),
@@ -271,26 +273,24 @@ internal static class RaftMessageCodec
         Span<long> numbers,
         out ulong clusterId,
         out IncarnationStamp? stamp,
-        out RecoveryDetails? details,
-        out List<TermStart>? termStarts)
+        out RecoveryDetails? details)
     {
         details = null;
-        termStarts = null;
         Incarnation? sender = null, receiver = null;
-        Lineage lineage = default;
+        TermHistory? terms = null;
         clusterId = 0;
         List<ReadOnlyMemory<byte>> bulk = [];
         var reader = new ProtoReader(bytes);
         while (reader.Next())
         {
-            if (reader.Field is >= 1 and < FirstNumber + NumbersMax)
+            if (reader.Field is (>= 1 and < FirstNumber + NumbersMax) or CommitField or PrevNonceField)
             {
                 var field = reader.Field;
                 numbers[field] = reader.Int64();
             }
-            else if (reader.Field == TermStartField)
+            else if (reader.Field == TermsField)
             {
-                (termStarts ??= []).Add(TermStartOf(reader.Bytes().Span));
+                terms = TermHistoryCodec.Decode(reader.Bytes().Span);
             }
             else if (reader.Field == DetailsField)
             {
@@ -298,9 +298,7 @@ internal static class RaftMessageCodec
             }
             else if (reader.Field == SenderField)
             {
-                var encoded = reader.Bytes().Span;
-                sender = Incarnation.Read(encoded);
-                lineage = Lineage.Read(encoded[Incarnation.Size..]);
+                sender = Incarnation.Read(reader.Bytes().Span);
             }
             else if (reader.Field == ReceiverField)
             {
@@ -320,35 +318,20 @@ internal static class RaftMessageCodec
             }
         }
 
-        stamp = sender is null && receiver is null ? null : new IncarnationStamp(sender, receiver) { Lineage = lineage };
+        var log = terms is null ? null : new LogSummary(numbers[CommitField], terms);
+        stamp = sender is null && receiver is null && log is null ? null : new IncarnationStamp(sender, receiver) { Log = log };
         return bulk;
     }
 
-    private static void Write(ref ProtoWriter writer, int field, Incarnation? incarnation, Lineage? lineage)
+    private static void Write(ref ProtoWriter writer, int field, Incarnation? incarnation)
     {
         if (incarnation is { } value)
         {
-            Span<byte> bytes = stackalloc byte[Incarnation.Size + Lineage.Size];
+            Span<byte> bytes = stackalloc byte[Incarnation.Size];
             value.Write(bytes);
-            lineage?.Write(bytes[Incarnation.Size..]);
-            writer.Message(field, lineage is null ? bytes[..Incarnation.Size] : bytes);
+            writer.Message(field, bytes);
         }
     }
-
-    private static void Write(ref ProtoWriter writer, ImmutableArray<TermStart> starts)
-    {
-        Span<byte> bytes = stackalloc byte[TermStartSize];
-        foreach (var start in starts)
-        {
-            BinaryPrimitives.WriteInt64LittleEndian(bytes, start.Index);
-            BinaryPrimitives.WriteInt64LittleEndian(bytes[sizeof(long)..], start.Term);
-            writer.Message(TermStartField, bytes);
-        }
-    }
-
-    private static TermStart TermStartOf(ReadOnlySpan<byte> bytes) => bytes.Length < TermStartSize
-        ? throw new MalformedMessageException($"the start of a term has {TermStartSize} bytes, not {bytes.Length}")
-        : new TermStart(BinaryPrimitives.ReadInt64LittleEndian(bytes), BinaryPrimitives.ReadInt64LittleEndian(bytes[sizeof(long)..]));
 
     private static ImmutableArray<ReadOnlyMemory<byte>> Encode(RaftConfiguration group) => [.. group.Voters.Select(Encode)];
 

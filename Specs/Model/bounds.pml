@@ -81,9 +81,6 @@
 #ifndef MAY_SWAP
 #define MAY_SWAP 0  /* the founders go back to copies, and the last one later gets its given-up disk again */
 #endif
-#ifndef MAY_SWAP_LIVE
-#define MAY_SWAP_LIVE 0  /* the same with snapshots of three running founders, so the given-up history has no run of its own */
-#endif
 #ifndef MAY_REMOVE
 #define MAY_REMOVE 0
 #endif
@@ -101,6 +98,7 @@
 #define REPORTS_OUTLIVE_LOSS
 #define PENDING_CHANGE_IGNORED
 #define COMMIT_PASSES_CHANGE
+#define HISTORIES_UNCOMPARED
 #define RECOVERING_COUNTS
 #define CHECK_OUTLIVES_LIST
 #endif

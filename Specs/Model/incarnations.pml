@@ -5,7 +5,6 @@
 
 inline start(p) {
     mem[p].up = 1;
-    mem[p].first_length = (MAY_FORK -> disk[p].length : 0);
     mem[p].group = (disk[p].recovering -> (disk[p].commit > 0 -> GROUP(p) : TRUE_GROUP) : 0);
     informed[ID(p)] = 0;
 #ifdef RUNS_SHARE_INCARNATION
@@ -36,12 +35,6 @@ inline connect(p, q) {
 #endif
 }
 
-#ifdef COMMITTED_COPY_RECOVERS
-#define HAS_COMMITTED(p) 0
-#else
-#define HAS_COMMITTED(p) (mem[p].voted && disk[p].commit > mem[p].first_length)
-#endif
-
 /* A flag that was left on forces nothing at a member that has never had a peer. */
 #ifdef LEFT_ON_FORCES
 #define IS_FORCED(p) (HAS(forked, p) && (MAY_FORCE_FORK || FLAG_LEFT_ON))
@@ -60,8 +53,7 @@ inline dismiss(member, peer) {
 inline on_contradicted(member) {
     no_bystander_recovers(member);
     if
-    :: !IS_ALONE(member) && (DIRECTORY(k) == DIRECTORY(disk[member].own) -> !HAS_COMMITTED(member) : !HAS_DATA(member)) ->
-        no_fork_recovers(member);
+    :: !IS_ALONE(member) && (DIRECTORY(k) == DIRECTORY(disk[member].own) || !HAS_DATA(member)) ->
         disk[member].recovering = 1;
         mem[member].group = GROUP(member);
         become_follower(member)
@@ -69,16 +61,35 @@ inline on_contradicted(member) {
     fi
 }
 
+/* HistoryCheck. Only the scenarios that can have two histories pay for it. */
+#define MAY_SPLIT (MAY_FORK || COPIES > 1)
+hidden int is_other, at;
+
+inline compare_logs(p, q) {
+    is_other = 0;
+#if MAY_SPLIT && !defined(HISTORIES_UNCOMPARED)
+    is_other = TERM_AT(p, BOTH_COMMITTED(p, q)) != TERM_AT(q, BOTH_COMMITTED(p, q));
+#ifndef TERMS_WITHOUT_NONCE
+    for (at : 0 .. (is_put_back -> disk[p].length * disk[q].length : 0) - 1) {
+        i = (disk[p].log[at / disk[q].length] ^ disk[q].log[at % disk[q].length]);
+        is_other = is_other || (TERM_OF(i) == 0 && i >= NONCE_UNIT)
+    }
+#endif
+#endif
+    skip
+}
+
 /* Whether the receiver handles a message. */
 inline admit(sender, receiver) {
     k = disk[receiver].seen[ID(sender)];
     ok = mem[sender].up && mem[receiver].up && !IGNORES(receiver, sender) && (disk[sender].recovering || k == 0 || FOLLOWS(disk[sender].own, k));
-#if MAY_SWAP
-#ifndef RUNS_ONLY_COUNTED
-    ok = ok && (disk[sender].recovering || disk[receiver].recovering || !EXCLUDES(sender, k) || !EXCLUDES(receiver, disk[sender].seen[ID(receiver)]));
-#endif
-    forks_detected = !ok || HAS(given_up, sender) == HAS(given_up, receiver);
-    assert(forks_detected);
+#if MAY_SPLIT
+    compare_logs(sender, receiver);
+    ok = ok && !is_other;
+    if
+    :: ok -> no_histories_mix(sender, receiver)
+    :: else
+    fi;
 #endif
     if
     :: ok && !disk[sender].recovering ->
@@ -89,7 +100,6 @@ inline admit(sender, receiver) {
         :: k == disk[receiver].own -> disk[receiver].unconfirmed = 0
 #else
         :: k == disk[receiver].own && !mem[receiver].renewed && !disk[receiver].recovering ->
-            disk[receiver].lineage = (MAY_SWAP -> disk[receiver].lineage % 256 * 16 + k % 16 : 0);
             disk[receiver].own = NEXT_RUN(k, NONCE(receiver));
             mem[receiver].renewed = 1
 #endif

@@ -28,7 +28,7 @@ inline found() {
     }
     mem[0].role = LEADER;
     for (a : 0 .. VOTERS - 1) { for (b : 0 .. VOTERS - 1) { meet(a, b) } }
-#if MAY_RETURN || MAY_SWAP || MAY_SWAP_LIVE
+#if MAY_RETURN || MAY_SWAP
     for (a : 0 .. VOTERS - 1) { copy_disk(copy[a], disk[a]) }
 #endif
     skip
@@ -56,7 +56,7 @@ active proctype cluster() {
         STEP(p < q && mem[p].up && mem[q].up, meet(p, q))
         STEP(p == q && HAS(CANDIDATES, ID(p)) && MAY_CAMPAIGN(p) && !LEADS(p) && disk[p].term < TERM_MAX && HAS_ROOM(p), campaign(p))
         STEP(mem[p].role == CANDIDATE && HAS(GROUP(p) & ~mem[p].votes, ID(q)) && mem[q].up && MAY_TAKE_PART(p) && MAY_TAKE_PART(q), request_vote(p, q))
-        STEP(p != q && LEADS(p) && mem[q].up && !HAS(given_up, q), replicate(p, q))
+        STEP(p != q && LEADS(p) && mem[q].up, replicate(p, q))
         STEP(p == q && LEADS(p) && disk[p].commit < disk[p].length, count_replicas(p))
         STEP(p == q && LEADS(p) && HAS_ROOM(p) && writes < WRITES_MAX, writes++; append(p, NEXT_GROUP(p)))
         STEP(p != q && mem[p].up && disk[p].recovering && mem[q].up && MAY_TAKE_PART(q), ask_status(p, q))
@@ -80,12 +80,8 @@ active proctype cluster() {
         STEP(p == q && HAS(given_up, p) && !mem[p].up && HAS_SERVED(0) && HAS_SERVED(1), start(p))
 #endif
 #if MAY_SWAP
-        STEP(p + q == 0 && MAY_ACT && disk[CLONE].own == 0 && HAS_MET_SINCE_COPY(1, 0), shelve_disk())
-        STEP(p + q == 0 && MAY_ACT && disk[CLONE].own != 0 && given_up == 0 && HAS_MET_SINCE_COPY(0, 1), swap_disk(1))
-#endif
-#if MAY_SWAP_LIVE
-        STEP(p + q == 0 && actions == 0 && disk[2].commit > 1 && disk[2].commit == disk[2].length, shelve_disk())
-        STEP(p + q == 0 && actions == 1 && HAS_MET_SINCE_COPY(0, 2) && HAS_MET_SINCE_COPY(1, 2) && END(0) < END(CLONE) && END(1) < END(CLONE), swap_disk(2); stale = BIT(2))
+        STEP(p + q == 0 && MAY_ACT && !is_put_back && HAS_SERVED(VOTERS - 1), shelve_disk())
+        STEP(p + q == 0 && MAY_ACT && is_put_back && given_up == 0 && HAS_SERVED(0) && HAS_SERVED(VOTERS - 2), swap_disk(VOTERS - 1))
 #endif
         STEP(p == q && IS_MEMBER && MAY_CLONE && MAY_ACT && disk[CLONE].own == 0 && stale == 0 && mem[p].up, start_clone(p, 0))
         STEP(p == q && IS_MEMBER && MAY_MOVE && MAY_ACT && disk[CLONE].own == 0 && stale == 0 && mem[p].up, start_clone(p, 1))

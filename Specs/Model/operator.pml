@@ -64,6 +64,7 @@ inline take_copy(p, is_cold) {
 }
 
 inline roll_back(p) {
+    is_put_back = MAY_SPLIT;
     copy_disk(disk[p], copy[p % COPIES]);
     lose(p);
     start(p)
@@ -83,7 +84,7 @@ inline roll_back_all() {
 /* The founders go back to the copies from their first run. */
 inline give_up_history() {
     actions++;
-    committed_length = 0; led_terms = BIT(1);
+    committed_length = 0; led_terms = BIT(1); is_put_back = 1;
     for (j : 0 .. LOG_ROOM - 1) { committed[j] = 0 }
     for (j : 0 .. VOTERS - 1) { stop(j); copy_disk(disk[j], copy[j % COPIES]); record_commit(j); start(j) }
     skip
@@ -108,10 +109,8 @@ inline swap_disk(p) {
     start(p)
 }
 
-#define HAS_MET_SINCE_COPY(p, q) (disk[p].seen[q] != copy[q].own)
-
-/* A founder has committed an entry that contradicts the added member's log, and has caught up or restarted past the lost run. Otherwise it is a listed case. */
-#define HAS_SERVED(p)   (disk[p].commit > 1 && TERM_AT(p, 2) != TERM_AT(VOTERS, 2) && (mem[p].current || !CONTRADICTS(VOTERS, p)))
+/* Until a member has committed an entry since the copies, it is a listed case. */
+#define HAS_SERVED(p)   (disk[p].commit > 1)
 
 /* A copy runs at another address: beside the original, or as the moved member. */
 inline start_clone(p, is_move) {

@@ -13,6 +13,12 @@ inline adopt_term(member, newer) {
 #define MAY_SUPPORT(p, end) ((end) >= END(p) && (!disk[p].recovering || (mem[p].informed && (end) >= mem[p].floor)))
 #endif
 
+#ifdef HISTORIES_UNCOMPARED
+#define HAS_COMMITTED_OF(p, q) 1
+#else
+#define HAS_COMMITTED_OF(p, q) (TERM_AT(p, disk[q].commit) == TERM_AT(q, disk[q].commit))
+#endif
+
 #define MAY_CAMPAIGN(p) (mem[p].up && HAS(GROUP(p), ID(p)) && MAY_SUPPORT(p, END(p)) && !HAS(forked, p))
 
 inline count_replicas(p) {
@@ -41,15 +47,18 @@ inline count_replicas(p) {
     fi
 }
 
+#define TERM_NONCE(p) (TERM_AT(p, disk[p].length) == disk[p].term -> disk[p].log[disk[p].length - 1] / NONCE_UNIT \
+    : is_put_back * (1 + ID(p) + IDS * HAS(given_up, p)))
+
 inline append(leader, after) {
-    disk[leader].log[disk[leader].length] = ENTRY(disk[leader].term, after);
+    disk[leader].log[disk[leader].length] = ENTRY(disk[leader].term, after) + NONCE_UNIT * TERM_NONCE(leader);
     disk[leader].length++
 }
 
 inline count_votes(p) {
     if
     :: mem[p].role == CANDIDATE && IS_QUORUM(mem[p].votes, GROUP(p)) ->
-#if MAY_SWAP_LIVE
+#if MAY_SWAP
         forks_detected = !HAS(given_up, p);
         assert(forks_detected);
 #endif
@@ -85,7 +94,7 @@ inline request_vote(p, q) {
     :: ok && mem[p].role == CANDIDATE && disk[p].term >= disk[q].term ->
         adopt_term(q, disk[p].term);
         if
-        :: disk[q].vote == 0 && MAY_SUPPORT(q, END(p)) && disk[q].term > mem[q].voted_through ->
+        :: disk[q].vote == 0 && MAY_SUPPORT(q, END(p)) && HAS_COMMITTED_OF(p, q) && disk[q].term > mem[q].voted_through ->
             disk[q].vote = ID(p) + 1;
             record_vote(q);
             mem[p].votes = mem[p].votes | BIT(ID(q));
@@ -101,9 +110,7 @@ inline contradict(p, q) {
     acknowledged_writes_kept = is_split || HAS(ahead, q) || given_up != 0;
     assert(acknowledged_writes_kept);
     if
-#ifndef UNLISTED_LEADER_STOPS
     :: !disk[q].recovering && HAS(GROUP(q), ID(q)) && !LISTS(q, p) -> dismiss(q, p)
-#endif
     :: else ->
         bystanders_left_alone = given_up == 0 || HAS(given_up, q);
         assert(bystanders_left_alone);
@@ -145,7 +152,9 @@ inline replicate(p, q) {
 #endif
     exchange(p, q);
     no_fork_serves_beside(p, q);
+    compare_logs(p, q);
     if
+    :: is_other && mem[p].up && mem[q].up && !disk[p].recovering && !CONTRADICTS(q, p) && !IGNORES(q, p) -> contradict(p, q)
     :: ok && disk[p].term < disk[q].term -> adopt_term(p, disk[q].term)
     :: ok && disk[p].term >= disk[q].term && mem[p].role == LEADER && (!disk[q].recovering || mem[q].informed) ->
         adopt_term(q, disk[p].term);

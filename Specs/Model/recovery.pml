@@ -82,26 +82,9 @@ inline ask_status(p, q) {
         }
         best = 0;
         for (j : 0 .. IDS - 1) { best = (HAS(voters, j) && mem[p].ends[j] > best -> mem[p].ends[j] : best) }
-#ifndef AHEAD_RECOVERS
-        /* HistoryCheck: no older copy has committed more than an intact quorum holds. */
-        if
-        :: (sound && !mem[p].informed && IS_QUORUM(mem[p].group & ~mem[p].lost & ~BIT(ID(p)), mem[p].group)
-            && TERM_AT(p, disk[p].commit) * 16 + disk[p].commit > best) ->
-            sound = 0;
-            if
-            :: mem[q].role == LEADER -> stop(p)
-            :: else
-            fi
-        :: else
-        fi;
-#endif
         if
         :: sound ->
             mem[p].floor = best;
-#if COPIES > 1 && MAY_LEARN && !defined(TERMS_REUSED)
-            /* Skips every term that a learner can have seen. */
-            adopt_term(p, TERM_MAX);
-#endif
             mem[p].voted_through = (mem[p].informed -> mem[p].voted_through : disk[p].term);
             mem[p].informed = 1
         :: else

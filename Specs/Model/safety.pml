@@ -10,18 +10,10 @@ inline record_leader(p) {
 
 /* The writes that a fork loses are a listed loss, so the two invariants around this end with a stale member's vote. */
 inline record_vote(p) {
-    mem[p].voted = MAY_FORK;
     is_split = is_split || (MAY_FORK && HAS(stale, p) && !disk[p].recovering)
 }
 
 inline record_commit(p) {
-#if MAY_FORK
-    if
-    :: (HAS(stale, p) && mem[p].voted && !disk[p].recovering && disk[p].commit > 0
-        && disk[p].log[disk[p].commit - 1] != copy[0].log[disk[p].commit - 1]) -> diverged = diverged | BIT(p)
-    :: else
-    fi;
-#endif
     for (i : 0 .. (HAS(given_up, p) -> 0 : disk[p].commit) - 1) {
         acknowledged_writes_kept = is_split || i >= committed_length || committed[i] == disk[p].log[i];
         assert(acknowledged_writes_kept);
@@ -38,8 +30,10 @@ inline no_bystander_recovers(p) {
     skip
 }
 
-inline no_fork_recovers(p) {
-    forks_detected = !HAS(diverged, p);
+/* A member handles a message only if its sender has committed the same entries. */
+inline no_histories_mix(p, q) {
+    forks_detected = 1;
+    for (i : 0 .. BOTH_COMMITTED(p, q) - 1) { forks_detected = forks_detected && disk[p].log[i] == disk[q].log[i] }
     assert(forks_detected)
 }
 

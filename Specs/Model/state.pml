@@ -27,14 +27,10 @@
 #define FOLLOWS(i, earlier) (RECOVERIES(i) > RECOVERIES(earlier) || (i) == (earlier) \
     || (RECOVERIES(i) == RECOVERIES(earlier) && DIRECTORY(i) == DIRECTORY(earlier) && STARTS(i) > STARTS(earlier)))
 
-/* Whether the disk of p is known not to continue a run. Its lineage has the nonces of three earlier ones. */
-#define RUNS_SINCE(p, i)    (RECOVERIES(disk[p].own) == RECOVERIES(i) -> STARTS(disk[p].own) - STARTS(i) : 0)
-#define NONCE_AT(p, runs)   ((runs) > 0 && (runs) < 4 -> (disk[p].lineage >> (4 * (runs) - 4)) % 16 : 0)
-#define EXCLUDES(p, i)      ((i) != 0 && (!FOLLOWS(disk[p].own, i) || (NONCE_AT(p, RUNS_SINCE(p, i)) != 0 && NONCE_AT(p, RUNS_SINCE(p, i)) != (i) % 16)))
-
 /* An entry is its term and the voters after it. Every entry stands for a write, so two at one index would share a revision. */
 #define ENTRY(term, voters) ((term) * 32 + (voters))
-#define TERM_OF(entry)      ((entry) / 32)
+#define TERM_OF(entry)      ((entry) / 32 % 32)
+#define NONCE_UNIT          1024    /* above that is the nonce of the leader's run, kept only where a history is given up */
 #define VOTERS_OF(entry)    ((entry) % 32)
 
 typedef Disk {
@@ -44,7 +40,6 @@ typedef Disk {
     byte commit;            /* committed entries are applied at once */
     short log[LOG_ROOM];
     short own;              /* this member's incarnation */
-    short lineage;          /* kept only with MAY_SWAP */
     short seen[IDS];        /* the latest of each peer */
     byte dismissed;         /* the unlisted peers that it ignores */
     bit recovering;
@@ -56,8 +51,6 @@ typedef Memory {
     bit renewed;            /* this run has taken its own incarnation */
     bit informed;           /* recovery: the reports suffice */
     bit current;            /* this run has committed all that a leader had; kept only with MAY_RETURN */
-    bit voted;              /* in this run; kept only with MAY_FORK, like the next */
-    byte first_length;      /* of the log when this run began */
     byte role;
     byte votes;
     byte match[IDS];
@@ -86,9 +79,9 @@ byte committed_length;
 short led_terms;
 byte stale;                 /* the processes whose disks lack what their members had stored */
 byte forked;                /* the stale ones that take themselves for the only voter */
-byte diverged;              /* the stale ones that have voted, and then committed entries that their copies lacked */
 byte ahead;                 /* the learners that have committed entries which the operator has given up */
 byte given_up;              /* the members whose disks are from a history which the operator has given up */
+bit is_put_back;            /* copies were put back that may use a term again */
 bit is_split;               /* a stale member has voted, so there may be two histories */
 byte gone;                  /* the members that never run again */
 byte informed[IDS];        /* the peers that have met a member since it last started, grew the cluster or was copied */
@@ -101,6 +94,7 @@ byte informed[IDS];        /* the peers that have met a member since it last sta
 #define TRUE_GROUP      VOTERS_OF(committed[committed_length - 1])
 #define HAS_DATA(p)     (disk[p].length > 1)
 #define LISTS(p, q)     HAS(GROUP(p) | NEXT_GROUP(p), ID(q))
+#define BOTH_COMMITTED(p, q) (disk[p].commit < disk[q].commit -> disk[p].commit : disk[q].commit)
 #define IS_ALONE(p)     (GROUP(p) == BIT(ID(p)))
 
 /* The end of a log as one number, so that the greater is the more up to date. */
@@ -111,7 +105,7 @@ hidden int i, j, k, ok, set, sound, best, voters;
 hidden Disk no_disk;
 
 inline copy_disk(to, from) {
-    to.term = from.term; to.vote = from.vote; to.length = from.length; to.commit = from.commit; to.lineage = from.lineage;
+    to.term = from.term; to.vote = from.vote; to.length = from.length; to.commit = from.commit;
     to.own = from.own; to.dismissed = from.dismissed; to.recovering = from.recovering; to.unconfirmed = from.unconfirmed;
     for (i : 0 .. LOG_ROOM - 1) { to.log[i] = from.log[i] }
     for (i : 0 .. IDS - 1) { to.seen[i] = from.seen[i] }
@@ -132,7 +126,7 @@ inline forget_reports(p) {
 }
 
 inline stop(p) {
-    mem[p].up = 0; mem[p].renewed = 0; mem[p].holders = 0; mem[p].current = 0; mem[p].voted = 0; mem[p].first_length = 0;
+    mem[p].up = 0; mem[p].renewed = 0; mem[p].holders = 0; mem[p].current = 0;
     become_follower(p);
     forget_reports(p)
 }

@@ -1,115 +1,96 @@
-using System.Collections.Immutable;
 using ActorEtcd.Log;
-using ActorEtcd.Messages;
 using ActorEtcd.Raft;
 using Xunit;
 using static ActorEtcd.Specs.Actors.Raft.CoreMember;
 
 namespace ActorEtcd.Specs.Actors.Raft;
 
-/// <summary>A follower meets the leader of a quorum that has served after losing data, on the pure core.</summary>
+/// <summary>A member meets a peer of another history, on the pure core. Its own entries are all in a checkpoint at index 50.</summary>
 public sealed class HistoryCheckSpec
 {
-    [Theory]
-    [InlineData(1)]
-    [InlineData(3)]
-    public void Follower_with_another_command_before_the_entries_of_the_leader_stops_and_keeps_its_log(long commit)
-    {
-        var leader = new CoreMember(recovered: Log(1, Put(1, 10), Put(2, 21))).Lead();
-        var follower = Start(Log(commit, Put(1, 10), Put(2, 20), Put(3, 30))).Receive(Turned(leader.Sent<PeerMessage.AppendEntries>().First()));
-        Assert.Equal(2, Assert.Single(Stops(follower)).DiffersAt);
-        Assert.Equal((3, 2), (follower.State.Log.LastIndex, follower.State.Log.LastTerm));
-        Assert.Empty(follower.Flush().Sent<PeerMessage.AppendReply>());
-    }
-
-    [Fact]
-    public void Follower_with_another_command_among_the_entries_of_the_leader_stops()
-    {
-        var follower = Start(Log(3, Put(1, 10), Put(2, 20), Put(3, 30))).Receive(Append(2, 1, 2, 3, Put(2, 20), Put(3, 31)));
-        Assert.Equal(3, Assert.Single(Stops(follower)).DiffersAt);
-    }
+    private static readonly Incarnation Own = new(DirectoryId: 1, Recoveries: 0, Starts: 5, Nonce: 50);
+    private static readonly Incarnation Peer = new(DirectoryId: 2, Recoveries: 0, Starts: 7, Nonce: 70);
+    private static readonly TermStart Shared = new(1, 2, Nonce: 20);
+    private static readonly TermStart Latest = new(10, 3, Nonce: 30);
 
     [Theory]
-    [InlineData(20, 21, true)]
-    [InlineData(20, 20, false)]
-    [InlineData(0, 21, false)]
-    [InlineData(20, 0, false)]
-    public void Follower_that_started_from_a_checkpoint_stops_only_if_it_ends_with_another_command(ulong own, ulong leaders, bool stops)
-    {
-        PeerMessage[] offers =
-        [
-            Append(2, 2, 2, 2) with { PrevRequestId = leaders },
-            new PeerMessage.InstallSnapshot(Second, Me, 2, Manifest(2, 2) with { RequestId = leaders }),
-        ];
-        Assert.All(offers, offer => Assert.Equal(stops, Stops(Start(Log(2) with { Manifest = Manifest(2, 2) with { RequestId = own } }).Receive(offer)).Any()));
-    }
+    [InlineData(90, 10, 3, 30, false)]
+    [InlineData(12, 10, 3, 30, false)]
+    [InlineData(90, 10, 3, 0, false)]
+    [InlineData(9, 10, 4, 40, false)]
+    [InlineData(10, 10, 4, 40, true)]
+    [InlineData(90, 60, 4, 40, true)]
+    [InlineData(90, 10, 3, 31, true)]
+    [InlineData(9, 10, 3, 31, true)]
+    public void Log_is_of_another_history_if_it_differs_where_both_have_committed_or_in_the_leader_of_a_term(long commit, long index, long term, uint nonce, bool isOther) =>
+        Assert.Equal(isOther, HistoryCheck.IsOther(Start().State.Log, Stamp(commit, new(index, term, nonce)).Log!));
 
     [Fact]
-    public void Follower_with_a_no_op_where_the_leader_has_a_command_stops() =>
-        Assert.Single(Stops(Start(Log(1, new LogEntry(1, 2, EntryKind.NoOp, default))).Receive(Append(2, 1, 2, 1) with { PrevRequestId = 10 })));
-
-    [Fact]
-    public void Follower_accepts_its_command_in_other_bytes_an_entry_without_an_id_and_a_later_term()
+    public void Peer_of_another_history_that_saw_a_later_run_starts_no_recovery_and_is_not_recorded()
     {
-        PeerMessage[] offers =
-        [
-            Append(2, 1, 2, 1, Put(2, 20, "salted again")) with { PrevRequestId = 10 },
-            Append(2, 1, 2, 1, Entry(2, 2)),
-            Append(2, 3, 2, 1) with { PrevRequestId = 30 },
-            Append(3, 1, 2, 1, Put(2, 21) with { Term = 3 }),
-        ];
-        Assert.All(offers, static offer =>
-        {
-            var follower = Start(Log(1, Put(1, 10), Put(2, 20), Entry(3, 2))).Receive(offer);
-            Assert.Empty(Stops(follower));
-            Assert.True(follower.State.VerifiedIndex >= 2);
-        });
+        var stamp = Stamp(90, Latest with { Nonce = 31 }) with { Receiver = Own with { Starts = 9 } };
+        var member = Start().Receive(new PeerMessage.Probe(Second, Me, 90, 3, IsResponse: false) { Stamp = stamp });
+        Assert.Contains(new RaftEffect.PeerRejected(Second, Peer, IsMutual: true), member.Effects);
+        Assert.Null(member.State.Recovery);
+        Assert.Empty(member.State.Incarnations!.Table.Peers);
     }
 
     [Theory]
-    [InlineData(2, false)]
-    [InlineData(3, true)]
-    public void Checkpoint_is_refused_if_the_leader_had_another_term_at_the_commit_index(long commit, bool stops)
+    [InlineData(9)]
+    [InlineData(90)]
+    public void Candidate_with_a_later_term_of_another_history_gets_no_vote(long commit)
     {
-        var leader = new CoreMember(recovered: Log(2, Put(1, 10), Put(2, 20)), adjust: static s => s with { CatchUpEntries = 0 }).LeadOpenly();
-        leader.Propose("a", "b").Flush().Accept(Second, 5).Do(static (s, fx) => RaftCore.Applied(s, 5, fx));
-        leader.Do(static (s, fx) => RaftCore.CheckpointSaved(s, Manifest(5, 3), fx));
-        leader.Receive(new PeerMessage.HeartbeatReply(Third, Me, 3, commit, 0, leader.State.Now.Ticks));
+        var request = new PeerMessage.RequestVote(Second, Me, 9, 90, 8, Transfer: false);
+        Assert.Equal(Second, Start().After(2500).Receive(request with { Stamp = Stamp(commit, Latest) }).State.Vote);
+        Assert.True(Start().After(2500).Receive(request with { Stamp = Stamp(commit, new(10, 8, 80)) }).State.Vote.IsNone);
+    }
 
-        var follower = Start(Log(commit, Put(1, 10), Put(2, 20), Put(3, 30))).Receive(Turned(leader.SentOne<PeerMessage.InstallSnapshot>()));
-        Assert.Equal((stops, !stops), (Stops(follower).Any(), follower.Effects.OfType<RaftEffect.FetchCheckpoint>().Any()));
+    [Theory]
+    [InlineData(30, false)]
+    [InlineData(0, false)]
+    [InlineData(31, true)]
+    public void Entries_and_checkpoints_stop_a_follower_only_if_another_run_led_its_term(uint nonce, bool stops)
+    {
+        var follower = Start().Receive(Append(3, 50, 3, 50, Entry(51, 3)) with { PrevNonce = nonce });
+        Assert.Equal((stops, stops ? 50 : 51), (Stops(follower), follower.State.Log.LastIndex));
+
+        follower = Start().Receive(new PeerMessage.InstallSnapshot(Second, Me, 3, Manifest(90, 3)) { Stamp = Stamp(90, Latest with { Nonce = nonce }) });
+        Assert.Equal((stops, !stops), (Stops(follower), follower.Effects.OfType<RaftEffect.FetchCheckpoint>().Any()));
     }
 
     [Fact]
-    public void Checkpoint_is_fetched_if_the_leader_does_not_know_its_term_at_the_commit_index()
+    public void Follower_sends_its_summary_until_it_has_matched_the_leader()
     {
-        var offer = new PeerMessage.InstallSnapshot(Second, Me, 3, Manifest(9, 3));
-        Assert.All(
-            [offer, offer with { TermStarts = [new(8, 3)] }],
-            static each => Assert.Single(Start(Log(2, Put(1, 10), Put(2, 20))).Receive(each).Effects.OfType<RaftEffect.FetchCheckpoint>()));
+        var (follower, read) = (Start().Receive(new PeerMessage.Heartbeat(Second, Me, 3, 50, 0, 0)), new PeerMessage.RequestReadIndex(Me, Second, 1));
+        Assert.NotNull(HistoryCheck.SummaryFor(follower.State, read));
+        Assert.Null(HistoryCheck.SummaryFor(follower.Receive(Append(3, 50, 3, 50)).State, read));
     }
 
     [Fact]
-    public void Term_starts_follow_truncation_and_an_installed_checkpoint()
+    public void Term_history_follows_truncation_and_an_installed_checkpoint()
     {
         var log = new RaftLog(4, 2);
         log.Append([Entry(5, 2), Entry(6, 3), Entry(7, 4)]);
         log.TruncateFrom(6);
-        log.Append([Entry(6, 5)]);
-        Assert.Equal([new(4, 2), new(6, 5)], log.TermStarts.ToArray());
-        log.Reset(9, 6);
-        Assert.Equal(new(9, 6), Assert.Single(log.TermStarts));
+        log.Append([new LogEntry(6, 5, EntryKind.NoOp, TermHistory.Encode(55))]);
+        Assert.Equal([new(4, 2), new(6, 5, 55)], log.Terms.Starts.ToArray());
+        log.Reset(50, 3, new([Shared, Latest]));
+        Assert.Equal([Shared, Latest], log.Terms.Starts.ToArray());
     }
 
-    private static LogEntry Put(long index, ulong requestId, string value = "v") =>
-        new(index, 2, EntryKind.Command, CommandCodec.Encode(requestId, new PutRequest(Bytes.FromUtf8("k"), Bytes.FromUtf8(value), LeaseId.None)));
+    [Fact]
+    public void Term_history_keeps_only_the_latest_terms()
+    {
+        var terms = Enumerable.Range(1, TermHistory.TermsMax + 1).Aggregate(TermHistory.From(0, 0), static (earlier, n) => earlier.After(Entry(n, n)));
+        Assert.Null(terms.At(1));
+        Assert.Equal(new TermStart(2, 2), terms.At(2));
+    }
 
-    private static LogRecovered Log(long commit, params ImmutableArray<LogEntry> entries) => new(2, MemberId.None, null, entries, commit);
+    private static IncarnationStamp Stamp(long commit, TermStart latest) => new(Peer, null) { Log = new(commit, new([Shared, latest])) };
 
-    private static PeerMessage Turned(PeerMessage message) => message with { From = Second, To = Me };
+    private static CoreMember Start() => new(
+        recovered: new(3, MemberId.None, Manifest(50, 3) with { Terms = new([Shared, Latest]) }, [], 50),
+        adjust: static settings => settings with { Incarnations = new MemoryIncarnationStore(IncarnationTable.New(1) with { Own = Own }) });
 
-    private static CoreMember Start(LogRecovered log) =>
-        new(recovered: log, adjust: static settings => settings with { Incarnations = new MemoryIncarnationStore(IncarnationTable.New(1)) });
-
-    private static IEnumerable<RaftEffect.StopForConflict> Stops(CoreMember member) => member.Effects.OfType<RaftEffect.StopForConflict>();
+    private static bool Stops(CoreMember member) => member.Effects.OfType<RaftEffect.StopForConflict>().Any();
 }

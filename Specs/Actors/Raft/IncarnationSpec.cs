@@ -87,37 +87,6 @@ public sealed class IncarnationSpec
         Assert.Contains(new RaftEffect.StopForConflict(Second, IsForked: true), Save(member).Effects);
     }
 
-    [Theory]
-    [InlineData(true, 3, false, true)]
-    [InlineData(false, 3, false, false)]
-    [InlineData(true, 2, false, false)]
-    [InlineData(true, 3, true, false)]
-    public void Older_copy_stops_only_if_it_has_elected_a_leader_and_committed_without_the_informed_peer(bool votes, long commit, bool wasAccepted, bool stops)
-    {
-        var member = Start(WithData).After(2500);
-        if (wasAccepted)
-        {
-            member.Receive(Probe(Third, Peer, Own));
-        }
-
-        if (votes)
-        {
-            member.Receive(new PeerMessage.RequestVote(Second, Me, 3, 2, 2, Transfer: false));
-        }
-
-        member.Receive(Append(3, 2, 2, commit, Entry(3, 3))).Receive(Probe(Third, Peer, Own with { Starts = 9 }));
-        Assert.Equal(stops, Save(member).Effects.Contains(new RaftEffect.StopForConflict(Third, IsForked: true)));
-        Assert.Equal(stops, member.State.Recovery is null);
-    }
-
-    [Fact]
-    public void Older_copy_that_has_voted_and_committed_stops_also_in_a_later_term()
-    {
-        var member = Start(WithData).After(2500).Receive(new PeerMessage.RequestVote(Second, Me, 3, 2, 2, Transfer: false));
-        member.Receive(Append(3, 2, 2, 3, Entry(3, 3))).Receive(Append(4, 3, 3, 3)).Receive(Probe(Third, Peer, Own with { Starts = 9 }));
-        Assert.Contains(new RaftEffect.StopForConflict(Third, IsForked: true), Save(member).Effects);
-    }
-
     [Fact]
     public void Member_that_is_found_emptied_reports_no_copy_once_it_has_entries()
     {
@@ -135,35 +104,6 @@ public sealed class IncarnationSpec
         Assert.True(Assert.IsType<RaftEffect.PeerRejected>(Assert.Single(member.Effects)).IsMutual);
     }
 
-    [Theory]
-    [InlineData(1, true)]
-    [InlineData(8, true)]
-    [InlineData(9, false)]
-    public void Lineage_excludes_a_run_of_another_history_for_eight_runs(int runs, bool excludes)
-    {
-        var (own, lineage) = (Own, default(Lineage));
-        for (var run = 0; run < runs; run++)
-        {
-            (own, lineage) = (own with { Starts = own.Starts + 1, Nonce = own.Nonce + 1 }, lineage.After(own));
-        }
-
-        Assert.False(lineage.Excludes(own, Own));
-        Assert.Equal(excludes, lineage.Excludes(own, Own with { Nonce = 99 }));
-    }
-
-    [Theory]
-    [InlineData(71, 51, true)]
-    [InlineData(70, 51, false)]
-    [InlineData(71, 50, false)]
-    [InlineData(0, 51, false)]
-    public void Peer_that_has_counted_past_a_run_is_rejected_only_if_both_lineages_exclude_what_the_other_saw(uint itsEarlier, uint seen, bool isRejected)
-    {
-        var member = Save(Start(WithData).Receive(Probe(Second, Peer, Own)));
-        var stamp = new IncarnationStamp(Peer with { Starts = 8 }, Own with { Nonce = seen }) { Lineage = new(itsEarlier) };
-        member.Receive(Append(2, 2, 2, 2, Entry(3, 2)) with { Stamp = stamp });
-        Assert.Equal(isRejected ? 2 : 3, member.State.Log.LastIndex);
-    }
-
     [Fact]
     public void Copy_whose_log_adds_a_second_voter_commits_that_change_and_does_not_lead_alone()
     {
@@ -177,7 +117,7 @@ public sealed class IncarnationSpec
     public void Member_whose_committed_entry_the_leader_lacks_stops_and_keeps_it()
     {
         var member = Start(WithData).Receive(Append(3, 1, 2, 1, Entry(2, 3)));
-        Assert.Contains(new RaftEffect.StopForConflict(Second, IsForked: false) { IsAhead = true }, member.Effects);
+        Assert.Contains(new RaftEffect.StopForConflict(Second, IsForked: false) { Leads = true }, member.Effects);
         Assert.True(ServingFacts.IsDataLost(member.State));
         Assert.Equal(2, member.State.Log.LastTerm);
     }

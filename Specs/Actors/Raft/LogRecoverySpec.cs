@@ -60,14 +60,6 @@ public sealed class LogRecoverySpec
         => Assert.False(Votes(Report(Recovering(2), Second, static reply => reply with { Configuration = RaftConfiguration.OfVoters(Me), AppliedIndex = 4 })));
 
     [Fact]
-    public void Older_copy_of_one_of_two_voters_skips_the_terms_that_a_learner_may_have_seen()
-    {
-        var copy = new LogRecovered(2, MemberId.None, null, [Entry(1, 2), Entry(2, 2)], 2);
-        var member = new CoreMember(2, copy, static settings => settings with { LostLogGroup = settings.InitialConfiguration });
-        Assert.True(Report(member, Second).State.Term > 1000);
-    }
-
-    [Fact]
     public void Two_of_three_that_lost_their_logs_wait_for_the_operator()
     {
         var member = Report(Report(Recovering(3), Third, Lost), Second);
@@ -112,19 +104,6 @@ public sealed class LogRecoverySpec
         Assert.Equal(follows, Follows(member));
         Assert.Equal(follows, Votes(member));
         Assert.True(Follows(Report(Report(member, Third), Second, static reply => reply with { MemberTerm = 3 }), term: 3));
-    }
-
-    [Theory]
-    [InlineData(1, false)]
-    [InlineData(2, true)]
-    public void Copy_that_has_committed_beyond_an_intact_quorum_cannot_campaign_and_stops_once_one_of_it_leads(long commit, bool isAhead)
-    {
-        var table = IncarnationTable.New(1) with { Status = IncarnationStatus.Recovering };
-        var member = Report(Report(Recovering(new(3, MemberId.None, null, [Entry(1, 2), Entry(2, 3)], commit), table), Second), Third);
-        Assert.Empty(member.Effects.OfType<RaftEffect.StopForConflict>());
-        Assert.Equal(!isAhead, LogRecovery.Allows(member.State, 4, new LogEnd(3, 2)));
-        Report(member, Second, static reply => reply with { Status = RecoveryStatus.Leading });
-        Assert.Equal(isAhead, member.Effects.OfType<RaftEffect.StopForConflict>().Any());
     }
 
     private static CoreMember Recovering(LogRecovered log, IncarnationTable table) => new(

@@ -61,10 +61,10 @@ public sealed class RaftLogSpec
     public void Reset_keeps_entries_that_agree_with_the_checkpoint_and_drops_others()
     {
         var agreeing = Filled(10);
-        agreeing.Reset(6, 1);
+        agreeing.Reset(6, 1, terms: null);
         Assert.Equal((6, 10, 6), (agreeing.BaseIndex, agreeing.LastIndex, agreeing.AppliedIndex));
         var differing = Filled(10);
-        differing.Reset(6, 2);
+        differing.Reset(6, 2, terms: null);
         Assert.Equal((6, 6, 2), (differing.BaseIndex, differing.LastIndex, differing.LastTerm));
         Assert.Equal(0, differing.UncommittedBytes);
     }

@@ -91,13 +91,6 @@ public sealed class UnlistedPeersSpec
     }
 
     [Fact]
-    public void Member_that_has_restarted_past_a_lost_run_ignores_an_unlisted_peer_that_has_seen_it()
-    {
-        AssertIgnored(Following(leaderLastIndex: 3).Receive(Probe(Added, Own with { Starts = 4, Nonce = 41 })));
-        Assert.Single(Following(leaderLastIndex: 3).Receive(Probe(Added, Own)).Sent<PeerMessage.Probe>(), static probe => probe.To == Added);
-    }
-
-    [Fact]
     public void Voter_ignores_an_unlisted_leader_that_contradicts_its_log_and_reports_that_it_leads()
     {
         var append = Append(12, 2, 7, 2) with { From = Added, Stamp = new(Peer, Own) };

@@ -219,7 +219,7 @@ public sealed class ReplacedDirectorySpec
             cluster.Members.ForEach(PutCopyBack);
             cluster.Members.ForEach(static member => member.Start());
             await PutAsync(second);
-            await LogsAsync(learner, "lacks writes that this member has committed");
+            await LogsAsync(learner, "there are two histories");
             Assert.Equal(1, await learner.WaitForExitAsync());
         });
     }
@@ -257,7 +257,7 @@ public sealed class ReplacedDirectorySpec
     [Theory]
     [InlineData(1, 2)]
     [InlineData(2, 1)]
-    public async Task Directory_of_a_given_up_history_is_ignored_whichever_history_had_more_runs(int givenUpRuns, int laterRuns)
+    public async Task Directory_of_a_given_up_history_takes_no_part_whichever_history_had_more_runs(int givenUpRuns, int laterRuns)
     {
         await using ThreeNodeCluster cluster = await ThreeNodeCluster.StartAsync(ServerKind.ActorEtcd);
         await cluster.GuardAsync(async () =>
@@ -267,6 +267,7 @@ public sealed class ReplacedDirectorySpec
             await Task.WhenAll(cluster.Members.Select(static member => member.KillAsync()));
             await Task.WhenAll(cluster.Members.Select(CopyAsync));
             await RestartAllAsync(cluster, givenUpRuns);
+            (await Etcdctl.UntilTakenAsync(returner.Endpoint, "defrag")).Succeeded();
             await Task.WhenAll(cluster.Members.Select(static member => member.KillAsync()));
             await DirectoryCopy.MakeAsync(directory, $"{directory}.given-up");
             cluster.Members.ToList().ForEach(PutCopyBack);
@@ -276,15 +277,14 @@ public sealed class ReplacedDirectorySpec
             Directory.Move($"{directory}.given-up", $"{directory}.copy");
             PutCopyBack(returner);
             returner.Start();
-            await LogsAsync(bystander, "have each seen the other run with other data");
-            await LogsAsync(returner, "have each seen the other run with other data");
+            await LogsAsync(returner, "two histories");
             await PutAsync(bystander);
-            Assert.All(cluster.Members, static member => Assert.DoesNotContain("recovers its log", member.Log, StringComparison.Ordinal));
+            Assert.All(cluster.Members.Take(2), static member => Assert.DoesNotContain("recovers its log", member.Log, StringComparison.Ordinal));
         });
     }
 
     [Fact]
-    public async Task Directory_of_a_given_up_history_without_a_run_of_its_own_exits()
+    public async Task Directory_of_a_given_up_history_without_a_run_of_its_own_takes_no_part()
     {
         await using ThreeNodeCluster cluster = await ThreeNodeCluster.StartAsync(ServerKind.ActorEtcd);
         await cluster.GuardAsync(async () =>
@@ -312,7 +312,7 @@ public sealed class ReplacedDirectorySpec
             Directory.Move($"{directory}.given-up", $"{directory}.copy");
             PutCopyBack(returner);
             returner.Start();
-            await LogsAsync(returner, "there are two histories");
+            await LogsAsync(returner, "two histories");
             await PutAsync(bystander);
         });
     }

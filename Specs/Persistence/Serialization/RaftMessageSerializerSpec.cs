@@ -41,9 +41,9 @@ public sealed class RaftMessageSerializerSpec : LongTimeoutTestKit
     /// <summary>Messages with fields that release 0.1 skips, under manifests that it knows.</summary>
     private static readonly PeerMessage[] Extended =
     [
-        new PeerMessage.Probe(From, To, 4, 5, IsResponse: false) { Stamp = new(new Incarnation(1, 2, 3, 4), new Incarnation(5, 6, 7, 8)) { Lineage = new(9) } },
+        new PeerMessage.Probe(From, To, 4, 5, IsResponse: false) { Stamp = new(new Incarnation(1, 2, 3, 4), new Incarnation(5, 6, 7, 8)) },
         new PeerMessage.Probe(From, To, 0, 0, IsResponse: true) { Stamp = new(null, new Incarnation(5, 6, 7, 8)) },
-        new PeerMessage.AppendEntries(From, To, 6, 40, 5, 39, [], MatchIndex: 38) { PrevRequestId = ulong.MaxValue - 1 },
+        new PeerMessage.AppendEntries(From, To, 6, 40, 5, 39, [], MatchIndex: 38) { PrevNonce = uint.MaxValue },
         new PeerMessage.RecoveryStatusReply(From, To, 4, 5, 6, RecoveryStatus.Leading) { Configuration = RaftConfiguration.OfVoters(From, To), AppliedIndex = 3 },
     ];
 
@@ -121,11 +121,14 @@ public sealed class RaftMessageSerializerSpec : LongTimeoutTestKit
         Assert.All(Extended, message => Assert.Equal($"{message}", $"{_messages.FromBinary(_messages.ToBinary(message), _messages.Manifest(message))}"));
 
     [Fact]
-    public void Term_starts_of_a_checkpoint_offer_are_decoded()
+    public void Term_histories_of_a_checkpoint_offer_are_decoded()
     {
-        var offer = new PeerMessage.InstallSnapshot(From, To, 13, Checkpoint) { TermStarts = [new(0, 0), new(7, 12)] };
+        TermStart[] starts = [new(0, 0), new(7, 12, uint.MaxValue)];
+        var offer = new PeerMessage.InstallSnapshot(From, To, 13, Checkpoint with { Terms = new([.. starts]) }) { Stamp = new(null, null) { Log = new(9, new([.. starts])) } };
         var decoded = (PeerMessage.InstallSnapshot)_messages.FromBinary(_messages.ToBinary(offer), _messages.Manifest(offer));
-        Assert.Equal(offer.TermStarts.ToArray(), decoded.TermStarts.ToArray());
+        Assert.Equal(starts, decoded.Manifest.Terms!.Starts.ToArray());
+        Assert.Equal(starts, decoded.Stamp!.Log!.Terms.Starts.ToArray());
+        Assert.Equal(9, decoded.Stamp.Log.CommitIndex);
     }
 
     [Fact]

@@ -38,6 +38,7 @@ public sealed class OperatorSimulationSpec(ITestOutputHelper output)
     [InlineData(RaftSimBug.NoStartupGuard)]
     [InlineData(RaftSimBug.GrowthUnmarked)]
     [InlineData(RaftSimBug.FloorIgnored)]
+    [InlineData(RaftSimBug.HistoriesUncompared)]
     [LongInlineData(RaftSimBug.PendingChangeIgnored)]
     public void Simulation_without_one_defence_finds_a_violation(RaftSimBug bug)
     {

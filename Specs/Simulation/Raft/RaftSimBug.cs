@@ -31,4 +31,7 @@ public enum RaftSimBug
 
     /// <summary>A recovering member does not ask the voters of a change that is under way.</summary>
     PendingChangeIgnored,
+
+    /// <summary>Members do not compare the terms of their logs.</summary>
+    HistoriesUncompared,
 }

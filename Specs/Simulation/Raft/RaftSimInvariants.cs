@@ -43,6 +43,14 @@ internal sealed class RaftSimInvariants
 
     public void Stepped(RaftSimMember member, RaftState s)
     {
+        if (member.IsGivenUp)
+        {
+            _world.Check(
+                s.Role != RaftRole.Leader && s.Install is null && s.Log.LastIndex == s.InitialLastIndex && s.VerifiedIndex < s.Log.CommitIndex,
+                $"member {member.Id} has a history that was given up, and leads or takes the leader's log");
+            return;
+        }
+
         if (member.IsFork)
         {
             _world.Check(s.Leader.IsNone || s.Leader == member.Id, $"member {member.Id} has run alone, and follows {s.Leader} undetected");

@@ -37,8 +37,11 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
     /// <summary>A learner that is listed, but never started.</summary>
     public bool NeverStarts { get; set; }
 
-    /// <summary>It runs from a disk on which it is the only voter. What it commits is no part of the cluster's history.</summary>
+    /// <summary>It runs from a disk on which it is the only voter, or from a given-up one. What it commits is no part of the cluster's history.</summary>
     public bool IsFork { get; private set; }
+
+    /// <summary>It runs from a disk of a history that the operator has given up.</summary>
+    public bool IsGivenUp { get; set; }
 
     /// <summary>The index of the entry that removes it.</summary>
     public long? RemovedAt { get; private set; }
@@ -128,7 +131,12 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
     public void LoseLog()
     {
         LoseData();
-        IsFork = false;
+        if (IsGivenUp)
+        {
+            Disk.Wipe();
+        }
+
+        IsFork = IsGivenUp = false;
         Disk.Lose();
         if (world.Settings.Bug != RaftSimBug.LostLogIgnored)
         {
@@ -167,6 +175,7 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
             (RaftSimBug.IncarnationsIgnored, _) when HasLostLog || world.Members[(int)message.From.Value - 1].HasLostLog => message with { Stamp = null },
             (RaftSimBug.MatchIndexIgnored, PeerMessage.AppendEntries append) => append with { MatchIndex = 0 },
             (RaftSimBug.PendingChangeIgnored, PeerMessage.RecoveryStatusReply reply) => reply with { Details = reply.Details! with { NextVoters = [] } },
+            (RaftSimBug.HistoriesUncompared, _) => message with { Stamp = message.Stamp! with { Log = null } },
             _ => message,
         };
         Step((s, fx) => RaftCore.Receive(s, seen, fx));
@@ -340,7 +349,7 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
                 break;
             case RaftEffect.RecoveryStarted e:
                 world.Check(HasLostLog, $"member {Id} has all its data but concludes that {e.Reason}");
-                world.Check(!IsFork, $"member {Id} keeps the log that it extended alone, and concludes that {e.Reason}");
+                world.Check(!IsFork || IsGivenUp, $"member {Id} keeps the log that it extended alone, and concludes that {e.Reason}");
                 world.Trace($"{Id} begins a recovery");
                 break;
             case RaftEffect.StopForConflict:
@@ -356,7 +365,7 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
                 HasLostLog = false;
                 world.LogsRecovered++;
                 break;
-            case RaftEffect.Ignore e:
+            case RaftEffect.Ignore e when !IsGivenUp:
                 world.Invariants.Ignored(e);
                 break;
             default:
@@ -432,6 +441,7 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
     private void CompleteRead(RaftEffect.CompleteRead e)
     {
         world.Check(_reads.Remove(e.Context, out var read), $"member {Id}: read {e.Context} completed but was not pending");
+        world.Check(!IsGivenUp, $"member {Id} completes a read from a history that was given up");
         world.Check(
             IsFork || e.Index >= read.MinIndex,
             $"member {Id}: a read got index {e.Index} but {read.MinIndex} was committed before it began");
@@ -485,7 +495,7 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
         _checkpointed = _applied;
         var bytes = new byte[8];
         BinaryPrimitives.WriteUInt64LittleEndian(bytes, _hash);
-        var manifest = new CheckpointManifest(_applied, term, _group, StoreManifest.Empty, bytes);
+        var manifest = new CheckpointManifest(_applied, term, _group, StoreManifest.Empty, bytes) { Terms = _state!.Log.Terms.Before(_applied + 1) };
         var run = _run;
         world.After(world.FetchLatency(), number, () =>
         {

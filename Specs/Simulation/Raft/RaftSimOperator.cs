@@ -12,6 +12,7 @@ internal sealed class RaftSimOperator(RaftSimWorld world)
 {
     private readonly Dictionary<MemberId, RaftSimDisk.Backup> _backups = [];
     private readonly List<RaftSimDisk.Backup> _coldCopies = [];
+    private readonly RaftSimGivenUpDisk _givenUp = new(world);
 
     public HashSet<RaftSimMistake> Mistakes { get; } = [];
 
@@ -32,6 +33,12 @@ internal sealed class RaftSimOperator(RaftSimWorld world)
 
     public void Act()
     {
+        if (world.Settings.GivesUpHistories)
+        {
+            _givenUp.Act();
+            return;
+        }
+
         if (world.Settings.HasColdCopies)
         {
             CopyOrPutBackAll();

@@ -42,6 +42,9 @@ public sealed record RaftSimSettings
     /// <summary>The operator copies all members one after another and puts the copies back, and makes no other mistake.</summary>
     public bool HasColdCopies { get; init; }
 
+    /// <summary>The operator's only mistake is that of <see cref="RaftSimGivenUpDisk"/>.</summary>
+    public bool GivesUpHistories { get; init; }
+
     /// <summary>What is broken on purpose, to see that the invariants notice.</summary>
     public RaftSimBug Bug { get; init; }
 
@@ -67,6 +70,7 @@ public sealed record RaftSimSettings
         Members = (seed % 7) switch { 0 or 1 => 5, 2 or 3 => 3, 4 => 2, _ => 1 + (seed % 2) },
         MistakePercent = 40,
         HasColdCopies = seed % 8 == 1,
+        GivesUpHistories = seed % 8 == 3,
         ChangePercent = seed % 2 == 0 ? 25 : 0,
         Spares = seed % 2 == 0 ? 8 : 0,
         FaultTime = TimeSpan.FromSeconds(60),

@@ -353,6 +353,7 @@ internal sealed class RaftSimWorld
     private void Heal()
     {
         Trace("heal");
+        Members.FirstOrDefault(static member => member.IsGivenUp)?.LoseLog();
         _isHealed = true;
         _cut.Clear();
         StartAll();
