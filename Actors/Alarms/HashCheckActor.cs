@@ -63,6 +63,7 @@ internal sealed class HashCheckActor : UntypedActor, IWithTimers
     private KvHash _ownKeys;
     private long _compactionChecked;
     private bool _isLeader;
+    private bool _hasLeader;
     private bool _isInitial;
     private bool _isCatchingUp;
 
@@ -141,8 +142,11 @@ internal sealed class HashCheckActor : UntypedActor, IWithTimers
             case RetryKeyHash when _keyRound > 0: AskKeys(); break;
             case RetryKeyHash: break;
             case KeysJudged: JudgeKeys(); break;
-            case LeadershipChanged changed: _isLeader = changed.Leader == _self; break;
+            case LeadershipChanged changed: (_isLeader, _hasLeader) = (changed.Leader == _self, !changed.Leader.IsNone); break;
             case HashMessage foreign when foreign.ClusterId != ClusterId: break;
+
+            // The leader may have matched an earlier disk of this member, and this one has not accepted it.
+            case AskSum when !_hasLeader: break;
             case AskSum ask: Respond(ask); break;
             case AskKeyHash ask: Respond(ask); break;
             case SumReply reply when reply.Round == _sumRound && reply.To == _sumTo: _sums[reply.Member] = reply; break;

@@ -169,6 +169,10 @@ internal sealed class MembersActor : UntypedActor, IWithTimers
         var verdict = removed.Member == _self && !_members().IsRemoved(_self) ? _claims.Add(peer, _members(), Now) : RemovalVerdict.Undecided;
         if (verdict == RemovalVerdict.Removed)
         {
+            _log.Warning(
+                "member {0} reports that this member was removed. Before you delete any data, check that with `etcdctl member list` at the other members. "
+                + "If they list it, member {0} has another history: stop that one, and start this member again",
+                peer);
             Context.Parent.Tell(removed);
         }
         else if (verdict == RemovalVerdict.PeerHasSplitOff)

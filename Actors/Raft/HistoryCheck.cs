@@ -2,9 +2,6 @@ using ActorEtcd.Log;
 
 namespace ActorEtcd.Raft;
 
-/// <summary>What a peer needs to compare its log with the sender's.</summary>
-internal sealed record LogSummary(long CommitIndex, TermHistory Terms);
-
 /// <summary>
 /// Keeps apart two histories of one cluster, which exist once a quorum has served after losing data. Two logs are of different histories if they
 /// differ at an index that both have committed, or if different runs have led one term in them. Raft alone would overwrite or mix them.
@@ -17,13 +14,8 @@ internal static class HistoryCheck
         var hasMatched = s.Leading is { } leading
             ? leading.Find(message.To)?.State == ProgressState.Replicate
             : message.To == s.Leader && s.VerifiedIndex >= s.Log.CommitIndex;
-        return s.Log.IsEmpty || (hasMatched && message is not PeerMessage.Probe) ? null : new LogSummary(s.Log.CommitIndex, s.Log.Terms);
+        return hasMatched && message is not PeerMessage.Probe ? null : LogSummary.Of(s.Log);
     }
-
-    /// <summary>Whether the peer's log is of another history. The peer comes to the same result.</summary>
-    public static bool IsOther(RaftLog log, LogSummary peer) => !log.IsEmpty
-        && (log.Terms.DiffersAt(Math.Min(log.CommitIndex, peer.CommitIndex), peer.Terms)
-            || peer.Terms.Starts.Any(start => log.Terms.HasOtherLeader(start.Term, start.Nonce)));
 
     /// <summary>A later term makes a candidate's log the better one only within one history. It may not know that it has committed that term.</summary>
     public static bool LacksCommitted(RaftLog log, PeerMessage request, long lastIndex) =>

@@ -26,6 +26,7 @@ internal sealed record HistoryConflict(MemberId Peer, bool IsForked) : INodeMess
             + $"{Rejoin} To keep this history instead, stop all members, copy their data directories, start this one once with --force-new-cluster, "
             + "and add the others again with `etcdctl member add`"
         : $"member {Peer} knows this member with another data directory: this one is an old disk that was replaced, or was restored "
-            + $"or recreated while the cluster kept its data. {Rejoin} If you have the directory that it last ran on, you can put that back instead. "
+            + $"or recreated while the cluster kept its data. Keep it if it has served writes that you need. {Rejoin} "
+            + "If you have the directory that it last ran on, you can put that back instead. "
             + "Only to discard the cluster's data, stop all members and restore the same snapshot on each before you start any";
 }

@@ -54,7 +54,7 @@ internal static class IncarnationCheck
             return true;
         }
 
-        if (stamp.Log is { } log && HistoryCheck.IsOther(s.Log, log))
+        if (stamp.Log is { } log && log.ConflictsWith(LogSummary.Of(s.Log)))
         {
             OnOtherHistory(s, known, message, stamp, fx);
             return false;
@@ -168,9 +168,12 @@ internal static class IncarnationCheck
     private static void OnOtherHistory(RaftState s, IncarnationState known, PeerMessage message, IncarnationStamp stamp, List<RaftEffect> fx)
     {
         var (peer, own) = (message.From, known.Table.Own);
-        var mayBeIntact = stamp.Sender is { } sender && (!known.Table.Peers.TryGetValue(peer, out var latest) || sender.Follows(latest));
+        var hasMet = known.Table.Peers.TryGetValue(peer, out var latest);
+        var mayBeIntact = stamp.Sender is { } sender && (!hasMet || sender.Follows(latest));
+
+        // A recreated directory would go on serving without the cluster's keys and users, and a sole voter beside its quorum.
         if (mayBeIntact && s.Recovery is null && stamp.Receiver is { } seen && !own.Follows(seen)
-            && (seen.DirectoryId != own.DirectoryId || s.Configuration.IsSoleVoter(s.Id)))
+            && ((!hasMet && seen.DirectoryId != own.DirectoryId) || s.Configuration.IsSoleVoter(s.Id)))
         {
             OnContradicted(s, known, peer, seen, fx);
         }

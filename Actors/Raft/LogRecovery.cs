@@ -195,6 +195,7 @@ internal static class LogRecovery
         MemberId[] silent = [.. recovery.Survey.Silent];
         return recovery.Floor is not null ? s.Leader.IsNone ? "a leader" : null
             : silent.Length > 0 ? $"a response from member {string.Join(", ", silent)}"
+            : recovery.Survey.Conflicting.Any() ? $"a choice between the two histories of members {string.Join(", ", recovery.Survey.Conflicting)}; see their logs"
             : "a quorum of other members that have their data";
     }
 

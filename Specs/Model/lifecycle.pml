@@ -82,6 +82,7 @@ active proctype cluster() {
 #if MAY_SWAP
         STEP(p + q == 0 && MAY_ACT && !is_put_back && HAS_SERVED(VOTERS - 1), shelve_disk())
         STEP(p + q == 0 && MAY_ACT && is_put_back && given_up == 0 && HAS_SERVED(0) && HAS_SERVED(VOTERS - 2), swap_disk(VOTERS - 1))
+        STEP(p == q && MAY_ACT && p < VOTERS - 1 && given_up != 0 && stale == 0, wipe(p, 1))
 #endif
         STEP(p == q && IS_MEMBER && MAY_CLONE && MAY_ACT && disk[CLONE].own == 0 && stale == 0 && mem[p].up, start_clone(p, 0))
         STEP(p == q && IS_MEMBER && MAY_MOVE && MAY_ACT && disk[CLONE].own == 0 && stale == 0 && mem[p].up, start_clone(p, 1))

@@ -82,6 +82,12 @@ inline ask_status(p, q) {
         }
         best = 0;
         for (j : 0 .. IDS - 1) { best = (HAS(voters, j) && mem[p].ends[j] > best -> mem[p].ends[j] : best) }
+#if MAY_SWAP && !defined(RECOVERY_CHOOSES)
+        /* With three voters, the other two are the ones that have reported. */
+        m = (p + 1) % VOTERS; n = (p + 2) % VOTERS;
+        compare_logs(m, n);
+        sound = sound && !is_other;
+#endif
         if
         :: sound ->
             mem[p].floor = best;

@@ -231,6 +231,18 @@ public sealed class HashCheckActorSpec : LongTimeoutTestKit
     }
 
     [Fact]
+    public void Member_without_a_leader_reports_no_checksum()
+    {
+        ApplyEverywhere("a");
+        var (member, replicated) = (Sys.ActorOf(PropsOf(1, new HashCheckSettings())), _peers[1].Replicated);
+        var ask = new AskSum(replicated.Members.ClusterId, Round: 1, replicated.Sums.First, replicated.AppliedIndex);
+        member.Tell(ask, _parent);
+        member.Tell(new LeadershipChanged(Ids[0], 1));
+        member.Tell(ask with { Round = 2 }, _parent);
+        Assert.Equal(2, _parent.ExpectMsg<SumReply>().Round);
+    }
+
+    [Fact]
     public void Initial_check_without_a_leader_or_peers_ends_with_a_warning()
     {
         _lost = int.MaxValue;

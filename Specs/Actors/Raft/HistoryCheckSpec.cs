@@ -23,7 +23,7 @@ public sealed class HistoryCheckSpec
     [InlineData(90, 10, 3, 31, true)]
     [InlineData(9, 10, 3, 31, true)]
     public void Log_is_of_another_history_if_it_differs_where_both_have_committed_or_in_the_leader_of_a_term(long commit, long index, long term, uint nonce, bool isOther) =>
-        Assert.Equal(isOther, HistoryCheck.IsOther(Start().State.Log, Stamp(commit, new(index, term, nonce)).Log!));
+        Assert.Equal(isOther, Stamp(commit, new(index, term, nonce)).Log!.ConflictsWith(LogSummary.Of(Start().State.Log)));
 
     [Fact]
     public void Peer_of_another_history_that_saw_a_later_run_starts_no_recovery_and_is_not_recorded()
@@ -33,6 +33,17 @@ public sealed class HistoryCheckSpec
         Assert.Contains(new RaftEffect.PeerRejected(Second, Peer, IsMutual: true), member.Effects);
         Assert.Null(member.State.Recovery);
         Assert.Empty(member.State.Incarnations!.Table.Peers);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Peer_of_another_history_that_knows_another_directory_stops_only_one_that_never_met_it(bool hasMet)
+    {
+        var probe = new PeerMessage.Probe(Second, Me, 90, 3, IsResponse: false) { Stamp = Stamp(90, Latest) };
+        var member = hasMet ? Start().Receive(probe) : Start();
+        member.Receive(probe with { Stamp = Stamp(90, Latest with { Nonce = 31 }) with { Receiver = Own with { DirectoryId = 9, Recoveries = 1 } } });
+        Assert.Equal(!hasMet, Stops(member));
     }
 
     [Theory]

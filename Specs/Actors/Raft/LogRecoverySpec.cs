@@ -106,6 +106,16 @@ public sealed class LogRecoverySpec
         Assert.True(Follows(Report(Report(member, Third), Second, static reply => reply with { MemberTerm = 3 }), term: 3));
     }
 
+    [Theory]
+    [InlineData(20, true)]
+    [InlineData(21, false)]
+    public void Emptied_member_votes_only_if_the_voters_have_one_history(uint nonce, bool votes)
+    {
+        static IncarnationStamp Led(uint by) => new(null, null) { Log = new(4, new([new TermStart(1, 2, by)])) };
+        var member = Report(Recovering(3), Second, static reply => reply with { Stamp = Led(20) });
+        Assert.Equal(votes, Votes(Report(member, Third, reply => reply with { Stamp = Led(nonce) })));
+    }
+
     private static CoreMember Recovering(LogRecovered log, IncarnationTable table) => new(
         3, log, settings => settings with { LostLogGroup = settings.InitialConfiguration, Incarnations = new MemoryIncarnationStore(table) });
 
