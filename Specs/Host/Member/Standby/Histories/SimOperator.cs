@@ -25,7 +25,7 @@ internal sealed class SimOperator(StandbyHistory world, SimMember member) : IPro
     private bool _isRefused;
 
     /// <summary>The auth revision that a promotion must carry over: the source's at the confirmation, or for a forced one at its fence.</summary>
-    private ulong _usersDue;
+    private (ulong Revision, TimeSpan At) _usersDue;
 
     /// <summary>What was true when this command made the standby writable.</summary>
     private (string Loss, bool IsFenced, bool IsUnknowable, long[] Lengthened)? _atPromotion;
@@ -110,7 +110,7 @@ internal sealed class SimOperator(StandbyHistory world, SimMember member) : IPro
     public Task ReportAsync(Kind kind, string text)
     {
         Check(text);
-        _usersDue = kind == Kind.Confirm ? Source.Data.Applier.Auth.Revision : _usersDue;
+        _usersDue = kind == Kind.Confirm ? (Source.Auth.Revision, world.Clock.Now) : _usersDue;
         if (kind == Kind.StopSource && StopsSource)
         {
             _stopping = StopAsync();
@@ -122,7 +122,7 @@ internal sealed class SimOperator(StandbyHistory world, SimMember member) : IPro
             world.Require(!ClaimsFence(text) || (hasEvidence && (isFenced || isUnknowable)), "promotion calls a writable source fenced", text);
             var deniesLoss = Said("No v3 write was lost") || Said("No v3 key or lease was lost");
             var claimsUsers = world.Source.Restores == 0 && (Options.Force ? Said("No v3 write was lost") : Said("Copying users"));
-            world.Require(!claimsUsers || Cluster.Data.Applier.Auth.Revision >= _usersDue, "promotion loses users", text);
+            world.Require(!claimsUsers || HasDueUsers(), "promotion loses users", text);
             world.Require(!deniesLoss || (hasEvidence && (loss.Length == 0 || isUnknowable)), "promotion denies a loss", $"{loss}: {text}");
             world.Require(!Options.Force || deniesLoss || Cluster.View.Revision > Options.BumpRevision, "revisions are used again", text);
             world.Require(lengthened.All(id => Said(id.ToString("x16", CultureInfo.InvariantCulture))), "lease is lengthened without notice", Cluster.LeasesText);
@@ -151,7 +151,7 @@ internal sealed class SimOperator(StandbyHistory world, SimMember member) : IPro
         () =>
         {
             world.Require(!isActive || !IsSourceStandby, "promotion raises an alarm at a standby", Source.Name);
-            _usersDue = Options.Force ? Source.Data.Applier.Auth.Revision : _usersDue;
+            _usersDue = Options.Force ? (Source.Auth.Revision, world.Clock.Now) : _usersDue;
             if (!isActive && world.CopiedAttempts.Contains(alarm.Member.Value % 1_000_000_000))
             {
                 // To the other owner of the attempt, this is a disarm.
@@ -201,6 +201,10 @@ internal sealed class SimOperator(StandbyHistory world, SimMember member) : IPro
     // Either may finish the attempt that both own, whether or not the other has replaced it by a forced one.
     private bool SharesAttemptWith(SimStandby other)
         => Cluster.SharedAttempts.Contains(other.View.Standby!.Attempt) || other.SharedAttempts.Contains(Cluster.View.Standby!.Attempt);
+
+    // etcd 3.4 shows no auth revision, so changes that cancel each other are not copied.
+    private bool HasDueUsers()
+        => Cluster.Auth.Revision >= _usersDue.Revision || (Source.IsOld && Source.Timeline.HadSince(_usersDue.At, Cluster.Auth, withPasswords: true));
 
     private bool Said(string text) => _output.Exists(line => line.Contains(text, StringComparison.Ordinal));
 
