@@ -68,7 +68,7 @@ internal sealed class BackupPlugin : IBackupPlugin
 
         // An embedded node stops within one phase of CoordinatedShutdown, which also has to drain its listeners.
         _stopTimeout = TimeSpan.FromSeconds(node.Settings.HasClusterOfMembers ? 4 : 2);
-        var uploader = new BackupUploader(new BackupContext(_archive, new NodeSource(node, feed, _system), _status, _settings.Retention, _log));
+        var uploader = new BackupUploader(new BackupContext(_archive, new NodeSource(node, feed, _system), _status, _settings.Retention, _log) { Host = Environment.MachineName });
         _running = (uploader, ((ExtendedActorSystem)_system).SystemActorOf(BackupActor.Props(uploader), $"etcd-backup-{ObjectNames.NewId()}"));
     }
 

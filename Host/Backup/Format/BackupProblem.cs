@@ -29,9 +29,6 @@ internal sealed record BackupProblem(BackupProblemKind Kind, string Name, string
     /// <summary>The newest restorable point before the problem, if there is one.</summary>
     public BackupPoint? LastRestorable { get; init; }
 
-    /// <summary>Whether the directory may hold one more timeline than can be read.</summary>
-    public bool MayHideFork { get; init; }
-
     public static BackupProblem Missing(string name) => new(BackupProblemKind.Missing, name, $"{name} is missing");
 
     public static BackupProblem Corrupt(string name, string reason) => new(BackupProblemKind.Corrupt, name, $"{name} is corrupt: {reason}");

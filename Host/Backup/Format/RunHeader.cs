@@ -21,6 +21,10 @@ internal sealed record RunHeader
     /// <summary>The member that uploads.</summary>
     public required ulong Member { get; init; }
 
+    /// <summary>The name of the member's machine, by which an operator may tell a cluster from its copy. Release 0.2.0 recorded none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Host { get; init; }
+
     /// <summary>The Raft term in which it began to upload.</summary>
     public required long Term { get; init; }
 

@@ -68,6 +68,9 @@ internal sealed class BackupTimeline
 
     public ulong ClusterId => Slices[^1].Run.ClusterId;
 
+    /// <summary>The machine of the last uploader; empty if it is not recorded.</summary>
+    public string Host => Slices[^1].Run.Host ?? "";
+
     /// <summary>The highest feature level in use.</summary>
     public int FeatureLevel { get; }
 

@@ -48,11 +48,6 @@ internal sealed class RunTree
             {
                 tree.Runs.Add(run, header);
             }
-            else if (await archive.ExistsAsync(ObjectNames.OfRun(directory, run, ObjectNames.PrunedSuffix), cancellation).ConfigureAwait(false))
-            {
-                // Retention has overtaken the listing.
-                tree._listed.Add(run + ObjectNames.PrunedSuffix);
-            }
             else
             {
                 tree.Broken.Add(run, problem!);
@@ -67,6 +62,16 @@ internal sealed class RunTree
     public bool HasBase(string run) => _listed.Contains(run + ObjectNames.BaseSuffix) && !IsPruned(run);
 
     public bool IsPruned(string run) => _listed.Contains(run + ObjectNames.PrunedSuffix);
+
+    /// <summary>Why a run is not among the readable ones.</summary>
+    public BackupProblem ProblemOf(string run) => Broken.GetValueOrDefault(run) ?? BackupProblem.Missing(ObjectNames.OfRun(Directory, run, ObjectNames.HeaderSuffix));
+
+    /// <summary>Whether retention has marked a run or deleted an object since the listing.</summary>
+    public async Task<bool> WasPrunedSinceAsync(CancellationToken cancellation)
+    {
+        var now = await _archive.ListAsync(ObjectNames.Runs(Directory), cancellation).ConfigureAwait(false);
+        return !_listed.All(now.ContainsKey) || now.Keys.Except(_listed).Any(static name => name.EndsWith(ObjectNames.PrunedSuffix, StringComparison.Ordinal));
+    }
 
     /// <summary>The ends of the runs that their own uploaders have not continued. An uploader may go on after another has branched off.</summary>
     public ValueTask<RunTail[]> ReadTailsAsync(CancellationToken cancellation)

@@ -22,7 +22,16 @@ internal sealed class TimelineCheck(
         var check = new TimelineCheck(archive, timeline.Directory, pieces, readsAll, bytesRead);
         var slices = await ReadAhead.SelectAsync(timeline.Slices, readsAll ? 1 : BackupArchive.Parallelism, check.CheckAsync, cancellation)
             .ToArrayAsync(cancellation).ConfigureAwait(false);
-        return timeline.With(timeline.Id, slices, timeline.Redundant, check._logBytes + check._usedPieces.Values.Sum());
+        var found = timeline.With(timeline.Id, slices, timeline.Redundant, check._logBytes + check._usedPieces.Values.Sum());
+        return found.Problems.IsEmpty ? found : await WithoutExpiredAsync(archive, found, cancellation).ConfigureAwait(false) ?? found;
+    }
+
+    /// <summary>The timeline without the runs that retention has marked since it was read; null if it has marked none, or all.</summary>
+    public static async Task<BackupTimeline?> WithoutExpiredAsync(BackupArchive archive, BackupTimeline timeline, CancellationToken cancellation)
+    {
+        var listed = await archive.ListAsync(ObjectNames.Runs(timeline.Directory), cancellation).ConfigureAwait(false);
+        var first = timeline.Slices.ToList().FindLastIndex(slice => slice.Run.Parent is { } parent && listed.ContainsKey(parent.Run + ObjectNames.PrunedSuffix));
+        return first > 0 ? timeline.With(timeline.Id, timeline.Slices[first..], timeline.Redundant, timeline.Bytes) : null;
     }
 
     /// <summary>Why a base cannot be restored; null if it can.</summary>

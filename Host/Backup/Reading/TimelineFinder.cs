@@ -9,12 +9,6 @@ namespace ActorEtcd.Host.Backup.Reading;
 /// </summary>
 internal sealed class TimelineFinder(BackupArchive archive, RunTree tree)
 {
-    /// <summary>The tips that a run without a header may continue.</summary>
-    private readonly Dictionary<string, BackupProblem> _mayContinue = [];
-
-    public async Task<BackupTimeline[]> FindAsync(CancellationToken cancellation) =>
-        await FindAsync(await tree.ReadTailsAsync(cancellation).ConfigureAwait(false), cancellation).ConfigureAwait(false);
-
     public async Task<BackupTimeline[]> FindAsync(RunTail[] tails, CancellationToken cancellation)
     {
         var tips = tree.TipsAmong(tails);
@@ -23,7 +17,7 @@ internal sealed class TimelineFinder(BackupArchive archive, RunTree tree)
         // Of two equal branches, a leader's knows the commit times.
         foreach (var tip in tips.OrderByDescending(static tip => (tip.End.Index, tip.Run.Term)).ThenByDescending(static tip => tip.Run.Run, StringComparer.Ordinal))
         {
-            var path = await PathToAsync(tip, tips, cancellation).ConfigureAwait(false);
+            var path = PathTo(tip, tails);
             var isRedundant = false;
             for (var at = 0; at < found.Count && !isRedundant; at++)
             {
@@ -42,8 +36,7 @@ internal sealed class TimelineFinder(BackupArchive archive, RunTree tree)
         }
 
         RunTail[] passed = [.. tails.ExceptBy(found.Select(static timeline => timeline.Slices[^1].Run.Run), static tail => tail.Run.Run)];
-        var ended = found.Select(timeline => WithBrokenTail(timeline, passed).EndingWith(_mayContinue.GetValueOrDefault(timeline.Slices[^1].Run.Run)));
-        return [.. ended.GroupBy(static timeline => timeline.Id).SelectMany(static forks => Name([.. forks]))];
+        return [.. found.Select(timeline => WithBrokenTail(timeline, passed))];
     }
 
     // A short branch, such as that of a follower that stopped, looks like the longest if the newest objects of another cannot be read.
@@ -51,22 +44,7 @@ internal sealed class TimelineFinder(BackupArchive archive, RunTree tree)
         .Where(tail => tail.End.Index <= timeline.End.Index && timeline.End.Index < tail.Reach)
         .FirstOrDefault(tail => timeline.Slices.Concat(timeline.Redundant).Any(slice => slice.Run.Run == tail.Run.Run))?.Problem);
 
-    // The branch whose uploader was there first keeps the id. The others are named after their first run, and their uploaders adopt that.
-    private static IEnumerable<BackupTimeline> Name(BackupTimeline[] forks)
-    {
-        var shared = forks.SelectMany(static fork => fork.Slices).CountBy(static slice => slice.Run.Run)
-            .Where(static run => run.Value > 1).Select(static run => run.Key).ToHashSet();
-        return forks
-            .Select(fork => (
-                Fork: fork,
-                Common: fork.Slices.LastOrDefault(slice => shared.Contains(slice.Run.Run))?.Run,
-                Own: (fork.Slices.FirstOrDefault(slice => !shared.Contains(slice.Run.Run)) ?? fork.Slices[^1]).Run))
-            .OrderBy(static branch => branch.Own.Writer != branch.Common?.Writer)
-            .ThenBy(static branch => branch.Own.Run, StringComparer.Ordinal)
-            .Select(static (branch, rank) => rank == 0 ? branch.Fork : branch.Fork.With(ObjectNames.IdOf(branch.Own.Run), branch.Fork.Slices, branch.Fork.Redundant));
-    }
-
-    private async Task<BackupTimeline> PathToAsync(RunTail tip, RunTail[] tips, CancellationToken cancellation)
+    private BackupTimeline PathTo(RunTail tip, RunTail[] tails)
     {
         List<RunSlice> slices = [];
         HashSet<string> completed = tip.FollowsBase ? [tip.Run.Run] : [];
@@ -91,24 +69,15 @@ internal sealed class TimelineFinder(BackupArchive archive, RunTree tree)
                 continue;
             }
 
-            // The parent's header is lost, and with it the link to the run before.
-            var lost = tree.Broken.GetValueOrDefault(link.Run) ?? BackupProblem.Missing(ObjectNames.OfRun(tree.Directory, link.Run, ObjectNames.HeaderSuffix));
-            var earlier = await TipBeforeAsync(link, lost, tips.Where(other => other.Run.Timeline == run.Timeline), cancellation).ConfigureAwait(false);
+            // The parent's header is lost, and with it the link to the run before. Only the runs of one uploader are known to form a chain.
+            var lost = tree.ProblemOf(link.Run);
+            var earlier = tails.Where(tail => tail.Run.Writer == run.Writer && ObjectNames.SequenceOf(tail.Run.Run) < ObjectNames.SequenceOf(link.Run))
+                .MaxBy(static tail => ObjectNames.SequenceOf(tail.Run.Run));
             (slice, before) = earlier is null ? (null, lost) : (new RunSlice(earlier.Run, earlier.End) { Break = lost }, (BackupProblem?)null);
         }
 
         slices.Reverse();
         return new BackupTimeline(tip.Run.Timeline, tree.Directory, [.. slices], tip.End, Math.Max(tip.FeatureLevel, slices.Max(static slice => slice.Run.FeatureLevel)), before);
-    }
-
-    // A tip that goes past the start of the lost run may be a fork's. It stays a timeline of its own, whose latest state is unknown.
-    private async Task<RunTail?> TipBeforeAsync(RunLink lost, BackupProblem problem, IEnumerable<RunTail> tips, CancellationToken cancellation)
-    {
-        var log = await archive.ListLogAsync(tree.Directory, lost.Run, cancellation).ConfigureAwait(false);
-        var start = log is [var first, ..] ? first.First - 1 : lost.Point.Index;
-        var earlier = tips.Where(tip => tip.End.Index <= lost.Point.Index && ObjectNames.SequenceOf(tip.Run.Run) < ObjectNames.SequenceOf(lost.Run)).ToList();
-        earlier.FindAll(tip => tip.End.Index > start).ForEach(tip => _mayContinue[tip.Run.Run] = problem);
-        return earlier.Where(tip => tip.End.Index <= start).MaxBy(static tip => tip.End.Index);
     }
 
     private BackupProblem? BaseProblemOf(RunHeader run, HashSet<string> completed)

@@ -26,6 +26,9 @@ internal sealed record BackupContext(BackupArchive Archive, IBackupSource Source
     /// <summary>Monotonic time.</summary>
     public TimeSpan Now => Archive.Clock.GetElapsedTime(0);
 
+    /// <inheritdoc cref="RunHeader.Host"/>
+    public string? Host { get; init; }
+
     /// <summary>The size at which a log object is closed, and that of a segment's pieces.</summary>
     public int ObjectBytes { get; init; } = 4 << 20;
 

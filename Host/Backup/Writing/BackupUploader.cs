@@ -140,7 +140,7 @@ internal sealed class BackupUploader(BackupContext context)
             await writer.StepAsync(cancellation).ConfigureAwait(false);
             if (writer.IsAbandoned)
             {
-                _writer = null;
+                _writer = writer.HasLeft ? BeginTimeline() : null;
                 await writer.DisposeAsync().ConfigureAwait(false);
             }
             else if (context.Status.Requests > requests || _waiting is null)
@@ -184,6 +184,13 @@ internal sealed class BackupUploader(BackupContext context)
             : $"backup: starting timeline {runs.Timeline} in {context.Archive.Location}, because this cluster is not known to continue one of those"
                 + " with its id; retention leaves them alone");
         return _writer = new TimelineWriter(context, runs);
+    }
+
+    private TimelineWriter BeginTimeline()
+    {
+        var runs = new RunWriter(context, _leadership.Term);
+        context.Log(LogLevel.InfoLevel, $"backup: starting timeline {runs.Timeline} in {context.Archive.Location}");
+        return new TimelineWriter(context, runs);
     }
 
     private async Task CloseAsync(long upTo, bool startsBase, CancellationToken cancellation)

@@ -36,8 +36,7 @@ internal sealed class CloneWatch(BackupContext context, RunWriter runs)
             return false;
         }
 
-        var tree = await RunTree.ReadAsync(context.Archive, runs.Directory, int.MaxValue, cancellation).ConfigureAwait(false);
-        var timelines = await new TimelineFinder(context.Archive, tree).FindAsync(cancellation).ConfigureAwait(false);
+        var timelines = (await BackupDirectory.ReadAsync(context.Archive, runs.Directory, cancellation).ConfigureAwait(false)).Timelines;
         var ends = timelines.Select(static timeline => timeline.End.Position).Where(end => end.Index >= runs.End.Index).ToArray();
         if (ends.Length == 0 || ends.Any(context.Feed.HasPassed))
         {

@@ -4,9 +4,15 @@ using Akka.Event;
 
 namespace ActorEtcd.Host.Backup.Writing;
 
+/// <summary>Why a pass has deleted nothing.</summary>
+/// <param name="Branch">The id that readers give the uploader's timeline.</param>
+/// <param name="IsOverdue">Whether that timeline has runs that it would have deleted.</param>
+internal sealed record RetentionHold(string Cause, string Branch, bool IsOverdue);
+
 /// <summary>
 /// Deletes the runs of this uploader's timeline that lie before the newest usable base outside the retention, then the pieces that no
 /// base names. Each run is marked first, so readers ignore what an interrupted pass leaves behind, and the next pass finishes it.
+/// It deletes nothing in a directory that has or may hide a fork.
 /// </summary>
 internal sealed class RetentionPass(BackupContext context, string directory)
 {
@@ -16,32 +22,36 @@ internal sealed class RetentionPass(BackupContext context, string directory)
 
     /// <param name="head">The uploader's newest run.</param>
     /// <param name="newest">The base that its next base builds on.</param>
-    /// <returns>The id that readers give its timeline, which changes if the cluster is a fork; null if another uploader is ahead.</returns>
-    public async Task<string?> RunAsync(RunHeader head, RunLink newest, CancellationToken cancellation)
+    public async Task<RetentionHold?> RunAsync(RunHeader head, RunLink newest, CancellationToken cancellation)
     {
         // Pieces first: a run's header is written before its pieces, so the owner of each listed piece is in the tree unless it is gone.
         var pieces = await _archive.ListAsync(ObjectNames.Pieces(directory), cancellation).ConfigureAwait(false);
-        var tree = await RunTree.ReadAsync(_archive, directory, int.MaxValue, cancellation).ConfigureAwait(false);
-        var tails = await tree.ReadTailsAsync(cancellation).ConfigureAwait(false);
-        var timelines = await new TimelineFinder(_archive, tree).FindAsync(tails, cancellation).ConfigureAwait(false);
+        var found = await BackupDirectory.ReadAsync(_archive, directory, cancellation).ConfigureAwait(false);
+        var tree = found.Tree;
 
-        // What the target refuses to return may be a fork's.
-        var breaks = timelines.SelectMany(static timeline => timeline.Slices.Concat(timeline.Redundant)).Select(static slice => slice.Break);
-        if (breaks.Concat(tree.Broken.Values).FirstOrDefault(static problem => problem?.Kind == BackupProblemKind.Unreadable) is { } unreadable)
+        // A refused download may work next time, so it is no reason to leave the directory.
+        if (Array.Find(found.Doubts, static doubt => doubt.Kind == BackupProblemKind.Unreadable) is { } unreadable)
         {
             throw new BackupBrokenException(unreadable);
         }
 
-        if (timelines.FirstOrDefault(timeline => timeline.Slices[^1].Run.Writer == head.Writer) is not { } own)
+        if (found.Timelines.FirstOrDefault(timeline => timeline.Slices[^1].Run.Writer == head.Writer) is not { } own)
         {
             return null;
         }
 
         var check = new TimelineCheck(_archive, directory, pieces, readsAll: false, bytesRead: null);
-        var pruned = tree.RunsWith(ObjectNames.PrunedSuffix).ToHashSet();
-        if (await OldestNeededAsync(own, newest, check, cancellation).ConfigureAwait(false) is { } kept)
+        var kept = await OldestNeededAsync(own, newest, check, cancellation).ConfigureAwait(false);
+        if (!found.HasOneHistory)
         {
-            var expired = Expired(tree, own, kept, [.. timelines.Where(timeline => timeline != own)]).Except(NeededByWithheld(tree, tails)).ToArray();
+            var cause = found.Doubts is [var doubt, ..] ? doubt.Message : $"it has {found.Timelines.Length} timelines";
+            return new RetentionHold(cause, own.Id, IsOverdue: kept is not null && kept.Run != own.Slices[0].Run.Run);
+        }
+
+        var pruned = tree.RunsWith(ObjectNames.PrunedSuffix).Concat(found.Leftovers).ToHashSet();
+        if (kept is not null)
+        {
+            var expired = Expired(own, kept);
             foreach (var run in expired)
             {
                 var marker = ObjectNames.OfRun(directory, run, ObjectNames.PrunedSuffix);
@@ -63,22 +73,7 @@ internal sealed class RetentionPass(BackupContext context, string directory)
             context.Log(LogLevel.WarningLevel, $"backup: {refusal}; retention will try again. Allow deletes, and keep the bucket's lock shorter than the retention");
         }
 
-        return own.Id;
-    }
-
-    // A log that the target withholds, and that no run continues, may be a fork's. It stays with the runs back to its base.
-    private static IEnumerable<string> NeededByWithheld(RunTree tree, RunTail[] tails)
-    {
-        var children = tree.Children();
-        var withheld = tails.Where(tail => tail is { Problem.Kind: BackupProblemKind.Cold or BackupProblemKind.Unreadable } && tail.Reach > tail.End.Index
-            && children[tail.Run.Run].All(child => child.Parent!.Point.Index < tail.Reach));
-        foreach (var tail in withheld)
-        {
-            for (var run = tail.Run; run is not null; run = tree.HasBase(run.Run) || run.Parent is null ? null : tree.Runs.GetValueOrDefault(run.Parent.Run))
-            {
-                yield return run.Run;
-            }
-        }
+        return null;
     }
 
     // Only the header that records a step back shows that the times after this base were shown twice. A larger step ends the timeline.
@@ -102,30 +97,16 @@ internal sealed class RetentionPass(BackupContext context, string directory)
     }
 
     // Redundant runs come first, because only the timeline's own runs prove that they are redundant.
-    private string[] Expired(RunTree tree, BackupTimeline own, RunHeader kept, BackupTimeline[] forks)
+    private static string[] Expired(BackupTimeline own, RunHeader kept)
     {
-        var needed = forks.SelectMany(NeededBy).ToHashSet();
-
-        // A fork that is still written to releases the shared runs in time. Until then the timeline is kept in one piece.
-        var awaited = forks.Where(fork => _now - fork.End.Time < context.Retention).SelectMany(NeededBy).ToHashSet();
-        var older = own.Slices.Select(static slice => slice.Run.Run).TakeWhile(run => run != kept.Run && !awaited.Contains(run));
         var redundant = own.Redundant.GroupBy(static slice => slice.Run.Run)
             .Where(run => run.All(slice => slice.End.Index <= kept.Start.Index))
             .Select(static run => run.Key);
 
-        // A header in cold storage is not lost, and may be a fork's.
-        var headerless = tree.Broken.Keys.Where(run => tree.Broken[run].Kind != BackupProblemKind.Cold)
-            .Where(run => forks.Length == 0 && ObjectNames.SequenceOf(run) < ObjectNames.SequenceOf(kept.Run));
-        return [.. redundant.Concat(headerless).Concat(older).Where(run => !needed.Contains(run))];
-    }
-
-    // What the fork's own retention would keep, and at least the base that its next base builds on.
-    private IEnumerable<string> NeededBy(BackupTimeline fork)
-    {
-        var leaf = fork.Slices[^1].Run;
-        var retention = leaf.Retention == TimeSpan.Zero ? TimeSpan.MaxValue : leaf.Retention > context.Retention ? leaf.Retention : context.Retention;
-        var first = fork.Bases.LastOrDefault(found => _now - found.Point.Time >= retention && found.Point.Index <= leaf.Base?.Point.Index);
-        return fork.Slices.Select(static slice => slice.Run.Run).SkipWhile(run => first is not null && run != first.Run);
+        // The next run's link names another one if a header between them is lost.
+        var older = own.Slices.Zip(own.Slices.Skip(1)).TakeWhile(pair => pair.First.Run.Run != kept.Run)
+            .SelectMany(static pair => new[] { pair.First.Run.Run, pair.Second.Run.Parent!.Run });
+        return [.. redundant.Union(older)];
     }
 
     private async Task DeleteRunsAsync(RunTree tree, HashSet<string> pruned, CancellationToken cancellation)

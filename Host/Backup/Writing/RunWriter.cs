@@ -60,7 +60,7 @@ internal sealed class RunWriter
 
     public string Directory { get; }
 
-    public string Timeline { get; set; }
+    public string Timeline { get; }
 
     /// <summary>The newest run, which is another uploader's until this one has written something; null for an empty timeline.</summary>
     public RunHeader? Head { get; private set; }
@@ -102,6 +102,7 @@ internal sealed class RunWriter
             ClusterId = source.ClusterId,
             Writer = _id,
             Member = source.Self.Value,
+            Host = _context.Host,
             Term = _term,
             FeatureLevel = source.FeatureLevel,
             Retention = _context.Retention,

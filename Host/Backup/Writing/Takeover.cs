@@ -32,8 +32,8 @@ internal sealed class Takeover(BackupContext context)
         return [.. trees.Zip(tails).SelectMany(static pair => pair.First.TipsAmong(pair.Second).Select(tail => new ArchiveTip(pair.First, tail)))];
     }
 
-    /// <summary>The furthest tip that this member has recently passed through.</summary>
-    public ArchiveTip? Passed(ArchiveTip[] tips) => Candidates(tips).Where(tip => context.Feed.HasPassed(tip.End.Position)).MaxBy(static tip => tip.End.Index);
+    /// <summary>The furthest tip that this member has recently passed through. Of two equal ones, the older is in a directory that was left.</summary>
+    public ArchiveTip? Passed(ArchiveTip[] tips) => Candidates(tips).Where(tip => context.Feed.HasPassed(tip.End.Position)).MaxBy(static tip => (tip.End.Index, tip.End.Time));
 
     /// <returns>Null if this member cannot prove that it continues any timeline.</returns>
     public async Task<ArchiveTip?> FindAsync(RunTree[] trees, CancellationToken cancellation)
@@ -99,7 +99,7 @@ internal sealed class Takeover(BackupContext context)
         }
 
         var now = await context.Source.CaptureAsync(cancellation).ConfigureAwait(false);
-        return older.OrderByDescending(static tip => tip.End.Index).FirstOrDefault(tip => Continues(now, tip.End.Position));
+        return older.OrderByDescending(static tip => (tip.End.Index, tip.End.Time)).FirstOrDefault(tip => Continues(now, tip.End.Position));
     }
 
     private async Task<RunTree[]> ReadTreesAsync(int newest, CancellationToken cancellation)

@@ -28,7 +28,8 @@ internal sealed class TimelineWriter(BackupContext context, RunWriter runs) : IA
     private readonly LogMerger _merger = new(context, runs.Directory);
     private readonly CloneWatch _clones = new(context, runs);
     private Task<BaseManifest>? _base;
-    private Task<string?>? _pruning;
+    private Task<RetentionHold?>? _pruning;
+    private bool _isRetentionOverdue;
 
     /// <summary>The audit in progress, and the base that it checks.</summary>
     private (Task<BackupProblem?> Result, RunLink Base)? _audit;
@@ -53,6 +54,9 @@ internal sealed class TimelineWriter(BackupContext context, RunWriter runs) : IA
 
     /// <summary>Whether the timeline cannot be continued. The uploader must look for a tip again.</summary>
     public bool IsAbandoned { get; private set; }
+
+    /// <summary>Whether it was abandoned for a new directory, so that the uploader must not continue its tip.</summary>
+    public bool HasLeft { get; private set; }
 
     /// <summary>Completes when the background work has, and never fails.</summary>
     public Task Settled => Task.WhenAll(_base ?? Task.CompletedTask, _pruning ?? Task.CompletedTask, _audit?.Result ?? Task.CompletedTask, _merger.Settled)
@@ -84,6 +88,13 @@ internal sealed class TimelineWriter(BackupContext context, RunWriter runs) : IA
         else if (!HasUpload && !NeedsBase && await _clones.IsHiddenAsync(cancellation).ConfigureAwait(false))
         {
             await ForkAsync(cancellation).ConfigureAwait(false);
+        }
+
+        // Only after an upload that has worked: nothing newer is restorable until the new directory has its base.
+        if (_isRetentionOverdue && uploads && _base is null)
+        {
+            Leave();
+            return;
         }
 
         if (NeedsBase && _base is null && !_baseFailures.IsBackingOff && !_losses.IsBackingOff)
@@ -184,10 +195,9 @@ internal sealed class TimelineWriter(BackupContext context, RunWriter runs) : IA
         if (_pruning is { IsCompleted: true } pass)
         {
             _pruning = null;
-            if (Succeeded(pass, _pruneFailures) && pass.Result is { } timeline && timeline != runs.Timeline)
+            if (Succeeded(pass, _pruneFailures))
             {
-                context.Log(LogLevel.WarningLevel, $"backup: another cluster also continues timeline {runs.Timeline}; this one is now timeline {timeline}");
-                runs.Timeline = timeline;
+                NoteHold(pass.Result);
             }
         }
 
@@ -204,6 +214,27 @@ internal sealed class TimelineWriter(BackupContext context, RunWriter runs) : IA
 
             return task.IsCompletedSuccessfully;
         }
+    }
+
+    private void NoteHold(RetentionHold? hold)
+    {
+        _isRetentionOverdue = hold is { IsOverdue: true };
+        if (hold is not null)
+        {
+            context.Status.CountFailure();
+            context.Log(
+                LogLevel.WarningLevel,
+                $"backup: retention deletes nothing in {runs.Directory}, which may also hold another cluster's history: {hold.Cause}. This cluster's is timeline {hold.Branch}");
+        }
+    }
+
+    private void Leave()
+    {
+        IsAbandoned = HasLeft = true;
+        context.Status.CountGap();
+        context.Log(
+            LogLevel.WarningLevel,
+            $"backup: leaving {runs.Directory} after revision {runs.End.Revision}, so that retention can go on in a new directory; delete the old one when no cluster needs it");
     }
 
     private async Task AppendAsync(long upTo, CancellationToken cancellation)

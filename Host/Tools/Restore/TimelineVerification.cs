@@ -53,19 +53,7 @@ internal sealed class TimelineVerification(BackupArchive archive, string scratch
             }
         }
 
-        foreach (var range in timeline.Ranges)
-        {
-            try
-            {
-                await VerifyAsync(timeline, range, cancellation);
-            }
-            catch (NotRestorableException failure)
-            {
-                Restored = failure.LastRestorable ?? Restored;
-                Failures.Add(failure.Message + (Restored is { } last ? $"; the last restorable revision is {last.Revision}" : ""));
-            }
-        }
-
+        await ReplayAsync(timeline, cancellation);
         if (Failures.Count == 0 && Restored?.Index != timeline.End.Index)
         {
             Failures.Add($"the newest archived state, {RestoreTarget.Describe(timeline.End)}, cannot be restored; "
@@ -84,6 +72,30 @@ internal sealed class TimelineVerification(BackupArchive archive, string scratch
         {
             Failures.Add($"the cluster's {string.Join(", ", _unmet.Select(static fact => fact.Name))} cannot be restored from this timeline, "
                 + $"which has its keys, and ends with {RestoreTarget.Describe(timeline.End)}");
+        }
+    }
+
+    // The replay begins with the objects that retention deletes next. Each repetition has fewer runs.
+    private async Task ReplayAsync(BackupTimeline timeline, CancellationToken cancellation)
+    {
+        foreach (var range in timeline.Ranges)
+        {
+            try
+            {
+                await VerifyAsync(timeline, range, cancellation);
+            }
+            catch (NotRestorableException failure)
+            {
+                if (await TimelineCheck.WithoutExpiredAsync(archive, timeline, cancellation) is { } rest)
+                {
+                    progress.Say($"retention has deleted the revisions before {rest.Slices[0].Run.Start.Revision} meanwhile; replaying the rest");
+                    await ReplayAsync(rest, cancellation);
+                    return;
+                }
+
+                Restored = failure.LastRestorable ?? Restored;
+                Failures.Add(failure.Message + (Restored is { } last ? $"; the last restorable revision is {last.Revision}" : ""));
+            }
         }
     }
 

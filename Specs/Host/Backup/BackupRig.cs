@@ -37,6 +37,8 @@ internal sealed class BackupRig
 
     public MergePolicy Merging { get; init; } = new();
 
+    public string? Host { get; init; }
+
     public List<RigMember> Members { get; } = [];
 
     public RigMember Leader { get; private set; } = null!;
@@ -50,6 +52,9 @@ internal sealed class BackupRig
     /// <summary>The true position and commit time of each entry.</summary>
     public Dictionary<long, BackupPoint> History { get; } = [];
 
+    /// <summary>Runs after each entry, including those that an uploader commits.</summary>
+    public Action? Committed { get; set; }
+
     public BackupArchive Archive => new(Target, Key);
 
     public BackupRig Start(int members = 1)
@@ -62,10 +67,24 @@ internal sealed class BackupRig
     /// <summary>Another cluster on the same target, from a copy of the leader's disk.</summary>
     public BackupRig Clone(TimeSpan? retention = null, bool isForced = false)
     {
-        var clone = new BackupRig { Target = Target, Clock = Clock, Key = Key, Retention = retention ?? Retention, BaseBytes = BaseBytes, BaseObjects = BaseObjects };
+        var clone = new BackupRig
+        {
+            Target = Target,
+            Clock = Clock,
+            Key = Key,
+            Host = "copy-host",
+            ClusterId = ClusterId,
+            Retention = retention ?? Retention,
+            ObjectBytes = ObjectBytes,
+            BaseBytes = BaseBytes,
+            BaseObjects = BaseObjects,
+            Merging = Merging,
+        };
         clone.AddMembers(1, isForced);
         (clone.Leader, clone.Term) = (clone.Members[0], Term);
-        _entries.ForEach(clone.Commit);
+        clone._entries.AddRange(_entries);
+        clone.Leader.Skew = Members[0].Skew;
+        clone.Leader.Restart(0);
         _entries.ForEach(entry => clone.History[entry.Index] = History[entry.Index]);
         clone.Elect(0);
         return clone;
@@ -92,6 +111,7 @@ internal sealed class BackupRig
         _entries.Add(entry);
         Members.Where(static member => member.Belief is null).ToList().ForEach(member => member.Apply(entry, member == Leader ? delay : null));
         History[entry.Index] = new BackupPoint(Leader.Position, committed);
+        Committed?.Invoke();
     }
 
     /// <summary>Replaces the stopped cluster by one that has only the entries up to an index, as a restore does.</summary>

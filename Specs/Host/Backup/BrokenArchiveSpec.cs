@@ -17,17 +17,20 @@ public sealed class BrokenArchiveSpec
     public async Task Loss_or_corruption_of_any_object_is_reported_and_every_range_that_is_left_restores(bool corrupts)
     {
         var rig = await ArchivedAsync();
+        var atLeaderChange = rig.Target.Names(".run")[1..3];
         foreach (var name in rig.Target.Names("").Where(name => corrupts || !name.EndsWith(".end", StringComparison.Ordinal)))
         {
             byte[] intact = [.. rig.Target.Objects[name]];
             Action<string> corrupt = corrupts ? rig.Target.FlipBit : rig.Target.Remove;
             corrupt(name);
 
-            var timeline = await rig.TimelineAsync();
-            Assert.True(timeline.Problems.Length > 0, $"{name} is not reported");
-            Assert.All(timeline.Problems, problem => Assert.True(
+            // Nothing links the runs on both sides of a lost header at a leader change.
+            var timelines = await Replay.TimelinesAsync(rig.Archive);
+            Assert.Equal(atLeaderChange.Contains(name) ? 2 : 1, timelines.Length);
+            Assert.All(timelines, timeline => Assert.True(timeline.Problems.Length > 0, $"{name} is not reported"));
+            Assert.All(timelines.SelectMany(static timeline => timeline.Problems), problem => Assert.True(
                 problem.Kind == (corrupts ? BackupProblemKind.Corrupt : BackupProblemKind.Missing) && (!corrupts || problem.Name == name), $"{name}: {problem}"));
-            foreach (var range in timeline.Ranges)
+            foreach (var (timeline, range) in timelines.SelectMany(static timeline => timeline.Ranges, static (timeline, range) => (timeline, range)))
             {
                 var (_, points) = await Replay.FromAsync(rig.Archive, timeline, timeline.Bases.First(found => found.Point == range.First), range.Last.Index);
                 Assert.Equal(rig.History[range.Last.Index].Position, points[^1].Position);
@@ -35,7 +38,8 @@ public sealed class BrokenArchiveSpec
 
             if (!corrupts)
             {
-                Assert.Equal<BackupRange>(timeline.Ranges, Assert.Single(await Replay.TimelinesAsync(rig.Archive, readsAll: false)).Ranges);
+                var listed = await Replay.TimelinesAsync(rig.Archive, readsAll: false);
+                Assert.Equal(timelines.SelectMany(static timeline => timeline.Ranges), listed.SelectMany(static timeline => timeline.Ranges));
             }
 
             rig.Target.Objects[name] = intact;

@@ -173,6 +173,44 @@ public sealed class RetentionSpec
         }
     }
 
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(1, false)]
+    public async Task Retention_after_a_lost_header_goes_on_in_a_new_directory_unless_one_uploader_wrote_both_sides(int header, bool leaves)
+    {
+        var rig = new BackupRig { Retention = Hour }.Start(2);
+        await ChurnAsync(rig, 10);
+        var old = (await rig.TimelineAsync()).Directory;
+        rig.Target.Remove(rig.Target.Names(".run")[header]);
+        await ChurnAsync(rig, 24);
+        Assert.Equal((leaves, leaves), (rig.Leader.HasLogged($"retention deletes nothing in {old}"), rig.Leader.HasLogged($"leaving {old}")));
+
+        rig.Elect(1);
+        await ChurnAsync(rig, 24);
+        var timeline = await rig.AssertRestorableAsync();
+        Assert.Empty(timeline.Problems);
+        Assert.InRange(rig.Clock.GetUtcNow() - timeline.Ranges[0].First.Time, Hour, 2 * Hour);
+        Assert.Equal((leaves, leaves ? 2 : 1), (rig.Target.Count("DELETE", old) == 0, (await Replay.TimelinesAsync(rig.Archive)).Length));
+    }
+
+    [Fact]
+    public async Task Late_upload_to_a_deleted_run_is_deleted_and_does_not_stop_retention()
+    {
+        var rig = new BackupRig { Retention = Hour }.Start(2);
+        await rig.RunAsync(puts: 1);
+        var (deposed, run) = (rig.Leader, (await rig.TimelineAsync()).Slices[0].Run.Run);
+        var late = rig.Target.Objects.First(static stored => stored.Key.Contains("/log/", StringComparison.Ordinal));
+        await deposed.StopAsync(isGraceful: false);
+        rig.Elect(1);
+        await ChurnAsync(rig, 30);
+        Assert.Empty(rig.Target.Names($"/runs/{run}"));
+
+        rig.Target.Objects[late.Key] = late.Value;
+        Assert.Empty((await BackupCatalog.ReadAsync(rig.Archive, default)).Problems);
+        await ChurnAsync(rig, 6);
+        Assert.Empty(rig.Target.Names(late.Key));
+    }
+
     [Fact]
     public async Task Full_target_is_freed_by_retention_and_the_backup_resumes()
     {

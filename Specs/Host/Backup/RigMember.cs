@@ -95,6 +95,7 @@ internal sealed class RigMember(BackupRig rig, int rank) : IBackupSource
         var archive = new BackupArchive(rig.Target, Key) { Clock = Feed.Clock, Status = Status };
         Uploader = new BackupUploader(new BackupContext(archive, this, Status, rig.Retention, (_, message) => Log.Enqueue(message))
         {
+            Host = rig.Host,
             ObjectBytes = rig.ObjectBytes,
             BaseBytes = rig.BaseBytes,
             BaseObjects = rig.BaseObjects,

@@ -1,5 +1,9 @@
 using ActorEtcd.Host.Backup.Format;
+using ActorEtcd.Host.Backup.Reading;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Tools.Utl.Backup;
 using ActorEtcd.Messages;
+using ActorEtcd.Specs.Host.Backup.Oracle;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Backup;
@@ -198,7 +202,7 @@ public sealed class TimelineSpec
     }
 
     [Fact]
-    public async Task Clone_of_an_idle_cluster_becomes_a_timeline_of_its_own_and_both_survive_retention()
+    public async Task Idle_cluster_and_its_clone_delete_nothing_that_they_share_and_move_to_directories_of_their_own()
     {
         var original = new BackupRig { Retention = TimeSpan.FromMinutes(4) }.Start();
         await original.RunAsync(puts: 50);
@@ -209,19 +213,20 @@ public sealed class TimelineSpec
         {
             await clone.RunAsync(2, TimeSpan.FromSeconds(5), puts: 1);
             await original.RunAsync(2, TimeSpan.FromSeconds(5), puts: 1);
-            Assert.Equal(id, (await original.AssertRestorableAsync()).Id);
-            Assert.NotEqual(id, (await clone.AssertRestorableAsync()).Id);
+            await clone.RunAsync();
+            await original.RunAsync();
+            Assert.Equal((original.Leader.Position.Revision, clone.Leader.Position.Revision), (original.Leader.Status.Revision, clone.Leader.Status.Revision));
         }
 
-        var timelines = await Replay.TimelinesAsync(original.Archive);
-        Assert.Equal(2, timelines.Length);
-        Assert.All(timelines, static timeline => Assert.True(timeline.Problems.IsEmpty && timeline.Ranges[0].First.Revision > 205));
+        BackupTimeline[] own = [await original.AssertRestorableAsync(), await clone.AssertRestorableAsync()];
+        Assert.All(own, timeline => Assert.True(timeline.Problems.IsEmpty && original.Target.Count("DELETE", timeline.Directory) > 0));
+        Assert.Equal((0, 4), (original.Target.Count("DELETE", id), (await Replay.TimelinesAsync(original.Archive)).Length));
     }
 
     [Theory]
     [InlineData(false, 3600)]
     [InlineData(true, 5)]
-    public async Task Cluster_that_stays_idle_takes_its_timeline_back_from_a_clone(bool isLocal, int seconds)
+    public async Task Cluster_that_stays_idle_separates_from_its_clone_and_the_shared_id_selects_neither(bool isLocal, int seconds)
     {
         var original = new BackupRig { Target = new MemoryTarget { IsLocal = isLocal } }.Start();
         await original.RunAsync(puts: 1);
@@ -232,8 +237,11 @@ public sealed class TimelineSpec
         await clone.RunAsync();
 
         await original.RunAsync(1, TimeSpan.FromSeconds(seconds));
-        Assert.Equal(id, (await original.AssertRestorableAsync()).Id);
-        Assert.NotEqual(id, (await clone.AssertRestorableAsync()).Id);
+        var (source, catalog) = (new UndoAttempt(original, id), await BackupCatalog.ReadAsync(original.Archive, default));
+        var refusal = Assert.Throws<CtlException>(() => TimelineChoice.Of(source, catalog)).Message;
+        Assert.Contains((await original.AssertRestorableAsync()).Id, refusal, StringComparison.Ordinal);
+        Assert.Contains((await clone.AssertRestorableAsync()).Id, refusal, StringComparison.Ordinal);
+        Assert.True(source.Says(clone.Host!));
         Assert.True(original.Leader.HasLogged("Give the other cluster its own backup URL"));
 
         var entries = (original.Entries.Count, clone.Entries.Count);

@@ -34,7 +34,7 @@ internal static class BackupListCommand
             return CtlExit.Success;
         }
 
-        // Eight columns without headings would be unreadable, so the simple format is the table in plain characters.
+        // Nine columns without headings would be unreadable, so the simple format is the table in plain characters.
         invocation.Console.Out.Write(TimelineTable.Of(timelines, withSizes: true).Draw(withBoxes: format == "table"));
         catalog.Problems.Select(static problem => problem.ToString())
             .Concat(timelines.SelectMany(static timeline => timeline.Problems.Select(problem => $"timeline {timeline.Id}: {problem}")))
@@ -53,6 +53,7 @@ internal static class BackupListCommand
             json.WriteString("id", timeline.Id);
             json.WriteString("clusterId", TimelineTable.ClusterIdOf(timeline));
             json.WriteString("directory", timeline.Directory);
+            json.WriteString("lastHost", timeline.Host);
             json.WriteNumber("bytes", timeline.Bytes);
             json.WriteNumber("checkpoints", timeline.Bases.Length);
             WriteArray(json, "ranges", timeline.Ranges, range => WriteEnds(json, range.First, range.Last));

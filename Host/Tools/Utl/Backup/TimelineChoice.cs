@@ -30,7 +30,7 @@ internal static class TimelineChoice
         }
 
         // What cannot be read may be the timeline that the operator wants.
-        if (matching is [var only] && (isNamed || catalog.Problems.All(problem => !problem.MayHideFork && Concerns(problem, only))))
+        if (matching is [var only] && (isNamed || catalog.Problems.IsEmpty))
         {
             return only;
         }
@@ -38,10 +38,13 @@ internal static class TimelineChoice
         source.Progress.Say(TimelineTable.Of(catalog.Timelines, withSizes: false).Draw(withBoxes: false).TrimEnd());
         throw new CtlException(CtlExit.Error, (isNamed, matching.Length) switch
         {
+            (true, 0) when name.Length > 0 && catalog.Timelines.Where(timeline => WasNamed(timeline, name)).Select(static timeline => timeline.Id).ToArray() is [_, ..] branches =>
+                $"timeline {GoText.Quote(name)} has forked, or has lost objects that could show a fork, so a branch may be that of a copy of the cluster; "
+                + $"check the hosts and times above, and pass {string.Join(" or ", branches)} as --timeline",
             (true, 0) => $"there is no timeline {GoText.Quote(name)} at this URL; pass one of those above as --timeline",
             (false, 0) => $"no timeline at this URL belongs to the running cluster, {owner?.ClusterId:x}; to use another cluster's, pass it as --timeline",
             (_, 1) => "part of this URL cannot be read, and may be another timeline; to use the one above anyway, pass it as --timeline",
-            _ => $"{matching.Length} timelines fit; each is the history of a different or restored cluster, so choose one with --timeline",
+            _ => $"{matching.Length} timelines fit; they may be the histories of different, copied or restored clusters, so choose one with --timeline",
         });
     }
 
@@ -59,4 +62,6 @@ internal static class TimelineChoice
 
         return timeline;
     }
+
+    private static bool WasNamed(BackupTimeline timeline, string name) => timeline.Slices[^1].Run.Timeline.StartsWith(name, StringComparison.OrdinalIgnoreCase);
 }

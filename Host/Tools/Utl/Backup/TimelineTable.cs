@@ -9,12 +9,13 @@ namespace ActorEtcd.Host.Tools.Utl.Backup;
 /// <summary>Timelines as a table, with a row for each restorable range and each gap.</summary>
 internal static class TimelineTable
 {
-    private static readonly string[] Headings = ["timeline", "cluster id", "status", "from revision", "to revision", "from time", "to time", "size"];
+    private static readonly string[] Headings = ["timeline", "cluster id", "status", "from revision", "to revision", "from time", "to time", "size", "last host"];
 
     public static CtlTable Of(IEnumerable<BackupTimeline> timelines, bool withSizes)
     {
-        var columns = ..^(withSizes ? 0 : 1);
-        return new CtlTable(Headings[columns], [.. timelines.SelectMany(RowsOf).Select(row => row[columns])]);
+        return new CtlTable(Shown(Headings), [.. timelines.SelectMany(RowsOf).Select(Shown)]);
+
+        string[] Shown(string[] row) => withSizes ? row : [.. row[..^2], row[^1]];
     }
 
     /// <summary>What lies between the ranges and after the last. Both ends are exclusive, except that the timeline's end is not restorable.</summary>
@@ -32,6 +33,6 @@ internal static class TimelineTable
         .Select((part, at) => new[]
         {
             timeline.Id, ClusterIdOf(timeline), part.Status, CtlRows.Number(part.From.Revision), CtlRows.Number(part.To.Revision),
-            TimeText.Of(part.From.Time), TimeText.Of(part.To.Time), at == 0 ? UtlOutput.Bytes(timeline.Bytes) : "",
+            TimeText.Of(part.From.Time), TimeText.Of(part.To.Time), at == 0 ? UtlOutput.Bytes(timeline.Bytes) : "", at == 0 ? timeline.Host : "",
         });
 }

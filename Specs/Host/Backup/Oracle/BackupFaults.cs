@@ -31,4 +31,7 @@ internal enum BackupFaults
     SmallFeed = 1 << 11,
     ShortRetention = 1 << 12,
     MissingUrls = 1 << 13,
+
+    /// <summary>A copy of the cluster runs beside it, with the same backup URL.</summary>
+    Clones = 1 << 14,
 }

@@ -51,7 +51,9 @@ internal sealed partial class BackupOracle
         }
     }
 
-    private Task<BackupCatalog> CatalogOfAsync(IEnumerable<string> names)
+    private Task<BackupCatalog> CatalogOfAsync(IEnumerable<string> names) => BackupCatalog.ReadAsync(new BackupArchive(CopyOf(names), rig.Key), default);
+
+    private MemoryTarget CopyOf(IEnumerable<string> names)
     {
         var copy = new MemoryTarget();
         foreach (var name in names)
@@ -59,6 +61,6 @@ internal sealed partial class BackupOracle
             copy.Objects[name] = rig.Target.Objects[name];
         }
 
-        return BackupCatalog.ReadAsync(new BackupArchive(copy, rig.Key), default);
+        return copy;
     }
 }

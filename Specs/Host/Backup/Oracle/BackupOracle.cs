@@ -17,7 +17,7 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
     /// <summary>The revisions that a metric has called restorable, each with the true time.</summary>
     private readonly List<(long Revision, DateTimeOffset At)> _promised = [];
 
-    /// <summary>One for each cluster; the running one is last.</summary>
+    /// <summary>One for each cluster. The clones are first, and the running one is last.</summary>
     public List<TrueHistory> Histories { get; } = [new([])];
 
     public TrueHistory Present => Histories[^1];
@@ -62,6 +62,7 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
     /// <summary>Tries a few targets of each kind on every timeline.</summary>
     public async Task CheckAsync(int times)
     {
+        await CheckForksAsync();
         var timelines = await TimelinesAsync();
         foreach (var timeline in timelines)
         {
@@ -149,7 +150,7 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
             var revision = HadGap || timelines.Length > 1 ? kept[random.Next(kept.Length)].Revision : random.NextInt64(kept[0].Revision, kept.Max(static promise => promise.Revision) + 1);
             var attempts = await AttemptsAsync(timelines, new RestoreTarget(Revision: revision));
             Assert.True(
-                attempts.Any(attempt => attempt.State is { } state && state.Revision == revision && Present.Has(state.Position)),
+                attempts.Any(attempt => attempt.State is { } state && state.Revision == revision && (Present.Has(state.Position) || IsInherited(state))),
                 $"the metric has called revision {revision} restorable: {string.Join("; ", attempts.AsEnumerable())}");
         }
     }

@@ -47,7 +47,7 @@ public sealed class BackupOracleSpec(ITestOutputHelper output)
         string[] expected = runs < 20 ? [] :
         [
             "times restored as owed", "times refused as uncertain", "histories with retention", "histories with merging",
-            "undos planned as owed", "undos refused as foreign", "undos refused as beyond the backup",
+            "undos planned as owed", "undos refused as foreign", "undos refused as beyond the backup", "directories with a fork",
         ];
         Assert.Empty(expected.Except(outcomes.Keys));
         Assert.True(runs < 20 || outcomes.ContainsKey("times restored with the warning of release 0.2.0") == isRelease020);

@@ -10,7 +10,7 @@ using Xunit;
 namespace ActorEtcd.Specs.Host.Backup.Oracle;
 
 /// <summary>Runs a cluster through random writes and faults, and has the oracle judge it on the way and at the end.</summary>
-internal sealed class GeneratedHistory
+internal sealed partial class GeneratedHistory
 {
     private const int Rounds = 50;
 
@@ -47,7 +47,8 @@ internal sealed class GeneratedHistory
     {
         (_random, _count, _isRelease020) = (new Random(seed), count, isRelease020);
         var share = _random.Next(2, 8);
-        _faults = Enum.GetValues<BackupFaults>().Where(_ => _random.Next(share) == 0).Aggregate(BackupFaults.None, static (all, one) => all | one);
+        _faults = Enum.GetValues<BackupFaults>().Where(fault => fault == BackupFaults.Clones ? seed % 3 == 0 : _random.Next(share) == 0)
+            .Aggregate(BackupFaults.None, static (all, one) => all | one);
         _faults &= isRelease020 ? ~NotInRelease020 : ~BackupFaults.None;
         _rig = new BackupRig
         {
@@ -67,7 +68,16 @@ internal sealed class GeneratedHistory
             _rig.Clock.Advance(verb == "PUT" && name.Contains("/log/", StringComparison.Ordinal) ? _uploadTime : TimeSpan.Zero);
             return _fails?.Invoke(verb, name) == true ? throw MemoryTarget.Failure() : Task.CompletedTask;
         };
-        _rig.Target.After = (verb, name) => _ = _losesResponse?.Invoke(verb, name) == true ? throw MemoryTarget.Failure() : 0;
+        _rig.Target.After = (verb, name) =>
+        {
+            if (verb == "PUT")
+            {
+                _oracle.NoteUpload(name, _runningClone ?? _rig);
+            }
+
+            _ = _losesResponse?.Invoke(verb, name) == true ? throw MemoryTarget.Failure() : 0;
+        };
+        _rig.Committed = Record;
         Record();
         Note($"{_rig.Members.Count} members, faults: {_faults}");
     }
@@ -102,6 +112,7 @@ internal sealed class GeneratedHistory
             }
         }
 
+        await StopClonesAsync();
         await (_oracle.WasCorrupted ? RepairAsync() : SettleAsync());
         await CheckAsync(times: 12);
         await _oracle.CheckLossesAsync();
@@ -151,7 +162,6 @@ internal sealed class GeneratedHistory
     {
         _rig.Clock.Advance(TimeSpan.FromMilliseconds(_random.Next(3, 50)));
         _rig.Commit(_rig.Leader.Store.EntryOf(command, _rig.Term), delay);
-        Record();
     }
 
     private void Record()
@@ -168,12 +178,12 @@ internal sealed class GeneratedHistory
         _isPastBacklog = false;
         _rig.Clock.Advance(TimeSpan.FromMilliseconds(10));
         _rig.Elect(member.Rank);
-        Record();
         Note($"member {member.Rank} leads term {_rig.Term}");
     }
 
     private async Task TickAsync(TimeSpan time)
     {
+        await TickClonesAsync();
         var uploaded = UploadedByFollowers();
         await _rig.RunAsync(1, time);
         if (UploadedByFollowers() > uploaded)
@@ -244,6 +254,7 @@ internal sealed class GeneratedHistory
                 await CheckAsync(times: 4);
                 break;
             case BackupFaults.WrongKeys when !_oracle.WasCorrupted && _random.Next(3) == 0: await UseWrongKeyAsync(); break;
+            case BackupFaults.Clones: await DisturbClonesAsync(); break;
             case BackupFaults.SmallFeed: Write(40); break;
             case BackupFaults.MissingUrls when _rig.Members.Count > 1:
                 Note($"member {member.Rank} runs without a backup URL");
@@ -339,6 +350,7 @@ internal sealed class GeneratedHistory
     private async Task UpgradeAsync()
     {
         Note("all members are upgraded");
+        await StopClonesAsync();
         await RestartAllAsync(key: null);
         _isRelease020 = false;
         _rig.UseRelease020(false);
@@ -362,6 +374,7 @@ internal sealed class GeneratedHistory
     {
         var by = TimeSpan.FromSeconds(5 * (_random.Next(2) == 0 ? -1 : 1) * (_random.Next(12) == 0 ? 1500 : _random.Next(1, 60)));
         members.ForEach(member => _oracle.Clocks.Step(member, Now, by));
+        _clones.ForEach(clone => clone.Leader.Skew = _rig.Members[0].Skew);
         (_oracle.KnownStep, _steps) = (null, _steps + 1);
         Note($"the clock of {(members is [var one] ? $"member {one.Rank}" : "each member")} steps by {by}");
         _rig.Clock.Advance(TimeSpan.FromMilliseconds(10));
@@ -431,6 +444,7 @@ internal sealed class GeneratedHistory
 
     private async Task UseWrongKeyAsync()
     {
+        await StopClonesAsync();
         await SettleAsync();
         var (key, isRestored) = _random.Next(3) switch { 0 => (new BackupKey("wrong"u8), false), 1 => (null, false), _ => ((BackupKey?)null, true) };
         Note(key is null ? "the key file is forgotten" : "the key file is changed");
@@ -473,6 +487,12 @@ internal sealed class GeneratedHistory
         if (stopped.Contains(_rig.Leader))
         {
             Elect(_rig.Leader);
+        }
+
+        // Until it writes, a cluster cannot be told from its clone.
+        if (_clones.Count > 0)
+        {
+            Put();
         }
 
         foreach (var seconds in (int[])[5, 1, 61, 1, 1, 1, 1])

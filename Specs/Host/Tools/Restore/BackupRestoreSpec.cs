@@ -101,10 +101,14 @@ public sealed class BackupRestoreSpec : IDisposable
         var reason = isCorrupt ? $"{Path.GetFileName(_files[name])} is corrupt" : "are missing from";
 
         (await BackupTool.RunAsync("verify", Url)).Failed(reason);
-        Assert.Matches($"last restorable revision (before it )?is {last}\\b", (await BackupTool.RunAsync("verify", Url, "--timeline", _backup.Timeline)).Failed(reason));
-        await AssertOffersAsync(last, reason);
-        await AssertOffersAsync(last, reason, $"--to-revision={last + 1}");
-        await AssertOffersAsync(last, reason, "--to-time=1h ago", "--skip-hash-check");
+
+        // A run without a header may be a fork's, so what is left must be named.
+        var named = $"--timeline={Assert.Single(await BackupTool.TimelinesAsync(Url)).GetProperty("id").GetString()}";
+        string[] flags = name == "header" ? [named] : [];
+        Assert.Matches($"last restorable revision (before it )?is {last}\\b", (await BackupTool.RunAsync("verify", Url, named)).Failed(reason));
+        await AssertOffersAsync(last, reason, flags);
+        await AssertOffersAsync(last, reason, [.. flags, $"--to-revision={last + 1}"]);
+        await AssertOffersAsync(last, reason, [.. flags, "--to-time=1h ago", "--skip-hash-check"]);
     }
 
     [Fact]

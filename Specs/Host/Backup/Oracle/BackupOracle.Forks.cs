@@ -1,0 +1,141 @@
+using System.Collections.Concurrent;
+using System.Text.Json;
+using ActorEtcd.Backup;
+using ActorEtcd.Host.Backup.Format;
+using ActorEtcd.Host.Backup.Reading;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Tools.Utl.Backup;
+using Xunit;
+
+namespace ActorEtcd.Specs.Host.Backup.Oracle;
+
+/// <summary>While a directory has a header or a log object of each of two histories, readable or not, neither may pass for the only one.</summary>
+internal sealed partial class BackupOracle
+{
+    private const int ForkLosses = 12;
+
+    /// <summary>The headers and log objects as they were uploaded, each with its last position.</summary>
+    private readonly ConcurrentDictionary<string, (string Run, BackupPosition Position, BackupRig Cluster)> _uploads = new();
+    private readonly ConcurrentDictionary<string, bool> _prunedRuns = new();
+    private readonly ConcurrentQueue<string> _prunedInFork = new();
+
+    /// <summary>Where the timeline with each branch's id has ended.</summary>
+    private readonly Dictionary<string, BackupPosition> _branchEnds = [];
+
+    /// <summary>Each clone's history, and the revision at which it was copied.</summary>
+    private readonly List<(TrueHistory History, long Revision)> _clones = [];
+
+    public TrueHistory AddClone()
+    {
+        Histories.Insert(0, new TrueHistory(Present.States));
+        _clones.Add((Histories[0], Present.States[^1].Revision));
+        return Histories[0];
+    }
+
+    public void NoteUpload(string name, BackupRig cluster)
+    {
+        var parts = name.Split('/');
+        var run = ObjectNames.RunOf(parts[2])!;
+        if (name.EndsWith(ObjectNames.PrunedSuffix, StringComparison.Ordinal))
+        {
+            if (!IsOneHistory(PositionsIn(rig.Target, parts[0])))
+            {
+                _prunedInFork.Enqueue(name);
+            }
+
+            // A clone that nothing tells from a restart applies its own retention to what it has inherited.
+            _prunedRuns[run] = true;
+            if (_uploads.Values.Any(upload => upload.Run == run && upload.Cluster != cluster))
+            {
+                WasCorrupted = WasDeleted = true;
+            }
+        }
+        else if (name.EndsWith(ObjectNames.HeaderSuffix, StringComparison.Ordinal))
+        {
+            _uploads[name] = (run, JsonSerializer.Deserialize(Content(), ArchiveJson.Default.RunHeader)!.Start.Position, cluster);
+        }
+        else if (ObjectNames.RangeOf(parts[^1]) is var (first, last))
+        {
+            _uploads[name] = (run, LogObject.Decode(new LogFile(name, first, last, 0, false), Content()).Entries[^1].Point.Position, cluster);
+        }
+
+        byte[] Content() => ObjectCodec.Decode(name, [.. rig.Target.Objects[name]], rig.Key);
+    }
+
+    private async Task CheckForksAsync()
+    {
+        Assert.True(_prunedInFork.IsEmpty, $"retention has deleted from a directory with two histories: {_prunedInFork.FirstOrDefault()}");
+        if (Histories.Count == 1)
+        {
+            return;
+        }
+
+        await CheckNamesAsync(rig.Target, "as it is");
+        var directories = rig.Target.NamesInUploadOrder("").GroupBy(static name => name.Split('/')[0]);
+        foreach (var directory in directories.Where(directory => !IsOneHistory(PositionsIn(rig.Target, directory.Key))))
+        {
+            count("directories with a fork");
+            for (var round = 0; round < ForkLosses; round++)
+            {
+                await CheckForkWithLossAsync([.. directory.Where(static name => !name.Contains("/segments/", StringComparison.Ordinal))]);
+            }
+        }
+    }
+
+    // On a copy, the oldest objects expire, and so does a share of one cluster's headers, of its log, or of both.
+    private Task CheckForkWithLossAsync(string[] names)
+    {
+        var known = Array.FindAll(names, _uploads.ContainsKey);
+        var (cluster, kind, share) = (_uploads[known[random.Next(known.Length)]].Cluster, random.GetItems([".run", "/log/", ""], 1)[0], 1 << random.Next(4));
+        var lost = names.Take(random.Next(2) * random.Next(names.Length))
+            .Union(known.Where(name => _uploads[name].Cluster == cluster && name.Contains(kind, StringComparison.Ordinal) && random.Next(share) == 0)).ToList();
+        var (copy, isCold) = (CopyOf(names), random.Next(2) == 0);
+        lost.ForEach(isCold ? name => copy.Cold[name] = true : copy.Remove);
+        return CheckNamesAsync(copy, $"with {lost.Count} of {names.Length} objects {(isCold ? "cold" : "deleted")}");
+    }
+
+    private async Task CheckNamesAsync(MemoryTarget target, string how)
+    {
+        var catalog = await BackupCatalog.ReadAsync(new BackupArchive(target, rig.Key), default);
+        foreach (var timeline in catalog.Timelines)
+        {
+            var (end, directoryId) = (timeline.End.Position, ObjectNames.IdOf(timeline.Directory));
+            Assert.True(IsOneHistory([.. timeline.Slices.Select(static slice => slice.End.Position)]), $"a timeline joins two histories in the archive {how}");
+            Assert.True(Chosen(catalog, timeline.Id) == timeline, $"a timeline cannot be named in the archive {how}");
+            if (Chosen(catalog, null) == timeline || Chosen(catalog, directoryId) == timeline)
+            {
+                Assert.True(IsOneHistory([end, .. PositionsIn(target, timeline.Directory)]), $"one of two histories passes for the directory's in the archive {how}");
+            }
+
+            if (timeline.Id != directoryId)
+            {
+                var earlier = _branchEnds.GetValueOrDefault(timeline.Id, end);
+                Assert.True(IsOneHistory([earlier, end]), $"a branch's id has passed to another history in the archive {how}");
+                _branchEnds[timeline.Id] = earlier.Index > end.Index ? earlier : end;
+            }
+        }
+    }
+
+    private BackupTimeline? Chosen(BackupCatalog catalog, string? name)
+    {
+        try
+        {
+            return TimelineChoice.Of(new UndoAttempt(rig, name), catalog);
+        }
+        catch (CtlException)
+        {
+            return null;
+        }
+    }
+
+    // The revision of the copy lasts until the clone's first put.
+    private bool IsInherited(TrueState state) => _clones.Exists(clone => clone.Revision == state.Revision && clone.History.Has(state.Position));
+
+    private bool IsOneHistory(BackupPosition[] positions) => Histories.Exists(history => positions.All(history.Has));
+
+    private BackupPosition[] PositionsIn(MemoryTarget target, string directory) =>
+    [
+        .. _uploads.Where(upload => upload.Key.StartsWith(directory, StringComparison.Ordinal) && target.Objects.ContainsKey(upload.Key) && !_prunedRuns.ContainsKey(upload.Value.Run))
+            .Select(static upload => upload.Value.Position),
+    ];
+}
