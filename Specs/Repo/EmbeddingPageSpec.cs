@@ -17,6 +17,7 @@ public sealed partial class EmbeddingPageSpec
     [Theory]
     [InlineData("docs/embedding/embedding.md", "Specs/Repo/EmbeddingPageSpec.cs")]
     [InlineData("docs/embedding/hosting.md", "Specs/Repo/HostingPageSpec.cs")]
+    [InlineData("docs/embedding/journal-migration.md", "Specs/Host/Member/AkkaPersistence/Sql/SqlOracleSpec.cs")]
     [InlineData("docs/embedding/persistence.md", "Specs/Host/Member/AkkaPersistence/PluginApplicationSpec.cs")]
     [InlineData("docs/embedding/remote.md", "Specs/Host/Member/Api/TwentyInstancesSpec.cs")]
     [InlineData("docs/embedding/testkit.md", "Host/Samples/ChaosTest/BoxOfficeTest.cs")]
@@ -127,7 +128,7 @@ public sealed partial class EmbeddingPageSpec
 
     [Fact]
     public void No_other_page_has_code_that_is_not_run() => Assert.Equal(
-        ["embedding.md", "hosting.md", "persistence.md", "remote.md", "testkit.md"],
+        ["embedding.md", "hosting.md", "journal-migration.md", "persistence.md", "remote.md", "testkit.md"],
         Repository.Files("docs", ".md").Where(static page => Block().IsMatch(Repository.Read(page))).Select(Path.GetFileName).Order());
 
     private static async Task TwiceAsync(Func<Task> example)

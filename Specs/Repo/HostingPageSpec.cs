@@ -39,6 +39,16 @@ public sealed class HostingPageSpec : IDisposable
     public void Dispose() => _data.Dispose();
 
     [Fact]
+    public async Task Plain_application_has_the_store()
+    {
+        var (builder, data) = (TestHosts.NewBuilder(), _data.Path);
+
+        builder.Services.AddEtcd(etcd => etcd.DataDirectory = data);
+
+        await builder.RunAsync(static async services => Assert.Equal(2, await services.GetRequiredService<IEtcd>().PutAsync("k", "v")));
+    }
+
+    [Fact]
     public async Task Decorator_sees_the_transactions_of_the_application()
     {
         var (builder, data) = (TestHosts.NewBuilder(), _data.Path);
@@ -150,6 +160,22 @@ public sealed class HostingPageSpec : IDisposable
         var job = LeaseProvider.Get(system).GetLease("job", "akka.etcd.coordination", "owner-1");
 
         await Poll.UntilAsync("the application's lease", Application.WaitTimeout, () => job.Acquire());
+    }
+
+    [Fact]
+    public void One_call_sets_the_lease_the_resolver_and_discovery()
+    {
+        var (akka, host, managementPort) = (new AkkaConfigurationBuilder(new ServiceCollection(), "shop"), "127.0.0.1", 8558);
+
+        akka.WithClustering()
+            .WithAkkaManagement(hostName: host, port: managementPort)
+            .WithClusterBootstrap(serviceName: "shop", requiredContactPoints: 2)
+            .WithEtcdClustering();
+
+        var config = akka.Configuration.Value;
+        Assert.Equal(TimeSpan.FromSeconds(10), config.GetTimeSpan("akka.etcd.coordination.heartbeat-timeout"));
+        Assert.Equal("lease-majority", config.GetString("akka.cluster.split-brain-resolver.active-strategy"));
+        Assert.Equal("etcd", config.GetString("akka.discovery.method"));
     }
 
     [Fact]

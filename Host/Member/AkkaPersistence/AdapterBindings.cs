@@ -8,7 +8,7 @@ namespace ActorEtcd.Host.Member.AkkaPersistence;
 /// <summary>Keeps the event adapters of earlier calls. In HOCON, a later list for a type of event replaces the earlier one.</summary>
 internal static class AdapterBindings
 {
-    private const string Section = "event-adapter-bindings";
+    public const string Section = "event-adapter-bindings";
 
     /// <summary>Runs <paramref name="configure"/>, and joins the bindings that it adds with those that the journal had.</summary>
     /// <exception cref="ConfigurationException">Akka cannot combine the adapters of a type.</exception>

@@ -148,7 +148,9 @@ internal sealed class EtcdJournal : AsyncWriteJournal
         }
     }
 
-    private EventRecord Serialize(AtomicWrite write) => EventRecord.Of(_system, PreparePersistentBatch([write]).Single(), _store.Settings.Serializer);
+    // Only a copy from another journal comes with timestamps, and the base class clears them.
+    private EventRecord Serialize(AtomicWrite write)
+        => EventRecord.Of(_system, PreparePersistentBatch([write]).Single(), _store.Settings.Serializer, ((IReadOnlyList<IPersistentRepresentation>)write.Payload)[0].Timestamp);
 
     /// <summary>The journal sends all responses itself, so that those of an actor's next request cannot overtake them.</summary>
     private sealed record Written(WriteMessages Request, Dictionary<AtomicWrite, Exception>? Rejected, Exception? Failure)

@@ -1,7 +1,9 @@
 using ActorEtcd.Host.Member.AkkaPersistence;
+using ActorEtcd.Host.Member.AkkaPersistence.Copying;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
+using Akka.Persistence.Hosting;
 
 #pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Client;
@@ -39,10 +41,59 @@ public static class EtcdPersistence
             AdapterBindings.Merge(builder, JournalPluginId, () => builder.AddHocon(hocon, HoconAddMode.Prepend));
         }
 
-        return builder.AddHocon(DefaultConfiguration(), HoconAddMode.Append).StartActors(static (system, _) => Check(system));
+        return builder.AddHocon(DefaultConfiguration(), HoconAddMode.Append).StartActors(static (system, _) => Check(system, JournalPluginId, SnapshotPluginId));
     }
 
-    private static void Check(ActorSystem system)
+    /// <summary>
+    /// Adds a journal with its read journal, and a snapshot store. Unlike <c>WithJournalAndSnapshot</c>, which takes the same options, it
+    /// keeps the event adapters of earlier calls, and fails the start of the actor system if a setting is invalid.
+    /// </summary>
+    /// <param name="builder">The builder.</param>
+    /// <param name="journal">The journal. Call this method once for each name.</param>
+    /// <param name="snapshots">The snapshot store, or null for none.</param>
+    /// <param name="configureJournal">Adds event adapters and health checks.</param>
+    /// <param name="configureSnapshots">Adds health checks.</param>
+    public static AkkaConfigurationBuilder WithEtcdPersistence(
+        this AkkaConfigurationBuilder builder,
+        EtcdJournalOptions journal,
+        EtcdSnapshotOptions? snapshots,
+        Action<AkkaPersistenceJournalBuilder>? configureJournal = null,
+        Action<AkkaPersistenceSnapshotBuilder>? configureSnapshots = null)
+    {
+        var (journalId, snapshotId) = (journal.PluginId, snapshots?.PluginId);
+        AdapterBindings.Merge(builder, journalId, () => builder.WithJournal(journal, configureJournal));
+        return (snapshots is null ? builder : builder.WithSnapshot(snapshots, configureSnapshots)).StartActors((system, _) => Check(system, journalId, snapshotId));
+    }
+
+    /// <summary>
+    /// Copies events, tags, snapshots and highest sequence numbers between any two plug-ins, and then compares them. No actor may use
+    /// either meanwhile. An interrupted copy can be repeated.
+    /// </summary>
+    /// <returns>What was compared and found equal.</returns>
+    /// <exception cref="ArgumentException">The options cannot give a complete copy.</exception>
+    /// <exception cref="InvalidOperationException">The target has other data, a plug-in has failed, or the comparison found a difference.</exception>
+    public static Task<JournalCopyProgress> CopyAsync(ActorSystem system, JournalCopyOptions options, CancellationToken cancellationToken = default)
+        => new JournalCopy(system, options, cancellationToken).RunAsync();
+
+    /// <summary>Deletes the events, tags, snapshots and highest sequence number of a persistence id. Stop its actor first.</summary>
+    /// <param name="system">The actor system.</param>
+    /// <param name="persistenceId">The id. It need not exist.</param>
+    /// <param name="plugins">The journal and the snapshot store; by default those named <c>etcd</c>.</param>
+    /// <param name="cancellationToken">Ends the purge, which must then be repeated.</param>
+    /// <exception cref="ArgumentException">A plug-in is not one of ActorEtcd.</exception>
+    /// <exception cref="InvalidOperationException">The actor wrote meanwhile.</exception>
+    public static Task PurgeAsync(ActorSystem system, string persistenceId, PersistencePlugins? plugins = null, CancellationToken cancellationToken = default)
+    {
+        plugins ??= PersistencePlugins.Named(NamedPlugin.DefaultIdentifier);
+        var snapshots = plugins.SnapshotStore is { } store ? SettingsOf(store).Keys : null;
+        return new EventLog(new PluginStore(system, SettingsOf(plugins.Journal))).PurgeAsync(persistenceId, snapshots, cancellationToken);
+
+        PluginSettings SettingsOf(string pluginId) => PluginSettings.IsOurs(system, pluginId)
+            ? PluginSettings.Read(system, pluginId)
+            : throw new ArgumentException($"{pluginId} is not a plug-in of ActorEtcd in this actor system", nameof(plugins));
+    }
+
+    private static void Check(ActorSystem system, string journalId, string? snapshotId)
     {
         var config = system.Settings.Config;
         if (!StoreKeys.Any(key => config.GetString(key, string.Empty) is { Length: > 0 }))
@@ -50,7 +101,10 @@ public static class EtcdPersistence
             throw new ConfigurationException($"{nameof(WithEtcdPersistence)} needs a store: call WithEtcd, or set {string.Join(" or ", StoreKeys)}");
         }
 
-        PluginSettings.Read(system, JournalPluginId);
-        PluginSettings.Read(system, SnapshotPluginId);
+        PluginSettings.Read(system, journalId);
+        if (snapshotId is not null)
+        {
+            PluginSettings.Read(system, snapshotId);
+        }
     }
 }

@@ -5,7 +5,7 @@ using Akka.Persistence.Journal;
 #pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Client;
 
-/// <summary>Options of <see cref="EtcdPersistence.WithEtcdPersistence"/>. Unset properties keep the values of the HOCON configuration.</summary>
+/// <summary>Options of <c>WithEtcdPersistence</c>. Unset properties keep the values of the HOCON configuration.</summary>
 public sealed class EtcdPersistenceOptions
 {
     private readonly List<(Type Event, Type Adapter)> _adapters = [];

@@ -80,6 +80,30 @@ internal sealed class EventLog(PluginStore store)
         }
     }
 
+    /// <summary>Deletes every key of an id. Its events and snapshots go in one transaction, so no recovery finds only a part of them.</summary>
+    /// <param name="id">The persistence id.</param>
+    /// <param name="snapshots">The keys of the snapshot store, if there is one.</param>
+    /// <param name="cancellationToken">Ends the purge, which may have removed tags.</param>
+    public async Task PurgeAsync(string id, KeyLayout? snapshots, CancellationToken cancellationToken)
+    {
+        await FenceAsync(id, cancellationToken).ConfigureAwait(false);
+        var head = (await store.GetAsync(Keys.Head(id), cancellationToken).ConfigureAwait(false)).Entries.FirstOrDefault();
+        await foreach (var page in PagesAsync(id, from: 1, long.MaxValue, Append.HighestOf(head), cancellationToken).ConfigureAwait(false))
+        {
+            await DeleteAllAsync(page.SelectMany(entry => TagEntries(entry, EventRecord.Decode(entry), kept: [])), cancellationToken).ConfigureAwait(false);
+        }
+
+        var escaped = KeyLayout.Escape(id);
+        string[] prefixes = snapshots is null ? [Keys.Records(id)] : [Keys.Records(id), snapshots.Snapshots(id), snapshots.Chunks(escaped), $"{snapshots.Uploads}{escaped}/"];
+        var purge = prefixes.Aggregate(
+            store.Transaction().IfUnchanged(Keys.Head(id), head?.ModRevision ?? 0).ThenDelete(Keys.Head(id)).ThenDelete(Keys.Id(id)).ElseGet(Keys.Head(id)),
+            static (transaction, prefix) => transaction.ThenDelete(EtcdRange.Prefix(prefix)));
+        if ((await store.CommitAsync(purge, cancellationToken).ConfigureAwait(false)).Entries.Any())
+        {
+            throw new InvalidOperationException($"{escaped} was written during its purge, and its older events may have lost their tags; stop its actor, and purge it again");
+        }
+    }
+
     // Rewrites a record without its first events. Offsets count back from its last event, so they do not change.
     private async Task TrimAsync(EtcdEntry? entry, long to, CancellationToken cancellationToken)
     {

@@ -14,8 +14,8 @@ internal sealed record EventRecord(long Last, long Bucket, string WriterGuid, St
 
     public IEnumerable<string> Tags => Events.SelectMany(static stored => stored.Tags).Distinct();
 
-    /// <summary>Serializes a write that has passed the event adapters.</summary>
-    public static EventRecord Of(ExtendedActorSystem system, AtomicWrite write, string? defaultSerializer = null)
+    /// <summary>Serializes a write that has passed the event adapters. The timestamp is the current time by default.</summary>
+    public static EventRecord Of(ExtendedActorSystem system, AtomicWrite write, string? defaultSerializer = null, long timestamp = 0)
     {
         var events = (IReadOnlyList<IPersistentRepresentation>)write.Payload;
         if (write.LowestSequenceNr <= 0 || events.Index().Any(found => found.Item.SequenceNr != write.LowestSequenceNr + found.Index))
@@ -23,11 +23,11 @@ internal sealed record EventRecord(long Last, long Bucket, string WriterGuid, St
             throw new NotSupportedException("the sequence numbers of an atomic write must be positive and consecutive");
         }
 
-        var now = system.Scheduler.Now.UtcTicks;
+        timestamp = timestamp > 0 ? timestamp : system.Scheduler.Now.UtcTicks;
         return new EventRecord(write.HighestSequenceNr, Bucket: 0, events[0].WriterGuid ?? string.Empty, [.. events.Select(Store)]);
 
         StoredEvent Store(IPersistentRepresentation persistent) => new(
-            now,
+            timestamp,
             persistent.Manifest ?? string.Empty,
             persistent.Payload is Tagged { Tags: { } tags } ? [.. tags.Order(StringComparer.Ordinal)] : [],
             Payload.Of(system, persistent.Payload is Tagged tagged ? tagged.Payload : persistent.Payload, defaultSerializer));

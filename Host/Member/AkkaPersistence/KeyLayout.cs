@@ -21,6 +21,8 @@ internal sealed class KeyLayout(string prefix)
 
     public string Heads => $"{_root}heads/";
 
+    public string AllSnapshots => $"{_root}snapshots/";
+
     public string Uploads => $"{_root}uploads/";
 
     public static string Number(long number) => number.ToString("x16", CultureInfo.InvariantCulture);
@@ -90,7 +92,7 @@ internal sealed class KeyLayout(string prefix)
 
     public string TagEntry(string tag, long bucket, string recordName) => $"{Tagged(tag)}{Number(bucket)}/{recordName}";
 
-    public string Snapshots(string id) => $"{_root}snapshots/{Escape(id)}/";
+    public string Snapshots(string id) => $"{AllSnapshots}{Escape(id)}/";
 
     /// <summary>The newest snapshot sorts first, because etcd reads a whole range to sort it in descending order.</summary>
     public string Snapshot(string id, long sequenceNr) => Snapshots(id) + Number(long.MaxValue - sequenceNr);

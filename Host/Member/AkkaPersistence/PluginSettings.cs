@@ -39,6 +39,10 @@ internal sealed record PluginSettings(KeyLayout Keys, int RequestBytesMax, int O
         ConfigurationException Wrong(string key, string expected) => new($"{pluginId}.{key} is invalid, expected {expected}");
     }
 
+    /// <summary>Whether a plug-in id names this journal or snapshot store.</summary>
+    public static bool IsOurs(ActorSystem system, string pluginId)
+        => system.Settings.Config.GetString($"{pluginId}.class", string.Empty).StartsWith("ActorEtcd.Plugin.", StringComparison.Ordinal);
+
     // Akka silently uses the default serializer in place of an unknown one.
     private static bool HasSerializer(ActorSystem system, string name)
         => system.Settings.Config.GetConfig("akka.actor.serializers").AsEnumerable().Any(pair => pair.Key == name)

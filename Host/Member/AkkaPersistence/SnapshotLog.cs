@@ -67,6 +67,10 @@ internal sealed class SnapshotLog(PluginStore store, TimeProvider time)
         await SweepAsync(id, cancellationToken).ConfigureAwait(false);
     }
 
+    /// <summary>The id of each snapshot.</summary>
+    public IAsyncEnumerable<string> IdsAsync(CancellationToken cancellationToken)
+        => store.ListAsync(EtcdRange.Prefix(Keys.AllSnapshots), PageRecords, cancellationToken).Select(entry => KeyLayout.IdOf(entry.Key.ToString()[Keys.AllSnapshots.Length..]));
+
     /// <summary>Removes the unfinished uploads of this id, and the abandoned ones of all ids.</summary>
     public async Task SweepAsync(string id, CancellationToken cancellationToken)
     {

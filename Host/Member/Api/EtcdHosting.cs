@@ -52,6 +52,6 @@ public static class EtcdHosting
             .WithHealthCheck(HealthCheckName, static (system, _, _) => Task.FromResult(Check(Etcd.Get(system).Health)));
     }
 
-    private static HealthCheckResult Check(EtcdHealth health)
+    internal static HealthCheckResult Check(EtcdHealth health)
         => health.IsHealthy ? HealthCheckResult.Healthy() : HealthCheckResult.Unhealthy(health.Reason);
 }

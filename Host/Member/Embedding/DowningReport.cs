@@ -53,7 +53,7 @@ internal static class DowningReport
         else if (cluster.RunCoordinatedShutdownWhenDown && cluster.DowningProviderType != typeof(NoDowning)
             && string.Join(", and ", ChangesFor(config, cluster)) is { Length: > 0 } changes)
         {
-            log.Warning("in a network partition the Akka cluster can down the store's quorum; on every instance, set {0}", changes);
+            log.Warning("in a network partition the Akka cluster can down the store's quorum; on every instance, set {0}. See WithEtcdClustering", changes);
         }
     }
 

@@ -1,13 +1,16 @@
+using ActorEtcd.Host.Member.Hosting;
 using Akka.Actor;
 using Akka.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
 
 #pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Client;
 
-/// <summary>Connects the store that <c>WithEtcd</c> configures to dependency injection, configuration, leases and discovery.</summary>
+/// <summary>Connects the store to dependency injection, configuration, leases and discovery.</summary>
 public static class EtcdHostingExtensions
 {
     /// <summary>Registers the store of the application's actor system as <see cref="Etcd"/> and <see cref="IEtcd"/>.</summary>
@@ -17,9 +20,30 @@ public static class EtcdHostingExtensions
     /// </remarks>
     public static IServiceCollection AddEtcd(this IServiceCollection services)
     {
-        services.TryAddSingleton(static provider => Etcd.Get(provider.GetRequiredService<ActorSystem>()));
+        services.TryAddSingleton(static provider => provider.GetService<EtcdService>()?.Etcd ?? Etcd.Get(provider.GetRequiredService<ActorSystem>()));
         services.TryAddSingleton<IEtcd>(static provider => provider.GetRequiredService<Etcd>());
         return services;
+    }
+
+    /// <summary>
+    /// Adds an embedded node or a client to an application without Akka.NET code, as <see cref="Etcd"/> and <see cref="IEtcd"/>, with a
+    /// health check. It starts before the hosted services and stops after them. Further calls configure the same store.
+    /// </summary>
+    /// <param name="services">The application's services.</param>
+    /// <param name="configure">Sets the data directory or the endpoints, and other options.</param>
+    public static IServiceCollection AddEtcd(this IServiceCollection services, Action<EtcdOptions> configure)
+    {
+        if (!services.Any(static service => service.ServiceType == typeof(EtcdService)))
+        {
+            services.AddSingleton(static provider => new EtcdService(provider));
+
+            // The host starts its services in this order, and stops them in reverse.
+            services.Insert(0, ServiceDescriptor.Singleton<IHostedService, EtcdService>(static provider => provider.GetRequiredService<EtcdService>()));
+            services.Configure<HealthCheckServiceOptions>(static health => health.Registrations.Add(
+                new HealthCheckRegistration(EtcdHosting.HealthCheckName, static provider => provider.GetRequiredService<EtcdService>(), failureStatus: null, tags: null)));
+        }
+
+        return services.Configure(configure).AddEtcd();
     }
 
     /// <summary>Adds the keys below a prefix to the configuration, and reloads it when they change.</summary>
@@ -31,6 +55,21 @@ public static class EtcdHostingExtensions
         var source = new EtcdConfigurationSource(prefix);
         configure?.Invoke(source);
         return builder.Add(source);
+    }
+
+    /// <summary>
+    /// Sets up the lease, discovery, and a split brain resolver that keeps the side with the store's quorum. Call it on every instance,
+    /// after <c>WithClustering</c>.
+    /// </summary>
+    /// <param name="builder">The actor system's configuration, which also needs <c>WithEtcd</c>.</param>
+    /// <param name="configure">Sets the options of the lease and of discovery.</param>
+    /// <exception cref="Akka.Configuration.ConfigurationException">An option is invalid; the message names it.</exception>
+    public static AkkaConfigurationBuilder WithEtcdClustering(this AkkaConfigurationBuilder builder, Action<EtcdClusteringOptions>? configure = null)
+    {
+        var options = new EtcdClusteringOptions();
+        configure?.Invoke(options);
+        options.Apply(builder);
+        return builder;
     }
 
     /// <summary>Configures the Akka.Coordination lease, by default with a TTL of 10 seconds in place of Akka's 120.</summary>

@@ -12,7 +12,7 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorEtcd.Host.Member.Hosting;
 
-/// <summary>What <c>WithEtcd</c> does when the host starts: it checks the settings, and loads the configuration from the store.</summary>
+/// <summary>When the host starts, checks the settings and loads the configuration from the store.</summary>
 internal static class EtcdStartup
 {
     /// <summary>Keys of release 0.1.0 that are still accepted.</summary>
@@ -20,16 +20,32 @@ internal static class EtcdStartup
 
     public static AkkaConfigurationBuilder WithEtcdStartup(this AkkaConfigurationBuilder builder) => builder.StartActors(StartAsync);
 
-    private static async Task StartAsync(ActorSystem system, IActorRegistry registry, IDependencyResolver services)
+    public static void Check(ActorSystem system)
     {
         CheckKeys(system.Settings.Config, "akka.etcd");
         CheckKeys(system.Settings.Config, "akka.etcd.remote");
         CheckNode(system);
         CheckLease(system.Settings.Config);
-        foreach (var provider in ProvidersOf(services.GetService<IConfiguration>()))
+    }
+
+    public static async Task LoadConfigurationAsync(ActorSystem system, Func<Type, object?> serviceOf)
+    {
+        foreach (var provider in ProvidersOf(serviceOf(typeof(IConfiguration)) as IConfiguration))
         {
-            await provider.AttachAsync(services.GetService<IEtcd>() ?? Etcd.Get(system), services.GetService<ILoggerFactory>()).ConfigureAwait(false);
+            var etcd = serviceOf(typeof(IEtcd)) as IEtcd ?? Etcd.Get(system);
+            await provider.AttachAsync(etcd, serviceOf(typeof(ILoggerFactory)) as ILoggerFactory).ConfigureAwait(false);
         }
+    }
+
+    private static Task StartAsync(ActorSystem system, IActorRegistry registry, IDependencyResolver services)
+    {
+        if (services.GetService<EtcdService>() is not null)
+        {
+            throw new ConfigurationException("WithEtcd and AddEtcd with options configure two stores; call AddEtcd() without options");
+        }
+
+        Check(system);
+        return LoadConfigurationAsync(system, services.GetService);
     }
 
     // A misspelled key would leave its setting at the default. Sections are not checked: applications define their own for leases.

@@ -2,7 +2,6 @@ using System.Net;
 using ActorEtcd.Client;
 using Akka.Actor;
 using Akka.Cluster.Hosting;
-using Akka.Cluster.Hosting.SBR;
 using Akka.Cluster.Sharding;
 using Akka.Hosting;
 using Akka.Http.Dsl;
@@ -28,7 +27,7 @@ public static class BoxOfficeHosting
     private const string Times = """
         akka.cluster {
           down-removal-margin = 1s
-          split-brain-resolver { stable-after = 5s, down-all-when-unstable = off }
+          split-brain-resolver.stable-after = 5s
         }
         akka.management.cluster.bootstrap {
           contact-point-discovery { stable-margin = 1s, exponential-backoff-max = 2s }
@@ -55,15 +54,14 @@ public static class BoxOfficeHosting
         return akka
             .AddHocon(Times, HoconAddMode.Prepend)
             .WithRemoting(Loopback, port: 0)
-
-            // The side of a partition that has the store's quorum survives.
-            .WithEtcdLease(lease)
-            .WithClustering(new ClusterOptions { SplitBrainResolver = new LeaseMajorityOption { LeaseImplementation = lease } })
+            .WithClustering()
 
             // There are no seed nodes: each instance registers in the store, and finds the others there.
             .WithAkkaManagement(Loopback, managementPort, Loopback, managementPort)
             .WithClusterBootstrap(requiredContactPoints: instances, autoStart: false)
-            .WithEtcdDiscovery(static discovery => discovery.TimeToLive = TimeToLive)
+
+            // The side of a partition that has the store's quorum survives.
+            .WithEtcdClustering(cluster => (cluster.Lease, cluster.Discovery.TimeToLive) = (lease, TimeToLive))
             .WithEtcdPersistence()
             .WithShardRegion<Show>(
                 "shows",

@@ -195,6 +195,23 @@ public sealed class JournalFaultSpec : IClassFixture<EmbeddedFixture>
     }
 
     [Fact]
+    public async Task Purge_beside_a_running_writer_fails_and_keeps_the_events()
+    {
+        var next = 0;
+        _here.Send = async transaction =>
+        {
+            await _there.WriteAsync(Atomic("p", ++next, "a"));
+            return await FaultyStore.Deliver(transaction);
+        };
+        await Assert.ThrowsAsync<InvalidOperationException>(() => new EventLog(_here).PurgeAsync("p", snapshots: null, CancellationToken.None));
+        Assert.Equal(next, (await _there.EventsAsync("p")).Split(' ').Length);
+
+        _here.LoseResponses();
+        await new EventLog(_here).PurgeAsync("p", snapshots: null, CancellationToken.None);
+        Assert.Equal(0, await _there.RecoverAsync("p"));
+    }
+
+    [Fact]
     public async Task Tag_order_holds_across_buckets_and_a_resumed_query_skips_the_older_ones()
     {
         // Ids sort against the order of the writes. The other traffic ends each bucket, and the writers learn of that at different times.

@@ -6,11 +6,13 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
 using Akka.Persistence;
+using Akka.Persistence.Hosting;
 using Akka.Persistence.Journal;
 using Akka.Persistence.Query;
 using Akka.Streams;
 using Akka.Streams.Dsl;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Xunit;
 using static ActorEtcd.Specs.Host.Member.AkkaPersistence.PluginClient;
@@ -43,6 +45,43 @@ public sealed partial class PluginApplicationSpec : IDisposable
         var orders = journal.EventsByTag("orders", Offset.NoOffset());
 
         Assert.Equal(new OrderPlaced("tea"), (await orders.RunWith(Sink.First<EventEnvelope>(), system.Materializer()).WaitAsync(PluginFixture.WaitTimeout)).Event);
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task Named_journals_keep_their_events_adapters_and_health_checks_apart()
+    {
+        var builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
+        builder.Services.AddHealthChecks();
+        builder.Services.AddAkka("shop", akka =>
+        {
+            akka.WithEtcdPersistence(
+                new EtcdJournalOptions(isDefaultPlugin: false, "orders"),
+                new EtcdSnapshotOptions(isDefaultPlugin: false, "orders"),
+                journal => journal.AddWriteEventAdapter<OrderTagger>("tagger", [typeof(OrderPlaced)]).WithHealthCheck(),
+                snapshots => snapshots.WithHealthCheck());
+
+            akka.WithEtcd(etcd => etcd.DataDirectory = _data.Path)
+                .WithEtcdPersistence(new EtcdJournalOptions(isDefaultPlugin: false, "orders"), null, journal => journal.AddReadEventAdapter<PluginSettingsSpec.ItemReader>("item", [typeof(OrderPlaced)]))
+                .WithJournalAndSnapshot(new EtcdJournalOptions { Prefix = "/shop \"1\"/" }, new EtcdSnapshotOptions())
+                .AddHocon(PluginFixture.LongTimeouts, HoconAddMode.Prepend);
+        });
+        using var host = builder.Build();
+        await host.StartAsync();
+        var system = host.Services.GetRequiredService<ActorSystem>();
+        var (usual, orders) = (new PluginClient(system), new PluginClient(system, "orders"));
+        await Ledger.AskAsync(Ledger.Start(system, "ann"), new Ledger.Add(new OrderPlaced("jam")));
+        await orders.WriteAsync(Atomic("ann", 1, new OrderPlaced("tea")));
+        await orders.SaveAsync("ann", 1, "tea");
+
+        Assert.Equal("tea", Assert.Single(await orders.AllAsync(orders.Queries.CurrentEventsByTag("orders", Offset.NoOffset()))).Event);
+        Assert.Equal(new OrderPlaced("jam"), Assert.Single(await usual.AllAsync(usual.Queries.CurrentAllEvents(Offset.NoOffset()))).Event);
+        Assert.Null(await usual.LoadAsync("ann"));
+        Assert.Single(await Etcd.Get(system).GetPrefixAsync("/akka/persistence/orders/v1/events/"));
+        Assert.Single(await Etcd.Get(system).GetPrefixAsync("/shop \"1\"/v1/events/"));
+        await Poll.UntilAsync("two healthy checks", PluginFixture.WaitTimeout, async () =>
+            await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync(static check => check.Tags.Contains("persistence"))
+                is { Status: HealthStatus.Healthy, Entries.Count: 2 });
         await host.StopAsync();
     }
 

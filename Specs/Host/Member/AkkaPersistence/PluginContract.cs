@@ -1,3 +1,4 @@
+using ActorEtcd.Client;
 using Akka.Actor;
 using Akka.Persistence;
 using Akka.Persistence.Query;
@@ -172,6 +173,25 @@ public abstract partial class PluginContract(PluginFixture fixture)
         }
 
         Assert.Empty(ids.Except(await _client.AllAsync(_client.Queries.CurrentPersistenceIds())));
+    }
+
+    [Fact]
+    public async Task Purge_leaves_no_key_of_the_id_and_every_key_of_others()
+    {
+        await _client.WriteAsync(Atomic($"{_id}0", 1, Tag("x", _tag)));
+        await _client.SaveAsync($"{_id}0", 1, new byte[40_000]);
+        var others = await KeysAsync();
+        await WriteFiveAsync();
+        await _client.SaveAsync(_id, 5, new byte[40_000]);
+
+        await EtcdPersistence.PurgeAsync(fixture.System, _id);
+
+        Assert.Equal(others, await KeysAsync());
+        await _client.WriteAsync(Atomic(_id, 1, Tag("new", _tag)));
+        Assert.Equal("x new", await TaggedAsync(_tag));
+
+        async Task<string[]> KeysAsync()
+            => [.. (await Etcd.Get(fixture.System).GetPrefixAsync("/akka/persistence/")).Select(static entry => entry.Key.ToString()).Where(key => key.Contains(_id, StringComparison.Ordinal))];
     }
 
     private Task WriteFiveAsync() => _client.WriteAsync(

@@ -28,7 +28,7 @@ public sealed class PluginSettingsSpec
             akka.actor.serializers.compact = "Akka.Serialization.HyperionSerializer, Akka.Serialization.Hyperion"
             akka.persistence { journal.etcd.serializer = compact, snapshot-store.etcd.serializer = compact }
             """,
-            HoconAddMode.Prepend));
+            HoconAddMode.Prepend).WithEtcdPersistence(new EtcdJournalOptions(), new EtcdSnapshotOptions()));
         var (client, etcd) = (new PluginClient(cluster.Members[0].System), cluster.Members[0].Etcd);
         await client.WriteAsync(Atomic("p", 1, new OrderPlaced("tea")));
         await client.SaveAsync("p", 1, new Strict("tea"));

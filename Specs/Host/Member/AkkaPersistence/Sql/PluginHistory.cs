@@ -50,7 +50,7 @@ internal sealed class PluginHistory(int seed)
             });
         }
 
-        // Restarts must keep the highest sequence number of an id without events.
+        // Restarts and copies must keep the highest sequence number of an id without events.
         await DeleteAsync(Ids[0], _highest[Ids[0]]);
     }
 

@@ -1,0 +1,73 @@
+using ActorEtcd.Client;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Hosting.Logging;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Options;
+
+namespace ActorEtcd.Host.Member.Hosting;
+
+/// <summary>
+/// The store of <c>services.AddEtcd(options)</c>, in an actor system that the application does not see. It starts when it is first
+/// resolved, at the latest before the hosted services, and stops after them or with the service provider.
+/// </summary>
+internal sealed class EtcdService : IHostedLifecycleService, IHealthCheck, IAsyncDisposable, IDisposable
+{
+    private readonly IServiceProvider _services;
+    private readonly ActorSystem _system;
+
+    public EtcdService(IServiceProvider services)
+    {
+        _services = services;
+        var loggers = services.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance;
+        var config = ConfigurationFactory.ParseString($$"""
+            akka {
+              loggers = ["{{typeof(LoggerFactoryLogger).AssemblyQualifiedName}}"]
+              loglevel = {{(loggers.CreateLogger<ActorSystem>().IsEnabled(LogLevel.Debug) ? "DEBUG" : "INFO")}}
+              stdout-loglevel = OFF
+              log-dead-letters = off
+              coordinated-shutdown.run-by-clr-shutdown-hook = off
+            }
+            """).WithFallback(services.GetRequiredService<IOptions<EtcdOptions>>().Value.ToHocon());
+        _system = ActorSystem.Create("etcd", BootstrapSetup.Create().WithConfig(config).And(new LoggerFactorySetup(loggers)));
+        try
+        {
+            Etcd = Etcd.Get(_system);
+            EtcdStartup.Check(_system);
+        }
+        catch
+        {
+            Dispose();
+            throw;
+        }
+    }
+
+    public Etcd Etcd { get; }
+
+    public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
+        => Task.FromResult(EtcdHosting.Check(Etcd.Health));
+
+    public Task StartingAsync(CancellationToken cancellationToken)
+        => EtcdStartup.LoadConfigurationAsync(_system, _services.GetService).Observed().WaitAsync(cancellationToken);
+
+    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StoppedAsync(CancellationToken cancellationToken) => TerminateAsync();
+
+    public ValueTask DisposeAsync() => new(TerminateAsync());
+
+    public void Dispose() => TerminateAsync().GetAwaiter().GetResult();
+
+    // Off the caller's synchronization context, which Dispose blocks.
+    private Task TerminateAsync() => Task.Run(_system.Terminate);
+}

@@ -1,0 +1,98 @@
+using ActorEtcd.Client;
+using ActorEtcd.Specs.Host.Member.Embedding;
+using ActorEtcd.Specs.Support;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Hosting;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Xunit;
+
+namespace ActorEtcd.Specs.Host.Member.Hosting;
+
+/// <summary>Applications that get the store from <c>services.AddEtcd(options)</c>.</summary>
+public sealed class PlainApplicationSpec : IDisposable
+{
+    private readonly TempDir _data = new();
+
+    public void Dispose() => _data.Dispose();
+
+    [Fact]
+    public async Task Store_outlives_hosted_services_and_supplies_configuration_health_and_logs()
+    {
+        var first = TestHosts.NewBuilder();
+        first.Services.AddHostedService<LastWriter>().AddEtcd(etcd => etcd.DataDirectory = _data.Path);
+        await first.RunAsync();
+
+        using var log = new RecordedLog();
+        var second = TestHosts.NewBuilder();
+        second.Configuration.AddEtcd("config/");
+        second.Services.AddSingleton<ILoggerFactory>(log).AddEtcd().AddEtcd(etcd => etcd.DataDirectory = _data.Path).AddEtcd(static _ => { }).AddHealthChecks();
+        await second.RunAsync(async services =>
+        {
+            Assert.Equal("words", services.GetRequiredService<IConfiguration>()["last"]);
+            Assert.Equal(HealthStatus.Healthy, (await services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Entries["etcd"].Status);
+            Assert.Null(services.GetService<ActorSystem>());
+            await TestHosts.UntilAsync("the node's log", () => log.Has(LogLevel.Information, "published"));
+        });
+    }
+
+    [Fact]
+    public async Task Member_and_client_without_a_host_run_until_their_providers_are_disposed()
+    {
+        var (cluster, url) = ($"default=http://127.0.0.1:{FreePorts.Next()}", $"http://127.0.0.1:{FreePorts.Next()}");
+        var services = new ServiceCollection().AddEtcd(etcd => (etcd.DataDirectory, etcd.InitialCluster, etcd.ClientUrls) = (_data.Path, cluster, url));
+        using (var first = services.BuildServiceProvider())
+        {
+            await first.GetRequiredService<IEtcd>().PutAsync("a", "1");
+        }
+
+        await using var member = services.BuildServiceProvider();
+        await member.GetRequiredService<Etcd>().Node.WaitAsync(Application.WaitTimeout);
+        await using var client = new ServiceCollection().AddEtcd(etcd => etcd.Endpoints = url).BuildServiceProvider();
+        Assert.Equal("1", await client.GetRequiredService<IEtcd>().GetAsync("a"));
+    }
+
+    [Theory]
+    [InlineData(false, "data-directory")]
+    [InlineData(true, "election-timeout")]
+    public async Task Invalid_option_fails_the_start_by_its_name(bool hasDirectory, string named)
+    {
+        var builder = TestHosts.NewBuilder();
+        builder.Services.AddEtcd(etcd => (etcd.DataDirectory, etcd.ElectionTimeout) = (hasDirectory ? _data.Path : string.Empty, TimeSpan.FromMilliseconds(1)));
+
+        Assert.Contains(named, (await Assert.ThrowsAsync<ConfigurationException>(() => builder.RunAsync())).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public Task Actor_system_of_the_application_runs_beside_the_store()
+    {
+        var builder = TestHosts.NewBuilder();
+        builder.Services.AddAkka("shop", static akka => akka.AddHocon("akka.loglevel = OFF", HoconAddMode.Prepend)).AddEtcd(etcd => etcd.DataDirectory = _data.Path);
+        return builder.RunAsync(static services =>
+        {
+            Assert.Equal("shop", services.GetRequiredService<ActorSystem>().Name);
+            return services.GetRequiredService<IEtcd>().PutAsync("a", "1");
+        });
+    }
+
+    [Fact]
+    public async Task Second_store_from_WithEtcd_fails_the_start()
+    {
+        using var other = new TempDir();
+        var builder = TestHosts.WithNode(_data);
+        builder.Services.AddEtcd(etcd => etcd.DataDirectory = other.Path);
+
+        Assert.Contains("two stores", (await Assert.ThrowsAsync<ConfigurationException>(() => builder.RunAsync())).Message, StringComparison.Ordinal);
+    }
+
+    private sealed class LastWriter(IEtcd etcd) : IHostedService
+    {
+        public Task StartAsync(CancellationToken cancellationToken) => etcd.PutAsync("config/first", "words", cancellationToken: cancellationToken);
+
+        public Task StopAsync(CancellationToken cancellationToken) => etcd.PutAsync("config/last", "words", cancellationToken: cancellationToken);
+    }
+}
