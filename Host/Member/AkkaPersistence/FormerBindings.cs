@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using ActorEtcd.Host.Member.Embedding;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Remote;
@@ -9,8 +8,8 @@ using Akka.Serialization;
 namespace ActorEtcd.Host.Member.AkkaPersistence;
 
 /// <summary>
-/// The serialization bindings that release 0.2.0 gave to members through Akka.Remote. The plug-in still prefers them to JSON, which
-/// alters some of these values: a string that looks like a date comes back as one.
+/// The serialization bindings that release 0.2.0 gave to members through Akka.Remote. The plug-in prefers them on every instance,
+/// because JSON alters some of these values: a string that looks like a date comes back as one.
 /// </summary>
 internal sealed class FormerBindings : IExtension
 {
@@ -20,20 +19,22 @@ internal sealed class FormerBindings : IExtension
     private FormerBindings(ExtendedActorSystem system)
     {
         var config = system.Settings.Config;
-        if (system.Provider is IRemoteActorRefProvider || EmbeddedSettings.SectionOf(config).GetString("data-directory") is not { Length: > 0 } || !EmbeddedSettings.HasTransport(config))
+        if (system.Provider is IRemoteActorRefProvider)
         {
             return;
         }
 
         var remote = ConfigurationFactory.FromResource<RemoteSettings>("Akka.Remote.Configuration.Remote.conf").GetConfig("akka.actor.serialization-bindings");
-        Add("primitive", new PrimitiveSerializers(system, config.GetConfig("akka.actor.serialization-settings.primitive")));
-        Add("akka-misc", new MiscMessageSerializer(system));
+        Add("primitive", () => new PrimitiveSerializers(system, config.GetConfig("akka.actor.serialization-settings.primitive")));
+        Add("akka-misc", () => new MiscMessageSerializer(system));
 
         // The application may use the name or the id for a serializer of its own.
-        void Add(string name, Serializer serializer)
+        void Add<T>(string name, Func<T> create)
+            where T : Serializer
         {
-            if (Type.GetType(config.GetString($"akka.actor.serializers.{name}", string.Empty)) == serializer.GetType())
+            if (Type.GetType(config.GetString($"akka.actor.serializers.{name}", string.Empty)) == typeof(T))
             {
+                Serializer serializer = create();
                 _bindings.AddRange(remote.AsEnumerable().Where(pair => pair.Value.GetString() == name).Select(static pair => Type.GetType(pair.Key)).OfType<Type>().Select(type => (type, serializer)));
             }
         }

@@ -1,5 +1,4 @@
 using System.Runtime.Serialization;
-using ActorEtcd.Host.Member.Embedding;
 using Akka.Actor;
 using Akka.Remote;
 using Akka.Remote.Serialization;
@@ -8,8 +7,8 @@ namespace ActorEtcd.Host.Member.Api;
 
 /// <summary>
 /// Keeps readable what applications stored while release 0.2.0 gave members the serializers of Akka.Remote. Their ids also occur in
-/// other journals and nested in Akka.Persistence's own messages, so the actor system must know them. Only a member's Protobuf messages
-/// stay bound, because the default JSON would store their bytes fields unreadably after an upgrade.
+/// other journals and nested in Akka.Persistence's own messages, so the actor system must know them. Only Protobuf messages are
+/// bound, because the default JSON would store their bytes fields unreadably.
 /// </summary>
 internal static class FormerSerializers
 {
@@ -23,7 +22,7 @@ internal static class FormerSerializers
         (17, "primitive", typeof(PrimitiveSerializers)),
     ];
 
-    public static void AddTo(ExtendedActorSystem system, bool isEmbedded)
+    public static void AddTo(ExtendedActorSystem system)
     {
         if (system.Provider is IRemoteActorRefProvider)
         {
@@ -40,8 +39,7 @@ internal static class FormerSerializers
             serializers.{{serializer.Name}} = "{{serializer.Class.FullName}}, Akka.Remote"
             serialization-identifiers { "{{serializer.Class.FullName}}, Akka.Remote" = {{serializer.Id}} }
             """);
-        var bindsProtobuf = isEmbedded && EmbeddedSettings.HasTransport(system.Settings.Config) && !taken.Contains(ProtobufId);
-        var binding = bindsProtobuf ? """serialization-bindings { "Google.Protobuf.IMessage, Google.Protobuf" = proto }""" : string.Empty;
+        var binding = taken.Contains(ProtobufId) ? string.Empty : """serialization-bindings { "Google.Protobuf.IMessage, Google.Protobuf" = proto }""";
         system.Settings.InjectTopLevelFallback($$"""
             akka.actor {
               serialization-settings.primitive.use-legacy-behavior = on

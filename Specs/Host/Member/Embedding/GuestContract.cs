@@ -1,4 +1,5 @@
 using ActorEtcd.Client;
+using ActorEtcd.Specs.Host.Member.AkkaPersistence;
 using ActorEtcd.Specs.Host.Member.Api;
 using ActorEtcd.Specs.Host.Member.Hosting;
 using ActorEtcd.Specs.Support;
@@ -156,11 +157,24 @@ public abstract class GuestContract : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public Task Protobuf_messages_keep_the_serializer_that_they_had_in_release_0_2() => RunAsync(system =>
-    {
-        Assert.Equal(_options.InitialCluster is null ? 1 : 2, system.Serialization.FindSerializerFor(new Duration()).Identifier);
-        return Task.CompletedTask;
-    });
+    public Task Values_that_JSON_alters_are_recovered_unchanged() => RunAsync(
+        static async system =>
+        {
+            const string Date = "2024-01-01T10:00:00+02:00";
+            object[] values = [Date, new BytesValue { Value = Google.Protobuf.ByteString.CopyFrom(1, 2) }];
+            var client = new PluginClient(system);
+            foreach (var (index, value) in values.Index())
+            {
+                await client.WriteAsync(PluginClient.Atomic("p", index + 1, value));
+                await client.SaveAsync("p", index + 1, value);
+                Assert.Equal(value, (await client.ReplayAsync("p")).Events[index].Payload);
+                Assert.Equal(value, (await client.LoadAsync("p"))?.Snapshot);
+            }
+
+            // Other journals use this binding.
+            Assert.Equal(2, system.Serialization.FindSerializerFor(new Duration()).Identifier);
+        },
+        static akka => akka.WithEtcdPersistence());
 
     [Fact]
     public Task Remoting_added_after_the_store_has_only_its_own_transport() => HostAsync(
