@@ -52,6 +52,9 @@ public static class EtcdHosting
             .WithHealthCheck(HealthCheckName, static (system, _, _) => Task.FromResult(Check(Etcd.Get(system).Health)));
     }
 
+    internal static bool HasStore(Config config)
+        => config.GetString("akka.etcd.data-directory", string.Empty) is { Length: > 0 } || config.GetString("akka.etcd.endpoints", string.Empty) is { Length: > 0 };
+
     internal static HealthCheckResult Check(EtcdHealth health)
         => health.IsHealthy ? HealthCheckResult.Healthy() : HealthCheckResult.Unhealthy(health.Reason);
 }

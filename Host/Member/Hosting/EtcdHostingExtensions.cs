@@ -38,9 +38,19 @@ public static class EtcdHostingExtensions
             services.AddSingleton(static provider => new EtcdService(provider));
 
             // The host starts its services in this order, and stops them in reverse.
-            services.Insert(0, ServiceDescriptor.Singleton<IHostedService, EtcdService>(static provider => provider.GetRequiredService<EtcdService>()));
-            services.Configure<HealthCheckServiceOptions>(static health => health.Registrations.Add(
-                new HealthCheckRegistration(EtcdHosting.HealthCheckName, static provider => provider.GetRequiredService<EtcdService>(), failureStatus: null, tags: null)));
+            services.Insert(0, ServiceDescriptor.Singleton<IHostedService, EtcdService>(static provider =>
+            {
+                EtcdService.RefuseSecondStore(provider);
+                return provider.GetRequiredService<EtcdService>();
+            }));
+
+            // A web application reads these options before its host starts.
+            services.AddOptions<HealthCheckServiceOptions>().Configure<IServiceProvider>(static (health, root) =>
+            {
+                EtcdService.RefuseSecondStore(root);
+                health.Registrations.Add(
+                    new HealthCheckRegistration(EtcdHosting.HealthCheckName, static provider => provider.GetRequiredService<EtcdService>(), failureStatus: null, tags: null));
+            });
         }
 
         return services.Configure(configure).AddEtcd();

@@ -1,6 +1,7 @@
 using ActorEtcd.Client;
 using Akka.Actor;
 using Akka.Configuration;
+using Akka.Hosting;
 using Akka.Hosting.Logging;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -47,6 +48,15 @@ internal sealed class EtcdService : IHostedLifecycleService, IHealthCheck, IAsyn
     }
 
     public Etcd Etcd { get; }
+
+    /// <summary>Must run before two stores collide over the name of the health check, a port or a directory, which would hide the cause.</summary>
+    public static void RefuseSecondStore(IServiceProvider services)
+    {
+        if (services.GetService<AkkaConfigurationBuilder>()?.Configuration is { HasValue: true, Value: var config } && EtcdHosting.HasStore(config))
+        {
+            throw new ConfigurationException("WithEtcd (or akka.etcd in HOCON) and AddEtcd with options configure two stores; call AddEtcd() without options");
+        }
+    }
 
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
         => Task.FromResult(EtcdHosting.Check(Etcd.Health));

@@ -39,11 +39,6 @@ internal static class EtcdStartup
 
     private static Task StartAsync(ActorSystem system, IActorRegistry registry, IDependencyResolver services)
     {
-        if (services.GetService<EtcdService>() is not null)
-        {
-            throw new ConfigurationException("WithEtcd and AddEtcd with options configure two stores; call AddEtcd() without options");
-        }
-
         Check(system);
         return LoadConfigurationAsync(system, services.GetService);
     }

@@ -32,8 +32,16 @@ internal sealed class PeerListener(
             var isTcp = place.EndPoint is IPEndPoint;
             var socket = new Socket(place.EndPoint.AddressFamily, SocketType.Stream, isTcp ? ProtocolType.Tcp : ProtocolType.Unspecified);
             _sockets.Add(socket);
-            socket.Bind(place.EndPoint);
-            socket.Listen(Backlog);
+            try
+            {
+                socket.Bind(place.EndPoint);
+                socket.Listen(Backlog);
+            }
+            catch (SocketException failure)
+            {
+                throw new SocketException((int)failure.SocketErrorCode, $"cannot listen for peers on {place.EndPoint}: {failure.Message}");
+            }
+
             new Thread(() => AcceptAll(socket, place.IsTls)) { IsBackground = true, Name = "peer-listener" }.Start();
         }
     }

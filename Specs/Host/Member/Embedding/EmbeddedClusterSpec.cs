@@ -90,7 +90,7 @@ public sealed class EmbeddedClusterSpec : IDisposable
         other.Start();
         using var host = Start(Names[0]);
         var failure = await Assert.ThrowsAnyAsync<Exception>(() => host.StartAsync().WaitAsync(Application.WaitTimeout));
-        Assert.Contains("Address already in use", failure.ToString(), StringComparison.Ordinal);
+        Assert.Contains($"{other.LocalEndpoint}: Address already in use", failure.Message, StringComparison.Ordinal);
     }
 
     public void Dispose() => _data.Dispose();

@@ -79,14 +79,25 @@ public sealed class PlainApplicationSpec : IDisposable
         });
     }
 
-    [Fact]
-    public async Task Second_store_from_WithEtcd_fails_the_start()
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public async Task Second_store_from_WithEtcd_is_refused_before_either_starts(bool hasHealthChecks, bool mapsHealthChecks)
     {
-        using var other = new TempDir();
         var builder = TestHosts.WithNode(_data);
-        builder.Services.AddEtcd(etcd => etcd.DataDirectory = other.Path);
+        builder.Services.AddEtcd(etcd => etcd.DataDirectory = _data.Path);
+        if (hasHealthChecks)
+        {
+            builder.Services.AddHealthChecks();
+        }
 
-        Assert.Contains("two stores", (await Assert.ThrowsAsync<ConfigurationException>(() => builder.RunAsync())).Message, StringComparison.Ordinal);
+        using var host = builder.Build();
+        var refusal = await Assert.ThrowsAsync<ConfigurationException>(
+            () => mapsHealthChecks ? Task.FromResult(host.Services.GetRequiredService<HealthCheckService>()) : host.StartAsync());
+
+        Assert.Contains("two stores", refusal.Message, StringComparison.Ordinal);
+        Assert.Empty(Directory.GetFileSystemEntries(_data.Path));
     }
 
     private sealed class LastWriter(IEtcd etcd) : IHostedService
