@@ -5,7 +5,6 @@ using ActorEtcd.Persistence.Journal;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
-using Akka.Pattern;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
 
@@ -20,23 +19,22 @@ internal sealed class EtcdJournal : AsyncWriteJournal
     private readonly PluginStore _store;
     private readonly ActorEtcd.Host.Member.AkkaPersistence.EventLog _events;
     private readonly EventWriter _writer;
+    private readonly WriteBreaker _breaker;
 
-    /// <summary>For writes. The base class keeps its own to itself.</summary>
-    private readonly CircuitBreaker _breaker;
+    /// <summary>That of the last <see cref="RevisionSeen"/>.</summary>
+    private long _revision;
 
     public EtcdJournal(Config config)
     {
         // Akka names the actor by its plug-in id.
-        _store = new PluginStore(_system, PluginSettings.Read(_system, Self.Path.Name));
+        _store = new PluginStore(_system, PluginSettings.Read(_system, Self.Path.Name)) { Plugin = Self };
         _events = new ActorEtcd.Host.Member.AkkaPersistence.EventLog(_store);
         _writer = new EventWriter(_store);
-        var breaker = config.GetConfig("circuit-breaker");
-        _breaker = new CircuitBreaker(_system.Scheduler, breaker.GetInt("max-failures"), breaker.GetTimeSpan("call-timeout"), breaker.GetTimeSpan("reset-timeout"));
+        _breaker = new WriteBreaker(_system.Scheduler, config);
     }
 
-    public override Task<PersistenceHealthCheckResult> CheckHealthAsync(CancellationToken cancellationToken = default) => _breaker.IsOpen
-        ? Task.FromResult(new PersistenceHealthCheckResult(PersistenceHealthStatus.Unhealthy, "The circuit breaker refuses writes.", _breaker.LastCaughtException))
-        : PluginHealth.CheckAsync(_store, base.CheckHealthAsync(cancellationToken), helpsToFreeSpace: false, cancellationToken);
+    public override Task<PersistenceHealthCheckResult> CheckHealthAsync(CancellationToken cancellationToken = default)
+        => PluginHealth.CheckAsync(_store, _breaker, base.CheckHealthAsync(cancellationToken), helpsToFreeSpace: false, cancellationToken);
 
     public override Task<long> ReadHighestSequenceNrAsync(string persistenceId, long fromSequenceNr, CancellationToken cancellationToken)
         => _queue.RunAsync(persistenceId, () => _events.FenceAsync(persistenceId, cancellationToken));
@@ -64,7 +62,7 @@ internal sealed class EtcdJournal : AsyncWriteJournal
     }
 
     /// <summary>
-    /// Handles writes in place of the base class, which hides the writing actor and the failures of event adapters. Fencing needs both.
+    /// Handles writes and deletions in place of the base class, which hides the writing actor and the failures of event adapters. Fencing needs both.
     /// </summary>
     protected override bool AroundReceive(Receive receive, object message)
     {
@@ -76,6 +74,12 @@ internal sealed class EtcdJournal : AsyncWriteJournal
             case Written written:
                 WriteResponses.Send(written.Request, Self, written.Rejected, written.Failure);
                 return true;
+            case DeleteMessagesTo { ToSequenceNr: var to } request:
+                PluginRequests.Respond(Context, request, request.PersistentActor, DeleteAsync(request), new DeleteMessagesSuccess(to), cause => new DeleteMessagesFailure(cause, to));
+                return true;
+            case RevisionSeen seen:
+                _revision = seen.Revision;
+                return true;
             default:
                 return base.AroundReceive(receive, message);
         }
@@ -84,12 +88,8 @@ internal sealed class EtcdJournal : AsyncWriteJournal
     protected override Task<IImmutableList<Exception>> WriteMessagesAsync(IEnumerable<AtomicWrite> messages, CancellationToken cancellationToken)
         => throw new UnreachableException($"{nameof(AroundReceive)} handles all writes");
 
-    // A long deletion must not hold up the actor's next writes, so it only waits for the earlier ones and deletes nothing beyond them.
-    protected override async Task DeleteMessagesToAsync(string persistenceId, long toSequenceNr, CancellationToken cancellationToken)
-    {
-        var (highest, _) = await _queue.RunAsync(persistenceId, () => _events.HeadAsync(persistenceId, cancellationToken)).ConfigureAwait(false);
-        await _events.DeleteAsync(persistenceId, toSequenceNr, highest, cancellationToken).ConfigureAwait(false);
-    }
+    protected override Task DeleteMessagesToAsync(string persistenceId, long toSequenceNr, CancellationToken cancellationToken)
+        => throw new UnreachableException($"{nameof(AroundReceive)} handles all deletions");
 
     protected override void PostStop()
     {
@@ -106,8 +106,8 @@ internal sealed class EtcdJournal : AsyncWriteJournal
             return;
         }
 
-        var (self, revision) = (Self, _store.Revision);
-        var batch = new WriteBatch(_store.Settings, id, () => request.PersistentActor is not ActorRefWithCell { Underlying.IsTerminated: true });
+        var (self, revision) = (Self, _revision);
+        var batch = new WriteBatch(_store.Settings, id, request.PersistentActor.IsAlive);
         try
         {
             writes.ForEach(write => batch.Add(write, Serialize));
@@ -123,8 +123,7 @@ internal sealed class EtcdJournal : AsyncWriteJournal
             var writing = Task.CompletedTask;
             try
             {
-                await _breaker.WithCircuitBreaker(limit => FailIfUnavailableAsync(writing = _writer.WriteAsync(batch.Appends, revision), limit)).ConfigureAwait(false);
-                await writing.ConfigureAwait(false);
+                await _breaker.RunAsync(_ => writing = _writer.WriteAsync(batch.Appends, revision)).ConfigureAwait(false);
                 self.Tell(new Written(request, batch.Rejected, Failure: null));
             }
             catch (Exception failure)
@@ -137,15 +136,15 @@ internal sealed class EtcdJournal : AsyncWriteJournal
         });
     }
 
-    // A refusal, such as that of a second writer, must not open the breaker for all other actors.
-    private static async Task FailIfUnavailableAsync(Task writing, CancellationToken limit)
+    // A long deletion must not hold up the actor's next writes, so it only waits for the earlier ones and deletes nothing beyond them.
+    private async Task DeleteAsync(DeleteMessagesTo request)
     {
-        await writing.WaitAsync(limit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        limit.ThrowIfCancellationRequested();
-        if (writing.Exception?.InnerException is TimeoutException)
+        var fence = new PurgeFence(_store, request.PersistenceId, _revision, request.PersistentActor.IsAlive);
+        await _breaker.RunAsync(async limit =>
         {
-            await writing.ConfigureAwait(false);
-        }
+            var (highest, _) = await _queue.RunAsync(fence.Id, () => _events.HeadAsync(fence.Id, limit)).ConfigureAwait(false);
+            await _events.DeleteAsync(fence, request.ToSequenceNr, highest, limit).ConfigureAwait(false);
+        }).ConfigureAwait(false);
     }
 
     // Only a copy from another journal comes with timestamps, and the base class clears them.

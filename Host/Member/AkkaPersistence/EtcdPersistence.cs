@@ -19,8 +19,6 @@ public static class EtcdPersistence
 
     private const string ResourceName = "ActorEtcd.plugin.conf";
 
-    private static readonly string[] StoreKeys = ["akka.etcd.data-directory", "akka.etcd.endpoints"];
-
     /// <summary>The defaults of the journal, the snapshot store and the read journal. Without Akka.Hosting, add them as a fallback.</summary>
     public static Config DefaultConfiguration()
     {
@@ -82,6 +80,7 @@ public static class EtcdPersistence
     /// <param name="cancellationToken">Ends the purge, which must then be repeated.</param>
     /// <exception cref="ArgumentException">A plug-in is not one of ActorEtcd.</exception>
     /// <exception cref="InvalidOperationException">The actor wrote meanwhile.</exception>
+    /// <exception cref="EtcdException">The store has refused the purge, as it does during a NOSPACE alarm.</exception>
     public static Task PurgeAsync(ActorSystem system, string persistenceId, PersistencePlugins? plugins = null, CancellationToken cancellationToken = default)
     {
         plugins ??= PersistencePlugins.Named(NamedPlugin.DefaultIdentifier);
@@ -95,10 +94,9 @@ public static class EtcdPersistence
 
     private static void Check(ActorSystem system, string journalId, string? snapshotId)
     {
-        var config = system.Settings.Config;
-        if (!StoreKeys.Any(key => config.GetString(key, string.Empty) is { Length: > 0 }))
+        if (!EtcdHosting.HasStore(system.Settings.Config))
         {
-            throw new ConfigurationException($"{nameof(WithEtcdPersistence)} needs a store: call WithEtcd, or set {string.Join(" or ", StoreKeys)}");
+            throw new ConfigurationException($"{nameof(WithEtcdPersistence)} needs a store: call WithEtcd, or set akka.etcd.data-directory or akka.etcd.endpoints");
         }
 
         PluginSettings.Read(system, journalId);

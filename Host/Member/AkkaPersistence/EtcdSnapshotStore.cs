@@ -1,5 +1,8 @@
+using System.Diagnostics;
 using ActorEtcd.Host.Member.AkkaPersistence;
 using Akka.Actor;
+using Akka.Configuration;
+using Akka.Pattern;
 using Akka.Persistence;
 using Akka.Persistence.Snapshot;
 
@@ -13,32 +16,49 @@ internal sealed class EtcdSnapshotStore : SnapshotStore
     private readonly KeyedQueue _queue = new();
     private readonly PluginStore _store;
     private readonly SnapshotLog _snapshots;
+    private readonly WriteBreaker _breaker;
 
-    public EtcdSnapshotStore()
+    /// <summary>That of the last <see cref="RevisionSeen"/>.</summary>
+    private long _revision;
+
+    public EtcdSnapshotStore(Config config)
     {
         // Akka names the actor by its plug-in id.
-        _store = new PluginStore(_system, PluginSettings.Read(_system, Self.Path.Name));
+        _store = new PluginStore(_system, PluginSettings.Read(_system, Self.Path.Name)) { Plugin = Self };
         _snapshots = new SnapshotLog(_store, TimeProvider.System);
+        _breaker = new WriteBreaker(_system.Scheduler, config);
     }
 
     public override Task<PersistenceHealthCheckResult> CheckHealthAsync(CancellationToken cancellationToken = default)
-        => PluginHealth.CheckAsync(_store, base.CheckHealthAsync(cancellationToken), helpsToFreeSpace: true, cancellationToken);
+        => PluginHealth.CheckAsync(_store, _breaker, base.CheckHealthAsync(cancellationToken), helpsToFreeSpace: true, cancellationToken);
 
     /// <summary>
-    /// After a failed save, the base class deletes the snapshot at that sequence number, which may be an acknowledged one. A save is
-    /// atomic here, so only its unfinished upload is removed.
+    /// Handles saves and deletions in place of the base class. After a failed save, that would delete the snapshot at the same sequence
+    /// number, which may be an acknowledged one. See also <see cref="WriteBreaker"/>.
     /// </summary>
     protected override bool AroundReceive(Receive receive, object message)
     {
-        if (message is not SaveSnapshotFailure { Metadata.PersistenceId: var id })
+        switch (message)
         {
-            return base.AroundReceive(receive, message);
+            case SaveSnapshot { Metadata: var given } request:
+                var metadata = given.Timestamp == DateTime.MinValue ? new SnapshotMetadata(given.PersistenceId, given.SequenceNr, DateTime.UtcNow) : given;
+                return Respond(SaveFencedAsync(metadata, request.Snapshot), new SaveSnapshotSuccess(metadata), cause => new SaveSnapshotFailure(given, cause));
+            case DeleteSnapshot { Metadata: var one }:
+                return Respond(DeleteFencedAsync(one.PersistenceId, CriteriaOf(one)), new DeleteSnapshotSuccess(one), cause => new DeleteSnapshotFailure(one, cause));
+            case DeleteSnapshots { PersistenceId: var id, Criteria: var criteria }:
+                return Respond(DeleteFencedAsync(id, criteria), new DeleteSnapshotsSuccess(criteria), cause => new DeleteSnapshotsFailure(criteria, cause));
+            case RevisionSeen seen:
+                _revision = seen.Revision;
+                return true;
+            default:
+                return base.AroundReceive(receive, message);
         }
 
-        // A later save or deletion repeats a sweep that fails.
-        _ = _queue.RunAsync(id, async () => await _snapshots.SweepAsync(id, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing));
-        Sender.Tell(message);
-        return true;
+        bool Respond(Task operation, object success, Func<Exception, object> failure)
+        {
+            PluginRequests.Respond(Context, message, Sender, operation, success, failure);
+            return true;
+        }
     }
 
     protected override async Task<SelectedSnapshot?> LoadAsync(string persistenceId, SnapshotSelectionCriteria criteria, CancellationToken cancellationToken)
@@ -46,18 +66,37 @@ internal sealed class EtcdSnapshotStore : SnapshotStore
             ? new SelectedSnapshot(found.Metadata, found.Payload.Deserialize(_system))
             : null;
 
-    protected override async Task SaveAsync(SnapshotMetadata metadata, object snapshot, CancellationToken cancellationToken)
-    {
-        var payload = Payload.Of(_system, snapshot, _store.Settings.Serializer);
-        await _queue.RunAsync(metadata.PersistenceId, () => _snapshots.SaveAsync(metadata, payload, cancellationToken)).ConfigureAwait(false);
-    }
+    protected override Task SaveAsync(SnapshotMetadata metadata, object snapshot, CancellationToken cancellationToken) => throw Bypassed();
+
+    protected override Task DeleteAsync(SnapshotMetadata metadata, CancellationToken cancellationToken) => throw Bypassed();
+
+    protected override Task DeleteAsync(string persistenceId, SnapshotSelectionCriteria criteria, CancellationToken cancellationToken) => throw Bypassed();
+
+    private static UnreachableException Bypassed() => new($"{nameof(AroundReceive)} handles all saves and deletions");
 
     // Without a timestamp, the sequence number alone identifies the snapshot.
-    protected override Task DeleteAsync(SnapshotMetadata metadata, CancellationToken cancellationToken) => DeleteAsync(
-        metadata.PersistenceId,
-        new SnapshotSelectionCriteria(metadata.SequenceNr, metadata.Timestamp == DateTime.MinValue ? DateTime.MaxValue : metadata.Timestamp, metadata.SequenceNr),
-        cancellationToken);
+    private static SnapshotSelectionCriteria CriteriaOf(SnapshotMetadata metadata)
+        => new(metadata.SequenceNr, metadata.Timestamp == DateTime.MinValue ? DateTime.MaxValue : metadata.Timestamp, metadata.SequenceNr);
 
-    protected override Task DeleteAsync(string persistenceId, SnapshotSelectionCriteria criteria, CancellationToken cancellationToken)
-        => _queue.RunAsync(persistenceId, () => _snapshots.DeleteAsync(persistenceId, criteria, cancellationToken));
+    private async Task SaveFencedAsync(SnapshotMetadata metadata, object snapshot)
+    {
+        var fence = new PurgeFence(_store, metadata.PersistenceId, _revision, Sender.IsAlive);
+        var payload = Payload.Of(_system, snapshot, _store.Settings.Serializer);
+        try
+        {
+            await _breaker.RunAsync(limit => _queue.RunAsync(fence.Id, () => _snapshots.SaveAsync(fence, metadata, payload, limit))).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is not OpenCircuitException)
+        {
+            // Removes the unfinished upload. A later save or deletion repeats a sweep that fails.
+            _ = _queue.RunAsync(fence.Id, () => _snapshots.SweepAsync(fence, CancellationToken.None)).Observed();
+            throw;
+        }
+    }
+
+    private async Task DeleteFencedAsync(string id, SnapshotSelectionCriteria criteria)
+    {
+        var fence = new PurgeFence(_store, id, _revision, Sender.IsAlive);
+        await _breaker.RunAsync(limit => _queue.RunAsync(id, () => _snapshots.DeleteAsync(fence, criteria, limit))).ConfigureAwait(false);
+    }
 }

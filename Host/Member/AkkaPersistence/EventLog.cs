@@ -13,8 +13,7 @@ internal sealed class EventLog(PluginStore store)
     {
         try
         {
-            var fence = store.Transaction().ThenPut(Keys.Fence(id), Bytes.Empty).ThenGet(Keys.Head(id));
-            return Append.HighestOf((await store.CommitAsync(fence, cancellationToken).ConfigureAwait(false)).Entries.FirstOrDefault());
+            return Append.HighestOf((await store.CommitAsync(FenceAppends(id), cancellationToken).ConfigureAwait(false)).Entries.FirstOrDefault());
         }
         catch (EtcdException full) when (full.Error == EtcdError.NoSpace)
         {
@@ -61,21 +60,21 @@ internal sealed class EventLog(PluginStore store)
     }
 
     /// <summary>Deletes events, oldest first, with their tag entries. The head stays.</summary>
-    public async Task DeleteAsync(string id, long to, long highest, CancellationToken cancellationToken)
+    public async Task DeleteAsync(PurgeFence fence, long to, long highest, CancellationToken cancellationToken)
     {
-        await foreach (var page in PagesAsync(id, from: 1, to, highest, cancellationToken).ConfigureAwait(false))
+        await foreach (var page in PagesAsync(fence.Id, from: 1, to, highest, cancellationToken).ConfigureAwait(false))
         {
             EtcdEntry[] whole = [.. page.Where(entry => KeyLayout.LastOf(entry.Key.ToString()) <= to)];
             if (whole.Length > 0)
             {
                 // Tag entries go first: only their record says which there are.
                 var tags = whole.SelectMany(entry => TagEntries(entry, EventRecord.Decode(entry), kept: []));
-                await DeleteAllAsync(tags.Append(EtcdRange.Between(whole[0].Key, $"{whole[^1].Key}\0")), cancellationToken).ConfigureAwait(false);
+                await DeleteAllAsync(fence, tags.Append(EtcdRange.Between(whole[0].Key, $"{whole[^1].Key}\0")), cancellationToken).ConfigureAwait(false);
             }
 
             if (whole.Length < page.Length)
             {
-                await TrimAsync(page[^1], to, cancellationToken).ConfigureAwait(false);
+                await TrimAsync(fence, page[^1], to, cancellationToken).ConfigureAwait(false);
             }
         }
     }
@@ -86,11 +85,12 @@ internal sealed class EventLog(PluginStore store)
     /// <param name="cancellationToken">Ends the purge, which may have removed tags.</param>
     public async Task PurgeAsync(string id, KeyLayout? snapshots, CancellationToken cancellationToken)
     {
-        await FenceAsync(id, cancellationToken).ConfigureAwait(false);
-        var head = (await store.GetAsync(Keys.Head(id), cancellationToken).ConfigureAwait(false)).Entries.FirstOrDefault();
+        // Unlike a recovery, a purge does not continue without fencing when the store is full. Its marker also fences its own late requests.
+        var fence = new PurgeFence(store, id, store.Revision, static () => true);
+        var head = (await fence.CommitAsync(FenceAppends(id), cancellationToken).ConfigureAwait(false)).Entries.FirstOrDefault();
         await foreach (var page in PagesAsync(id, from: 1, long.MaxValue, Append.HighestOf(head), cancellationToken).ConfigureAwait(false))
         {
-            await DeleteAllAsync(page.SelectMany(entry => TagEntries(entry, EventRecord.Decode(entry), kept: [])), cancellationToken).ConfigureAwait(false);
+            await DeleteAllAsync(fence, page.SelectMany(entry => TagEntries(entry, EventRecord.Decode(entry), kept: [])), cancellationToken).ConfigureAwait(false);
         }
 
         var escaped = KeyLayout.Escape(id);
@@ -98,14 +98,23 @@ internal sealed class EventLog(PluginStore store)
         var purge = prefixes.Aggregate(
             store.Transaction().IfUnchanged(Keys.Head(id), head?.ModRevision ?? 0).ThenDelete(Keys.Head(id)).ThenDelete(Keys.Id(id)).ElseGet(Keys.Head(id)),
             static (transaction, prefix) => transaction.ThenDelete(EtcdRange.Prefix(prefix)));
-        if ((await store.CommitAsync(purge, cancellationToken).ConfigureAwait(false)).Entries.Any())
+        var layouts = new[] { Keys, snapshots ?? Keys }.DistinctBy(keys => keys.PurgeMarker(id)).ToList();
+        purge = layouts.Aggregate(purge, (transaction, keys) => transaction.ThenPut(keys.PurgeMarker(id), Bytes.Empty));
+        if ((await fence.CommitAsync(purge, cancellationToken).ConfigureAwait(false)).Entries.Any())
         {
             throw new InvalidOperationException($"{escaped} was written during its purge, and its older events may have lost their tags; stop its actor, and purge it again");
         }
+
+        foreach (var keys in layouts)
+        {
+            await PurgeFence.DeleteOldMarkersAsync(store, keys.PurgeMarkers(id), cancellationToken).ConfigureAwait(false);
+        }
     }
 
+    private EtcdTransaction FenceAppends(string id) => store.Transaction().ThenPut(Keys.Fence(id), Bytes.Empty).ThenGet(Keys.Head(id));
+
     // Rewrites a record without its first events. Offsets count back from its last event, so they do not change.
-    private async Task TrimAsync(EtcdEntry? entry, long to, CancellationToken cancellationToken)
+    private async Task TrimAsync(PurgeFence fence, EtcdEntry? entry, long to, CancellationToken cancellationToken)
     {
         while (entry is not null && EventRecord.Decode(entry) is var record && record.First <= to)
         {
@@ -115,7 +124,7 @@ internal sealed class EventLog(PluginStore store)
             var rewrite = TagEntries(entry, record, rest.Tags).Aggregate(
                 store.Transaction().IfUnchanged(entry.Key, entry.ModRevision).ThenPut(entry.Key, value).ElseGet(entry.Key),
                 static (transaction, tag) => transaction.ThenDelete(tag));
-            entry = (await store.CommitAsync(rewrite, cancellationToken).ConfigureAwait(false)).Entries.FirstOrDefault();
+            entry = (await fence.CommitAsync(rewrite, cancellationToken).ConfigureAwait(false)).Entries.FirstOrDefault();
         }
     }
 
@@ -125,12 +134,12 @@ internal sealed class EventLog(PluginStore store)
         return record.Tags.Except(kept).Select(tag => EtcdRange.Key(Keys.TagEntry(tag, record.Bucket, name)));
     }
 
-    private async Task DeleteAllAsync(IEnumerable<EtcdRange> ranges, CancellationToken cancellationToken)
+    private async Task DeleteAllAsync(PurgeFence fence, IEnumerable<EtcdRange> ranges, CancellationToken cancellationToken)
     {
         foreach (var batch in Batches.Of(ranges, static range => range.Start.Length + range.End.Length, store.Settings))
         {
             var deletion = batch.Aggregate(store.Transaction(), static (transaction, range) => transaction.ThenDelete(range));
-            await store.CommitAsync(deletion, cancellationToken).ConfigureAwait(false);
+            await fence.CommitAsync(deletion, cancellationToken).ConfigureAwait(false);
         }
     }
 

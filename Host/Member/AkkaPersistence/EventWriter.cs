@@ -26,7 +26,7 @@ internal sealed class EventWriter
 
     /// <summary>Writes the appends of one request in order. The caller must not have two requests of one persistence id in progress.</summary>
     /// <param name="appends">The appends.</param>
-    /// <param name="revision">The store's <see cref="PluginStore.Revision"/> when the request arrived.</param>
+    /// <param name="revision">The store's <see cref="PluginStore.Revision"/> when the request was sent.</param>
     public async Task WriteAsync(IEnumerable<Append> appends, long revision)
     {
         foreach (var append in appends)

@@ -73,16 +73,12 @@ internal sealed class KeyLayout(string prefix)
     public string Head(string id) => Heads + Escape(id);
 
     /// <summary>Ids share fences by their FNV-1a hash, so that an actor that never persists leaves no key of its own.</summary>
-    public string Fence(string id)
-    {
-        var hash = 2166136261;
-        foreach (var unit in id)
-        {
-            hash = unchecked((hash ^ unit) * 16777619);
-        }
+    public string Fence(string id) => string.Create(CultureInfo.InvariantCulture, $"{_root}fences/{Hash(id) % Fences:x3}");
 
-        return string.Create(CultureInfo.InvariantCulture, $"{_root}fences/{hash % Fences:x3}");
-    }
+    /// <summary>The prefix of the purge markers of the ids that share a fence.</summary>
+    public string PurgeMarkers(string id) => string.Create(CultureInfo.InvariantCulture, $"{_root}purges/{Hash(id) % Fences:x3}/");
+
+    public string PurgeMarker(string id) => PurgeMarkers(id) + Number(Hash(id));
 
     public string Records(string id) => $"{_root}events/{Escape(id)}/";
 
@@ -99,4 +95,15 @@ internal sealed class KeyLayout(string prefix)
 
     /// <summary>The prefix of the chunks of an upload, whose name is an escaped id, a slash and a GUID.</summary>
     public string Chunks(string upload) => $"{_root}chunks/{upload}/";
+
+    private static uint Hash(string id)
+    {
+        var hash = 2166136261;
+        foreach (var unit in id)
+        {
+            hash = unchecked((hash ^ unit) * 16777619);
+        }
+
+        return hash;
+    }
 }

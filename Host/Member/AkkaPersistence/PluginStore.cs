@@ -29,6 +29,9 @@ internal class PluginStore(ActorSystem system, PluginSettings settings)
     /// <summary>The highest revision in a response so far.</summary>
     public long Revision => Volatile.Read(ref _revision);
 
+    /// <summary>Receives a <see cref="RevisionSeen"/> before the response that raised <see cref="Revision"/> is returned.</summary>
+    public IActorRef? Plugin { get; init; }
+
     /// <summary>The size of the last write, up to that of one request, if it was refused for lack of space; otherwise 0.</summary>
     public long RefusedBytes => Volatile.Read(ref _refusedBytes);
 
@@ -199,7 +202,11 @@ internal class PluginStore(ActorSystem system, PluginSettings settings)
     {
         lock (_gate)
         {
-            Volatile.Write(ref _revision, Math.Max(_revision, result.Revision));
+            if (result.Revision > _revision)
+            {
+                Volatile.Write(ref _revision, result.Revision);
+                Plugin?.Tell(new RevisionSeen(result.Revision), ActorRefs.NoSender);
+            }
         }
 
         return result;

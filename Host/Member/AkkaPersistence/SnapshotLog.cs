@@ -18,19 +18,19 @@ internal sealed class SnapshotLog(PluginStore store, TimeProvider time)
 
     private KeyLayout Keys => store.Keys;
 
-    public async Task SaveAsync(SnapshotMetadata metadata, Payload payload, CancellationToken cancellationToken)
+    public async Task SaveAsync(PurgeFence fence, SnapshotMetadata metadata, Payload payload, CancellationToken cancellationToken)
     {
         using var space = await store.AdmitAsync(payload.Data.Length, helpsToFreeSpace: true, store.Settings.Timeout, cancellationToken).ConfigureAwait(false);
         var record = new SnapshotRecord(metadata.Timestamp, Upload: string.Empty, payload.Data.Length, payload);
         EtcdEntry? marker = null;
         if (payload.Data.Length > Math.Min(InlineBytesMax, store.Settings.RequestBytesMax / 2))
         {
-            await SweepAsync(metadata.PersistenceId, cancellationToken).ConfigureAwait(false);
+            await SweepAsync(fence, cancellationToken).ConfigureAwait(false);
             record = record with { Upload = $"{KeyLayout.Escape(metadata.PersistenceId)}/{Guid.NewGuid():N}", Payload = payload with { Data = [] } };
-            marker = await UploadAsync(record.Upload, payload.Data, cancellationToken).ConfigureAwait(false);
+            marker = await UploadAsync(fence, record.Upload, payload.Data, cancellationToken).ConfigureAwait(false);
         }
 
-        await CommitAsync(Keys.Snapshot(metadata.PersistenceId, metadata.SequenceNr), record.Encode(), marker, cancellationToken).ConfigureAwait(false);
+        await CommitAsync(fence, Keys.Snapshot(metadata.PersistenceId, metadata.SequenceNr), record.Encode(), marker, cancellationToken).ConfigureAwait(false);
     }
 
     public async Task<(SnapshotMetadata Metadata, Payload Payload)?> LoadAsync(string id, SnapshotSelectionCriteria criteria, CancellationToken cancellationToken)
@@ -56,15 +56,15 @@ internal sealed class SnapshotLog(PluginStore store, TimeProvider time)
         return null;
     }
 
-    public async Task DeleteAsync(string id, SnapshotSelectionCriteria criteria, CancellationToken cancellationToken)
+    public async Task DeleteAsync(PurgeFence fence, SnapshotSelectionCriteria criteria, CancellationToken cancellationToken)
     {
-        await foreach (var (entry, _, record) in FindAsync(id, criteria, PageRecords, cancellationToken).ConfigureAwait(false))
+        await foreach (var (entry, _, record) in FindAsync(fence.Id, criteria, PageRecords, cancellationToken).ConfigureAwait(false))
         {
             var deletion = store.Transaction().IfUnchanged(entry.Key, entry.ModRevision).ThenDelete(entry.Key);
-            await store.CommitAsync(record.HasChunks ? WithoutChunks(deletion, record.Upload) : deletion, cancellationToken).ConfigureAwait(false);
+            await fence.CommitAsync(record.HasChunks ? WithoutChunks(deletion, record.Upload) : deletion, cancellationToken).ConfigureAwait(false);
         }
 
-        await SweepAsync(id, cancellationToken).ConfigureAwait(false);
+        await SweepAsync(fence, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>The id of each snapshot.</summary>
@@ -72,16 +72,16 @@ internal sealed class SnapshotLog(PluginStore store, TimeProvider time)
         => store.ListAsync(EtcdRange.Prefix(Keys.AllSnapshots), PageRecords, cancellationToken).Select(entry => KeyLayout.IdOf(entry.Key.ToString()[Keys.AllSnapshots.Length..]));
 
     /// <summary>Removes the unfinished uploads of this id, and the abandoned ones of all ids.</summary>
-    public async Task SweepAsync(string id, CancellationToken cancellationToken)
+    public async Task SweepAsync(PurgeFence fence, CancellationToken cancellationToken)
     {
-        var (own, abandoned) = ($"{KeyLayout.Escape(id)}/", (time.GetUtcNow() - AbandonedAfter).UtcTicks);
+        var (own, abandoned) = ($"{KeyLayout.Escape(fence.Id)}/", (time.GetUtcNow() - AbandonedAfter).UtcTicks);
         await foreach (var marker in store.ListAsync(EtcdRange.Prefix(Keys.Uploads), PluginStore.PageKeys, cancellationToken).ConfigureAwait(false))
         {
             var upload = marker.Key.ToString()[Keys.Uploads.Length..];
             if (upload.StartsWith(own, StringComparison.Ordinal) || KeyLayout.NumberAt(marker.Value.ToString(), 0) < abandoned)
             {
                 var deletion = store.Transaction().IfExists(marker.Key).ThenDelete(marker.Key);
-                await store.CommitAsync(WithoutChunks(deletion, upload), cancellationToken).ConfigureAwait(false);
+                await fence.CommitAsync(WithoutChunks(deletion, upload), cancellationToken).ConfigureAwait(false);
             }
         }
     }
@@ -113,7 +113,7 @@ internal sealed class SnapshotLog(PluginStore store, TimeProvider time)
     }
 
     // Returns the marker. It is written with the first chunk, so that a delayed copy of that request cannot mark a committed upload.
-    private async Task<EtcdEntry> UploadAsync(string upload, ReadOnlyMemory<byte> data, CancellationToken cancellationToken)
+    private async Task<EtcdEntry> UploadAsync(PurgeFence fence, string upload, ReadOnlyMemory<byte> data, CancellationToken cancellationToken)
     {
         var (markerKey, size) = (Keys.Uploads + upload, store.Settings.RequestBytesMax);
         EtcdEntry? marker = null;
@@ -124,21 +124,21 @@ internal sealed class SnapshotLog(PluginStore store, TimeProvider time)
                 ? store.Transaction().IfMissing(key).ThenPut(markerKey, KeyLayout.Number(time.GetUtcNow().UtcTicks))
                 : store.Transaction().IfUnchanged(markerKey, marker.ModRevision);
             put = put.ThenPut(key, data.Slice((int)offset, (int)Math.Min(size, data.Length - offset))).ThenGet(markerKey).ElseGet(markerKey);
-            var current = (await store.CommitAsync(put, cancellationToken).ConfigureAwait(false)).Entries.FirstOrDefault();
+            var current = (await fence.CommitAsync(put, cancellationToken).ConfigureAwait(false)).Entries.FirstOrDefault();
             marker = current is not null && (marker is null || marker == current) ? current : throw Aborted();
         }
 
         return marker!;
     }
 
-    private async Task CommitAsync(Bytes key, byte[] value, EtcdEntry? marker, CancellationToken cancellationToken)
+    private async Task CommitAsync(PurgeFence fence, Bytes key, byte[] value, EtcdEntry? marker, CancellationToken cancellationToken)
     {
         for (EtcdEntry? old = null; ;)
         {
             var commit = store.Transaction().IfUnchanged(key, old?.ModRevision ?? 0).ThenPut(key, value).ElseGet(key);
             commit = marker is null ? commit : commit.IfUnchanged(marker.Key, marker.ModRevision).ThenDelete(marker.Key).ElseGet(marker.Key);
             commit = old is not null && SnapshotRecord.Decode(old) is { HasChunks: true } replaced ? WithoutChunks(commit, replaced.Upload) : commit;
-            var result = await store.CommitAsync(commit, cancellationToken).ConfigureAwait(false);
+            var result = await fence.CommitAsync(commit, cancellationToken).ConfigureAwait(false);
             old = result.Entries.FirstOrDefault(entry => entry.Key == key);
             if (result.Succeeded || (old is not null && old.Value.Span.SequenceEqual(value)))
             {

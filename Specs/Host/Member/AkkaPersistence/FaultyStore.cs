@@ -41,6 +41,10 @@ internal sealed class FaultyStore : PluginStore
         return _writer.WriteAsync(batch.Appends, Revision).WaitAsync(PluginFixture.WaitTimeout);
     }
 
+    public PurgeFence Fence(string id, bool isWriterAlive = true) => new(this, id, Revision, () => isWriterAlive);
+
+    public Task DeleteAsync(string id, long to, long highest) => new EventLog(this).DeleteAsync(Fence(id), to, highest, CancellationToken.None);
+
     public Task<long> RecoverAsync(string id) => new EventLog(this).FenceAsync(id, CancellationToken.None);
 
     public async Task<string> EventsAsync(string id)

@@ -50,7 +50,7 @@ public sealed class FullJournalSpec
         await using var cluster = await PluginSettingsSpec.StartAsync(static akka => akka.WithEtcdPersistence().AddHocon("akka.etcd.quota-bytes = 1MiB", HoconAddMode.Prepend));
         var store = new FaultyStore(cluster.Members[0].System, PluginSettings.Read(cluster.Members[0].System, EtcdPersistence.JournalPluginId));
         await store.WriteAsync(Atomic("p", 1, "a", new byte[700_000]));
-        var failure = await Assert.ThrowsAsync<EtcdException>(() => new EventLog(store).DeleteAsync("p", to: 1, highest: 2, CancellationToken.None));
+        var failure = await Assert.ThrowsAsync<EtcdException>(() => store.DeleteAsync("p", to: 1, highest: 2));
         Assert.Contains("quota-reserve-percent", failure.Message, StringComparison.Ordinal);
     }
 

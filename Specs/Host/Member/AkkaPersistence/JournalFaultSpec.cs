@@ -26,7 +26,7 @@ public sealed class JournalFaultSpec : IClassFixture<EmbeddedFixture>
         await _here.WriteAsync(Atomic("p", 1, Tag("a", "t")));
         await _here.WriteAsync(Atomic("p", 2, Tag("b", "t"), "c"));
         await _here.WriteAsync(Atomic("p", 4, "d"));
-        await new EventLog(_here).DeleteAsync("p", to: 1, highest: 4, CancellationToken.None);
+        await _here.DeleteAsync("p", to: 1, highest: 4);
         Assert.Equal("b c d", await _there.EventsAsync("p"));
         Assert.Equal(["b"], (await TaggedAsync("t")).Select(_there.Text));
     }
@@ -184,11 +184,11 @@ public sealed class JournalFaultSpec : IClassFixture<EmbeddedFixture>
         var all = await queries.AllAsync(after: 0).ToArrayAsync();
         Assert.InRange(all.DistinctBy(static found => found.Offset / TagOffsets.Positions).Count(), 1, 2);
 
-        await new EventLog(_there).DeleteAsync("1", to: 2, highest: 2, CancellationToken.None);
-        await new EventLog(_there).DeleteAsync("2", to: 1, highest: 2, CancellationToken.None);
+        await _there.DeleteAsync("1", to: 2, highest: 2);
+        await _there.DeleteAsync("2", to: 1, highest: 2);
         Assert.Equal("3b 4a 4b 5a 5b", await ResumeAsync());
 
-        await new EventLog(_there).DeleteAsync("4", to: 2, highest: 2, CancellationToken.None);
+        await _there.DeleteAsync("4", to: 2, highest: 2);
         Assert.EndsWith("3b 5a 5b", await ResumeAsync(), StringComparison.Ordinal);
 
         async Task<string> ResumeAsync() => string.Join(' ', await queries.AllAsync(all[6].Offset).Select(_there.Text).ToArrayAsync());

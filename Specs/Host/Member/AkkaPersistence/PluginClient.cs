@@ -24,9 +24,9 @@ internal sealed class PluginClient(ActorSystem system, string name = "etcd")
 
     public IReadJournal ReadJournal => system.ReadJournalFor<IReadJournal>($"akka.persistence.query.journal.{name}");
 
-    private IActorRef Journal => PersistenceProvider.Instance.Apply(system).JournalFor($"akka.persistence.journal.{name}");
+    public IActorRef Journal => PersistenceProvider.Instance.Apply(system).JournalFor($"akka.persistence.journal.{name}");
 
-    private IActorRef Snapshots => PersistenceProvider.Instance.Apply(system).SnapshotStoreFor($"akka.persistence.snapshot-store.{name}");
+    public IActorRef Snapshots => PersistenceProvider.Instance.Apply(system).SnapshotStoreFor($"akka.persistence.snapshot-store.{name}");
 
     public static string Unique() => Guid.NewGuid().ToString("N");
 

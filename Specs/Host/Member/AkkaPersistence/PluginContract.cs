@@ -194,6 +194,33 @@ public abstract partial class PluginContract(PluginFixture fixture)
             => [.. (await Etcd.Get(fixture.System).GetPrefixAsync("/akka/persistence/")).Select(static entry => entry.Key.ToString()).Where(key => key.Contains(_id, StringComparison.Ordinal))];
     }
 
+    [Theory]
+    [InlineData("write", false)]
+    [InlineData("save", false)]
+    [InlineData("save chunks", true)]
+    [InlineData("delete events", true)]
+    [InlineData("delete snapshot", true)]
+    [InlineData("delete snapshots", true)]
+    public async Task Pending_request_of_a_stopped_actor_changes_nothing_after_a_purge(string kind, bool isIdUsedAgain)
+    {
+        await PendingRequest.RunAsync(fixture.System, new PluginClient(fixture.System, PluginFixture.Twin), kind, _id, async () =>
+        {
+            await EtcdPersistence.PurgeAsync(fixture.System, _id);
+            await (isIdUsedAgain ? Task.WhenAll(_client.WriteAsync(Atomic(_id, 1, "new")), _client.SaveAsync(_id, 1, "new")) : Task.CompletedTask);
+        });
+
+        Assert.Equal(isIdUsedAgain ? "new/new" : "/", $"{await _client.EventsAsync(_id)}/{(await _client.LoadAsync(_id))?.Snapshot}");
+    }
+
+    [Fact]
+    public async Task Pending_save_of_an_actor_that_recovered_after_a_purge_and_stopped_is_stored()
+    {
+        await EtcdPersistence.PurgeAsync(fixture.System, _id);
+        await _client.LoadAsync(_id);
+        await PendingRequest.RunAsync(fixture.System, _client, "save", _id, () => _client.ReplayAsync(_id));
+        Assert.Equal("late", (await _client.LoadAsync(_id))?.Snapshot);
+    }
+
     private Task WriteFiveAsync() => _client.WriteAsync(
         Atomic(_id, 1, Tag("a", _tag)), Atomic(_id, 2, Tag("b", _tag)), Atomic(_id, 3, Tag("c", _tag), Tag("d", _tag, $"{_tag}-d"), Tag("e", _tag)));
 

@@ -9,6 +9,9 @@ namespace ActorEtcd.Specs.Host.Member.AkkaPersistence;
 /// <summary>An actor system with the plug-in, shared by the specs of a class. Each spec uses ids and tags of its own.</summary>
 public abstract class PluginFixture : IAsyncLifetime
 {
+    /// <summary>The name of a second journal and snapshot store with the same keys, which stand for those of another instance.</summary>
+    public const string Twin = "twin";
+
     public static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(2);
 
     public ActorSystem System { get; private set; } = null!;
@@ -24,13 +27,13 @@ public abstract class PluginFixture : IAsyncLifetime
     public static ActorSystem Create(Config hocon)
         => CreateWithoutAdapters(hocon.WithFallback(new EtcdPersistenceOptions().AddEventAdapter<Priced, PricedAdapter>().ToHocon()));
 
-    public static ActorSystem CreateWithoutAdapters(Config hocon) => ActorSystem.Create("shop", hocon
+    public static ActorSystem CreateWithoutAdapters(Config hocon) => ActorSystem.Create("shop", WithTwins(hocon
         .WithFallback(ConfigurationFactory.ParseString($$"""
             akka.actor.serializers.strict = "{{typeof(StrictSerializer).AssemblyQualifiedName}}"
             akka.actor.serialization-bindings { "{{typeof(Strict).AssemblyQualifiedName}}" = strict }
             """))
         .WithFallback(LongTimeouts)
-        .WithFallback(EtcdPersistence.DefaultConfiguration()));
+        .WithFallback(EtcdPersistence.DefaultConfiguration())));
 
     public async Task InitializeAsync()
     {
@@ -48,6 +51,13 @@ public abstract class PluginFixture : IAsyncLifetime
     protected abstract Task<string> StartStoreAsync();
 
     protected virtual Task StopStoreAsync() => Task.CompletedTask;
+
+    private static Config WithTwins(Config config)
+    {
+        return config.WithFallback(TwinOf("journal")).WithFallback(TwinOf("snapshot-store"));
+
+        Config TwinOf(string kind) => config.GetConfig($"akka.persistence.{kind}.etcd").Root.AtKey(Twin).Root.AtKey(kind).Root.AtKey("persistence").Root.AtKey("akka");
+    }
 }
 
 public sealed class EmbeddedFixture : PluginFixture, IDisposable

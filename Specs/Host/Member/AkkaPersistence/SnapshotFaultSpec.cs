@@ -115,7 +115,7 @@ public sealed class SnapshotFaultSpec : IClassFixture<EmbeddedFixture>
     }
 
     private Task SaveAsync(FaultyStore store, string id, char fill) => new SnapshotLog(store, _time).SaveAsync(
-        new SnapshotMetadata(id, 1, DateTime.UnixEpoch), new Payload(4, string.Empty, [.. Enumerable.Repeat((byte)fill, 40_000)]), CancellationToken.None);
+        store.Fence(id), new SnapshotMetadata(id, 1, DateTime.UnixEpoch), new Payload(4, string.Empty, [.. Enumerable.Repeat((byte)fill, 40_000)]), CancellationToken.None);
 
     private async Task<char> LoadAsync(FaultyStore store)
     {

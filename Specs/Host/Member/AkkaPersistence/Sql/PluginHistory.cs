@@ -1,3 +1,4 @@
+using ActorEtcd.Client;
 using Akka;
 using Akka.Actor;
 using Akka.Persistence;
@@ -32,6 +33,11 @@ internal sealed class PluginHistory(int seed)
     public async Task RunAsync(ActorSystem system, int steps)
     {
         await CompareAllAsync(system);
+        foreach (var id in Ids.Where(id => _highest[id] == 0))
+        {
+            await PurgeAsync(system, id);
+        }
+
         for (var step = 0; step < steps; step++)
         {
             var id = Pick(Ids);
@@ -102,6 +108,26 @@ internal sealed class PluginHistory(int seed)
     {
         object payload = _random.Next(2) == 0 ? $"{_random.Next(1000)}" : new Strict($"{_random.Next(1000)}");
         return Tags.Where(_ => _random.Next(3) == 0).ToArray() is [_, ..] tags ? Tag(payload, tags) : payload;
+    }
+
+    // Sql has no purge, so it stands for a store that never had the id's former life.
+    private async Task PurgeAsync(ActorSystem system, string id)
+    {
+        var kind = Pick(PendingRequest.Kinds);
+        _trace.Add($"purge {id} with a pending {kind}");
+        await _ours.WriteAsync(Atomic(id, 1, NewEvent(), NewEvent()));
+        await _ours.SaveAsync(id, 2, "former");
+        await PendingRequest.RunAsync(system, new PluginClient(system, PluginFixture.Twin), kind, id, async () =>
+        {
+            await EtcdPersistence.PurgeAsync(system, id);
+            if (_random.Next(3) > 0)
+            {
+                await WriteAsync(Next(id, NewEvent()));
+                await SaveAsync(id);
+            }
+        });
+        await ReplayAsync(id, 1, long.MaxValue, long.MaxValue);
+        await LoadAsync(id, SnapshotSelectionCriteria.Latest);
     }
 
     private Task PersistAsync(string id)

@@ -1,0 +1,36 @@
+using Akka.Actor;
+using Akka.Pattern;
+
+namespace ActorEtcd.Host.Member.AkkaPersistence;
+
+/// <summary>
+/// The circuit breaker for a plug-in's writes, which counts only timeouts. That of Akka's base classes counts every failure, so a refusal
+/// for lack of space would block the recoveries and deletions that free it.
+/// </summary>
+internal sealed class WriteBreaker(IScheduler scheduler, Akka.Configuration.Config plugin)
+{
+    private readonly CircuitBreaker _breaker = new(
+        scheduler, plugin.GetInt("circuit-breaker.max-failures"), plugin.GetTimeSpan("circuit-breaker.call-timeout"), plugin.GetTimeSpan("circuit-breaker.reset-timeout"));
+
+    public bool IsOpen => _breaker.IsOpen;
+
+    public Exception? LastFailure => _breaker.LastCaughtException;
+
+    /// <summary>Starts the write before it returns, unless the breaker refuses it.</summary>
+    public async Task RunAsync(Func<CancellationToken, Task> write)
+    {
+        var writing = Task.CompletedTask;
+        await _breaker.WithCircuitBreaker(limit => FailIfUnavailableAsync(writing = write(limit).Observed(), limit)).ConfigureAwait(false);
+        await writing.ConfigureAwait(false);
+    }
+
+    private static async Task FailIfUnavailableAsync(Task writing, CancellationToken limit)
+    {
+        await writing.WaitAsync(limit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        limit.ThrowIfCancellationRequested();
+        if (writing.Exception?.InnerException is TimeoutException)
+        {
+            await writing.ConfigureAwait(false);
+        }
+    }
+}
