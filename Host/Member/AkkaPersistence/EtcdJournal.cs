@@ -30,7 +30,7 @@ internal sealed class EtcdJournal : AsyncWriteJournal
         _store = new PluginStore(_system, PluginSettings.Read(_system, Self.Path.Name)) { Plugin = Self };
         _events = new ActorEtcd.Host.Member.AkkaPersistence.EventLog(_store);
         _writer = new EventWriter(_store);
-        _breaker = new WriteBreaker(_system.Scheduler, config);
+        _breaker = new WriteBreaker(_system.Scheduler, config.GetConfig("circuit-breaker"));
     }
 
     public override Task<PersistenceHealthCheckResult> CheckHealthAsync(CancellationToken cancellationToken = default)

@@ -26,7 +26,7 @@ internal sealed class EtcdSnapshotStore : SnapshotStore
         // Akka names the actor by its plug-in id.
         _store = new PluginStore(_system, PluginSettings.Read(_system, Self.Path.Name)) { Plugin = Self };
         _snapshots = new SnapshotLog(_store, TimeProvider.System);
-        _breaker = new WriteBreaker(_system.Scheduler, config);
+        _breaker = new WriteBreaker(_system.Scheduler, config.GetConfig("circuit-breaker"));
     }
 
     public override Task<PersistenceHealthCheckResult> CheckHealthAsync(CancellationToken cancellationToken = default)

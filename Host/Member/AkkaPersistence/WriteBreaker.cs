@@ -7,10 +7,10 @@ namespace ActorEtcd.Host.Member.AkkaPersistence;
 /// The circuit breaker for a plug-in's writes, which counts only timeouts. That of Akka's base classes counts every failure, so a refusal
 /// for lack of space would block the recoveries and deletions that free it.
 /// </summary>
-internal sealed class WriteBreaker(IScheduler scheduler, Akka.Configuration.Config plugin)
+internal sealed class WriteBreaker(IScheduler scheduler, Akka.Configuration.Config section)
 {
     private readonly CircuitBreaker _breaker = new(
-        scheduler, plugin.GetInt("circuit-breaker.max-failures"), plugin.GetTimeSpan("circuit-breaker.call-timeout"), plugin.GetTimeSpan("circuit-breaker.reset-timeout"));
+        scheduler, section.GetInt("max-failures"), section.GetTimeSpan("call-timeout"), section.GetTimeSpan("reset-timeout"));
 
     public bool IsOpen => _breaker.IsOpen;
 

@@ -21,6 +21,8 @@ public static class EtcdHosting
     /// </summary>
     private const string EndedByHost = "akka.coordinated-shutdown.run-by-clr-shutdown-hook = off";
 
+    private static readonly string[] StoreKeys = ["akka.etcd.data-directory", "akka.etcd.endpoints"];
+
     /// <summary>Starts an embedded node or a client with the actor system; <c>Etcd.Get(system)</c> returns it. See <see cref="EtcdOptions"/>.</summary>
     public static AkkaConfigurationBuilder WithEtcd(this AkkaConfigurationBuilder builder, Action<EtcdOptions> configure)
     {
@@ -52,8 +54,7 @@ public static class EtcdHosting
             .WithHealthCheck(HealthCheckName, static (system, _, _) => Task.FromResult(Check(Etcd.Get(system).Health)));
     }
 
-    internal static bool HasStore(Config config)
-        => config.GetString("akka.etcd.data-directory", string.Empty) is { Length: > 0 } || config.GetString("akka.etcd.endpoints", string.Empty) is { Length: > 0 };
+    internal static bool HasStore(Config config) => StoreKeys.Any(key => config.GetString(key, string.Empty) is { Length: > 0 });
 
     internal static HealthCheckResult Check(EtcdHealth health)
         => health.IsHealthy ? HealthCheckResult.Healthy() : HealthCheckResult.Unhealthy(health.Reason);
