@@ -170,8 +170,8 @@ internal sealed class MembersActor : UntypedActor, IWithTimers
         if (verdict == RemovalVerdict.Removed)
         {
             _log.Warning(
-                "member {0} reports that this member was removed. Before you delete any data, check that with `etcdctl member list` at the other members. "
-                + "If they list it, member {0} has another history: stop that one, and start this member again",
+                "member {0} reports that this member was removed. If you did not remove it, or put back copies of the members afterwards, keep its "
+                + "data directory: member {0} has another history. To keep this one, stop that member and start this one again",
                 peer);
             Context.Parent.Tell(removed);
         }

@@ -81,7 +81,16 @@ internal static class IncarnationCheck
             return true;
         }
 
-        OnContradicted(s, known, message.From, seen, fx);
+        // A peer that was paused sends no summary, although it may have another history by now. Its response to a probe has one.
+        if (stamp.Log is null && message is not PeerMessage.Probe && seen.DirectoryId == known.Table.Own.DirectoryId && s.Configuration.Contains(message.From))
+        {
+            Probing.Ask(s, message.From, fx);
+        }
+        else
+        {
+            OnContradicted(s, known, message.From, seen, fx);
+        }
+
         return false;
     }
 
@@ -177,14 +186,16 @@ internal static class IncarnationCheck
         {
             OnContradicted(s, known, peer, seen, fx);
         }
-        else if (mayBeIntact && Terms.IsOfLeader(message))
+        else if (mayBeIntact && Terms.IsOfLeader(message) && (s.Leader.IsNone || s.Leader == peer))
         {
             HistoryCheck.OnOtherLeader(s, peer, fx);
         }
         else
         {
             s.Leading?.Find(peer)?.LostLog(s.Log.LastIndex);
-            fx.Add(s.Configuration.Contains(peer) ? new RaftEffect.PeerRejected(peer, stamp.Sender, IsMutual: true) : new RaftEffect.UnlistedPeerIgnored(peer));
+            fx.Add(s.Configuration.Contains(peer)
+                ? new RaftEffect.PeerRejected(peer, stamp.Sender, IsMutual: true)
+                : new RaftEffect.UnlistedPeerIgnored(peer) { Leads = Terms.IsOfLeader(message) });
             if (message is not PeerMessage.Probe { IsResponse: true })
             {
                 Probing.Respond(s, peer, fx);

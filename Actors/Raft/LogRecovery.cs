@@ -7,7 +7,7 @@ namespace ActorEtcd.Raft;
 /// entries, in terms that it does not remember. Three rules keep the cluster safe, which <c>Specs/Model</c> checks:
 /// <list type="number">
 /// <item>It takes no part until the <see cref="RecoverySurvey"/> suffices. It is then in the latest term that it can have been in.
-/// It returns to this rule if a later report shows that a quorum has lost data.</item>
+/// It returns to this rule if a later report shows that a quorum has lost data, or that there are two histories.</item>
 /// <item>From there on it follows leaders, and votes in later terms as if it had the most up-to-date log that a voter reported.
 /// A leader that it asks forgets what it acknowledged before.</item>
 /// <item>It is done when it has stored and applied the current leader's log up to the last index that the leader reported. That covers
@@ -95,18 +95,20 @@ internal static class LogRecovery
         }
 
         var asked = PeersOf(s, recovery);
-        if (recovery.Survey.Record(m))
+        var isNewLoss = recovery.Survey.Record(m);
+        if (isNewLoss)
         {
             recovery.Context = s.TakeContext();
             asked = [];
-            if (recovery is { Floor: not null, FinalWrite: null, Survey.IsQuorumLost: true })
-            {
-                // The floor rests on a report from a member that had lost data without knowing it, or has lost it since.
-                recovery.Floor = null;
-                s.EarlierRunsTerm = long.MaxValue;
-                s.CampaignIsDeferred = false;
-                Elections.BecomeFollower(s, MemberId.None, fx);
-            }
+        }
+
+        if (recovery is { Floor: not null, FinalWrite: null } && ((isNewLoss && recovery.Survey.IsQuorumLost) || recovery.Survey.Conflict is not null))
+        {
+            // The floor may rest on a report from a member that had lost data without knowing it, or has lost it since.
+            recovery.Floor = null;
+            s.EarlierRunsTerm = long.MaxValue;
+            s.CampaignIsDeferred = false;
+            Elections.BecomeFollower(s, MemberId.None, fx);
         }
 
         Request(s, recovery, [.. PeersOf(s, recovery).Except(asked)], fx);
@@ -194,8 +196,9 @@ internal static class LogRecovery
     {
         MemberId[] silent = [.. recovery.Survey.Silent];
         return recovery.Floor is not null ? s.Leader.IsNone ? "a leader" : null
+            : recovery.Survey.Conflict is var (one, other)
+                ? $"a choice between the two histories of members {one} and {other}: follow their logs, then restart this member"
             : silent.Length > 0 ? $"a response from member {string.Join(", ", silent)}"
-            : recovery.Survey.Conflicting.Any() ? $"a choice between the two histories of members {string.Join(", ", recovery.Survey.Conflicting)}; see their logs"
             : "a quorum of other members that have their data";
     }
 

@@ -17,7 +17,7 @@ internal static class Probing
         {
             if (peer != s.Id && (s.StartupGuard is not null || known.SeenBy.GetValueOrDefault(peer) != known.Table.Own))
             {
-                fx.Add(new RaftEffect.Send(ProbeFor(s, peer, isResponse: false)));
+                Ask(s, peer, fx);
                 ArmTimer(s, fx);
             }
         }
@@ -36,6 +36,9 @@ internal static class Probing
             Respond(s, probe.From, fx);
         }
     }
+
+    public static void Ask(RaftState s, MemberId peer, List<RaftEffect> fx) =>
+        fx.Add(new RaftEffect.Send(ProbeFor(s, peer, isResponse: false)));
 
     public static void Respond(RaftState s, MemberId peer, List<RaftEffect> fx) =>
         fx.Add(new RaftEffect.Send(ProbeFor(s, peer, isResponse: true)));

@@ -35,8 +35,20 @@ internal sealed class RecoverySurvey(MemberId self, RaftConfiguration group)
     /// <summary>Whether this member and the peers that have lost data too are a quorum.</summary>
     public bool IsQuorumLost => Group.Voters.Count(HasLostData) >= RaftConfiguration.Majority(Group.Voters.Length);
 
-    /// <summary>The voters whose log conflicts with another's. This member's vote would choose the history, which only the operator may do.</summary>
-    public IEnumerable<MemberId> Conflicting => Voters.Where(one => LogOf(one) is { } log && Voters.Any(other => log.ConflictsWith(LogOf(other))));
+    /// <summary>
+    /// Two voters whose logs conflict, each by any member list. This member's vote would choose the history, which only the operator may do.
+    /// </summary>
+    public (MemberId One, MemberId Other)? Conflict
+    {
+        get
+        {
+            var reports = _reports.Values.Where(report => report.Configuration?.IsVoter(report.From) == true || Voters.Contains(report.From)).ToArray();
+            return (from one in reports
+                    from other in reports
+                    where one.Stamp?.Log?.ConflictsWith(other.Stamp?.Log) == true
+                    select ((MemberId, MemberId)?)(one.From, other.From)).FirstOrDefault();
+        }
+    }
 
     private IEnumerable<ImmutableArray<MemberId>> VoterLists => Group.Voters
         .Select(_reports.GetValueOrDefault)
@@ -68,7 +80,7 @@ internal sealed class RecoverySurvey(MemberId self, RaftConfiguration group)
     /// <returns>Null while the reports do not suffice.</returns>
     public LogEnd? Floor(RecoveryDetails own)
     {
-        if (Silent.Any() || Conflicting.Any() || !VoterLists.All(voters => Suffices(voters, own)))
+        if (Silent.Any() || Conflict is not null || !VoterLists.All(voters => Suffices(voters, own)))
         {
             return null;
         }
@@ -77,8 +89,6 @@ internal sealed class RecoverySurvey(MemberId self, RaftConfiguration group)
             .Select(static report => report.Details is { } details ? new LogEnd(details.LastTerm, report.LastIndex) : LogEnd.Unreachable)
             .Aggregate(static (one, other) => one.Reaches(other) ? one : other);
     }
-
-    private LogSummary? LogOf(MemberId voter) => _reports.GetValueOrDefault(voter)?.Stamp?.Log;
 
     private bool HasLostData(MemberId member) => member == self || _reports.GetValueOrDefault(member)?.Status == RecoveryStatus.LogLost;
 

@@ -46,6 +46,17 @@ public sealed class HistoryCheckSpec
         Assert.Equal(!hasMet, Stops(member));
     }
 
+    [Fact]
+    public void Paused_leader_of_another_history_neither_starts_a_recovery_nor_stops_a_member_with_a_leader()
+    {
+        var stamp = Stamp(90, Latest with { Nonce = 31 }) with { Receiver = Own with { Starts = 9 } };
+        var beat = new PeerMessage.Heartbeat(Third, Me, 3, 90, 0, 0);
+        var member = Start().Receive(Append(3, 50, 3, 50)).Receive(beat with { Stamp = stamp with { Log = null } });
+        Assert.Null(member.State.Recovery);
+        Assert.False(member.SentOne<PeerMessage.Probe>().IsResponse);
+        Assert.False(Stops(member.Receive(beat with { Stamp = stamp })));
+    }
+
     [Theory]
     [InlineData(9)]
     [InlineData(90)]

@@ -111,10 +111,20 @@ public sealed class LogRecoverySpec
     [InlineData(21, false)]
     public void Emptied_member_votes_only_if_the_voters_have_one_history(uint nonce, bool votes)
     {
-        static IncarnationStamp Led(uint by) => new(null, null) { Log = new(4, new([new TermStart(1, 2, by)])) };
         var member = Report(Recovering(3), Second, static reply => reply with { Stamp = Led(20) });
         Assert.Equal(votes, Votes(Report(member, Third, reply => reply with { Stamp = Led(nonce) })));
     }
+
+    [Fact]
+    public void Emptied_member_waits_again_when_a_voter_that_one_history_removed_reports_another()
+    {
+        var member = Report(Recovering(3), Second, static reply => reply with { Stamp = Led(20), AppliedIndex = 4, Configuration = RaftConfiguration.OfVoters(Me, Second) });
+        Assert.NotNull(member.State.Recovery!.Floor);
+        Report(member, Third, static reply => reply with { Stamp = Led(21), AppliedIndex = 3, Configuration = RaftConfiguration.OfVoters(Me, Second, Third) });
+        Assert.False(Votes(member));
+    }
+
+    private static IncarnationStamp Led(uint by) => new(null, null) { Log = new(4, new([new TermStart(1, 2, by)])) };
 
     private static CoreMember Recovering(LogRecovered log, IncarnationTable table) => new(
         3, log, settings => settings with { LostLogGroup = settings.InitialConfiguration, Incarnations = new MemoryIncarnationStore(table) });
