@@ -44,13 +44,17 @@ internal sealed class TimelineCheck(
             var read = pieces.Where(piece => readsAll || listedPieces.GetValueOrDefault(piece).IsCold);
             return pieces.FirstOrDefault(piece => !listedPieces.ContainsKey(piece)) is { } absent
                 ? BackupProblem.Missing(ObjectNames.Pieces(directory) + absent)
-                : (await ReadAhead.AllAsync(read, CheckPieceAsync, cancellation).ConfigureAwait(false)).FirstOrDefault(static problem => problem is not null);
+                : await ReadPiecesAsync(read, cancellation).ConfigureAwait(false);
         }
         catch (BackupBrokenException broken)
         {
             return broken.Problem;
         }
     }
+
+    /// <summary>Why one of the pieces cannot be read; null if all can.</summary>
+    public async Task<BackupProblem?> ReadPiecesAsync(IEnumerable<string> pieces, CancellationToken cancellation) =>
+        (await ReadAhead.AllAsync(pieces, CheckPieceAsync, cancellation).ConfigureAwait(false)).FirstOrDefault(static problem => problem is not null);
 
     private async Task<RunSlice> CheckAsync(RunSlice slice, CancellationToken cancellation)
     {

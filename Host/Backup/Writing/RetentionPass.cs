@@ -87,13 +87,31 @@ internal sealed class RetentionPass(BackupContext context, string directory)
         var bases = own.Slices.Where(slice => slice.HasBase && ObjectNames.SequenceOf(slice.Run.Run) <= ObjectNames.SequenceOf(newest.Run));
         foreach (var slice in bases.Reverse().Where(slice => _now - slice.Run.Start.Time >= context.Retention && !NeedsEarlierStep(own, slice.Run)))
         {
-            if (await check.CheckBaseAsync(slice.Run.Run, cancellation).ConfigureAwait(false) is null)
+            if (await check.CheckBaseAsync(slice.Run.Run, cancellation).ConfigureAwait(false) is null
+                && await CanReplaceAsync(slice.Run.Run, own.Bases[0].Run, check, cancellation).ConfigureAwait(false))
             {
                 return slice.Run;
             }
         }
 
         return null;
+    }
+
+    // A listing does not show a corrupt piece. Those that the oldest base shares need no reading: keeping that base would not help.
+    private async Task<bool> CanReplaceAsync(string run, string oldest, TimelineCheck check, CancellationToken cancellation)
+    {
+        if (run == oldest)
+        {
+            return true;
+        }
+
+        var pieces = (await _archive.ReadBaseAsync(directory, run, cancellation).ConfigureAwait(false)).AllPieces();
+        if (await check.CheckBaseAsync(oldest, cancellation).ConfigureAwait(false) is null)
+        {
+            pieces = pieces.Except((await _archive.ReadBaseAsync(directory, oldest, cancellation).ConfigureAwait(false)).AllPieces());
+        }
+
+        return await check.ReadPiecesAsync(pieces, cancellation).ConfigureAwait(false) is null;
     }
 
     // Redundant runs come first, because only the timeline's own runs prove that they are redundant.

@@ -234,7 +234,8 @@ internal sealed class TimelineWriter(BackupContext context, RunWriter runs) : IA
         context.Status.CountGap();
         context.Log(
             LogLevel.WarningLevel,
-            $"backup: leaving {runs.Directory} after revision {runs.End.Revision}, so that retention can go on in a new directory; delete the old one when no cluster needs it");
+            $"backup: leaving {runs.Directory} after revision {runs.End.Revision}, so that retention can go on in a new directory. "
+            + "The old one has all earlier states, so keep it for one retention period, and while another cluster needs it");
     }
 
     private async Task AppendAsync(long upTo, CancellationToken cancellation)

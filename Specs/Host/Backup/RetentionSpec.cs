@@ -70,15 +70,17 @@ public sealed class RetentionSpec
         Assert.Equal(0, rig.Target.Count("DELETE"));
     }
 
-    [Fact]
-    public async Task Base_that_has_lost_a_piece_does_not_replace_the_intact_one_before_it()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Base_with_a_lost_or_corrupt_piece_does_not_replace_the_intact_one_before_it(bool isCorrupt)
     {
         var rig = new BackupRig { Retention = Hour }.Start();
         await ChurnAsync(rig, 5);
         var bases = (await rig.TimelineAsync()).Bases;
         Assert.Equal(2, bases.Length);
         await ChurnAsync(rig, 3);
-        Array.ForEach(rig.Target.Names($"/segments/{bases[1].Run}"), rig.Target.Remove);
+        Array.ForEach(rig.Target.Names($"/segments/{bases[1].Run}"), isCorrupt ? rig.Target.FlipBit : rig.Target.Remove);
         await ChurnAsync(rig, 9);
 
         Assert.True(rig.Clock.GetUtcNow() - bases[1].Point.Time > Hour);

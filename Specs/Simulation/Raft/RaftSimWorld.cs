@@ -97,7 +97,7 @@ internal sealed class RaftSimWorld
         if (!condition)
         {
             throw new RaftSimFailedException($"{message}\n{Settings}\nat {Now} after {Steps} steps; last faults:\n"
-                + string.Join('\n', _trace.TakeLast(25)) + $"\n{Describe()}");
+                + string.Join('\n', _trace.TakeLast(80)) + $"\n{Describe()}");
         }
     }
 

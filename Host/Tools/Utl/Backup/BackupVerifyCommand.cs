@@ -27,6 +27,12 @@ internal static class BackupVerifyCommand
         if (cluster is not null && !isNamed && catalog.Timelines.Any(cluster.Owner.Owns))
         {
             verdicts = await VerifyOwnAsync(invocation, scratch, cluster);
+
+            // The cluster's earlier states may be in a directory that it has left.
+            foreach (var problem in catalog.Problems.Where(problem => !verdicts.Exists(verdict => TimelineChoice.Concerns(problem, verdict.Timeline))))
+            {
+                invocation.Progress.Warn(problem.ToString());
+            }
         }
         else
         {

@@ -3,6 +3,7 @@ using ActorEtcd.Host.Backup.Format;
 using ActorEtcd.Host.Backup.Reading;
 using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Client.Text;
+using ActorEtcd.Host.Tools.Restore;
 
 namespace ActorEtcd.Host.Tools.Utl.Backup;
 
@@ -27,6 +28,11 @@ internal static class TimelineChoice
         foreach (var problem in catalog.Problems)
         {
             source.Progress.Warn(problem.ToString());
+        }
+
+        foreach (var named in catalog.Timelines.Where(timeline => name.Length > 0 && (matching.Contains(timeline) || WasNamed(timeline, name))))
+        {
+            WarnOfSuccessor(source, catalog, named);
         }
 
         // What cannot be read may be the timeline that the operator wants.
@@ -61,6 +67,16 @@ internal static class TimelineChoice
         }
 
         return timeline;
+    }
+
+    // A cluster begins a new timeline whenever it cannot continue its last one, and a runbook may still have the old id.
+    private static void WarnOfSuccessor(ITimelineSource source, BackupCatalog catalog, BackupTimeline named)
+    {
+        foreach (var later in catalog.Timelines.Where(other => other.ClusterId == named.ClusterId && other.End.Index > named.End.Index))
+        {
+            source.Progress.Warn($"timeline {named.Id} ends at {RestoreTarget.Describe(named.End)}, which may not be the cluster's latest state: "
+                + $"timeline {later.Id} has the same cluster id and reaches {RestoreTarget.Describe(later.End)}");
+        }
     }
 
     private static bool WasNamed(BackupTimeline timeline, string name) => timeline.Slices[^1].Run.Timeline.StartsWith(name, StringComparison.OrdinalIgnoreCase);

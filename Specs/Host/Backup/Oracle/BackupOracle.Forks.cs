@@ -43,6 +43,8 @@ internal sealed partial class BackupOracle
                 _prunedInFork.Enqueue(name);
             }
 
+            NoteExpiry(parts[0], run, cluster.Retention);
+
             // A clone that nothing tells from a restart applies its own retention to what it has inherited.
             _prunedRuns[run] = true;
             if (_uploads.Values.Any(upload => upload.Run == run && upload.Cluster != cluster))

@@ -63,6 +63,7 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
     public async Task CheckAsync(int times)
     {
         await CheckForksAsync();
+        await CheckRetentionAsync();
         var timelines = await TimelinesAsync();
         foreach (var timeline in timelines)
         {

@@ -1,0 +1,53 @@
+using System.Collections.Concurrent;
+using System.Text.Json;
+using ActorEtcd.Host.Backup.Format;
+using ActorEtcd.Host.Backup.Reading;
+using ActorEtcd.Host.Tools.Utl.Backup;
+using Xunit;
+
+namespace ActorEtcd.Specs.Host.Backup.Oracle;
+
+/// <summary>Retention must not make a loss worse, nor may a timeline that the cluster has left pass for its last.</summary>
+internal sealed partial class BackupOracle
+{
+    private readonly ConcurrentQueue<string> _prunedLastBases = new();
+
+    private void NoteExpiry(string directory, string run, TimeSpan retention)
+    {
+        var others = rig.Target.Names(ObjectNames.Runs(directory)).Select(static name => ObjectNames.RunOf(name.Split('/')[2])!).Except(_prunedRuns.Keys.Append(run));
+        if (WasCorrupted && IntactBase(directory, run) is not null && !others.Any(other => Now - IntactBase(directory, other)?.Point.Time + Clocks.Spread >= retention))
+        {
+            _prunedLastBases.Enqueue(run);
+        }
+    }
+
+    private async Task CheckRetentionAsync()
+    {
+        Assert.True(_prunedLastBases.IsEmpty, $"retention has deleted the last intact base before its window: {_prunedLastBases.FirstOrDefault()}");
+        var catalog = await BackupCatalog.ReadAsync(rig.Archive, default);
+        foreach (var named in catalog.Timelines)
+        {
+            var attempt = new UndoAttempt(rig, named.Id);
+            TimelineChoice.Of(attempt, catalog);
+            var successors = catalog.Timelines.Where(other =>
+                other.ClusterId == named.ClusterId && other.End.Revision > named.End.Revision && IsOneHistory([named.End.Position, other.End.Position]));
+            Assert.True(successors.All(successor => attempt.Says(successor.Id)), $"the cluster has gone on after timeline {named.Id}, and the tools do not say so");
+        }
+    }
+
+    private BaseManifest? IntactBase(string directory, string run) => Read(ObjectNames.OfRun(directory, run, ObjectNames.BaseSuffix)) is { } json
+        && JsonSerializer.Deserialize(json, ArchiveJson.Default.BaseManifest) is { } manifest
+        && manifest.AllPieces().All(piece => Read(ObjectNames.Pieces(directory) + piece) is not null) ? manifest : null;
+
+    private byte[]? Read(string name)
+    {
+        try
+        {
+            return rig.Target.Objects.TryGetValue(name, out var stored) && !rig.Target.Cold.ContainsKey(name) ? ObjectCodec.Decode(name, [.. stored], rig.Key) : null;
+        }
+        catch (BackupBrokenException)
+        {
+            return null;
+        }
+    }
+}
