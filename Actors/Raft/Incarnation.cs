@@ -44,6 +44,9 @@ internal readonly record struct Incarnation(ulong DirectoryId, uint Recoveries, 
 /// <param name="Receiver">The latest incarnation of the receiver that the sender has seen.</param>
 internal sealed record IncarnationStamp(Incarnation? Sender, Incarnation? Receiver)
 {
+    /// <summary>That of <see cref="Sender"/>.</summary>
+    public Lineage Lineage { get; init; }
+
     /// <summary>The sender's, where <see cref="HistoryCheck.SummaryFor"/> gives one; never before release 0.3.0.</summary>
     public LogSummary? Log { get; init; }
 }

@@ -24,6 +24,7 @@ internal static class IncarnationCheck
                 s.Recovery is null ? known.Durable.Own : null,
                 known.Table.Peers.TryGetValue(message.To, out var peer) && peer != UnlistedPeers.Dismissed ? peer : null)
             {
+                Lineage = known.Durable.Lineage,
                 Log = HistoryCheck.SummaryFor(s, message),
             },
         }
@@ -71,7 +72,7 @@ internal static class IncarnationCheck
             return true;
         }
 
-        if (known.Table.Own.Follows(seen))
+        if (known.Table.Continues(seen))
         {
             if (!known.IsRenewed && seen == known.Table.Own)
             {
@@ -133,16 +134,16 @@ internal static class IncarnationCheck
 
     /// <summary>The peers that have seen a run of this member which its directory does not continue.</summary>
     public static IEnumerable<MemberId> InformedPeersOf(RaftState s) => s.Incarnations is { } known
-        ? known.SeenBy.Where(peer => peer.Value is { } seen && !known.Table.Own.Follows(seen)).Select(static peer => peer.Key)
+        ? known.SeenBy.Where(peer => peer.Value is { } seen && !known.Table.Continues(seen)).Select(static peer => peer.Key)
         : [];
 
     private static bool AdmitSender(RaftState s, IncarnationState known, PeerMessage message, Incarnation sender, List<RaftEffect> fx)
     {
         var isKnown = known.Table.Peers.TryGetValue(message.From, out var latest) && latest != UnlistedPeers.Dismissed;
-        if (isKnown && !sender.Follows(latest))
+        if (isKnown && message.Stamp!.Lineage.Excludes(sender, latest))
         {
             // Neither of two members that reject each other can tell which has the wanted history, so both only report it.
-            var isMutual = s.Recovery is null && message.Stamp?.Receiver is { } seen && !known.Table.Own.Follows(seen);
+            var isMutual = s.Recovery is null && message.Stamp?.Receiver is { } seen && !known.Table.Continues(seen);
 
             // Just after the peer has taken its next incarnation, an earlier message may have been overtaken on another connection.
             var mayBeOvertaken = known.AdvancedAt.TryGetValue(message.From, out var advanced) && s.Now - advanced <= s.Settings.ElectionTimeout;
@@ -178,10 +179,10 @@ internal static class IncarnationCheck
     {
         var (peer, own) = (message.From, known.Table.Own);
         var hasMet = known.Table.Peers.TryGetValue(peer, out var latest);
-        var mayBeIntact = stamp.Sender is { } sender && (!hasMet || sender.Follows(latest));
+        var mayBeIntact = stamp.Sender is { } sender && (!hasMet || !stamp.Lineage.Excludes(sender, latest));
 
         // A recreated directory would go on serving without the cluster's keys and users, and a sole voter beside its quorum.
-        if (mayBeIntact && s.Recovery is null && stamp.Receiver is { } seen && !own.Follows(seen)
+        if (mayBeIntact && s.Recovery is null && stamp.Receiver is { } seen && !known.Table.Continues(seen)
             && ((!hasMet && seen.DirectoryId != own.DirectoryId) || s.Configuration.IsSoleVoter(s.Id)))
         {
             OnContradicted(s, known, peer, seen, fx);

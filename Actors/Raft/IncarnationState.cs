@@ -33,7 +33,7 @@ internal sealed class IncarnationState(IncarnationTable initial, uint nonce)
     {
         IsRenewed = true;
         var own = Table.Own with { Recoveries = recoveries, Starts = Table.Own.Starts + 1, Nonce = nonce };
-        Update(Table with { Own = own, Status = IncarnationStatus.Current }, fx);
+        Update(Table with { Own = own, Lineage = Table.Lineage.After(Table.Own), Status = IncarnationStatus.Current }, fx);
     }
 
     /// <summary>Changes the table. One write is in flight at a time; changes made meanwhile share the next.</summary>

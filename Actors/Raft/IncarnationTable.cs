@@ -5,9 +5,15 @@ namespace ActorEtcd.Raft;
 /// <summary>A member's own incarnation and the latest that it has seen of each peer, as stored in its data directory.</summary>
 internal sealed record IncarnationTable(Incarnation Own, IncarnationStatus Status, ImmutableSortedDictionary<MemberId, Incarnation> Peers)
 {
+    /// <summary>That of <see cref="Own"/>.</summary>
+    public Lineage Lineage { get; init; }
+
     /// <summary>The table of a directory from which no member has started yet.</summary>
     public static IncarnationTable New(ulong directoryId) =>
         new(new Incarnation(directoryId, 0, 0, 0), IncarnationStatus.Current, ImmutableSortedDictionary<MemberId, Incarnation>.Empty);
+
+    /// <summary>Whether this directory can have all the data of that run of its member.</summary>
+    public bool Continues(Incarnation run) => !Lineage.Excludes(Own, run);
 }
 
 /// <summary>What is known about a data directory. The numbers are stored on disk.</summary>

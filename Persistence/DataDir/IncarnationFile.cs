@@ -8,7 +8,8 @@ namespace ActorEtcd.Persistence.DataDir;
 /// <summary>
 /// <c>member/incarnations</c>: a CRC-32C of the rest, the status, a byte that only 0.2.0 uses, the member's own incarnation, and then the id
 /// and incarnation of each peer. A missing or corrupt file counts as the oldest possible one, so peers that know a later one start
-/// a log recovery.
+/// a log recovery. A record with the id 0 holds the lineage and the nonce of its run. Release 0.2.0 keeps that record as a peer's while
+/// it counts further runs, so the lineage is valid only with that nonce.
 /// </summary>
 internal sealed class IncarnationFile : IIncarnationStore
 {
@@ -16,6 +17,7 @@ internal sealed class IncarnationFile : IIncarnationStore
     private const int OwnAt = StatusAt + 2;
     private const int PeersAt = OwnAt + Incarnation.Size;
     private const int PeerSize = sizeof(ulong) + Incarnation.Size;
+    private const int LineageNonceAt = sizeof(ulong) + Lineage.Size;
 
     private readonly DataDirectory _data;
     private IncarnationStatus _status;
@@ -72,13 +74,23 @@ internal sealed class IncarnationFile : IIncarnationStore
             return null;
         }
 
+        var own = Incarnation.Read(bytes[OwnAt..]);
+        Lineage lineage = default;
         var peers = ImmutableSortedDictionary.CreateBuilder<MemberId, Incarnation>();
         for (var rest = bytes[PeersAt..]; !rest.IsEmpty; rest = rest[PeerSize..])
         {
-            peers[new MemberId(BinaryPrimitives.ReadUInt64LittleEndian(rest))] = Incarnation.Read(rest[sizeof(ulong)..]);
+            var peer = new MemberId(BinaryPrimitives.ReadUInt64LittleEndian(rest));
+            if (!peer.IsNone)
+            {
+                peers[peer] = Incarnation.Read(rest[sizeof(ulong)..]);
+            }
+            else if (BinaryPrimitives.ReadUInt32LittleEndian(rest[LineageNonceAt..]) == own.Nonce)
+            {
+                lineage = Lineage.Read(rest[sizeof(ulong)..]);
+            }
         }
 
-        return new IncarnationTable(Incarnation.Read(bytes[OwnAt..]), (IncarnationStatus)bytes[StatusAt], peers.ToImmutable());
+        return new IncarnationTable(own, (IncarnationStatus)bytes[StatusAt], peers.ToImmutable()) { Lineage = lineage };
     }
 
     /// <summary>The recovery marker is set first and cleared last, so a crash in between repeats the recovery.</summary>
@@ -100,7 +112,7 @@ internal sealed class IncarnationFile : IIncarnationStore
 
     private static void Write(DataDirectory data, IncarnationTable table)
     {
-        var bytes = new byte[PeersAt + (table.Peers.Count * PeerSize)];
+        var bytes = new byte[PeersAt + ((table.Peers.Count + 1) * PeerSize)];
         bytes[StatusAt] = (byte)table.Status;
         table.Own.Write(bytes.AsSpan(OwnAt));
         var rest = bytes.AsSpan(PeersAt);
@@ -111,6 +123,8 @@ internal sealed class IncarnationFile : IIncarnationStore
             rest = rest[PeerSize..];
         }
 
+        table.Lineage.Write(rest[sizeof(ulong)..]);
+        BinaryPrimitives.WriteUInt32LittleEndian(rest[LineageNonceAt..], table.Own.Nonce);
         BinaryPrimitives.WriteUInt32LittleEndian(bytes, Crc32C.Compute(bytes.AsSpan(StatusAt)));
         DurableFiles.Replace(data.Files, PathIn(data), bytes);
     }

@@ -10,6 +10,7 @@ namespace ActorEtcd.Persistence.Serialization;
 /// The wire form of <see cref="PeerMessage"/>. Every message: 1 from, 2 to, 3 term, then its own numbers in the
 /// order of the record from field 4 on; 9 is reserved; 10 has the details of a recovery status;
 /// 11 and 12 are the incarnations of sender and receiver; 14 is the cluster; 15 is the bulk: entries, proposals or a checkpoint manifest.
+/// The sender's incarnation is followed by its lineage, which earlier releases ignore.
 /// 16 and 17 are the terms and the commit index of the sender's log; 18 is the nonce of the term before the entries.
 /// The last field, 13, is a checksum over all earlier fields and the manifest's name, so that corruption which passes the network's
 /// own checksums never reaches the log.
@@ -80,7 +81,7 @@ internal static class RaftMessageCodec
         var size = ProtoSize.UInt64(1, message.From.Value)
             + ProtoSize.UInt64(2, message.To.Value)
             + ProtoSize.Int64(3, message.Term)
-            + (message.Stamp?.Sender is null ? 0 : ProtoSize.Message(SenderField, Incarnation.Size))
+            + (message.Stamp?.Sender is null ? 0 : ProtoSize.Message(SenderField, Incarnation.Size + Lineage.Size))
             + (message.Stamp?.Receiver is null ? 0 : ProtoSize.Message(ReceiverField, Incarnation.Size))
             + TermHistoryCodec.Size(TermsField, message.Stamp?.Log?.Terms)
             + ProtoSize.Int64(CommitField, message.Stamp?.Log?.CommitIndex ?? 0)
@@ -128,8 +129,8 @@ internal static class RaftMessageCodec
             RecoveryDetailsCodec.Write(ref writer, details);
         }
 
-        Write(ref writer, SenderField, message.Stamp?.Sender);
-        Write(ref writer, ReceiverField, message.Stamp?.Receiver);
+        Write(ref writer, SenderField, message.Stamp?.Sender, message.Stamp?.Lineage);
+        Write(ref writer, ReceiverField, message.Stamp?.Receiver, lineage: null);
         TermHistoryCodec.Write(ref writer, TermsField, message.Stamp?.Log?.Terms);
         writer.Int64(CommitField, message.Stamp?.Log?.CommitIndex ?? 0);
         writer.UInt64(ClusterField, clusterId);
@@ -277,6 +278,7 @@ internal static class RaftMessageCodec
     {
         details = null;
         Incarnation? sender = null, receiver = null;
+        Lineage lineage = default;
         TermHistory? terms = null;
         clusterId = 0;
         List<ReadOnlyMemory<byte>> bulk = [];
@@ -298,7 +300,9 @@ internal static class RaftMessageCodec
             }
             else if (reader.Field == SenderField)
             {
-                sender = Incarnation.Read(reader.Bytes().Span);
+                var encoded = reader.Bytes().Span;
+                sender = Incarnation.Read(encoded);
+                lineage = Lineage.Read(encoded[Incarnation.Size..]);
             }
             else if (reader.Field == ReceiverField)
             {
@@ -319,17 +323,18 @@ internal static class RaftMessageCodec
         }
 
         var log = terms is null ? null : new LogSummary(numbers[CommitField], terms);
-        stamp = sender is null && receiver is null && log is null ? null : new IncarnationStamp(sender, receiver) { Log = log };
+        stamp = sender is null && receiver is null && log is null ? null : new IncarnationStamp(sender, receiver) { Lineage = lineage, Log = log };
         return bulk;
     }
 
-    private static void Write(ref ProtoWriter writer, int field, Incarnation? incarnation)
+    private static void Write(ref ProtoWriter writer, int field, Incarnation? incarnation, Lineage? lineage)
     {
         if (incarnation is { } value)
         {
-            Span<byte> bytes = stackalloc byte[Incarnation.Size];
+            Span<byte> bytes = stackalloc byte[Incarnation.Size + Lineage.Size];
             value.Write(bytes);
-            writer.Message(field, bytes);
+            lineage?.Write(bytes[Incarnation.Size..]);
+            writer.Message(field, lineage is null ? bytes[..Incarnation.Size] : bytes);
         }
     }
 

@@ -82,7 +82,11 @@ inline compare_logs(p, q) {
 /* Whether the receiver handles a message. */
 inline admit(sender, receiver) {
     k = disk[receiver].seen[ID(sender)];
-    ok = mem[sender].up && mem[receiver].up && !IGNORES(receiver, sender) && (disk[sender].recovering || k == 0 || FOLLOWS(disk[sender].own, k));
+    ok = mem[sender].up && mem[receiver].up && !IGNORES(receiver, sender) && (disk[sender].recovering || k == 0 || !EXCLUDES(sender, k));
+#if KEEPS_LINEAGE
+    forks_detected = !ok || !HAS(stale, sender) || disk[sender].recovering || k != lost_run;
+    assert(forks_detected);
+#endif
 #if MAY_SPLIT
     compare_logs(sender, receiver);
     ok = ok && !is_other;
@@ -100,10 +104,11 @@ inline admit(sender, receiver) {
         :: k == disk[receiver].own -> disk[receiver].unconfirmed = 0
 #else
         :: k == disk[receiver].own && !mem[receiver].renewed && !disk[receiver].recovering ->
+            disk[receiver].lineage = (KEEPS_LINEAGE -> disk[receiver].lineage % 256 * 16 + k % 16 : 0);
             disk[receiver].own = NEXT_RUN(k, NONCE(receiver));
             mem[receiver].renewed = 1
 #endif
-        :: k != 0 && !disk[receiver].recovering && !FOLLOWS(disk[receiver].own, k) ->
+        :: k != 0 && !disk[receiver].recovering && EXCLUDES(receiver, k) ->
             ok = 0;
             if
             :: !LISTS(receiver, sender) && (mem[receiver].current || IS_FORCED(receiver)) -> dismiss(receiver, sender)

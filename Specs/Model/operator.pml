@@ -65,6 +65,7 @@ inline take_copy(p, is_cold) {
 
 inline roll_back(p) {
     is_put_back = MAY_SPLIT;
+    lost_run = (KEEPS_LINEAGE -> disk[p].own : 0);
     copy_disk(disk[p], copy[p % COPIES]);
     lose(p);
     start(p)

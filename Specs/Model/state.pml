@@ -27,6 +27,16 @@
 #define FOLLOWS(i, earlier) (RECOVERIES(i) > RECOVERIES(earlier) || (i) == (earlier) \
     || (RECOVERIES(i) == RECOVERIES(earlier) && DIRECTORY(i) == DIRECTORY(earlier) && STARTS(i) > STARTS(earlier)))
 
+/* Whether the disk of p is known not to continue a run. Its lineage has the nonces of three earlier ones. */
+#define KEEPS_LINEAGE       (MAY_FORK && MAY_RESTART)
+#if KEEPS_LINEAGE && !defined(RUNS_ONLY_COUNTED)
+#define RUNS_SINCE(p, i)    (RECOVERIES(disk[p].own) == RECOVERIES(i) -> STARTS(disk[p].own) - STARTS(i) : 0)
+#define NONCE_AT(p, runs)   ((runs) > 0 && (runs) < 4 -> (disk[p].lineage >> (4 * (runs) - 4)) % 16 : 0)
+#define EXCLUDES(p, i)      (!FOLLOWS(disk[p].own, i) || (NONCE_AT(p, RUNS_SINCE(p, i)) != 0 && NONCE_AT(p, RUNS_SINCE(p, i)) != (i) % 16))
+#else
+#define EXCLUDES(p, i)      (!FOLLOWS(disk[p].own, i))
+#endif
+
 /* An entry is its term and the voters after it. Every entry stands for a write, so two at one index would share a revision. */
 #define ENTRY(term, voters) ((term) * 32 + (voters))
 #define TERM_OF(entry)      ((entry) / 32 % 32)
@@ -40,6 +50,7 @@ typedef Disk {
     byte commit;            /* committed entries are applied at once */
     short log[LOG_ROOM];
     short own;              /* this member's incarnation */
+    short lineage;
     short seen[IDS];        /* the latest of each peer */
     byte dismissed;         /* the unlisted peers that it ignores */
     bit recovering;
@@ -78,6 +89,7 @@ short committed[LOG_ROOM];
 byte committed_length;
 short led_terms;
 byte stale;                 /* the processes whose disks lack what their members had stored */
+short lost_run;             /* the incarnation that a rollback has lost; kept only with the lineage */
 byte forked;                /* the stale ones that take themselves for the only voter */
 byte ahead;                 /* the learners that have committed entries which the operator has given up */
 byte given_up;              /* the members whose disks are from a history which the operator has given up */
@@ -105,7 +117,7 @@ hidden int i, j, k, ok, set, sound, best, voters;
 hidden Disk no_disk;
 
 inline copy_disk(to, from) {
-    to.term = from.term; to.vote = from.vote; to.length = from.length; to.commit = from.commit;
+    to.term = from.term; to.vote = from.vote; to.length = from.length; to.commit = from.commit; to.lineage = from.lineage;
     to.own = from.own; to.dismissed = from.dismissed; to.recovering = from.recovering; to.unconfirmed = from.unconfirmed;
     for (i : 0 .. LOG_ROOM - 1) { to.log[i] = from.log[i] }
     for (i : 0 .. IDS - 1) { to.seen[i] = from.seen[i] }

@@ -104,6 +104,37 @@ public sealed class IncarnationSpec
         Assert.True(Assert.IsType<RaftEffect.PeerRejected>(Assert.Single(member.Effects)).IsMutual);
     }
 
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(8, true)]
+    [InlineData(9, false)]
+    public void Lineage_excludes_a_run_of_another_history_for_eight_runs(int runs, bool excludes)
+    {
+        var (own, lineage) = (Own, default(Lineage));
+        for (var run = 0; run < runs; run++)
+        {
+            (own, lineage) = (own with { Starts = own.Starts + 1, Nonce = own.Nonce + 1 }, lineage.After(own));
+        }
+
+        Assert.False(lineage.Excludes(own, Own));
+        Assert.Equal(excludes, lineage.Excludes(own, Own with { Nonce = 99 }));
+    }
+
+    [Theory]
+    [InlineData(71, true)]
+    [InlineData(70, false)]
+    [InlineData(0, false)]
+    public void Peer_that_has_counted_past_a_run_is_rejected_if_its_lineage_lacks_it(uint itsEarlier, bool isRejected)
+    {
+        var member = Save(Start(WithData).Receive(Probe(Second, Peer, Own)));
+        member.Receive(Append(2, 2, 2, 2, Entry(3, 2)) with { Stamp = new(Peer with { Starts = 8 }, Own) { Lineage = new(itsEarlier) } });
+        Assert.Equal(isRejected ? 2 : 3, member.State.Log.LastIndex);
+    }
+
+    [Fact]
+    public void Copy_that_has_counted_past_its_lost_run_recovers_when_it_meets_an_informed_peer() =>
+        Assert.NotNull(Save(Start(WithData).Receive(Probe(Second, Peer, Own))).Receive(Probe(Third, Peer, Own with { Nonce = 51 })).State.Recovery);
+
     [Fact]
     public void Copy_whose_log_adds_a_second_voter_commits_that_change_and_does_not_lead_alone()
     {
