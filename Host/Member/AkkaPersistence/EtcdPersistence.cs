@@ -76,16 +76,20 @@ public static class EtcdPersistence
     /// <summary>Deletes the events, tags, snapshots and highest sequence number of a persistence id. Stop its actor first.</summary>
     /// <param name="system">The actor system.</param>
     /// <param name="persistenceId">The id. It need not exist.</param>
-    /// <param name="plugins">The journal and the snapshot store; by default those named <c>etcd</c>.</param>
+    /// <param name="plugins">The journal and the snapshot store; if null, the default plug-ins of the actor system.</param>
     /// <param name="cancellationToken">Ends the purge, which must then be repeated.</param>
     /// <exception cref="ArgumentException">A plug-in is not one of ActorEtcd.</exception>
     /// <exception cref="InvalidOperationException">The actor wrote meanwhile.</exception>
     /// <exception cref="EtcdException">The store has refused the purge, as it does during a NOSPACE alarm.</exception>
     public static Task PurgeAsync(ActorSystem system, string persistenceId, PersistencePlugins? plugins = null, CancellationToken cancellationToken = default)
     {
-        plugins ??= PersistencePlugins.Named(NamedPlugin.DefaultIdentifier);
+        plugins ??= new PersistencePlugins(DefaultOf("journal"), DefaultOf("snapshot-store"), readJournal: null);
         var snapshots = plugins.SnapshotStore is { } store ? SettingsOf(store).Keys : null;
         return new EventLog(new PluginStore(system, SettingsOf(plugins.Journal))).PurgeAsync(persistenceId, snapshots, cancellationToken);
+
+        string DefaultOf(string kind) => system.Settings.Config.GetString($"akka.persistence.{kind}.plugin") is { Length: > 0 } pluginId && PluginSettings.IsOurs(system, pluginId)
+            ? pluginId
+            : throw new ArgumentException($"akka.persistence.{kind}.plugin does not name a plug-in of ActorEtcd; pass the plug-ins that the actor uses", nameof(plugins));
 
         PluginSettings SettingsOf(string pluginId) => PluginSettings.IsOurs(system, pluginId)
             ? PluginSettings.Read(system, pluginId)
@@ -100,9 +104,11 @@ public static class EtcdPersistence
         }
 
         PluginSettings.Read(system, journalId);
+        StandardSettings.Check(system, journalId, "akka.persistence.journal-plugin-fallback");
         if (snapshotId is not null)
         {
             PluginSettings.Read(system, snapshotId);
+            StandardSettings.Check(system, snapshotId, "akka.persistence.snapshot-store-plugin-fallback");
         }
     }
 }

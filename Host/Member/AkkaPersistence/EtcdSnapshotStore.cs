@@ -47,6 +47,9 @@ internal sealed class EtcdSnapshotStore : SnapshotStore
                 return Respond(DeleteFencedAsync(one.PersistenceId, CriteriaOf(one)), new DeleteSnapshotSuccess(one), cause => new DeleteSnapshotFailure(one, cause));
             case DeleteSnapshots { PersistenceId: var id, Criteria: var criteria }:
                 return Respond(DeleteFencedAsync(id, criteria), new DeleteSnapshotsSuccess(criteria), cause => new DeleteSnapshotsFailure(criteria, cause));
+            case LoadSnapshot load when SnapshotSelectionCriteria.None.Equals(load.Criteria):
+                // The base class would respond without a read. These criteria match nothing either.
+                return base.AroundReceive(receive, new LoadSnapshot(load.PersistenceId, new SnapshotSelectionCriteria(-1), load.ToSequenceNr));
             case RevisionSeen seen:
                 _revision = seen.Revision;
                 return true;

@@ -26,6 +26,7 @@ internal sealed class FormerBindings : IExtension
 
         var remote = ConfigurationFactory.FromResource<RemoteSettings>("Akka.Remote.Configuration.Remote.conf").GetConfig("akka.actor.serialization-bindings");
         Add("primitive", () => new PrimitiveSerializers(system, config.GetConfig("akka.actor.serialization-settings.primitive")));
+        Add("proto", () => new ProtobufSerializer(system));
         Add("akka-misc", () => new MiscMessageSerializer(system));
 
         // The application may use the name or the id for a serializer of its own.

@@ -12,18 +12,18 @@ internal sealed class KeyLayout(string prefix)
     private const int Digits = 16;
     private const uint Fences = 4096;
 
-    private readonly string _root = $"{prefix}v1/";
+    public string Root { get; } = $"{prefix}v1/";
 
     /// <summary>Every transaction with tagged events writes this key.</summary>
-    public string TagClock => $"{_root}tag-clock";
+    public string TagClock => $"{Root}tag-clock";
 
-    public string Ids => $"{_root}ids/";
+    public string Ids => $"{Root}ids/";
 
-    public string Heads => $"{_root}heads/";
+    public string Heads => $"{Root}heads/";
 
-    public string AllSnapshots => $"{_root}snapshots/";
+    public string AllSnapshots => $"{Root}snapshots/";
 
-    public string Uploads => $"{_root}uploads/";
+    public string Uploads => $"{Root}uploads/";
 
     public static string Number(long number) => number.ToString("x16", CultureInfo.InvariantCulture);
 
@@ -73,18 +73,18 @@ internal sealed class KeyLayout(string prefix)
     public string Head(string id) => Heads + Escape(id);
 
     /// <summary>Ids share fences by their FNV-1a hash, so that an actor that never persists leaves no key of its own.</summary>
-    public string Fence(string id) => string.Create(CultureInfo.InvariantCulture, $"{_root}fences/{Hash(id) % Fences:x3}");
+    public string Fence(string id) => string.Create(CultureInfo.InvariantCulture, $"{Root}fences/{Hash(id) % Fences:x3}");
 
     /// <summary>The prefix of the purge markers of the ids that share a fence.</summary>
-    public string PurgeMarkers(string id) => string.Create(CultureInfo.InvariantCulture, $"{_root}purges/{Hash(id) % Fences:x3}/");
+    public string PurgeMarkers(string id) => string.Create(CultureInfo.InvariantCulture, $"{Root}purges/{Hash(id) % Fences:x3}/");
 
     public string PurgeMarker(string id) => PurgeMarkers(id) + Number(Hash(id));
 
-    public string Records(string id) => $"{_root}events/{Escape(id)}/";
+    public string Records(string id) => $"{Root}events/{Escape(id)}/";
 
-    public string Record(string name) => $"{_root}events/{name}";
+    public string Record(string name) => $"{Root}events/{name}";
 
-    public string Tagged(string tag) => $"{_root}tags/{Escape(tag)}/";
+    public string Tagged(string tag) => $"{Root}tags/{Escape(tag)}/";
 
     public string TagEntry(string tag, long bucket, string recordName) => $"{Tagged(tag)}{Number(bucket)}/{recordName}";
 
@@ -94,7 +94,7 @@ internal sealed class KeyLayout(string prefix)
     public string Snapshot(string id, long sequenceNr) => Snapshots(id) + Number(long.MaxValue - sequenceNr);
 
     /// <summary>The prefix of the chunks of an upload, whose name is an escaped id, a slash and a GUID.</summary>
-    public string Chunks(string upload) => $"{_root}chunks/{upload}/";
+    public string Chunks(string upload) => $"{Root}chunks/{upload}/";
 
     private static uint Hash(string id)
     {

@@ -39,7 +39,7 @@ internal sealed record PluginSettings(KeyLayout Keys, int RequestBytesMax, int O
         ConfigurationException Wrong(string key, string expected) => new($"{pluginId}.{key} is invalid, expected {expected}");
     }
 
-    /// <summary>Whether a plug-in id names this journal or snapshot store.</summary>
+    /// <summary>Whether a plug-in id names this journal, snapshot store or read journal.</summary>
     public static bool IsOurs(ActorSystem system, string pluginId)
         => system.Settings.Config.GetString($"{pluginId}.class", string.Empty).StartsWith("ActorEtcd.Plugin.", StringComparison.Ordinal);
 

@@ -98,6 +98,8 @@ internal sealed class SnapshotLog(PluginStore store, TimeProvider time)
         var lowest = Math.Max(0, criteria.MinSequenceNr);
         if (criteria.MaxSequenceNr < lowest)
         {
+            // Every recovery must learn the store's revision, or an earlier purge would fence the actor's last save.
+            await store.GetAsync(Keys.PurgeMarker(id), cancellationToken).ConfigureAwait(false);
             yield break;
         }
 

@@ -20,8 +20,20 @@ internal sealed class WriteBreaker(IScheduler scheduler, Akka.Configuration.Conf
     public async Task RunAsync(Func<CancellationToken, Task> write)
     {
         var writing = Task.CompletedTask;
-        await _breaker.WithCircuitBreaker(limit => FailIfUnavailableAsync(writing = write(limit).Observed(), limit)).ConfigureAwait(false);
+        try
+        {
+            await _breaker.WithCircuitBreaker(StartAsync).ConfigureAwait(false);
+        }
+        catch (OpenCircuitException) when (!_breaker.IsOpen)
+        {
+            // A half-open breaker admits one call. Refusing the others would stop their actors, however long the store has been back.
+            using var limit = new CancellationTokenSource(_breaker.CallTimeout, TimeProvider.System);
+            await StartAsync(limit.Token).ConfigureAwait(false);
+        }
+
         await writing.ConfigureAwait(false);
+
+        Task StartAsync(CancellationToken limit) => FailIfUnavailableAsync(writing = write(limit).Observed(), limit);
     }
 
     private static async Task FailIfUnavailableAsync(Task writing, CancellationToken limit)

@@ -23,12 +23,12 @@ public sealed class EtcdExtension : ExtensionIdProvider<Etcd>
         var etcd = new Etcd(system);
         if (remote is not null)
         {
-            AddDefaults(system);
+            AddDefaults(system, isEmbedded: false);
             etcd.Connect(remote);
         }
         else if (config.GetString("data-directory").Length > 0)
         {
-            AddDefaults(system);
+            AddDefaults(system, isEmbedded: true);
             var backend = etcd.Embed();
             backend.Start(EmbeddedSettings.CustomClass(config, "embedded-class", typeof(EmbeddedNode).FullName!) is { } name
                 ? CustomNode(system, name)
@@ -42,10 +42,10 @@ public sealed class EtcdExtension : ExtensionIdProvider<Etcd>
         return etcd;
     }
 
-    private static void AddDefaults(ExtendedActorSystem system)
+    private static void AddDefaults(ExtendedActorSystem system, bool isEmbedded)
     {
         system.Settings.InjectTopLevelFallback(EtcdConfig.Default());
-        FormerSerializers.AddTo(system);
+        FormerSerializers.AddTo(system, isEmbedded);
     }
 
     // A server creates the extension without either setting, and hosts the node itself.

@@ -1,4 +1,5 @@
 using System.Runtime.Serialization;
+using ActorEtcd.Host.Member.Embedding;
 using Akka.Actor;
 using Akka.Remote;
 using Akka.Remote.Serialization;
@@ -7,8 +8,8 @@ namespace ActorEtcd.Host.Member.Api;
 
 /// <summary>
 /// Keeps readable what applications stored while release 0.2.0 gave members the serializers of Akka.Remote. Their ids also occur in
-/// other journals and nested in Akka.Persistence's own messages, so the actor system must know them. Only Protobuf messages are
-/// bound, because the default JSON would store their bytes fields unreadably.
+/// other journals and nested in Akka.Persistence's own messages, so the actor system must know them. Only a member's Protobuf messages
+/// stay bound, because the default JSON would store their bytes fields unreadably after an upgrade.
 /// </summary>
 internal static class FormerSerializers
 {
@@ -22,7 +23,7 @@ internal static class FormerSerializers
         (17, "primitive", typeof(PrimitiveSerializers)),
     ];
 
-    public static void AddTo(ExtendedActorSystem system)
+    public static void AddTo(ExtendedActorSystem system, bool isEmbedded)
     {
         if (system.Provider is IRemoteActorRefProvider)
         {
@@ -39,7 +40,8 @@ internal static class FormerSerializers
             serializers.{{serializer.Name}} = "{{serializer.Class.FullName}}, Akka.Remote"
             serialization-identifiers { "{{serializer.Class.FullName}}, Akka.Remote" = {{serializer.Id}} }
             """);
-        var binding = taken.Contains(ProtobufId) ? string.Empty : """serialization-bindings { "Google.Protobuf.IMessage, Google.Protobuf" = proto }""";
+        var bindsProtobuf = isEmbedded && EmbeddedSettings.HasTransport(system.Settings.Config) && !taken.Contains(ProtobufId);
+        var binding = bindsProtobuf ? """serialization-bindings { "Google.Protobuf.IMessage, Google.Protobuf" = proto }""" : string.Empty;
         system.Settings.InjectTopLevelFallback($$"""
             akka.actor {
               serialization-settings.primitive.use-legacy-behavior = on

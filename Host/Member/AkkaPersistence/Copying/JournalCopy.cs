@@ -56,8 +56,11 @@ internal sealed class JournalCopy(ActorSystem system, JournalCopyOptions options
     private void CheckOptions()
     {
         var (from, to) = (options.From, options.To);
-        var listsAllIds = from.ReadJournal is not null && PluginSettings.IsOurs(system, from.Journal) && PluginSettings.IsOurs(system, from.SnapshotStore ?? from.Journal);
-        var problem = from.Journal == to.Journal ? "the source and the target are the same journal"
+        var listsAllIds = from.ReadJournal is not null && new[] { from.Journal, from.ReadJournal, from.SnapshotStore ?? from.Journal }.All(pluginId => PluginSettings.IsOurs(system, pluginId));
+        var problem = AreSame(from.Journal, to.Journal) ? "the source and the target are the same journal, or have the same prefix"
+            : AreSame(from.SnapshotStore, to.SnapshotStore) ? "the source and the target have the same snapshot store or snapshot prefix; to copy only events, name no snapshot stores"
+            : new[] { from, to }.FirstOrDefault(ReadsAnother) is { } side ? $"the write-plugin of {side.ReadJournal} is not {side.Journal}; name the read journal of that journal"
+            : from.ReadJournal is not null && from.ReadJournal == to.ReadJournal ? "the source and the target have the same read journal"
             : from.SnapshotStore is not null && to.SnapshotStore is null ? "the target needs a snapshot store, because the source has one"
             : new[] { from.Journal, to.Journal }.FirstOrDefault(HasAdapters) is { } journal ? $"the event adapters of {journal} would change the events; copy in an actor system without them"
             : options.PersistenceIds is null && !listsAllIds ? $"the queries of {from.Journal} may omit ids that have only snapshots left; list those in PersistenceIds, or set it to an empty list"
@@ -66,6 +69,14 @@ internal sealed class JournalCopy(ActorSystem system, JournalCopyOptions options
         {
             throw new ArgumentException(problem, nameof(options));
         }
+
+        bool AreSame(string? source, string? target) => source is not null && target is not null && (source == target || (RootOf(source) is { } root && root == RootOf(target)));
+
+        string? RootOf(string pluginId) => PluginSettings.IsOurs(system, pluginId) ? PluginSettings.Read(system, pluginId).Keys.Root : null;
+
+        bool ReadsAnother(PersistencePlugins plugins) => plugins.ReadJournal is { } queries
+            && system.Settings.Config.GetString($"{queries}.write-plugin", PluginSettings.IsOurs(system, queries) ? EtcdPersistence.JournalPluginId : null) is { Length: > 0 } written
+            && written != plugins.Journal;
 
         bool HasAdapters(string pluginId) => system.Settings.Config.GetConfig($"{pluginId}.{AdapterBindings.Section}")?.AsEnumerable().Any() == true;
     }

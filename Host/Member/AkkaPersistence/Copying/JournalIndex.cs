@@ -13,6 +13,9 @@ internal sealed class JournalIndex
 {
     private readonly Dictionary<(string Id, long SequenceNr), string[]> _tags = [];
 
+    /// <summary>The read journal, if it can list events.</summary>
+    private string? _listedBy;
+
     public HashSet<string> Ids { get; } = [];
 
     /// <summary>The events in the journal's order; by id if it has none, and empty without a read journal.</summary>
@@ -34,6 +37,7 @@ internal sealed class JournalIndex
             index.Ids.UnionWith(await snapshots.IdsAsync(cancellationToken).ToListAsync(cancellationToken).ConfigureAwait(false));
         }
 
+        index._listedBy = queries is ICurrentAllEventsQuery or ICurrentEventsByPersistenceIdQuery ? plugins.ReadJournal : null;
         var events = queries switch
         {
             ICurrentAllEventsQuery all => all.CurrentAllEvents(Offset.NoOffset()),
@@ -73,7 +77,12 @@ internal sealed class JournalIndex
     }
 
     /// <summary>The tags of an event, sorted.</summary>
-    public string[] TagsOf(IPersistentRepresentation found) => _tags.GetValueOrDefault((found.PersistenceId, found.SequenceNr), []);
+    /// <exception cref="InvalidOperationException">The listing lacks the event, so its tags are unknown.</exception>
+    public string[] TagsOf(IPersistentRepresentation found) => _tags.TryGetValue((found.PersistenceId, found.SequenceNr), out var tags) ? tags
+        : _listedBy is null ? []
+        : throw new InvalidOperationException(
+            $"{_listedBy} did not list event {found.SequenceNr} of {KeyLayout.Escape(found.PersistenceId)}; do not use the target. "
+            + "Check that the read journal belongs to its journal, stop all actors that use either journal, and copy again");
 
     // Akka.Persistence.Sql reports the tag "a;b" as "a" and "b", under which its queries do not find the event.
     private void RemoveFragment(string fragment, IEnumerable<(string Id, long SequenceNr)> events, PersistencePlugins plugins, JournalCopyOptions options)
@@ -99,9 +108,10 @@ internal sealed class JournalIndex
         }
 
         var key = (id, found.SequenceNr);
+        _tags.TryAdd(key, []);
         if (tags.Length > 0)
         {
-            _tags[key] = [.. _tags.GetValueOrDefault(key, []).Union(tags).Order(StringComparer.Ordinal)];
+            _tags[key] = [.. _tags[key].Union(tags).Order(StringComparer.Ordinal)];
         }
 
         return key;

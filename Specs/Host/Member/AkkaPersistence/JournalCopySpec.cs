@@ -2,8 +2,10 @@ using System.Collections.Immutable;
 using ActorEtcd.Client;
 using ActorEtcd.Host.Member.AkkaPersistence.Copying;
 using ActorEtcd.TestKit;
+using Akka.Hosting;
 using Akka.Persistence;
 using Akka.Persistence.Query;
+using Akka.Streams.Dsl;
 using Xunit;
 using static ActorEtcd.Specs.Host.Member.AkkaPersistence.PluginClient;
 
@@ -21,6 +23,10 @@ public sealed class JournalCopySpec : IAsyncLifetime
     public async Task InitializeAsync()
     {
         _cluster = await PluginSettingsSpec.StartAsync(akka => akka.WithEtcdPersistence()
+            .AddHocon($"empty-queries.class = \"{typeof(EmptyQueries).AssemblyQualifiedName}\"", HoconAddMode.Prepend)
+            .WithEtcdPersistence(
+                new EtcdJournalOptions(isDefaultPlugin: false, "alias") { Prefix = "/akka/persistence/" },
+                new EtcdSnapshotOptions(isDefaultPlugin: false, "alias") { Prefix = "/akka/persistence/" })
             .WithEtcdPersistence(new EtcdJournalOptions(isDefaultPlugin: false, "copy"), new EtcdSnapshotOptions(isDefaultPlugin: false, "copy"))
             .WithEtcdPersistence(new EtcdJournalOptions(isDefaultPlugin: false, "adapted"), null, journal => journal.AddEventAdapter<PricedAdapter>("price", [typeof(Priced)])));
         (_source, _target) = (new PluginClient(_cluster.Members[0].System), new PluginClient(_cluster.Members[0].System, "copy"));
@@ -122,9 +128,48 @@ public sealed class JournalCopySpec : IAsyncLifetime
     public async Task Journal_with_event_adapters_is_refused()
         => Assert.Contains("adapters", (await Assert.ThrowsAsync<ArgumentException>(() => CopyAsync(PersistencePlugins.Named("adapted")))).Message, StringComparison.Ordinal);
 
+    [Theory]
+    [InlineData("alias", "copy", "alias", "same prefix")]
+    [InlineData("copy", "alias", "copy", "same snapshot store")]
+    [InlineData("copy", "copy", "adapted", "write-plugin")]
+    public async Task Plugins_that_overlap_or_do_not_belong_together_are_refused_on_either_side(string journal, string snapshots, string queries, string expected)
+    {
+        var wrong = new PersistencePlugins(PersistencePlugins.Named(journal).Journal, PersistencePlugins.Named(snapshots).SnapshotStore, PersistencePlugins.Named(queries).ReadJournal);
+        foreach (var options in new JournalCopyOptions[] { new() { From = wrong, To = PersistencePlugins.Named("etcd") }, new() { From = PersistencePlugins.Named("etcd"), To = wrong } })
+        {
+            var refusal = await Assert.ThrowsAsync<ArgumentException>(() => EtcdPersistence.CopyAsync(_cluster.Members[0].System, options));
+            Assert.Contains(expected, refusal.Message, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task Event_that_the_read_journal_omits_is_not_copied_without_its_tags()
+    {
+        var from = new PersistencePlugins(EtcdPersistence.JournalPluginId, snapshotStore: null, "empty-queries");
+        await Assert.ThrowsAsync<ArgumentException>(() => CopyAsync(from));
+        Assert.Contains("did not list event 1 of p", (await Assert.ThrowsAsync<InvalidOperationException>(() => CopyAsync(from, ["p"]))).Message, StringComparison.Ordinal);
+        Assert.Empty(await _target.EventsAsync("p"));
+    }
+
+    [Fact]
+    public async Task Id_purged_at_the_source_between_copies_stays_in_the_target()
+    {
+        await CopyAsync();
+        await EtcdPersistence.PurgeAsync(_cluster.Members[0].System, "p");
+        await CopyAsync();
+        Assert.Equal("a", await _target.EventsAsync("p"));
+    }
+
     private Task<JournalCopyProgress> CopyAsync(PersistencePlugins? from = null, string[]? ids = null, IProgress<JournalCopyProgress>? progress = null) => EtcdPersistence.CopyAsync(
         _cluster.Members[0].System,
         new JournalCopyOptions { From = from ?? PersistencePlugins.Named("etcd"), To = PersistencePlugins.Named("copy"), PersistenceIds = ids, Progress = progress });
+
+    public sealed class EmptyQueries : IReadJournalProvider, ICurrentAllEventsQuery
+    {
+        public IReadJournal GetReadJournal() => this;
+
+        public Source<EventEnvelope, Akka.NotUsed> CurrentAllEvents(Offset offset) => Source.Empty<EventEnvelope>();
+    }
 
     public sealed class Item
     {

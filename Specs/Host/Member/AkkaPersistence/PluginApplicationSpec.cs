@@ -93,6 +93,10 @@ public sealed partial class PluginApplicationSpec : IDisposable
     [InlineData("journal.etcd.serializer = jsno", "journal.etcd.serializer")]
     [InlineData("snapshot-store.etcd.quota-reserve-percent = 100", "quota-reserve-percent")]
     [InlineData("snapshot-store.etcd.request-bytes-max = 1GiB", "request-bytes-max")]
+    [InlineData("journal.etcd.replay-filter.mode = repair", "journal.etcd.replay-filter.mode")]
+    [InlineData("journal.etcd.circuit-breaker.call-timeout = soon", "journal.etcd.circuit-breaker.call-timeout")]
+    [InlineData("snapshot-store.etcd.circuit-breaker.call-timeout = 0s", "snapshot-store.etcd.circuit-breaker.call-timeout")]
+    [InlineData("journal-plugin-fallback.plugin-dispatcher = missing", "journal-plugin-fallback.plugin-dispatcher")]
     public async Task Misconfiguration_fails_the_start_and_names_the_setting(string setting, string expected)
     {
         var hocon = setting.Length > 0 ? $"{EmbeddedFixture.In(_data)}akka.persistence.{setting}" : "akka.loglevel = OFF";

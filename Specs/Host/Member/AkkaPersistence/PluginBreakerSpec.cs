@@ -1,4 +1,5 @@
 using ActorEtcd.Client;
+using ActorEtcd.Host.Member.AkkaPersistence;
 using ActorEtcd.Specs.Support;
 using Akka.Actor;
 using Akka.Pattern;
@@ -46,6 +47,25 @@ public sealed class PluginBreakerSpec : IDisposable
             Assert.IsType<TimeoutException>(await FailedSaveAsync(client));
             Assert.IsType<OpenCircuitException>(await FailedSaveAsync(client));
         });
+
+    [Fact]
+    public Task Half_open_breaker_admits_writes_beside_its_probe() => RunAsync(string.Empty, static async (system, _) =>
+    {
+        var breaker = new WriteBreaker(system.Scheduler, system.Settings.Config.GetConfig($"{EtcdPersistence.JournalPluginId}.circuit-breaker"));
+        await Assert.ThrowsAsync<TimeoutException>(() => breaker.RunAsync(static _ => Task.FromException(new TimeoutException())));
+        await Assert.ThrowsAsync<OpenCircuitException>(() => breaker.RunAsync(static _ => Task.CompletedTask));
+        ((TestScheduler)system.Scheduler).Advance(TimeSpan.FromSeconds(1));
+
+        var (stored, started) = (new TaskCompletionSource(), 0);
+        var writes = Task.WhenAll(Enumerable.Range(0, 30).Select(_ => breaker.RunAsync(_ =>
+        {
+            started++;
+            return stored.Task;
+        })));
+        Assert.Equal(30, started);
+        stored.SetResult();
+        await writes;
+    });
 
     [Theory]
     [InlineData(true)]

@@ -212,11 +212,13 @@ public abstract partial class PluginContract(PluginFixture fixture)
         Assert.Equal(isIdUsedAgain ? "new/new" : "/", $"{await _client.EventsAsync(_id)}/{(await _client.LoadAsync(_id))?.Snapshot}");
     }
 
-    [Fact]
-    public async Task Pending_save_of_an_actor_that_recovered_after_a_purge_and_stopped_is_stored()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Pending_save_of_an_actor_that_recovered_after_a_purge_and_stopped_is_stored(bool wantsSnapshot)
     {
         await EtcdPersistence.PurgeAsync(fixture.System, _id);
-        await _client.LoadAsync(_id);
+        await _client.LoadAsync(_id, wantsSnapshot ? SnapshotSelectionCriteria.Latest : SnapshotSelectionCriteria.None);
         await PendingRequest.RunAsync(fixture.System, _client, "save", _id, () => _client.ReplayAsync(_id));
         Assert.Equal("late", (await _client.LoadAsync(_id))?.Snapshot);
     }

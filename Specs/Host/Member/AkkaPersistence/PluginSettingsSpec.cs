@@ -106,6 +106,31 @@ public sealed class PluginSettingsSpec
         }
     }
 
+    [Fact]
+    public async Task Purge_without_plugins_uses_the_default_ones()
+    {
+        // With Akka's defaults present, the start also checks those.
+        await using var cluster = await StartAsync(akka => akka.AddHocon(Akka.Persistence.Persistence.DefaultConfig(), HoconAddMode.Append).WithEtcdPersistence()
+            .WithEtcdPersistence(new EtcdJournalOptions(isDefaultPlugin: true, "orders"), new EtcdSnapshotOptions(isDefaultPlugin: true, "orders")));
+        var client = new PluginClient(cluster.Members[0].System, "orders");
+        await Task.WhenAll(client.WriteAsync(Atomic("p", 1, "a")), client.SaveAsync("p", 1, "a"));
+
+        await EtcdPersistence.PurgeAsync(cluster.Members[0].System, "p");
+
+        Assert.Empty(await client.EventsAsync("p"));
+        Assert.Null(await client.LoadAsync("p"));
+    }
+
+    [Theory]
+    [InlineData("journal")]
+    [InlineData("snapshot-store")]
+    public async Task Purge_without_plugins_is_refused_if_a_default_one_is_foreign(string kind)
+    {
+        await using var cluster = await StartAsync(akka => akka.WithEtcdPersistence().AddHocon($"akka.persistence.{kind}.plugin = akka.persistence.{kind}.inmem", HoconAddMode.Prepend));
+        var refusal = await Assert.ThrowsAsync<ArgumentException>(() => EtcdPersistence.PurgeAsync(cluster.Members[0].System, "p"));
+        Assert.Contains($"{kind}.plugin", refusal.Message, StringComparison.Ordinal);
+    }
+
     internal static Task<EtcdCluster> StartAsync(Action<AkkaConfigurationBuilder> configure)
         => EtcdCluster.StartAsync(1, 1, akka => configure(akka.AddHocon(PluginFixture.LongTimeouts, HoconAddMode.Prepend)));
 

@@ -158,7 +158,7 @@ public abstract class GuestContract : IAsyncLifetime, IDisposable
 
     [Fact]
     public Task Values_that_JSON_alters_are_recovered_unchanged() => RunAsync(
-        static async system =>
+        async system =>
         {
             const string Date = "2024-01-01T10:00:00+02:00";
             object[] values = [Date, new BytesValue { Value = Google.Protobuf.ByteString.CopyFrom(1, 2) }];
@@ -171,8 +171,8 @@ public abstract class GuestContract : IAsyncLifetime, IDisposable
                 Assert.Equal(value, (await client.LoadAsync("p"))?.Snapshot);
             }
 
-            // Other journals use this binding.
-            Assert.Equal(2, system.Serialization.FindSerializerFor(new Duration()).Identifier);
+            // Other journals keep the binding that they had in release 0.2.0.
+            Assert.Equal(_options.InitialCluster is null ? 1 : 2, system.Serialization.FindSerializerFor(new Duration()).Identifier);
         },
         static akka => akka.WithEtcdPersistence());
 
