@@ -55,9 +55,21 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
         Assert.True(status.Age <= Now - Present[1].Committed, $"the age of {status.Age} is more than that of the cluster");
     }
 
-    /// <summary>Whether any timeline gives the running cluster's present keys and leases as its latest state.</summary>
-    public async Task<bool> IsPresentRestorableAsync() =>
-        (await AttemptsAsync(await TimelinesAsync(), RestoreTarget.Latest)).Any(attempt => attempt.State?.IsSameAs(Present.States[^1]) == true);
+    /// <summary>
+    /// Whether any timeline gives the running cluster's present keys and leases as its latest state. A clone's longer run without a header may
+    /// continue any timeline, so beside a clone a refusal counts too if it offers the revision that gives them.
+    /// </summary>
+    public async Task<bool> IsPresentRestorableAsync()
+    {
+        var (timelines, present) = (await TimelinesAsync(), Present.States[^1]);
+        var attempts = await AttemptsAsync(timelines, RestoreTarget.Latest);
+        if (_clones.Count > 0 && WasCorrupted && attempts.Any(attempt => attempt.Offered == present.Revision))
+        {
+            attempts = [.. attempts, .. await AttemptsAsync(timelines, new RestoreTarget(Revision: present.Revision))];
+        }
+
+        return attempts.Any(attempt => attempt.State?.IsSameAs(present) == true);
+    }
 
     /// <summary>Tries a few targets of each kind on every timeline.</summary>
     public async Task CheckAsync(int times)
