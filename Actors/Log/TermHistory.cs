@@ -27,9 +27,6 @@ internal sealed record TermHistory(ImmutableArray<TermStart> Starts)
         return bytes;
     }
 
-    public static uint NonceOf(LogEntry entry) =>
-        entry.Kind == EntryKind.NoOp && BinaryPrimitives.TryReadUInt32LittleEndian(entry.Data.Span, out var nonce) ? nonce : 0;
-
     public TermHistory After(LogEntry entry) => Starts is [.., var last] && last.Term == entry.Term
         ? this
         : new([.. Starts.TakeLast(TermsMax - 1), new TermStart(entry.Index, entry.Term, NonceOf(entry))]);
@@ -54,7 +51,9 @@ internal sealed record TermHistory(ImmutableArray<TermStart> Starts)
     public bool DiffersAt(long index, TermHistory other) => At(index) is { } own && other.At(index) is { } others && own.Term != others.Term;
 
     /// <summary>Whether another run has led this term in this log.</summary>
-    public bool HasOtherLeader(long term, uint nonce)
+    public bool HasOtherLeader(long term, uint nonce) => nonce != 0 && StartOf(term) is { Nonce: not 0 } own && own.Nonce != nonce;
+
+    public TermStart? StartOf(long term)
     {
         var at = Starts.Length - 1;
         while (at >= 0 && Starts[at].Term > term)
@@ -62,6 +61,9 @@ internal sealed record TermHistory(ImmutableArray<TermStart> Starts)
             at--;
         }
 
-        return nonce != 0 && at >= 0 && Starts[at] is { Nonce: not 0 } own && own.Term == term && own.Nonce != nonce;
+        return at >= 0 && Starts[at].Term == term ? Starts[at] : null;
     }
+
+    private static uint NonceOf(LogEntry entry) =>
+        entry.Kind == EntryKind.NoOp && BinaryPrimitives.TryReadUInt32LittleEndian(entry.Data.Span, out var nonce) ? nonce : 0;
 }

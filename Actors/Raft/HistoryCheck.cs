@@ -1,5 +1,3 @@
-using ActorEtcd.Log;
-
 namespace ActorEtcd.Raft;
 
 /// <summary>
@@ -8,32 +6,42 @@ namespace ActorEtcd.Raft;
 /// </summary>
 internal static class HistoryCheck
 {
-    /// <summary>Null between a leader and a follower whose logs have matched in this term, which is nearly all traffic.</summary>
-    public static LogSummary? SummaryFor(RaftState s, PeerMessage message)
+    /// <summary>Not null between a leader and a follower that has its no-op, which is nearly all traffic. They need no summary.</summary>
+    public static (long Term, uint Nonce)? MatchedTerm(RaftState s, PeerMessage message)
     {
         var hasMatched = s.Leading is { } leading
-            ? leading.Find(message.To)?.State == ProgressState.Replicate
-            : message.To == s.Leader && s.VerifiedIndex >= s.Log.CommitIndex;
-        return hasMatched && message is not PeerMessage.Probe ? null : LogSummary.Of(s.Log);
+            ? leading.Find(message.To) is { State: ProgressState.Replicate } progress && progress.Match >= leading.TermStartIndex
+            : message.To == s.Leader && s.VerifiedIndex > 0 && s.Log.LastTerm == s.Term;
+        return hasMatched && message is not PeerMessage.Probe ? (s.Term, s.Log.Terms.Starts[^1].Nonce) : null;
     }
+
+    public static bool IsOther(RaftLog log, IncarnationStamp stamp) =>
+        stamp.Matched is var (term, nonce) ? log.Terms.HasOtherLeader(term, nonce) : stamp.Log?.ConflictsWith(LogSummary.Of(log)) == true;
+
+    /// <summary>
+    /// Whether the sender has matched another disk of this member, as before a long pause. A member that has no other leader must still
+    /// hear it, since that is how it learns of a rollback.
+    /// </summary>
+    public static bool IsMatchOutdated(RaftState s, PeerMessage message) =>
+        message.Stamp?.Matched is var (term, _) && !s.Leader.IsNone && s.Leader != message.From && s.Log.Terms.StartOf(term) is null;
 
     /// <summary>A later term makes a candidate's log the better one only within one history. It may not know that it has committed that term.</summary>
     public static bool LacksCommitted(RaftLog log, PeerMessage request, long lastIndex) =>
         request.Stamp?.Log is { } candidate && !log.IsEmpty && (lastIndex < log.CommitIndex || log.Terms.DiffersAt(log.CommitIndex, candidate.Terms));
 
-    /// <summary>Whether the message must be dropped. Its sender may not have committed anything yet, or have matched another disk of this member.</summary>
+    /// <summary>Whether the message must be dropped. Its sender may not have committed anything yet, or sends no summary.</summary>
     public static bool Rejects(RaftState s, PeerMessage.AppendEntries m, List<RaftEffect> fx)
     {
-        var isRejected = Rejects(s, m, m.PrevIndex, m.PrevTerm, m.PrevNonce, fx);
+        var isRejected = Rejects(s, m, m.PrevIndex, m.PrevTerm, fx);
         for (var i = 0; !isRejected && i < m.Entries.Length && m.Entries[i].Index <= s.Log.LastIndex; i++)
         {
-            isRejected = Rejects(s, m, m.Entries[i].Index, m.Entries[i].Term, TermHistory.NonceOf(m.Entries[i]), fx);
+            isRejected = Rejects(s, m, m.Entries[i].Index, m.Entries[i].Term, fx);
         }
 
         return isRejected;
     }
 
-    public static bool Rejects(RaftState s, PeerMessage.InstallSnapshot m, List<RaftEffect> fx) => Rejects(s, m, m.Manifest.Index, m.Manifest.Term, nonce: 0, fx);
+    public static bool Rejects(RaftState s, PeerMessage.InstallSnapshot m, List<RaftEffect> fx) => Rejects(s, m, m.Manifest.Index, m.Manifest.Term, fx);
 
     /// <summary>Stops this member with its data unchanged. A voter dismisses a leader that it does not list instead.</summary>
     public static void OnOtherLeader(RaftState s, MemberId leader, List<RaftEffect> fx)
@@ -61,9 +69,9 @@ internal static class HistoryCheck
         }
     }
 
-    private static bool Rejects(RaftState s, PeerMessage m, long index, long term, uint nonce, List<RaftEffect> fx)
+    private static bool Rejects(RaftState s, PeerMessage m, long index, long term, List<RaftEffect> fx)
     {
-        if (!s.Log.Contradicts(index, term) && !s.Log.Terms.HasOtherLeader(term, nonce))
+        if (!s.Log.Contradicts(index, term))
         {
             return false;
         }

@@ -47,6 +47,9 @@ internal sealed record IncarnationStamp(Incarnation? Sender, Incarnation? Receiv
     /// <summary>That of <see cref="Sender"/>.</summary>
     public Lineage Lineage { get; init; }
 
-    /// <summary>The sender's, where <see cref="HistoryCheck.SummaryFor"/> gives one; never before release 0.3.0.</summary>
+    /// <summary>The sender's, unless it is empty or matched, or of a release before 0.3.0.</summary>
     public LogSummary? Log { get; init; }
+
+    /// <summary>Sent in place of the summary: the term in which the sender has matched the receiver's log, with its nonce.</summary>
+    public (long Term, uint Nonce)? Matched { get; init; }
 }

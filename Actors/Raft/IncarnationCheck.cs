@@ -17,7 +17,7 @@ namespace ActorEtcd.Raft;
 internal static class IncarnationCheck
 {
     /// <summary>The message as it is sent.</summary>
-    public static PeerMessage Stamp(RaftState s, PeerMessage message) => s.Incarnations is { } known
+    public static PeerMessage Stamp(RaftState s, PeerMessage message) => s.Incarnations is { } known && HistoryCheck.MatchedTerm(s, message) is var matched
         ? message with
         {
             Stamp = new IncarnationStamp(
@@ -25,7 +25,8 @@ internal static class IncarnationCheck
                 known.Table.Peers.TryGetValue(message.To, out var peer) && peer != UnlistedPeers.Dismissed ? peer : null)
             {
                 Lineage = known.Durable.Lineage,
-                Log = HistoryCheck.SummaryFor(s, message),
+                Matched = matched,
+                Log = matched is null ? LogSummary.Of(s.Log) : null,
             },
         }
         : message;
@@ -55,9 +56,15 @@ internal static class IncarnationCheck
             return true;
         }
 
-        if (stamp.Log is { } log && log.ConflictsWith(LogSummary.Of(s.Log)))
+        if (HistoryCheck.IsOther(s.Log, stamp))
         {
             OnOtherHistory(s, known, message, stamp, fx);
+            return false;
+        }
+
+        if (HistoryCheck.IsMatchOutdated(s, message))
+        {
+            Probing.Ask(s, message.From, fx);
             return false;
         }
 
@@ -83,7 +90,7 @@ internal static class IncarnationCheck
         }
 
         // A peer that was paused sends no summary, although it may have another history by now. Its response to a probe has one.
-        if (stamp.Log is null && message is not PeerMessage.Probe && seen.DirectoryId == known.Table.Own.DirectoryId && s.Configuration.Contains(message.From))
+        if (stamp.Matched is not null && seen.DirectoryId == known.Table.Own.DirectoryId && s.Configuration.Contains(message.From))
         {
             Probing.Ask(s, message.From, fx);
         }

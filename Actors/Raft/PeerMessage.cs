@@ -42,11 +42,7 @@ internal abstract record PeerMessage(MemberId From, MemberId To, long Term) : IN
         long CommitIndex,
         ImmutableArray<LogEntry> Entries,
         long MatchIndex = 0)
-        : PeerMessage(From, To, Term)
-    {
-        /// <summary>The nonce of <see cref="PrevTerm"/> for the <see cref="HistoryCheck"/>; 0 if unknown, and before release 0.3.0.</summary>
-        public uint PrevNonce { get; init; }
-    }
+        : PeerMessage(From, To, Term);
 
     /// <summary>
     /// Accepted: everything up to <paramref name="Index"/> matches the leader's log and is durable.

@@ -43,7 +43,7 @@ internal sealed partial class RaftActor
             case RaftEffect.RecoveryWaits e:
                 _log.Warning(
                     "log recovery is waiting for {0}. Start the other members, or remove those that are gone for good. If no quorum has "
-                    + "its data, start the member with the newest data once with --force-new-cluster and add the others again with "
+                    + "its data, start the member with the newest data of the wanted history once with --force-new-cluster and add the others again with "
                     + "`etcdctl member add`, or restore a snapshot",
                     e.For);
                 break;

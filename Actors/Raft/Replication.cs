@@ -163,9 +163,6 @@ internal static class Replication
         var prevIndex = progress.Next - 1;
         var prevTerm = s.Log.TermAt(prevIndex);
         Invariant.Check(prevTerm >= 0, $"the term before {progress.Next} is not known, base is {s.Log.BaseIndex}");
-        return new PeerMessage.AppendEntries(s.Id, progress.Id, s.Term, prevIndex, prevTerm, s.Log.CommitIndex, entries, progress.Match)
-        {
-            PrevNonce = s.Log.Terms.At(prevIndex)?.Nonce ?? 0,
-        };
+        return new PeerMessage.AppendEntries(s.Id, progress.Id, s.Term, prevIndex, prevTerm, s.Log.CommitIndex, entries, progress.Match);
     }
 }

@@ -11,7 +11,7 @@ namespace ActorEtcd.Persistence.Serialization;
 /// order of the record from field 4 on; 9 is reserved; 10 has the details of a recovery status;
 /// 11 and 12 are the incarnations of sender and receiver; 14 is the cluster; 15 is the bulk: entries, proposals or a checkpoint manifest.
 /// The sender's incarnation is followed by its lineage, which earlier releases ignore.
-/// 16 and 17 are the terms and the commit index of the sender's log; 18 is the nonce of the term before the entries.
+/// 16 and 17 are the terms and the commit index of the sender's log; 18 and 19 are the matched term and its nonce.
 /// The last field, 13, is a checksum over all earlier fields and the manifest's name, so that corruption which passes the network's
 /// own checksums never reaches the log.
 /// Invariant: a manifest's fields never change their meaning; a new field gets a new number.
@@ -28,7 +28,8 @@ internal static class RaftMessageCodec
     private const int BulkField = 15;
     private const int TermsField = 16;
     private const int CommitField = 17;
-    private const int PrevNonceField = 18;
+    private const int MatchedTermField = 18;
+    private const int MatchedNonceField = 19;
 
     private const long ProbeRequest = 1;
     private const long ProbeResponse = 2;
@@ -85,6 +86,8 @@ internal static class RaftMessageCodec
             + (message.Stamp?.Receiver is null ? 0 : ProtoSize.Message(ReceiverField, Incarnation.Size))
             + TermHistoryCodec.Size(TermsField, message.Stamp?.Log?.Terms)
             + ProtoSize.Int64(CommitField, message.Stamp?.Log?.CommitIndex ?? 0)
+            + ProtoSize.Int64(MatchedTermField, message.Stamp?.Matched?.Term ?? 0)
+            + ProtoSize.UInt64(MatchedNonceField, message.Stamp?.Matched?.Nonce ?? 0)
             + ProtoSize.UInt64(ClusterField, clusterId);
         for (var i = NumbersOf(message, numbers) - 1; i >= 0; i--)
         {
@@ -98,7 +101,7 @@ internal static class RaftMessageCodec
 
         return size + ChecksumSize + message switch
         {
-            PeerMessage.AppendEntries m => ProtoSize.UInt64(PrevNonceField, m.PrevNonce) + EntryCodec.Size(BulkField, m.Entries),
+            PeerMessage.AppendEntries m => EntryCodec.Size(BulkField, m.Entries),
             PeerMessage.ForwardProposals m => Size(m.Payloads),
             PeerMessage.ForwardConfigurationChange m => ProtoSize.Message(BulkField, m.Change.Length),
             PeerMessage.ForwardedProposalsRefused m => Size(m.Payloads),
@@ -133,11 +136,12 @@ internal static class RaftMessageCodec
         Write(ref writer, ReceiverField, message.Stamp?.Receiver, lineage: null);
         TermHistoryCodec.Write(ref writer, TermsField, message.Stamp?.Log?.Terms);
         writer.Int64(CommitField, message.Stamp?.Log?.CommitIndex ?? 0);
+        writer.Int64(MatchedTermField, message.Stamp?.Matched?.Term ?? 0);
+        writer.UInt64(MatchedNonceField, message.Stamp?.Matched?.Nonce ?? 0);
         writer.UInt64(ClusterField, clusterId);
         switch (message)
         {
             case PeerMessage.AppendEntries m:
-                writer.UInt64(PrevNonceField, m.PrevNonce);
                 EntryCodec.Write(ref writer, BulkField, m.Entries);
                 break;
             case PeerMessage.ForwardProposals m:
@@ -179,7 +183,7 @@ internal static class RaftMessageCodec
         }
 
         bytes = bytes[..end];
-        Span<long> n = stackalloc long[PrevNonceField + 1];
+        Span<long> n = stackalloc long[MatchedNonceField + 1];
         n.Clear();
         var bulk = DecodeFields(bytes, n, out var sendingCluster, out var stamp, out var details);
         var isForeign = sendingCluster != 0 && clusterId != 0 && sendingCluster != clusterId;
@@ -205,7 +209,7 @@ internal static class RaftMessageCodec
         var (from, to, term) = (new MemberId((ulong)n[1]), new MemberId((ulong)n[2]), n[3]);
         return manifest switch
         {
-            "AE1" => new PeerMessage.AppendEntries(from, to, term, n[4], n[5], n[6], EntriesOf(bulk, n[4]), n[7]) { PrevNonce = (uint)n[PrevNonceField] },
+            "AE1" => new PeerMessage.AppendEntries(from, to, term, n[4], n[5], n[6], EntriesOf(bulk, n[4]), n[7]),
             "AR1" => new PeerMessage.AppendReply(from, to, term, n[4] != 0, n[5], n[6], n[7]),
             "HB1" => new PeerMessage.Heartbeat(from, to, term, n[4], n[5], n[6]),
             "HR1" => new PeerMessage.HeartbeatReply(from, to, term, n[4], n[5], n[6]),
@@ -285,7 +289,7 @@ internal static class RaftMessageCodec
         var reader = new ProtoReader(bytes);
         while (reader.Next())
         {
-            if (reader.Field is (>= 1 and < FirstNumber + NumbersMax) or CommitField or PrevNonceField)
+            if (reader.Field is (>= 1 and < FirstNumber + NumbersMax) or CommitField or MatchedTermField or MatchedNonceField)
             {
                 var field = reader.Field;
                 numbers[field] = reader.Int64();
@@ -323,7 +327,10 @@ internal static class RaftMessageCodec
         }
 
         var log = terms is null ? null : new LogSummary(numbers[CommitField], terms);
-        stamp = sender is null && receiver is null && log is null ? null : new IncarnationStamp(sender, receiver) { Lineage = lineage, Log = log };
+        (long, uint)? matched = numbers[MatchedTermField] == 0 ? null : (numbers[MatchedTermField], (uint)numbers[MatchedNonceField]);
+        stamp = (sender, receiver, log, matched) is (null, null, null, null)
+            ? null
+            : new IncarnationStamp(sender, receiver) { Lineage = lineage, Log = log, Matched = matched };
         return bulk;
     }
 

@@ -5,5 +5,5 @@ internal sealed class MemberRemovedException() : StartRefusedException("the memb
 {
     /// <summary>The operator's next step. It is a log line of its own, because scripts match etcd's.</summary>
     public const string NextStep = "to use this member again, run `etcdctl member add NAME --peer-urls URLS` on the cluster, "
-        + "and start it with an empty data directory and the settings that the command prints";
+        + "and start it with an empty data directory and the settings that the command prints. Keep the old directory if you did not remove this member";
 }

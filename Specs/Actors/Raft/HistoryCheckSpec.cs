@@ -51,10 +51,21 @@ public sealed class HistoryCheckSpec
     {
         var stamp = Stamp(90, Latest with { Nonce = 31 }) with { Receiver = Own with { Starts = 9 } };
         var beat = new PeerMessage.Heartbeat(Third, Me, 3, 90, 0, 0);
-        var member = Start().Receive(Append(3, 50, 3, 50)).Receive(beat with { Stamp = stamp with { Log = null } });
+        var member = Start().Receive(Append(3, 50, 3, 50)).Receive(beat with { Stamp = stamp with { Log = null, Matched = (2, 20) } });
         Assert.Null(member.State.Recovery);
         Assert.False(member.SentOne<PeerMessage.Probe>().IsResponse);
         Assert.False(Stops(member.Receive(beat with { Stamp = stamp })));
+    }
+
+    [Theory]
+    [InlineData(3)]
+    [InlineData(4)]
+    public void Paused_leader_that_has_matched_another_disk_is_not_followed(long term)
+    {
+        var beat = new PeerMessage.Heartbeat(Third, Me, term, 90, 1, 0) { Stamp = new(Peer, Own) { Matched = (term, 31) } };
+        var member = Start().Receive(Append(3, 50, 3, 50)).Receive(beat);
+        Assert.Equal((Second, 3), (member.State.Leader, member.State.Term));
+        Assert.Empty(member.Sent<PeerMessage.HeartbeatReply>());
     }
 
     [Theory]
@@ -73,7 +84,7 @@ public sealed class HistoryCheckSpec
     [InlineData(31, true)]
     public void Entries_and_checkpoints_stop_a_follower_only_if_another_run_led_its_term(uint nonce, bool stops)
     {
-        var follower = Start().Receive(Append(3, 50, 3, 50, Entry(51, 3)) with { PrevNonce = nonce });
+        var follower = Start().Receive(Append(3, 50, 3, 50, Entry(51, 3)) with { Stamp = new(Peer, null) { Matched = (3, nonce) } });
         Assert.Equal((stops, stops ? 50 : 51), (Stops(follower), follower.State.Log.LastIndex));
 
         follower = Start().Receive(new PeerMessage.InstallSnapshot(Second, Me, 3, Manifest(90, 3)) { Stamp = Stamp(90, Latest with { Nonce = nonce }) });
@@ -84,8 +95,8 @@ public sealed class HistoryCheckSpec
     public void Follower_sends_its_summary_until_it_has_matched_the_leader()
     {
         var (follower, read) = (Start().Receive(new PeerMessage.Heartbeat(Second, Me, 3, 50, 0, 0)), new PeerMessage.RequestReadIndex(Me, Second, 1));
-        Assert.NotNull(HistoryCheck.SummaryFor(follower.State, read));
-        Assert.Null(HistoryCheck.SummaryFor(follower.Receive(Append(3, 50, 3, 50)).State, read));
+        Assert.NotNull(IncarnationCheck.Stamp(follower.State, read).Stamp!.Log);
+        Assert.Equal((3, 30u), HistoryCheck.MatchedTerm(follower.Receive(Append(3, 50, 3, 50)).State, read));
     }
 
     [Fact]

@@ -39,6 +39,7 @@ public sealed class OperatorSimulationSpec(ITestOutputHelper output)
     [InlineData(RaftSimBug.GrowthUnmarked)]
     [InlineData(RaftSimBug.FloorIgnored)]
     [InlineData(RaftSimBug.HistoriesUncompared)]
+    [InlineData(RaftSimBug.MatchedTermIgnored)]
     [LongInlineData(RaftSimBug.PendingChangeIgnored)]
     public void Simulation_without_one_defence_finds_a_violation(RaftSimBug bug)
     {

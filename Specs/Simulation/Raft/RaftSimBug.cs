@@ -34,4 +34,7 @@ public enum RaftSimBug
 
     /// <summary>Members do not compare the terms of their logs.</summary>
     HistoriesUncompared,
+
+    /// <summary>A message without a log summary is taken to be of the receiver's history.</summary>
+    MatchedTermIgnored,
 }

@@ -1,3 +1,5 @@
+using ActorEtcd.Raft;
+
 namespace ActorEtcd.Specs.Simulation.Raft;
 
 /// <summary>
@@ -7,7 +9,7 @@ namespace ActorEtcd.Specs.Simulation.Raft;
 internal sealed class RaftSimGivenUpDisk(RaftSimWorld world)
 {
     private RaftSimDisk.Backup[]? _copies;
-    private (RaftSimMember Member, RaftSimDisk.Backup Disk)? _shelved;
+    private (RaftSimMember Member, RaftSimDisk.Backup Disk, PeerMessage[] Late)? _shelved;
 
     public void Act()
     {
@@ -27,7 +29,7 @@ internal sealed class RaftSimGivenUpDisk(RaftSimWorld world)
                 world.Members.Where(static member => member.IsUp).ToList().ForEach(static member => member.Crash());
             }
         }
-        else if (_shelved is not var (returner, disk))
+        else if (_shelved is not var (returner, disk, late))
         {
             PutBack(_copies, world.Members[world.Random.Next(world.Members.Count)]);
         }
@@ -37,6 +39,7 @@ internal sealed class RaftSimGivenUpDisk(RaftSimWorld world)
             world.Operator.Mistakes.Add(RaftSimMistake.GivenUpDiskReturns);
             returner.ReplaceDisk(disk, isFork: true);
             returner.IsGivenUp = true;
+            Array.ForEach(late, DeliverLate);
             (_copies, _shelved) = (null, null);
         }
 
@@ -46,6 +49,17 @@ internal sealed class RaftSimGivenUpDisk(RaftSimWorld world)
     private static bool HasCommittedSince(RaftSimDisk.Backup[] copies, RaftSimMember member) =>
         member.Disk.Copy().CommitIndex > copies.Max(static copy => copy.Log.BaseIndex + copy.Log.Entries.Length);
 
+    /// <summary>As from a process that was paused all the time. It must not disturb a member that has a leader.</summary>
+    private void DeliverLate(PeerMessage message)
+    {
+        var member = world.Members[(int)message.To.Value - 1];
+        if (member.State is { Leader: { IsNone: false } leader } state && leader != message.From)
+        {
+            member.Receive(message);
+            world.Check(state.Leader == leader, $"member {member.Id} leaves its leader for a message of the given-up history");
+        }
+    }
+
     private void PutBack(RaftSimDisk.Backup[] copies, RaftSimMember shelved)
     {
         if (!HasCommittedSince(copies, shelved) || world.Random.Next(2) == 0)
@@ -54,7 +68,7 @@ internal sealed class RaftSimGivenUpDisk(RaftSimWorld world)
         }
 
         world.Trace("all copies are put back");
-        _shelved = (shelved, shelved.Disk.Copy());
+        _shelved = (shelved, shelved.Disk.Copy(), [.. shelved.LastMatched.Values]);
         world.DropMessages();
         foreach (var (member, copy) in world.Members.Zip(copies))
         {

@@ -43,6 +43,9 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
     /// <summary>It runs from a disk of a history that the operator has given up.</summary>
     public bool IsGivenUp { get; set; }
 
+    /// <summary>The last message without a log summary that it has sent to each peer.</summary>
+    public Dictionary<MemberId, PeerMessage> LastMatched { get; } = [];
+
     /// <summary>The index of the entry that removes it.</summary>
     public long? RemovedAt { get; private set; }
 
@@ -176,6 +179,7 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
             (RaftSimBug.MatchIndexIgnored, PeerMessage.AppendEntries append) => append with { MatchIndex = 0 },
             (RaftSimBug.PendingChangeIgnored, PeerMessage.RecoveryStatusReply reply) => reply with { Details = reply.Details! with { NextVoters = [] } },
             (RaftSimBug.HistoriesUncompared, _) => message with { Stamp = message.Stamp! with { Log = null } },
+            (RaftSimBug.MatchedTermIgnored, _) => message with { Stamp = message.Stamp! with { Matched = null } },
             _ => message,
         };
         Step((s, fx) => RaftCore.Receive(s, seen, fx));
@@ -285,7 +289,13 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
         {
             case RaftEffect.Send e:
                 world.Invariants.Sent(this, e.Message);
-                world.Send(number, IncarnationCheck.Stamp(state, e.Message));
+                var stamped = IncarnationCheck.Stamp(state, e.Message);
+                if (stamped.Stamp!.Matched is not null)
+                {
+                    LastMatched[stamped.To] = stamped;
+                }
+
+                world.Send(number, stamped);
                 break;
             case RaftEffect.WriteEntries e:
                 world.Invariants.Appended(this, state, e.PrevIndex, e.Entries);
