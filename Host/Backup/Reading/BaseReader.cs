@@ -8,7 +8,7 @@ using ActorEtcd.Wire;
 
 namespace ActorEtcd.Host.Backup.Reading;
 
-/// <summary>Reads a base. Thread-safe. A missing or corrupt object throws <see cref="BackupBrokenException"/>.</summary>
+/// <summary>Reads a base. Thread-safe. A missing, corrupt or unreadable object throws <see cref="BackupBrokenException"/>.</summary>
 internal sealed class BaseReader
 {
     private const int PiecesAhead = 4;
@@ -34,7 +34,7 @@ internal sealed class BaseReader
 
     public static async Task<BaseReader> OpenAsync(BackupArchive archive, BackupTimeline timeline, BackupBase chosen, CancellationToken cancellation)
     {
-        var manifest = await archive.ReadBaseAsync(timeline.Directory, chosen.Run, cancellation).ConfigureAwait(false);
+        var manifest = await ReadBack.ManifestAsync(archive, timeline.Directory, chosen.Run, cancellation).ConfigureAwait(false);
         var checkpoint = Decode(manifest);
         if (manifest.Point != chosen.Point || checkpoint?.Index != chosen.Point.Index || checkpoint.Store.Segments.Length != manifest.Segments.Length)
         {
@@ -58,7 +58,7 @@ internal sealed class BaseReader
     }
 
     /// <summary>All segments in order.</summary>
-    public IAsyncEnumerable<(SegmentInfo Info, byte[] Content)> ReadSegmentsAsync(CancellationToken cancellation) => ActorEtcd.Host.Backup.Format.ReadAhead.SelectAsync(
+    public IAsyncEnumerable<(SegmentInfo Info, byte[] Content)> ReadSegmentsAsync(CancellationToken cancellation) => Format.ReadAhead.SelectAsync(
         Checkpoint.Store.Segments, SegmentsAhead, async (info, token) => (info, await ReadSegmentAsync(info, token).ConfigureAwait(false)), cancellation);
 
     private static CheckpointManifest? Decode(BaseManifest manifest)
@@ -75,7 +75,7 @@ internal sealed class BaseReader
 
     private async Task<byte[]> JoinAsync(ImmutableArray<string> pieces, CancellationToken cancellation)
     {
-        var parts = await ActorEtcd.Host.Backup.Format.ReadAhead.SelectAsync(pieces, PiecesAhead, (piece, token) => _archive.ReadAsync(ObjectNames.Pieces(_directory) + piece, token), cancellation)
+        var parts = await Format.ReadAhead.SelectAsync(pieces, PiecesAhead, (piece, token) => ReadBack.ObjectAsync(_archive, ObjectNames.Pieces(_directory) + piece, token), cancellation)
             .ToArrayAsync(cancellation).ConfigureAwait(false);
         if (parts is [var whole])
         {

@@ -94,7 +94,7 @@ internal sealed class TimelineCheck(
 
         try
         {
-            var content = await archive.ReadAsync(ObjectNames.Pieces(directory) + piece, cancellation).ConfigureAwait(false);
+            var content = await ReadBack.ObjectAsync(archive, ObjectNames.Pieces(directory) + piece, cancellation).ConfigureAwait(false);
             bytesRead?.Invoke(content.Length);
             return _checkedPieces[piece] = null;
         }

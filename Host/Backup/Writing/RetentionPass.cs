@@ -146,7 +146,9 @@ internal sealed class RetentionPass(BackupContext context, string directory)
 
         // The marker of the oldest run's parent stays. It tells retention from loss.
         var markers = deleted.Where(run => !parents.Contains(run)).Select(static run => run + ObjectNames.PrunedSuffix);
-        await DeleteAsync(ObjectNames.Runs(directory), markers, cancellation).ConfigureAwait(false);
+
+        // Markers are young, so even a short lock keeps them. That is no failure: a later pass deletes them.
+        await new Deleter(_archive).TryDeleteAsync(markers.Select(name => ObjectNames.Runs(directory) + name), cancellation).ConfigureAwait(false);
     }
 
     private async Task DeletePiecesAsync(RunTree tree, HashSet<string> pruned, IEnumerable<string> pieces, CancellationToken cancellation)

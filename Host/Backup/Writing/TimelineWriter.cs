@@ -235,7 +235,7 @@ internal sealed class TimelineWriter(BackupContext context, RunWriter runs) : IA
         context.Log(
             LogLevel.WarningLevel,
             $"backup: leaving {runs.Directory} after revision {runs.End.Revision}, so that retention can go on in a new directory. "
-            + "The old one has all earlier states, so keep it for one retention period, and while another cluster needs it");
+            + "The old one has the states up to that revision, so keep it for one retention period, and while another cluster needs it");
     }
 
     private async Task AppendAsync(long upTo, CancellationToken cancellation)

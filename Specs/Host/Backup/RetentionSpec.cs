@@ -1,6 +1,8 @@
 using ActorEtcd.Host.Backup.Reading;
 using ActorEtcd.Host.Backup.Targets;
+using ActorEtcd.Host.Tools.Restore;
 using ActorEtcd.Messages;
+using ActorEtcd.Specs.Host.Backup.Oracle;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Backup;
@@ -44,6 +46,28 @@ public sealed class RetentionSpec
         Assert.DoesNotContain((await rig.AssertRestorableAsync()).Bases, found => found.Run == first);
         Assert.NotEmpty(rig.Target.Names($"/segments/{first}"));
         Assert.Empty(rig.Target.Names($"/log/{first}"));
+    }
+
+    [Fact]
+    public async Task Lock_that_still_covers_the_markers_is_no_failure()
+    {
+        var rig = new BackupRig { Retention = Hour }.Start();
+        rig.Target.Before = static (verb, name) =>
+            verb == "DELETE" && name.EndsWith(".pruned", StringComparison.Ordinal) ? throw new DeleteRefusedException($"{name} is locked") : Task.CompletedTask;
+        await ChurnAsync(rig, 30);
+        Assert.True(rig.Target.Names(".pruned").Length > 1);
+        Assert.False(rig.Leader.HasLogged("is locked"));
+    }
+
+    [Fact]
+    public async Task Base_with_an_unreadable_piece_is_replaced_by_an_older_one_in_a_restore()
+    {
+        var rig = new BackupRig { Retention = Hour }.Start();
+        await ChurnAsync(rig, 5);
+        var timeline = await rig.TimelineAsync();
+        rig.Target.Before = (verb, name) =>
+            verb == "GET" && name.Contains($"/segments/{timeline.Bases[^1].Run}", StringComparison.Ordinal) ? throw MemoryTarget.Failure() : Task.CompletedTask;
+        Assert.Equal(rig.Leader.Position.Revision, (await RestoreAttempt.RunAsync(rig.Archive, timeline, RestoreTarget.Latest)).State?.Revision);
     }
 
     [Fact]

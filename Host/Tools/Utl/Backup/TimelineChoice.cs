@@ -72,7 +72,7 @@ internal static class TimelineChoice
     // A cluster begins a new timeline whenever it cannot continue its last one, and a runbook may still have the old id.
     private static void WarnOfSuccessor(ITimelineSource source, BackupCatalog catalog, BackupTimeline named)
     {
-        foreach (var later in catalog.Timelines.Where(other => other.ClusterId == named.ClusterId && other.End.Index > named.End.Index))
+        foreach (var later in catalog.Timelines.Where(other => other.ClusterId == named.ClusterId && (other.End.Time > named.End.Time || other.End.Revision > named.End.Revision)))
         {
             source.Progress.Warn($"timeline {named.Id} ends at {RestoreTarget.Describe(named.End)}, which may not be the cluster's latest state: "
                 + $"timeline {later.Id} has the same cluster id and reaches {RestoreTarget.Describe(later.End)}");

@@ -21,7 +21,7 @@ internal sealed partial class BackupOracle
         }
     }
 
-    private async Task CheckRetentionAsync()
+    public async Task CheckRetentionAsync()
     {
         Assert.True(_prunedLastBases.IsEmpty, $"retention has deleted the last intact base before its window: {_prunedLastBases.FirstOrDefault()}");
         var catalog = await BackupCatalog.ReadAsync(rig.Archive, default);
@@ -30,7 +30,8 @@ internal sealed partial class BackupOracle
             var attempt = new UndoAttempt(rig, named.Id);
             TimelineChoice.Of(attempt, catalog);
             var successors = catalog.Timelines.Where(other =>
-                other.ClusterId == named.ClusterId && other.End.Revision > named.End.Revision && IsOneHistory([named.End.Position, other.End.Position]));
+                other.ClusterId == named.ClusterId && Present.Has(other.End.Position)
+                && (other.End.Revision > named.End.Revision || (!Present.Has(named.End.Position) && other.End.Time > named.End.Time)));
             Assert.True(successors.All(successor => attempt.Says(successor.Id)), $"the cluster has gone on after timeline {named.Id}, and the tools do not say so");
         }
     }

@@ -125,6 +125,8 @@ internal sealed partial class GeneratedHistory
             _count("histories with merging");
         }
 
+        await (_rig.Retention > TimeSpan.Zero && Has(BackupFaults.LostObjects) ? ExpireCorruptBaseAsync() : Task.CompletedTask);
+
         bool IsLogOfKeptRun(string name) => name.Split('/') is [_, "log", var run, _] && _rig.Target.Count("PUT", run + ObjectNames.PrunedSuffix) == 0;
     }
 
@@ -397,6 +399,22 @@ internal sealed partial class GeneratedHistory
         }
 
         await (_random.Next(3) == 0 ? RepairAsync() : Task.CompletedTask);
+    }
+
+    // Random corruption seldom hits a base before it becomes the oldest.
+    private async Task ExpireCorruptBaseAsync()
+    {
+        Note("the newest piece is corrupt, and its base expires");
+        _rig.Target.FlipBit(_rig.Target.NamesInUploadOrder("/segments/")[^1]);
+        _oracle.WasCorrupted = true;
+        for (var round = 0; round < 12; round++)
+        {
+            Put();
+            await _rig.RunAsync(1, _rig.Retention / 8);
+            await _rig.RunAsync(2);
+        }
+
+        await _oracle.CheckRetentionAsync();
     }
 
     // The audits find any loss within a few rounds, with or without writes. Until a base repairs it, the metrics must show it.
