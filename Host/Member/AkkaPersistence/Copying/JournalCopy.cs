@@ -19,6 +19,7 @@ internal sealed class JournalCopy(ActorSystem system, JournalCopyOptions options
 
     private readonly PluginProtocol _source = new(system, options.From, options.Timeout, cancellationToken);
     private readonly PluginProtocol _target = new(system, options.To, options.Timeout, cancellationToken);
+    private readonly ReferenceCheck _references = new(system);
 
     /// <summary>The target's highest sequence numbers.</summary>
     private readonly ConcurrentDictionary<string, long> _copied = new();
@@ -30,6 +31,7 @@ internal sealed class JournalCopy(ActorSystem system, JournalCopyOptions options
         // A journal may create its tables when it starts, and its queries fail until then.
         await Task.WhenAll(_source.HighestAsync(Placeholder), _target.HighestAsync(Placeholder)).ConfigureAwait(false);
         var index = await ListAsync(options.From).ConfigureAwait(false);
+        await CheckSourceAsync(index).ConfigureAwait(false);
         await CompareAsync(
             "checking the target",
             index,
@@ -81,6 +83,29 @@ internal sealed class JournalCopy(ActorSystem system, JournalCopyOptions options
         bool HasAdapters(string pluginId) => system.Settings.Config.GetConfig($"{pluginId}.{AdapterBindings.Section}")?.AsEnumerable().Any() == true;
     }
 
+    // Each write checks its references again, because the source may have grown.
+    private async Task CheckSourceAsync(JournalIndex index)
+    {
+        var phase = new CopyPhase("checking the source", index.Ids.Count, options.Progress, system.Scheduler);
+        await ForEachAsync(index.Ids, async id =>
+        {
+            await foreach (var found in _source.EventsAsync(id, 1, await _source.HighestAsync(id).ConfigureAwait(false)).ConfigureAwait(false))
+            {
+                _references.Require(id, "event", found.SequenceNr, found.Payload);
+                phase.AddEvent(index.TagsOf(found));
+            }
+
+            await foreach (var snapshot in _source.SnapshotsAsync(id).ConfigureAwait(false))
+            {
+                _references.Require(id, "snapshot", snapshot.Metadata.SequenceNr, snapshot.Snapshot);
+                phase.Add(snapshots: 1);
+            }
+
+            phase.Add(ids: 1);
+        }).ConfigureAwait(false);
+        phase.Report();
+    }
+
     private Task<JournalIndex> ListAsync(PersistencePlugins plugins) => JournalIndex.ReadAsync(system, plugins, options, cancellationToken);
 
     private async Task<JournalCopyProgress> CompareAsync(string name, JournalIndex index, Func<JournalComparison, string, Task<string?>> compare, string advice)
@@ -129,6 +154,7 @@ internal sealed class JournalCopy(ActorSystem system, JournalCopyOptions options
         {
             if (await _target.SnapshotAtAsync(id, snapshot.Metadata.SequenceNr).ConfigureAwait(false) is null)
             {
+                _references.Require(id, "snapshot", snapshot.Metadata.SequenceNr, snapshot.Snapshot);
                 await _target.SaveAsync(snapshot).ConfigureAwait(false);
                 phase.Add(snapshots: 1);
             }
@@ -139,6 +165,7 @@ internal sealed class JournalCopy(ActorSystem system, JournalCopyOptions options
 
     private async Task WriteAsync(IPersistentRepresentation found, JournalIndex index, CopyPhase phase)
     {
+        _references.Require(found.PersistenceId, "event", found.SequenceNr, found.Payload);
         var tags = index.TagsOf(found);
         await _target.WriteAsync(tags is [] ? found : found.WithPayload(new Tagged(found.Payload, tags))).ConfigureAwait(false);
         _copied[found.PersistenceId] = found.SequenceNr;

@@ -7,7 +7,7 @@ public sealed class JournalCopyProgress
     internal JournalCopyProgress(string phase, int ids, int totalIds, long events, long taggedEvents, long snapshots)
         => (Phase, Ids, TotalIds, Events, TaggedEvents, Snapshots) = (phase, ids, totalIds, events, taggedEvents, snapshots);
 
-    /// <summary><c>listing</c>, <c>checking the target</c>, <c>copying</c> or <c>comparing</c>.</summary>
+    /// <summary><c>listing</c>, <c>checking the source</c>, <c>checking the target</c>, <c>copying</c> or <c>comparing</c>.</summary>
     public string Phase { get; }
 
     /// <summary>The persistence ids that the phase has finished.</summary>

@@ -19,8 +19,16 @@ internal sealed class ObjectDigest
     private static readonly Type[] Unordered = [typeof(ISet<>), typeof(IImmutableSet<>), typeof(IReadOnlyDictionary<,>)];
 
     private readonly Dictionary<object, string> _seen = new(ReferenceEqualityComparer.Instance);
+    private readonly List<IActorRef> _references = [];
 
     public static bool AreEqual(object left, object right) => left.GetType() == right.GetType() && new ObjectDigest().Of(left) == new ObjectDigest().Of(right);
+
+    public static IReadOnlyList<IActorRef> ReferencesIn(object value)
+    {
+        var digest = new ObjectDigest();
+        _ = digest.Of(value);
+        return digest._references;
+    }
 
     private static string Hash(ReadOnlySpan<byte> bytes) => Convert.ToHexString(SHA256.HashData(bytes));
 
@@ -33,11 +41,17 @@ internal sealed class ObjectDigest
         null or Delegate or Pointer or nint => "null",
         string text => $"{text.Length}:{text}",
         byte[] bytes => Hash(bytes),
-        IActorRef actor => Of(actor.Path.ToSerializationFormat()),
+        IActorRef actor => OfReference(actor),
         decimal number => number.ToString("G29", CultureInfo.InvariantCulture),
         _ when value is MemberInfo or Uri || value.GetType().IsPrimitive => value.GetType().Name + Of(Convert.ToString(value, CultureInfo.InvariantCulture)),
         _ => _seen.TryAdd(value, "cycle") ? _seen[value] = Hash(MemoryMarshal.AsBytes(string.Join(',', PartsOf(value)).AsSpan())) : _seen[value],
     };
+
+    private string OfReference(IActorRef actor)
+    {
+        _references.Add(actor);
+        return Of(actor.Path.ToSerializationFormat());
+    }
 
     private List<string> PartsOf(object value)
     {

@@ -58,7 +58,8 @@ internal sealed class PluginProtocol(ActorSystem system, PersistencePlugins plug
             SaveSnapshotFailure failed => failed.Cause,
             _ => null,
         };
-        return cause is null ? response : throw new InvalidOperationException($"{pluginId} has failed for the persistence id {KeyLayout.Escape(id)}: {cause.Message}", cause);
+        var subject = id == JournalCopy.Placeholder ? string.Empty : $" for the persistence id {KeyLayout.Escape(id)}";
+        return cause is null ? response : throw new InvalidOperationException($"{pluginId} has failed{subject}: {cause.Message}", cause);
     }
 
     private async Task<SelectedSnapshot?> LoadAsync(string id, long to) => plugins.SnapshotStore is null
