@@ -6,6 +6,9 @@ namespace ActorEtcd.Host.Member.AkkaPersistence;
 /// <summary>Reads and deletes the events of a persistence id.</summary>
 internal sealed class EventLog(PluginStore store)
 {
+    /// <summary>More than a tombstone takes beside its key, in etcd too.</summary>
+    private const int TombstoneBytes = 96;
+
     private KeyLayout Keys => store.Keys;
 
     /// <summary>Returns the highest sequence number, and invalidates every write of the id that is still in flight, from any node.</summary>
@@ -67,9 +70,7 @@ internal sealed class EventLog(PluginStore store)
             EtcdEntry[] whole = [.. page.Where(entry => KeyLayout.LastOf(entry.Key.ToString()) <= to)];
             if (whole.Length > 0)
             {
-                // Tag entries go first: only their record says which there are.
-                var tags = whole.SelectMany(entry => TagEntries(entry, EventRecord.Decode(entry), kept: []));
-                await DeleteAllAsync(fence, tags.Append(EtcdRange.Between(whole[0].Key, $"{whole[^1].Key}\0")), cancellationToken).ConfigureAwait(false);
+                await DeleteRecordsAsync(fence, whole, cancellationToken).ConfigureAwait(false);
             }
 
             if (whole.Length < page.Length)
@@ -112,6 +113,25 @@ internal sealed class EventLog(PluginStore store)
     }
 
     private EtcdTransaction FenceAppends(string id) => store.Transaction().ThenPut(Keys.Fence(id), Bytes.Empty).ThenGet(Keys.Head(id));
+
+    // In a full store it deletes as many as fit, so that the next compaction frees something.
+    private async Task DeleteRecordsAsync(PurgeFence fence, EtcdEntry[] records, CancellationToken cancellationToken)
+    {
+        EtcdRange[] tags = [.. records.SelectMany(entry => TagEntries(entry, EventRecord.Decode(entry), kept: []))];
+        var bytes = tags.Select(static tag => tag.Start).Concat(records.Select(static entry => entry.Key)).Sum(static key => (long)key.Length + TombstoneBytes);
+        try
+        {
+            using var space = await store.AdmitDeletionAsync(bytes, cancellationToken).ConfigureAwait(false);
+
+            // Tag entries go first: only their record says which there are.
+            await DeleteAllAsync(fence, tags.Append(EtcdRange.Between(records[0].Key, $"{records[^1].Key}\0")), cancellationToken).ConfigureAwait(false);
+        }
+        catch (EtcdException full) when (full.Error == EtcdError.NoSpace && records.Length > 1)
+        {
+            await DeleteRecordsAsync(fence, records[..(records.Length / 2)], cancellationToken).ConfigureAwait(false);
+            await DeleteRecordsAsync(fence, records[(records.Length / 2)..], cancellationToken).ConfigureAwait(false);
+        }
+    }
 
     // Rewrites a record without its first events. Offsets count back from its last event, so they do not change.
     private async Task TrimAsync(PurgeFence fence, EtcdEntry? entry, long to, CancellationToken cancellationToken)

@@ -43,7 +43,7 @@ internal class PluginStore(ActorSystem system, PluginSettings settings)
     public async Task<EtcdTransactionResult> CommitAsync(EtcdTransaction transaction, TimeSpan timeout, CancellationToken cancellationToken)
         => Observe(await RetryAsync(limit => SendAsync(transaction, limit), timeout, cancellationToken).ConfigureAwait(false));
 
-    /// <inheritdoc cref="SpaceGuard.AdmitAsync"/>
+    /// <inheritdoc cref="SpaceGuard.AdmitAsync(long, bool, CancellationToken)"/>
     public async Task<IDisposable> AdmitAsync(long bytes, bool helpsToFreeSpace, TimeSpan timeout, CancellationToken cancellationToken)
     {
         try
@@ -58,6 +58,10 @@ internal class PluginStore(ActorSystem system, PluginSettings settings)
             throw;
         }
     }
+
+    /// <inheritdoc cref="SpaceGuard.AdmitDeletionAsync"/>
+    public Task<IDisposable> AdmitDeletionAsync(long bytes, CancellationToken cancellationToken)
+        => RetryAsync(limit => _space.AdmitDeletionAsync(bytes, limit), settings.Timeout, cancellationToken);
 
     public static TimeoutException TimedOut(Exception? outage)
         => new($"the store did not respond in time ({outage?.Message ?? "no response"}); check that its cluster is reachable and has a quorum", outage);

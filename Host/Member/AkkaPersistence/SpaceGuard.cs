@@ -26,7 +26,17 @@ internal sealed class SpaceGuard(IStoreSpace store, PluginSettings settings, Tim
     /// <param name="helpsToFreeSpace">Whether deleting events may depend on this write, which can then use half of the reserve.</param>
     /// <param name="cancellationToken">Ends the wait for the store.</param>
     /// <exception cref="EtcdException"><see cref="EtcdError.NoSpace"/>.</exception>
-    public async Task<IDisposable> AdmitAsync(long bytes, bool helpsToFreeSpace, CancellationToken cancellationToken)
+    public Task<IDisposable> AdmitAsync(long bytes, bool helpsToFreeSpace, CancellationToken cancellationToken) =>
+        AdmitAsync(bytes, quartersOfReserve: helpsToFreeSpace ? 2 : 0, isDeletion: false, cancellationToken);
+
+    /// <summary>
+    /// The same for tombstones, which can use three quarters of the reserve. If other writers have used up nearly all of it, there is nothing
+    /// left to protect, and only a deletion helps.
+    /// </summary>
+    public Task<IDisposable> AdmitDeletionAsync(long bytes, CancellationToken cancellationToken) =>
+        AdmitAsync(bytes, quartersOfReserve: 3, isDeletion: true, cancellationToken);
+
+    private async Task<IDisposable> AdmitAsync(long bytes, int quartersOfReserve, bool isDeletion, CancellationToken cancellationToken)
     {
         lock (_gate)
         {
@@ -45,7 +55,7 @@ internal sealed class SpaceGuard(IStoreSpace store, PluginSettings settings, Tim
             {
                 var free = quota - reserve - used - _inFlight;
                 (_readAt, _allowance) = (time.GetTimestamp(), free / SharesOfFreeSpace);
-                if (bytes <= free + (helpsToFreeSpace ? reserve / 2 : 0))
+                if (bytes <= free + (reserve * quartersOfReserve / 4) || (isDeletion && used >= quota - (reserve / 8)))
                 {
                     return Admit(bytes);
                 }
@@ -56,7 +66,9 @@ internal sealed class SpaceGuard(IStoreSpace store, PluginSettings settings, Tim
                 throw new EtcdException(
                     EtcdError.NoSpace,
                     $"the store uses {used} of {quota} bytes, and {bytes} more would take the space that quota-reserve-percent keeps for leases and "
-                    + "discovery; delete events or snapshots, compact a remote cluster's history, or raise the quota");
+                    + (isDeletion
+                        ? "discovery; deletions take space until a compaction, so compact a remote cluster's history or raise the quota, and delete again"
+                        : "discovery; delete events or snapshots, compact a remote cluster's history, or raise the quota"));
             }
         }
     }

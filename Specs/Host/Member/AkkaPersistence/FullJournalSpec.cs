@@ -45,6 +45,38 @@ public sealed class FullJournalSpec
     }
 
     [Fact]
+    [Trait("Category", "Processes")]
+    public async Task Deletion_whose_tombstones_do_not_fit_keeps_leases_working_and_ends_after_compactions()
+    {
+        await using var server = await SingleServer.StartAsync(ServerKind.ActorEtcd, $"--quota-backend-bytes={Quota}");
+        var system = PluginFixture.Create($"akka.etcd.endpoints = \"{server.Process.Settings.ClientUrl}\"");
+        try
+        {
+            var (client, etcd, written) = (new PluginClient(system), Etcd.Get(system), 0L);
+            var tagged = new Akka.Persistence.Journal.Tagged("event", Enumerable.Range(0, 20).Select(static tag => $"tag-{tag}"));
+            while ((await client.TryWriteAsync(Atomic("p", written + 1, tagged)))[0] is WriteMessageSuccess)
+            {
+                written++;
+            }
+
+            var refusals = 0;
+            while (await Record.ExceptionAsync(() => client.DeleteAsync("p", written)) is not null)
+            {
+                Assert.InRange(++refusals, 1, 20);
+                await (await etcd.LockAsync("shard-1")).DisposeAsync();
+                await server.Channel.UntilDoneAsync(EtcdMethods.Compact, new Rpc.CompactionRequest { Revision = await etcd.PutAsync("other", ""), Physical = true });
+            }
+
+            Assert.NotEqual(0, refusals);
+            Assert.Empty((await client.ReplayAsync("p")).Events);
+        }
+        finally
+        {
+            await system.Terminate();
+        }
+    }
+
+    [Fact]
     public async Task Deletion_whose_rewrite_does_not_fit_fails_before_the_quota()
     {
         await using var cluster = await PluginSettingsSpec.StartAsync(static akka => akka.WithEtcdPersistence().AddHocon("akka.etcd.quota-bytes = 1MiB", HoconAddMode.Prepend));
