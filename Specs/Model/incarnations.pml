@@ -65,13 +65,13 @@ inline on_contradicted(member) {
 #define MAY_SPLIT (MAY_FORK || COPIES > 1)
 hidden int is_other, at;
 
-inline compare_logs(p, q) {
+inline compare_logs(one, another) {
     is_other = 0;
 #if MAY_SPLIT && !defined(HISTORIES_UNCOMPARED)
-    is_other = TERM_AT(p, BOTH_COMMITTED(p, q)) != TERM_AT(q, BOTH_COMMITTED(p, q));
+    is_other = TERM_AT(one, BOTH_COMMITTED(one, another)) != TERM_AT(another, BOTH_COMMITTED(one, another));
 #ifndef TERMS_WITHOUT_NONCE
-    for (at : 0 .. (is_put_back -> disk[p].length * disk[q].length : 0) - 1) {
-        i = (disk[p].log[at / disk[q].length] ^ disk[q].log[at % disk[q].length]);
+    for (at : 0 .. (is_put_back -> disk[one].length * disk[another].length : 0) - 1) {
+        i = (disk[one].log[at / disk[another].length] ^ disk[another].log[at % disk[another].length]);
         is_other = is_other || (TERM_OF(i) == 0 && i >= NONCE_UNIT)
     }
 #endif

@@ -40,7 +40,7 @@ inline restart(p) {
 inline wipe(p, is_existing) {
     copy_disk(disk[p], no_disk);
     lose(p);
-    ahead = ahead & ~BIT(p);
+    ahead = ahead & ~BIT(p); later = later & ~BIT(p);
     disk[p].own = INCARNATION(actions + 1, 0, 0, 0);
     disk[p].recovering = is_existing;
     if
@@ -79,6 +79,7 @@ inline roll_back_all() {
     best = 0;
     for (j : 0 .. VOTERS - 1) { best = (END(j) > best -> END(j) : best) }
     for (j : VOTERS .. IDS - 1) { ahead = ahead | (TERM_AT(j, disk[j].commit) * 16 + disk[j].commit > best -> BIT(j) : 0) }
+    for (j : VOTERS .. IDS - 1) { later = later | (END(j) > best -> BIT(j) : 0) }
     actions++; copied = 0
 }
 

@@ -79,9 +79,10 @@ inline campaign(p) {
 
 /* A member that rejects a candidate sends it the commit index. */
 inline hint_commit(from, to) {
+    compare_logs(from, to);
     k = (disk[from].commit < disk[to].length -> disk[from].commit : disk[to].length);
     if
-    :: k > disk[to].commit && mem[to].role != LEADER && TERM_AT(from, k) == TERM_AT(to, k) ->
+    :: !is_other && k > disk[to].commit && mem[to].role != LEADER && TERM_AT(from, k) == TERM_AT(to, k) ->
         disk[to].commit = k;
         record_commit(to)
     :: else
@@ -107,7 +108,7 @@ inline request_vote(p, q) {
 
 /* HistoryCheck: the leader's log differs from what q has committed. */
 inline contradict(p, q) {
-    acknowledged_writes_kept = is_split || HAS(ahead, q) || given_up != 0;
+    acknowledged_writes_kept = is_split || HAS(later, q) || given_up != 0;
     assert(acknowledged_writes_kept);
     if
     :: !disk[q].recovering && HAS(GROUP(q), ID(q)) && !LISTS(q, p) -> dismiss(q, p)

@@ -92,6 +92,7 @@ byte stale;                 /* the processes whose disks lack what their members
 short lost_run;             /* the incarnation that a rollback has lost; kept only with the lineage */
 byte forked;                /* the stale ones that take themselves for the only voter */
 byte ahead;                 /* the learners that have committed entries which the operator has given up */
+byte later;                 /* the learners that have such entries, committed or not */
 byte given_up;              /* the members whose disks are from a history which the operator has given up */
 bit is_put_back;            /* copies were put back that may use a term again */
 bit is_split;               /* a stale member has voted, so there may be two histories */
