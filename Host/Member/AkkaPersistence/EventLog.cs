@@ -6,9 +6,6 @@ namespace ActorEtcd.Host.Member.AkkaPersistence;
 /// <summary>Reads and deletes the events of a persistence id.</summary>
 internal sealed class EventLog(PluginStore store)
 {
-    /// <summary>More than a tombstone takes beside its key, in etcd too.</summary>
-    private const int TombstoneBytes = 96;
-
     private KeyLayout Keys => store.Keys;
 
     /// <summary>Returns the highest sequence number, and invalidates every write of the id that is still in flight, from any node.</summary>
@@ -118,10 +115,10 @@ internal sealed class EventLog(PluginStore store)
     private async Task DeleteRecordsAsync(PurgeFence fence, EtcdEntry[] records, CancellationToken cancellationToken)
     {
         EtcdRange[] tags = [.. records.SelectMany(entry => TagEntries(entry, EventRecord.Decode(entry), kept: []))];
-        var bytes = tags.Select(static tag => tag.Start).Concat(records.Select(static entry => entry.Key)).Sum(static key => (long)key.Length + TombstoneBytes);
+        var keys = tags.Select(static tag => tag.Start).Concat(records.Select(static entry => entry.Key));
         try
         {
-            using var space = await store.AdmitDeletionAsync(bytes, cancellationToken).ConfigureAwait(false);
+            using var space = await store.AdmitDeletionAsync(keys, cancellationToken).ConfigureAwait(false);
 
             // Tag entries go first: only their record says which there are.
             await DeleteAllAsync(fence, tags.Append(EtcdRange.Between(records[0].Key, $"{records[^1].Key}\0")), cancellationToken).ConfigureAwait(false);

@@ -60,8 +60,8 @@ internal class PluginStore(ActorSystem system, PluginSettings settings)
     }
 
     /// <inheritdoc cref="SpaceGuard.AdmitDeletionAsync"/>
-    public Task<IDisposable> AdmitDeletionAsync(long bytes, CancellationToken cancellationToken)
-        => RetryAsync(limit => _space.AdmitDeletionAsync(bytes, limit), settings.Timeout, cancellationToken);
+    public Task<IDisposable> AdmitDeletionAsync(IEnumerable<Bytes> keys, CancellationToken cancellationToken)
+        => RetryAsync(limit => _space.AdmitDeletionAsync(keys, limit), settings.Timeout, cancellationToken);
 
     public static TimeoutException TimedOut(Exception? outage)
         => new($"the store did not respond in time ({outage?.Message ?? "no response"}); check that its cluster is reachable and has a quorum", outage);

@@ -20,7 +20,9 @@ internal sealed class SnapshotLog(PluginStore store, TimeProvider time)
 
     public async Task SaveAsync(PurgeFence fence, SnapshotMetadata metadata, Payload payload, CancellationToken cancellationToken)
     {
-        using var space = await store.AdmitAsync(payload.Data.Length, helpsToFreeSpace: true, store.Settings.Timeout, cancellationToken).ConfigureAwait(false);
+        Bytes key = Keys.Snapshot(metadata.PersistenceId, metadata.SequenceNr);
+        var bytes = (long)payload.Data.Length + payload.Manifest.Length + key.Length + (4 * PluginSettings.OpBytes);
+        using var space = await store.AdmitAsync(bytes, helpsToFreeSpace: true, store.Settings.Timeout, cancellationToken).ConfigureAwait(false);
         var record = new SnapshotRecord(metadata.Timestamp, Upload: string.Empty, payload.Data.Length, payload);
         EtcdEntry? marker = null;
         if (payload.Data.Length > Math.Min(InlineBytesMax, store.Settings.RequestBytesMax / 2))
@@ -30,7 +32,7 @@ internal sealed class SnapshotLog(PluginStore store, TimeProvider time)
             marker = await UploadAsync(fence, record.Upload, payload.Data, cancellationToken).ConfigureAwait(false);
         }
 
-        await CommitAsync(fence, Keys.Snapshot(metadata.PersistenceId, metadata.SequenceNr), record.Encode(), marker, cancellationToken).ConfigureAwait(false);
+        await CommitAsync(fence, key, record.Encode(), marker, cancellationToken).ConfigureAwait(false);
     }
 
     public async Task<(SnapshotMetadata Metadata, Payload Payload)?> LoadAsync(string id, SnapshotSelectionCriteria criteria, CancellationToken cancellationToken)
@@ -60,6 +62,7 @@ internal sealed class SnapshotLog(PluginStore store, TimeProvider time)
     {
         await foreach (var (entry, _, record) in FindAsync(fence.Id, criteria, PageRecords, cancellationToken).ConfigureAwait(false))
         {
+            using var space = await store.AdmitDeletionAsync([entry.Key], cancellationToken).ConfigureAwait(false);
             var deletion = store.Transaction().IfUnchanged(entry.Key, entry.ModRevision).ThenDelete(entry.Key);
             await fence.CommitAsync(record.HasChunks ? WithoutChunks(deletion, record.Upload) : deletion, cancellationToken).ConfigureAwait(false);
         }

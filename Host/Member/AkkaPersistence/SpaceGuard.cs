@@ -14,12 +14,19 @@ internal sealed class SpaceGuard(IStoreSpace store, PluginSettings settings, Tim
     /// <summary>Each halves the history, but other writers may keep adding to it.</summary>
     private const int CompactionsMax = 40;
 
+    /// <summary>More than a tombstone takes beside its key, in etcd too.</summary>
+    private const int TombstoneBytes = 96;
+
     private static readonly TimeSpan ReadingAgeMax = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
     private long _readAt;
     private long _allowance;
     private long _inFlight;
+    private long _used;
+
+    /// <summary>What deletions have taken of the reserve since the store last shrank.</summary>
+    private long _tombstones;
 
     /// <summary>Counts a write as stored until the result is disposed.</summary>
     /// <param name="bytes">The size of the write.</param>
@@ -27,16 +34,16 @@ internal sealed class SpaceGuard(IStoreSpace store, PluginSettings settings, Tim
     /// <param name="cancellationToken">Ends the wait for the store.</param>
     /// <exception cref="EtcdException"><see cref="EtcdError.NoSpace"/>.</exception>
     public Task<IDisposable> AdmitAsync(long bytes, bool helpsToFreeSpace, CancellationToken cancellationToken) =>
-        AdmitAsync(bytes, quartersOfReserve: helpsToFreeSpace ? 2 : 0, isDeletion: false, cancellationToken);
+        AdmitAsync(bytes, helpsToFreeSpace, isDeletion: false, cancellationToken);
 
     /// <summary>
-    /// The same for tombstones, which can use three quarters of the reserve. If other writers have used up nearly all of it, there is nothing
-    /// left to protect, and only a deletion helps.
+    /// The same for the tombstones of some keys. Between two compactions they can take a third of what is left of the reserve, since a fixed
+    /// limit would stop every deletion once live data had passed it. If nearly nothing is left to protect, they are not limited.
     /// </summary>
-    public Task<IDisposable> AdmitDeletionAsync(long bytes, CancellationToken cancellationToken) =>
-        AdmitAsync(bytes, quartersOfReserve: 3, isDeletion: true, cancellationToken);
+    public Task<IDisposable> AdmitDeletionAsync(IEnumerable<Bytes> keys, CancellationToken cancellationToken) =>
+        AdmitAsync(keys.Sum(static key => (long)key.Length + TombstoneBytes), helpsToFreeSpace: false, isDeletion: true, cancellationToken);
 
-    private async Task<IDisposable> AdmitAsync(long bytes, int quartersOfReserve, bool isDeletion, CancellationToken cancellationToken)
+    private async Task<IDisposable> AdmitAsync(long bytes, bool helpsToFreeSpace, bool isDeletion, CancellationToken cancellationToken)
     {
         lock (_gate)
         {
@@ -55,8 +62,15 @@ internal sealed class SpaceGuard(IStoreSpace store, PluginSettings settings, Tim
             {
                 var free = quota - reserve - used - _inFlight;
                 (_readAt, _allowance) = (time.GetTimestamp(), free / SharesOfFreeSpace);
-                if (bytes <= free + (reserve * quartersOfReserve / 4) || (isDeletion && used >= quota - (reserve / 8)))
+                (_used, _tombstones) = (used, used < _used ? 0 : _tombstones);
+                if (bytes <= free + (helpsToFreeSpace ? reserve / 2 : 0))
                 {
+                    return Admit(bytes);
+                }
+
+                if (isDeletion && (2 * (_tombstones + bytes) <= quota - used - bytes || used >= quota - (reserve / 8)))
+                {
+                    _tombstones += bytes;
                     return Admit(bytes);
                 }
             }

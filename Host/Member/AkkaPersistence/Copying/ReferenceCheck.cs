@@ -19,6 +19,6 @@ internal sealed class ReferenceCheck(ActorSystem system)
 
     // With remoting, a reference is local if it was stored without an address, with this system's, or with one that has no transport here.
     private string? ProblemOf(IActorRef actor) => actor.Path.Equals(_provider.DeadLetters.Path) ? "this actor system reads as dead letters"
-        : _provider.DefaultAddress.HasGlobalScope && actor is not IActorRefScope { IsLocal: false } ? $"would be written with the address {_provider.DefaultAddress}, which it may not have had"
+        : _provider.DefaultAddress.HasGlobalScope && actor is not (Nobody or IActorRefScope { IsLocal: false }) ? $"would be written with the address {_provider.DefaultAddress}, which it may not have had"
         : null;
 }

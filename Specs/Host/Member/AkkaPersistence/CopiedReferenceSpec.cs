@@ -51,9 +51,9 @@ public sealed class CopiedReferenceSpec : IAsyncLifetime
     {
         var app = await StartAsync("app", isRemote);
         var actor = app.ActorOf(Props.Empty, "subscriber");
-        await new PluginClient(app).WriteAsync(Atomic("p", 1, new Subscribed([actor])));
+        await new PluginClient(app).WriteAsync(Atomic("p", 1, new Subscribed([actor, ActorRefs.Nobody])));
         await CopyAsync("app", isRemote);
-        Assert.Equal(actor, Assert.IsType<Subscribed>((await new PluginClient(app, "copy").ReplayAsync("p")).Events[0].Payload).Actors[0]);
+        Assert.Equal([actor, ActorRefs.Nobody], Assert.IsType<Subscribed>((await new PluginClient(app, "copy").ReplayAsync("p")).Events[0].Payload).Actors);
     }
 
     private async Task CopyAsync(string name, bool isRemote) => await EtcdPersistence.CopyAsync(

@@ -64,6 +64,7 @@ public sealed class FullJournalSpec
             {
                 Assert.InRange(++refusals, 1, 20);
                 await (await etcd.LockAsync("shard-1")).DisposeAsync();
+                await client.WriteAsync(Atomic("/system/sharding/ordersCoordinator/singleton/coordinator", refusals, "allocated"));
                 await server.Channel.UntilDoneAsync(EtcdMethods.Compact, new Rpc.CompactionRequest { Revision = await etcd.PutAsync("other", ""), Physical = true });
             }
 
@@ -73,6 +74,26 @@ public sealed class FullJournalSpec
         finally
         {
             await system.Terminate();
+        }
+    }
+
+    [Fact]
+    public async Task Deletions_at_any_size_of_the_live_data_make_progress_and_leave_most_of_the_reserve()
+    {
+        for (var live = Quota * 90L / 100; live <= Quota; live += Quota / 400)
+        {
+            var space = new SettableSpace();
+            var guard = new SpaceGuard(space, FaultyStore.NewSettings() with { ReservePercent = 10 }, TimeProvider.System);
+            for (var compactions = 0; compactions < 2; compactions++)
+            {
+                space.Used = live;
+                while (space.Used <= Quota && await Record.ExceptionAsync(async () => (await guard.AdmitDeletionAsync([new byte[1000]], CancellationToken.None)).Dispose()) is null)
+                {
+                    space.Used += 1000;
+                }
+
+                Assert.InRange(space.Used, live + 1, live <= Quota * 0.98 ? live + ((Quota - live) / 3) : long.MaxValue);
+            }
         }
     }
 
@@ -126,6 +147,15 @@ public sealed class FullJournalSpec
         {
             await system.Terminate();
         }
+    }
+
+    private sealed class SettableSpace : IStoreSpace
+    {
+        public long Used { get; set; }
+
+        public Task<(long Used, long Quota)> SizeAsync(CancellationToken cancellationToken) => Task.FromResult((Used, (long)Quota));
+
+        public Task<bool> TryCompactAsync(CancellationToken cancellationToken) => Task.FromResult(false);
     }
 
     private sealed class FailingSpace(EtcdError error) : IStoreSpace
