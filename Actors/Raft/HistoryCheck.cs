@@ -20,10 +20,11 @@ internal static class HistoryCheck
 
     /// <summary>
     /// Whether the sender has matched another disk of this member, as before a long pause. A member that has no other leader must still
-    /// hear it, since that is how it learns of a rollback.
+    /// hear it once their histories have been compared, since that is how it learns of a rollback.
     /// </summary>
     public static bool IsMatchOutdated(RaftState s, PeerMessage message) =>
-        message.Stamp?.Matched is var (term, _) && !s.Leader.IsNone && s.Leader != message.From && s.Log.Terms.StartOf(term) is null;
+        message.Stamp?.Matched is var (term, _) && s.Leader != message.From && s.Log.Terms.StartOf(term) is null
+        && (!s.Leader.IsNone || !s.Incarnations!.SeenBy.ContainsKey(message.From));
 
     /// <summary>A later term makes a candidate's log the better one only within one history. It may not know that it has committed that term.</summary>
     public static bool LacksCommitted(RaftLog log, PeerMessage request, long lastIndex) =>

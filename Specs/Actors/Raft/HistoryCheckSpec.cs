@@ -69,6 +69,20 @@ public sealed class HistoryCheckSpec
     }
 
     [Theory]
+    [InlineData(30, true)]
+    [InlineData(31, false)]
+    public void Member_without_a_leader_recovers_for_a_paused_leader_only_if_their_histories_agree(uint nonce, bool recovers)
+    {
+        var append = new PeerMessage.AppendEntries(Third, Me, 4, 90, 4, 90, [], MatchIndex: 90) { Stamp = new(Peer, null) { Matched = (4, 40) } };
+        var member = Start().Receive(append);
+        Assert.Equal((null, 3), (member.State.Recovery, member.State.Term));
+        Assert.False(member.SentOne<PeerMessage.Probe>().IsResponse);
+
+        member.Receive(new PeerMessage.Probe(Third, Me, 90, 4, IsResponse: true) { Stamp = Stamp(90, Latest with { Nonce = nonce }) });
+        Assert.Equal(recovers, member.Receive(append).State.Recovery is not null);
+    }
+
+    [Theory]
     [InlineData(9)]
     [InlineData(90)]
     public void Candidate_with_a_later_term_of_another_history_gets_no_vote(long commit)
