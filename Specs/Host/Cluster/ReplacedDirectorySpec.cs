@@ -207,6 +207,8 @@ public sealed class ReplacedDirectorySpec
             MemberProcess learner = await cluster.AddAsync(asLearner: true);
             foreach (MemberProcess member in cluster.Members)
             {
+                // The learner must have stored a commit that no voter's copy has, and it stores one with the next entry.
+                await PutAsync(second);
                 (await Etcdctl.UntilTakenAsync(second.Endpoint, "put", "before", member.Settings.Name)).Succeeded();
                 await GrowingCluster.HasAsync(learner, new Dictionary<string, string> { ["before"] = member.Settings.Name });
                 await member.TerminateAsync();
