@@ -78,4 +78,7 @@ public enum EtcdError
 
     /// <summary>A step of following or of a promotion does not apply to the standby's state. Not in etcd.</summary>
     StandbyConflict,
+
+    /// <summary>The write would exceed the quota of a key prefix, and changed nothing. Not in etcd.</summary>
+    PrefixQuotaExceeded,
 }

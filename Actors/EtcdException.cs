@@ -10,4 +10,9 @@ public sealed class EtcdException : Exception
         : base($"etcd error: {error}: {detail}") => Error = error;
 
     public EtcdError Error { get; }
+
+    /// <summary>What a remote client is told after the error's text. Null for etcd's own refusals, whose texts clients compare.</summary>
+    internal string? Reason { get; private init; }
+
+    internal static EtcdException WithReason(EtcdError error, string? reason) => reason is null ? new(error) : new(error, reason) { Reason = reason };
 }

@@ -6,6 +6,7 @@
 #   specs        thousands of seeds, longer chaos runs, and coverage-guided fuzzing
 #   model        the model of recovery and membership, within larger bounds
 #   deployment   the alert rules, the image's commands and the Helm chart
+#   tenants      two Kubernetes API servers under prefix quotas
 #   arm64        the arm64 archive under qemu-user
 #   portable     specs on the portable path and under Wine
 #   disk-errors  every disk error, in the build that 'specs' does not use
@@ -18,6 +19,7 @@ root=$(cd "$(dirname "$0")/.." && pwd)
 part_specs() { "$root/test.sh" --filter Speed=Slow "$@"; }
 part_model() { "$root/Specs/Model/run.sh" long; }
 part_deployment() { "$root/Specs/Deployment/run.sh"; }
+part_tenants() { "$root/Specs/Benchmarks/tenants.py" --ours "${ACTOR_ETCD_BINARY:-$root/Host/bin/Release/net10.0/actor-etcd}"; }
 part_arm64() { "$root/Specs/Deployment/arm64.sh"; }
 part_portable() { "$root/Specs/Portable/run.sh"; }
 
@@ -32,7 +34,7 @@ part_disk-errors() (
   "$root/test.sh" --filter FullyQualifiedName~DiskErrorSpec "$@"
 )
 
-all=(specs model deployment arm64 portable disk-errors)
+all=(specs model deployment tenants arm64 portable disk-errors)
 parts=()
 while [ $# -gt 0 ] && [[ $1 != -* ]]; do
   if ! declare -F "part_$1" >/dev/null; then

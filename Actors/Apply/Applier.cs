@@ -56,7 +56,8 @@ internal sealed class Applier : ILeaseSet
 
         _store = open(this);
         _standby = new StandbyStore(_store, new StandbyLeases(_leases, _leaseChanges), _auth) { State = state.Standby };
-        if (state.Standby is not null)
+        _store.SetQuotas(state.Quotas);
+        if (state.Standby is not null || !state.Quotas.IsEmpty)
         {
             _store.Publish(_store.View.AppliedIndex, _store.View.AppliedTerm);
         }
@@ -100,10 +101,10 @@ internal sealed class Applier : ILeaseSet
     public (AppliedOp Op, bool IsSuccess)? LastOp { get; private set; }
 
     /// <summary>
-    /// A digest of the replicated state outside the store: users, roles, leases, v2 keys and standby state. It is equal on all members
+    /// A digest of the replicated state outside the store: users, roles, leases, v2 keys, quotas and standby state. It is equal on all members
     /// at the same index, whether reached by applying entries or from a checkpoint, and never 0.
     /// </summary>
-    public ulong StateDigest => (StateHash.Mix(StateHash.Mix(_v2.State.Sum.Digest, _leases.Digest), _auth.State.Digest) + _standby.Digest) | 1;
+    public ulong StateDigest => (StateHash.Mix(StateHash.Mix(_v2.State.Sum.Digest, _leases.Digest), _auth.State.Digest) + _standby.Digest + _store.Quotas.Digest) | 1;
 
     public bool Exists(LeaseId lease) => _leases.Exists(lease);
 
@@ -114,6 +115,7 @@ internal sealed class Applier : ILeaseSet
         Versions = Versions,
         V2 = _v2.Capture(),
         Standby = _standby.State,
+        Quotas = _store.Quotas.Limits,
     };
 
     /// <summary>For offline tools: turns the state of a standby into that of an ordinary cluster at its last consistent revision.</summary>
@@ -155,8 +157,8 @@ internal sealed class Applier : ILeaseSet
             return SkipOrStop(entry, malformed);
         }
 
-        var (result, error) = Execute(decoded.Command, decoded.Requester, entry);
-        LastOp = decoded.Command is StandbyRequest ? null
+        var (result, error) = Execute(decoded.Command, decoded.Requester, entry, out var reason);
+        LastOp = decoded.Command is StandbyRequest or QuotaRequest ? null
             : (AppliedOps.Of(decoded.Command), error is EtcdError.None or EtcdError.Compacted && result is not V2Result { Error: not null });
         if (result is not null)
         {
@@ -165,7 +167,7 @@ internal sealed class Applier : ILeaseSet
 
         if (_isOwnRequest(decoded.RequestId))
         {
-            _outcomes.Add(new Outcome(decoded.RequestId, result, error));
+            _outcomes.Add(new Outcome(decoded.RequestId, result, error) { Reason = reason });
         }
 
         return null;
@@ -238,8 +240,9 @@ internal sealed class Applier : ILeaseSet
         }
     }
 
-    private (OpResult? Result, EtcdError Error) Execute(RaftCommand command, AuthInfo? requester, LogEntry entry)
+    private (OpResult? Result, EtcdError Error) Execute(RaftCommand command, AuthInfo? requester, LogEntry entry, out string? reason)
     {
+        reason = null;
         var refused = _standby.State is { IsActive: true } && StandbyGuard.IsWrite(command) ? EtcdError.Standby : AlarmGuard.Check(command, Alarms);
         if (refused == EtcdError.None)
         {
@@ -269,11 +272,13 @@ internal sealed class Applier : ILeaseSet
                 DowngradeRequest downgrade => Downgrade(downgrade),
                 V2Request v2 => (ApplyV2(v2), EtcdError.None),
                 StandbyRequest standby => (ApplyStandby(standby, entry.Term), EtcdError.None),
+                QuotaRequest quota => (_store.ChangeQuota(quota), EtcdError.None),
                 _ => throw new InvalidOperationException($"cannot apply a command of type {command.GetType()}"),
             };
         }
         catch (EtcdException refusal)
         {
+            reason = refusal.Reason;
             return (null, refusal.Error);
         }
     }

@@ -25,4 +25,7 @@ public sealed record ReplicatedState(
 
     /// <summary>Null unless the cluster is or was a standby.</summary>
     internal StandbyState? Standby { get; init; }
+
+    /// <summary>In order of prefix.</summary>
+    internal ImmutableArray<PrefixQuota> Quotas { get; init; } = [];
 }

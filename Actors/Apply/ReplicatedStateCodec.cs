@@ -13,7 +13,8 @@ namespace ActorEtcd.Apply;
 /// The protobuf wire form of <see cref="ReplicatedState"/> in a checkpoint: 1 cluster id; 2 member {1 id, 2 name,
 /// 3 peer URL, 4 client URL, 5 learner}; 3 lease {1 id, 2 ttl, 3 remaining ttl}; 4 alarm {1 member, 2 type};
 /// 5 users and roles; 6 versions; 7 id of a removed member; 8 v2 store, or a part of it behind the one before; 9 the v2 store,
-/// deflated; 10 standby state. Readers skip unknown fields.
+/// deflated; 10 standby state. Readers skip unknown fields. Prefix quotas therefore share field 1, as a message: a release that
+/// would replay the log without them fails on the wire type, even in an offline tool that ignores the feature level.
 /// </summary>
 internal static class ReplicatedStateCodec
 {
@@ -100,6 +101,7 @@ internal static class ReplicatedStateCodec
         var versions = ClusterVersions.Unknown;
         V2StateReader? v2 = null;
         StandbyState? standby = null;
+        ImmutableArray<PrefixQuota> quotas = [];
         var removed = ImmutableSortedSet.CreateBuilder<MemberId>();
         foreach (var bytes in parts.Prepend(head))
         {
@@ -108,6 +110,7 @@ internal static class ReplicatedStateCodec
             {
                 switch (reader.Field)
                 {
+                    case 1 when reader.Type == WireType.Bytes: quotas = QuotaCodec.Decode(reader.Bytes()); break;
                     case 1: clusterId = reader.UInt64(); break;
                     case 2: members.Add(MemberCodec.Read(reader.Bytes())); break;
                     case 3: leases.Add(DecodeLease(reader.Bytes())); break;
@@ -135,6 +138,7 @@ internal static class ReplicatedStateCodec
             Versions = versions,
             V2 = v2?.Complete() ?? V2State.Initial,
             Standby = standby,
+            Quotas = quotas,
         };
     }
 
@@ -202,6 +206,7 @@ internal static class ReplicatedStateCodec
         AddUnlessEmpty(buffer, 5, auth);
         AddUnlessEmpty(buffer, 6, ClusterVersionsCodec.Encode(state.Versions));
         AddUnlessEmpty(buffer, 10, state.Standby is { } standby ? StandbyCodec.EncodeState(standby) : []);
+        AddUnlessEmpty(buffer, 1, QuotaCodec.Encode(state.Quotas));
         foreach (var id in state.Members.Removed)
         {
             buffer.Add(ProtoSize.UInt64(7, id.Value), id.Value, static (ref writer, removed) => writer.UInt64(7, removed));

@@ -52,6 +52,7 @@ internal sealed class StandbyStore(MvccStore store, StandbyLeases leases, AuthSt
             StandbyRequest.Compact compact when state.Phase != StandbyPhase.Loading => Compact(state, compact),
             StandbyRequest.Leases changed => SetLeases(state, changed),
             StandbyRequest.Users users => SetUsers(state, users),
+            StandbyRequest.Quotas quotas when quotas.Attempt == state.Attempt => SetQuotas(state, quotas),
             StandbyRequest.Diverge diverge when state.Phase != StandbyPhase.Loading => Diverge(state, diverge.Reason),
             _ => throw Conflict(),
         };
@@ -187,6 +188,12 @@ internal sealed class StandbyStore(MvccStore store, StandbyLeases leases, AuthSt
     {
         Require(changed.Granted.All(StandbyLeases.IsValid));
         leases.Apply(changed);
+        return state;
+    }
+
+    private StandbyState SetQuotas(StandbyState state, StandbyRequest.Quotas quotas)
+    {
+        store.SetQuotas(quotas.All);
         return state;
     }
 

@@ -68,7 +68,7 @@ public sealed partial class EtcdNode
     private ValueTask<TResult> ReadInTurnAsync<TRequest, TResult>(
         TRequest request, Func<EtcdNode, TRequest, TResult> read, Credentials credentials, IRemoteCaller? caller)
         where TRequest : RequestOp
-        => _turns.RunInTurnAsync(caller, () => ReadAllowedAsync(request, read, credentials));
+        => RunInTurnAsync(_turns, credentials, caller, () => ReadAllowedAsync(request, read, credentials));
 
     /// <summary>
     /// Waits until this member has applied everything that was committed before the call, using Raft's ReadIndex. Throws

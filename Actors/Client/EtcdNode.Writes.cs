@@ -127,7 +127,7 @@ public sealed partial class EtcdNode
     }
 
     private ValueTask<OpResult> SubmitInTurnAsync(TxnRequest request, Credentials credentials, IRemoteCaller caller)
-        => _largeWrites.RunInTurnAsync(caller, () =>
+        => RunInTurnAsync(_largeWrites, credentials, caller, () =>
         {
             caller.ExpectKeys(KeysOf(request));
             return SubmitAsync(request, credentials);
@@ -210,12 +210,12 @@ public sealed partial class EtcdNode
             return SubmitAtLevelAsync(level, requestId, command, payload, caller);
         }
 
-        var pending = new PendingCommand(requestId, payload) { IsReserved = IsReserved(command), Caller = caller };
+        var pending = PendingOf(requestId, command, payload, caller);
         _running.Actors.Requests.Tell(new Submit(pending));
         return pending.Completion;
     }
 
-    private bool IsReserved(RaftCommand command) => command is CompactionRequest or AlarmRequest or MemberAttributesRequest or StandbyRequest
+    private bool IsReserved(RaftCommand command) => command is CompactionRequest or AlarmRequest or MemberAttributesRequest or StandbyRequest or QuotaRequest
         || (command is LeaseRevokeRequest && Settings.Requests.PrioritizesRevokes);
 
     // etcd: quotaAlarmer in v3rpc/quota.go. The request is refused here; the alarm then refuses writes on all members.

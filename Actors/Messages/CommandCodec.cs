@@ -7,7 +7,7 @@ namespace ActorEtcd.Messages;
 /// <summary>
 /// Commands as the log holds them: etcd's <c>InternalRaftRequest</c> (<c>api/etcdserverpb/raft_internal.proto</c>),
 /// plus field 100 of a lease revoke or checkpoint for the term fence and of member attributes for the version of the server,
-/// and the commands of <see cref="StandbyCodec"/>.
+/// and the commands of <see cref="StandbyCodec"/> and <see cref="QuotaCodec"/>.
 /// </summary>
 internal static class CommandCodec
 {
@@ -33,6 +33,12 @@ internal static class CommandCodec
         if (command is StandbyRequest standby)
         {
             var (field, body) = StandbyCodec.Encode(standby);
+            return Encode(requestId, requester, field, body);
+        }
+
+        if (command is QuotaRequest quota)
+        {
+            var (field, body) = QuotaCodec.Encode(quota);
             return Encode(requestId, requester, field, body);
         }
 
@@ -79,6 +85,7 @@ internal static class CommandCodec
                 case 11: command = ReadLeaseCheckpoint(reader.Bytes()); break;
                 case 1301: command = ReadMemberAttributes(reader.Bytes()); break;
                 case 1302: command = ReadDowngrade(reader.Bytes()); break;
+                case QuotaCodec.SetField or QuotaCodec.DeleteField: command = QuotaCodec.Decode(reader.Field, reader.Bytes()); break;
                 case var field when StandbyCodec.IsCommandField(field): command = StandbyCodec.Decode(field, reader.Bytes()); break;
                 default:
                     otherField = reader.Type == WireType.Bytes ? reader.Field : otherField;
@@ -111,21 +118,10 @@ internal static class CommandCodec
     }
 
     /// <summary>The request id alone; 0 when there is none.</summary>
-    public static ulong RequestIdOf(ReadOnlyMemory<byte> payload)
-    {
-        var reader = new ProtoReader(payload);
-        while (reader.Next())
-        {
-            if (reader.Field == HeaderField)
-            {
-                return ReadHeader(reader.Bytes()).RequestId;
-            }
+    public static ulong RequestIdOf(ReadOnlyMemory<byte> payload) => HeaderOf(payload).RequestId;
 
-            reader.Skip();
-        }
-
-        return 0;
-    }
+    /// <summary>The user alone; null if it is anonymous.</summary>
+    public static AuthInfo? RequesterOf(ReadOnlyMemory<byte> payload) => HeaderOf(payload).Requester;
 
     /// <summary>The key of a put whose first field is the key, as all common clients encode it; otherwise empty.</summary>
     public static Bytes PutKeyOf(ReadOnlyMemory<byte> payload)
@@ -191,6 +187,22 @@ internal static class CommandCodec
 
         reader.Skip();
         return null;
+    }
+
+    private static Header HeaderOf(ReadOnlyMemory<byte> payload)
+    {
+        var reader = new ProtoReader(payload);
+        while (reader.Next())
+        {
+            if (reader.Field == HeaderField)
+            {
+                return ReadHeader(reader.Bytes());
+            }
+
+            reader.Skip();
+        }
+
+        return default;
     }
 
     private static Header ReadHeader(ReadOnlyMemory<byte> bytes)

@@ -13,6 +13,11 @@ internal sealed record FeatureTable(int Supported, Func<RaftCommand, int> LevelO
 
     /// <summary>The table of this build.</summary>
     public static FeatureTable Current { get; } = new(
-        Supported: RepeatedLockLevel,
-        LevelOf: static command => command is StandbyRequest ? StandbyRequest.Level : BaseLevel);
+        Supported: QuotaRequest.Level,
+        LevelOf: static command => command switch
+        {
+            QuotaRequest or StandbyRequest.Quotas => QuotaRequest.Level,
+            StandbyRequest => StandbyRequest.Level,
+            _ => BaseLevel,
+        });
 }

@@ -12,7 +12,7 @@ namespace ActorEtcd.Messages;
 internal static class StandbyCodec
 {
     private const int FirstField = 5001;
-    private const int LastField = 5014;
+    private const int LastField = 5015;
 
     public static bool IsCommandField(int field) => field is >= FirstField and <= LastField;
 
@@ -34,6 +34,7 @@ internal static class StandbyCodec
             StandbyRequest.AbortPromotion r => (5012, new Body(r.Attempt)),
             StandbyRequest.CompletePromotion r => (5013, new Body(r.Attempt, r.Revision)),
             StandbyRequest.ForcePromotion r => (5014, new Body(r.Attempt, r.BumpRevision)),
+            StandbyRequest.Quotas r => (5015, new Body(r.Attempt) { Data = QuotaCodec.Encode(r.All) }),
             _ => throw new InvalidOperationException($"cannot encode {request.GetType()}"),
         };
         return (field, Encode(body));
@@ -59,6 +60,7 @@ internal static class StandbyCodec
             5012 => new StandbyRequest.AbortPromotion(body.Id),
             5013 => new StandbyRequest.CompletePromotion(body.Id, body.First),
             5014 => new StandbyRequest.ForcePromotion(body.Id, body.First),
+            5015 => new StandbyRequest.Quotas(body.Id, QuotaCodec.Decode(body.Data.Memory)),
             _ => throw new InvalidOperationException($"field {field} is not a standby command"),
         };
     }

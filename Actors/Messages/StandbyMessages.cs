@@ -37,6 +37,10 @@ internal abstract record StandbyRequest : RaftCommand
     /// <param name="State">The encoded auth state.</param>
     public sealed record Users(ulong RevisionBefore, bool WasEnabled, Bytes State) : StandbyRequest;
 
+    /// <summary>Replaces the prefix quotas. It belongs to <see cref="QuotaRequest.Level"/>.</summary>
+    /// <param name="Attempt">The promotion behind whose fence they were read, or 0. What was read earlier must not replace those.</param>
+    public sealed record Quotas(ulong Attempt, ImmutableArray<PrefixQuota> All) : StandbyRequest;
+
     /// <summary>Stops following.</summary>
     public sealed record Diverge(string Reason) : StandbyRequest;
 

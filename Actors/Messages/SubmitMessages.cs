@@ -64,4 +64,8 @@ internal sealed record BatchApplied(long AppliedIndex, ImmutableArray<Outcome> O
 }
 
 /// <summary>The result of one command that was applied: exactly one of result and error.</summary>
-internal readonly record struct Outcome(ulong RequestId, OpResult? Result, EtcdError Error);
+internal readonly record struct Outcome(ulong RequestId, OpResult? Result, EtcdError Error)
+{
+    /// <inheritdoc cref="EtcdException.Reason"/>
+    public string? Reason { get; init; }
+}

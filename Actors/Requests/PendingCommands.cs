@@ -25,6 +25,8 @@ internal sealed class PendingCommands
 
     public IEnumerable<Entry> All => _entries.Values;
 
+    public UserTurns Turns { get; } = new();
+
     public Entry Add(PendingCommand command, TimeSpan now, TimeSpan timeout)
     {
         Bytes += command.Payload.Length;
@@ -42,6 +44,15 @@ internal sealed class PendingCommands
         }
 
         Bytes -= entry.Command.Payload.Length;
+        if (entry.Command is TenantCommand tenant)
+        {
+            tenant.Release();
+            if (tenant.User is { } user)
+            {
+                Turns.Leave(user, entry);
+            }
+        }
+
         return true;
     }
 
@@ -96,5 +107,8 @@ internal sealed class PendingCommands
 
         /// <summary>The number of the proposal that carries the command; 0 while it waits to be proposed.</summary>
         public long Proposal { get; set; }
+
+        /// <summary>Its place in its user's backlog; null unless it waits for a turn.</summary>
+        public LinkedListNode<Entry>? Waiting { get; set; }
     }
 }

@@ -11,7 +11,7 @@ namespace ActorEtcd.Requests;
 /// <summary>
 /// Batches concurrent requests into one proposal and one read round, and completes each request when its result is known.
 /// <code>
-/// Submit              joins the next proposal
+/// Submit              joins the next proposal, or waits for its user's turn
 /// AwaitRead           joins the next read round; one round is in flight at a time
 /// Flush               sent to itself, so a batch holds everything that was in the mailbox
 /// BatchApplied        completes commands, and reads whose index is applied; proposes lost commands again
@@ -110,6 +110,8 @@ internal sealed partial class RequestBatcherActor : UntypedActor, IWithTimers
             case Sweep: FailOverdue(); break;
             default: Unhandled(message); break;
         }
+
+        GiveTurns();
     }
 
     private void Begin(IActorRef raft)
@@ -125,6 +127,12 @@ internal sealed partial class RequestBatcherActor : UntypedActor, IWithTimers
         {
             _counters.Failed++;
             command.TryFail(EtcdError.TooManyRequests);
+            return;
+        }
+
+        if (command is TenantCommand tenant)
+        {
+            TakeInTurn(tenant);
             return;
         }
 
@@ -367,9 +375,10 @@ internal sealed partial class RequestBatcherActor : UntypedActor, IWithTimers
             if (_commands.TryRemove(outcome.RequestId, out var waiting))
             {
                 Report(applied.AppliedIndex, waiting.SubmittedAt);
+                _counters.QuotaRefusals += outcome.Error == EtcdError.PrefixQuotaExceeded ? 1 : 0;
                 _ = outcome.Result is { } result
                     ? waiting.Command.TryComplete(result)
-                    : waiting.Command.TryFail(outcome.Error);
+                    : waiting.Command.TryFail(EtcdException.WithReason(outcome.Error, outcome.Reason));
             }
         }
 

@@ -5,6 +5,7 @@ internal sealed class RequestCounters
 {
     private long _pending;
     private long _failed;
+    private long _quotaRefusals;
     private long _failedReads;
     private long _slowReads;
 
@@ -34,5 +35,12 @@ internal sealed class RequestCounters
     {
         get => Volatile.Read(ref _slowReads);
         internal set => Volatile.Write(ref _slowReads, value);
+    }
+
+    /// <summary>Commands of this member that a prefix quota refused.</summary>
+    public long QuotaRefusals
+    {
+        get => Volatile.Read(ref _quotaRefusals);
+        set => Volatile.Write(ref _quotaRefusals, value);
     }
 }

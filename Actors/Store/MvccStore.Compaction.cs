@@ -71,9 +71,10 @@ internal sealed partial class MvccStore
         }
 
         var work = newest.Older;
+        var account = Quotas.Innermost(key);
         for (var dead = newest.Prev; dead is { } node; dead = node.Prev)
         {
-            CountDead(node);
+            CountDead(node, account);
         }
 
         CompactedChanges += work;
@@ -95,7 +96,7 @@ internal sealed partial class MvccStore
         }
         else
         {
-            CountDead(newest);
+            CountDead(newest, account);
             CompactedChanges++;
         }
 
@@ -111,12 +112,13 @@ internal sealed partial class MvccStore
         return work + remaining;
     }
 
-    private static void CountDead(RevisionNode node)
+    private static void CountDead(RevisionNode node, QuotaAccount? account = null)
     {
         var (segment, offset) = node.Place();
         var length = segment.UncheckedFrameAt(offset).Length;
         segment.CountDead(length);
         segment.DeadTombstoneBytes += node.IsTombstone ? length : 0;
+        account?.Add(new QuotaUse(0, 0, -length));
     }
 
     private readonly record struct Garbage(long Main, byte[] Key);

@@ -26,6 +26,7 @@ internal sealed partial class MvccStore
         foreach (var record in records)
         {
             _ = StateOf(_index.Tree.Find(KeyValue.ParseKey(record.Record.Span)));
+            VerifyForQuotas(KeyValue.ParseKey(record.Record.Span));
         }
 
         DropStaged();
@@ -84,6 +85,7 @@ internal sealed partial class MvccStore
                 var frame = segment.FrameAt(offset);
                 var kv = KeyValue.Parse(frame.Payload);
                 var (before, _) = StateOf(_index.Tree.Find(kv.Key));
+                VerifyForQuotas(kv.Key);
 
                 // The index does not show earlier changes of this revision, which may have created or deleted the key.
                 continues &= Continues(before, kv, frame.Main, frame.IsTombstone) || (frame.IsTombstone ? hasPuts : kv.Version == 1);
@@ -141,6 +143,7 @@ internal sealed partial class MvccStore
             return false;
         }
 
+        CountForQuotas(kv, record.Record.Length, record.IsTombstone);
         var length = RecordFrame.HeaderSize + record.Record.Length;
         var segment = SegmentFor(length);
         var frame = segment.Reserve(length);
@@ -163,6 +166,8 @@ internal sealed partial class MvccStore
         _index.Seek(kv.Key);
         var head = _index.Head;
         var (before, previousLease) = StateOf(head);
+        CountForQuotas(kv, frame.PayloadLength, frame.IsTombstone);
+        SettleQuotas();
         var key = head is null ? kv.Key.ToArray() : _index.Key;
         if (frame.IsTombstone || before.Version > 0)
         {

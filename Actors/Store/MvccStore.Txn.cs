@@ -15,6 +15,7 @@ internal sealed partial class MvccStore
         var path = TxnPath.Of(_index.Tree, _revision, request);
         CheckTxn(request, path);
         path.Rewind();
+        CheckQuotas(request, path);
         var result = Whole((request, path), static (store, txn) => store.ApplyTxn(txn.request, txn.path));
         result = result with { Revision = VisibleRevision };
         EndRequest();
@@ -53,7 +54,7 @@ internal sealed partial class MvccStore
             responses.Add(operation switch
             {
                 RangeRequest range => Range(range),
-                PutRequest put => ApplyPut(put),
+                PutRequest put => ApplyPut(put, isWholeRequest: false),
                 DeleteRangeRequest delete => ApplyDeleteRange(delete),
                 TxnRequest nested => ApplyTxn(nested, path),
                 _ => throw new EtcdException(EtcdError.KeyNotFound),

@@ -3,12 +3,12 @@ using ActorEtcd.Messages;
 
 namespace ActorEtcd.Store;
 
-// Changes of single keys. The request is already validated, so nothing here refuses it.
+// Changes of single keys. The request is already validated, so only a prefix quota refuses a put here, before anything has changed.
 internal sealed partial class MvccStore
 {
     private const ulong HistoryFactor = 0x9E3779B97F4A7C15;
 
-    private PutResult ApplyPut(PutRequest request)
+    private PutResult ApplyPut(PutRequest request, bool isWholeRequest)
     {
         _index.Seek(request.Key.Span);
         var head = _index.Head;
@@ -29,6 +29,7 @@ internal sealed partial class MvccStore
         }
 
         var value = request.IgnoreValue ? previous.Value : request.Value.Span;
+        CountForQuotas(request.Key.Span, QuotaUse.OfPut(request.Key.Length, value.Length), mayRefuse: isWholeRequest);
         var lease = request.IgnoreLease ? previous.Lease : request.Lease;
         var generation = before.Next(main, hasLease: !lease.IsNone);
         var (create, version, _) = generation;
@@ -87,6 +88,7 @@ internal sealed partial class MvccStore
         }
 
         var size = KeyValueEncoding.Size(key.Length, 0, 0, 0, 0, LeaseId.None);
+        CountForQuotas(key.Span, QuotaUse.OfTombstone(size));
         var segment = SegmentFor(RecordFrame.HeaderSize + size);
         var frame = segment.Reserve(RecordFrame.HeaderSize + size);
         KeyValueEncoding.Write(frame[RecordFrame.HeaderSize..], key.Span, 0, 0, 0, default, LeaseId.None);
@@ -132,6 +134,7 @@ internal sealed partial class MvccStore
     /// </summary>
     private void TakeBack()
     {
+        _quotaChanges.Clear();
         if (_sub == 0)
         {
             return;

@@ -85,7 +85,7 @@ internal sealed partial class MvccStore
     {
         CheckLease(request);
         CheckPreviousExists(request);
-        var result = Whole(request, static (store, request) => store.ApplyPut(request));
+        var result = Whole(request, static (store, request) => store.ApplyPut(request, isWholeRequest: true));
         EndRequest();
         return result;
     }
@@ -174,6 +174,7 @@ internal sealed partial class MvccStore
         _index.Freeze(), _revision, _compactRevision, _historyHash, appliedIndex, term, Size)
     {
         Standby = Standby,
+        Quotas = Quotas,
         NewCompactions = _newCompactions,
         UnreportedRevision = _unreportedRevision,
     };
@@ -211,6 +212,7 @@ internal sealed partial class MvccStore
         {
             _revision++;
             _sub = 0;
+            SettleQuotas();
         }
     }
 

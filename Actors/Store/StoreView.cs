@@ -54,6 +54,9 @@ public sealed class StoreView
     /// <summary>Null unless the cluster is or was a standby.</summary>
     internal StandbyState? Standby { get; init; }
 
+    /// <summary>The prefix quotas at this view. Their use is not a snapshot, and may be newer.</summary>
+    internal QuotaTable Quotas { get; init; } = QuotaTable.Empty;
+
     /// <summary>The newest revision that the store reached without reporting each change. Watchers must read up to it from the store.</summary>
     internal long UnreportedRevision { get; init; }
 

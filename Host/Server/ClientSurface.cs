@@ -107,6 +107,7 @@ internal sealed class ClientSurface : IClientSurface
         NodeMetrics.Register(_registry, node, _options.CompatVersion);
         NodeMetrics.Register(_registry, _options.Features);
         BackupMetrics.Register(_registry, backup);
+        QuotaMetrics.Register(_registry, node);
         StandbyMetrics.Register(_registry, standby);
         _unsent = new UnsentMessages((ExtendedActorSystem)_system, node, _peers);
         _system.EventStream.Subscribe(_unsent, typeof(Akka.Event.SuppressedDeadLetter));
@@ -224,6 +225,7 @@ internal sealed class ClientSurface : IClientSurface
         new ElectionService(node, headers).Register(table);
         new AuthService(node, headers, bcrypt).Register(table);
         new UsageService(node, headers, sizes, meter).Register(table);
+        new QuotaService(node, headers).Register(table);
         new StandbyService(node, headers, standby).Register(table);
         new HealthService(node.Serving).Register(table);
         ReflectionService.Register(table);

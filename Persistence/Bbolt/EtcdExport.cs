@@ -34,6 +34,7 @@ internal static class EtcdExport
             new(EtcdSchema.Auth, Auth(state.State.Auth)),
             new(EtcdSchema.AuthUsers, InOrder(state.State.Auth.Users.Values.Select(static user => Item(user.Name, AuthStateCodec.Encode(user))))),
             new(EtcdSchema.AuthRoles, InOrder(state.State.Auth.Roles.Values.Select(static role => Item(role.Name, AuthStateCodec.Encode(role))))),
+            .. Quotas(state.State),
         ];
     }
 
@@ -49,6 +50,9 @@ internal static class EtcdExport
 
     private static IEnumerable<BboltItem> Records(CapturedState state) => state.View.Records().Select(
         static record => new BboltItem(EtcdSchema.RevisionKey(record.Revision, record.IsTombstone), record.Record));
+
+    private static BboltBucket[] Quotas(ReplicatedState state)
+        => state.Quotas.IsEmpty ? [] : [new(EtcdSchema.Quotas, [Item(EtcdSchema.Quotas, QuotaCodec.Encode(state.Quotas))])];
 
     private static BboltItem[] Meta(CapturedState state, Version version)
     {

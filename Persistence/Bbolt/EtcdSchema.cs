@@ -16,6 +16,9 @@ internal static class EtcdSchema
     public const string AuthUsers = "authUsers";
     public const string AuthRoles = "authRoles";
 
+    /// <summary>Not in etcd, which ignores it: a bucket with all prefix quotas under one key of the same name.</summary>
+    public const string Quotas = "actorEtcdQuotas";
+
     public const string ConsistentIndex = "consistent_index";
     public const string Term = "term";
     public const string ConfState = "confState";

@@ -146,6 +146,10 @@ internal sealed class EtcdDatabase : IDisposable
         }
     }
 
+    /// <summary>The prefix quotas of our own export. etcd keeps them without enforcing them, so they must not decide the entries of its log.</summary>
+    /// <exception cref="BboltCorruptedException">They are malformed.</exception>
+    public ImmutableArray<PrefixQuota> ReadQuotas() => Each(EtcdSchema.Quotas, static item => QuotaCodec.Decode(item.Value)).FirstOrDefault([]);
+
     public void Dispose() => _reader.Dispose();
 
     private static string? Defect(ReadOnlySpan<byte> record, Revision revision, bool isTombstone)

@@ -104,6 +104,15 @@ tests:
       - expr: sum without (alertname, alertstate) (ALERTS{alertname="ActorEtcdQuotaNearlyFull", alertstate="firing"})
         eval_time: 11m
         exp_samples: [{labels: '{job="etcd-bad", severity="warning"}', value: 1}]
+  - name: ActorEtcdPrefixQuotaNearlyFull
+    interval: 1m
+    input_series:
+      - {series: 'actor_etcd_prefix_quota_max_use_ratio{job="etcd-bad", instance="a"}', values: '0.81x6'}
+      - {series: 'actor_etcd_prefix_quota_max_use_ratio{job="etcd-good", instance="a"}', values: '0.79x6'}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="ActorEtcdPrefixQuotaNearlyFull", alertstate="firing"})
+        eval_time: 6m
+        exp_samples: [{labels: '{job="etcd-bad", severity="warning"}', value: 1}]
   - name: ActorEtcdQuotaFull
     interval: 1m
     input_series:

@@ -99,6 +99,10 @@ internal sealed record UsageReport(ByteString Prefix, IReadOnlyList<UsageRespons
         WriteTable(json, "prefixes", Prefixes(order, limit), (row, isListed) => WritePrefix(json, row, isListed));
         WriteTable(json, "users", Users(order, limit), (row, isListed) => WriteClient(json, row, isListed));
         WriteTable(json, "addresses", Addresses(order, limit), (row, isListed) => WriteClient(json, row, isListed));
+        if (Sizes.Quotas.Count > 0)
+        {
+            QuotaRows.WriteJson(json, QuotaRows.Fullest(Sizes.Quotas, limit));
+        }
     }
 
     private static void WriteTable(Utf8JsonWriter json, string name, UsageRanking table, Action<UsageRow, bool> writeColumns)

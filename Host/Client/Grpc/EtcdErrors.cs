@@ -110,6 +110,9 @@ internal static class EtcdErrors
     public static readonly GrpcStatus StandbyLoading = Make(StatusCode.Unavailable, "standby is still copying its source");
     public static readonly GrpcStatus StandbyConflict = Make(StatusCode.FailedPrecondition, "standby state does not allow this step");
 
+    // Not in etcd. It has the code of NoSpace, on which clients neither retry nor leave the member.
+    public static readonly GrpcStatus PrefixQuotaExceeded = Make(StatusCode.ResourceExhausted, "quota exceeded");
+
     private static readonly FrozenDictionary<string, GrpcStatus> ByName = typeof(EtcdErrors)
         .GetFields(BindingFlags.Public | BindingFlags.Static)
         .Where(field => field.FieldType == typeof(GrpcStatus))
@@ -122,6 +125,16 @@ internal static class EtcdErrors
 
     /// <summary>The row of an error that the store or an actor reported.</summary>
     public static GrpcStatus Of(EtcdError error) => ByError[(int)error];
+
+    /// <summary>The row of the refusal's error, followed by its reason if it has one.</summary>
+    public static GrpcStatus Of(EtcdException refusal)
+        => refusal.Reason is { } reason ? new(Of(refusal.Error).Code, $"{Of(refusal.Error).Message}: {reason}") : Of(refusal.Error);
+
+    /// <summary>The refusal by a prefix quota that a server's text stands for, or null.</summary>
+    public static EtcdException? QuotaRefusalOf(string text)
+        => text.Split(": ", 3) is [var server, var name, var reason] && ErrorOf($"{server}: {name}") is (EtcdError.PrefixQuotaExceeded or EtcdError.TooManyRequests) and var error
+            ? EtcdException.WithReason(error, reason)
+            : null;
 
     /// <summary>The error that a server's text stands for; none if it is not one of etcd's.</summary>
     public static EtcdError ErrorOf(string text) => (EtcdError)Math.Max(0, Array.FindIndex(ByError, row => row.Message == text));

@@ -121,6 +121,11 @@ internal sealed partial class RemoteBackend : IEtcdBackend
 
     private static EtcdException ErrorOf(ClientRpcException failure, bool isIdempotent)
     {
+        if (EtcdErrors.QuotaRefusalOf(failure.Detail) is { } refusal)
+        {
+            return refusal;
+        }
+
         var known = EtcdErrors.ErrorOf(failure.Detail);
         if (known != EtcdError.None && (!failure.IsTransient || known == EtcdError.TooManyRequests))
         {

@@ -1,6 +1,7 @@
 using ActorEtcd.Apply;
 using ActorEtcd.Log;
 using ActorEtcd.Members;
+using ActorEtcd.Messages;
 using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Persistence.EtcdData;
 using ActorEtcd.Persistence.Files;
@@ -72,6 +73,7 @@ internal static class MemberImport
         {
             DirectoryId = (ulong)Random.Shared.NextInt64(1, long.MaxValue),
             Mark = log.Mark,
+            FeatureLevel = seed.Applier.Store.Quotas.IsEmpty ? FeatureTable.BaseLevel : QuotaRequest.Level,
         };
         transaction.Step(() => MetadataFile.Write(DiskFileSystem.Instance, paths.Member, metadata));
         var keys = seed.Applier.Store.View.KeyCount;

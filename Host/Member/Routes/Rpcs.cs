@@ -68,6 +68,10 @@ internal static class Rpcs
 
     public static readonly Route UsageTop = Declare(new("/actoretcdpb.Usage/Top", Root));
 
+    public static readonly Route QuotaList = Declare(new("/actoretcdpb.Quota/QuotaList", Root));
+    public static readonly Route QuotaSet = Declare(new("/actoretcdpb.Quota/QuotaSet", Root, Administration) { NeedsCurrentUsers = true });
+    public static readonly Route QuotaDelete = Declare(new("/actoretcdpb.Quota/QuotaDelete", Root, Administration) { NeedsCurrentUsers = true });
+
     public static readonly Route StandbyStatus = Declare(new("/actoretcdpb.Standby/Status", Root) { RespondsEarly = true });
     public static readonly Route StandbyPromote = Declare(new("/actoretcdpb.Standby/Promote", Root, Administration) { NeedsCurrentUsers = true });
     public static readonly Route StandbyAbort = Declare(new("/actoretcdpb.Standby/Abort", Root, Administration) { NeedsCurrentUsers = true });

@@ -168,6 +168,7 @@ internal sealed partial class StandbyFollower(
             RepeatAsync(Following, FollowAsync, Tick, isDue: null, token),
             RepeatAsync("following compactions", FollowCompactionAsync, SyncInterval, () => _isContinuous, token),
             RepeatAsync("copying leases", FollowLeasesAsync, SyncInterval, () => _isContinuous && node.Standby is { Phase: StandbyPhase.Following }, token),
+            RepeatAsync("copying quotas", limit => SyncQuotasAsync(attempt: 0, limit), SyncInterval, () => _isContinuous && node.Standby is { Phase: StandbyPhase.Following }, token),
             RepeatAsync("copying users", FollowUsersAsync, Tick, AreUsersDue, token),
             RepeatAsync("copying passwords", limit => SyncUsersAsync(fromSnapshot: true, limit), SlowRetryInterval, ArePasswordsDue, token),
             settings.CheckInterval > TimeSpan.Zero

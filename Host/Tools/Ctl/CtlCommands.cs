@@ -99,6 +99,7 @@ internal static class CtlCommands
             new("disarm", "Clears all alarms.", MaintenanceCommands.DisarmAsync),
             new("list", "Lists all alarms.", MaintenanceCommands.AlarmsAsync)),
         new("top [prefix]", "Shows usage by key prefix and by client.", TopCommand.RunAsync, TopCommand.Flags) { Description = TopCommand.Description, YieldsPrefixes = true },
+        QuotaCommands.Group(),
         new("defrag", "Reclaims unused disk space on the endpoints.", MaintenanceCommands.DefragAsync, MaintenanceCommands.DefragFlags),
         new("move-leader <memberID>", "Transfers leadership to another member.", MaintenanceCommands.MoveLeaderAsync),
         CtlCommand.Group("snapshot", "Manages snapshots.",

@@ -58,6 +58,11 @@ internal static class SnapshotRestore
             using var snapshot = source is null ? OpenSnapshot(options) : null;
             log?.Write(LogSeverity.Info, Caller, "restoring snapshot", places);
             var applier = snapshot is null ? Salvage(source!, import, options.SkipHashCheck, log) : import.Load(snapshot, members, V2State.Initial);
+            if (snapshot is not null)
+            {
+                applier.Store.SetQuotas(snapshot.ReadQuotas());
+            }
+
             var seed = MemberSeed.OfNewCluster(self, options.Name, members, applier, options.RevisionBump);
             LogMembers(seed.Members, self, log);
             return seed;

@@ -54,6 +54,9 @@ public sealed class FormerMessagesSpec : LongTimeoutTestKit
         new StandbyRequest.AbortPromotion(11),
         new StandbyRequest.CompletePromotion(11, 5),
         new StandbyRequest.ForcePromotion(11, 1000),
+        new StandbyRequest.Quotas(11, [new PrefixQuota("a/", 1, 2, 3)]),
+        new QuotaRequest.SetQuota(new PrefixQuota("a/", 1, 2, 3)),
+        new QuotaRequest.DeleteQuota("a/"),
     ];
 
     internal static readonly RaftCommand[] Commands = [.. ((IEnumerable<object[]>)CommandCodecSpec.Commands).Select(row => (RaftCommand)row[0]), .. MoreCommands];

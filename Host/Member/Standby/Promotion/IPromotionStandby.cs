@@ -50,6 +50,9 @@ internal interface IPromotionStandby
     /// <summary>Copies every lease from behind the attempt's fence. Returns those whose TTL the source did not reveal.</summary>
     Task<IReadOnlyList<LeaseId>> CopyLeasesAsync(ulong attempt, CancellationToken cancellationToken);
 
+    /// <summary>Copies the prefix quotas, which cannot change behind the fence.</summary>
+    Task CopyQuotasAsync(ulong attempt, CancellationToken cancellationToken);
+
     /// <summary>Returns the revision at which the hashes of both sides are equal, or fails.</summary>
     Task<long> VerifyAsync(CancellationToken cancellationToken);
 

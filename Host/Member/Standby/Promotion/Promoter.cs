@@ -313,6 +313,8 @@ internal sealed partial class Promoter(IPromotionStandby standby, IPromotionSour
             await client.ReportAsync(Kind.Warning, DescribeUnknownTtls(unknown)).ConfigureAwait(false);
         }
 
+        await standby.CopyQuotasAsync(attempt, cancellationToken).ConfigureAwait(false);
+
         // Older versions of etcd omit the deletes of their compact revision from a watch that lags, and report nothing.
         bool verifies = trusted is not { } revision || await standby.IsSourceCompactedAsync(revision, cancellationToken).ConfigureAwait(false);
         if (verifies && await standby.VerifyAsync(cancellationToken).ConfigureAwait(false) != drained)

@@ -113,6 +113,9 @@ internal sealed class StandbyCluster(IStandbyNode node, StandbyFollower follower
     public Task<IReadOnlyList<LeaseId>> CopyLeasesAsync(ulong attempt, CancellationToken cancellationToken)
         => RetryAsync(() => follower.SyncLeasesAsync(attempt, cancellationToken), cancellationToken);
 
+    public Task CopyQuotasAsync(ulong attempt, CancellationToken cancellationToken)
+        => RetryAsync(() => follower.SyncQuotasAsync(attempt, cancellationToken), cancellationToken);
+
     public async Task<long> VerifyAsync(CancellationToken cancellationToken)
     {
         for (int attempt = 1; ; attempt++)

@@ -1,6 +1,7 @@
 using System.Buffers;
 using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Member.Routes;
+using ActorEtcd.Host.Protos.Actoretcdpb;
 using ActorEtcd.Host.Server.Api.Auth;
 using ActorEtcd.Host.Server.Api.Grpc;
 using ActorEtcd.Host.Server.Observability.Audit;
@@ -43,7 +44,7 @@ internal static class RpcDetails
         var status = failure switch
         {
             GrpcStatusException known => known.Status,
-            EtcdException known => EtcdErrors.Of(known.Error),
+            EtcdException known => EtcdErrors.Of(known),
             OperationCanceledException or IOException => GrpcStatus.Canceled,
             _ => new GrpcStatus(StatusCode.Internal, "internal error"),
         };
@@ -148,6 +149,8 @@ internal static class RpcDetails
         nameof(Rpcs.RoleDelete) => Etcd.AuthRoleDeleteRequest.Parser,
         nameof(Rpcs.RoleGrantPermission) => Etcd.AuthRoleGrantPermissionRequest.Parser,
         nameof(Rpcs.RoleRevokePermission) => Etcd.AuthRoleRevokePermissionRequest.Parser,
+        nameof(Rpcs.QuotaSet) => QuotaSetRequest.Parser,
+        nameof(Rpcs.QuotaDelete) => QuotaDeleteRequest.Parser,
         nameof(Rpcs.Lock) => Locks.LockRequest.Parser,
         nameof(Rpcs.Unlock) => Locks.UnlockRequest.Parser,
         nameof(Rpcs.Campaign) => Election.CampaignRequest.Parser,
@@ -190,6 +193,11 @@ internal static class RpcDetails
                 details.Add(("role", revoke.Role));
                 keys.Add(new("revoke", revoke.Key.Memory, revoke.RangeEnd.Memory));
                 break;
+            case QuotaSetRequest set:
+                details.AddRange(("max_bytes", set.MaxBytes), ("max_keys", set.MaxKeys), ("max_rate", set.MaxRate));
+                keys.Add(new("quota", set.Prefix.Memory));
+                break;
+            case QuotaDeleteRequest delete: keys.Add(new("quota", delete.Prefix.Memory)); break;
             case Locks.LockRequest request: keys.Add(new("queue", request.Name.Memory, Lease: request.Lease)); break;
             case Locks.LockResponse held: keys.Add(new("put", held.Key.Memory)); break;
             case Locks.UnlockRequest unlock: keys.Add(new("delete", unlock.Key.Memory)); break;

@@ -198,7 +198,7 @@ internal sealed partial class GrpcCall
             case GrpcStatusException failure:
                 return failure.Status;
             case EtcdException refusal:
-                return EtcdErrors.Of(refusal.Error);
+                return EtcdErrors.Of(refusal);
             case CorruptedDataException corruption:
                 logger.LogError(corruption, "{Method} read corrupt data", _method.Path);
                 return EtcdErrors.Of(EtcdError.Corrupt);

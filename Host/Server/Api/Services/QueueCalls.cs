@@ -39,7 +39,7 @@ internal static class QueueCalls
         }
         catch (EtcdException failure)
         {
-            throw Failure(EtcdErrors.Of(failure.Error).Message);
+            throw Failure(EtcdErrors.Of(failure).Message);
         }
     }
 }

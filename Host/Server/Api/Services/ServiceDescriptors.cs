@@ -30,6 +30,7 @@ internal static class ServiceDescriptors
         Lock,
         Election,
         UsageTop.File,
+        Proto.Actoretcdpb.QuotaReflection.Descriptor,
         Proto.Actoretcdpb.StandbyReflection.Descriptor,
         Proto.Health.HealthReflection.Descriptor,
         Proto.ReflectionV1.ReflectionReflection.Descriptor,

@@ -40,6 +40,7 @@ internal sealed class UsageService(EtcdNode node, ResponseHeaders headers, SizeC
             response.SizesAgeSeconds = (long)age.TotalSeconds;
             response.SizesTruncated = found.IsTruncated;
             response.Expanded.AddRange(found.Expanded.Select(static level => ByteString.CopyFrom(level.Span)));
+            response.Quotas.AddRange(QuotaService.StatusOf(node).Where(quota => quota.Prefix.Span.StartsWith(prefix.Span) || prefix.Span.StartsWith(quota.Prefix.Span)));
         }
 
         tables.Add(meter);

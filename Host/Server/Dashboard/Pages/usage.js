@@ -48,6 +48,7 @@ function view(usage, query) {
     table('Prefix', prefixColumns, usage.prefixes, query, row => prefixName(row, query), total.live_bytes + total.history_bytes),
     h('p.note', null, 'Live and history bytes both count against the quota. Compaction frees history.',
       usage.sizes_age_seconds > 0 && ` Sizes are ${usage.sizes_age_seconds} s old.`),
+    h('div', null, usage.quotas && [h('h2', null, 'Fullest quotas'), quotaTable(usage.quotas, query)]),
     h('div.columns.clients', null,
       h('section', null, h('h2', null, 'By user'), table('User', clientColumns, usage.users, query, row => clientName(row, 'anonymous'))),
       h('section', null, h('h2', null, 'By address'), table('Address', clientColumns, usage.addresses, query, row => clientName(row, 'local')))),
@@ -72,6 +73,19 @@ function prefixName(row, query) {
 }
 
 const clientName = (row, unnamed) => row.name ? stored(show(fromText(row.name))) : h('em.note', null, unnamed);
+
+function quotaTable(quotas, query) {
+  const against = (field, format) => quota => format(quota[field]) + (quota[`max_${field}`] ? ` of ${format(quota[`max_${field}`])}` : '');
+  const columns = [['Bytes', against('bytes', size)], ['Keys', against('keys', count)], ['History', against('history_bytes', size)],
+    ['Max rate', quota => quota.max_rate ? `${count(quota.max_rate)}/s` : '\u2013']];
+  return h('div.scroll', { tabindex: 0, role: 'region', 'aria-label': 'Quotas' }, h('table.usage', null,
+    h('thead', null, h('tr', null, h('th', { scope: 'col' }, 'Prefix'), h('th', { scope: 'col' }, 'Use'),
+      columns.map(([title]) => h('th.number', { scope: 'col' }, title)))),
+    h('tbody', null, quotas.map(quota => h('tr', { 'data-key': `quota ${quota.prefix}` },
+      h('th', { scope: 'row' }, prefixName(quota, query)),
+      h('td.share', null, h('meter', { min: 0, max: 1, value: String(quota.use_ratio), 'aria-label': 'use of the nearest limit' })),
+      columns.map(([title, text]) => h('td.number', { 'data-name': title }, text(quota))))))));
+}
 
 /** With `bytes`, a bar shows each row's share of them. */
 function table(heading, columns, { rows, other, total }, query, nameOf, bytes) {

@@ -16,6 +16,10 @@ internal static class TopText
     public static string Of(UsageReport report, string order, int limit, Func<CtlTable, string> draw)
     {
         List<CtlTable> tables = [PrefixTable(report, report.Prefixes(order, limit))];
+        if (report.Sizes.Quotas.Count > 0)
+        {
+            tables.Add(Quotas(QuotaRows.Fullest(report.Sizes.Quotas, limit)));
+        }
 
         // Without auth the table would only repeat the total.
         if (report.Responses.Any(static response => response.Users.Rows.Any(static row => !row.Name.IsEmpty)))
@@ -26,6 +30,9 @@ internal static class TopText
         tables.Add(ClientTable("address", "(local)", report.Addresses(order, limit)));
         return Summary(report) + string.Concat(tables.Select(table => "\n" + draw(table)));
     }
+
+    public static CtlTable Quotas(IEnumerable<QuotaStatus> quotas)
+        => new(["use", "bytes", "keys", "history", "max rate", "quota"], [.. quotas.Select(QuotaCells)]);
 
     /// <summary>Aligns the columns without borders. The name comes last, so a long one displaces nothing.</summary>
     public static string Columns(CtlTable table)
@@ -73,6 +80,16 @@ internal static class TopText
     private static string[] PrefixCells(UsageRow row, string name, bool hasSize) => hasSize
         ? [Size(row.LiveBytes), Size(row.HistoryBytes), Count(row.Keys), Rate(row.RequestsPerSecond), Count(row.Watchers), name]
         : ["-", "-", "-", Rate(row.RequestsPerSecond), Count(row.Watchers), name];
+
+    private static string[] QuotaCells(QuotaStatus quota) =>
+    [
+        $"{Count((long)Math.Round(100 * QuotaRows.UseOf(quota), 6))}%",
+        Size(quota.Bytes) + (quota.MaxBytes > 0 ? $" of {Size(quota.MaxBytes)}" : ""),
+        Count(quota.Keys) + (quota.MaxKeys > 0 ? $" of {Count(quota.MaxKeys)}" : ""),
+        Size(quota.HistoryBytes) + (quota.MaxHistoryBytes > 0 ? $" of {Size(quota.MaxHistoryBytes)}" : ""),
+        quota.MaxRate > 0 ? $"{Count(quota.MaxRate)}/s" : "-",
+        Name(quota.Prefix),
+    ];
 
     private static string[] ClientCells(UsageRow row, string name)
         => [Rate(row.RequestsPerSecond), Size(row.ReceivedBytesPerSecond), Size(row.SentBytesPerSecond), Count(row.Watchers), name];

@@ -54,7 +54,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: More than 5% of the requests to {{ $labels.job }} fail.
-          description: The cluster is overloaded, out of space, or has no stable leader.
+          description: The cluster is overloaded, out of space, or has no stable leader, or a prefix quota refuses a tenant.
       - alert: ActorEtcdClientOverBudget
         expr: sum by (job, instance) (rate(actor_etcd_client_refusals_total{job=~".*etcd.*"}[5m])) > 0
         for: 10m
@@ -90,6 +90,13 @@ groups:
         annotations:
           summary: "{{ $labels.job }} uses more than 95% of its quota."
           description: Puts are rejected at 100%. Delete keys and compact, or raise --quota-backend-bytes.
+      - alert: ActorEtcdPrefixQuotaNearlyFull
+        expr: max by (job) (actor_etcd_prefix_quota_max_use_ratio{job=~".*etcd.*"}) > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: A prefix in {{ $labels.job }} uses more than 80% of its quota.
+          description: Find it with 'etcdctl quota list'. Delete its keys or raise its limits; if its history is full, compact.
       - alert: ActorEtcdAlarmActive
         expr: max by (job, alarm_type) (etcd_debugging_server_alarms{job=~".*etcd.*"}) > 0
         for: 1m

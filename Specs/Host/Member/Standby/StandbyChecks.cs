@@ -60,7 +60,7 @@ internal static class StandbyChecks
 
     public static async Task<double> MetricAsync(this MemberProcess member, string name)
     {
-        var prefix = $"actor_etcd_standby_{name} ";
+        var prefix = name.StartsWith("actor_etcd_", StringComparison.Ordinal) ? $"{name} " : $"actor_etcd_standby_{name} ";
         var lines = (await Http.GetStringAsync(new Uri($"http://{member.Endpoint}/metrics"))).Split('\n');
         return double.Parse(lines.Single(line => line.StartsWith(prefix, StringComparison.Ordinal))[prefix.Length..], CultureInfo.InvariantCulture);
     }

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Specs.Support;
@@ -73,6 +74,8 @@ public abstract class DashboardSpec(Browser browser, Desk desk) : IClassFixture<
             return;
         }
 
+        await desk.Server.Channel.UntilDoneAsync(QuotaMethods.Set, new() { Prefix = ByteString.CopyFromUtf8("/usage/"), MaxKeys = 4 });
+        await Expect(page.Locator("[aria-label=Quotas] td[data-name=Keys]")).ToHaveTextAsync("3 of 4");
         await page.GetByRole(AriaRole.Link, new() { Name = Name, Exact = true }).ClickAsync();
         await Expect(page.GetByRole(AriaRole.Link, new() { Name = Name + "b", Exact = true })).ToBeVisibleAsync();
         await Expect(page.Locator("tr.total td[data-name=Keys]")).ToHaveTextAsync("2");

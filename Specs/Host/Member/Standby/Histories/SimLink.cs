@@ -137,10 +137,14 @@ internal sealed class SimLink(StandbyHistory world, SimMember member) : ISourceC
                 Rpc.DowngradeRequest { Action: Rpc.DowngradeRequest.Types.DowngradeAction.Validate, Version: "3.4.0" } => Source.IsOld
                     ? throw new GrpcCallException(StatusCode.InvalidArgument, "etcdserver: invalid downgrade target version")
                     : new Rpc.DowngradeResponse(),
-                StandbyStatusRequest when Source.IsBehindProxy => throw new GrpcCallException(StatusCode.PermissionDenied, "no route"),
+                StandbyStatusRequest or QuotaListRequest when Source.IsBehindProxy => throw new GrpcCallException(StatusCode.PermissionDenied, "no route"),
                 StandbyStatusRequest => view.Standby is { } standby
                     ? new StandbyStatusResponse { Phase = standby.IsActive ? "following" : "promoted" }
                     : throw new GrpcCallException(StatusCode.Unimplemented, "unknown service"),
+                QuotaListRequest => new QuotaListResponse
+                {
+                    Quotas = { view.Quotas.Limits.Select(static quota => new QuotaStatus { Prefix = ByteString.CopyFrom(quota.Prefix.Span), MaxKeys = quota.KeysMax }) },
+                },
                 Rpc.AlarmRequest => new Rpc.AlarmResponse
                 {
                     Alarms = { state.Alarms.Select(static alarm => new Rpc.AlarmMember { MemberID = alarm.Member.Value, Alarm = (Rpc.AlarmType)alarm.Alarm }) },

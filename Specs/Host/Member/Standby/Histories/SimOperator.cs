@@ -98,12 +98,14 @@ internal sealed class SimOperator(StandbyHistory world, SimMember member) : IPro
         // Nothing reveals what happens to a source after its last response.
         var isUnknowable = SawFenceAt is { } seen ? seen != Source.Disarms : Source.Disarms > 0 && Said("could not check");
         world.Require(Options.Force || IsDetaching || !_isRefused, "promotion goes on after a refused login", Cluster.Name);
+        world.Require(QuotaModel.Miscounted(Cluster.Data.Apply().View) is null, "quota use differs from a recount", Cluster.Name);
         long[] lengthened = [.. Cluster.Data.Applier.Leases.Records.Where(static lease => lease.TtlSeconds == StandbyLeases.PlaceholderTtlSeconds).Select(static lease => lease.Id.Value)];
         _atPromotion = (loss, Source.IsFenced, isUnknowable, Source == world.Source ? lengthened : []);
         if (!Options.Force && !IsDetaching && !isUnknowable)
         {
             world.Require(loss.Length == 0, loss.StartsWith("leases", StringComparison.Ordinal) ? "promotion changes a lease" : "promotion loses writes", loss);
             world.Require(Source.IsFenced, "both sides accept writes", Cluster.Name);
+            world.Require(Source.IsBehindProxy || Cluster.View.Quotas.Digest == Source.View.Quotas.Digest, "promotion changes a quota", Cluster.Name);
         }
     }
 

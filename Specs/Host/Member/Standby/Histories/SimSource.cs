@@ -68,6 +68,7 @@ internal sealed class SimSource(StandbyHistory world) : SimCluster("source", wor
                 break;
             case < 19:
                 Grant(lease);
+                Write(lease == 1 ? new QuotaRequest.DeleteQuota("k") : new QuotaRequest.SetQuota(new("k", KeysMax: 100 + _values)), Now.Keys, Now.Ttls);
                 break;
             default:
                 // etcd lets this through its alarms, which is why users are not copied from behind the fence.

@@ -192,6 +192,8 @@ internal sealed class PromotionModel
 
         public Task<IReadOnlyList<LeaseId>> CopyLeasesAsync(ulong attempt, CancellationToken cancellationToken) => AtSourceAsync<IReadOnlyList<LeaseId>>(static () => []);
 
+        public Task CopyQuotasAsync(ulong attempt, CancellationToken cancellationToken) => AtSourceAsync(static () => true);
+
         public Task<long> VerifyAsync(CancellationToken cancellationToken)
             => model.LacksDelete ? throw new PromotionException("the hashes differ") : CatchUpAsync(cancellationToken);
 

@@ -1,0 +1,96 @@
+using System.Runtime.CompilerServices;
+using ActorEtcd.Apply;
+using ActorEtcd.Auth;
+using ActorEtcd.Messages;
+using ActorEtcd.Requests;
+using ActorEtcd.Store;
+
+namespace ActorEtcd.Client;
+
+/// <summary>Prefix quotas: their commands, what a write is charged on admission, and whose turn a request waits for.</summary>
+public sealed partial class EtcdNode
+{
+    private readonly ConditionalWeakTable<AuthUser, SemaphoreSlim> _userTurns = [];
+    private Func<long>? _historyLimit;
+
+    /// <inheritdoc cref="RequestCounters.QuotaRefusals"/>
+    internal long QuotaRefusals => _running.Counters.QuotaRefusals;
+
+    /// <summary>
+    /// The history that each quota may have: the store's free space, so that it leaves as much as it takes. A node that compacts near its
+    /// quota has no limit, which would keep it from getting there.
+    /// </summary>
+    internal long HistoryLimit() => Settings.AutoCompaction.CompactsNearQuota ? long.MaxValue : Math.Max(1, Settings.QuotaBytes - LiveBytesOf(View));
+
+    /// <summary>The caller must have validated the quota and checked for root, because even a refused command ends the rollback window.</summary>
+    internal ValueTask<OpResult> ChangeQuotaAsync(QuotaRequest request, Credentials credentials) => SubmitAsync(request, credentials);
+
+    private PendingCommand PendingOf(ulong requestId, RaftCommand command, ReadOnlyMemory<byte> payload, Caller? caller)
+    {
+        var (view, isReserved) = (View, IsReserved(command));
+        if (view.Quotas.IsEmpty || isReserved)
+        {
+            return new PendingCommand(requestId, payload) { IsReserved = isReserved, Caller = caller };
+        }
+
+        // Apply will refuse a write without permission. It must neither use up another tenant's rate nor learn of its quota.
+        var auth = Auth;
+        var requester = auth.IsEnabled ? CommandCodec.RequesterOf(payload) : null;
+        var charges = command is RequestOp op && AuthGuard.CheckRead(auth, requester, op) == EtcdError.None ? ChargesOf(view, op) : [];
+        return new TenantCommand(requestId, payload, charges, _historyLimit ??= HistoryLimit, Members.Members.Count)
+        {
+            User = auth.IsEnabled ? requester?.User ?? string.Empty : null,
+            Caller = caller,
+        };
+    }
+
+    private KeyValuePair<QuotaAccount, long>[] ChargesOf(StoreView view, RequestOp request)
+    {
+        if (request is PutRequest put && view.Quotas.Innermost(put.Key.Span) is var only && only?.Parent is null)
+        {
+            return only is null ? [] : [new(only, SizeOf(view, put))];
+        }
+
+        Dictionary<QuotaAccount, long> charges = [];
+        AddCharges(view, request, charges);
+        return [.. charges];
+    }
+
+    private void AddCharges(StoreView view, RequestOp request, Dictionary<QuotaAccount, long> charges)
+    {
+        if (request is TxnRequest txn)
+        {
+            foreach (var operation in txn.Success.Concat(txn.Failure))
+            {
+                AddCharges(view, operation, charges);
+            }
+        }
+        else if (request is PutRequest put && view.Quotas.Innermost(put.Key.Span) is { } innermost)
+        {
+            charges[innermost] = charges.GetValueOrDefault(innermost) + SizeOf(view, put);
+            for (var outer = innermost.Parent; outer is not null; outer = outer.Parent)
+            {
+                charges.TryAdd(outer, 0);
+            }
+        }
+    }
+
+    // A put that keeps the value is small, but stores the value again.
+    private long SizeOf(StoreView view, PutRequest put) => PrefixQuota.SizeOf(
+        put.Key.Length,
+        put.IgnoreValue ? ReadIntact(view, put.Key, static (view, key) => view.TryGet(key, 0, out var record) ? record.Length : 0) : put.Value.Length);
+
+    /// <summary>Queues expensive work by user in a cluster with quotas, and otherwise by connection.</summary>
+    private async ValueTask<T> RunInTurnAsync<T>(SemaphoreSlim slots, Credentials credentials, IRemoteCaller? caller, Func<ValueTask<T>> work)
+    {
+        if (caller is not null && !View.Quotas.IsEmpty
+            && await IdentifyAsync(credentials).ConfigureAwait(false) is { } requester && Auth.FindUser(requester.User) is { } user)
+        {
+            caller = new UserCaller(_userTurns.GetValue(user, static _ => new SemaphoreSlim(LargeReadsMax)), caller.CancellationToken);
+        }
+
+        return await slots.RunInTurnAsync(caller, work).ConfigureAwait(false);
+    }
+
+    private sealed record UserCaller(SemaphoreSlim? Turns, CancellationToken CancellationToken) : IRemoteCaller;
+}

@@ -1,0 +1,53 @@
+using ActorEtcd.Messages;
+
+namespace ActorEtcd.Store;
+
+/// <summary>A prefix quota and its use. The store changes it after each whole request; other threads read the newest value of each number.</summary>
+internal sealed class QuotaAccount
+{
+    private long _bytes;
+    private long _keys;
+    private long _historyBytes;
+    private long _ownHistoryBytes;
+
+    public QuotaAccount(PrefixQuota quota, QuotaAccount? parent, QuotaUse use, QuotaMeter meter)
+    {
+        (Quota, Parent, Meter) = (quota, parent, meter);
+        (_bytes, _keys, _historyBytes) = use;
+        _ownHistoryBytes = use.HistoryBytes;
+        parent?._ownHistoryBytes -= use.HistoryBytes;
+    }
+
+    public PrefixQuota Quota { get; }
+
+    /// <summary>The quota of the next shorter prefix of this one.</summary>
+    public QuotaAccount? Parent { get; }
+
+    public QuotaMeter Meter { get; }
+
+    /// <summary>Of all keys under the prefix.</summary>
+    public QuotaUse Use => new(Volatile.Read(ref _bytes), Volatile.Read(ref _keys), Volatile.Read(ref _historyBytes));
+
+    /// <summary>Without the history under nested quotas, so that one of them cannot use up the share of its neighbours.</summary>
+    public long OwnHistoryBytes => Volatile.Read(ref _ownHistoryBytes);
+
+    /// <summary>Counts a change of keys whose innermost quota this is.</summary>
+    public void Add(QuotaUse change)
+    {
+        _ownHistoryBytes += change.HistoryBytes;
+        for (var account = this; account is not null; account = account.Parent)
+        {
+            account._bytes += change.Bytes;
+            account._keys += change.Keys;
+            account._historyBytes += change.HistoryBytes;
+        }
+    }
+
+    /// <summary>Null unless the change raises a number and leaves it above its limit.</summary>
+    public EtcdException? RefusalOf(QuotaUse change)
+        => Exceeds(_bytes, change.Bytes, Quota.BytesMax) ? Quota.Refusal(EtcdError.PrefixQuotaExceeded, $"{Quota.BytesMax} bytes")
+            : Exceeds(_keys, change.Keys, Quota.KeysMax) ? Quota.Refusal(EtcdError.PrefixQuotaExceeded, $"{Quota.KeysMax} keys")
+            : null;
+
+    private static bool Exceeds(long used, long growth, long limit) => limit > 0 && growth > 0 && used + growth > limit;
+}

@@ -1,0 +1,21 @@
+namespace ActorEtcd.Store;
+
+/// <summary>What this member has admitted under one prefix quota. Not replicated. Single owner: the request batcher.</summary>
+internal sealed class QuotaMeter
+{
+    private double _tokens = double.PositiveInfinity;
+    private TimeSpan _filledAt;
+
+    /// <summary>Of puts that are admitted and not applied yet.</summary>
+    public long PendingBytes { get; set; }
+
+    /// <summary>Refills the token bucket, which holds one second of the rate.</summary>
+    public bool HasToken(long rate, TimeSpan now)
+    {
+        _tokens = rate == 0 ? double.PositiveInfinity : Math.Min(rate, _tokens + ((now - _filledAt).TotalSeconds * rate));
+        _filledAt = now;
+        return _tokens >= 1;
+    }
+
+    public void TakeToken() => _tokens--;
+}

@@ -1,0 +1,208 @@
+using ActorEtcd.Auth;
+using ActorEtcd.Client;
+using ActorEtcd.Log;
+using ActorEtcd.Messages;
+using ActorEtcd.Raft;
+using ActorEtcd.Requests;
+using ActorEtcd.Specs.Actors.Apply;
+using ActorEtcd.Specs.Actors.Client;
+using ActorEtcd.Specs.Support;
+using Akka.TestKit;
+using Xunit;
+
+namespace ActorEtcd.Specs.Actors.Requests;
+
+/// <summary>A node's write path and request batcher in virtual time. The spec plays Raft. Users a and b own the prefixes a/ and b/.</summary>
+public sealed class TenantAdmissionSpec : LongTimeoutTestKit
+{
+    private const int StoreBytes = 4 << 20;
+
+    private static readonly RequestSettings Settings = RequestSettings.For(TimeSpan.FromSeconds(1)) with { PendingMax = 2000 };
+
+    private readonly Queue<ReadOnlyMemory<byte>> _proposed = new();
+    private readonly TestProbe _raft;
+    private readonly TestActorRef<RequestBatcherActor> _requests;
+    private readonly EdgeNode _edge;
+
+    public TenantAdmissionSpec()
+        : base(VirtualTimeScheduler.Config)
+    {
+        _raft = CreateTestProbe();
+        _requests = ActorOfAsTestActorRef<RequestBatcherActor>(RequestBatcherActor.Props(Settings, new RequestCounters(), appliedIndex: 0));
+        _requests.Tell(new UseRaft(_raft));
+        _edge = new EdgeNode(_requests, static settings => settings with { QuotaBytes = StoreBytes });
+        foreach (var user in (string[])["root", "a", "b"])
+        {
+            _edge.Store.Apply(
+                new AuthRequest.UserAdd(user, "", HasNoPassword: true),
+                new AuthRequest.RoleAdd(user),
+                new AuthRequest.RoleGrantPermission(user, new Permission(PermissionType.ReadWrite, $"{user}/", $"{user}0")),
+                new AuthRequest.UserGrantRole(user, user));
+        }
+
+        _edge.Store.Apply(new AuthRequest.Enable());
+        Limit(new("a/"), new("b/"));
+    }
+
+    [Fact]
+    public async Task Rate_allows_a_burst_of_one_second_refills_and_spares_deletes_and_neighbours()
+    {
+        Limit(new PrefixQuota("a/", RateMax: 10), new PrefixQuota("a/k"));
+        Advance(TimeSpan.FromMinutes(1));
+        Assert.Equal(10, await PassedAsync(Puts("a", 30)));
+        var refusal = await Assert.ThrowsAsync<EtcdException>(() => _edge.Node.TxnAsync(new([], [], [new TxnRequest([], [new PutRequest("a/k", "")], [])]), As("a")).AsTask());
+        Assert.Equal((EtcdError.TooManyRequests, "prefix \"a/\" is limited to 10 writes per second"), (refusal.Error, refusal.Reason));
+        Assert.Equal(31, await PassedAsync([.. Puts("b", 30), _edge.Node.DeleteRangeAsync(new("a/k"), As("a")).AsTask()]));
+        Advance(TimeSpan.FromSeconds(0.5));
+        Assert.Equal(5, await PassedAsync(Puts("a", 30)));
+    }
+
+    [Fact]
+    public async Task Write_without_permission_neither_uses_the_rate_nor_learns_of_the_quota()
+    {
+        Limit(new PrefixQuota("a/", BytesMax: 100, RateMax: 1));
+        var foreign = Puts("b", 5, new PutRequest("a/k", new byte[200]));
+        Assert.Equal(1, await PassedAsync([.. foreign, .. Puts("a", 1)]));
+        Assert.All(foreign, static put => Assert.Equal("etcd error: PermissionDenied", put.Exception!.InnerException!.Message));
+    }
+
+    [Fact]
+    public async Task Embedding_application_is_limited_like_any_client()
+    {
+        Limit(new PrefixQuota("a/", KeysMax: 1, RateMax: 2));
+        Task[] puts = [.. Enumerable.Range(0, 3).Select(key => _edge.Node.PutAsync(new PutRequest($"a/{key}", ""), Credentials.Internal).AsTask())];
+        Assert.Equal(1, await PassedAsync(puts));
+        Assert.Equal([EtcdError.PrefixQuotaExceeded, EtcdError.TooManyRequests], puts[1..].Select(static put => ((EtcdException)put.Exception!.InnerException!).Error));
+    }
+
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(200, false)]
+    [InlineData(200, true)]
+    public async Task Key_that_is_rewritten_without_end_leaves_half_of_the_store_to_the_others_until_a_compaction(int concurrent, bool keepsValue)
+    {
+        Limit(new("a/"), new("a/k"), new("b/"));
+        var large = new PutRequest("a/k", new byte[50_000]);
+        await PassedAsync(Puts("a", 1, large));
+        for (var sent = 0; sent < 600; sent += concurrent)
+        {
+            await PassedAsync(Puts("a", concurrent, keepsValue ? new PutRequest("a/k", "", IgnoreValue: true) : large));
+        }
+
+        Assert.InRange(_edge.Node.View.Size.LiveBytes, 0.45 * StoreBytes, 0.52 * StoreBytes);
+        Assert.Equal(EtcdError.PrefixQuotaExceeded, (await Assert.ThrowsAsync<EtcdException>(() => Puts("a", 1, large)[0])).Error);
+        Assert.Equal(10, await PassedAsync([.. Puts("b", 5, large with { Key = "b/k" }), .. Puts("a", 5, large with { Key = "a/other" })]));
+
+        _edge.Store.Apply(new CompactionRequest(_edge.Store.Store.Revision));
+        _edge.Store.Store.CompactSlice(int.MaxValue);
+        _edge.CatchUp();
+        Assert.Equal(1, await PassedAsync(Puts("a", 1, large)));
+    }
+
+    [Fact]
+    public async Task User_that_floods_the_queue_delays_another_by_one_window_and_only_it_is_refused()
+    {
+        var flood = Puts("a", 2 * Settings.PendingMax);
+        var modest = Puts("b", 10);
+
+        Assert.Equal(10, await PassedAsync(modest, entriesMax: UserTurns.WindowCommands + 20));
+        Assert.Equal((Settings.PendingMax + UserTurns.WindowCommands) / 2, await PassedAsync(flood));
+    }
+
+    [Fact]
+    public async Task Commands_that_time_out_or_are_abandoned_return_their_turns_and_bytes()
+    {
+        var lost = Puts("a", 1000);
+        Advance(Settings.RequestTimeout);
+        Assert.Equal(0, await PassedAsync(lost, entriesMax: 0));
+        Assert.Equal(UserTurns.WindowCommands, _proposed.Count);
+        _proposed.Clear();
+        Task[] abandoned = [.. Enumerable.Range(0, 1000).Select(_ => _edge.Node.PutAsync(new PutRequest("a/k", ""), As("a").Until(new CancellationToken(canceled: true))).AsTask())];
+
+        Assert.Equal(1000, await PassedAsync([.. abandoned, .. Puts("a", 1000)]));
+        Assert.Equal(0, _edge.Node.View.Quotas.Accounts[0].Meter.PendingBytes);
+    }
+
+    [Fact]
+    public async Task Large_requests_of_a_user_with_many_connections_take_turns_with_those_of_another()
+    {
+        foreach (var key in Enumerable.Range(0, 2000))
+        {
+            _edge.Store.Store.Put(new PutRequest($"{"ab"[key % 2]}/{key}", ""));
+        }
+
+        _edge.CatchUp();
+        string[] users = [.. Enumerable.Repeat("a", EtcdNode.LargeReadsMax + 20), "b"];
+        Task<OpResult>[] calls =
+        [
+            .. users.Select(user => _edge.Node.TxnAsync(
+                new([], [new PutRequest($"{user}/k", ""), new RangeRequest { Key = $"{user}/", RangeEnd = $"{user}0" }], []), As(user), new Connection()).AsTask()),
+        ];
+
+        // Two run at once. Waiting for both keeps a slow thread from changing the order.
+        for (var turn = 0; !_proposed.Any(static payload => CommandCodec.RequesterOf(payload)!.User == "b"); turn++)
+        {
+            Assert.InRange(turn, 0, EtcdNode.LargeReadsMax);
+            if (_proposed.TryDequeue(out var next))
+            {
+                Commit(next);
+            }
+
+            while (_proposed.Count < 2)
+            {
+                Receive();
+            }
+        }
+
+        Assert.Equal(1, await PassedAsync([calls[^1]]));
+    }
+
+    private static Credentials As(string user) => new(Token: null, user);
+
+    private void Advance(TimeSpan time) => ((TestScheduler)Sys.Scheduler).Advance(time);
+
+    private void Limit(params PrefixQuota[] quotas)
+    {
+        _edge.Store.Store.SetQuotas(quotas);
+        _edge.CatchUp();
+    }
+
+    private Task[] Puts(string user, int count, PutRequest? request = null)
+        => [.. Enumerable.Range(0, count).Select(_ => _edge.Node.PutAsync(request ?? new PutRequest($"{user}/k", ""), As(user)).AsTask())];
+
+    private void Receive() => _raft.ExpectMsg<Propose>().Payloads.ToList().ForEach(_proposed.Enqueue);
+
+    private void Commit(ReadOnlyMemory<byte> payload)
+    {
+        _edge.Store.Apply(new LogEntry(_edge.Store.Index + 1, AppliedStore.Term, EntryKind.Command, payload));
+        var batch = _edge.Store.Apply();
+        _edge.CatchUp();
+        _requests.Tell(new BatchApplied(batch.Index, batch.Outcomes));
+    }
+
+    /// <summary>Commits proposals in order, and counts the requests that succeeded.</summary>
+    private async Task<int> PassedAsync(Task[] requests, int entriesMax = int.MaxValue)
+    {
+        while (_raft.HasMessages || (entriesMax > 0 && _proposed.Count > 0))
+        {
+            if (_raft.HasMessages)
+            {
+                Receive();
+                continue;
+            }
+
+            Commit(_proposed.Dequeue());
+            entriesMax--;
+        }
+
+        await Task.WhenAny(Task.WhenAll(requests)).WaitAsync(TimeSpan.FromSeconds(60));
+        return requests.Count(static request => request.IsCompletedSuccessfully);
+    }
+
+    private sealed class Connection : IRemoteCaller
+    {
+        public SemaphoreSlim? Turns { get; } = new(EtcdNode.LargeReadsMax);
+
+        public CancellationToken CancellationToken => default;
+    }
+}
