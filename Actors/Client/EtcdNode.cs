@@ -99,13 +99,16 @@ public sealed partial class EtcdNode
         return reply.Completion;
     }
 
-    /// <summary>Transfers leadership to a voter, or to the most up-to-date one if the target is none.</summary>
+    /// <summary>Transfers leadership to a voter, or to the best other one if the target is none.</summary>
     /// <returns>Null on success, otherwise the reason for the failure.</returns>
     public async Task<string?> TransferLeadershipAsync(MemberId target, TimeSpan timeout)
     {
         var response = await _running.Actors.Raft.Ask<object>(new TransferLeadership(target), timeout).ConfigureAwait(false);
         return response is LeadershipTransferFailed failed ? failed.Reason.ToString() : null;
     }
+
+    /// <inheritdoc cref="HealthMessage.Stopping"/>
+    internal void DeclineLeadership() => _running.Actors.Raft.Tell(new HealthMessage.Stopping());
 
     /// <summary>Everything replicated at one moment, for an export. Holding it keeps its segments in memory maps.</summary>
     public ValueTask<CapturedState> CaptureStateAsync()

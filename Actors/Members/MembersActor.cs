@@ -8,9 +8,9 @@ namespace ActorEtcd.Members;
 /// <summary>
 /// Probes the peers' liveness, publishes it for the metrics, and notifies removed members.
 /// <code>
-/// Tick                   probes every peer
+/// Tick                   probes every peer, and has Raft check this member's health
 /// ProbeMember            responds with MemberAlive or MemberRemoved
-/// MemberAlive            recorded
+/// MemberAlive            recorded, and reported to Raft
 /// PeerVersion            recorded
 /// PeerDisconnected       marks the peer inactive until it responds again
 /// MemberRemoved          forwarded to the root if it concerns this member and RemovalClaims believes it
@@ -33,6 +33,7 @@ internal sealed class MembersActor : UntypedActor, IWithTimers
 
     private readonly MemberId _self;
     private readonly IQuorumStanding _standing;
+    private readonly IActorRef _raft;
     private readonly Func<MemberTable> _members;
     private readonly RemotePeerDirectory _peers;
     private readonly PeerBook _known;
@@ -50,9 +51,10 @@ internal sealed class MembersActor : UntypedActor, IWithTimers
     private (TimeSpan Previous, TimeSpan Last) _probedAt = (Now, Now);
 
     public MembersActor(
-        MemberId self, Func<MemberTable> members, PeerReachability reachability, PeerBook known, IQuorumStanding standing, TimeSpan electionTimeout)
+        MemberId self, Func<MemberTable> members, PeerReachability reachability, PeerBook known, IQuorumStanding standing, TimeSpan electionTimeout, IActorRef raft)
     {
         _standing = standing;
+        _raft = raft;
         _self = self;
         _reachability = reachability;
         _members = members;
@@ -69,8 +71,8 @@ internal sealed class MembersActor : UntypedActor, IWithTimers
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
     public static Props Props(
-        MemberId self, Func<MemberTable> members, PeerReachability reachability, PeerBook known, IQuorumStanding standing, TimeSpan electionTimeout)
-        => Akka.Actor.Props.Create(() => new MembersActor(self, members, reachability, known, standing, electionTimeout));
+        MemberId self, Func<MemberTable> members, PeerReachability reachability, PeerBook known, IQuorumStanding standing, TimeSpan electionTimeout, IActorRef raft)
+        => Akka.Actor.Props.Create(() => new MembersActor(self, members, reachability, known, standing, electionTimeout, raft));
 
     protected override void PreStart()
     {
@@ -104,6 +106,7 @@ internal sealed class MembersActor : UntypedActor, IWithTimers
     {
         _probedAt = (_probedAt.Last, Now);
         _committed = (_committed.Previous, _committed.Last, _standing.CommitIndex);
+        _raft.Tell(new HealthMessage.Check());
         Publish();
         Probe();
     }
@@ -125,6 +128,7 @@ internal sealed class MembersActor : UntypedActor, IWithTimers
 
     private void Heard(MemberId member, bool isUnready)
     {
+        _raft.Tell(new HealthMessage.PeerResponded(member));
         _ = isUnready ? _unready.Add(member) : _unready.Remove(member);
 
         // etcd counts from the connection, so scripts wait five seconds from then. It was made at some time after the unanswered probe.

@@ -280,7 +280,7 @@ internal sealed class EtcdActor : UntypedActor
             "raft");
         _members = Context.ActorOf(
             MembersActor.Props(
-                _settings.Raft.Id, () => replicated.Members, _settings.Reachability, _settings.Peers, new QuorumStanding(_status), _settings.Raft.ElectionTimeout),
+                _settings.Raft.Id, () => replicated.Members, _settings.Reachability, _settings.Peers, new QuorumStanding(_status), _settings.Raft.ElectionTimeout, _raft),
             MembersActor.Name);
         if (_settings.HasClusterOfMembers && PeersActor.IsPossibleIn(Context.System))
         {

@@ -14,12 +14,12 @@ internal static class Committing
     public static void AppendAndWrite(
         RaftState s, ImmutableArray<LogEntry> entries, long commitIndex, List<RaftEffect> fx)
     {
-        var prevIndex = s.Log.LastIndex;
+        var (prevIndex, prevBytes) = (s.Log.LastIndex, s.Log.SizeBytes);
         s.Log.Append(entries);
         s.Leading?.Pace.Appended(s.Now);
         s.WrittenCommit = commitIndex;
         fx.Add(new RaftEffect.WriteEntries(
-            s.Persist.Request(s.Log.LastIndex, s.Now), prevIndex, entries, commitIndex));
+            s.Persist.Request(s.Log.LastIndex, s.Log.SizeBytes - prevBytes, s.Now), prevIndex, entries, commitIndex));
     }
 
     /// <summary>

@@ -18,6 +18,7 @@ internal static class Durability
 
     public static void Persisted(RaftState s, long sequence, List<RaftEffect> fx)
     {
+        s.Health.Disk.Flushed(s.Now);
         var lastIndex = s.Persist.Acknowledge(sequence, s.Now);
         if (lastIndex > s.Log.DurableIndex)
         {

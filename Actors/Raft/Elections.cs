@@ -18,10 +18,12 @@ internal static class Elections
         }
     }
 
+    /// <summary>A member that follows in memory while its disk hangs would win pre-votes, and then never ask for votes.</summary>
     public static bool MayCampaign(RaftState s) =>
         s.Configuration.IsVoter(s.Id)
         && LogRecovery.Allows(s, s.Term + 1, new LogEnd(s.Log.LastTerm, s.Log.LastIndex))
         && s.Install is not { IsInstalling: true }
+        && !(s.Log.DurableIndex < s.Log.CommitIndex && s.Health.Disk.IsStalled(s.Now))
         && s.Incarnations is not { ConflictWith.IsNone: false }
         && !Membership.HasUnappliedChange(s)
         && (s.Configuration.IsSoleVoter(s.Id) || IsEligible(s, s.Log.LastIndex, s.Log.LastTerm));
@@ -164,6 +166,8 @@ internal static class Elections
 
     public static void OnTimeoutNow(RaftState s, PeerMessage.TimeoutNow m, List<RaftEffect> fx)
     {
+        s.Health.ChosenUntil = m.IsChoice ? s.Now + (Placement.ChoicePeriods * s.Settings.HealthPeriod) : TimeSpan.Zero;
+        s.Health.Priority.TookOver(s.Now);
         if (MayCampaign(s))
         {
             Campaign(s, transfer: true, fx);
@@ -192,6 +196,7 @@ internal static class Elections
         {
             Reads.AbandonRounds(s, s.Leading, fx);
             s.Leading = null;
+            s.Health.ChosenUntil = TimeSpan.Zero;
             s.LeaderHeardAt = s.Now;
             fx.Add(new RaftEffect.StopHeartbeats());
         }

@@ -9,10 +9,15 @@ internal static class Following
     public static void OnHeartbeat(RaftState s, PeerMessage.Heartbeat m, List<RaftEffect> fx)
     {
         Heard(s, m.From, fx);
+        if (!m.IsUnheard)
+        {
+            s.Health.Outage.InContact(s.Now);
+        }
+
         CommitVerified(s, m.CommitIndex, fx);
         Committing.WriteCommitWhenIdle(s, fx);
         fx.Add(new RaftEffect.Send(new PeerMessage.HeartbeatReply(
-            s.Id, m.From, s.Term, s.Log.CommitIndex, m.ReadRound, m.SentAtTicks)));
+            s.Id, m.From, s.Term, s.Log.CommitIndex, m.ReadRound, m.SentAtTicks, s.Health.NextReport(s))));
     }
 
     public static void OnCommitNotice(RaftState s, PeerMessage.CommitNotice m, List<RaftEffect> fx)

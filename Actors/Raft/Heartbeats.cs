@@ -13,10 +13,11 @@ internal static class Heartbeats
             return;
         }
 
+        s.Health.Outage.InContact(s.Now);
         Transferring.FailIfOverdue(s, fx);
         if (!isInGrace)
         {
-            Transferring.TransferIfDiskStalls(s, leading, fx);
+            leading.Placement.Check(s, leading, fx);
         }
 
         if (leading.Reads.Waiting.Count > 0 && s.Log.CommitIndex >= leading.TermStartIndex)
@@ -54,7 +55,7 @@ internal static class Heartbeats
     {
         progress.SentRound = leading.Reads.Current;
         fx.Add(new RaftEffect.Send(new PeerMessage.Heartbeat(
-            s.Id, progress.Id, s.Term, s.Log.CommitIndex, leading.Reads.Current, s.Now.Ticks)));
+            s.Id, progress.Id, s.Term, s.Log.CommitIndex, leading.Reads.Current, s.Now.Ticks, IsUnheard: s.Now - progress.HeardAt >= s.Settings.ElectionTimeout)));
     }
 
     public static void OnReply(
@@ -72,6 +73,20 @@ internal static class Heartbeats
         {
             progress.AcknowledgedRound = m.ReadRound;
             Reads.Complete(s, leading, fx);
+        }
+
+        if (m.Report is { } report)
+        {
+            (progress.Report, progress.ReportedAt) = (report, s.Now);
+            if (report.Received > 0 && report.Received <= s.Log.LastIndex)
+            {
+                progress.Received(report.Received);
+            }
+        }
+        else if (s.Now - progress.ReportedAt >= s.Settings.ElectionTimeout)
+        {
+            // The member may have been rolled back to release 0.2.0.
+            progress.Report = null;
         }
 
         Resume(s, progress, m.CommitIndex, fx);

@@ -26,8 +26,7 @@ internal sealed class Leadership
     /// </summary>
     public long CommitLimit { get; set; }
 
-    /// <summary>The earliest time for another leadership transfer because of a stalled disk.</summary>
-    public TimeSpan NextStallTransferAt { get; set; }
+    public Placement Placement { get; } = new();
 
     /// <summary>
     /// The end of the grace period after CPU starvation, during which silence of peers or disk is ignored. It is renewed only after a

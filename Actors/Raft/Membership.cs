@@ -135,7 +135,7 @@ internal static class Membership
     /// <summary>Has the most up-to-date voter campaign immediately, which saves an election timeout.</summary>
     private static void TransferLeadership(RaftState s, Leadership leading, List<RaftEffect> fx)
     {
-        if (Transferring.BestTarget(s, leading) is { IsNone: false } target)
+        if (leading.Placement.Successor(s, leading, mustBeLongest: true) is { IsNone: false } target)
         {
             fx.Add(new RaftEffect.Send(new PeerMessage.TimeoutNow(s.Id, target, s.Term)));
         }

@@ -53,13 +53,16 @@ internal abstract record PeerMessage(MemberId From, MemberId To, long Term) : IN
         MemberId From, MemberId To, long Term, bool Accepted, long Index, long HintIndex, long HintTerm)
         : PeerMessage(From, To, Term);
 
-    /// <summary><paramref name="SentAtTicks"/> comes back in the reply, for measuring the round trip.</summary>
+    /// <summary>
+    /// <paramref name="SentAtTicks"/> comes back in the reply, for measuring the round trip. <paramref name="IsUnheard"/>: no response of
+    /// the receiver has arrived for an election timeout.
+    /// </summary>
     public sealed record Heartbeat(
-        MemberId From, MemberId To, long Term, long CommitIndex, long ReadRound, long SentAtTicks)
+        MemberId From, MemberId To, long Term, long CommitIndex, long ReadRound, long SentAtTicks, bool IsUnheard = false)
         : PeerMessage(From, To, Term);
 
     public sealed record HeartbeatReply(
-        MemberId From, MemberId To, long Term, long CommitIndex, long ReadRound, long SentAtTicks)
+        MemberId From, MemberId To, long Term, long CommitIndex, long ReadRound, long SentAtTicks, FollowerReport? Report = null)
         : PeerMessage(From, To, Term);
 
     /// <summary>Carries a new commit index when no append does. It has no response.</summary>
@@ -79,8 +82,8 @@ internal abstract record PeerMessage(MemberId From, MemberId To, long Term) : IN
     public sealed record InstallSnapshotReply(MemberId From, MemberId To, long Term, bool Installed, long Index)
         : PeerMessage(From, To, Term);
 
-    /// <summary>Leadership transfer: campaign immediately.</summary>
-    public sealed record TimeoutNow(MemberId From, MemberId To, long Term) : PeerMessage(From, To, Term);
+    /// <summary>Leadership transfer: campaign immediately. <paramref name="IsChoice"/>: an operator has named the receiver.</summary>
+    public sealed record TimeoutNow(MemberId From, MemberId To, long Term, bool IsChoice = false) : PeerMessage(From, To, Term);
 
     /// <summary>
     /// Proposals from a follower's clients. <paramref name="Origin"/> identifies the follower's run and <paramref name="Sequence"/>

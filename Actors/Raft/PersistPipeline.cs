@@ -6,8 +6,12 @@ namespace ActorEtcd.Raft;
 /// </summary>
 internal sealed class PersistPipeline
 {
+    /// <summary>Roughly the memory that a waiting write takes besides its entries.</summary>
+    private const int WriteOverheadBytes = 512;
+
     private readonly Queue<Write> _writes = new();
     private readonly Queue<(long Sequence, PeerMessage Message)> _deferred = new();
+    private (long Sequence, PeerMessage? Message) _lastDeferred;
     private TimeSpan _movedAt;
 
     /// <summary>The number of the newest write asked for.</summary>
@@ -15,6 +19,9 @@ internal sealed class PersistPipeline
 
     /// <summary>Everything up to this number is on disk.</summary>
     public long Acknowledged { get; private set; }
+
+    /// <summary>The memory held by the writes that are not on disk yet.</summary>
+    public long Bytes { get; private set; }
 
     public bool IsIdle => Requested == Acknowledged;
 
@@ -25,10 +32,11 @@ internal sealed class PersistPipeline
     public TimeSpan? WaitingSince => _writes.TryPeek(out var oldest) ? (oldest.At > _movedAt ? oldest.At : _movedAt) : null;
 
     /// <summary>Numbers a write. <paramref name="lastIndex"/> is the last entry that it makes durable, or 0.</summary>
-    public long Request(long lastIndex, TimeSpan now)
+    public long Request(long lastIndex, long bytes, TimeSpan now)
     {
         Requested++;
-        _writes.Enqueue(new Write { Sequence = Requested, LastIndex = lastIndex, At = now });
+        _writes.Enqueue(new Write { Sequence = Requested, LastIndex = lastIndex, At = now, Bytes = bytes + WriteOverheadBytes });
+        Bytes += bytes + WriteOverheadBytes;
         return Requested;
     }
 
@@ -42,7 +50,15 @@ internal sealed class PersistPipeline
     }
 
     /// <summary>Holds the message back until every write asked for so far is on disk.</summary>
-    public void Defer(PeerMessage message) => _deferred.Enqueue((Requested, message));
+    public void Defer(PeerMessage message)
+    {
+        // A leader repeats its question for as long as the disk hangs.
+        if (_lastDeferred != (Requested, message))
+        {
+            _lastDeferred = (Requested, message);
+            _deferred.Enqueue((Requested, message));
+        }
+    }
 
     /// <summary>Notes the acknowledgement and returns the last entry that it made durable, or 0.</summary>
     public long Acknowledge(long sequence, TimeSpan now)
@@ -54,6 +70,7 @@ internal sealed class PersistPipeline
         while (_writes.TryPeek(out var oldest) && oldest.Sequence <= Acknowledged)
         {
             lastIndex = Math.Max(lastIndex, oldest.LastIndex);
+            Bytes -= oldest.Bytes;
             _writes.Dequeue();
         }
 
@@ -84,5 +101,7 @@ internal sealed class PersistPipeline
         public required long LastIndex { get; set; }
 
         public required TimeSpan At { get; init; }
+
+        public required long Bytes { get; init; }
     }
 }

@@ -2,7 +2,7 @@ namespace ActorEtcd.Raft;
 
 /// <summary>
 /// What the leader knows about one member.
-/// Invariant: match &lt; next; in flight holds exactly the appends sent in (match, next) while replicating.
+/// Invariant: match &lt; next; while replicating, in flight holds the appends that the member has neither stored nor reported as received.
 /// </summary>
 internal sealed class Progress(MemberId id)
 {
@@ -44,6 +44,13 @@ internal sealed class Progress(MemberId id)
 
     /// <summary>When the last empty append was sent to check the member's log.</summary>
     public TimeSpan NudgedAt { get; set; }
+
+    public FollowerReport? Report { get; set; }
+
+    public TimeSpan ReportedAt { get; set; }
+
+    /// <summary>Since when the member would have been a better leader; see <see cref="Placement"/>.</summary>
+    public TimeSpan? BetterSince { get; set; }
 
     public long CheckpointIndex { get; private set; }
 
@@ -101,13 +108,7 @@ internal sealed class Progress(MemberId id)
     /// <summary>Records an acknowledgement. Returns whether the match index advanced.</summary>
     public bool Accepted(long index)
     {
-        while (_inFlight.TryPeek(out var oldest) && oldest.LastIndex <= index)
-        {
-            InFlightBytes -= oldest.Bytes;
-            _inFlight.Dequeue();
-        }
-
-        Next = Math.Max(Next, index + 1);
+        Release(index);
         if (index <= Match)
         {
             return false;
@@ -116,6 +117,23 @@ internal sealed class Progress(MemberId id)
         Match = index;
         MovedSinceHeartbeat = true;
         return true;
+    }
+
+    /// <summary>
+    /// The member holds the log up to the index in memory. That opens the window, so that it can apply what others commit while its own
+    /// disk hangs. <see cref="Match"/> stays, and with it every quorum.
+    /// </summary>
+    public void Received(long index)
+    {
+        if (State == ProgressState.Probe && index >= Next - 1)
+        {
+            BecomeReplicate();
+        }
+
+        if (State == ProgressState.Replicate)
+        {
+            Release(index);
+        }
     }
 
     public void Sent(long lastIndex, long bytes)
@@ -152,6 +170,17 @@ internal sealed class Progress(MemberId id)
         Next = Math.Max(Match + 1, Math.Min(refused, guess + 1));
         ProbeSent = false;
         return true;
+    }
+
+    private void Release(long index)
+    {
+        while (_inFlight.TryPeek(out var oldest) && oldest.LastIndex <= index)
+        {
+            InFlightBytes -= oldest.Bytes;
+            _inFlight.Dequeue();
+        }
+
+        Next = Math.Max(Next, index + 1);
     }
 
     private void ClearInFlight()

@@ -218,6 +218,7 @@ internal static class Proposing
         }
 
         var isOverloaded = s.Log.UncommittedBytes > ReservedCapacity.Limit(s.Settings.UncommittedBytesMax, isReserved)
+            || (s.Persist.Bytes > ReservedCapacity.Limit(s.Settings.UncommittedBytesMax, isReserved) && s.Health.Disk.IsStalled(s.Now))
             || s.Log.CommitIndex - s.Log.AppliedIndex > ReservedCapacity.Limit(s.Settings.UnappliedEntriesMax, isReserved);
         return isOverloaded ? ProposalRefusal.Overloaded : null;
     }

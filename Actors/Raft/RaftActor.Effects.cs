@@ -103,11 +103,8 @@ internal sealed partial class RaftActor
                 _settings.Checkpoints.InstallChanged(isUnderWay: true);
                 Context.Parent.Tell(new InstallCheckpoint(e.Manifest));
                 break;
-            case RaftEffect.DiskStalled e:
-                _log.Warning(
-                    "the disk has not finished a write for {0} ms, transferring leadership to member {1}",
-                    (long)e.For.TotalMilliseconds,
-                    e.Target);
+            case RaftEffect.LeaderMoving e:
+                ReportMove(e);
                 break;
             case RaftEffect.Ignore e:
                 LogIgnored(e);

@@ -28,6 +28,7 @@ namespace ActorEtcd.Raft;
 /// ForwardNotSent                                 returns the proposals to the request batcher
 /// LeaderSuspected                                ignored except by a follower
 /// PeerDown                                       starts a failover if the peer is the leader
+/// HealthMessage                                  updates the verdicts on this member's links and disk
 /// </code>
 /// The actor is never restarted after a failure, because its state may be inconsistent.
 /// </summary>
@@ -174,6 +175,8 @@ internal sealed partial class RaftActor : FSM<RaftRole, RaftState>, IWithTimers
             case ForeignPeerMessage m:
                 LogForeign(m);
                 return Stay();
+            case HealthMessage m:
+                return OnHealth(m);
             case PeerDown m:
                 RaftCore.PeerDown(StateAtNow(), m.Member, _effects);
                 return ExecuteEffects();
@@ -336,6 +339,7 @@ internal sealed partial class RaftActor : FSM<RaftRole, RaftState>, IWithTimers
         var s = StateData;
         var last = _status.Current;
         _status.Serving.Observe(s);
+        PublishOutage();
         _status.ExpectsLeader = !s.Leader.IsNone || (s.LeaderHeardAt > TimeSpan.Zero && s.Now - s.LeaderHeardAt < _settings.ElectionTimeout);
         if (!ReferenceEquals(last, RaftStatus.Unknown)
             && last.CommitIndex == s.Log.CommitIndex && last.AppliedIndex == s.Log.AppliedIndex

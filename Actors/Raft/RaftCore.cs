@@ -14,6 +14,8 @@ internal static class RaftCore
     public static void Start(RaftState s, List<RaftEffect> fx)
     {
         s.StartupGuard = s.Incarnations is null ? null : new StartupGuard(s.Now, s.Settings.ElectionTimeout);
+        s.Health.Priority.Restart(s.Now);
+        s.Health.Outage.Start(s);
         Committing.ApplyReady(s, fx);
         if (s.Configuration.IsSoleVoter(s.Id) && Elections.MayCampaign(s))
         {
@@ -79,6 +81,28 @@ internal static class RaftCore
         }
 
         Finish(s, fx);
+    }
+
+    /// <summary>A peer has responded to a probe of the members actor.</summary>
+    public static void PeerResponded(RaftState s, MemberId peer)
+    {
+        if (s.Health.Links.Responded(peer, s.Now))
+        {
+            s.Health.Priority.Restart(s.Now);
+        }
+
+        s.Health.Outage.EndIfOver(s);
+    }
+
+    /// <summary>Called with each round of those probes.</summary>
+    public static void CheckHealth(RaftState s)
+    {
+        if (s.Health.DiskAt(s.Now) != DiskHealth.Healthy)
+        {
+            s.Health.Priority.Restart(s.Now);
+        }
+
+        s.Health.Outage.Check(s);
     }
 
     /// <summary>A heartbeat interval has passed at the leader.</summary>
@@ -186,10 +210,10 @@ internal static class RaftCore
         Finish(s, fx);
     }
 
-    /// <summary>Transfers leadership, to the most up-to-date voter if the target is none.</summary>
+    /// <summary>Transfers leadership, to the best other voter if the target is none.</summary>
     public static void TransferLeadership(RaftState s, MemberId target, List<RaftEffect> fx)
     {
-        Transferring.Begin(s, target, fx);
+        Transferring.Begin(s, target, isChoice: !target.IsNone, fx);
         Finish(s, fx);
     }
 
@@ -316,6 +340,12 @@ internal static class RaftCore
             s.StartupGuard = null;
         }
 
+        if (!s.Leader.IsNone && s.Leader != s.Announced.Leader)
+        {
+            s.Health.Outage.InContact(s.Now);
+        }
+
+        s.Health.Outage.EndIfOver(s);
         var current = (s.Leader, s.Term, s.Role);
         if (current == s.Announced)
         {

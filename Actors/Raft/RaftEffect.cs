@@ -61,8 +61,8 @@ internal abstract record RaftEffect
     /// <summary>Leader, term or role changed.</summary>
     public sealed record AnnounceLeadership(MemberId Leader, long Term, RaftRole Role) : RaftEffect;
 
-    /// <summary>The leader is transferring leadership because its disk has stalled.</summary>
-    public sealed record DiskStalled(TimeSpan For, MemberId Target) : RaftEffect;
+    /// <summary>The leader is transferring leadership to a better voter. <paramref name="FlushTime"/> is that of its own disk.</summary>
+    public sealed record LeaderMoving(MemberId Target, MoveReason Reason, TimeSpan FlushTime) : RaftEffect;
 
     public sealed record TransferSucceeded(MemberId Leader) : RaftEffect;
 

@@ -27,6 +27,15 @@ public sealed record RaftSettings
     /// <summary>How long a starved member processes queued messages before it treats peers as silent.</summary>
     public TimeSpan Grace => 3 * HeartbeatInterval;
 
+    /// <summary>The unit of time for judging health. It spans at least two of the members' probes, whose interval is fixed.</summary>
+    internal TimeSpan HealthPeriod => ElectionTimeout > TimeSpan.FromSeconds(1) ? ElectionTimeout : TimeSpan.FromSeconds(1);
+
+    /// <summary>A disk is slow while its flushes take this long.</summary>
+    internal TimeSpan SlowFlush => HealthPeriod / 10;
+
+    /// <summary>Of equally healthy voters, the one with the highest priority leads.</summary>
+    internal int LeaderPriority { get; init; }
+
     /// <summary>How long a read round waits for the fastest quorum before it is sent to the other voters.</summary>
     internal TimeSpan FastQuorumTimeout => HeartbeatInterval / 10;
 

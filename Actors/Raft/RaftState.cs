@@ -13,6 +13,7 @@ internal sealed class RaftState
     public RaftState(RaftSettings settings, LogRecovered recovered)
     {
         Settings = settings;
+        Health = new HealthState(settings, Persist);
         Configuration = recovered.Manifest?.Configuration ?? settings.InitialConfiguration;
         Checkpoint = recovered.Manifest;
         Term = recovered.Term;
@@ -63,6 +64,8 @@ internal sealed class RaftState
     public bool StartedEmpty { get; }
 
     public PersistPipeline Persist { get; } = new();
+
+    public HealthState Health { get; }
 
     /// <summary>Monotonic time. The shell sets it before each call.</summary>
     public TimeSpan Now { get; set; }

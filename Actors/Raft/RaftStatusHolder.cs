@@ -8,9 +8,11 @@ namespace ActorEtcd.Raft;
 /// </summary>
 internal sealed class RaftStatusHolder
 {
+    private readonly long[] _moves = new long[Enum.GetValues<MoveReason>().Length];
     private volatile RaftStatus _current = RaftStatus.Unknown;
     private volatile ImmutableDictionary<MemberId, long> _matches = ImmutableDictionary<MemberId, long>.Empty;
     private volatile bool _expectsLeader;
+    private volatile DiskHealth _disk;
     private long _lateHeartbeats;
 
     public RaftStatus Current
@@ -22,8 +24,14 @@ internal sealed class RaftStatusHolder
     /// <summary>There is a leader, or one was heard within an election timeout and a successor is about to be elected.</summary>
     public bool ExpectsLeader
     {
-        get => _expectsLeader;
+        get => _expectsLeader && Serving.Outage == Outage.None;
         internal set => _expectsLeader = value;
+    }
+
+    public DiskHealth Disk
+    {
+        get => _disk;
+        internal set => _disk = value;
     }
 
     public ServingTracker Serving { get; } = new();
@@ -36,6 +44,11 @@ internal sealed class RaftStatusHolder
 
     /// <summary>How far the member's log matched this leader's at the last heartbeat; 0 unless this member leads.</summary>
     public long MatchOf(MemberId member) => _matches.GetValueOrDefault(member);
+
+    /// <summary>The transfers that <see cref="Placement"/> has begun here for this reason, since the start.</summary>
+    public long MovesFor(MoveReason reason) => Volatile.Read(ref _moves[(int)reason]);
+
+    internal void CountMove(MoveReason reason) => Interlocked.Increment(ref _moves[(int)reason]);
 
     internal void PublishMatches(IEnumerable<Progress> members) =>
         _matches = members.ToImmutableDictionary(static progress => progress.Id, static progress => progress.Match);

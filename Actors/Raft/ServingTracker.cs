@@ -9,11 +9,15 @@ internal sealed class ServingTracker
     private bool _isClosed;
     private volatile ServingState _state;
     private volatile bool _hasServed;
+    private volatile Outage _outage;
 
     // Owned by the Raft actor, so that a turn that changes nothing takes no lock.
     private (bool IsReplayed, bool HasLostData) _observed;
 
     public ServingState State => _state;
+
+    /// <summary>Independent of <see cref="State"/>: a member with an outage still serves what needs no quorum. A change wakes the waiters.</summary>
+    public Outage Outage => _outage;
 
     /// <summary>Whether the member has served at any time in this run.</summary>
     public bool HasServed => _hasServed;
@@ -47,6 +51,15 @@ internal sealed class ServingTracker
         lock (_gate)
         {
             Set(_facts with { IsReplayed = observed.IsReplayed, HasLostData = observed.HasLostData, WasPublished = _facts.WasPublished || wasPublished });
+        }
+    }
+
+    public void SetOutage(Outage outage)
+    {
+        lock (_gate)
+        {
+            _outage = outage;
+            Signal();
         }
     }
 

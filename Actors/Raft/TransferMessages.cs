@@ -3,7 +3,7 @@ using ActorEtcd.Dispatch;
 namespace ActorEtcd.Raft;
 
 /// <summary>
-/// Transfers leadership to a voter, or to the most up-to-date one if the target is none. The response is
+/// Transfers leadership to a voter, or to the best other one if the target is none. The response is
 /// <see cref="LeadershipTransferred"/> or <see cref="LeadershipTransferFailed"/> within about an election timeout.
 /// </summary>
 internal sealed record TransferLeadership(MemberId Target) : INodeMessage;

@@ -6,7 +6,8 @@ namespace ActorEtcd.Raft;
 /// </summary>
 internal static class Transferring
 {
-    public static void Begin(RaftState s, MemberId wanted, List<RaftEffect> fx)
+    /// <param name="isChoice">An operator has named the target.</param>
+    public static void Begin(RaftState s, MemberId wanted, bool isChoice, List<RaftEffect> fx)
     {
         if (s.Leading is null)
         {
@@ -14,7 +15,7 @@ internal static class Transferring
             return;
         }
 
-        var target = wanted.IsNone ? BestTarget(s, s.Leading) : wanted;
+        var target = wanted.IsNone ? s.Transfer?.Target ?? s.Leading.Placement.Successor(s, s.Leading, mustBeLongest: false) : wanted;
         if (target == s.Id)
         {
             fx.Add(new RaftEffect.TransferSucceeded(s.Id));
@@ -34,7 +35,7 @@ internal static class Transferring
             return;
         }
 
-        s.Transfer ??= new Transfer(target, s.Now + s.Settings.ElectionTimeout, TimeoutSent: false);
+        s.Transfer ??= new Transfer(target, s.Now + s.Settings.ElectionTimeout, TimeoutSent: false, isChoice);
         OnProgress(s, s.Leading.Find(target)!, fx);
     }
 
@@ -48,7 +49,7 @@ internal static class Transferring
         }
 
         s.Transfer = transfer with { TimeoutSent = true };
-        fx.Add(new RaftEffect.Send(new PeerMessage.TimeoutNow(s.Id, progress.Id, s.Term)));
+        fx.Add(new RaftEffect.Send(new PeerMessage.TimeoutNow(s.Id, progress.Id, s.Term, transfer.IsChoice)));
     }
 
     public static void FailIfOverdue(RaftState s, List<RaftEffect> fx)
@@ -57,30 +58,6 @@ internal static class Transferring
         {
             fx.Add(new RaftEffect.TransferFailed($"member {s.Transfer.Target} did not take over in time"));
             s.Transfer = null;
-        }
-    }
-
-    /// <summary>
-    /// Heartbeats do not wait for the disk, so a leader with a stalled disk would keep leading and block every commit that needs it.
-    /// After an election timeout without a completed write, it transfers leadership to a voter with a longer durable log. Attempts
-    /// pause proposals, so they are one election timeout apart.
-    /// </summary>
-    public static void TransferIfDiskStalls(RaftState s, Leadership leading, List<RaftEffect> fx)
-    {
-        if (s.Transfer is not null
-            || s.Persist.WaitingSince is not { } since
-            || s.Now - since < s.Settings.ElectionTimeout
-            || s.Now < leading.NextStallTransferAt)
-        {
-            return;
-        }
-
-        var target = BestTarget(s, leading);
-        if (!target.IsNone && leading.Find(target)!.Match > s.Log.DurableIndex)
-        {
-            leading.NextStallTransferAt = s.Now + (2 * s.Settings.ElectionTimeout);
-            fx.Add(new RaftEffect.DiskStalled(s.Now - since, target));
-            Begin(s, target, fx);
         }
     }
 
@@ -97,25 +74,7 @@ internal static class Transferring
             : new RaftEffect.TransferFailed($"member {s.Leader} leads instead"));
         s.Transfer = null;
     }
-
-    /// <summary>The most up-to-date responsive voter other than this one; none if no voter responds.</summary>
-    public static MemberId BestTarget(RaftState s, Leadership leading)
-    {
-        Progress? best = null;
-        foreach (var progress in leading.Members)
-        {
-            var isCandidate = progress.Id != s.Id
-                && s.Configuration.IsVoter(progress.Id)
-                && s.Now - progress.HeardAt < s.Settings.ElectionTimeout;
-            if (isCandidate && (best is null || progress.Match > best.Match))
-            {
-                best = progress;
-            }
-        }
-
-        return best?.Id ?? MemberId.None;
-    }
 }
 
 /// <summary>A leadership transfer in progress.</summary>
-internal sealed record Transfer(MemberId Target, TimeSpan Deadline, bool TimeoutSent);
+internal sealed record Transfer(MemberId Target, TimeSpan Deadline, bool TimeoutSent, bool IsChoice);

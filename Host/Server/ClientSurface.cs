@@ -106,6 +106,7 @@ internal sealed class ClientSurface : IClientSurface
         var methods = Services(node, rpcGuard, bcrypt, standby);
         NodeMetrics.Register(_registry, node, _options.CompatVersion);
         NodeMetrics.Register(_registry, _options.Features);
+        HealthMetrics.Register(_registry, node);
         BackupMetrics.Register(_registry, backup);
         QuotaMetrics.Register(_registry, node);
         StandbyMetrics.Register(_registry, standby);
@@ -210,7 +211,7 @@ internal sealed class ClientSurface : IClientSurface
     {
         var version = Version.Parse(_options.CompatVersion);
         var headers = new ResponseHeaders(node);
-        var guard = new LearnerGuard(node, new MemberListGuard(version, access));
+        var guard = new LearnerGuard(node, new OutageGuard(node.Serving, 3 * node.Settings.Raft.HealthPeriod, new MemberListGuard(version, access)));
         var meter = new LoadMeter(call => CallUsers.Of(node, call), TimeProvider.System, Random.Shared);
         var sizes = new SizeCache(() => node.View, TimeProvider.System);
         _largestPrefixes = new LargestPrefixesLog(sizes, () => node.V2.State.Sum.Bytes, _log);

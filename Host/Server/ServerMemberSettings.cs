@@ -21,6 +21,7 @@ internal static class ServerMemberSettings
         ElectionTimeout = options.ElectionTimeout,
         ShortFirstElection = options.ShortFirstElection,
         PreVote = options.PreVote,
+        LeaderPriority = options.LeaderPriority,
         StrictReconfigurationCheck = options.StrictReconfigurationCheck,
         LearnersMax = options.LearnersMax,
         AutoPromoteLearners = options.AutoPromoteLearners,

@@ -9,7 +9,7 @@ namespace ActorEtcd.Persistence.Serialization;
 /// <summary>
 /// The wire form of <see cref="PeerMessage"/>. Every message: 1 from, 2 to, 3 term, then its own numbers in the
 /// order of the record from field 4 on; 9 is reserved; 10 has the details of a recovery status;
-/// 11 and 12 are the incarnations of sender and receiver; 14 is the cluster; 15 is the bulk: entries, proposals or a checkpoint manifest.
+/// 11 and 12 are the incarnations of sender and receiver; 14 is the cluster; 15 is the bulk: entries, proposals, a manifest or a report.
 /// The sender's incarnation is followed by its lineage, which earlier releases ignore.
 /// 16 and 17 are the terms and the commit index of the sender's log; 18 and 19 are the matched term and its nonce.
 /// The last field, 13, is a checksum over all earlier fields and the manifest's name, so that corruption which passes the network's
@@ -106,6 +106,7 @@ internal static class RaftMessageCodec
             PeerMessage.ForwardConfigurationChange m => ProtoSize.Message(BulkField, m.Change.Length),
             PeerMessage.ForwardedProposalsRefused m => Size(m.Payloads),
             PeerMessage.InstallSnapshot m => ProtoSize.Message(BulkField, CheckpointManifestCodec.Size(m.Manifest)),
+            PeerMessage.HeartbeatReply { Report: { } report } => ProtoSize.Message(BulkField, FollowerReportCodec.Size(report)),
             PeerMessage.RecoveryStatusReply { Configuration: { } group } => Size(Encode(group)),
             _ => 0,
         };
@@ -156,6 +157,10 @@ internal static class RaftMessageCodec
             case PeerMessage.InstallSnapshot m:
                 writer.MessageHeader(BulkField, CheckpointManifestCodec.Size(m.Manifest));
                 CheckpointManifestCodec.Write(ref writer, m.Manifest);
+                break;
+            case PeerMessage.HeartbeatReply { Report: { } report }:
+                writer.MessageHeader(BulkField, FollowerReportCodec.Size(report));
+                FollowerReportCodec.Write(ref writer, report);
                 break;
             case PeerMessage.RecoveryStatusReply { Configuration: { } group }:
                 Write(ref writer, Encode(group));
@@ -211,8 +216,8 @@ internal static class RaftMessageCodec
         {
             "AE1" => new PeerMessage.AppendEntries(from, to, term, n[4], n[5], n[6], EntriesOf(bulk, n[4]), n[7]),
             "AR1" => new PeerMessage.AppendReply(from, to, term, n[4] != 0, n[5], n[6], n[7]),
-            "HB1" => new PeerMessage.Heartbeat(from, to, term, n[4], n[5], n[6]),
-            "HR1" => new PeerMessage.HeartbeatReply(from, to, term, n[4], n[5], n[6]),
+            "HB1" => new PeerMessage.Heartbeat(from, to, term, n[4], n[5], n[6], n[7] != 0),
+            "HR1" => new PeerMessage.HeartbeatReply(from, to, term, n[4], n[5], n[6], bulk.Count == 0 ? null : FollowerReportCodec.Decode(bulk[0])),
             "CN1" => new PeerMessage.CommitNotice(from, to, term, n[4]),
             "EC1" when n[8] != 0 => new PeerMessage.Probe(from, to, n[6], n[7], n[8] != ProbeRequest),
             "EC1" => new PeerMessage.EntryCommitted(from, to, n[4], n[5]),
@@ -229,7 +234,7 @@ internal static class RaftMessageCodec
             "VR1" => new PeerMessage.VoteReply(from, to, term, n[4] != 0),
             "IS1" or "IS2" => new PeerMessage.InstallSnapshot(from, to, term, ManifestOf(bulk)),
             "IR1" => new PeerMessage.InstallSnapshotReply(from, to, term, n[4] != 0, n[5]),
-            "TN1" => new PeerMessage.TimeoutNow(from, to, term),
+            "TN1" => new PeerMessage.TimeoutNow(from, to, term, n[4] != 0),
             "RS1" => new PeerMessage.RequestRecoveryStatus(from, to, n[4]),
             "SR1" => new PeerMessage.RecoveryStatusReply(from, to, n[4], n[5], n[6], EnumOf<RecoveryStatus>(n[7]))
             {
@@ -246,7 +251,7 @@ internal static class RaftMessageCodec
     {
         PeerMessage.AppendEntries m => Fill(n, m.PrevIndex, m.PrevTerm, m.CommitIndex, m.MatchIndex),
         PeerMessage.AppendReply m => Fill(n, m.Accepted ? 1 : 0, m.Index, m.HintIndex, m.HintTerm),
-        PeerMessage.Heartbeat m => Fill(n, m.CommitIndex, m.ReadRound, m.SentAtTicks),
+        PeerMessage.Heartbeat m => Fill(n, m.CommitIndex, m.ReadRound, m.SentAtTicks, m.IsUnheard ? 1 : 0),
         PeerMessage.HeartbeatReply m => Fill(n, m.CommitIndex, m.ReadRound, m.SentAtTicks),
         PeerMessage.CommitNotice m => Fill(n, m.CommitIndex),
         PeerMessage.EntryCommitted m => Fill(n, m.Index, m.EntryTerm),
@@ -261,6 +266,7 @@ internal static class RaftMessageCodec
         PeerMessage.RequestVote m => Fill(n, m.LastIndex, m.LastTerm, m.Transfer ? 1 : 0),
         PeerMessage.VoteReply m => Fill(n, m.Granted ? 1 : 0),
         PeerMessage.InstallSnapshotReply m => Fill(n, m.Installed ? 1 : 0, m.Index),
+        PeerMessage.TimeoutNow m => Fill(n, m.IsChoice ? 1 : 0),
         PeerMessage.RequestRecoveryStatus m => Fill(n, m.Context),
         PeerMessage.RecoveryStatusReply m => Fill(n, m.Context, m.MemberTerm, m.LastIndex, (long)m.Status, m.AppliedIndex),
         PeerMessage.Probe m => Fill(n, 0, 0, m.LastIndex, m.LastTerm, m.IsResponse ? ProbeResponse : ProbeRequest),

@@ -41,6 +41,26 @@ tests:
       - expr: sum without (alertname, alertstate) (ALERTS{alertname="ActorEtcdPeerUnreachable", alertstate="firing"})
         eval_time: 11m
         exp_samples: [{labels: '{Remote="2", job="etcd-bad", severity="warning"}', value: 1}]
+  - name: ActorEtcdLinkDown
+    interval: 1m
+    input_series:
+      - {series: 'actor_etcd_peer_link_down{job="etcd-bad", instance="a", peer="2"}', values: '1x3'}
+      - {series: 'actor_etcd_peer_link_down{job="etcd-good", instance="a", peer="2"}', values: '1x3'}
+      - {series: 'etcd_server_id{job="etcd-bad", instance="b", server_id="2"}', values: '1x3'}
+      - {series: 'etcd_server_id{job="etcd-good", instance="c", server_id="3"}', values: '1x3'}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="ActorEtcdLinkDown", alertstate="firing"})
+        eval_time: 3m
+        exp_samples: [{labels: '{instance="a", job="etcd-bad", peer="2", severity="warning"}', value: 1}]
+  - name: ActorEtcdMemberSick
+    interval: 1m
+    input_series:
+      - {series: 'actor_etcd_member_sick{job="etcd-bad", instance="a", reason="stalled_disk"}', values: '1x3'}
+      - {series: 'actor_etcd_member_sick{job="etcd-good", instance="a", reason="stalled_disk"}', values: '1 1 0 1'}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="ActorEtcdMemberSick", alertstate="firing"})
+        eval_time: 3m
+        exp_samples: [{labels: '{instance="a", job="etcd-bad", reason="stalled_disk", severity="warning"}', value: 1}]
   - name: ActorEtcdLearnerNotPromoted
     interval: 1m
     input_series:

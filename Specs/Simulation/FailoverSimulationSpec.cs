@@ -44,10 +44,11 @@ public sealed class FailoverSimulationSpec
     [Theory]
     [InlineData(3)]
     [InlineData(5)]
-    public void Leader_with_one_flapping_link_keeps_its_term(int members) => Run(members, resetRate: 0, static (world, leader) =>
+    public void Leader_with_one_flapping_link_is_not_deposed_and_hands_over_at_most_once(int members) => Run(members, resetRate: 0, static (world, leader) =>
     {
         long term = leader.Raft!.Term;
         SimMember follower = world.Members[(leader.Number + 1 + world.Random.Next(world.Members.Count - 1)) % world.Members.Count];
+        TimeSpan earliestTransfer = world.Now + (2 * SimMember.ElectionTimeout);
         for (int flap = 0; flap < 10; flap++)
         {
             world.Network.Cut(leader.Number, follower.Number);
@@ -55,11 +56,12 @@ public sealed class FailoverSimulationSpec
             follower.Tell("raft", new PeerDown(leader.Id));
             leader.Tell("raft", new PeerDown(follower.Id));
             world.RunUntil(world.Now + TimeSpan.FromMilliseconds(world.Random.Next(1, flap % 3 == 0 ? 2500 : 200)));
+            world.Check(world.Now > earliestTransfer || leader.Raft!.Term == term, "the leader was deposed");
             world.Network.Heal();
             world.RunUntil(world.Now + TimeSpan.FromMilliseconds(world.Random.Next(1, 200)));
         }
 
-        world.Check(world.Members.All(member => member.Raft!.Term == term) && LeaderOf(world) == leader, "the leader was deposed");
+        world.Check(world.Members.All(member => member.Raft!.Term <= term + 1) && LeaderOf(world) != follower, "the leadership flapped with the link");
     });
 
     [Fact]

@@ -36,12 +36,16 @@ internal sealed class ThreeNodeCluster : IAsyncDisposable
     /// <param name="kind">What is started.</param>
     /// <param name="adapt">Has the last word on each member's settings.</param>
     /// <param name="extraArguments">Flags of every member.</param>
+    public static Task<ThreeNodeCluster> StartAsync(ServerKind kind, Func<MemberSettings, MemberSettings> adapt, params string[] extraArguments)
+        => StartAsync(kind, adapt, static _ => { }, extraArguments);
+
     public static async Task<ThreeNodeCluster> StartAsync(
-        ServerKind kind, Func<MemberSettings, MemberSettings> adapt, params string[] extraArguments)
+        ServerKind kind, Func<MemberSettings, MemberSettings> adapt, Action<ThreeNodeCluster> beforeStart, params string[] extraArguments)
     {
         var cluster = new ThreeNodeCluster(kind, adapt, extraArguments);
         try
         {
+            beforeStart(cluster);
             await cluster.StartAllAsync();
             return cluster;
         }

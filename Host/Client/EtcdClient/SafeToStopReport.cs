@@ -37,7 +37,8 @@ internal sealed record SafeToStopReport(
     public string ToJson() => JsonSerializer.Serialize(this, SafeToStopJsonContext.Default.SafeToStopReport);
 
     /// <param name="Problem">Why the member is not ready; empty if it is.</param>
-    internal sealed record Entry(string Id, string Name, bool IsLearner, bool Ready, string Problem);
+    /// <param name="Warning">A fault that does not keep it from being ready.</param>
+    internal sealed record Entry(string Id, string Name, bool IsLearner, bool Ready, string Problem, string Warning = "");
 }
 
 [JsonSourceGenerationOptions(

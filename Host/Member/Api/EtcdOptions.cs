@@ -76,6 +76,9 @@ public sealed class EtcdOptions
     /// <summary>Runs a pre-vote before each election, so that a returning member does not disrupt the leader.</summary>
     public bool? PreVote { get; set; }
 
+    /// <summary>Of equally healthy voters, the one with the highest priority leads. The default is 0, the lowest.</summary>
+    public int? LeaderPriority { get; set; }
+
     /// <summary>Refuses membership changes that would lose the quorum.</summary>
     public bool? StrictReconfigCheck { get; set; }
 
@@ -172,6 +175,7 @@ public sealed class EtcdOptions
         Add("force-new-cluster", ForceNewCluster);
         Add("initial-election-tick-advance", InitialElectionTickAdvance);
         Add("pre-vote", PreVote);
+        Add("leader-priority", LeaderPriority);
         Add("strict-reconfig-check", StrictReconfigCheck);
         Add("max-learners", MaxLearners);
         Add("auto-promote-learners", AutoPromoteLearners);

@@ -43,6 +43,7 @@ internal static class EmbeddedSettings
             ElectionTimeout = election,
             ShortFirstElection = Switch(etcd, "initial-election-tick-advance"),
             PreVote = Switch(etcd, "pre-vote"),
+            LeaderPriority = Count(etcd, "leader-priority"),
             StrictReconfigurationCheck = Switch(etcd, "strict-reconfig-check"),
             LearnersMax = Count(etcd, "max-learners"),
             AutoPromoteLearners = Switch(etcd, "auto-promote-learners"),

@@ -19,6 +19,9 @@ internal sealed class ClusterReadiness
     /// <summary>Every member with its problem, which is empty if it is ready. No members if the state of the cluster is unknown.</summary>
     public ImmutableArray<(ActorEtcd.Members.Member Member, string Problem)> Members { get; }
 
+    /// <summary>See <see cref="MemberReadiness.Warning"/>.</summary>
+    public ImmutableDictionary<MemberId, string> Warnings { get; private init; } = ImmutableDictionary<MemberId, string>.Empty;
+
     public int Voters => Members.Count(static entry => !entry.Member.IsLearner);
 
     public int ReadyVoters => Members.Count(static entry => !entry.Member.IsLearner && entry.Problem.Length == 0);
@@ -34,7 +37,10 @@ internal sealed class ClusterReadiness
     {
         var byId = reports.ToDictionary(static report => new MemberId(report.Id));
         ActorEtcd.Members.Member[] readyVoters = [.. table.Voters.Where(voter => byId.GetValueOrDefault(voter.Id) is { IsReady: true })];
-        return new([.. table.Members.Values.Select(member => (member, ProblemOf(member)))], unknownBecause: null);
+        return new([.. table.Members.Values.Select(member => (member, ProblemOf(member)))], unknownBecause: null)
+        {
+            Warnings = byId.ToImmutableDictionary(static report => report.Key, static report => report.Value.Warning),
+        };
 
         string ProblemOf(ActorEtcd.Members.Member member)
         {

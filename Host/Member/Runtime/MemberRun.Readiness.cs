@@ -33,7 +33,8 @@ internal sealed partial class MemberRun
         // The second look covers a stop or a recovery that began during the read.
         var problem = LocalProblem() ?? await ConfirmCaughtUpAsync(_node!).ConfigureAwait(false) ?? LocalProblem();
         var peers = _node?.Settings.Reachability.Current.Where(static peer => peer.Value.IsReachable) ?? [];
-        return new MemberReadiness(self.Value, problem ?? string.Empty, [.. peers.Select(static peer => peer.Key.Value)]);
+        var warning = _node?.Disk == DiskHealth.Slow ? "has a slow disk" : string.Empty;
+        return new MemberReadiness(self.Value, problem ?? string.Empty, [.. peers.Select(static peer => peer.Key.Value)], warning);
     }
 
     private string? LocalProblem()
@@ -44,6 +45,8 @@ internal sealed partial class MemberRun
             : node.Standing.ProblemAt(committed: 0) is { } problem ? problem
             : since == 0 ? QuorumStanding.Starting
             : _time.GetElapsedTime(since) < StableTimeouts * member.Settings.ElectionTimeout ? "has just started"
+            : node.Disk == DiskHealth.Stalled ? "has a stalled disk"
+            : node.Outage.Phrase() is { } outage ? outage
             : node.Settings.Apply.Space.IsFull ? "has a full disk"
             : node.Alarms.Any(alarm => alarm.Alarm == AlarmType.Corrupt && alarm.Member == member.Start.Self) ? "has a CORRUPT alarm"
             : null;

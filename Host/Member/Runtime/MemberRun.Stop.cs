@@ -111,6 +111,7 @@ internal sealed partial class MemberRun
 
     private async Task TransferLeadershipAsync()
     {
+        _node?.DeclineLeadership();
         if (_node is not { Members.Members.Count: > 1 } node || node.Status.Leader != node.Settings.Raft.Id || system.WhenTerminated.IsCompleted)
         {
             return;

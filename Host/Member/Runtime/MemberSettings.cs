@@ -35,6 +35,8 @@ internal sealed record MemberSettings
 
     public required bool PreVote { get; init; }
 
+    public required int LeaderPriority { get; init; }
+
     public required bool StrictReconfigurationCheck { get; init; }
 
     public required int LearnersMax { get; init; }

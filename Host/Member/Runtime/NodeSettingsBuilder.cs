@@ -34,6 +34,7 @@ internal static class NodeSettingsBuilder
             ElectionTimeout = member.ElectionTimeout,
             ShortFirstElection = member.ShortFirstElection,
             PreVote = member.PreVote,
+            LeaderPriority = member.LeaderPriority,
             RandomSeed = member.RandomSeed ?? Environment.TickCount ^ (int)start.Self.Value,
             LostLogGroup = start.LostLogGroup,
             Incarnations = IncarnationFile.BeginRun(start.Directory, BitConverter.ToUInt32(RandomNumberGenerator.GetBytes(sizeof(uint)))),

@@ -79,6 +79,9 @@ public sealed record ServerOptions
 
     public bool PreVote { get; init; } = true;
 
+    /// <summary>Of equally healthy voters, the one with the highest priority leads.</summary>
+    public int LeaderPriority { get; init; }
+
     /// <summary>Checkpoint manifests that are kept.</summary>
     public int SnapshotsMax { get; init; } = 5;
 

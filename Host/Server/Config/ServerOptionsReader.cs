@@ -79,6 +79,7 @@ public static class ServerOptionsReader
             ElectionTimeout = TimeSpan.FromMilliseconds(election),
             ShortFirstElection = flags.Switch("initial-election-tick-advance"),
             PreVote = flags.Switch("pre-vote"),
+            LeaderPriority = (int)flags.Number("leader-priority", min: 0, max: int.MaxValue),
             SnapshotsMax = flags.Number("max-snapshots", max: int.MaxValue) is > 0 and var kept ? (int)kept : int.MaxValue,
             SnapshotCount = flags.Number("snapshot-count") is > 0 and var count ? count : SnapshotCountDefault,
             CatchUpEntries = flags.Number("snapshot-catchup-entries", max: int.MaxValue) is > 0 and var entries ? (int)entries : CatchUpEntriesDefault,

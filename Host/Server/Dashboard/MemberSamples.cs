@@ -18,6 +18,9 @@ internal sealed class MemberSamples(ulong id)
     /// <summary>The values of the last scrape; null if it failed.</summary>
     public double[]? Latest { get; private set; }
 
+    /// <summary>What was wrong with the member at its last successful scrape.</summary>
+    public (string Column, double Value)[] Symptoms { get; set; } = [];
+
     public void Add(long at, double[] values)
     {
         lock (_gate)

@@ -53,7 +53,7 @@ internal sealed class MetricSampler(MemberConnections links, TimeProvider time) 
 
     /// <summary>The verdict's gauges from the member's last scrape.</summary>
     public IEnumerable<(string Column, double Value)> HealthOf(ulong member)
-        => _members.FirstOrDefault(one => one.Id == member)?.Latest is { } sample ? MetricColumns.HealthOf(sample) : [];
+        => _members.FirstOrDefault(one => one.Id == member) is { Latest: { } sample } samples ? MetricColumns.HealthOf(sample).Concat(samples.Symptoms) : [];
 
     public async ValueTask ServeAsync(HttpCall http)
     {
@@ -141,6 +141,7 @@ internal sealed class MetricSampler(MemberConnections links, TimeProvider time) 
         {
             if (await TextOfAsync(member.Id) is { } text)
             {
+                member.Symptoms = Symptoms.Read(text);
                 member.Add(time.GetUtcNow().ToUnixTimeMilliseconds(), MetricColumns.Read(text));
             }
             else

@@ -24,7 +24,7 @@ public sealed class HealthIntervalSpec() : LongTimeoutTestKit(VirtualTimeSchedul
         const int ProbeInterval = 500;
         const int Step = 100;
         IActorRef members = ActorOfAsTestActorRef<MembersActor>(
-            MembersActor.Props(Self, static () => Table, new PeerReachability(), new PeerBook(Table), new QuorumStanding(new RaftStatusHolder()), TimeSpan.FromMinutes(1)), TestActor);
+            MembersActor.Props(Self, static () => Table, new PeerReachability(), new PeerBook(Table), new QuorumStanding(new RaftStatusHolder()), TimeSpan.FromMinutes(1), ActorRefs.Nobody), TestActor);
         for (int now = Step; now <= ConnectedAt + connectedForMilliseconds; now += Step)
         {
             // The actor may start on another thread, and must have read the clock before it moves.

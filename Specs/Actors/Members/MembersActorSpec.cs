@@ -32,7 +32,7 @@ public sealed class MembersActorSpec : LongTimeoutTestKit
         : base("")
     {
         _members = ActorOfAsTestActorRef<MembersActor>(
-            MembersActor.Props(Self, static () => Table, _reachability, new PeerBook(Table), new QuorumStanding(_status), TimeSpan.FromMinutes(1)), TestActor);
+            MembersActor.Props(Self, static () => Table, _reachability, new PeerBook(Table), new QuorumStanding(_status), TimeSpan.FromMinutes(1), ActorRefs.Nobody), TestActor);
     }
 
     [Fact]

@@ -41,7 +41,7 @@ public sealed class TransferSpec
     }
 
     [Fact]
-    public void Leader_whose_disk_is_late_but_finishes_one_write_after_the_other_stays()
+    public void Leader_whose_disk_is_late_but_finishes_writes_stays_beside_followers_that_report_nothing()
     {
         var member = new CoreMember().LeadOpenly();
         var finished = member.State.Persist.Acknowledged;

@@ -26,17 +26,19 @@ public sealed class DeadlineSpec
             // Grpc.Net.Client would not wait for the server's response.
             await using GrpcChannel channel = await GrpcChannel.ConnectAsync("127.0.0.1", cluster.Members[0].Settings.ClientPort);
 
-            await AssertDeadlineAsync(channel, EtcdMethods.Put, new PutRequest { Key = ByteString.CopyFromUtf8("a") });
-            await AssertDeadlineAsync(channel, EtcdMethods.Range, new RangeRequest { Key = ByteString.CopyFromUtf8("a") });
-            await AssertDeadlineAsync(channel, EtcdMethods.LeaseGrant, new LeaseGrantRequest { TTL = 100 });
-            await AssertDeadlineAsync(channel, EtcdMethods.MemberList, new MemberListRequest { Linearizable = true });
-            await AssertDeadlineAsync(channel, EtcdMethods.Alarm, new AlarmRequest
-            {
-                Action = AlarmRequest.Types.AlarmAction.Deactivate,
-                Alarm = AlarmType.Nospace,
-            });
-            await AssertDeadlineAsync(channel, EtcdMethods.Downgrade, new DowngradeRequest { Action = DowngradeAction.Validate, Version = "3.6" });
-            await AssertDeadlineAsync(channel, EtcdMethods.Downgrade, new DowngradeRequest { Action = DowngradeAction.Cancel });
+            // All at once, because after some seconds the member refuses new calls.
+            await Task.WhenAll(
+                AssertDeadlineAsync(channel, EtcdMethods.Put, new PutRequest { Key = ByteString.CopyFromUtf8("a") }),
+                AssertDeadlineAsync(channel, EtcdMethods.Range, new RangeRequest { Key = ByteString.CopyFromUtf8("a") }),
+                AssertDeadlineAsync(channel, EtcdMethods.LeaseGrant, new LeaseGrantRequest { TTL = 100 }),
+                AssertDeadlineAsync(channel, EtcdMethods.MemberList, new MemberListRequest { Linearizable = true }),
+                AssertDeadlineAsync(channel, EtcdMethods.Alarm, new AlarmRequest
+                {
+                    Action = AlarmRequest.Types.AlarmAction.Deactivate,
+                    Alarm = AlarmType.Nospace,
+                }),
+                AssertDeadlineAsync(channel, EtcdMethods.Downgrade, new DowngradeRequest { Action = DowngradeAction.Validate, Version = "3.6" }),
+                AssertDeadlineAsync(channel, EtcdMethods.Downgrade, new DowngradeRequest { Action = DowngradeAction.Cancel }));
         });
     }
 

@@ -37,4 +37,16 @@ public enum RaftSimBug
 
     /// <summary>A message without a log summary is taken to be of the receiver's history.</summary>
     MatchedTermIgnored,
+
+    /// <summary>The leader gets no reports from its followers.</summary>
+    ReportsIgnored,
+
+    /// <summary>Entries that a follower holds only in memory count towards the quorum.</summary>
+    ReceivedCountsAsStored,
+
+    /// <summary>A leader with a slow disk leaves, however slow the other disks are.</summary>
+    DisksUncompared,
+
+    /// <summary>A member claims its priority as soon as it is back.</summary>
+    PriorityClaimedAtOnce,
 }

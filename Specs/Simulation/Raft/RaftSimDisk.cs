@@ -33,6 +33,12 @@ internal sealed class RaftSimDisk
 
     public MemoryIncarnationStore Incarnations { get; }
 
+    /// <summary>Added to each flush.</summary>
+    public TimeSpan Slowness { get; set; }
+
+    /// <summary>While set, no flush of the journal ends. Checkpoints go on, as with a WAL directory on a disk of its own.</summary>
+    public bool IsHung { get; set; }
+
     /// <summary>A volume snapshot: what is durable at this moment.</summary>
     public Backup Copy() => new([.. _journal], _snapshot, _sequenceNr, Incarnations.Initial, Replay().ToRecovered());
 
@@ -149,11 +155,17 @@ internal sealed class RaftSimDisk
             _flushing.Add(write);
         }
 
-        _world.After(_world.DiskLatency(), _owner, Flushed);
+        _world.After(_world.DiskLatency() + Slowness, _owner, Flushed);
     }
 
     private void Flushed()
     {
+        if (IsHung)
+        {
+            _world.After(TimeSpan.FromMilliseconds(50), _owner, Flushed);
+            return;
+        }
+
         var ack = 0L;
         foreach (var (logEvent, sequence) in _flushing)
         {

@@ -92,23 +92,9 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
         _isBeating = _isFlushPending = false;
         _swapping = 0;
         _applyAt = world.Now;
-        _state = new RaftState(
-            new RaftSettings
-            {
-                Id = Id,
-                InitialConfiguration = RaftConfiguration.Empty,
-                RandomSeed = world.Random.Next(),
-                PreVote = world.Settings.PreVote,
-                AppendBytesMax = 400,
-                InFlightAppendsMax = 4,
-                ApplyBytesMax = 600,
-                ApplyBatchBytesMax = 200,
-                CatchUpEntries = 10,
-                UncommittedBytesMax = 20_000,
-                LostLogGroup = lostGroup,
-                Incarnations = Disk.Incarnations,
-            },
-            recovered);
+        var settings = world.Settings.ForMember(Id, world.Random.Next()) with { LostLogGroup = lostGroup, Incarnations = Disk.Incarnations };
+        _state = new RaftState(settings, recovered);
+        world.Probes.Start(number);
         Step(RaftCore.Start);
         if (world.Settings.Bug == RaftSimBug.NoStartupGuard)
         {
@@ -180,7 +166,7 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
             (RaftSimBug.PendingChangeIgnored, PeerMessage.RecoveryStatusReply reply) => reply with { Details = reply.Details! with { NextVoters = [] } },
             (RaftSimBug.HistoriesUncompared, _) => message with { Stamp = message.Stamp! with { Log = null } },
             (RaftSimBug.MatchedTermIgnored, _) => message with { Stamp = message.Stamp! with { Matched = null } },
-            _ => message,
+            _ => RaftSimGrayBugs.Distort(world, message),
         };
         Step((s, fx) => RaftCore.Receive(s, seen, fx));
     }
@@ -254,7 +240,7 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
         world.Invariants.Lost(this);
     }
 
-    private void Step(Action<RaftState, List<RaftEffect>> input)
+    public void Step(Action<RaftState, List<RaftEffect>> input)
     {
         if (_state is not { } state)
         {

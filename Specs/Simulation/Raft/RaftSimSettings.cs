@@ -1,3 +1,6 @@
+using ActorEtcd.Log;
+using ActorEtcd.Raft;
+
 namespace ActorEtcd.Specs.Simulation.Raft;
 
 /// <summary>The world of one simulated run; everything else follows from the seed.</summary>
@@ -44,6 +47,12 @@ public sealed record RaftSimSettings
 
     /// <summary>The operator's only mistake is that of <see cref="RaftSimGivenUpDisk"/>.</summary>
     public bool GivesUpHistories { get; init; }
+
+    /// <summary>Whether the members probe each other, which they need to judge their links.</summary>
+    public bool HasProbes { get; init; }
+
+    /// <summary>The number of the member with a leader priority, from 0; null if there is none.</summary>
+    public int? Preferred { get; init; }
 
     /// <summary>What is broken on purpose, to see that the invariants notice.</summary>
     public RaftSimBug Bug { get; init; }
@@ -94,4 +103,21 @@ public sealed record RaftSimSettings
             PreVote = random.Next(6) != 0,
         };
     }
+
+    /// <summary>The limits are small, so that short runs reach them.</summary>
+    internal RaftSettings ForMember(MemberId id, int seed) => new()
+    {
+        Id = id,
+        InitialConfiguration = RaftConfiguration.Empty,
+        RandomSeed = seed,
+        PreVote = PreVote,
+        LeaderPriority = (int)id.Value - 1 == Preferred ? 1 : 0,
+        AppendBytesMax = 400,
+        InFlightAppendsMax = 4,
+        InFlightBytesMax = 300_000,
+        ApplyBytesMax = 600,
+        ApplyBatchBytesMax = 200,
+        CatchUpEntries = 10,
+        UncommittedBytesMax = 20_000,
+    };
 }

@@ -39,6 +39,7 @@ internal sealed class RaftSimWorld
         InitialGroup = RaftConfiguration.OfVoters(Members.Take(settings.Members).Select(static member => member.Id));
         Changes = new RaftSimChanges(this);
         Operator = new RaftSimOperator(this);
+        Probes = new RaftSimProbes(this);
         _pausedUntil = new TimeSpan[Members.Count];
     }
 
@@ -56,6 +57,11 @@ internal sealed class RaftSimWorld
     public RaftConfiguration InitialGroup { get; }
 
     public RaftSimOperator Operator { get; }
+
+    public RaftSimProbes Probes { get; }
+
+    /// <summary>The directions in which no message arrives.</summary>
+    public ISet<(int From, int To)> Cuts => _cut;
 
     public TimeSpan Now { get; private set; }
 
@@ -92,6 +98,9 @@ internal sealed class RaftSimWorld
         }
     }
 
+    /// <summary>Lets time pass without random faults or requests.</summary>
+    public void RunFor(TimeSpan time) => RunUntil(Now + time, null);
+
     public void Check(bool condition, string message)
     {
         if (!condition)
@@ -110,6 +119,11 @@ internal sealed class RaftSimWorld
     public void Send(int from, PeerMessage message)
     {
         var to = (int)message.To.Value - 1;
+        Send(from, to, () => Members[to].Receive(message));
+    }
+
+    public void Send(int from, int to, Action receive)
+    {
         if (_cut.Contains((from, to)) || (!_isHealed && Random.NextDouble() < Settings.LossRate))
         {
             return;
@@ -126,7 +140,7 @@ internal sealed class RaftSimWorld
         {
             if (epoch == _networkEpoch)
             {
-                Members[to].Receive(message);
+                receive();
             }
         }
     }

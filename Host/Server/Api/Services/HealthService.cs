@@ -6,7 +6,7 @@ using ActorEtcd.Raft;
 
 namespace ActorEtcd.Host.Server.Api.Services;
 
-/// <summary>The gRPC health service. As in etcd it has only the empty service name, which is SERVING while the member takes requests.</summary>
+/// <summary>The gRPC health service. As in etcd it has only the empty service name, which is SERVING while the member takes all requests.</summary>
 internal sealed class HealthService(ServingTracker member)
 {
     private static readonly HealthCheckResponse Serving =
@@ -23,7 +23,7 @@ internal sealed class HealthService(ServingTracker member)
         .Unary(Rpcs.HealthList, HealthListRequest.Parser, List)
         .ServerStream(Rpcs.HealthWatch, HealthCheckRequest.Parser, WatchAsync);
 
-    private static HealthCheckResponse ResponseFor(ServingState state) => state == ServingState.Serving ? Serving : NotServing;
+    private HealthCheckResponse ResponseFor(ServingState state) => state == ServingState.Serving && member.Outage == Outage.None ? Serving : NotServing;
 
     private ValueTask<HealthCheckResponse> Check(HealthCheckRequest request, GrpcCall call)
         => request.Service.Length == 0

@@ -38,6 +38,20 @@ internal sealed class KvService(EtcdNode node, ResponseHeaders headers)
         }
     }
 
+    public static Messages.TxnRequest DecodeTxn(GrpcCall call)
+    {
+        try
+        {
+            var bytes = call.Request.ToArray();
+            ReserveForTxn(call, bytes);
+            return KvCodec.ReadTxn(bytes);
+        }
+        catch (MalformedMessageException malformed)
+        {
+            throw Refused(malformed);
+        }
+    }
+
     private ValueTask Range(GrpcCall call)
     {
         var result = node.RangeAsync(Decode(call, KvCodec.ReadRange), Identity(call), call);
@@ -83,20 +97,6 @@ internal sealed class KvService(EtcdNode node, ResponseHeaders headers)
         try
         {
             return read(call.Request.ToArray());
-        }
-        catch (MalformedMessageException malformed)
-        {
-            throw Refused(malformed);
-        }
-    }
-
-    private static Messages.TxnRequest DecodeTxn(GrpcCall call)
-    {
-        try
-        {
-            var bytes = call.Request.ToArray();
-            ReserveForTxn(call, bytes);
-            return KvCodec.ReadTxn(bytes);
         }
         catch (MalformedMessageException malformed)
         {

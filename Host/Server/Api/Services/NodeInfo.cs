@@ -47,6 +47,11 @@ internal sealed class NodeInfo(EtcdNode node, string version) : IServerInfo
             return "the actor system has terminated";
         }
 
+        if (!serializable && node.Outage.Phrase() is { } outage)
+        {
+            return $"this member {outage}";
+        }
+
         try
         {
             if (!serializable)

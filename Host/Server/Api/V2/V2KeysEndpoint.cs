@@ -95,9 +95,15 @@ internal sealed class V2KeysEndpoint(
         V2Request operation = request.Request;
         try
         {
-            if (operation.Method is "GET" or "HEAD")
+            bool isRead = operation.Method is "GET" or "HEAD";
+            bool isQuorum = request.IsQuorum && operation.Method == "GET";
+            if (node.Outage != Raft.Outage.None && (isQuorum || !isRead))
             {
-                bool isQuorum = request.IsQuorum && operation.Method == "GET";
+                throw new EtcdException(EtcdError.NoLeader);
+            }
+
+            if (isRead)
+            {
                 return await node.V2GetAsync(operation.Path, operation.IsRecursive, isQuorum, operation.Time);
             }
 

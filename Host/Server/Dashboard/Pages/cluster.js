@@ -5,6 +5,7 @@ import { act, fault } from './dialog.js';
 import { button, h, notice, stored } from './dom.js';
 import { count, hex, many, moment, quotaUse, size, span } from './format.js';
 import { keepFilled } from './refresh.js';
+import { symptoms } from './symptoms.js';
 
 // In seconds. Both normally stay around one; a leader change or a retried upload must not change the verdict.
 const backupAgeMax = 60;
@@ -66,6 +67,7 @@ function judge({ header, now, leader, served_by: servedBy, actor_etcd_version: r
         ? 'Check its log and restart it. If its data is lost, remove it and add it again.'
         : 'It was added and has not been started yet. Start it with --initial-cluster-state existing.']);
     }
+    found.push(...symptoms(up));
     if (alarms.some(isFence)) {
       found.push(['bad', 'A standby has fenced this cluster for its promotion.', fenceAdvice]);
     }

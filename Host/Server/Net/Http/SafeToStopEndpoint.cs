@@ -58,8 +58,13 @@ internal sealed class SafeToStopEndpoint
             cluster.Voters,
             cluster.ReadyVoters,
             [
-                .. cluster.Members.Select(static entry => new SafeToStopReport.Entry(
-                    entry.Member.Id.ToString(), entry.Member.Name, entry.Member.IsLearner, entry.Problem.Length == 0, entry.Problem)),
+                .. cluster.Members.Select(entry => new SafeToStopReport.Entry(
+                    entry.Member.Id.ToString(),
+                    entry.Member.Name,
+                    entry.Member.IsLearner,
+                    entry.Problem.Length == 0,
+                    entry.Problem,
+                    cluster.Warnings.GetValueOrDefault(entry.Member.Id, string.Empty))),
             ]);
         call.ResponseHeaders.CacheControl = "no-store";
         return call.RespondAsync(status, "application/json", report.ToJson() + "\n");

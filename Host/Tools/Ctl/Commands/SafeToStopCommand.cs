@@ -136,6 +136,9 @@ internal static class SafeToStopCommand
         }
     }
 
+    private static string StateOf(SafeToStopReport.Entry member)
+        => !member.Ready ? member.Problem : member.Warning.Length > 0 ? $"ready but {member.Warning}" : "ready";
+
     private static void Print(CtlContext context, string format, SafeToStopReport report)
     {
         if (format == "json")
@@ -148,7 +151,7 @@ internal static class SafeToStopCommand
         {
             var table = new CtlTable(
                 ["id", "name", "role", "state"],
-                [.. report.Members.Select(static member => new[] { member.Id, member.Name, member.IsLearner ? "learner" : "voter", member.Ready ? "ready" : member.Problem })]);
+                [.. report.Members.Select(static member => new[] { member.Id, member.Name, member.IsLearner ? "learner" : "voter", StateOf(member) })]);
             context.Out.Write(format == "table" ? table.Draw(context.Version.DrawsBoxes) : table.Lines());
             context.Out.WriteLine($"Failure tolerance: {report.FailureTolerance} ({report.ReadyVoters} of {report.Voters} voters ready)");
         }

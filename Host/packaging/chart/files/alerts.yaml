@@ -31,6 +31,23 @@ groups:
         annotations:
           summary: Member {{ $labels.Remote }} of {{ $labels.job }} is unreachable for its peers.
           description: It still counts towards the quorum. Start it, or run 'etcdctl member remove' if it is gone for good.
+      - alert: ActorEtcdLinkDown
+        # Only for peers that Prometheus still reaches.
+        expr: >-
+          actor_etcd_peer_link_down{job=~".*etcd.*"} == 1
+          and on (job, peer) label_replace(etcd_server_id{job=~".*etcd.*"}, "peer", "$1", "server_id", "(.+)")
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} does not reach member {{ $labels.peer }}, which is running."
+          description: The cluster tolerates fewer failures. Check the network between their peer URLs.
+      - alert: ActorEtcdMemberSick
+        expr: actor_etcd_member_sick{job=~".*etcd.*"} == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is sick: {{ $labels.reason }}."
+          description: Check its disk or its network. Run 'etcdctl member safe-to-stop' before you stop any member.
       - alert: ActorEtcdLearnerNotPromoted
         expr: etcd_server_is_learner{job=~".*etcd.*"} == 1
         for: 1h

@@ -40,6 +40,7 @@ public sealed class EmbeddedSettingsSpec : IDisposable
         ["max-learners=7"] = static o => o.MaxLearners = 7,
         ["auto-promote-learners=true"] = static o => o.AutoPromoteLearners = true,
         ["pre-vote=false"] = static o => o.PreVote = false,
+        ["leader-priority=7"] = static o => o.LeaderPriority = 7,
         ["auto-compaction-retention=7m"] = static o => o.RetentionPeriod = TimeSpan.FromMinutes(7),
         ["auto-compaction-mode=revision auto-compaction-retention=7"] = static o => o.RetentionRevisions = 7,
         ["warning-apply-duration=7s"] = static o => o.WarningApplyDuration = TimeSpan.FromSeconds(7),
@@ -78,6 +79,7 @@ public sealed class EmbeddedSettingsSpec : IDisposable
 
     [Theory]
     [InlineData("pre-vote = maybe")]
+    [InlineData("leader-priority = -1")]
     [InlineData("max-txn-ops = -1")]
     [InlineData("max-request-bytes = 4GiB")]
     [InlineData("corrupt-check-time = soon")]

@@ -6,10 +6,20 @@ using static Microsoft.Playwright.Assertions;
 
 namespace ActorEtcd.Specs.Host.Server.Dashboard;
 
-/// <summary>Continuous backup and standby in the dashboard's verdict.</summary>
+/// <summary>Continuous backup, standby and sick members in the dashboard's verdict.</summary>
 [Trait("Category", "Processes")]
 public sealed class VerdictSpec(Browser browser) : IClassFixture<Browser>
 {
+    [BrowserFact]
+    public async Task Member_that_is_isolated_is_named_with_the_reason()
+    {
+        await using ThreeNodeCluster cluster = await ThreeNodeCluster.StartAsync(ServerKind.ActorEtcd);
+        await Task.WhenAll(cluster.Members.Skip(1).Select(static member => member.KillAsync()));
+        IPage page = await browser.OpenAsync(cluster.Members[0].Endpoint);
+        await Expect(page.GetByText("infra0 reaches neither a leader nor a quorum.")).ToBeVisibleAsync(new() { Timeout = 60_000 });
+        await page.CloseAsync();
+    }
+
     [BrowserFact]
     public async Task Old_backup_and_a_lagging_or_diverged_standby_change_the_verdict()
     {

@@ -59,6 +59,21 @@ public sealed class HealthServiceSpec
         Assert.Equal(ServingStatus.Serving, StatusOf((await stream.ReceiveAsync())!));
     }
 
+    [Fact]
+    public async Task Member_with_an_outage_is_not_serving_until_it_ends()
+    {
+        ServingTracker member = ServingTrackers.Serving();
+        await using GrpcTestServer server = await GrpcTestServer.StartAsync(new HealthService(member).Register);
+        using var client = new GrpcTestClient(server.EndPoint);
+        using GrpcTestStream stream = await client.OpenAsync(Service + "Watch");
+        await stream.SendRawAsync(Named(string.Empty));
+        Assert.Equal(ServingStatus.Serving, StatusOf((await stream.ReceiveAsync())!));
+        member.SetOutage(Outage.Isolated);
+        Assert.Equal(ServingStatus.NotServing, StatusOf((await stream.ReceiveAsync())!));
+        member.SetOutage(Outage.None);
+        Assert.Equal(ServingStatus.Serving, StatusOf((await stream.ReceiveAsync())!));
+    }
+
     private static byte[] Named(string service)
         => GrpcTestClient.Frame(new HealthCheckRequest { Service = service }.ToByteArray());
 

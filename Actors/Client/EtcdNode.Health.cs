@@ -1,0 +1,14 @@
+using ActorEtcd.Raft;
+
+namespace ActorEtcd.Client;
+
+/// <summary>Raft's verdicts on this member. The node's own methods wait out an outage, because their callers have no other member.</summary>
+public sealed partial class EtcdNode
+{
+    internal Outage Outage => Serving.Outage;
+
+    internal DiskHealth Disk => _running.Status.Disk;
+
+    /// <inheritdoc cref="RaftStatusHolder.MovesFor"/>
+    internal long MovesFor(MoveReason reason) => _running.Status.MovesFor(reason);
+}

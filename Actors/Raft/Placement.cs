@@ -1,0 +1,98 @@
+namespace ActorEtcd.Raft;
+
+/// <summary>
+/// Moves leadership to the best voter: the one that reaches the most voters, then one with a healthy disk, then the higher priority.
+/// It uses the ordinary transfer, so a wrong report can cost an election but no data. Against flapping, the leader is judged by its
+/// present state and a successor by its recent worst, and the successor must be better for a whole period.
+/// </summary>
+internal sealed class Placement
+{
+    /// <summary>For how long an operator's choice of leader overrides priorities.</summary>
+    public const int ChoicePeriods = 600;
+
+    /// <summary>How much faster another disk must be, so that the leader stays when all are slow.</summary>
+    private const int DiskFactor = 4;
+
+    private const int BackoffDoublingsMax = 6;
+
+    private (long Older, long Newer, TimeSpan At) _committed;
+    private TimeSpan _nextAttemptAt;
+    private int _attempts;
+
+    /// <summary>The rule. Null if the follower is no better than the leader.</summary>
+    public static MoveReason? Compare(FollowerReport leader, FollowerReport follower, TimeSpan slowFlush)
+        => !follower.CanLead || follower.Unreached > leader.Unreached ? null
+            : follower.Unreached < leader.Unreached ? MoveReason.Links
+            : leader.FlushTime >= slowFlush && leader.FlushTime >= DiskFactor * follower.FlushTime ? MoveReason.Disk
+            : follower.FlushTime < slowFlush && follower.Priority > leader.Priority ? MoveReason.Priority
+            : null;
+
+    /// <summary>Called at each heartbeat.</summary>
+    public void Check(RaftState s, Leadership leading, List<RaftEffect> fx)
+    {
+        if (s.Now - _committed.At >= s.Settings.ElectionTimeout)
+        {
+            _committed = (_committed.Newer, s.Log.CommitIndex, s.Now);
+        }
+
+        var own = OwnReport(s, leading);
+        Progress? best = null;
+        foreach (var progress in leading.Members)
+        {
+            progress.BetterSince = ReasonFor(s, own, progress) is null ? null : progress.BetterSince ?? s.Now;
+            if (progress.BetterSince is not null && (best is null || (RankOf(s, progress), progress.BetterSince).CompareTo((RankOf(s, best), best.BetterSince)) < 0))
+            {
+                best = progress;
+            }
+        }
+
+        // A stall has lasted an election timeout already.
+        if (best is not null && s.Transfer is null && s.Now >= _nextAttemptAt
+            && (s.Now - best.BetterSince >= s.Settings.HealthPeriod || s.Health.Disk.IsStalled(s.Now)))
+        {
+            // An attempt that fails has paused proposals for an election timeout.
+            _attempts = Math.Min(_attempts + 1, BackoffDoublingsMax);
+            _nextAttemptAt = s.Now + ((1 << _attempts) * s.Settings.ElectionTimeout);
+            fx.Add(new RaftEffect.LeaderMoving(best.Id, ReasonFor(s, own, best)!.Value, own.FlushTime));
+            Transferring.Begin(s, best.Id, isChoice: false, fx);
+        }
+    }
+
+    /// <summary>The successor of a leader that is leaving; none if no voter responds.</summary>
+    /// <param name="mustBeLongest">For a leader that cannot wait for its successor to catch up.</param>
+    public MemberId Successor(RaftState s, Leadership leading, bool mustBeLongest) => leading.Members
+        .Where(progress => IsResponsiveVoter(s, progress))
+        .OrderByDescending(progress => mustBeLongest ? progress.Match : 0)
+        .ThenBy(progress => (progress.Report is { CanLead: false }, !IsCaughtUp(progress), s.Now - progress.HeardAt > s.Settings.Grace))
+        .ThenBy(progress => RankOf(s, progress))
+        .ThenByDescending(static progress => progress.Match)
+        .FirstOrDefault()?.Id ?? MemberId.None;
+
+    // A peer that responds only to probes, as at the start of its recovery, would be no better off with another leader.
+    private static FollowerReport OwnReport(RaftState s, Leadership leading) => new(
+        CanLead: true,
+        s.Configuration.Voters.Count(id => id != s.Id && s.Now - leading.Find(id)!.HeardAt >= s.Health.Links.SilenceMax && !s.Health.Links.IsUp(id, s.Now)),
+        s.Health.Disk.Sustained(s.Now),
+        s.Now < s.Health.ChosenUntil ? int.MaxValue : s.Settings.LeaderPriority);
+
+    private static bool IsResponsiveVoter(RaftState s, Progress progress)
+        => progress.Id != s.Id && s.Configuration.IsVoter(progress.Id) && s.Now - progress.HeardAt < s.Settings.ElectionTimeout;
+
+    /// <summary>Lower is better.</summary>
+    private static (int Unreached, bool IsSlow, int Priority) RankOf(RaftState s, Progress progress)
+        => progress.Report is { } report ? (report.Unreached, report.FlushTime >= s.Settings.SlowFlush, -report.Priority) : default;
+
+    private bool IsCaughtUp(Progress progress) => progress.State == ProgressState.Replicate && progress.Match >= _committed.Older;
+
+    private MoveReason? ReasonFor(RaftState s, FollowerReport own, Progress progress)
+    {
+        var isStalled = s.Health.Disk.IsStalled(s.Now);
+        if (!IsResponsiveVoter(s, progress) || !IsCaughtUp(progress) || (isStalled && progress.Match <= s.Log.DurableIndex))
+        {
+            return null;
+        }
+
+        // Of a member of release 0.2.0, the leader knows only that it has stored more.
+        return progress.Report is { } report ? Compare(own, report, s.Settings.SlowFlush) : isStalled ? MoveReason.Disk : null;
+    }
+}

@@ -1,0 +1,23 @@
+// Words what the members report about their own disks and links.
+
+import { hex } from './format.js';
+
+const refuses = 'It refuses writes and linearizable reads.';
+const reasons = {
+  slow_disk: ['has a slow disk', 'Writes slow down if the quorum needs it. Check the disk.'],
+  stalled_disk: ['has a stalled disk', 'It does not count toward quorum. Check the disk, and stop no other member.'],
+  backlog: ['cannot follow the leader', `${refuses} Repair or replace its disk.`],
+  isolated: ['reaches neither a leader nor a quorum', `${refuses} Check its peers and the network between them.`],
+  no_leader: ['reaches no leader', `${refuses} Check its peers and the network between them.`],
+};
+
+/** The problems of the members that respond, in the form of the Cluster page. A broken link is listed once. */
+export function symptoms(up) {
+  const misses = (row, peer) => row.gauges?.[`peer:${hex(peer.id)}`];
+  return up.flatMap((row, index) => [
+    ...Object.entries(reasons).filter(([reason]) => row.gauges?.[`reason:${reason}`])
+      .map(([, [what, todo]]) => ['warn', `${row.name} ${what}.`, todo]),
+    ...up.slice(index + 1).filter(peer => misses(row, peer) || misses(peer, row))
+      .map(peer => ['warn', `The link between ${row.name} and ${peer.name} is down.`, 'Both are running. Check the network between their peer URLs.']),
+  ]);
+}

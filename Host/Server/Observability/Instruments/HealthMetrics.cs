@@ -1,0 +1,36 @@
+using ActorEtcd.Client;
+using ActorEtcd.Host.Server.Observability.Metrics;
+using ActorEtcd.Raft;
+
+namespace ActorEtcd.Host.Server.Observability.Instruments;
+
+/// <summary>What is wrong with this member or its links, and why it has given up the leadership.</summary>
+internal static class HealthMetrics
+{
+    public const string Sick = "actor_etcd_member_sick";
+    public const string LinkDown = "actor_etcd_peer_link_down";
+
+    public static void Register(MetricRegistry registry, EtcdNode node)
+    {
+        registry.GaugesOf(Sick, "Whether this member is sick for this reason: 1 or 0.", ["reason"], () =>
+        [
+            Series("slow_disk", node.Disk == DiskHealth.Slow),
+            Series("stalled_disk", node.Disk == DiskHealth.Stalled),
+            Series("backlog", node.Outage == Outage.Backlog),
+            Series("isolated", node.Outage == Outage.Isolated),
+            Series("no_leader", node.Outage == Outage.NoLeader),
+        ]);
+        registry.GaugesOf(
+            LinkDown,
+            "Whether the peer does not respond to this member: 1 or 0.",
+            ["peer"],
+            () => node.Settings.Reachability.Current.Select(static peer => Series(peer.Key.ToString(), !peer.Value.IsReachable)));
+        foreach (var (reason, label) in new[] { (MoveReason.Links, "links"), (MoveReason.Disk, "disk"), (MoveReason.Priority, "priority") })
+        {
+            registry.CountersOf(
+                "actor_etcd_leader_moves_total", "Transfers to a better leader that this member has begun.", "reason", label, () => node.MovesFor(reason));
+        }
+    }
+
+    private static (string[] Labels, double Value) Series(string label, bool holds) => ([label], holds ? 1 : 0);
+}

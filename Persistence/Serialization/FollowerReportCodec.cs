@@ -1,0 +1,48 @@
+using ActorEtcd.Raft;
+using ActorEtcd.Wire;
+
+namespace ActorEtcd.Persistence.Serialization;
+
+/// <summary>The protobuf form of <see cref="FollowerReport"/>: 1 can lead; 2 unreached; 3 flush time in milliseconds; 4 priority; 5 received.</summary>
+internal static class FollowerReportCodec
+{
+    public static int Size(FollowerReport report) => ProtoSize.Bool(1, report.CanLead)
+        + ProtoSize.Int64(2, report.Unreached)
+        + ProtoSize.Int64(3, (int)report.FlushTime.TotalMilliseconds)
+        + ProtoSize.Int64(4, report.Priority)
+        + ProtoSize.Int64(5, report.Received);
+
+    public static void Write(ref ProtoWriter writer, FollowerReport report)
+    {
+        writer.Bool(1, report.CanLead);
+        writer.Int64(2, report.Unreached);
+        writer.Int64(3, (int)report.FlushTime.TotalMilliseconds);
+        writer.Int64(4, report.Priority);
+        writer.Int64(5, report.Received);
+    }
+
+    /// <exception cref="MalformedMessageException">The bytes are malformed.</exception>
+    public static FollowerReport Decode(ReadOnlyMemory<byte> bytes)
+    {
+        var (canLead, unreached, milliseconds, priority, received) = (false, 0, 0, 0, 0L);
+        var reader = new ProtoReader(bytes);
+        while (reader.Next())
+        {
+            switch (reader.Field)
+            {
+                case 1: canLead = reader.Bool(); break;
+                case 2: unreached = Count(reader.Int64()); break;
+                case 3: milliseconds = Count(reader.Int64()); break;
+                case 4: priority = Count(reader.Int64()); break;
+                case 5: received = reader.Int64(); break;
+                default: reader.Skip(); break;
+            }
+        }
+
+        return new FollowerReport(canLead, unreached, TimeSpan.FromMilliseconds(milliseconds), priority, received);
+    }
+
+    private static int Count(long number) => number is >= 0 and <= int.MaxValue
+        ? (int)number
+        : throw new MalformedMessageException($"{number} is out of range in a follower's report");
+}

@@ -1,0 +1,89 @@
+using ActorEtcd.Raft;
+using Xunit;
+
+namespace ActorEtcd.Specs.Actors.Raft;
+
+/// <summary>The corners of placement and outages that <c>SickMemberSimulationSpec</c> does not reach.</summary>
+public sealed class HealthSpec
+{
+    private static readonly MemberId Me = CoreMember.Me;
+    private static readonly MemberId Second = CoreMember.Second;
+    private static readonly MemberId Third = CoreMember.Third;
+    private static readonly FollowerReport Preferred = new(CanLead: true, Unreached: 0, TimeSpan.Zero, Priority: 1);
+
+    [Fact]
+    public void Successor_that_never_takes_over_is_tried_ever_more_rarely()
+    {
+        var member = new CoreMember(voters: 2).LeadOpenly();
+        Assert.Equal(5, Enumerable.Range(0, 600).Count(_ => BeatMoves(member)));
+    }
+
+    [Fact]
+    public void Choice_of_an_operator_overrides_priorities_for_ten_minutes()
+    {
+        var member = new CoreMember(voters: 2).Receive(new PeerMessage.Heartbeat(Second, Me, 1, 0, 0, 0));
+        member.Receive(new PeerMessage.TimeoutNow(Second, Me, 1, IsChoice: true)).Flush();
+        member.Receive(new PeerMessage.VoteReply(Second, Me, 2, Granted: true)).Flush().Accept(Second, 1);
+        Assert.InRange(Enumerable.Range(0, 7000).First(_ => BeatMoves(member)), 6000, 6020);
+    }
+
+    [Theory]
+    [InlineData(true, 3UL)]
+    [InlineData(false, 2UL)]
+    public void Leader_that_stops_hands_over_to_the_preferred_member_if_that_can_lead(bool canLead, ulong successor)
+    {
+        var member = new CoreMember().LeadOpenly();
+        member.Accept(Third, member.State.Log.LastIndex);
+        member.Receive(new PeerMessage.HeartbeatReply(Third, Me, member.State.Term, 0, 0, 0, Preferred with { CanLead = canLead }));
+        member.Do((s, fx) => RaftCore.TransferLeadership(s, MemberId.None, fx));
+        Assert.Equal(new MemberId(successor), member.SentOne<PeerMessage.TimeoutNow>().To);
+    }
+
+    [Fact]
+    public void Leader_that_must_stay_with_a_hung_disk_refuses_proposals_beyond_its_bound()
+    {
+        var member = new CoreMember(adjust: s => s with { UncommittedBytesMax = 10_000 }).LeadOpenly();
+        for (var i = 0; i < 100; i++)
+        {
+            member.After(100).Propose("a").Accept(Second, member.State.Log.LastIndex).Accept(Third, member.State.Log.LastIndex);
+        }
+
+        Assert.InRange(member.State.Persist.Bytes, 5_000, 11_000);
+    }
+
+    [Fact]
+    public void Follower_whose_disk_hangs_queues_one_response_for_a_repeated_append()
+    {
+        var member = new CoreMember().Receive(CoreMember.Append(1, 0, 0, 0, CoreMember.Entry(1, 1))).Receive(CoreMember.Append(1, 1, 1, 0));
+        var writes = member.State.Persist;
+        writes.Acknowledge(writes.Requested, TimeSpan.Zero);
+        Assert.True(writes.TryRelease(out _));
+        Assert.False(writes.TryRelease(out _));
+    }
+
+    [Fact]
+    public void Follower_that_is_ahead_of_its_hung_disk_does_not_campaign()
+    {
+        var member = new CoreMember().Receive(CoreMember.Append(1, 0, 0, 1, CoreMember.Entry(1, 1)));
+        Assert.Empty(member.TimeOut().Sent<PeerMessage.RequestPreVote>());
+        Assert.NotEmpty(member.Flush().TimeOut().Sent<PeerMessage.RequestPreVote>());
+    }
+
+    [Fact]
+    public void Follower_after_a_pause_has_an_outage_only_if_the_silence_goes_on()
+    {
+        var heartbeat = new PeerMessage.Heartbeat(Second, Me, 1, 0, 0, 0);
+        var member = new CoreMember().Receive(heartbeat).Flush();
+        var outage = member.State.Health.Outage;
+        RaftCore.CheckHealth(member.After(60_000).State);
+        Assert.Equal(Outage.None, outage.Current);
+        RaftCore.CheckHealth(member.After(500).State);
+        Assert.Equal(Outage.Isolated, outage.Current);
+        member.Receive(heartbeat);
+        Assert.Equal(Outage.None, outage.Current);
+    }
+
+    private static bool BeatMoves(CoreMember member) => member
+        .Receive(new PeerMessage.HeartbeatReply(Second, Me, member.State.Term, 0, 0, 0, Preferred))
+        .After(100).Do(RaftCore.HeartbeatTimeout).Effects.OfType<RaftEffect.LeaderMoving>().Any();
+}
