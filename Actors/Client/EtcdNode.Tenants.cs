@@ -28,7 +28,9 @@ public sealed partial class EtcdNode
     private PendingCommand PendingOf(ulong requestId, RaftCommand command, ReadOnlyMemory<byte> payload, Caller? caller)
     {
         var (view, isReserved) = (View, IsReserved(command));
-        if (view.Quotas.IsEmpty || isReserved)
+
+        // Every user may list the alarms and revoke leases, so a client waits for its turn with those.
+        if (view.Quotas.IsEmpty || (isReserved && (caller is null || command is not (AlarmRequest { Action: AlarmAction.Get } or LeaseRevokeRequest))))
         {
             return new PendingCommand(requestId, payload) { IsReserved = isReserved, Caller = caller };
         }
@@ -39,7 +41,7 @@ public sealed partial class EtcdNode
         var charges = command is RequestOp op && AuthGuard.CheckRead(auth, requester, op) == EtcdError.None ? ChargesOf(view, op) : [];
         return new TenantCommand(requestId, payload, charges, _historyLimit ??= HistoryLimit, Members.Members.Count)
         {
-            User = auth.IsEnabled ? requester?.User ?? string.Empty : null,
+            User = auth.IsEnabled ? requester?.User ?? (command as AuthRequest.Authenticate)?.Name ?? string.Empty : null,
             Caller = caller,
         };
     }
@@ -48,7 +50,7 @@ public sealed partial class EtcdNode
     {
         if (request is PutRequest put && view.Quotas.Innermost(put.Key.Span) is var only && only?.Parent is null)
         {
-            return only is null ? [] : [new(only, SizeOf(view, put))];
+            return only is null ? [] : [new(only, SizeOf(only, put))];
         }
 
         Dictionary<QuotaAccount, long> charges = [];
@@ -67,7 +69,7 @@ public sealed partial class EtcdNode
         }
         else if (request is PutRequest put && view.Quotas.Innermost(put.Key.Span) is { } innermost)
         {
-            charges[innermost] = charges.GetValueOrDefault(innermost) + SizeOf(view, put);
+            charges[innermost] = charges.GetValueOrDefault(innermost) + SizeOf(innermost, put);
             for (var outer = innermost.Parent; outer is not null; outer = outer.Parent)
             {
                 charges.TryAdd(outer, 0);
@@ -75,10 +77,12 @@ public sealed partial class EtcdNode
         }
     }
 
-    // A put that keeps the value is small, but stores the value again.
-    private long SizeOf(StoreView view, PutRequest put) => PrefixQuota.SizeOf(
+    // A tombstone stores the key again. A kept value is stored again, and may grow before this put is applied, also through another member.
+    private long SizeOf(QuotaAccount account, PutRequest put) => put.Key.Length + PrefixQuota.SizeOf(
         put.Key.Length,
-        put.IgnoreValue ? ReadIntact(view, put.Key, static (view, key) => view.TryGet(key, 0, out var record) ? record.Length : 0) : put.Value.Length);
+        !put.IgnoreValue ? put.Value.Length
+            : account.Quota.BytesMax == 0 ? Settings.RequestBytesMax
+            : (int)Math.Min(Settings.RequestBytesMax, Math.Max(account.Quota.BytesMax, account.Use.Bytes)));
 
     /// <summary>Queues expensive work by user in a cluster with quotas, and otherwise by connection.</summary>
     private async ValueTask<T> RunInTurnAsync<T>(SemaphoreSlim slots, Credentials credentials, IRemoteCaller? caller, Func<ValueTask<T>> work)

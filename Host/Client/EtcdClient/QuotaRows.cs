@@ -8,7 +8,7 @@ internal static class QuotaRows
 {
     /// <summary>The use of the limit that is nearest, where 1 is full.</summary>
     public static double UseOf(QuotaStatus quota)
-        => Math.Max(Math.Max(Ratio(quota.Bytes, quota.MaxBytes), Ratio(quota.Keys, quota.MaxKeys)), Ratio(quota.HistoryBytes, quota.MaxHistoryBytes));
+        => Math.Max(Math.Max(Ratio(quota.Bytes, quota.MaxBytes), Ratio(quota.Keys, quota.MaxKeys)), Math.Min(1, Ratio(quota.HistoryBytes, quota.MaxHistoryBytes)));
 
     public static IEnumerable<QuotaStatus> Fullest(IEnumerable<QuotaStatus> quotas, int limit) => quotas.OrderByDescending(UseOf).Take(limit);
 

@@ -185,8 +185,8 @@ internal sealed class MemberSalvage(SalvageSource source, StateImport import, Ac
     {
         Losses.Add($"any writes after revision {applier.Store.Revision} are lost");
         Losses.Add(Last.Index == 0
-            ? "all users, roles, leases, alarms and v2 keys are lost"
-            : $"any changes to authentication, users, roles, leases, alarms and v2 keys after log entry {Last.Index} (revision {replayed}) are lost");
+            ? "all users, roles, leases, alarms, quotas and v2 keys are lost"
+            : $"any changes to authentication, users, roles, leases, alarms, quotas and v2 keys after log entry {Last.Index} (revision {replayed}) are lost");
 
         // Authentication cannot be enabled without a user, so a checkpoint and log that have none show that it was not in use.
         if (!applier.Auth.IsEnabled && (!hasCheckpoint || applier.Auth.Users.Count > 0))

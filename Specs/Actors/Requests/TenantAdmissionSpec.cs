@@ -81,7 +81,7 @@ public sealed class TenantAdmissionSpec : LongTimeoutTestKit
     [InlineData(200, true)]
     public async Task Key_that_is_rewritten_without_end_leaves_half_of_the_store_to_the_others_until_a_compaction(int concurrent, bool keepsValue)
     {
-        Limit(new("a/"), new("a/k"), new("b/"));
+        Limit(new("a/"), new("a/k", BytesMax: 51_000), new("b/"));
         var large = new PutRequest("a/k", new byte[50_000]);
         await PassedAsync(Puts("a", 1, large));
         for (var sent = 0; sent < 600; sent += concurrent)
@@ -97,6 +97,24 @@ public sealed class TenantAdmissionSpec : LongTimeoutTestKit
         _edge.Store.Store.CompactSlice(int.MaxValue);
         _edge.CatchUp();
         Assert.Equal(1, await PassedAsync(Puts("a", 1, large)));
+    }
+
+    [Fact]
+    public async Task Puts_that_keep_a_value_which_is_still_pending_leave_half_of_the_store()
+    {
+        Limit(new PrefixQuota("a/", BytesMax: 51_000));
+        await PassedAsync(Puts("a", 1));
+        await PassedAsync([.. Puts("a", 1, new PutRequest("a/k", new byte[50_000])), .. Puts("a", 200, new PutRequest("a/k", "", IgnoreValue: true))]);
+        Assert.InRange(_edge.Node.View.Size.LiveBytes, 100_000, 0.52 * StoreBytes);
+    }
+
+    [Fact]
+    public async Task Flood_of_alarm_listings_gets_no_user_refused()
+    {
+        var (listing, caller) = (new AlarmRequest(AlarmAction.Get, default, default), new Caller(CancellationToken.None));
+        Task[] flood = [.. Enumerable.Range(0, 2 * Settings.PendingMax).Select(_ => _edge.Node.AlarmAsync(listing, caller).AsTask())];
+        Assert.Equal(10, await PassedAsync(Puts("b", 10)));
+        Assert.InRange(await PassedAsync(flood), 1, Settings.PendingMax);
     }
 
     [Fact]
