@@ -125,7 +125,9 @@ internal sealed partial class ClusterClient : IAsyncDisposable
                     continue;
                 }
 
-                if (failure.Code != StatusCode.Unavailable || !(isRead || failure.IsUnprocessed) || attempt >= AttemptsMax)
+                // A member without a leader refuses a call before it has any effect.
+                bool mayTryNext = failure.IsUnprocessed || (failure.Detail == EtcdErrors.NoLeader.Message && attempt < Endpoints.Count);
+                if (failure.Code != StatusCode.Unavailable || !(isRead || mayTryNext) || attempt >= AttemptsMax)
                 {
                     throw new ClientRpcException(failure.Code, failure.Detail);
                 }

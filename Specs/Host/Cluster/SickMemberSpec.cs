@@ -4,6 +4,7 @@ using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Server.Dashboard;
 using ActorEtcd.Specs.Chaos.Faults;
 using ActorEtcd.Specs.Host.Tools.Ctl;
+using ActorEtcd.Specs.Host.Tools.GrpcProxy;
 using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
@@ -60,6 +61,15 @@ public sealed class SickMemberSpec : IDisposable
                 await Etcdctl.RunAsync(cluster.Endpoints, "put", "k", "after") is { ExitCode: 0 } put
                 && put.Errors.Contains("there is no connection available", StringComparison.Ordinal));
 
+            string isolatedFirst = string.Join(',', cluster.Members.OrderBy(member => member != isolated).Select(static member => member.Endpoint));
+            (await CtlRun.RunAsync([$"--endpoints={isolatedFirst}", "--command-timeout=60s", "put", "k", "after"])).Succeeded();
+            await using ProxyProcess proxy = await ProxyProcess.StartAsync(ServerKind.ActorEtcd, isolatedFirst);
+            await using EtcdChannel proxied = await proxy.ConnectAsync();
+            for (int i = 0; i < 9; i++)
+            {
+                await proxied.UnaryAsync(EtcdMethods.Put, Put);
+            }
+
             Assert.Equal("k\nbefore", (await Etcdctl.RunAsync(isolated.Endpoint, "get", "k", "--consistency=s")).Succeeded());
             var read = new RequestOp { RequestRange = new RangeRequest { Key = Put.Key, Serializable = true } };
             Assert.Single((await channel.UnaryAsync(EtcdMethods.Txn, new TxnRequest { Success = { read } })).Responses);
@@ -72,27 +82,33 @@ public sealed class SickMemberSpec : IDisposable
     }
 
     [Fact]
-    public async Task Keep_alive_of_a_go_client_with_only_the_isolated_member_is_ended_and_resumes_after_the_outage()
+    public async Task Keep_alive_of_a_go_client_with_only_the_isolated_member_is_ended_and_resumes_while_a_plain_watch_stays()
     {
         await using ThreeNodeCluster cluster = await StartLinkedAsync();
         MemberProcess isolated = await cluster.FollowerAsync();
         await using EtcdChannel channel = await isolated.ConnectAsync();
         LeaseGrantResponse lease = await channel.UntilDoneAsync(EtcdMethods.LeaseGrant, new LeaseGrantRequest { TTL = 45 });
         using Process client = Etcdctl.Start(isolated.Endpoint, ["lease", "keep-alive", $"{lease.ID:x}"]);
+        using Process observer = Etcdctl.Start(isolated.Endpoint, ["elect", "--listen", "election"]);
         try
         {
             Assert.Contains("keepalived", await client.StandardOutput.ReadLineAsync().WaitAsync(Timeout), StringComparison.Ordinal);
+            await Poll.UntilAsync("the watch", Timeout, async () => (await GetAsync(isolated, "/metrics")).Contains("mvcc_watcher_total 1", StringComparison.Ordinal));
             Cut(isolated, [.. cluster.Members]);
-            await Poll.UntilAsync("the stream to end", Timeout, async () => (await GetAsync(isolated, "/metrics")).Split('\n').Any(static line =>
-                line.Contains("\"LeaseKeepAlive\"", StringComparison.Ordinal) && line.Contains("\"Unavailable\"", StringComparison.Ordinal)
-                && !line.EndsWith(" 0", StringComparison.Ordinal)));
+            await Poll.UntilAsync("the stream to end", Timeout, () => WasEndedAsync("LeaseKeepAlive"));
             _links.HealAll();
             Assert.Contains("keepalived", await client.StandardOutput.ReadLineAsync().WaitAsync(Timeout), StringComparison.Ordinal);
+            Assert.False(await WasEndedAsync("Watch"));
         }
         finally
         {
             client.Kill();
+            observer.Kill();
         }
+
+        async Task<bool> WasEndedAsync(string method) => (await GetAsync(isolated, "/metrics")).Split('\n').Any(line =>
+            line.Contains($"\"{method}\"", StringComparison.Ordinal) && line.Contains("\"Unavailable\"", StringComparison.Ordinal)
+            && !line.EndsWith(" 0", StringComparison.Ordinal));
     }
 
     [DiskFaultsFact]

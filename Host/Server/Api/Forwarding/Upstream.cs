@@ -60,7 +60,7 @@ internal sealed class Upstream : IAsyncDisposable
     {
         CheckSize(request.Length);
         var giveUpAt = Environment.TickCount64 + (long)(context.Remaining ?? ReachWithin).TotalMilliseconds;
-        while (true)
+        for (var attempt = 1; ; attempt++)
         {
             var endpoint = TryPick();
             var channel = endpoint?.Ready ?? await WaitForAnyAsync(context);
@@ -70,13 +70,15 @@ internal sealed class Upstream : IAsyncDisposable
             }
             catch (GrpcCallException failure)
             {
-                if (failure.Code == StatusCode.DeadlineExceeded)
+                var hasNoLeader = failure.Detail == EtcdErrors.NoLeader.Message;
+                if (hasNoLeader || failure.Code == StatusCode.DeadlineExceeded)
                 {
                     endpoint?.Suspect(SuspectFor);
                 }
 
                 var isTransient = failure.Code == StatusCode.Unavailable && (_options.WaitsForStandby || failure.Detail != EtcdErrors.StandbyLoading.Message);
-                if (!isTransient || !(mayRepeat || failure.IsUnprocessed) || Environment.TickCount64 >= giveUpAt)
+                var mayTryNext = failure.IsUnprocessed || (hasNoLeader && attempt < _endpoints.Length);
+                if (!isTransient || !(mayRepeat || mayTryNext) || Environment.TickCount64 >= giveUpAt)
                 {
                     throw StatusOf(failure).ToException();
                 }

@@ -72,7 +72,7 @@ internal sealed class LeaderRequirement : IAsyncDisposable
         }
     }
 
-    private static bool IsRequested(IHeaderDictionary headers)
+    public static bool IsRequested(IHeaderDictionary headers)
         => headers.TryGetValue(MetadataName, out StringValues values) && values.Count > 0 && values[0] == MetadataValue;
 
     private async Task WatchAsync()

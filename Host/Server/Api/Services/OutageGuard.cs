@@ -27,7 +27,7 @@ internal sealed class OutageGuard(ServingTracker member, TimeSpan streamTime, IG
     {
         var guarded = next.Wrap(route, handler);
         return route == Rpcs.Watch || route == Rpcs.LeaseKeepAlive
-            ? call => IsGoClient(call) ? ServeUntilOutageAsync(guarded, call) : guarded(call)
+            ? call => IsGoClient(call) && MayEnd(route, call) ? ServeUntilOutageAsync(guarded, call) : guarded(call)
             : call => member.Outage != Outage.None && NeedsQuorum(route, call)
                 ? throw (IsGoClient(call) ? TryElsewhere : EtcdErrors.NoLeader).ToException()
                 : guarded(call);
@@ -35,6 +35,9 @@ internal sealed class OutageGuard(ServingTracker member, TimeSpan streamTime, IG
 
     private static bool IsGoClient(GrpcCall call)
         => call.RequestHeaders.ContainsKey("client-api-version") && call.RequestHeaders["user-agent"].ToString().Contains("grpc-go/", StringComparison.Ordinal);
+
+    /// <summary>An idle watch would resume at a revision that may be compacted by now. One that requires a leader is ended anyway.</summary>
+    private static bool MayEnd(Route route, GrpcCall call) => route != Rpcs.Watch || LeaderRequirement.IsRequested(call.RequestHeaders);
 
     private static bool IsLocal(TxnRequest txn) => TxnReads.IsReadOnly(txn) && TxnReads.IsSerializable(txn);
 
@@ -54,7 +57,7 @@ internal sealed class OutageGuard(ServingTracker member, TimeSpan streamTime, IG
         }
     }
 
-    /// <summary>The Go client resumes these streams at its next endpoint, unnoticed by the application.</summary>
+    /// <summary>The Go client resumes these streams at its next endpoint.</summary>
     private async ValueTask ServeUntilOutageAsync(GrpcHandler handler, GrpcCall call)
     {
         using var ended = new CancellationTokenSource();
