@@ -1,4 +1,5 @@
 using ActorEtcd.Persistence.Embedding;
+using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Specs.Support;
 using ActorEtcd.TestKit;
 using Xunit;
@@ -30,11 +31,13 @@ public sealed class ReplaceNodesSpec(ITestOutputHelper output)
             await Poll.UntilAsync(key, WaitTimeout, async () => await leader.Etcd.PutAsync(key, new byte[ValueBytes]) > 0);
         }
 
-        await ProgressAsync(Others(behind), 100);
+        // An older checkpoint may be small enough to arrive before the interruption. The first new one may have begun during the puts.
+        await NextCheckpointAsync(leader);
+        await NextCheckpointAsync(leader);
         var before = NodeOf(behind).View.Revision;
 
         // The snapshot transfer starts on a slow link, is interrupted, and must still complete.
-        Cluster.Throttle(bytesPerSecond: 1_000_000, behind);
+        Cluster.Throttle(bytesPerSecond: 500_000, behind);
         Cluster.Reconnect(behind);
         await Poll.UntilAsync("some of the snapshot", WaitTimeout, () => Task.FromResult(FetchedBytes(behind) >= FewBytes));
         Cluster.Partition(behind);
@@ -68,6 +71,13 @@ public sealed class ReplaceNodesSpec(ITestOutputHelper output)
             return RaftStates() is var after && after == before ? null : $"{before} became {after}";
         });
         await VerifyAsync();
+    }
+
+    private static Task NextCheckpointAsync(EtcdMember member)
+    {
+        var directory = EmbeddedMember.Get(member.System).Runtime.Start.Directory;
+        var known = DataFiles.Checkpoints(directory);
+        return Poll.UntilAsync("a checkpoint", WaitTimeout, () => Task.FromResult(DataFiles.Checkpoints(directory).Except(known).Any()));
     }
 
     /// <summary>The bytes that a member has downloaded of a peer's segment.</summary>
