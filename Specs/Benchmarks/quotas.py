@@ -33,8 +33,8 @@ def describe(values):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--ours", required=True, type=os.path.abspath, help="the published actor-etcd")
-    parser.add_argument("--rounds", type=int, default=9)
-    parser.add_argument("--total", type=int, default=300_000, help="puts of each round")
+    parser.add_argument("--rounds", type=int, default=7)
+    parser.add_argument("--total", type=int, default=100_000, help="puts of each round")
     options = parser.parse_args()
     with contextlib.ExitStack() as stack:
         clusters = {}
