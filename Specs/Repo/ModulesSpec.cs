@@ -23,6 +23,7 @@ public sealed partial class ModulesSpec
     ];
 
     [Fact]
+    [Trait("Category", "Extended")]
     public void Modules_depend_only_on_lower_rows()
     {
         // Released types keep their namespace when they move, so a type's module comes from its source file.

@@ -158,6 +158,7 @@ public sealed class MergingSpec(ITestOutputHelper output)
     }
 
     [Theory]
+    [Trait("Category", "Extended")]
     [Trait("Speed", "Slow")]
     [InlineData(3)]
     [LongInlineData(7 * 24)]

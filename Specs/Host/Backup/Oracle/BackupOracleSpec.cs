@@ -18,6 +18,7 @@ public sealed class BackupOracleSpec(ITestOutputHelper output)
     public Task Time_that_was_shown_twice_stays_uncertain_after_retention() => new GeneratedHistory(1021, static _ => { }, isRelease020: false).RunAsync();
 
     [Theory]
+    [Trait("Category", "Extended")]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Every_restore_and_undo_equals_the_reference_or_refuses_with_cause_and_the_metrics_are_true(bool isRelease020)

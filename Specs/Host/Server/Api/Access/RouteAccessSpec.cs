@@ -84,6 +84,7 @@ public sealed partial class RouteAccessSpec(GuardedMember member, JwtMember jwtM
     }
 
     [Theory]
+    [Trait("Category", "Extended")]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Every_gateway_path_admits_only_the_callers_of_its_rpc(bool usesJwt)
