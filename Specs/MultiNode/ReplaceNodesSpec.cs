@@ -1,5 +1,5 @@
-using ActorEtcd.Persistence.Embedding;
 using ActorEtcd.Persistence.DataDir;
+using ActorEtcd.Persistence.Embedding;
 using ActorEtcd.Specs.Support;
 using ActorEtcd.TestKit;
 using Xunit;

@@ -17,7 +17,6 @@ public sealed class VerdictSpec(Browser browser) : IClassFixture<Browser>
         await Task.WhenAll(cluster.Members.Skip(1).Select(static member => member.KillAsync()));
         IPage page = await browser.OpenAsync(cluster.Members[0].Endpoint);
         await Expect(page.GetByText("infra0 reaches neither a leader nor a quorum.")).ToBeVisibleAsync(new() { Timeout = 60_000 });
-        await page.CloseAsync();
     }
 
     [BrowserFact]
