@@ -37,6 +37,11 @@ internal static class RangeEvaluation
             return One(keys, request, revision, currentRevision);
         }
 
+        if (request.KeysOnly && !selects)
+        {
+            return ListKeys(keys, range, request.Limit, revision, currentRevision);
+        }
+
         var collector = new Collector
         {
             Nodes = new List<RevisionNode>(range.IsSingle ? 1 : 16),
@@ -87,8 +92,19 @@ internal static class RangeEvaluation
         return new RangeResult(currentRevision, [kv], More: false, Count: 1);
     }
 
+    private static RangeResult ListKeys(KeyTree keys, KeyBounds range, long limit, long revision, long currentRevision)
+    {
+        var isLatest = revision == currentRevision;
+        var count = Count(keys, range, revision, isLatest);
+        var records = ImmutableArray.CreateBuilder<ReadOnlyMemory<byte>>((int)(limit > 0 ? Math.Min(limit, count) : count));
+        var lister = new KeyLister(records, new KeysOnlyRecords(), revision);
+        keys.Visit(range, ref lister, skipsDeleted: isLatest);
+        var more = records.Count < count;
+        return new RangeResult(currentRevision, records.DrainToImmutable(), more, count);
+    }
+
     private static bool SelectsAfterwards(RangeRequest request) =>
-        request.SortOrder != SortOrder.None || request.SortTarget != SortTarget.Key || HasFilters(request);
+        request.SortOrder is not (SortOrder.None or SortOrder.Ascend) || request.SortTarget != SortTarget.Key || HasFilters(request);
 
     /// <summary>
     /// How many keys to find. As in etcd a target without an order sorts only the first keys of the range, one more than
@@ -96,7 +112,7 @@ internal static class RangeEvaluation
     /// </summary>
     private static long CollectionLimit(RangeRequest request, bool selects)
     {
-        if (request.Limit <= 0 || request.SortOrder != SortOrder.None || HasFilters(request))
+        if (request.Limit <= 0 || (selects && request.SortOrder != SortOrder.None) || HasFilters(request))
         {
             return long.MaxValue;
         }
@@ -134,6 +150,19 @@ internal static class RangeEvaluation
         {
             Count += head.At(Revision) is { IsTombstone: false } ? 1 : 0;
             return true;
+        }
+    }
+
+    private readonly struct KeyLister(ImmutableArray<ReadOnlyMemory<byte>>.Builder records, KeysOnlyRecords encoder, long revision) : IKeyVisitor
+    {
+        public bool Visit(Bytes key, RevisionNode head)
+        {
+            if (head.At(revision) is { IsTombstone: false } node)
+            {
+                records.Add(encoder.Encode(key.Span, node));
+            }
+
+            return records.Count < records.Capacity;
         }
     }
 

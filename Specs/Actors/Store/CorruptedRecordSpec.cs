@@ -50,6 +50,23 @@ public sealed class CorruptedRecordSpec(ITestOutputHelper output)
         Assert.True(_met > 10, $"only {_met} corrupted records were met");
     }
 
+    [Fact]
+    public void Keys_without_leases_are_listed_without_reading_a_record()
+    {
+        var store = new MvccStore(_storage, new AllLeases(), Small);
+        for (var i = 0; i < 20_000; i++)
+        {
+            store.Put(Apply.AppliedStore.Put($"key {i % 15_000}", "value"));
+        }
+
+        var view = store.Publish(1, 1).View;
+        var expected = Texts([.. view.Range(Everything).Kvs.Select(static record => KeyValueEncoding.WithoutValue(record.Span))]);
+        _storage.RotLastRecords();
+
+        Assert.Throws<SegmentCorruptedException>(() => view.Range(Everything));
+        Assert.Equal(expected, Texts(view.Range(Everything with { KeysOnly = true }).Kvs));
+    }
+
     private static object Next(Random random, RandomRequests requests, MvccStore store) => random.Next(10) switch
     {
         < 3 => requests.Put(),

@@ -12,6 +12,10 @@ internal static class ResponseWriter
 {
     private const int Header = 1;
 
+    // Copying a short record costs less than two pieces do. The scratch buffer is in no client's budget, so it stays small.
+    private const int CopiedRecordBytesMax = 256;
+    private const int CopiedPieceBytes = 1536;
+
     public delegate void WriteFields(ref WireWriter writer);
 
     public static long SizeOf(in ResponseHeaderFields header, OpResult result) =>
@@ -55,7 +59,7 @@ internal static class ResponseWriter
     }
 
     /// <summary>
-    /// The output of <see cref="Write"/> in pieces: stored records without copying, and the framing from a scratch buffer.
+    /// The output of <see cref="Write"/> in pieces: long records without copying, and the rest from a scratch buffer.
     /// </summary>
     public static IEnumerable<ReadOnlyMemory<byte>> Pieces(ResponseHeaderFields header, OpResult result, ArrayBufferWriter<byte> scratch)
     {
@@ -183,11 +187,32 @@ internal static class ResponseWriter
             yield break;
         }
 
-        foreach (ReadOnlyMemory<byte> record in records)
+        for (int next = 0; next < records.Length;)
         {
-            yield return EncodeDelimiter(scratch, field, record.Length);
-            yield return record;
+            if (records[next].Length > CopiedRecordBytesMax)
+            {
+                yield return EncodeDelimiter(scratch, field, records[next].Length);
+                yield return records[next++];
+            }
+            else
+            {
+                yield return EncodeShortRecords(scratch, field, records, ref next);
+            }
         }
+    }
+
+    private static ReadOnlyMemory<byte> EncodeShortRecords(
+        ArrayBufferWriter<byte> scratch, int field, ImmutableArray<ReadOnlyMemory<byte>> records, ref int next)
+    {
+        scratch.ResetWrittenCount();
+        var writer = new WireWriter(scratch, expectedBytes: 0);
+        while (next < records.Length && records[next].Length <= CopiedRecordBytesMax && writer.Written < CopiedPieceBytes)
+        {
+            writer.WriteField(field, records[next++].Span);
+        }
+
+        writer.Flush();
+        return scratch.WrittenMemory;
     }
 
     private static ReadOnlyMemory<byte> EncodeDelimiter(ArrayBufferWriter<byte> scratch, int field, int length)

@@ -122,7 +122,7 @@ public sealed class ResponseWriterSpec
         new(random.Number(), Records(random), random.Next(2) == 0, random.Number());
 
     private static ImmutableArray<ReadOnlyMemory<byte>> Records(Random random) =>
-        [.. Enumerable.Range(0, random.Next(0, 8)).Select(_ => (ReadOnlyMemory<byte>)Kv(random).ToByteArray())];
+        [.. Enumerable.Range(0, random.Next(0, random.Next(10) == 0 ? 100 : 8)).Select(_ => (ReadOnlyMemory<byte>)Kv(random).ToByteArray())];
 
     private static IMessage Message(OpResult result, Proto.ResponseHeader header)
     {
