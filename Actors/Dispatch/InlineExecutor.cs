@@ -23,10 +23,11 @@ internal static class InlineExecutor
 
     /// <summary>Makes this thread keep the first work item that it schedules, until <see cref="Run()"/> or <see cref="QueueToPool"/>.</summary>
     /// <param name="mustNotBlock">The caller needs the thread back promptly, so nothing that may block runs on it.</param>
-    public static void Open(bool mustNotBlock = false)
+    /// <param name="isBrief">The caller runs no client work until then.</param>
+    public static void Open(bool mustNotBlock = false, bool isBrief = false)
     {
         var thread = Current ??= new ThreadSlot();
-        (thread.IsOpen, thread.MustNotBlock) = (true, mustNotBlock);
+        (thread.IsOpen, thread.MustNotBlock, thread.IsBrief) = (true, mustNotBlock, isBrief);
     }
 
     /// <summary>Runs the work kept since <see cref="Open"/> on this thread, and the chain that follows from it.</summary>
@@ -63,10 +64,15 @@ internal static class InlineExecutor
         else if (thread.Next is null)
         {
             thread.Next = run;
+            if (!thread.IsBrief)
+            {
+                StarvationGuard.Watch(run);
+            }
         }
         else if (thread.IsDeferring)
         {
             thread.Deferred.Push(run);
+            StarvationGuard.Watch(run);
         }
         else
         {
@@ -114,12 +120,12 @@ internal static class InlineExecutor
     }
 
     /// <summary>
-    /// Called when a turn has scheduled the actor that responds to a request. On a thread from <see cref="RunOnBorrowedThread"/>, the turn's other
-    /// work then runs here after the response, or moves to the pool if a later turn schedules more.
+    /// Called when a turn has scheduled the actor that responds to requests. The turn's other work then runs here afterwards, or moves to the
+    /// pool if a later turn schedules more. Only on a thread from <see cref="RunOnBorrowedThread"/> does it also wait for a response.
     /// </summary>
     public static void DeferRestOfTurn()
     {
-        if (Current is { Borrowed: BorrowPhase.Chain, Running: not null } thread)
+        if (Current is { Running: not null } thread)
         {
             thread.IsDeferring = true;
         }
@@ -145,7 +151,19 @@ internal static class InlineExecutor
         }
     }
 
-    private static void Queue(IRunnable run) => ThreadPool.UnsafeQueueUserWorkItem(new PoolItem(run), preferLocal: false);
+    private static void Queue(IRunnable run)
+    {
+        StarvationGuard.Watch(run);
+        ThreadPool.UnsafeQueueUserWorkItem(new PoolItem(run), preferLocal: false);
+    }
+
+    private static void QueueDeferred(ThreadSlot thread)
+    {
+        while (thread.Deferred.TryPop(out var deferred))
+        {
+            Queue(deferred);
+        }
+    }
 
     private static void Run(ThreadSlot thread, IRunnable? run)
     {
@@ -154,12 +172,16 @@ internal static class InlineExecutor
         {
             for (var turns = 0; run is not null && turns < MaxTurns; turns++)
             {
-                thread.Running = run;
+                (thread.Running, thread.IsBrief) = (run, StarvationGuard.IsGuarded(run));
                 run.Run();
                 run = thread.TakeNext();
-                while (run is not null && !thread.IsDeferring && thread.Deferred.TryPop(out var deferred))
+                if (run is not null && !thread.IsDeferring)
                 {
-                    Queue(deferred);
+                    QueueDeferred(thread);
+                }
+                else if (run is null && thread.Completion is null)
+                {
+                    thread.Deferred.TryPop(out run);
                 }
 
                 thread.IsDeferring = false;
@@ -172,6 +194,11 @@ internal static class InlineExecutor
         finally
         {
             thread.Running = null;
+            if (thread.Borrowed != BorrowPhase.Chain)
+            {
+                QueueDeferred(thread);
+            }
+
             Close(thread, run ?? thread.TakeNext());
         }
     }
@@ -217,6 +244,9 @@ internal static class InlineExecutor
 
         /// <summary>The thread's owner needs it back promptly.</summary>
         public bool MustNotBlock { get; set; }
+
+        /// <summary>What runs now is consensus work, so <see cref="Next"/> will not wait long.</summary>
+        public bool IsBrief { get; set; }
 
         public BorrowPhase Borrowed { get; set; }
 

@@ -26,10 +26,18 @@ internal static class StarvationGuard
     public static IRunnable Guard(IRunnable work)
     {
         var turn = new GuardedTurn(work);
-        if (ThreadReady is { } ready)
+        ThreadReady?.Enqueue(turn);
+        return turn;
+    }
+
+    public static bool IsGuarded(IRunnable run) => run is GuardedTurn;
+
+    /// <summary>Starts the clock for guarded work that may have to wait. Work that follows a brief turn needs none, which lets this thread sleep.</summary>
+    public static void Watch(IRunnable run)
+    {
+        if (run is not GuardedTurn turn)
         {
-            ready.Enqueue(turn);
-            return turn;
+            return;
         }
 
         Scheduled.Enqueue(turn);
@@ -37,8 +45,6 @@ internal static class StarvationGuard
         {
             Wake.Set();
         }
-
-        return turn;
     }
 
     /// <summary>The work itself, without its wrapper.</summary>
@@ -64,8 +70,9 @@ internal static class StarvationGuard
                 next.Run();
             }
 
-            for (; due > 0 && Scheduled.TryDequeue(out var turn); due--)
+            for (; Scheduled.TryPeek(out var turn) && (due > 0 || turn.HasStarted); due--)
             {
+                Scheduled.TryDequeue(out _);
                 if (!turn.HasStarted)
                 {
                     ready.Enqueue(turn);

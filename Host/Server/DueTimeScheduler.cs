@@ -12,6 +12,9 @@ internal sealed class DueTimeScheduler : SchedulerBase, IDateTimeOffsetNowTimePr
     /// <summary>.NET timers are limited to seven weeks, so longer delays take several steps.</summary>
     private static readonly TimeSpan TurnMax = TimeSpan.FromDays(40);
 
+    /// <summary>Periodic timers whose interval is a multiple of this start on a multiple, and so share their wake-ups.</summary>
+    private static readonly TimeSpan Slot = TimeSpan.FromMilliseconds(250);
+
     private readonly TimeProvider _time;
     private readonly long _startedAt;
     private volatile bool _isStopped;
@@ -63,6 +66,11 @@ internal sealed class DueTimeScheduler : SchedulerBase, IDateTimeOffsetNowTimePr
         if (_isStopped)
         {
             throw new SchedulerException("cannot schedule: the actor system has stopped");
+        }
+
+        if (delay >= Slot && delay < TurnMax && interval.Ticks % Slot.Ticks == 0)
+        {
+            delay += TimeSpan.FromTicks((Slot.Ticks - ((MonotonicClock + delay).Ticks % Slot.Ticks)) % Slot.Ticks);
         }
 
         new Entry(this, action, interval).Start(delay, cancelable?.Token ?? CancellationToken.None);

@@ -13,7 +13,7 @@ internal sealed partial class WalWriter
             return false;
         }
 
-        InlineExecutor.Open();
+        InlineExecutor.Open(isBrief: true);
         Complete();
         if (LayDown())
         {

@@ -221,7 +221,7 @@ internal sealed class PeerConnection(MemberId member, PeerLink link, PeerContext
             session.Confirmed();
         }
 
-        InlineExecutor.Open(mustNotBlock: true);
+        InlineExecutor.Open(mustNotBlock: true, isBrief: true);
         while (_inbox.Next() is { } frame)
         {
             Take(frame);

@@ -43,13 +43,30 @@ public sealed class BorrowedThreadSpec
     }
 
     [Fact]
-    public void Thread_that_is_not_lent_keeps_nothing()
+    public async Task Thread_that_is_not_lent_keeps_work_when_no_request_completes()
     {
-        InlineExecutor.Open(mustNotBlock: true);
-        InlineExecutor.Execute(Apply(Work("response")));
-        InlineExecutor.Run();
-        ExpectElsewhere("apply", "raft", "response", "watch");
+        await RunAsync(Apply(Work("response")));
+        Assert.Equal(["apply", "response", "raft", "watch"], _here);
     }
+
+    [Fact]
+    public async Task Thread_that_is_not_lent_keeps_nothing_behind_the_code_of_a_caller()
+    {
+        await RunAsync(Apply(Work("response", () => InlineExecutor.Complete(Work("caller", () => ExpectElsewhere("raft", "watch"))))));
+        Assert.Equal(["apply", "response", "caller"], _here);
+    }
+
+    private Task RunAsync(Step first) => Task.Factory.StartNew(
+        () =>
+        {
+            _lent = Environment.CurrentManagedThreadId;
+            InlineExecutor.Open();
+            InlineExecutor.Execute(first);
+            InlineExecutor.Run();
+        },
+        CancellationToken.None,
+        TaskCreationOptions.LongRunning,
+        TaskScheduler.Default);
 
     private Step Apply(Step response) => Work("apply", () =>
     {

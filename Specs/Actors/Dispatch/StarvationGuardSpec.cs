@@ -17,7 +17,7 @@ public sealed class StarvationGuardSpec
             () =>
             {
                 var hasRun = false;
-                InlineExecutor.Open();
+                InlineExecutor.Open(isBrief: true);
                 InlineExecutor.Execute(new ActionRunnable(() =>
                 {
                     InlineExecutor.Execute(StarvationGuard.Guard(new ActionRunnable(() =>

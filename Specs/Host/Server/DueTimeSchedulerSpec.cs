@@ -42,6 +42,19 @@ public sealed class DueTimeSchedulerSpec : IDisposable
     }
 
     [Fact]
+    public void Periodic_timers_that_start_close_together_fire_together_and_not_early()
+    {
+        _time.Advance(Second / 10);
+        Scheduler.ScheduleTellRepeatedly(Second, Second, _receiver, "first", ActorRefs.NoSender);
+        _time.Advance(Second / 10);
+        Scheduler.ScheduleTellRepeatedly(Second, Second / 2, _receiver, "second", ActorRefs.NoSender);
+        _time.Advance(Second);
+        Assert.Empty(_receiver.Messages);
+        _time.Advance(Second / 20);
+        Assert.Equal(["first", "second"], _receiver.Messages.Order());
+    }
+
+    [Fact]
     public void Repeated_message_comes_until_it_is_cancelled()
     {
         using var cancelable = new Cancelable(Scheduler);
