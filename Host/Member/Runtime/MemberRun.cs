@@ -190,6 +190,10 @@ internal sealed partial class MemberRun(MemberRuntime member, ActorSystem system
                 member.Log(LogLevel.InfoLevel, $"published {{Name:{name} ClientURLs:[{string.Join(' ', urls)}]}} to cluster {member.Start.ClusterId:x}");
                 return;
             }
+            catch (EtcdException refusal) when (refusal.Error == EtcdError.TimeoutDueToConnectionLost)
+            {
+                // A checkpoint was installed meanwhile, as is usual for a new member, so the next attempt need not wait.
+            }
             catch (EtcdException refusal) when (refusal.Error != EtcdError.Stopped)
             {
                 member.Log(LogLevel.WarningLevel, "failed to publish local member to cluster through raft, retrying", ("reason", refusal.Error.ToString()));
