@@ -24,6 +24,7 @@ namespace ActorEtcd.Apply;
 /// AwaitCompaction                     responds when the index holds no compacted revision
 /// Defragment                          rewrites every segment with garbage, takes a checkpoint, then responds
 /// CheckpointNow                       takes a checkpoint unless one is in progress
+/// CheckpointNeeded                    makes a checkpoint due, unless the last one is recent enough
 /// CheckpointTaken, CheckpointFailed   completes the checkpoint in progress
 /// ListLeases, ListLeaseKeys           responds from the lease table
 /// CaptureState                        responds with the view and the other state at the same index
@@ -48,6 +49,7 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
     private long _term;
     private TermHistory _terms;
     private long _checkpointIndex;
+    private long _neededIndex;
     private long _bytesSinceCheckpoint;
     private long _bytesInProgress;
     private long _stateBytes;
@@ -55,14 +57,14 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
     private bool _checkpointInProgress;
 
     public ApplyActor(
-        Applier applier,
+        Handover<Applier> applier,
         CheckpointManifest manifest,
         ApplyListeners listeners,
         ViewSource views,
         ReplicatedSource replicated,
         ApplySettings settings)
     {
-        _applier = applier;
+        _applier = applier.Take();
         _listeners = listeners;
         _views = views;
         _replicated = replicated;
@@ -84,7 +86,10 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
         ViewSource views,
         ReplicatedSource replicated,
         ApplySettings settings)
-        => Akka.Actor.Props.Create(() => new ApplyActor(applier, manifest, listeners, views, replicated, settings));
+    {
+        var state = new Handover<Applier>(applier);
+        return Akka.Actor.Props.Create(() => new ApplyActor(state, manifest, listeners, views, replicated, settings));
+    }
 
     protected override void PreStart()
     {
@@ -113,6 +118,7 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
             case Defragment defragment: Begin(defragment); break;
             case ReplaceState replace: Replace(replace); break;
             case CheckpointNow: TakeCheckpoint(); break;
+            case CheckpointNeeded needed: RequireCheckpoint(needed.Index); break;
             case CheckpointTaken taken: EndCheckpoint(taken); break;
             case CheckpointFailed: FailCheckpoint(); break;
             case ListLeases list: list.Reply.TryComplete([.. _applier.Leases.Records.Select(static l => l.Id)]); break;
@@ -279,7 +285,7 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
         }
 
         _listeners.Requests.Tell(new BatchApplied(batch.Index, batch.Outcomes) { AppliedTerm = _term, SkipsEntries = skipsEntries });
-        if (batch.Outcomes.Length == 1)
+        if (batch.Outcomes.Length == 1 || (batch.Outcomes.IsEmpty && batch.Changes.Length <= 1))
         {
             InlineExecutor.DeferRestOfTurn();
         }
@@ -349,13 +355,20 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
     }
 
     // Each checkpoint rewrites the whole state, so a large state is saved only after at least as many log bytes.
-    private bool IsBehindCheckpointBy(int times) => _index - _checkpointIndex >= times * _settings.SnapshotCount
+    private bool IsBehindCheckpointBy(double times) => _index - _checkpointIndex >= times * _settings.SnapshotCount
         || _bytesSinceCheckpoint >= times * Math.Max(_settings.CheckpointBytes, _stateBytes);
+
+    private void RequireCheckpoint(long index)
+    {
+        _neededIndex = index;
+        TakeCheckpointWhenDue();
+    }
 
     private void TakeCheckpointWhenDue()
     {
+        var share = _applier.Configuration.Voters.Length > 2 ? CheckpointJitter.ShareAfter(_checkpointIndex, _settings.Member) : 1;
         if (!_checkpointInProgress
-            && (IsBehindCheckpointBy(1) || IsCheckpointDueForSpace)
+            && (IsBehindCheckpointBy(share) || _checkpointIndex < _neededIndex || IsCheckpointDueForSpace)
             && Context.System.Scheduler.HighResMonotonicClock >= _nextCheckpointAt)
         {
             TakeCheckpoint();
@@ -393,8 +406,7 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
         EndDefragment();
     }
 
-    // The log keeps all entries after the last checkpoint, on disk and in memory. It must not grow without bound while checkpoints
-    // fail.
+    // The WAL keeps all entries after the last checkpoint. It must not grow without bound while checkpoints fail.
     private void FailCheckpoint()
     {
         _checkpointInProgress = false;

@@ -33,6 +33,9 @@ public sealed record ApplySettings(long SnapshotCount)
     /// <summary>Receives the applied entries; null without continuous backup.</summary>
     internal BackupFeed? BackupFeed { get; init; }
 
+    /// <summary>Seeds the <see cref="CheckpointJitter"/>.</summary>
+    internal MemberId Member { get; init; }
+
     /// <summary>Delay before retrying a failed checkpoint.</summary>
     public static readonly TimeSpan CheckpointRetry = TimeSpan.FromSeconds(5);
 

@@ -20,6 +20,9 @@ internal sealed record FillReserve : INodeMessage
     public static readonly FillReserve Instance = new();
 }
 
+/// <summary>Raft to apply actor: a follower waits for a checkpoint at this index or later.</summary>
+internal sealed record CheckpointNeeded(long Index) : INodeMessage;
+
 /// <summary>The checkpoint is durable; recovery starts at its index.</summary>
 internal sealed record CheckpointTaken(long Index) : INodeMessage
 {

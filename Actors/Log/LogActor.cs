@@ -66,6 +66,7 @@ internal sealed class LogActor : UntypedPersistentActor
                 break;
             case RecoveryCompleted:
                 Context.Parent.Tell(_state.ToRecovered());
+                _state.KeepOnlyTerms();
                 break;
             default:
                 throw new InvariantViolatedException($"unexpected {message.GetType().Name} in the log");

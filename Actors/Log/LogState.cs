@@ -13,6 +13,9 @@ internal sealed class LogState
     private readonly List<LogEntry> _entries = [];
     private readonly List<Span> _spans = [];
 
+    /// <summary>After <see cref="KeepOnlyTerms"/>, the stand-in for every entry of the newest term.</summary>
+    private LogEntry? _blank;
+
     public long Term { get; private set; }
 
     public MemberId Vote { get; private set; }
@@ -108,12 +111,33 @@ internal sealed class LogState
     /// </summary>
     public LogRecovered ToRecovered()
     {
+        Invariant.Check(_blank is null, "the entries were released");
         var isSuperseded = _entries is [var first, ..] && first.Term < Manifest?.Term;
         return new(Term, Vote, Manifest, isSuperseded ? [] : ImmutableCollectionsMarshal.AsImmutableArray(_entries.ToArray()), CommitIndex);
     }
 
+    /// <summary>Raft has the recovered entries, and decides how long they stay in memory. <see cref="ToRecovered"/> is invalid from now on.</summary>
+    public void KeepOnlyTerms()
+    {
+        _blank = new LogEntry(0, 0, EntryKind.NoOp, default);
+        for (var i = 0; i < _entries.Count; i++)
+        {
+            _entries[i] = Kept(_entries[i]);
+        }
+    }
+
     /// <summary>The term of an entry after the checkpoint.</summary>
     public long TermAt(long index) => _entries[(int)(index - BaseIndex - 1)].Term;
+
+    private LogEntry Kept(LogEntry entry)
+    {
+        if (_blank is not null && _blank.Term != entry.Term)
+        {
+            _blank = _blank with { Term = entry.Term };
+        }
+
+        return _blank ?? entry;
+    }
 
     private void Append(LogEvent.EntriesAppended e, long sequenceNr)
     {
@@ -124,7 +148,7 @@ internal sealed class LogState
         var skipped = (int)Math.Min(first - e.PrevIndex - 1, e.Entries.Length);
         for (var i = skipped; i < e.Entries.Length; i++)
         {
-            _entries.Add(e.Entries[i]);
+            _entries.Add(Kept(e.Entries[i]));
         }
 
         if (skipped < e.Entries.Length)

@@ -43,7 +43,7 @@ internal sealed class EtcdActor : UntypedActor
     /// <summary>The dispatcher of the actors that every request crosses.</summary>
     private const string Dispatcher = "akka.etcd.dispatcher";
 
-    /// <summary>The same for Raft and its log, which must not wait behind client work.</summary>
+    /// <summary>The same for Raft, its log and the probes of peers, which must not wait behind client work.</summary>
     private const string ConsensusDispatcher = "akka.etcd.consensus-dispatcher";
 
     // Long enough for a member that was removed during a partition to learn of it when it reconnects.
@@ -225,7 +225,8 @@ internal sealed class EtcdActor : UntypedActor
         // Opening the state has verified the repaired segments.
         _reopened.ForEach(id => _repair.Tell(new SegmentIntact(id)));
         var applier = opened.Applier;
-        var durable = _recovered!.Entries;
+        (var recovered, _recovered) = (_recovered!, null);
+        var durable = recovered.Entries;
         _settings.AuthTokens.PassOver(durable.IsEmpty ? opened.Manifest.Index : durable[^1].Index);
         var views = new ViewSource(applier.Store.View);
         var replicated = new ReplicatedSource(applier.Members, applier.Alarms, opened.Manifest.Index, applier.Auth, new V2Source(applier.V2.State, applier.V2.Counters))
@@ -263,14 +264,14 @@ internal sealed class EtcdActor : UntypedActor
         var checkpoint = Context.ActorOf(CheckpointActor.Props(_settings.Segments, _logActor, _settings.Apply, opened.Manifest), "checkpoint");
         var listeners = new ApplyListeners(_requests, watch, _lease, checkpoint) { V2Watch = v2Watch };
         _apply = Context.ActorOf(
-            ApplyActor.Props(applier, opened.Manifest, listeners, views, replicated, _settings.Apply).WithDispatcher(Dispatcher),
+            ApplyActor.Props(applier, opened.Manifest, listeners, views, replicated, _settings.Apply with { Member = _settings.Raft.Id }).WithDispatcher(Dispatcher),
             "apply");
         var segments = Context.ActorOf(SegmentsActor.Props(_settings.Segments, _settings.SegmentTransfer, views), "segments");
         _status.Serving.IsNameApplied = () => replicated.Members.Find(_settings.Raft.Id) is { Name.Length: > 0 };
         _raft = Context.ActorOf(
             RaftActor.Props(
                 _settings.Raft,
-                _recovered!,
+                recovered,
                 _logActor,
                 _apply,
                 segments,
@@ -280,7 +281,8 @@ internal sealed class EtcdActor : UntypedActor
             "raft");
         _members = Context.ActorOf(
             MembersActor.Props(
-                _settings.Raft.Id, () => replicated.Members, _settings.Reachability, _settings.Peers, new QuorumStanding(_status), _settings.Raft.ElectionTimeout, _raft),
+                _settings.Raft.Id, () => replicated.Members, _settings.Reachability, _settings.Peers, new QuorumStanding(_status), _settings.Raft.ElectionTimeout, _raft)
+                .WithDispatcher(ConsensusDispatcher),
             MembersActor.Name);
         if (_settings.HasClusterOfMembers && PeersActor.IsPossibleIn(Context.System))
         {
@@ -299,7 +301,7 @@ internal sealed class EtcdActor : UntypedActor
             "recovered the store at revision {0}, applied index {1}, {2} log entries behind it",
             views.Current.Revision,
             opened.Manifest.Index,
-            _recovered!.Entries.Length);
+            durable.Length);
         var actors = new NodeActors(_requests, _apply, watch, _lease, _raft)
         {
             Space = _space,

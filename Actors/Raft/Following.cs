@@ -16,6 +16,7 @@ internal static class Following
 
         CommitVerified(s, m.CommitIndex, fx);
         Committing.WriteCommitWhenIdle(s, fx);
+        LogRetention.Release(s, m.ReplicatedIndex);
         fx.Add(new RaftEffect.Send(new PeerMessage.HeartbeatReply(
             s.Id, m.From, s.Term, s.Log.CommitIndex, m.ReadRound, m.SentAtTicks, s.Health.NextReport(s))));
     }

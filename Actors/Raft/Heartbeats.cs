@@ -27,6 +27,7 @@ internal static class Heartbeats
 
         Send(s, leading, fx);
         Committing.WriteCommitWhenIdle(s, fx);
+        LogRetention.Release(s, LogRetention.ReplicatedIndex(leading));
     }
 
     /// <summary>
@@ -54,8 +55,9 @@ internal static class Heartbeats
     public static void Send(RaftState s, Leadership leading, Progress progress, List<RaftEffect> fx)
     {
         progress.SentRound = leading.Reads.Current;
+        var isUnheard = s.Now - progress.HeardAt >= s.Settings.ElectionTimeout;
         fx.Add(new RaftEffect.Send(new PeerMessage.Heartbeat(
-            s.Id, progress.Id, s.Term, s.Log.CommitIndex, leading.Reads.Current, s.Now.Ticks, IsUnheard: s.Now - progress.HeardAt >= s.Settings.ElectionTimeout)));
+            s.Id, progress.Id, s.Term, s.Log.CommitIndex, leading.Reads.Current, s.Now.Ticks, isUnheard, LogRetention.ReplicatedIndex(leading))));
     }
 
     public static void OnReply(

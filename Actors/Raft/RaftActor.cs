@@ -64,7 +64,7 @@ internal sealed partial class RaftActor : FSM<RaftRole, RaftState>, IWithTimers
 
     public RaftActor(
         RaftSettings settings,
-        LogRecovered recovered,
+        Handover<LogRecovered> recovered,
         IActorRef logActor,
         IActorRef apply,
         IActorRef segments,
@@ -80,7 +80,7 @@ internal sealed partial class RaftActor : FSM<RaftRole, RaftState>, IWithTimers
         _status = status;
         var scheduler = Context.System.Scheduler;
         _clock = clock ?? (() => scheduler.HighResMonotonicClock);
-        StartWith(RaftRole.Follower, new RaftState(settings, recovered));
+        StartWith(RaftRole.Follower, new RaftState(settings, recovered.Take()));
         When(RaftRole.Follower, Follow);
         When(RaftRole.PreCandidate, PreCampaign);
         When(RaftRole.Candidate, Campaign);
@@ -104,9 +104,11 @@ internal sealed partial class RaftActor : FSM<RaftRole, RaftState>, IWithTimers
         IActorRef segments,
         Func<ActorSystem, IPeerDirectory> peers,
         RaftStatusHolder status,
-        Func<TimeSpan>? clock) =>
-        Akka.Actor.Props.Create(
-            () => new RaftActor(settings, recovered, logActor, apply, segments, peers, status, clock));
+        Func<TimeSpan>? clock)
+    {
+        var log = new Handover<LogRecovered>(recovered);
+        return Akka.Actor.Props.Create(() => new RaftActor(settings, log, logActor, apply, segments, peers, status, clock));
+    }
 
     protected override void PreStart()
     {

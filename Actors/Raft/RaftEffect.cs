@@ -48,6 +48,9 @@ internal abstract record RaftEffect
         public static readonly AwaitEntries Instance = new();
     }
 
+    /// <summary>A follower needs a checkpoint at this applied index or later. Repeated until one is saved.</summary>
+    public sealed record TakeCheckpoint(long Index) : RaftEffect;
+
     public sealed record RefuseProposals(
         ImmutableArray<ReadOnlyMemory<byte>> Payloads, ProposalRefusal Reason) : RaftEffect;
 

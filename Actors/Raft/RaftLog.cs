@@ -227,7 +227,7 @@ internal sealed class RaftLog
         return target;
     }
 
-    /// <summary>Forgets the entries up to an index from <see cref="BaseToKeep"/>.</summary>
+    /// <summary>Forgets the entries up to an applied index.</summary>
     public void Compact(long target)
     {
         if (target <= BaseIndex)

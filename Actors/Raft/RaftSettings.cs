@@ -79,6 +79,9 @@ public sealed record RaftSettings
     /// <summary>If larger, replaces <see cref="CatchUpBytesMax"/> while a follower installs a checkpoint or catches up from one.</summary>
     internal long InstallCatchUpBytesMax { get; init; }
 
+    /// <summary>A log up to this size stays in memory although every member has it, so that a small cluster grows without a checkpoint.</summary>
+    internal long ReplicatedBytesMax { get; init; } = 512 * 1024;
+
     /// <summary>
     /// The last known configuration if this member must recover its log, otherwise null. It neither votes nor campaigns until it has
     /// recovered.

@@ -116,7 +116,7 @@ internal static class Replication
     }
 
     /// <summary>
-    /// The entries that the follower needs are gone from memory; the newest checkpoint covers them. A member
+    /// The entries that the follower needs are gone from memory, so it gets a checkpoint that covers them. A member
     /// that does not respond is not sent one.
     /// </summary>
     public static void SendCheckpoint(RaftState s, Progress progress, List<RaftEffect> fx)
@@ -127,11 +127,15 @@ internal static class Replication
             return;
         }
 
-        var manifest = s.Checkpoint;
-        Invariant.Check(
-            manifest is not null && manifest.Index >= s.Log.BaseIndex,
-            $"entries up to {s.Log.BaseIndex} are gone but the checkpoint is at {manifest?.Index ?? 0}");
-        progress.BecomeCheckpoint(manifest!.Index, s.Now);
+        if (s.Checkpoint is not { } manifest || manifest.Index < s.Log.BaseIndex)
+        {
+            // The member's next heartbeat response leads here again. Meanwhile its match index keeps the base in place.
+            progress.CheckpointFailed();
+            fx.Add(new RaftEffect.TakeCheckpoint(s.Log.BaseIndex));
+            return;
+        }
+
+        progress.BecomeCheckpoint(manifest.Index, s.Now);
         fx.Add(new RaftEffect.Send(new PeerMessage.InstallSnapshot(s.Id, progress.Id, s.Term, manifest)));
     }
 

@@ -216,7 +216,7 @@ internal static class RaftMessageCodec
         {
             "AE1" => new PeerMessage.AppendEntries(from, to, term, n[4], n[5], n[6], EntriesOf(bulk, n[4]), n[7]),
             "AR1" => new PeerMessage.AppendReply(from, to, term, n[4] != 0, n[5], n[6], n[7]),
-            "HB1" => new PeerMessage.Heartbeat(from, to, term, n[4], n[5], n[6], n[7] != 0),
+            "HB1" => new PeerMessage.Heartbeat(from, to, term, n[4], n[5], n[6], n[7] != 0, n[8]),
             "HR1" => new PeerMessage.HeartbeatReply(from, to, term, n[4], n[5], n[6], bulk.Count == 0 ? null : FollowerReportCodec.Decode(bulk[0])),
             "CN1" => new PeerMessage.CommitNotice(from, to, term, n[4]),
             "EC1" when n[8] != 0 => new PeerMessage.Probe(from, to, n[6], n[7], n[8] != ProbeRequest),
@@ -251,7 +251,7 @@ internal static class RaftMessageCodec
     {
         PeerMessage.AppendEntries m => Fill(n, m.PrevIndex, m.PrevTerm, m.CommitIndex, m.MatchIndex),
         PeerMessage.AppendReply m => Fill(n, m.Accepted ? 1 : 0, m.Index, m.HintIndex, m.HintTerm),
-        PeerMessage.Heartbeat m => Fill(n, m.CommitIndex, m.ReadRound, m.SentAtTicks, m.IsUnheard ? 1 : 0),
+        PeerMessage.Heartbeat m => Fill(n, m.CommitIndex, m.ReadRound, m.SentAtTicks, m.IsUnheard ? 1 : 0, m.ReplicatedIndex),
         PeerMessage.HeartbeatReply m => Fill(n, m.CommitIndex, m.ReadRound, m.SentAtTicks),
         PeerMessage.CommitNotice m => Fill(n, m.CommitIndex),
         PeerMessage.EntryCommitted m => Fill(n, m.Index, m.EntryTerm),

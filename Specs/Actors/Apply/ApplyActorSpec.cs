@@ -151,6 +151,22 @@ public sealed class ApplyActorSpec : LongTimeoutTestKit
     }
 
     [Fact]
+    public void Checkpoint_that_a_follower_needs_follows_an_older_one_and_is_taken_once()
+    {
+        _apply.Tell(CheckpointNow.Instance);
+        _checkpoint.ExpectMsg<TakeCheckpoint>();
+        CommitPuts(3);
+        _apply.Tell(new CheckpointNeeded(2));
+        _apply.Tell(new CheckpointTaken(0));
+        _apply.Tell(new CheckpointNeeded(2));
+        Assert.Equal(3, _checkpoint.ExpectMsg<TakeCheckpoint>().Manifest.Index);
+
+        _apply.Tell(new CheckpointTaken(3));
+        _apply.Tell(new CheckpointNeeded(2));
+        CheckpointIsQuiet();
+    }
+
+    [Fact]
     public void Checkpoint_on_demand_holds_what_was_applied()
     {
         CommitPuts(3);

@@ -16,6 +16,17 @@ public sealed class LogStateSpec
     }
 
     [Fact]
+    public void Log_that_keeps_only_terms_keeps_the_entries_after_a_matching_checkpoint()
+    {
+        var state = new LogState();
+        state.Fold(Appended(0, Entry(1, 1), Entry(2, 2), Entry(3, 2)), 1);
+        state.KeepOnlyTerms();
+        state.Fold(Appended(2, Entry(3, 3), Entry(4, 4)), 2);
+        state.Fold(new LogEvent.LogReset(Manifest(2, 2)), 3);
+        Assert.Equal((4, 3, 4), (state.LastIndex, state.TermAt(3), state.TermAt(4)));
+    }
+
+    [Fact]
     public void Vote_of_the_term_of_a_snapshot_is_not_forgotten_by_older_events()
     {
         var state = new LogState();

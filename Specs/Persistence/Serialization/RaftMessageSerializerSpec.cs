@@ -45,6 +45,7 @@ public sealed class RaftMessageSerializerSpec : LongTimeoutTestKit
         new PeerMessage.Probe(From, To, 0, 0, IsResponse: true) { Stamp = new(null, new Incarnation(5, 6, 7, 8)) },
         new PeerMessage.AppendEntries(From, To, 6, 40, 5, 39, [], MatchIndex: 38) { Stamp = new(null, null) { Matched = (6, uint.MaxValue) } },
         new PeerMessage.Heartbeat(From, To, 3, 4, 5, 6, IsUnheard: true),
+        new PeerMessage.Heartbeat(From, To, 3, 4, 5, 6, ReplicatedIndex: 2),
         new PeerMessage.HeartbeatReply(From, To, 3, 4, 5, 6, new FollowerReport(CanLead: true, 2, TimeSpan.FromMilliseconds(300), 7, 8)),
         new PeerMessage.HeartbeatReply(From, To, 3, 4, 5, 6, new FollowerReport(CanLead: false, 0, TimeSpan.Zero, 0)),
         new PeerMessage.TimeoutNow(From, To, 3, IsChoice: true),

@@ -442,6 +442,7 @@ internal sealed class SimMember
                 ApplyBytesMax = 1500,
                 ApplyBatchBytesMax = 500,
                 CatchUpEntries = settings.CatchUpEntries,
+                ReplicatedBytesMax = 100L * settings.CatchUpEntries,
                 LostLogGroup = start.LostLogGroup,
                 Incarnations = incarnations,
             },

@@ -326,6 +326,9 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
             case RaftEffect.RefuseRead e:
                 world.Check(_reads.Remove(e.Context), $"member {Id}: read {e.Context} was refused but does not wait");
                 break;
+            case RaftEffect.TakeCheckpoint e when _checkpointed < e.Index:
+                Checkpoint(state.Log.TermAt(_applied));
+                break;
             case RaftEffect.FetchCheckpoint e:
                 world.After(world.FetchLatency(), number, () => Fetched(e));
                 break;

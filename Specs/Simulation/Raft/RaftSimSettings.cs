@@ -118,6 +118,7 @@ public sealed record RaftSimSettings
         ApplyBytesMax = 600,
         ApplyBatchBytesMax = 200,
         CatchUpEntries = 10,
+        ReplicatedBytesMax = seed % 2 == 0 ? 200 : long.MaxValue,
         UncommittedBytesMax = 20_000,
     };
 }
