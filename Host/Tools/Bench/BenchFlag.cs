@@ -25,6 +25,8 @@ internal sealed record BenchFlag(string Name, string Placeholder, string Default
         new("random-values", "", "", "values of random hexadecimal digits, which compress only by half", static (o, v) => o with { RandomValues = v.Switch() }),
         new("consistency", "l|s", "l", "linearizable or serializable range", static (o, v) => o with { Serializable = v.IsSerializable() }),
         new("limit", "N", "0", "keys a range returns at most, 0 = all", static (o, v) => o with { Limit = v.Number() }),
+        new("keys-only", "", "", "a range returns no values", static (o, v) => o with { KeysOnly = v.Switch() }),
+        new("count-only", "", "", "a range returns only the number of keys", static (o, v) => o with { CountOnly = v.Switch() }),
         new("txn-ops", "N", "1", "puts in a transaction", static (o, v) => o with { TxnOps = v.Small() }),
         new("streams", "N", "1", "watch streams", static (o, v) => o with { Streams = v.Small() }),
         new("watch-per-stream", "N", "1", "watchers on a stream", static (o, v) => o with { WatchersPerStream = v.Small() }) { Alias = "watchers-per-stream" },
@@ -48,6 +50,7 @@ internal sealed record BenchFlag(string Name, string Placeholder, string Default
 
         Aliases from etcd's benchmark tool: txn-put for txn, lease-keepalive for lease.
         watch puts as fast as it can; watch-latency puts again when the last watcher has the event, and reports that latency.
+        Its after_response_ms_p50 is the median time from a put's response to an event; an earlier event counts as 0.
         With --rate the latency of a request that finds all clients busy counts from the moment it was due.
         """;
 

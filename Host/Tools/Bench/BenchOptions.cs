@@ -66,6 +66,10 @@ internal sealed record BenchOptions
 
     public long Limit { get; init; }
 
+    public bool KeysOnly { get; init; }
+
+    public bool CountOnly { get; init; }
+
     public int TxnOps { get; init; } = 1;
 
     public int Streams { get; init; } = 1;

@@ -74,7 +74,7 @@ internal sealed class BenchResult
         return text.ToString().TrimEnd();
     }
 
-    private static double Milliseconds(double nanoseconds)
+    public static double Milliseconds(double nanoseconds)
     {
         return Math.Round(nanoseconds / 1_000_000, 3);
     }

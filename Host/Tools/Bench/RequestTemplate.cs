@@ -59,7 +59,14 @@ internal sealed class RequestTemplate
             case "lease-grant":
                 return new RequestTemplate(methods.LeaseGrant, new LeaseGrantRequest { TTL = GrantedSeconds }, mark, keys: 0);
             default:
-                var range = new RangeRequest { Key = key, Serializable = options.Serializable, Limit = options.Limit };
+                var range = new RangeRequest
+                {
+                    Key = key,
+                    Serializable = options.Serializable,
+                    Limit = options.Limit,
+                    KeysOnly = options.KeysOnly,
+                    CountOnly = options.CountOnly,
+                };
                 if (options.Arguments.Length > 0)
                 {
                     range.Key = ByteString.CopyFromUtf8(options.Arguments[0]);

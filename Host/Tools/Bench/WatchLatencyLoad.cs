@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Diagnostics;
 using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
@@ -12,8 +13,13 @@ namespace ActorEtcd.Host.Tools.Bench;
 /// </summary>
 internal sealed class WatchLatencyLoad(BenchOptions options)
 {
+    private const long NotYet = long.MaxValue;
+    private const long WarmingUp = 0;
+
     private readonly KeySource _keys = new(options);
     private readonly long[] _missing = new long[options.Clients];
+    private readonly long[] _respondedAt = new long[options.Clients];
+    private readonly LatencyHistogram _afterResponse = new();
     private readonly TaskCompletionSource[] _delivered = new TaskCompletionSource[options.Clients];
 
     public static async Task<BenchResult> RunAsync(BenchOptions options)
@@ -30,6 +36,7 @@ internal sealed class WatchLatencyLoad(BenchOptions options)
             client => ClientAsync(run, client, connections[client % connections.Length], watchers)));
         await watchers.CloseAsync();
         watchers.Report(result);
+        result.Add("after_response_ms_p50", BenchResult.Milliseconds(_afterResponse.Percentile(50)));
         await BenchConnections.CloseAsync(connections);
         return result;
     }
@@ -47,7 +54,9 @@ internal sealed class WatchLatencyLoad(BenchOptions options)
             KeySource.Write(keyNumber, key);
             Task delivered = Expect(client, watchers.Of(keyNumber));
             var put = new PutRequest { Key = ByteString.CopyFrom(key), Value = ByteString.CopyFrom(value) };
+            Volatile.Write(ref _respondedAt[client], number < options.Warmup ? WarmingUp : NotYet);
             await connection.Channel.UnaryAsync(EtcdMethods.Put, put).ConfigureAwait(false);
+            Interlocked.CompareExchange(ref _respondedAt[client], Stopwatch.GetTimestamp(), NotYet);
             try
             {
                 await delivered.WaitAsync(options.Timeout).ConfigureAwait(false);
@@ -76,6 +85,12 @@ internal sealed class WatchLatencyLoad(BenchOptions options)
 
     private void Arrived(long client)
     {
+        long respondedAt = Volatile.Read(ref _respondedAt[client]);
+        if (respondedAt != WarmingUp)
+        {
+            _afterResponse.Record(respondedAt == NotYet ? 0 : (long)Stopwatch.GetElapsedTime(respondedAt).TotalNanoseconds);
+        }
+
         if (Interlocked.Decrement(ref _missing[client]) == 0)
         {
             _delivered[client].SetResult();

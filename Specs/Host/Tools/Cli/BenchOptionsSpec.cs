@@ -1,3 +1,4 @@
+using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Tools.Bench;
 using Xunit;
 
@@ -21,6 +22,18 @@ public sealed class BenchOptionsSpec
         Assert.Equal(["a", "b"], options.Arguments);
         Assert.Equal([6, 7], options.ServerProcessIds);
         Assert.Equal((4L, true, 5), (options.Total, options.Prefix, options.WatchersPerStream));
+    }
+
+    [Theory]
+    [InlineData("--keys-only", true, false)]
+    [InlineData("--count-only", false, true)]
+    public void Range_with_a_switch_sends_it(string flag, bool keysOnly, bool countOnly)
+    {
+        var options = BenchOptions.Parse(["range", "a", "b", flag]);
+
+        RangeRequest sent = RangeRequest.Parser.ParseFrom(RequestTemplate.Of(options, new BenchMethods()).Next(new KeySource(options)).Span);
+
+        Assert.Equal((keysOnly, countOnly), (sent.KeysOnly, sent.CountOnly));
     }
 
     [Fact]

@@ -29,6 +29,16 @@ public sealed class BenchSpec : IDisposable
     }
 
     [Fact]
+    public async Task Watch_delay_from_the_response_is_shorter_than_from_the_request()
+    {
+        await using ServerRun server = await _node.ServeAsync();
+
+        JsonElement result = await RunAsync($"127.0.0.1:{_node.ClientPort}", "watch-latency", "--streams", "4", "--warmup", "10");
+
+        Assert.True(result.GetProperty("after_response_ms_p50").GetDouble() < result.GetProperty("latency_ms_p50").GetDouble(), result.ToString());
+    }
+
+    [Fact]
     public async Task Load_goes_through_tls_as_a_user()
     {
         using var authority = new TestAuthority(_node.Directory, "ca");
@@ -47,12 +57,13 @@ public sealed class BenchSpec : IDisposable
         Assert.Equal(1, await stranger.ExitCodeAsync());
     }
 
-    private static async Task RunAsync(string endpoint, params string[] load)
+    private static async Task<JsonElement> RunAsync(string endpoint, params string[] load)
     {
         await using ServerRun bench = await ServerRun.ToEndAsync(
             ["bench", .. load, "--endpoints", endpoint, "--total", "50", "--conns", "2", "--clients", "5", "--json"]);
         Assert.True(await bench.ExitCodeAsync() == 0, $"{string.Join(' ', load)}: {bench.Log}");
         using JsonDocument result = JsonDocument.Parse(Assert.Single(bench.Output));
         Assert.Equal(0, result.RootElement.GetProperty("errors").GetInt64());
+        return result.RootElement.Clone();
     }
 }
