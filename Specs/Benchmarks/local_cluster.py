@@ -1,8 +1,12 @@
 """Members of etcd or ActorEtcd as processes on loopback, with mutual TLS, for the benchmarks beside this file."""
+import base64
+import contextlib
+import http.client
 import json
 import os
 import shutil
 import socket
+import ssl
 import subprocess
 import tempfile
 import time
@@ -21,6 +25,10 @@ def free_ports(count):
         if len(ports) == count:
             return ports
     raise SystemExit("no free ports")
+
+
+def encode(text):
+    return base64.b64encode(text.encode()).decode()
 
 
 class LocalCluster:
@@ -71,13 +79,48 @@ class LocalCluster:
         return [self.tools, tool, *arguments.split(), f"--endpoints={endpoints}", *self.client_flags]
 
     def ctl(self, arguments, members=None):
-        return self._run(self.command("ctl", arguments, members))
+        return self.run(self.command("ctl", arguments, members))
 
     def bench(self, arguments, members=None):
-        return json.loads(self._run(self.command("bench", f"{arguments} --json", members)))
+        return json.loads(self.run(self.command("bench", f"{arguments} --json", members)))
 
     def await_ready(self, members=None):
-        self._run(self.command("bench", "ready --timeout 3600", members))
+        self.retry(lambda: self.run(self.command("bench", "ready --timeout 10", members)), seconds=3600)
+
+    def retry(self, work, seconds=120, pause=0.1):
+        """Repeats `work` while it raises RuntimeError, unless a member has exited."""
+        deadline = time.monotonic() + seconds
+        while time.monotonic() < deadline:
+            with contextlib.suppress(RuntimeError):
+                return work()
+            for member, process in self.running.items():
+                if process.poll() is not None:
+                    raise SystemExit(f"m{member} has exited: {self.log(f'm{member}')[-2000:]}")
+            time.sleep(pause)
+        return work()
+
+    def post(self, member, path, body, timeout=3):
+        """One request to the JSON gateway, on a new connection in clear text."""
+        try:
+            with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.ports[member], timeout=timeout)) as link:
+                link.request("POST", f"/v3/{path}", json.dumps(body).encode())
+                response = link.getresponse()
+                text = response.read()
+        except (OSError, http.client.HTTPException) as error:
+            raise RuntimeError(f"{path} failed: {error!r}") from error
+        if response.status != 200:
+            raise RuntimeError(f"{path} failed: {text[:200]}")
+        return json.loads(text)
+
+    def tls_context(self):
+        context = ssl.create_default_context(cafile=self.path("ca.crt"))
+        context.verify_flags &= ~ssl.VERIFY_X509_STRICT  # The CA has no key usage extension.
+        context.load_cert_chain(self.path("member.crt"), self.path("member.key"))
+        return context
+
+    def log(self, name):
+        with open(self.path(f"{name}.log")) as log:
+            return log.read()
 
     def statuses(self):
         return {self.urls.index(entry["Endpoint"]): entry["Status"] for entry in json.loads(self.ctl("endpoint status -w json"))}
@@ -89,6 +132,11 @@ class LocalCluster:
         # A process's CPU-time clock, as clock_getcpuclockid names it. /proc counts only in steps of 10 ms.
         return sum(time.clock_gettime(~process.pid << 3 | 2) for process in self.running.values())
 
+    def cpu_seconds_of(self, work):
+        before = self.cpu_seconds()
+        result = work()
+        return self.cpu_seconds() - before, result
+
     def resident_mb(self, field="VmRSS"):
         """The mean over the members."""
         total = 0
@@ -97,7 +145,7 @@ class LocalCluster:
                 total += next(int(line.split()[1]) for line in status if line.startswith(f"{field}:"))
         return total * 1024 / 1e6 / len(self.running)
 
-    def _run(self, command):
+    def run(self, command):
         done = subprocess.run(command, cwd=self.home, capture_output=True, text=True)
         if done.returncode:
             raise RuntimeError(f"{' '.join(command[:3])} failed: {done.stderr[-500:]}{done.stdout[-500:]}")
@@ -111,4 +159,4 @@ class LocalCluster:
                 "req -x509 -newkey rsa:2048 -nodes -subj /CN=ca -days 2 -keyout ca.key -out ca.crt",
                 "req -newkey rsa:2048 -nodes -subj /CN=member -keyout member.key -out request",
                 "x509 -req -in request -CA ca.crt -CAkey ca.key -CAcreateserial -days 2 -extfile extensions -out member.crt"):
-            self._run(["openssl", *arguments.split()])
+            self.run(["openssl", *arguments.split()])
