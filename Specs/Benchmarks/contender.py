@@ -9,9 +9,6 @@ class Contender:
     def __init__(self, server, options):
         self.server, self.options = server, options
 
-        # The keys of etcd's client are binary, and ours are digits.
-        self.all_keys = "--prefix" if options.benchmark else "0 :"
-
     def scaled(self, count):
         return max(1, round(count * self.options.scale))
 

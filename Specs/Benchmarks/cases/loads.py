@@ -2,7 +2,10 @@
 import socket
 import time
 
-MANY = "--conns 100 --clients 1000"
+# etcd's client connects while it measures, to every member. With more connections, its p99 would be that of the TLS handshakes.
+MANY = "--conns 9 --clients 1000"
+OBJECTS = "--key-size 60 --val-size 2048 --sequential-keys"
+ALL_KEYS = "0 :"  # The keys that `actor-etcd bench` writes are digits.
 SMALL_PUTS = "put --sequential-keys --key-space-size 100000 --val-size 256"
 TRANSACTIONS = "txn-put --conns 10 --clients 100 --key-space-size 5000 --val-size 4096"
 HTTP2_PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes([0, 0, 0, 4, 0, 0, 0, 0, 0])
@@ -14,31 +17,26 @@ def requests(contender):
         cluster.ctl("put foo bar")
         leader = [cluster.leader()]
         for title, arguments, count, members in (
-                ("Put of 256 bytes, 1 client", SMALL_PUTS, 2000, leader),
-                ("Linearizable read, 1 client", "range foo", 3000, leader),
-                ("Put of 256 bytes, 1,000 clients", f"{SMALL_PUTS} {MANY}", 60_000, None),
-                ("Linearizable read, 1,000 clients", f"range foo {MANY}", 60_000, None),
-                ("Transaction of 4 KB, 100 clients", TRANSACTIONS, 15_000, None)):
+                ("Put of 256 bytes, 1 client", SMALL_PUTS, 1000, leader),
+                ("Linearizable read, 1 client", "range foo", 2000, leader),
+                ("Put of 256 bytes, 1,000 clients", f"{SMALL_PUTS} {MANY}", 30_000, None),
+                ("Linearizable read, 1,000 clients", f"range foo {MANY}", 30_000, None),
+                ("Transaction of 4 KB, 100 clients", TRANSACTIONS, 7500, None)):
             total = contender.scaled(count)
             cpu, result = cluster.cpu_seconds_of(lambda: contender.load(cluster, f"{arguments} --total {total}", members))
             yield title, "Requests/s", result["requests_per_second"]
             yield title, "p99 latency, ms", result["latency_ms_p99"]
             yield title, "CPU time, µs per request", cpu / total * 1e6
-        yield "After these loads", "Anonymous memory, MB", cluster.resident_mb("RssAnon")
-
-
-def objects(keys):
-    return f"put {MANY} --key-size 60 --val-size 2048 --sequential-keys --key-space-size {keys} --total {keys}"
 
 
 def lists(contender):
     """A page, all keys without values, and their count, from 50,000 keys of 2 KB."""
-    keys = contender.scaled(50_000)
+    keys = contender.scaled(1000) * 50
     with contender.cluster() as cluster:
-        contender.load(cluster, objects(keys))
+        cluster.bench(f"txn {OBJECTS} --clients 8 --txn-ops 50 --key-space-size {keys} --total {keys // 50}")
         leader = [cluster.leader()]
-        for title, flag, count in (("Page of 500 out of", "--limit 500", 300), ("Keys-only listing of", "--keys-only", 40), ("Count of", "--count-only", 300)):
-            result = contender.load(cluster, f"range {contender.all_keys} {flag} --total {contender.scaled(count)}", leader)
+        for title, flag, count in (("Page of 500 out of", "--limit 500", 100), ("Keys-only listing of", "--keys-only", 20), ("Count of", "--count-only", 200)):
+            result = contender.load(cluster, f"range {ALL_KEYS} {flag} --total {contender.scaled(count)}", leader)
             yield f"{title} {keys:,} keys", "Requests/s", result["requests_per_second"]
 
 
@@ -92,8 +90,9 @@ def light(contender):
 def memory(contender):
     """A member's memory after a burst into an empty store, and 20 s later."""
     keys, transactions, seconds = map(contender.scaled, (50_000, 15_000, 20))
-    for title, arguments in ((f"After loading {keys:,} keys of 2 KB", objects(keys)),
-                             (f"After {transactions:,} transactions of 4 KB", f"{TRANSACTIONS} --total {transactions}")):
+    for title, arguments in (
+            (f"After loading {keys:,} keys of 2 KB", f"put {OBJECTS} --conns 100 --clients 1000 --key-space-size {keys} --total {keys}"),
+            (f"After {transactions:,} transactions of 4 KB", f"{TRANSACTIONS} --total {transactions}")):
         with contender.cluster() as cluster:
             contender.load(cluster, arguments)
             yield title, "Resident memory, MB", cluster.resident_mb()
