@@ -3,6 +3,7 @@ using ActorEtcd.Host.Tools.Bench;
 using ActorEtcd.Host.Tools.Cli;
 using ActorEtcd.Host.Tools.Ctl;
 using ActorEtcd.Host.Tools.Dashboard;
+using ActorEtcd.Host.Tools.Demo;
 using ActorEtcd.Host.Tools.GrpcProxy;
 using ActorEtcd.Host.Tools.Platform;
 using ActorEtcd.Host.Tools.Proxy;
@@ -23,8 +24,16 @@ Task<int> run = (RawCommandLine.CalledAs(), args) switch
     (_, ["gateway", .. var rest]) => GatewayCommand.RunAsync(rest),
     (_, ["grpc-proxy", .. var rest]) => GrpcProxyCommand.RunAsync(rest),
     (_, ["dashboard", .. var rest]) => DashboardCommand.RunAsync(rest),
+    (_, ["demo", .. var rest]) => DemoCommand.RunAsync(rest),
+    (_, [DemoMember.Command, .. var rest]) => RunDemoMemberAsync(rest),
     (_, ["completion", .. var rest]) => CompletionCommand.RunAsync(rest),
     (_, ["__complete", .. var rest]) => CompletionCommand.CompleteAsync(rest),
     _ => ServerCommand.RunAsync(args),
 };
 return run.GetAwaiter().GetResult();
+
+static Task<int> RunDemoMemberAsync(string[] arguments)
+{
+    OwnedProcess.BindToParent();
+    return ServerCommand.RunAsync(arguments);
+}

@@ -3,6 +3,7 @@ using ActorEtcd.Host.Tools.Bench;
 using ActorEtcd.Host.Tools.CommandLine;
 using ActorEtcd.Host.Tools.Ctl;
 using ActorEtcd.Host.Tools.Dashboard;
+using ActorEtcd.Host.Tools.Demo;
 using ActorEtcd.Host.Tools.GrpcProxy;
 using ActorEtcd.Host.Tools.Proxy;
 using ActorEtcd.Host.Tools.Utl;
@@ -25,6 +26,7 @@ internal static class ProgramTree
             CtlCommand.Group("gateway", "A TCP gateway in front of a cluster.", new CtlCommand("start", "Starts the gateway.", run: null, [.. GatewayCommand.Flags.Select(CtlFlag.Of)])),
             CtlCommand.Group("grpc-proxy", "A gRPC proxy in front of a cluster.", new CtlCommand("start", "Starts the proxy.", run: null, [.. GrpcProxyFlags.All.Select(CtlFlag.Of)])),
             new("dashboard", "A web dashboard for any etcd cluster.", run: null, [.. DashboardFlags.All.Select(CtlFlag.Of)]),
+            new("demo", "A local cluster with temporary data.", run: null, [.. DemoCommand.Flags.Select(CtlFlag.Of)]),
             CtlCommand.Group("completion", "Prints a shell completion script.", [.. ShellScript.Commands()]),
         ],
     };

@@ -1,0 +1,79 @@
+using ActorEtcd.Host.Config;
+using ActorEtcd.Host.Server;
+using ActorEtcd.Members;
+
+namespace ActorEtcd.Host.Tools.Demo;
+
+/// <summary>Three members with their clients, in a temporary directory. Disposal removes all of them.</summary>
+internal sealed class DemoCluster : IAsyncDisposable
+{
+    public const int Ports = 2 * Size;
+    private const int Size = 3;
+
+    /// <summary>Starts the clients, but no member yet.</summary>
+    public DemoCluster(int firstPort)
+    {
+        string[] urls = [.. Enumerable.Range(firstPort, Ports).Select(static port => $"http://127.0.0.1:{port}")];
+        ListenPorts.CheckFree(urls.Select(static url => EtcdUrl.Parse(url)));
+        var places = Enumerable.Range(0, Size).Select(index => (Name: $"m{index + 1}", Client: urls[index], Peer: urls[Size + index])).ToArray();
+
+        // A random token gives a cluster id that no other server has, not even another demo on the same ports.
+        string token = $"demo-{Guid.NewGuid():N}";
+        ulong id = ClusterIdentity.ClusterId(places.Select(place => ClusterIdentity.MemberId([place.Peer], token)));
+        Root = CreateRoot();
+        string[] flags =
+        [
+            $"--initial-cluster={string.Join(',', places.Select(static place => $"{place.Name}={place.Peer}"))}",
+            $"--initial-cluster-token={token}",
+            $"--backup-url={Backup}",
+
+            // The clients never stop writing, and a demo may be left running.
+            "--backup-retention=1h",
+            "--auto-compaction-retention=30m",
+        ];
+        Members =
+        [
+            .. places.Select(place => new DemoMember(
+                place.Name,
+                Root,
+                new DemoClient(new Uri(place.Client), id, $"/demo/{place.Name}"),
+                [
+                    .. flags,
+                    $"--listen-client-urls={place.Client}",
+                    $"--advertise-client-urls={place.Client}",
+                    $"--listen-peer-urls={place.Peer}",
+                    $"--initial-advertise-peer-urls={place.Peer}",
+                ])),
+        ];
+    }
+
+    public string Root { get; }
+
+    public string Backup => Path.Combine(Root, "backup");
+
+    public IReadOnlyList<DemoMember> Members { get; }
+
+    public bool IsQuorumRunning => Members.Count(static member => member.IsRunning) > Size / 2;
+
+    public async ValueTask DisposeAsync()
+    {
+        await Task.WhenAll(Members.Select(static member => member.KillAsync()));
+        await Task.WhenAll(Members.Select(static member => member.Client.DisposeAsync().AsTask()));
+        if (Directory.Exists(Root))
+        {
+            Directory.Delete(Root, recursive: true);
+        }
+    }
+
+    private static string CreateRoot()
+    {
+        try
+        {
+            return Directory.CreateTempSubdirectory("actor-etcd-demo-").FullName;
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            throw new DemoException($"cannot create a temporary directory in {Path.GetTempPath()}: {failure.Message}");
+        }
+    }
+}
