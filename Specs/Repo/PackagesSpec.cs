@@ -119,7 +119,7 @@ public sealed class PackagesSpec(PackagesSpec.Feed feed) : IClassFixture<Package
         await AddSampleAsync(project, $"""<PackageReference Include="xunit" Version="{PinnedVersionOf("xunit")}" />""");
         await feed.DotnetAsync("build", project, "-o", Path.Combine(project, "out"), "--nologo");
 
-        var port = ConsecutivePorts(4);
+        var port = FreePorts.Consecutive(4);
         var client = $"http://127.0.0.1:{port}";
         int sold;
         await using (var first = StartSample(project, port))
@@ -152,6 +152,17 @@ public sealed class PackagesSpec(PackagesSpec.Feed feed) : IClassFixture<Package
         File.Delete(Path.Combine(project, "Program.cs"));
         Assert.Contains("Passed!", await feed.DotnetAsync("test", project, "--nologo"), StringComparison.Ordinal);
     }
+
+    [Fact]
+    public Task Example_of_the_clients_page_in_a_new_project_prints_what_the_page_says() => ClientsPageSpec.CheckAsync("csharp", async (code, _) =>
+    {
+        var project = Path.Combine(feed.Path, "client");
+        await feed.DotnetAsync("new", "console", "-o", project, "--no-restore");
+        await feed.DotnetAsync("add", project, "package", "ActorEtcd", "--version", Version, "--no-restore");
+        await File.WriteAllTextAsync(Path.Combine(project, "Program.cs"), code);
+        await feed.DotnetAsync("build", project, "-o", Path.Combine(project, "out"), "--nologo");
+        return new ProcessStartInfo("dotnet", [Path.Combine(project, "out", "client.dll")]);
+    });
 
     [Fact]
     public Task Tool_serves() => InstallAndServeAsync("tools", Version);
@@ -203,19 +214,6 @@ public sealed class PackagesSpec(PackagesSpec.Feed feed) : IClassFixture<Package
             </Project>
             """,
             StringComparison.Ordinal));
-    }
-
-    /// <returns>The first of them.</returns>
-    private static int ConsecutivePorts(int count)
-    {
-        while (true)
-        {
-            int[] ports = [.. Enumerable.Range(0, count).Select(static _ => FreePorts.Next())];
-            if (ports.SequenceEqual(Enumerable.Range(ports[0], count)))
-            {
-                return ports[0];
-            }
-        }
     }
 
     private static ServerRun StartSample(string project, int port) => ServerRun.Start(

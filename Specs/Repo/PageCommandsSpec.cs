@@ -1,6 +1,8 @@
 using System.Diagnostics;
 using System.Text;
 using System.Text.RegularExpressions;
+using ActorEtcd.Host.Tools.Demo;
+using ActorEtcd.Specs.Host.Tools.Demo;
 using ActorEtcd.Specs.Support;
 using Xunit;
 
@@ -9,6 +11,7 @@ namespace ActorEtcd.Specs.Repo;
 /// <summary>
 /// The commands of the first pages run as printed, but on free ports. Those of blocks marked <c>sh run</c> run one after the other in one
 /// shell; that of a block marked <c>sh serve</c> runs beside them, as if in another. <c>dotnet publish</c> has a spec of its own.
+/// A block marked <c>sh demo</c> starts the demo, and the lines of those marked <c>text demo</c> are typed at its prompt.
 /// </summary>
 [Trait("Category", "Processes")]
 public sealed partial class PageCommandsSpec
@@ -27,13 +30,36 @@ public sealed partial class PageCommandsSpec
         ", revision 3 at ")]
     [InlineData("docs/operating/install.md", "etcd Version: ")]
     [InlineData("docs/operating/cluster.md", "OK\n", "ETCD_INITIAL_CLUSTER_STATE=\"existing\"")]
+    [InlineData(
+        "docs/tutorial.md",
+        "OK\n/app/colour\nblue\n",
+        "PUT\n/app/colour\ngreen\n",
+        "DELETE\n/app/worker\n",
+        "SUCCESS\n",
+        "A starts\nA ends\n",
+        "B starts\nB ends\n",
+        "Killed m",
+        "PUT\n/app/colour\npurple\n",
+        "Resumed m",
+        "/app/colour\npurple\n/app/size\n43\n2\n",
+        "Put back 2 of 2 keys.\n")]
+    [InlineData(
+        "docs/operating/checklist.md",
+        "Authentication Enabled\n",
+        "etcdserver: permission denied\n",
+        "equals the cluster",
+        "etcd_server_has_leader 1\n",
+        "etcd_server_quota_backend_bytes 4294967296\n",
+        "actor_etcd_client_buffered_bytes_limit 268435456\n",
+        "actor_etcd_backup_age_seconds ")]
     public async Task Commands_of_the_page_run_as_printed(string page, params string[] printed)
     {
         using var directory = new TempDir();
         LinkPrograms(Directory.CreateDirectory(Path.Combine(directory.Path, "bin")).FullName);
-        string script = string.Concat(Block().Matches(Repository.Read(page)).Select(static block => block.Groups["kind"].Value == "run"
-            ? block.Groups["commands"].Value
-            : Serving(block.Groups["commands"].Value.TrimEnd())));
+        string source = Repository.Read(page);
+        int demoPort = FreePorts.Consecutive(DemoCluster.Ports);
+        string script = string.Concat(Block().Matches(source.Contains("```sh demo", StringComparison.Ordinal) ? DemoRun.WithPorts(source, demoPort) : source)
+            .Select(block => ScriptOf(block.Groups["kind"].Value, block.Groups["commands"].Value, demoPort)));
 
         string output = await RunAsync(WithFreePorts(Before + script), directory.Path);
 
@@ -62,11 +88,29 @@ public sealed partial class PageCommandsSpec
 
         """;
 
+    private static string ScriptOf(string kind, string commands, int demoPort) => kind switch
+    {
+        "sh serve" => Serving(commands.TrimEnd()),
+        "sh demo" => StartingDemo(commands.TrimEnd(), demoPort),
+        "text demo" => string.Concat(commands.TrimEnd().Split('\n').Select(static line => $"echo '{line}' >&${{DEMO[1]}}; await_prompt\n")),
+        _ => commands,
+    };
+
+    /// <summary>Pastes the lines that the demo prints for another terminal, as the reader does.</summary>
+    private static string StartingDemo(string command, int port) =>
+        $$"""
+        await_prompt() { read -r -d '>' -u ${DEMO[0]}; echo "$REPLY"; [[ $REPLY != *Error:* ]]; }
+        coproc DEMO { TMPDIR=$PWD exec {{command}} --port {{port}}; }
+        await_prompt
+        eval "$(grep '^  export ' <<< "$REPLY")"
+
+        """;
+
     private static void LinkPrograms(string folder)
     {
         foreach (string name in new[] { "actor-etcd", "etcdctl", "etcdutl" })
         {
-            File.CreateSymbolicLink(Path.Combine(folder, name), Path.Combine(AppContext.BaseDirectory, "actor-etcd"));
+            File.CreateSymbolicLink(Path.Combine(folder, name), SpecEnvironment.ActorEtcdBinary ?? Path.Combine(AppContext.BaseDirectory, "actor-etcd"));
         }
     }
 
@@ -125,7 +169,7 @@ public sealed partial class PageCommandsSpec
         }
     }
 
-    [GeneratedRegex("^```sh (?<kind>run|serve)\n(?<commands>.*?)^```", RegexOptions.Singleline | RegexOptions.Multiline)]
+    [GeneratedRegex("^```(?<kind>sh run|sh serve|sh demo|text demo)\n(?<commands>.*?)^```", RegexOptions.Singleline | RegexOptions.Multiline)]
     private static partial Regex Block();
 
     [GeneratedRegex(@"\b[2-9]3(79|80)\b")]

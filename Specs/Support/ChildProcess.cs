@@ -53,6 +53,8 @@ internal class ChildProcess : IAsyncDisposable
 
     public bool IsRunning => !_isDisposed && !_process.HasExited;
 
+    public StreamWriter Input => _process.StandardInput;
+
     /// <summary>Every line of standard output so far.</summary>
     public IReadOnlyList<string> Output => _log.Output;
 

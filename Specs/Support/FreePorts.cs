@@ -50,6 +50,19 @@ public static class FreePorts
         throw new InvalidOperationException($"no free port from {Range.From} to {Range.To}");
     }
 
+    /// <returns>The first of them.</returns>
+    public static int Consecutive(int count)
+    {
+        while (true)
+        {
+            int[] ports = [.. Enumerable.Range(0, count).Select(static _ => Next())];
+            if (ports.SequenceEqual(Enumerable.Range(ports[0], count)))
+            {
+                return ports[0];
+            }
+        }
+    }
+
     private static void ClaimBlock()
     {
         string folder = Directory.CreateDirectory(Path.Combine(Path.GetTempPath(), $"actor-etcd-specs-ports-{Environment.UserName}")).FullName;

@@ -57,20 +57,16 @@ internal sealed class ClientScript
                 $"{_script} against {server.GetType().Name} ended with {process.ExitCode}: {await output}{await errors}\n{server.Log}");
     }
 
-    private Process Start(MemberProcess server)
+    /// <summary>The command that runs the interpreter with the library on its path.</summary>
+    public ProcessStartInfo Interpreter(params string[] arguments) => new(_interpreter!, arguments)
     {
-        var start = new ProcessStartInfo(_interpreter!)
-        {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-            UseShellExecute = false,
-        };
-        start.Environment["NODE_PATH"] = Path.GetDirectoryName(_library);
-        start.Environment["PYTHONDONTWRITEBYTECODE"] = "1";
-        start.ArgumentList.Add(_script);
-        start.ArgumentList.Add(server.Endpoint);
-        return Process.Start(start) ?? throw new InvalidOperationException($"{_interpreter} did not start");
-    }
+        RedirectStandardOutput = true,
+        RedirectStandardError = true,
+        Environment = { ["NODE_PATH"] = Path.GetDirectoryName(_library), ["PYTHONDONTWRITEBYTECODE"] = "1" },
+    };
+
+    private Process Start(MemberProcess server)
+        => Process.Start(Interpreter(_script, server.Endpoint)) ?? throw new InvalidOperationException($"{_interpreter} did not start");
 
     private static string? OnPath(string program) => (Environment.GetEnvironmentVariable("PATH") ?? string.Empty)
         .Split(':', StringSplitOptions.RemoveEmptyEntries)

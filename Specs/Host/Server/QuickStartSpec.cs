@@ -46,7 +46,7 @@ public sealed class QuickStartSpec(ITestOutputHelper output)
     }
 
     // Skips the build, which takes minutes and was already done for the specs.
-    private static ProcessStartInfo DotnetRun()
+    internal static ProcessStartInfo DotnetRun()
     {
         string[] path = AppContext.BaseDirectory.TrimEnd('/').Split('/');
         return new ProcessStartInfo(
