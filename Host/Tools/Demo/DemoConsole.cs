@@ -1,8 +1,12 @@
+using ActorEtcd.Host.Tools.Platform;
+
 namespace ActorEtcd.Host.Tools.Demo;
 
 /// <summary>The demo's input and output. A closed terminal fails both, which must not prevent the clean-up.</summary>
 internal static class DemoConsole
 {
+    private static readonly StreamReader Input = new(StandardInput.Open());
+
     public static void WriteLine(string text) => Write(text + Environment.NewLine);
 
     /// <returns>Null at the end of the input.</returns>
@@ -24,7 +28,7 @@ internal static class DemoConsole
     {
         try
         {
-            return Console.ReadLine();
+            return Input.ReadLine();
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
