@@ -24,6 +24,9 @@ public static class SpecEnvironment
     /// <summary>Whether specs run at full length, for which <c>Specs/long.sh</c> sets ACTOR_ETCD_SPECS_LONG=1.</summary>
     public static bool IsLong => Environment.GetEnvironmentVariable("ACTOR_ETCD_SPECS_LONG") == "1";
 
+    /// <summary>ACTOR_ETCD_SPECS_REWRITE=1 makes the spec of a generated page write it.</summary>
+    public static bool RewritesPages => Environment.GetEnvironmentVariable("ACTOR_ETCD_SPECS_REWRITE") == "1";
+
     /// <summary>The length of a spec that finds more the longer it runs.</summary>
     public static int Length(int brief, int full) => IsLong ? full : brief;
 
