@@ -1,55 +1,64 @@
 #!/usr/bin/env bash
-# Builds the release archives and their SHA256SUMS.
+# Builds the NuGet packages, the Helm chart and the archives from a clean clone of HEAD, and smoke-tests them. It uploads nothing.
 #
 #   Host/packaging/release.sh OUTPUT_DIRECTORY [linux-x64] [linux-arm64]      # default: both
 #
-# The archive for the other architecture needs its gcc: on Debian, gcc-aarch64-linux-gnu or gcc-x86-64-linux-gnu.
-# The program needs the glibc that it was linked against or a newer one, so build on the oldest system that you support.
+# docs/internals/release.md has the requirements and the whole procedure.
 set -euo pipefail
 fail() { echo "release.sh: $*" >&2; exit 1; }
+needs() { command -v "$1" > /dev/null || fail "$1 is missing; docs/internals/release.md lists the requirements"; }
+stage() { echo "== $* (at $SECONDS s)"; }
 
-(($# > 0)) || fail "usage: release.sh OUTPUT_DIRECTORY [linux-x64] [linux-arm64]"
+[[ ${1:--} != -* ]] || fail "usage: release.sh OUTPUT_DIRECTORY [linux-x64] [linux-arm64]"
 root=$(cd "$(dirname "$0")/../.." && pwd)
-output=$1
+output=$(realpath -m "$1")
 shift
 (($# > 0)) || set -- linux-x64 linux-arm64
 
-declare -A machines=([linux-x64]=x86_64 [linux-arm64]=aarch64) prefixes
+# Checked now, because the stages that need these come after minutes of compiling.
+[ -z "$(ls -A "$output" 2> /dev/null)" ] || fail "$output is not an empty directory; name a new one"
+for tool in git dotnet helm gcc curl openssl; do needs "$tool"; done
 for runtime; do
-  machine=${machines[$runtime]:-}
-  [ -n "$machine" ] || fail "cannot build for '$runtime': choose linux-x64 or linux-arm64"
-  prefixes[$runtime]=
-  [ "$machine" = "$(uname -m)" ] || prefixes[$runtime]=$machine-linux-gnu-
-  command -v "${prefixes[$runtime]}gcc" > /dev/null ||
-    fail "$runtime needs ${prefixes[$runtime]}gcc (apt install gcc-${machine/_/-}-linux-gnu)"
+  case $runtime/$(uname -m) in
+    linux-x64/x86_64 | linux-arm64/aarch64) ;;
+    linux-arm64/x86_64) needs aarch64-linux-gnu-gcc; needs qemu-aarch64 ;;
+    *) fail "cannot build and test '$runtime' here: choose linux-x64 on x64, or linux-arm64 on x64 or arm64" ;;
+  esac
 done
 
-version=$(sed -n 's:.*<Version>\(.*\)</Version>.*:\1:p' "$root/Directory.Build.props")
-timestamp=${SOURCE_DATE_EPOCH:-$(git -C "$root" log -1 --format=%ct 2> /dev/null || date +%s)}
+commit=$(git -C "$root" rev-parse HEAD)
+[ -z "$(git -C "$root" status --porcelain)" ] || echo "release.sh: uncommitted changes are not part of the release" >&2
+clone=$(mktemp -d)
+trap 'rm -rf "$clone"' EXIT
+git clone --quiet --no-checkout "$root" "$clone"
+cd "$clone"
+git checkout --quiet --detach "$commit"
+# The build would take this local path for the project's address.
+git remote remove origin
+
+version=$(sed -n 's:.*<Version>\(.*\)</Version>.*:\1:p' Directory.Build.props)
+for field in version appVersion; do
+  grep -qxF "$field: $version" Host/packaging/chart/Chart.yaml || fail "set $field in Host/packaging/chart/Chart.yaml to $version"
+done
 mkdir -p "$output"
-output=$(cd "$output" && pwd)
-work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
 
-for runtime; do
-  name=actor-etcd-$version-$runtime
-  prefix=${prefixes[$runtime]}
-  echo "Building $name; this takes several minutes"
-  dotnet publish "$root/Host" -c Release -r "$runtime" -o "$work/$runtime" --nologo -v quiet -nodeReuse:false \
-    -p:PublishAot=true -p:RunAnalyzers=false -p:CppCompilerAndLinker="${prefix}gcc" -p:ObjCopyName="${prefix}objcopy" \
-    -p:CustomAfterMicrosoftCommonTargets="$root/Host/packaging/CrossLink.targets"
+# MSBuild reads properties from the environment. The symbols in each assembly include its sources, and no path of this machine.
+# The analyzers change no output, and .ci/run has run them.
+export ContinuousIntegrationBuild=true EmbedAllSources=true RunAnalyzers=${RunAnalyzers:-false} MSBUILDDISABLENODEREUSE=1
 
-  mkdir "$work/$name"
-  cp "$work/$runtime"/{actor-etcd,libsodium.so} "$root"/{LICENSE,README.md,CHANGELOG.md} \
-    "$root"/Host/packaging/{actor-etcd.service,etcd.conf} "$work/$name"
-  for tool in etcd etcdctl etcdutl; do ln -s actor-etcd "$work/$name/$tool"; done
-  tar -C "$work" --sort=name --owner=0 --group=0 --numeric-owner --mode=u+w,go-w,a+rX --mtime="@$timestamp" -c "$name" |
-    gzip -n > "$work/$name.tar.gz"
-  mv "$work/$name.tar.gz" "$output"
+stage "the chart"
+helm package Host/packaging/chart --destination "$output"
 
-  glibc=$("${prefix}readelf" --version-info "$work/$name"/{actor-etcd,libsodium.so} | grep -o 'GLIBC_[0-9.]*' | sort -V | tail -1)
-  echo "$output/$name.tar.gz needs glibc ${glibc#GLIBC_} or later"
-done
+stage "the packages"
+dotnet restore ActorEtcd.sln --nologo -v quiet
+for project in Host Host/TestKit; do dotnet build "$project" -c Release --no-restore --nologo -v quiet; done
+dotnet pack ActorEtcd.sln -c Release --no-build --nologo -v quiet -o "$output"
 
-# Archives of this version from an earlier run are included, so that each architecture can be built on its own machine.
-(cd "$output" && sha256sum "actor-etcd-$version"-linux-*.tar.gz | tee SHA256SUMS)
+# The native programs are compiled from the same libraries that were packed. They have no symbols to embed sources in.
+stage "the archives"
+BuildProjectReferences=false EmbedAllSources=false Host/packaging/archives.sh "$output" "$@"
+(cd "$output" && sha256sum -- *.tar.gz *.nupkg *.tgz > SHA256SUMS)
+
+stage "the smoke test"
+Specs/Deployment/smoke.sh "$output" || fail "the smoke test failed; repeat it with: Specs/Deployment/smoke.sh $output"
+echo "ActorEtcd $version of commit $commit is in $output after $SECONDS s"
