@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Installs the programs that './test.sh --all' and the model drive, from Debian's packages and npm. It needs root only if one is missing.
+# Installs the programs that './test.sh --all' and the model drive, from Debian's packages and npm.
+# It needs root or sudo only if one is missing.
 # The specs start their own servers and never use the packages' services.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -29,26 +30,28 @@ needs zsh zsh
 needs fish fish
 needs /usr/bin/systemd-analyze systemd
 
+as_root() { if [ "$(id -u)" -eq 0 ]; then "$@"; else sudo "$@"; fi; }
+
 # A registry can fail for a moment.
 retry() { "$@" || { sleep 5 && "$@"; } || { sleep 30 && "$@"; }; }
 
 if [ ${#packages[@]} -gt 0 ]; then
-  if [ "$(id -u)" -ne 0 ] || ! command -v apt-get >/dev/null; then
-    echo "install.sh: run this as root on Debian, or install the equivalents of: ${packages[*]}" >&2
+  if ! command -v apt-get >/dev/null || ! as_root true; then
+    echo "install.sh: run this on Debian as root or as a user with sudo, or install the equivalents of: ${packages[*]}" >&2
     exit 1
   fi
 
   # A temporary policy keeps the packages from starting a service on etcd's default port.
   policy=/usr/sbin/policy-rc.d
   if [ ! -e "$policy" ]; then
-    trap 'rm -f "$policy"' EXIT
-    printf '#!/bin/sh\nexit 101\n' > "$policy"
-    chmod +x "$policy"
+    trap 'as_root rm -f "$policy"' EXIT
+    printf '#!/bin/sh\nexit 101\n' | as_root tee "$policy" >/dev/null
+    as_root chmod +x "$policy"
   fi
 
   echo "installing ${packages[*]}"
-  retry apt-get update -qq
-  DEBIAN_FRONTEND=noninteractive retry apt-get install -y -qq --no-install-recommends "${packages[@]}" >/dev/null
+  retry as_root apt-get update -qq
+  retry as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${packages[@]}" >/dev/null
 fi
 
 if [ ! -d .cache/npm/node_modules/etcd3 ]; then
