@@ -76,7 +76,7 @@ case $tier in
   filter) run_specs "$@" || status=1 ;;
   default) run_specs --filter '(Category!=Processes&Category!=Extended)|Category=Smoke' "$@" || status=1 ;;
   *)
-    # The specs start about a thousand servers, and the published program starts with a tenth of the CPU time. Publishing takes
+    # The specs start about a thousand servers, and the published program starts with far less CPU time. Publishing takes
     # minutes, so the specs that do not need it run meanwhile, at a lower priority.
     publishing=
     if [ -z "${ACTOR_ETCD_BINARY:-}" ]; then
