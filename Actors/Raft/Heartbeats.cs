@@ -55,7 +55,7 @@ internal static class Heartbeats
     public static void Send(RaftState s, Leadership leading, Progress progress, List<RaftEffect> fx)
     {
         progress.SentRound = leading.Reads.Current;
-        var isUnheard = s.Now - progress.HeardAt >= s.Settings.ElectionTimeout;
+        var isUnheard = progress.HeardAt == progress.AddedAt || s.Now - progress.HeardAt >= s.Settings.ElectionTimeout;
         fx.Add(new RaftEffect.Send(new PeerMessage.Heartbeat(
             s.Id, progress.Id, s.Term, s.Log.CommitIndex, leading.Reads.Current, s.Now.Ticks, isUnheard, LogRetention.ReplicatedIndex(leading))));
     }

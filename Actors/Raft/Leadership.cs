@@ -61,6 +61,6 @@ internal sealed class Leadership
             members = [.. members.Add(self).Order()];
         }
 
-        _members = [.. members.Select(id => Find(id) ?? new Progress(id) { Next = lastIndex + 1, HeardAt = now })];
+        _members = [.. members.Select(id => Find(id) ?? new Progress(id) { Next = lastIndex + 1, AddedAt = now, HeardAt = now })];
     }
 }

@@ -21,7 +21,10 @@ internal sealed class Progress(MemberId id)
     /// <summary>A probe is in flight. Cleared by its response or by the next heartbeat response.</summary>
     public bool ProbeSent { get; set; }
 
-    /// <summary>When the member last responded in this term.</summary>
+    /// <summary>When this leader began to track the member.</summary>
+    public TimeSpan AddedAt { get; init; }
+
+    /// <summary>When the member last responded in this term; <see cref="AddedAt"/> until it has.</summary>
     public TimeSpan HeardAt { get; set; }
 
     /// <summary>The last heartbeat round-trip time; the maximum value before the first response and after a missed read round.</summary>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using ActorEtcd.Log;
 using ActorEtcd.Raft;
 
@@ -46,7 +47,7 @@ internal sealed class RaftSafety(Action<bool, string> check)
         {
             uint content = ContentOf(entry);
             var known = _entries.GetValueOrDefault((entry.Index, entry.Term), (PrevTerm: prevTerm, Content: content));
-            check(
+            Check(
                 known.Content == content && (prevTerm < 0 || known.PrevTerm < 0 || known.PrevTerm == prevTerm),
                 $"member {member}: entry {entry.Index} of term {entry.Term} differs from another member's");
             _entries[(entry.Index, entry.Term)] = (Math.Max(known.PrevTerm, prevTerm), content);
@@ -66,7 +67,7 @@ internal sealed class RaftSafety(Action<bool, string> check)
                 Voted(m.From, m.Term, m.From, durable);
                 break;
             case PeerMessage.AppendReply { Accepted: true } m:
-                check(
+                Check(
                     durable.Term > m.Term || (durable.Term == m.Term && durable.LastIndex >= m.Index),
                     $"member {m.From}: acknowledged {m.Index} in term {m.Term}, but the disk has {durable.LastIndex} in term {durable.Term}");
                 Promised(m.From, m.Term, m.Index, MemberId.None);
@@ -110,6 +111,9 @@ internal sealed class RaftSafety(Action<bool, string> check)
         _leaders.Clear();
         _entries.Clear();
     }
+
+    // Formats the message only on failure.
+    private void Check(bool condition, [InterpolatedStringHandlerArgument(nameof(condition))] ref InvariantMessage message) => check(condition, message.ToString());
 
     private void Voted(MemberId voter, long term, MemberId candidate, LogState durable)
     {

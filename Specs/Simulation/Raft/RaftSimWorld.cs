@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using ActorEtcd.Log;
 using ActorEtcd.Members;
 using ActorEtcd.Nodes;
@@ -100,6 +101,9 @@ internal sealed class RaftSimWorld
 
     /// <summary>Lets time pass without random faults or requests.</summary>
     public void RunFor(TimeSpan time) => RunUntil(Now + time, null);
+
+    /// <summary>Formats the message only on failure, because the invariants are checked at every step.</summary>
+    public void Check(bool condition, [InterpolatedStringHandlerArgument(nameof(condition))] ref InvariantMessage message) => Check(condition, message.ToString());
 
     public void Check(bool condition, string message)
     {

@@ -138,20 +138,10 @@ public sealed class SickMemberSimulationSpec
     });
 
     [Fact]
-    public void Member_that_is_isolated_has_an_outage_until_it_is_back_and_no_other_has_one() => ForSeeds(static cluster =>
-    {
-        foreach (var isLeader in new[] { false, true })
-        {
-            var isolated = isLeader ? cluster.Leader : cluster.Followers[0];
-            cluster.Cut(isolated, cluster.All);
-            cluster.Run(seconds: 5.5, () => cluster.World.Check(
-                cluster.All.All(member => member == isolated || cluster.OutageOf(member) == Outage.None), "an election counts as an outage"));
-            cluster.World.Check(cluster.OutageOf(isolated) == Outage.Isolated, "the member reports no outage");
-            cluster.Heal();
-            cluster.World.RunFor(TimeSpan.FromSeconds(20));
-            cluster.CheckServe(cluster.All);
-        }
-    });
+    public void Member_that_is_isolated_has_an_outage_until_it_is_back_and_no_other_has_one() => ForSeeds(Isolate);
+
+    [Fact]
+    public void Isolated_member_that_still_receives_is_not_reassured_by_the_heartbeats_of_a_new_leader() => Isolate(new RaftSimGrayCluster(seed: 119));
 
     [Fact]
     public void Member_that_reaches_a_quorum_but_not_the_best_leader_has_an_outage_only_after_the_request_timeout()
@@ -215,6 +205,21 @@ public sealed class SickMemberSimulationSpec
         }
     }
 
+    private static void Isolate(RaftSimGrayCluster cluster)
+    {
+        foreach (var isLeader in new[] { false, true })
+        {
+            var isolated = isLeader ? cluster.Leader : cluster.Followers[0];
+            cluster.Cut(isolated, cluster.All);
+            cluster.Run(seconds: 5.5, () => cluster.World.Check(
+                cluster.All.All(member => member == isolated || cluster.OutageOf(member) == Outage.None), "an election counts as an outage"));
+            cluster.World.Check(cluster.OutageOf(isolated) == Outage.Isolated, "the member reports no outage");
+            cluster.Heal();
+            cluster.World.RunFor(TimeSpan.FromSeconds(20));
+            cluster.CheckServe(cluster.All);
+        }
+    }
+
     private static void SlowAllDisks(RaftSimGrayCluster cluster)
     {
         foreach (var milliseconds in new[] { 90, 300, 700 })
@@ -230,10 +235,13 @@ public sealed class SickMemberSimulationSpec
     private static void Flap(RaftSimGrayCluster cluster)
     {
         cluster.CheckBestLeads();
-        var elections = cluster.Elections;
+        var (elections, faultsAtLeader) = (cluster.Elections, 0);
         for (var flap = 0; flap < 6; flap++)
         {
-            if (cluster.World.Random.Next(2) == 0)
+            // A cut also displaces a leader at its other end.
+            var isCut = cluster.World.Random.Next(2) == 0;
+            faultsAtLeader += cluster.Leader == 0 || (isCut && cluster.Leader == 1) ? 1 : 0;
+            if (isCut)
             {
                 cluster.Cut(0, 1);
             }
@@ -248,7 +256,8 @@ public sealed class SickMemberSimulationSpec
             cluster.Run(seconds: 15);
         }
 
-        cluster.World.Check(cluster.Elections - elections <= 3, $"{cluster.Elections - elections} elections while a member flapped");
+        // Only the first wait of the preferred member is shorter than the time between two faults.
+        cluster.World.Check(cluster.Elections - elections <= faultsAtLeader + 1, $"{cluster.Elections - elections} elections while a member flapped");
         cluster.Run(seconds: 15);
         cluster.CheckBestLeads();
     }
