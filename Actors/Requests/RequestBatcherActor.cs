@@ -24,7 +24,6 @@ namespace ActorEtcd.Requests;
 /// ReportDue           starts a read round, so that the token provider learns how far the cluster has committed
 /// Sweep               fails requests that have timed out
 /// </code>
-/// Invariant: a read completes only after the index of a round that began after its arrival is applied.
 /// Invariant: a command is not proposed, for the first time or again, once its caller has left or it has timed out.
 /// </summary>
 internal sealed partial class RequestBatcherActor : UntypedActor, IWithTimers
@@ -37,23 +36,15 @@ internal sealed partial class RequestBatcherActor : UntypedActor, IWithTimers
     private readonly RequestSettings _settings;
     private readonly RequestCounters _counters;
     private readonly PendingCommands _commands = new();
-    private readonly Queue<(long Index, List<Waiter> Reads)> _awaitingApply = new();
     private IActorRef? _raft;
     private readonly List<PendingCommands.Entry> _batch = [];
     private readonly List<PendingCommands.Entry> _reservedBatch = [];
     private readonly Queue<PendingCommands.Entry> _changes = new();
     private readonly List<ulong> _refused = [];
     private readonly Predicate<PendingCommands.Entry> _dropIfUnwanted;
-    private List<Waiter> _nextRound = [];
-    private List<Waiter> _round = [];
-    private long _roundId;
-    private bool _roundInProgress;
-    private bool _readsHeld;
     private bool _flushScheduled;
     private bool _sweepScheduled;
-    private int _waitingReads;
     private long _lastProposal;
-    private long _appliedIndex;
     private long _appliedTerm;
     private TimeSpan _retryDelay;
     private MemberId _leader;
@@ -85,10 +76,7 @@ internal sealed partial class RequestBatcherActor : UntypedActor, IWithTimers
             waiting.Command.TryFail(EtcdError.Stopped);
         }
 
-        foreach (var read in _nextRound.Concat(_round).Concat(_awaitingApply.SelectMany(static a => a.Reads)))
-        {
-            read.Read.TryFail(EtcdError.Stopped);
-        }
+        StopReads();
     }
 
     protected override void OnReceive(object message)
@@ -139,23 +127,6 @@ internal sealed partial class RequestBatcherActor : UntypedActor, IWithTimers
         Add(_commands.Add(command, Now, _settings.RequestTimeout));
         ScheduleSweep();
         ScheduleFlush();
-    }
-
-    private void Take(PendingRead read)
-    {
-        if (_waitingReads >= ReservedCapacity.Limit(_settings.PendingMax, read.IsReserved))
-        {
-            read.TryFail(EtcdError.TooManyRequests);
-            return;
-        }
-
-        _waitingReads++;
-        _nextRound.Add(new Waiter(read, Now + _settings.RequestTimeout));
-        ScheduleSweep();
-        if (!_roundInProgress && !_readsHeld)
-        {
-            ScheduleFlush();
-        }
     }
 
     private void Add(PendingCommands.Entry entry)
@@ -235,57 +206,6 @@ internal sealed partial class RequestBatcherActor : UntypedActor, IWithTimers
 
         batch.Clear();
         raft.Tell(new Propose(payloads.MoveToImmutable(), _lastProposal, isReserved));
-    }
-
-    private void StartRound()
-    {
-        if (_raft is null || _roundInProgress || _readsHeld || (_nextRound.Count == 0 && !_isReportDue))
-        {
-            return;
-        }
-
-        (_round, _nextRound) = (_nextRound, _round);
-        _roundInProgress = true;
-        _roundStartedAt = Now;
-        _raft.Tell(new ReadIndex(++_roundId));
-    }
-
-    private void EndRound(ReadIndexReady ready)
-    {
-        if (!_roundInProgress || ready.RequestId != _roundId)
-        {
-            return;
-        }
-
-        _roundInProgress = false;
-        _retryDelay = _settings.RetryInterval;
-        Report(ready.Index, _roundStartedAt);
-        if (ready.Index <= _appliedIndex || _round.Count == 0)
-        {
-            CompleteReads(_round);
-            _round.Clear();
-        }
-        else
-        {
-            _awaitingApply.Enqueue((ready.Index, _round));
-            _round = [];
-        }
-
-        StartRound();
-    }
-
-    private void RetryRound(ReadIndexRefused refused)
-    {
-        if (!_roundInProgress || refused.RequestId != _roundId)
-        {
-            return;
-        }
-
-        _counters.SlowReads += _round.Count > 0 ? 1 : 0;
-        _roundInProgress = false;
-        _nextRound.InsertRange(0, _round);
-        _round.Clear();
-        HoldAndRetry();
     }
 
     private void Refused(ProposalsRefused refused)
@@ -394,20 +314,7 @@ internal sealed partial class RequestBatcherActor : UntypedActor, IWithTimers
         _appliedTerm = applied.AppliedTerm;
         RetryLost();
         _counters.Pending = _commands.Count;
-        _appliedIndex = Math.Max(_appliedIndex, applied.AppliedIndex);
-        while (_awaitingApply.TryPeek(out var next) && next.Index <= _appliedIndex)
-        {
-            CompleteReads(_awaitingApply.Dequeue().Reads);
-        }
-    }
-
-    private void CompleteReads(List<Waiter> reads)
-    {
-        _waitingReads -= reads.Count;
-        foreach (var waiter in reads)
-        {
-            waiter.Read.TryComplete(true);
-        }
+        CompleteReadsUpTo(applied.AppliedIndex);
     }
 
     private void Fail(ulong requestId, EtcdError error)
@@ -438,36 +345,9 @@ internal sealed partial class RequestBatcherActor : UntypedActor, IWithTimers
             entry.Command.TryFail(TimeoutOf(entry.SubmittedAt));
         }
 
-        FailOverdue(_nextRound, now, EtcdError.Timeout);
-        FailOverdue(_round, now, EtcdError.Timeout);
-        foreach (var (_, reads) in _awaitingApply)
-        {
-            FailOverdue(reads, now, EtcdError.TimeoutWaitAppliedIndex);
-        }
-
+        FailOverdueReads(now);
         _sweepScheduled = false;
         ScheduleSweep();
-    }
-
-    private void FailOverdue(List<Waiter> reads, TimeSpan now, EtcdError error)
-    {
-        if (reads.Count == 0 || reads[0].Deadline > now)
-        {
-            return;
-        }
-
-        _waitingReads -= reads.RemoveAll(waiter =>
-        {
-            if (waiter.Deadline > now)
-            {
-                return false;
-            }
-
-            _counters.FailedReads++;
-            _counters.SlowReads++;
-            waiter.Read.TryFail(error);
-            return true;
-        });
     }
 
     // etcd: parseProposeCtxErr in etcdserver/v3_server.go.
@@ -479,8 +359,6 @@ internal sealed partial class RequestBatcherActor : UntypedActor, IWithTimers
             ? EtcdError.TimeoutDueToLeaderFail
             : EtcdError.Timeout;
     }
-
-    private readonly record struct Waiter(PendingRead Read, TimeSpan Deadline);
 
     private sealed record Flush : INodeMessage
     {
