@@ -2,7 +2,7 @@ using ActorEtcd.Raft;
 
 namespace ActorEtcd.Client;
 
-/// <summary>Raft's verdicts on this member. The node's own methods wait out an outage, because their callers have no other member.</summary>
+/// <summary>Raft's verdicts on this member. The node's own methods wait out an outage, because the member uses them to catch up.</summary>
 public sealed partial class EtcdNode
 {
     internal Outage Outage => Serving.Outage;

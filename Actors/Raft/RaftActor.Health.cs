@@ -38,7 +38,7 @@ internal sealed partial class RaftActor
         _status.Serving.SetOutage(outage);
         if (outage.Phrase() is { } phrase)
         {
-            _log.Warning("refusing network requests that need a quorum: this member {0}", phrase);
+            _log.Warning("refusing requests that need a quorum: this member {0}", phrase);
         }
         else
         {

@@ -25,6 +25,14 @@ internal static class TxnReads
         return ranges.Length > 0 && ranges.All(static range => range.Serializable);
     }
 
+    /// <summary>Whether the request writes, or reads linearizably.</summary>
+    public static bool NeedsQuorum(RequestOp request) => request switch
+    {
+        RangeRequest range => !range.Serializable,
+        TxnRequest txn => !IsReadOnly(txn) || !IsSerializable(txn),
+        _ => true,
+    };
+
     /// <summary>Evaluates a transaction that only reads. The result of a nested one has no revision (0), as in etcd.</summary>
     internal static TxnResult Run(KeyTree keys, TxnRequest request, long revision, long compactRevision)
     {

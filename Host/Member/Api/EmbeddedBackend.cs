@@ -9,6 +9,7 @@ using ActorEtcd.Members;
 using ActorEtcd.Messages;
 using ActorEtcd.Persistence.Embedding;
 using ActorEtcd.Raft;
+using ActorEtcd.Store;
 using ActorEtcd.Watch;
 using Akka.Actor;
 
@@ -122,6 +123,13 @@ internal sealed class EmbeddedBackend : IEtcdBackend
     public async ValueTask<OpResult> ExecuteAsync(RequestOp request, CancellationToken cancellationToken)
     {
         var node = await NodeAsync(cancellationToken).ConfigureAwait(false);
+
+        // Lease calls wait instead. A release is not repeated, so refusing it would keep the lock from the others until it expires.
+        if (node.Outage != Outage.None && TxnReads.NeedsQuorum(request))
+        {
+            throw new EtcdException(EtcdError.NoLeader);
+        }
+
         if (request is RangeRequest range)
         {
             return await node.RangeAsync(range, Credentials.Internal).WaitAsync(cancellationToken).ConfigureAwait(false);

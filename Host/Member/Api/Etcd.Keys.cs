@@ -17,7 +17,7 @@ public sealed partial class Etcd
     /// After a timeout (<see cref="EtcdError.Timeout"/> and its variants) or <see cref="EtcdError.Stopped"/> the outcome is unknown.
     /// A rejected request changes nothing: for example <see cref="EtcdError.EmptyKey"/>, <see cref="EtcdError.RequestTooLarge"/>,
     /// <see cref="EtcdError.LeaseNotFound"/>, <see cref="EtcdError.NoSpace"/>, <see cref="EtcdError.PrefixQuotaExceeded"/>,
-    /// <see cref="EtcdError.TooManyRequests"/>, or <see cref="EtcdError.NoLeader"/> if no remote member with a leader could be reached.
+    /// <see cref="EtcdError.TooManyRequests"/>, or <see cref="EtcdError.NoLeader"/> if no leader could be reached for some seconds.
     /// </exception>
     /// <exception cref="NodeFailedException">The local node has failed.</exception>
     public async Task<long> PutAsync(Bytes key, Bytes value, LeaseId lease = default, CancellationToken cancellationToken = default)

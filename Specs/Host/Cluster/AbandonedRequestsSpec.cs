@@ -69,7 +69,9 @@ public sealed class AbandonedRequestsSpec
         using var cancel = new CancellationTokenSource();
         var abandoned = apart.Etcd.PutAsync("key", "abandoned", cancellationToken: cancel.Token);
         await cancel.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => abandoned);
+
+        // On a slow machine the outage has begun, and the write is refused instead.
+        Assert.True(await Record.ExceptionAsync(() => abandoned) is OperationCanceledException or EtcdException { Error: EtcdError.NoLeader });
         await Poll.UntilAsync("the newer write", WaitTimeout, async () => await leader.Etcd.PutAsync("key", "newer") > 0);
         cluster.Heal();
         await Poll.UntilAsync("the member to return", WaitTimeout, async () => await apart.Etcd.PutAsync("healed", "") > 0);

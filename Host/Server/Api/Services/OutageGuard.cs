@@ -39,14 +39,12 @@ internal sealed class OutageGuard(ServingTracker member, TimeSpan streamTime, IG
     /// <summary>An idle watch would resume at a revision that may be compacted by now. One that requires a leader is ended anyway.</summary>
     private static bool MayEnd(Route route, GrpcCall call) => route != Rpcs.Watch || LeaderRequirement.IsRequested(call.RequestHeaders);
 
-    private static bool IsLocal(TxnRequest txn) => TxnReads.IsReadOnly(txn) && TxnReads.IsSerializable(txn);
-
     private static bool NeedsQuorum(Route route, GrpcCall call)
     {
         try
         {
-            return route == Rpcs.Range || route == Rpcs.RangeStream ? !KvCodec.ReadRange(call.Request.ToArray()).Serializable
-                : route == Rpcs.Txn ? !IsLocal(KvService.DecodeTxn(call))
+            return route == Rpcs.Range || route == Rpcs.RangeStream ? TxnReads.NeedsQuorum(KvCodec.ReadRange(call.Request.ToArray()))
+                : route == Rpcs.Txn ? TxnReads.NeedsQuorum(KvService.DecodeTxn(call))
                 : route == Rpcs.MemberList ? GrpcCall.Parse(Protos.Etcdserverpb.MemberListRequest.Parser, call.Request).Linearizable
                 : route.NeedsCurrentUsers || NeedQuorum.Contains(route);
         }

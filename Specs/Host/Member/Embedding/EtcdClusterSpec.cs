@@ -50,7 +50,7 @@ public sealed class EtcdClusterSpec : IAsyncLifetime
         Assert.NotSame(old, next);
         await next.Etcd.PutAsync("a", "1");
         var asked = old.Etcd.GetAsync("a");
-        await Assert.ThrowsAsync<TimeoutException>(() => asked.WaitAsync(Soon));
+        Assert.True(await Record.ExceptionAsync(() => asked.WaitAsync(Soon)) is TimeoutException or EtcdException { Error: EtcdError.NoLeader });
 
         _cluster.Heal();
         await Poll.UntilAsync("the member that was cut off", EtcdCluster.OperationTimeout, async () => await old.Etcd.GetAsync("a") == "1");

@@ -60,7 +60,7 @@ public sealed class UnobservedFailuresSpec
         await Assert.AllAsync(requests, static request => Assert.ThrowsAnyAsync<Exception>(() => request));
 
         // Once a later request has timed out, so have the abandoned ones.
-        await Assert.ThrowsAsync<EtcdException>(() => etcd.GetAsync("a"));
+        await Assert.ThrowsAsync<EtcdException>(() => etcd.MembersAsync());
     }
 
     private static void Collect()
