@@ -10,17 +10,17 @@ namespace ActorEtcd.Client;
 /// <summary>Prefix quotas: their commands, what a write is charged on admission, and whose turn a request waits for.</summary>
 public sealed partial class EtcdNode
 {
+    private const long UnlimitedBytes = long.MaxValue / 4;
+
     private readonly ConditionalWeakTable<AuthUser, SemaphoreSlim> _userTurns = [];
-    private Func<long>? _historyLimit;
 
     /// <inheritdoc cref="RequestCounters.QuotaRefusals"/>
     internal long QuotaRefusals => _running.Counters.QuotaRefusals;
 
-    /// <summary>
-    /// The history that each quota may have: the store's free space, so that it leaves as much as it takes. A node that compacts near its
-    /// quota has no limit, which would keep it from getting there.
-    /// </summary>
-    internal long HistoryLimit() => Settings.AutoCompaction.CompactsNearQuota ? long.MaxValue : Math.Max(1, Settings.QuotaBytes - LiveBytesOf(View));
+    /// <summary>Null if the store has no quota, or compacts near it: a limit would keep it from getting there.</summary>
+    internal HistoryLimits? HistoryLimits => field ??= Settings.AutoCompaction.CompactsNearQuota || Settings.QuotaBytes >= UnlimitedBytes
+        ? null
+        : new HistoryLimits(Settings.QuotaBytes, () => LiveBytesOf(View));
 
     /// <summary>The caller must have validated the quota and checked for root, because even a refused command ends the rollback window.</summary>
     internal ValueTask<OpResult> ChangeQuotaAsync(QuotaRequest request, Credentials credentials) => SubmitAsync(request, credentials);
@@ -39,26 +39,26 @@ public sealed partial class EtcdNode
         var auth = Auth;
         var requester = auth.IsEnabled ? CommandCodec.RequesterOf(payload) : null;
         var charges = command is RequestOp op && AuthGuard.CheckRead(auth, requester, op) == EtcdError.None ? ChargesOf(view, op) : [];
-        return new TenantCommand(requestId, payload, charges, _historyLimit ??= HistoryLimit, Members.Members.Count)
+        return new TenantCommand(requestId, payload, charges, HistoryLimits, Members.Members.Count)
         {
             User = auth.IsEnabled ? requester?.User ?? (command as AuthRequest.Authenticate)?.Name ?? string.Empty : null,
             Caller = caller,
         };
     }
 
-    private KeyValuePair<QuotaAccount, long>[] ChargesOf(StoreView view, RequestOp request)
+    private QuotaCharge[] ChargesOf(StoreView view, RequestOp request)
     {
         if (request is PutRequest put && view.Quotas.Innermost(put.Key.Span) is var only && only?.Parent is null)
         {
-            return only is null ? [] : [new(only, SizeOf(only, put))];
+            return only is null ? [] : [WithPut(new(only), put)];
         }
 
-        Dictionary<QuotaAccount, long> charges = [];
+        Dictionary<QuotaAccount, QuotaCharge> charges = [];
         AddCharges(view, request, charges);
-        return [.. charges];
+        return [.. charges.Values];
     }
 
-    private void AddCharges(StoreView view, RequestOp request, Dictionary<QuotaAccount, long> charges)
+    private void AddCharges(StoreView view, RequestOp request, Dictionary<QuotaAccount, QuotaCharge> charges)
     {
         if (request is TxnRequest txn)
         {
@@ -69,20 +69,23 @@ public sealed partial class EtcdNode
         }
         else if (request is PutRequest put && view.Quotas.Innermost(put.Key.Span) is { } innermost)
         {
-            charges[innermost] = charges.GetValueOrDefault(innermost) + SizeOf(innermost, put);
+            charges[innermost] = WithPut(charges.GetValueOrDefault(innermost, new(innermost)), put);
             for (var outer = innermost.Parent; outer is not null; outer = outer.Parent)
             {
-                charges.TryAdd(outer, 0);
+                charges.TryAdd(outer, new(outer));
             }
         }
     }
 
-    // A tombstone stores the key again. A kept value is stored again, and may grow before this put is applied, also through another member.
-    private long SizeOf(QuotaAccount account, PutRequest put) => put.Key.Length + PrefixQuota.SizeOf(
-        put.Key.Length,
-        !put.IgnoreValue ? put.Value.Length
-            : account.Quota.BytesMax == 0 ? Settings.RequestBytesMax
-            : (int)Math.Min(Settings.RequestBytesMax, Math.Max(account.Quota.BytesMax, account.Use.Bytes)));
+    // A tombstone stores the key again.
+    private QuotaCharge WithPut(QuotaCharge charge, PutRequest put) => new(
+        charge.Account,
+        charge.Bytes + put.Key.Length + PrefixQuota.SizeOf(put.Key.Length, put.Value.Length),
+        charge.KeptBytes + (put.IgnoreValue ? LargestValueOf(charge.Account) : 0));
+
+    // A kept value may grow before its put is applied, also through another member.
+    private long LargestValueOf(QuotaAccount account)
+        => account.Quota.BytesMax == 0 ? Settings.RequestBytesMax : Math.Min(Settings.RequestBytesMax, Math.Max(account.Quota.BytesMax, account.Use.Bytes));
 
     /// <summary>Queues expensive work by user in a cluster with quotas, and otherwise by connection.</summary>
     private async ValueTask<T> RunInTurnAsync<T>(SemaphoreSlim slots, Credentials credentials, IRemoteCaller? caller, Func<ValueTask<T>> work)

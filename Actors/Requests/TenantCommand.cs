@@ -1,13 +1,12 @@
 using ActorEtcd.Messages;
-using ActorEtcd.Store;
 
 namespace ActorEtcd.Requests;
 
 /// <summary>A client's command in a cluster with prefix quotas. The request batcher admits it against their rates and their history.</summary>
-/// <param name="charges">Each quota that covers a put of any branch, with the bytes of the puts whose innermost quota it is.</param>
-/// <param name="historyLimit">The bytes of history that a quota may have at this moment.</param>
+/// <param name="charges">One for each quota that covers a put of any branch.</param>
+/// <param name="history">Null if history is not limited.</param>
 /// <param name="members">The size of the cluster.</param>
-internal sealed class TenantCommand(ulong requestId, ReadOnlyMemory<byte> payload, KeyValuePair<QuotaAccount, long>[] charges, Func<long> historyLimit, int members)
+internal sealed class TenantCommand(ulong requestId, ReadOnlyMemory<byte> payload, QuotaCharge[] charges, HistoryLimits? history, int members)
     : PendingCommand(requestId, payload)
 {
     /// <summary>Whose turn it waits for; null while auth is disabled.</summary>
@@ -17,24 +16,25 @@ internal sealed class TenantCommand(ulong requestId, ReadOnlyMemory<byte> payloa
     /// <returns>The refusal, or null.</returns>
     public EtcdException? Admit(TimeSpan now)
     {
-        foreach (var (account, bytes) in charges)
+        foreach (var charge in charges)
         {
-            // Every member may admit as much at the same time, and one more share stays free.
-            if (bytes > 0 && account.OwnHistoryBytes + ((members + 1) * (account.Meter.PendingBytes + bytes)) > historyLimit())
+            if (charge.Bytes > 0 && history?.RefusalOf(charge, members) is { } refusal)
             {
-                return account.Quota.Refusal(EtcdError.PrefixQuotaExceeded, $"the store's free space for its history and pending writes; compaction frees history");
+                return refusal;
             }
 
+            var account = charge.Account;
             if (!account.Meter.HasToken(account.Quota.RateMax, now))
             {
                 return account.Quota.Refusal(EtcdError.TooManyRequests, $"{account.Quota.RateMax} writes per second");
             }
         }
 
-        foreach (var (account, bytes) in charges)
+        foreach (var (account, bytes, keptBytes) in charges)
         {
             account.Meter.TakeToken();
             account.Meter.PendingBytes += bytes;
+            account.Meter.PendingKeptBytes += keptBytes;
         }
 
         return null;
@@ -43,9 +43,10 @@ internal sealed class TenantCommand(ulong requestId, ReadOnlyMemory<byte> payloa
     /// <summary>Call it once when an admitted command is no longer pending.</summary>
     public void Release()
     {
-        foreach (var (account, bytes) in charges)
+        foreach (var (account, bytes, keptBytes) in charges)
         {
             account.Meter.PendingBytes -= bytes;
+            account.Meter.PendingKeptBytes -= keptBytes;
         }
     }
 }

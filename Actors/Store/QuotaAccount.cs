@@ -25,6 +25,9 @@ internal sealed class QuotaAccount
 
     public QuotaMeter Meter { get; }
 
+    /// <summary>The fraction of the store that its history may take. It depends only on the limits of all quotas.</summary>
+    public required double HistoryShare { get; init; }
+
     /// <summary>Of all keys under the prefix.</summary>
     public QuotaUse Use => new(Volatile.Read(ref _bytes), Volatile.Read(ref _keys), Volatile.Read(ref _historyBytes));
 

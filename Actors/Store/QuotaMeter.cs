@@ -9,6 +9,9 @@ internal sealed class QuotaMeter
     /// <summary>Of puts that are admitted and not applied yet.</summary>
     public long PendingBytes { get; set; }
 
+    /// <summary>The most that those puts can add by keeping a value.</summary>
+    public long PendingKeptBytes { get; set; }
+
     /// <summary>Refills the token bucket, which holds one second of the rate.</summary>
     public bool HasToken(long rate, TimeSpan now)
     {

@@ -48,10 +48,16 @@ internal sealed class QuotaTable
     {
         var accounts = ImmutableArray.CreateBuilder<QuotaAccount>();
         QuotaAccount? last = null;
-        foreach (var quota in quotas.OrderBy(static quota => quota.Prefix))
+        PrefixQuota[] sorted = [.. quotas.OrderBy(static quota => quota.Prefix)];
+        var allBytes = Math.Max(1, sorted.Sum(static quota => (double)quota.BytesMax));
+        foreach (var quota in sorted)
         {
             var known = Find(quota.Prefix);
-            last = new QuotaAccount(quota, Covering(last, quota.Prefix.Span), known?.Use ?? Count(quota.Prefix, keys), known?.Meter ?? new QuotaMeter());
+            last = new QuotaAccount(quota, Covering(last, quota.Prefix.Span), known?.Use ?? Count(quota.Prefix, keys), known?.Meter ?? new QuotaMeter())
+            {
+                // A quarter of the store in equal parts, and a quarter by size.
+                HistoryShare = ((1.0 / sorted.Length) + (quota.BytesMax / allBytes)) / 4,
+            };
             accounts.Add(last);
         }
 

@@ -89,7 +89,7 @@ public sealed class TenantAdmissionSpec : LongTimeoutTestKit
             await PassedAsync(Puts("a", concurrent, keepsValue ? new PutRequest("a/k", "", IgnoreValue: true) : large));
         }
 
-        Assert.InRange(_edge.Node.View.Size.LiveBytes, 0.45 * StoreBytes, 0.52 * StoreBytes);
+        Assert.InRange(_edge.Node.View.Size.LiveBytes, 0.33 * StoreBytes, (keepsValue ? 0.52 : 0.36) * StoreBytes);
         Assert.Equal(EtcdError.PrefixQuotaExceeded, (await Assert.ThrowsAsync<EtcdException>(() => Puts("a", 1, large)[0])).Error);
         Assert.Equal(10, await PassedAsync([.. Puts("b", 5, large with { Key = "b/k" }), .. Puts("a", 5, large with { Key = "a/other" })]));
 
@@ -97,6 +97,41 @@ public sealed class TenantAdmissionSpec : LongTimeoutTestKit
         _edge.Store.Store.CompactSlice(int.MaxValue);
         _edge.CatchUp();
         Assert.Equal(1, await PassedAsync(Puts("a", 1, large)));
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(100)]
+    public async Task Tenant_may_write_the_same_history_whatever_its_neighbour_has_written(int putsOfNeighbour)
+    {
+        Limit(new("a/", BytesMax: 100_000), new("b/", BytesMax: 300_000));
+        await RewriteAsync("a", putsOfNeighbour);
+
+        // An eighth and three sixteenths of the store hold 26 older values. One more crosses the limit, and one is current.
+        Assert.Equal(28, await RewriteAsync("b", 100));
+        var refusal = await Assert.ThrowsAsync<EtcdException>(() => Puts("b", 1)[0]);
+        Assert.StartsWith("prefix \"b/\" is limited to 1310720 bytes for its history", refusal.Reason, StringComparison.Ordinal);
+        Assert.Equal(1, await PassedAsync([_edge.Node.DeleteRangeAsync(new("b/k"), As("b")).AsTask()]));
+    }
+
+    [Fact]
+    public async Task History_in_a_store_that_other_keys_have_nearly_filled_leaves_a_third_of_the_rest()
+    {
+        await RewriteAsync("root", 75);
+        var free = StoreBytes - _edge.Node.View.Size.LiveBytes;
+        await RewriteAsync("a", 100);
+        Assert.InRange(StoreBytes - _edge.Node.View.Size.LiveBytes, free / 3, free / 2);
+        Assert.Equal(1, await RewriteAsync("b", 1));
+    }
+
+    [Fact]
+    public async Task Small_share_admits_concurrent_puts_that_keep_a_value_and_a_put_that_is_larger_than_itself()
+    {
+        Limit([new("a/", BytesMax: 60_000), .. Enumerable.Range(0, 99).Select(static other => new PrefixQuota($"{other}/", BytesMax: 60_000))]);
+        await PassedAsync(Puts("a", 1));
+        Assert.Equal(20, await PassedAsync(Puts("a", 20, new PutRequest("a/k", "", IgnoreValue: true))));
+        Assert.Equal(1, await RewriteAsync("a", 1));
+        Assert.Equal(0, _edge.Node.View.Quotas.Find("a/")!.Meter.PendingKeptBytes);
     }
 
     [Fact]
@@ -187,6 +222,17 @@ public sealed class TenantAdmissionSpec : LongTimeoutTestKit
 
     private Task[] Puts(string user, int count, PutRequest? request = null)
         => [.. Enumerable.Range(0, count).Select(_ => _edge.Node.PutAsync(request ?? new PutRequest($"{user}/k", ""), As(user)).AsTask())];
+
+    private async Task<int> RewriteAsync(string user, int times)
+    {
+        var passed = 0;
+        for (var sent = 0; sent < times; sent++)
+        {
+            passed += await PassedAsync(Puts(user, 1, new PutRequest($"{user}/k", new byte[50_000])));
+        }
+
+        return passed;
+    }
 
     private void Receive() => _raft.ExpectMsg<Propose>().Payloads.ToList().ForEach(_proposed.Enqueue);
 

@@ -12,13 +12,10 @@ namespace ActorEtcd.Host.Server.Api.Services;
 /// <summary>The <c>Quota</c> service behind <c>etcdctl quota</c>. An invalid request stays out of the log, and so raises no feature level.</summary>
 internal sealed class QuotaService(EtcdNode node, ResponseHeaders headers)
 {
-    /// <summary>More free space than this means that the store has no quota.</summary>
-    private const long UnlimitedBytes = long.MaxValue / 4;
-
     /// <summary>All quotas as this member has applied them.</summary>
     public static IEnumerable<QuotaStatus> StatusOf(EtcdNode node)
     {
-        var historyLimit = node.HistoryLimit();
+        var history = node.HistoryLimits;
         return node.View.Quotas.Accounts.Select(account => new QuotaStatus
         {
             Prefix = UnsafeByteOperations.UnsafeWrap(account.Quota.Prefix.Memory),
@@ -28,7 +25,7 @@ internal sealed class QuotaService(EtcdNode node, ResponseHeaders headers)
             Bytes = account.Use.Bytes,
             Keys = account.Use.Keys,
             HistoryBytes = account.OwnHistoryBytes,
-            MaxHistoryBytes = historyLimit < UnlimitedBytes ? historyLimit : 0,
+            MaxHistoryBytes = history?.Of(account) ?? 0,
         });
     }
 

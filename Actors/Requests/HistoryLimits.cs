@@ -1,0 +1,35 @@
+using ActorEtcd.Messages;
+using ActorEtcd.Store;
+
+namespace ActorEtcd.Requests;
+
+/// <summary>
+/// Limits the history under a quota to its share of the store, and to twice the free space. Shares add up to half of the store at most,
+/// so the second limit applies only if more than a quarter holds something else.
+/// </summary>
+internal sealed class HistoryLimits(long storeBytes, Func<long> usedBytes)
+{
+    private const int FreeSpaceFactor = 2;
+
+    public long Of(QuotaAccount account) => Math.Max(1, Math.Min(ShareOf(account), FreeSpaceFactor * (storeBytes - usedBytes())));
+
+    /// <param name="members">Each of them may admit as much at the same time.</param>
+    public EtcdException? RefusalOf(QuotaCharge charge, int members)
+    {
+        var (account, meter, history) = (charge.Account, charge.Account.Meter, charge.Account.OwnHistoryBytes);
+
+        // Without this request, which may be larger than the share. Without kept values, whose bound would refuse a few concurrent locks.
+        if (history + (members * meter.PendingBytes) > ShareOf(account))
+        {
+            return account.Quota.Refusal(EtcdError.PrefixQuotaExceeded, $"{ShareOf(account)} bytes for its history and pending writes; compaction frees history");
+        }
+
+        // As much as one member admits stays free.
+        var pending = meter.PendingBytes + meter.PendingKeptBytes + charge.Bytes + charge.KeptBytes;
+        return (history / FreeSpaceFactor) + ((members + 1) * pending) > storeBytes - usedBytes()
+            ? account.Quota.Refusal(EtcdError.PrefixQuotaExceeded, $"a part of the store's free space for its history and pending writes; compaction frees history")
+            : null;
+    }
+
+    private long ShareOf(QuotaAccount account) => (long)(account.HistoryShare * storeBytes);
+}
