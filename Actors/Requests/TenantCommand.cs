@@ -24,7 +24,7 @@ internal sealed class TenantCommand(ulong requestId, ReadOnlyMemory<byte> payloa
             }
 
             var account = charge.Account;
-            if (!account.Meter.HasToken(account.Quota.RateMax, now))
+            if (!account.Meter.HasToken(account.RateMax, now))
             {
                 return account.Quota.Refusal(EtcdError.TooManyRequests, $"{account.Quota.RateMax} writes per second");
             }

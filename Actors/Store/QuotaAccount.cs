@@ -5,6 +5,11 @@ namespace ActorEtcd.Store;
 /// <summary>A prefix quota and its use. The store changes it after each whole request; other threads read the newest value of each number.</summary>
 internal sealed class QuotaAccount
 {
+    // Copies from the quota, which lies elsewhere in memory and would cost each write more cache misses.
+    private readonly byte[] _prefix;
+    private readonly long _bytesMax;
+    private readonly long _keysMax;
+
     private long _bytes;
     private long _keys;
     private long _historyBytes;
@@ -13,12 +18,17 @@ internal sealed class QuotaAccount
     public QuotaAccount(PrefixQuota quota, QuotaAccount? parent, QuotaUse use, QuotaMeter meter)
     {
         (Quota, Parent, Meter) = (quota, parent, meter);
+        (_prefix, _bytesMax, _keysMax, RateMax) = (quota.Prefix.ToArray(), quota.BytesMax, quota.KeysMax, quota.RateMax);
         (_bytes, _keys, _historyBytes) = use;
         _ownHistoryBytes = use.HistoryBytes;
         parent?._ownHistoryBytes -= use.HistoryBytes;
     }
 
     public PrefixQuota Quota { get; }
+
+    public ReadOnlySpan<byte> Prefix => _prefix;
+
+    public long RateMax { get; }
 
     /// <summary>The quota of the next shorter prefix of this one.</summary>
     public QuotaAccount? Parent { get; }
@@ -48,8 +58,8 @@ internal sealed class QuotaAccount
 
     /// <summary>Null unless the change raises a number and leaves it above its limit.</summary>
     public EtcdException? RefusalOf(QuotaUse change)
-        => Exceeds(_bytes, change.Bytes, Quota.BytesMax) ? Quota.Refusal(EtcdError.PrefixQuotaExceeded, $"{Quota.BytesMax} bytes")
-            : Exceeds(_keys, change.Keys, Quota.KeysMax) ? Quota.Refusal(EtcdError.PrefixQuotaExceeded, $"{Quota.KeysMax} keys")
+        => Exceeds(_bytes, change.Bytes, _bytesMax) ? Quota.Refusal(EtcdError.PrefixQuotaExceeded, $"{Quota.BytesMax} bytes")
+            : Exceeds(_keys, change.Keys, _keysMax) ? Quota.Refusal(EtcdError.PrefixQuotaExceeded, $"{Quota.KeysMax} keys")
             : null;
 
     private static bool Exceeds(long used, long growth, long limit) => limit > 0 && growth > 0 && used + growth > limit;

@@ -1,4 +1,6 @@
+using System.Buffers.Binary;
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using ActorEtcd.Messages;
 
 namespace ActorEtcd.Store;
@@ -8,13 +10,18 @@ internal sealed class QuotaTable
 {
     public static readonly QuotaTable Empty = new([]);
 
-    private readonly byte[][] _prefixes;
+    /// <summary>How many bytes all prefixes have in common.</summary>
+    private readonly int _sharedLength;
+
+    /// <summary>The next eight bytes of each prefix, so that a search reads one small array instead of an object at each step.</summary>
+    private readonly ulong[] _heads;
 
     private QuotaTable(ImmutableArray<QuotaAccount> accounts)
     {
         Accounts = accounts;
         Limits = [.. accounts.Select(static account => account.Quota)];
-        _prefixes = [.. Limits.Select(static quota => quota.Prefix.ToArray())];
+        _sharedLength = IsEmpty ? 0 : accounts[0].Prefix.CommonPrefixLength(accounts[^1].Prefix);
+        _heads = [.. accounts.Select(account => HeadOf(account.Prefix[_sharedLength..]))];
         Digest = IsEmpty ? 0 : StateHash.Mix(0, QuotaCodec.Encode(Limits));
     }
 
@@ -25,19 +32,28 @@ internal sealed class QuotaTable
     /// <summary>Of the limits; 0 without quotas.</summary>
     public ulong Digest { get; }
 
-    public bool IsEmpty => _prefixes.Length == 0;
+    public bool IsEmpty => Accounts.IsEmpty;
 
     /// <summary>The quota with the longest prefix of the key. Its parents are the others that cover the key.</summary>
     public QuotaAccount? Innermost(ReadOnlySpan<byte> key)
     {
-        var (low, high) = (0, _prefixes.Length);
-        while (low < high)
+        if (IsEmpty || key.Length < _sharedLength)
         {
-            var middle = (low + high) / 2;
-            (low, high) = key.SequenceCompareTo(_prefixes[middle]) >= 0 ? (middle + 1, high) : (low, middle);
+            return null;
         }
 
-        return low == 0 ? null : Covering(Accounts[low - 1], key);
+        // Finds the last prefix at or before the key. If there is none, or the key lacks the shared bytes, what it finds does not cover the key.
+        var (heads, head, found) = (_heads, HeadOf(key[_sharedLength..]), 0);
+        for (var count = heads.Length; count > 1; count -= count / 2)
+        {
+            var middle = found + (count / 2);
+            var isReached = head == heads[middle] ? key.SequenceCompareTo(Accounts[middle].Prefix) >= 0 : head > heads[middle];
+
+            // Arithmetic, because a branch here would be mispredicted half of the time.
+            found += count / 2 * Unsafe.BitCast<bool, byte>(isReached);
+        }
+
+        return Covering(Accounts[found], key);
     }
 
     public QuotaAccount? Find(Bytes prefix) => Innermost(prefix.Span) is { } account && account.Quota.Prefix == prefix ? account : null;
@@ -64,10 +80,25 @@ internal sealed class QuotaTable
         return new QuotaTable(accounts.DrainToImmutable());
     }
 
+    // Padded with zeros, so a lower head means a lower key.
+    private static ulong HeadOf(ReadOnlySpan<byte> bytes)
+    {
+        if (!BinaryPrimitives.TryReadUInt64BigEndian(bytes, out var head))
+        {
+            head = 0;
+            for (var at = 0; at < bytes.Length; at++)
+            {
+                head |= (ulong)bytes[at] << (56 - (8 * at));
+            }
+        }
+
+        return head;
+    }
+
     // Every prefix of a key is also a prefix of whatever sorts between the two.
     private static QuotaAccount? Covering(QuotaAccount? preceding, ReadOnlySpan<byte> key)
     {
-        while (preceding is not null && !key.StartsWith(preceding.Quota.Prefix.Span))
+        while (preceding is not null && !key.StartsWith(preceding.Prefix))
         {
             preceding = preceding.Parent;
         }
