@@ -7,6 +7,7 @@
 #   model        the model of recovery and membership, within larger bounds
 #   deployment   the alert rules, the image's commands and the Helm chart
 #   tenants      two Kubernetes API servers under prefix quotas
+#   isolation    a Kubernetes API server while a member is cut off; needs root and nftables
 #   arm64        the arm64 archive under qemu-user
 #   portable     specs on the portable path and under Wine
 #   disk-errors  every disk error, in the build that 'specs' does not use
@@ -20,6 +21,7 @@ part_specs() { "$root/test.sh" --filter Speed=Slow "$@"; }
 part_model() { "$root/Specs/Model/run.sh" long; }
 part_deployment() { "$root/Specs/Deployment/run.sh"; }
 part_tenants() { "$root/Specs/Benchmarks/tenants.py" --ours "${ACTOR_ETCD_BINARY:-$root/Host/bin/Release/net10.0/actor-etcd}"; }
+part_isolation() { "$root/Specs/Benchmarks/isolation.py" --ours "${ACTOR_ETCD_BINARY:-$root/Host/bin/Release/net10.0/actor-etcd}"; }
 part_arm64() { "$root/Specs/Deployment/arm64.sh"; }
 part_portable() { "$root/Specs/Portable/run.sh"; }
 
@@ -34,7 +36,7 @@ part_disk-errors() (
   "$root/test.sh" --filter FullyQualifiedName~DiskErrorSpec "$@"
 )
 
-all=(specs model deployment tenants arm64 portable disk-errors)
+all=(specs model deployment tenants isolation arm64 portable disk-errors)
 parts=()
 while [ $# -gt 0 ] && [[ $1 != -* ]]; do
   if ! declare -F "part_$1" >/dev/null; then

@@ -114,14 +114,19 @@ def run(cluster, greedy, modest):
     print(f"the modest tenant: {len(seconds)} requests without an error, the slowest {max(seconds):.2f} s")
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__)
+def read_options(description):
+    parser = argparse.ArgumentParser(description=description)
     parser.add_argument("--ours", required=True, type=os.path.abspath, help="the actor-etcd program")
     parser.add_argument("--kube", default=os.environ.get("KUBE"), type=os.path.abspath, help="a directory with kube-apiserver (default: $KUBE, or 1.34 from conda-forge)")
     options = parser.parse_args()
     if not options.kube and not os.path.isdir(f"{KUBERNETES}/bin"):
         subprocess.run(["micromamba", "create", "-y", "-q", "-p", KUBERNETES, "-c", "conda-forge", "kubernetes-server=1.34"], check=True)
+    options.kube = options.kube or f"{KUBERNETES}/bin"
+    return options
 
+
+def main():
+    options = read_options(__doc__)
     with LocalCluster(options.ours, options.ours, [f"--quota-backend-bytes={STORE_BYTES}"]) as cluster, contextlib.ExitStack() as stack:
         for member in range(3):
             cluster.start(member)
@@ -133,7 +138,7 @@ def main():
             cluster.ctl(f"user grant-role {user} root")
         cluster.ctl("auth enable")
         for tenant in tenants:
-            tenant.start(options.kube or f"{KUBERNETES}/bin", stack)
+            tenant.start(options.kube, stack)
         run(cluster, *tenants)
 
 
