@@ -41,6 +41,7 @@ public sealed class QuotaHistorySpec(ITestOutputHelper output)
         private readonly RottingStorage _disk = new();
         private readonly AppliedStore _standby = new();
         private readonly List<LogEntry> _log = [];
+        private readonly Queue<RaftCommand> _planned = [];
         private AppliedStore _member = new();
         private CheckpointManifest? _checkpoint;
 
@@ -50,7 +51,7 @@ public sealed class QuotaHistorySpec(ITestOutputHelper output)
             Follow(new StandbyRequest.Source(1, 1), new StandbyRequest.Stage(1, 1, 0, []), new StandbyRequest.Commit(1, 0, 1, -1));
             for (var step = 0; step < steps; step++)
             {
-                var command = Command();
+                var command = _planned.TryDequeue(out var planned) ? planned : Command();
                 var exceeded = _model.Apply(command);
                 _log.Add(_member.EntryOf(command));
                 var batch = _member.Apply(command);
@@ -133,24 +134,36 @@ public sealed class QuotaHistorySpec(ITestOutputHelper output)
             (4, var lease, _) => _member.Applier.Exists(lease) ? new LeaseRevokeRequest(lease, AppliedStore.Term) : new LeaseGrantRequest(lease, 5),
             (5, _, var store) when store.CompactRevision < store.Revision => new CompactionRequest(random.NextInt64(store.CompactRevision, store.Revision) + 1),
             (6, _, _) => Delete(),
-            (var kind, _, _) => kind < 19 ? Put() : ValidTxn(),
+            (7 or 8, _, _) => LimitAtNextTxn(),
+            (var kind, _, _) => kind < 19 ? Put() : Valid(() => Txn(depth: 2)),
         };
+
+        // Under a random limit, a miscounted transaction mostly gets the right decision. This one fits exactly, or exceeds it by a byte.
+        private QuotaRequest.SetQuota LimitAtNextTxn()
+        {
+            var prefix = Key(1);
+            var large = new PutRequest(prefix + "c", new byte[random.Next(2000)]);
+            var kept = _model.Keys.Keys.Where(key => key.Span[0] == prefix[0] && key != large.Key).Take(1).Select(static key => new PutRequest(key, "", IgnoreValue: true));
+            var txn = Valid(() => new([], [Delete(), Delete(), Delete(), .. kept, .. Branch(depth: 1), large], []));
+            _planned.Enqueue(txn);
+            return new(new(prefix, BytesMax: _model.BytesAfter(txn, prefix) - random.Next(2)));
+        }
 
         private string Key(int lengthMax = 3) => new(random.GetItems<char>("ab/", random.Next(1, lengthMax + 1)));
 
         private PutRequest Put()
         {
             var (key, lease) = (Key(), new LeaseId(random.Next(1, 5)));
-            var keepsValue = _model.Keys.ContainsKey(key) && random.Next(4) == 0;
+            var keepsValue = _model.Keys.ContainsKey(key) && random.Next(2) == 0;
             return new(key, new byte[keepsValue ? 0 : 50 * random.Next(4)], _member.Applier.Exists(lease) ? lease : default, IgnoreValue: keepsValue);
         }
 
         private DeleteRangeRequest Delete() => new(Key(), random.GetItems<string>(["", "", "", Key(), Key(), "\0"], 1)[0]);
 
-        private TxnRequest ValidTxn()
+        private static TxnRequest Valid(Func<TxnRequest> generate)
         {
-            var txn = Txn(depth: 2);
-            return Record.Exception(() => RequestValidation.Check(txn, 128)) is null ? txn : ValidTxn();
+            var txn = generate();
+            return Record.Exception(() => RequestValidation.Check(txn, 128)) is null ? txn : Valid(generate);
         }
 
         private TxnRequest Txn(int depth) => new([new Compare(CompareResult.Greater, CompareTarget.Version, Key())], Branch(depth), Branch(depth));

@@ -60,6 +60,14 @@ internal sealed class QuotaModel
         }
     }
 
+    /// <summary>What the prefix would hold if the command were not refused.</summary>
+    public int BytesAfter(RaftCommand command, Bytes prefix)
+    {
+        var after = Keys.ToBuilder();
+        Run(command, after);
+        return after.Where(key => key.Key.Span.StartsWith(prefix.Span)).Sum(static key => key.Key.Length + key.Value.Length + 64);
+    }
+
     private static bool Covers(PrefixQuota quota, Bytes key) => key.Span.StartsWith(quota.Prefix.Span);
 
     private void Run(RaftCommand command, ImmutableSortedDictionary<Bytes, (int Length, LeaseId Lease)>.Builder keys)
