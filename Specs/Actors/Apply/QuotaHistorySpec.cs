@@ -143,8 +143,10 @@ public sealed class QuotaHistorySpec(ITestOutputHelper output)
         {
             var prefix = Key(1);
             var large = new PutRequest(prefix + "c", new byte[random.Next(2000)]);
-            var kept = _model.Keys.Keys.Where(key => key.Span[0] == prefix[0] && key != large.Key).Take(1).Select(static key => new PutRequest(key, "", IgnoreValue: true));
-            var txn = Valid(() => new([], [Delete(), Delete(), Delete(), .. kept, .. Branch(depth: 1), large], []));
+            Bytes[] live = [.. _model.Keys.Keys.Where(key => key.Span[0] == prefix[0] && key != large.Key)];
+            var kept = live.Take(1).Select(static key => new PutRequest(key, "", IgnoreValue: true));
+            var deleted = live.Skip(1).Take(1).Select(static key => new DeleteRangeRequest(key));
+            var txn = Valid(() => new([], [Delete(), Delete(), Delete(), .. deleted, .. kept, .. Branch(depth: 1), .. deleted, large], []));
             _planned.Enqueue(txn);
             return new(new(prefix, BytesMax: _model.BytesAfter(txn, prefix) - random.Next(2)));
         }
