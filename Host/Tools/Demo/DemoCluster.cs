@@ -69,7 +69,8 @@ internal sealed class DemoCluster : IAsyncDisposable
     {
         try
         {
-            return Directory.CreateTempSubdirectory("actor-etcd-demo-").FullName;
+            // With a relative TMPDIR even the full name is relative, and the members have another working directory.
+            return Path.GetFullPath(Directory.CreateTempSubdirectory("actor-etcd-demo-").FullName);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

@@ -16,7 +16,7 @@ internal static class DemoReport
 
         if (!cluster.IsQuorumRunning)
         {
-            DemoConsole.WriteLine("No quorum: writes need two of the three members.");
+            DemoConsole.WriteLine("Fewer than two of the three members are running.");
         }
 
         PrintRow("MEMBER", "PID", "STATE", "WRITES", "FAILED", "SLOWEST", "CLIENT");

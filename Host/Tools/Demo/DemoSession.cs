@@ -142,7 +142,7 @@ internal sealed class DemoSession(DemoCluster cluster, CancellationToken quit)
         await Task.Delay(ObservationMin, quit);
         if (!await WaitAsync(() => !cluster.IsQuorumRunning || cluster.Members.All(IsSettled), ObservationMax - ObservationMin))
         {
-            string hint = verb == "wipe" ? " A wiped member recovers only while both others run and have their data." : "";
+            string hint = verb == "wipe" ? " A wiped member recovers only while both others run and have their data. If two have lost theirs, quit and start again." : "";
             DemoConsole.WriteLine($"Not every running member takes writes after {ObservationMax.TotalSeconds} s.{hint}");
         }
 

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using ActorEtcd.Host.Tools.Demo;
@@ -25,7 +26,7 @@ public sealed class DemoSpec : IDisposable
         await File.WriteAllTextAsync(marker, "");
 
         Assert.Matches(@"m1 +- +down", await demo.TypeAsync("kill m1"));
-        Assert.Contains("No quorum", await demo.TypeAsync("kill m2"), StringComparison.Ordinal);
+        Assert.Contains("Fewer than two", await demo.TypeAsync("kill m2"), StringComparison.Ordinal);
         await demo.UntilStatusAsync(@"m3 +\d+ +leaderless +0 ");
         await demo.TypeAsync("restart");
         await demo.UntilStatusAsync(AllWrite);
@@ -50,6 +51,15 @@ public sealed class DemoSpec : IDisposable
         Assert.Equal(members, demo.LiveMembers());
         await demo.Input.WriteLineAsync("quit");
         Assert.Equal(0, await demo.ExitCodeAsync());
+    }
+
+    [Fact]
+    public async Task Demo_with_a_relative_temporary_directory_keeps_the_data_where_it_says()
+    {
+        await using var demo = await DemoRun.StartAsync(_temporary, wrap: start =>
+            new ProcessStartInfo("env", ["-C", _temporary.Path, "TMPDIR=.", start.FileName, .. start.ArgumentList]));
+
+        Assert.True(Directory.Exists(Path.Combine(demo.Root, "m1.etcd")));
     }
 
     [Fact]
