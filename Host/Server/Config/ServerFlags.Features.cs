@@ -49,10 +49,10 @@ public static partial class ServerFlags
         const string section = "Features";
         FlagDefinition[] features =
         [
-            new("enable-grpc-gateway", FlagKind.Switch, "true", section, "Serve the JSON gateway at /v3/."),
+            new("enable-grpc-gateway", FlagKind.Switch, "true", section, "Serve the JSON gateway at /v3/. The built-in dashboard needs it."),
             new("enable-dashboard", FlagKind.Switch, "true", section, "Serve the dashboard at /dashboard/."),
             new("feature-gates", FlagKind.Text, "", section, $"Feature gates, as name=true,name=false: {FeatureGates.Help}"),
-            new("corrupt-check-time", FlagKind.Duration, "0s", section, "Interval between checks for data corruption among members; 0 disables them."),
+            new("corrupt-check-time", FlagKind.Duration, "0s", section, "Interval between comparisons of the whole store among members; 0 disables them."),
             new("compact-hash-check-time", FlagKind.Duration, "1m", section, "Interval between comparisons of compaction hashes among members."),
             new("compaction-batch-limit", FlagKind.Signed, "0", section, "Maximum number of revisions removed in a compaction batch.") { Notice = Slices },
             new("compaction-sleep-interval", FlagKind.Duration, "0s", section, "Pause between two compaction batches.") { Notice = Slices },
