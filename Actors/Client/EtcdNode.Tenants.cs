@@ -80,7 +80,7 @@ public sealed partial class EtcdNode
     // A tombstone stores the key again.
     private QuotaCharge WithPut(QuotaCharge charge, PutRequest put) => new(
         charge.Account,
-        charge.Bytes + put.Key.Length + PrefixQuota.SizeOf(put.Key.Length, put.Value.Length),
+        charge.Bytes + put.Key.Length + PrefixQuota.SizeOf(put.Key.Length, put.Value.Length) + (put.IgnoreValue ? View.NewestRecordBytesOf(put.Key) : 0),
         charge.KeptBytes + (put.IgnoreValue ? LargestValueOf(charge.Account) : 0));
 
     // A kept value may grow before its put is applied, also through another member.

@@ -18,10 +18,11 @@ internal sealed class HistoryLimits(long storeBytes, Func<long> usedBytes)
     {
         var (account, meter, history) = (charge.Account, charge.Account.Meter, charge.Account.OwnHistoryBytes);
 
-        // Without this request, which may be larger than the share. Without kept values, whose bound would refuse a few concurrent locks.
+        // Without this request, which may be larger than the share. Without the bound for kept values, which would refuse a few concurrent locks.
         if (history + (members * meter.PendingBytes) > ShareOf(account))
         {
-            return account.Quota.Refusal(EtcdError.PrefixQuotaExceeded, $"{ShareOf(account)} bytes for its history and pending writes; compaction frees history");
+            var remedy = history > ShareOf(account) ? "compaction frees history" : "retry with fewer writes at once";
+            return account.Quota.Refusal(EtcdError.PrefixQuotaExceeded, $"{ShareOf(account)} bytes for its history and pending writes; {remedy}");
         }
 
         // As much as one member admits stays free.

@@ -26,7 +26,7 @@ internal struct KeySizeVisitor(long revision, Action<Bytes, KeySize> measured) :
     }
 
     // The clamp limits the error from a corrupt header.
-    private static int LengthOf(RevisionNode node)
+    public static int LengthOf(RevisionNode node)
     {
         var (segment, offset) = node.Place();
         return Math.Clamp(segment.UncheckedFrameAt(offset).Length, RecordFrame.HeaderSize, segment.Capacity - offset);

@@ -157,6 +157,9 @@ public sealed class StoreView
         return visitor.Records;
     }
 
+    /// <summary>Reads only the length, without verifying the record; 0 if the key has none.</summary>
+    internal int NewestRecordBytesOf(Bytes key) => _keys.Find(key.Span)?.At(Revision) is { } node ? KeySizeVisitor.LengthOf(node) : 0;
+
     /// <summary>A hash of all that is stored, for Maintenance.Hash.</summary>
     internal uint Hash() => HashKv(0).Hash;
 
