@@ -12,6 +12,7 @@ namespace ActorEtcd.Log;
 /// PersistCommit                        writes an event without acknowledging it
 /// ResetLog                             writes an event, responds with LogResetDone, then saves the checkpoint
 /// SaveCheckpoint                       saves a snapshot and deletes the events that it covers
+/// ReadLog                              starts a LogReaderActor
 /// AttachRaft                           registers the sender as the Raft actor
 /// StopLog                              stops after the writes in flight
 /// </code>
@@ -21,6 +22,8 @@ namespace ActorEtcd.Log;
 /// </summary>
 internal sealed class LogActor : UntypedPersistentActor
 {
+    private const string ReaderName = "reader";
+
     private readonly LogState _state = new();
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly Queue<Waiting> _waiting = new();
@@ -90,6 +93,9 @@ internal sealed class LogActor : UntypedPersistentActor
                 _isAckScheduled = false;
                 Acknowledge();
                 break;
+            case ReadLog:
+                Read(Sender);
+                break;
             case AttachRaft:
                 _raft = Sender;
                 break;
@@ -142,6 +148,16 @@ internal sealed class LogActor : UntypedPersistentActor
         Context.Parent.Tell(new LogUnusable(
             $"the log cannot be recovered: {reason.Message}", CorruptedDataException.IsBehind(reason)));
         base.OnRecoveryFailure(reason, message);
+    }
+
+    private void Read(IActorRef requester)
+    {
+        if (Context.Child(ReaderName).IsNobody())
+        {
+            var start = _state.AtCheckpoint();
+            var reader = Context.ActorOf(LogReaderActor.Props(start, requester), ReaderName);
+            Journal.Tell(new ReplayMessages(start.SequenceNr + 1, _state.SequenceNr, long.MaxValue, PersistenceId, reader));
+        }
     }
 
     private void Write(LogEvent logEvent, long sequence)

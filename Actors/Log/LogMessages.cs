@@ -72,6 +72,15 @@ internal sealed record LogRecovered(
     public long BaseTerm => Manifest?.Term ?? 0;
 }
 
+/// <summary>Raft to log actor: a follower needs entries that only the WAL still has. Ignored while a read is in progress.</summary>
+internal sealed record ReadLog : INodeMessage
+{
+    public static readonly ReadLog Instance = new();
+}
+
+/// <summary>The response to <see cref="ReadLog"/>, with null if the WAL could not be read.</summary>
+internal sealed record LogRead(LogRecovered? Log) : INodeMessage;
+
 /// <summary>Log actor to root: the log cannot be read, or a write failed. The node must stop.</summary>
 /// <param name="IsCorruption">Whether stored data is corrupt, so that recovery from peers may help.</param>
 internal sealed record LogUnusable(string Reason, bool IsCorruption = false);

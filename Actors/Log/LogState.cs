@@ -83,6 +83,9 @@ internal sealed class LogState
         return SequenceNr;
     }
 
+    /// <summary>A new state from which the events after its sequence number lead to the entries of this one.</summary>
+    public LogState AtCheckpoint() => new() { Manifest = Manifest, SequenceNr = SequenceNrCoveredBy(BaseIndex) };
+
     /// <summary>Drops the entries and events that a saved checkpoint covers.</summary>
     public void Compact(CheckpointManifest manifest)
     {

@@ -26,6 +26,9 @@ internal sealed class Leadership
     /// </summary>
     public long CommitLimit { get; set; }
 
+    /// <summary>See <see cref="LogRetention.Request"/>.</summary>
+    public TimeSpan NextLogReadAt { get; set; }
+
     public Placement Placement { get; } = new();
 
     /// <summary>

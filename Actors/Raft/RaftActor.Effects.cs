@@ -96,6 +96,9 @@ internal sealed partial class RaftActor
             case RaftEffect.TransferFailed e:
                 CompleteTransfer(new LeadershipTransferFailed(e.Reason));
                 break;
+            case RaftEffect.ReadLog:
+                _logActor.Tell(ReadLog.Instance);
+                break;
             case RaftEffect.TakeCheckpoint e:
                 _apply.Tell(new CheckpointNeeded(e.Index));
                 break;

@@ -21,6 +21,7 @@ namespace ActorEtcd.Raft;
 /// RoundTick                                      sends an overdue read round to the remaining voters
 /// ProbeTick                                      probes peers that have not confirmed this incarnation
 /// IncarnationTableSaved                          continues a log recovery
+/// LogRead                                        takes back dropped entries that a follower needs
 /// CheckpointSaved                                drops the entries that it covers
 /// CheckpointFetched, CheckpointFetchFailed, CheckpointInstalled   advances a checkpoint install
 /// ConfigurationApplied                           adopts the configuration
@@ -157,6 +158,9 @@ internal sealed partial class RaftActor : FSM<RaftRole, RaftState>, IWithTimers
                 return ExecuteEffects();
             case IncarnationTableSaved m:
                 RaftCore.IncarnationsSaved(StateAtNow(), m.Table, _effects);
+                return ExecuteEffects();
+            case LogRead m:
+                RaftCore.LogRead(StateAtNow(), m.Log, _effects);
                 return ExecuteEffects();
             case CheckpointSaved m:
                 RaftCore.CheckpointSaved(StateAtNow(), m.Manifest, _effects);

@@ -233,6 +233,12 @@ internal static class RaftCore
         Finish(s, fx);
     }
 
+    public static void LogRead(RaftState s, LogRecovered? stored, List<RaftEffect> fx)
+    {
+        LogRetention.Restore(s, stored, fx);
+        Finish(s, fx);
+    }
+
     public static void CheckpointFetched(RaftState s, CheckpointManifest manifest, List<RaftEffect> fx)
     {
         Checkpointing.Fetched(s, manifest, fx);

@@ -48,7 +48,13 @@ internal abstract record RaftEffect
         public static readonly AwaitEntries Instance = new();
     }
 
-    /// <summary>A follower needs a checkpoint at this applied index or later. Repeated until one is saved.</summary>
+    /// <summary>Read the entries after the checkpoint from disk, then call <see cref="RaftCore.LogRead"/>.</summary>
+    public sealed record ReadLog : RaftEffect
+    {
+        public static readonly ReadLog Instance = new();
+    }
+
+    /// <summary>The WAL is unreadable, so a follower needs a checkpoint at this applied index or later.</summary>
     public sealed record TakeCheckpoint(long Index) : RaftEffect;
 
     public sealed record RefuseProposals(

@@ -248,6 +248,27 @@ internal sealed class RaftLog
         BaseIndex = target;
     }
 
+    /// <summary>Takes back forgotten entries from a copy of this log. False if the copy does not lead up to the base.</summary>
+    public bool TryRestore(LogRecovered stored)
+    {
+        var missing = BaseIndex - stored.BaseIndex;
+        if (missing <= 0)
+        {
+            return true;
+        }
+
+        if (missing > stored.Entries.Length || stored.Entries[(int)missing - 1].Term != BaseTerm)
+        {
+            return false;
+        }
+
+        var restored = stored.Entries[..(int)missing];
+        _entries = [.. restored, .. _entries.AsSpan(_head, _count)];
+        (_head, _count, BaseIndex, BaseTerm) = (0, _entries.Length, stored.BaseIndex, stored.BaseTerm);
+        SizeBytes += restored.Sum(static entry => entry.SizeBytes);
+        return true;
+    }
+
     /// <summary>
     /// The state now comes from a checkpoint. Entries after it survive only if the log agrees with it.
     /// </summary>

@@ -79,7 +79,7 @@ public sealed record RaftSettings
     /// <summary>If larger, replaces <see cref="CatchUpBytesMax"/> while a follower installs a checkpoint or catches up from one.</summary>
     internal long InstallCatchUpBytesMax { get; init; }
 
-    /// <summary>A log up to this size stays in memory although every member has it, so that a small cluster grows without a checkpoint.</summary>
+    /// <summary>A log up to this size stays in memory although every member has it, so that a small cluster grows without reading its WAL.</summary>
     internal long ReplicatedBytesMax { get; init; } = 512 * 1024;
 
     /// <summary>

@@ -116,7 +116,7 @@ internal static class Replication
     }
 
     /// <summary>
-    /// The entries that the follower needs are gone from memory, so it gets a checkpoint that covers them. A member
+    /// The entries that the follower needs are gone from memory, so it gets the checkpoint, once the entries after that are back. A member
     /// that does not respond is not sent one.
     /// </summary>
     public static void SendCheckpoint(RaftState s, Progress progress, List<RaftEffect> fx)
@@ -129,9 +129,9 @@ internal static class Replication
 
         if (s.Checkpoint is not { } manifest || manifest.Index < s.Log.BaseIndex)
         {
-            // The member's next heartbeat response leads here again. Meanwhile its match index keeps the base in place.
+            // Replication resumes at the member's next heartbeat response. Meanwhile its match index keeps the base in place.
             progress.CheckpointFailed();
-            fx.Add(new RaftEffect.TakeCheckpoint(s.Log.BaseIndex));
+            LogRetention.Request(s, s.Leading!, fx);
             return;
         }
 

@@ -51,6 +51,22 @@ public sealed class LogActorSpec : LongTimeoutTestKit
     }
 
     [Fact]
+    public void Running_log_reads_back_the_entries_after_its_checkpoint_with_truncations()
+    {
+        Start(out var log);
+        Tell(log, new PersistEntries(1, 0, [Entry(1, 1)], 0));
+        Tell(log, new PersistEntries(2, 1, [Entry(2, 1), Entry(3, 1), Entry(4, 1)], 0));
+        Tell(log, new PersistEntries(3, 3, [Entry(4, 2)], 2));
+        AwaitPersisted(3);
+        log.Tell(new SaveCheckpoint(Manifest(2, 1)), TestActor);
+        ExpectMsg<CheckpointSaved>();
+
+        log.Tell(ReadLog.Instance, TestActor);
+
+        Assert.Equal([(3L, 1L, 1), (4L, 2L, 1)], ExpectMsg<LogRead>().Log!.Entries.Select(static e => (e.Index, e.Term, e.Data.Length)));
+    }
+
+    [Fact]
     public void Many_writes_are_acknowledged_in_order_up_to_the_last()
     {
         Start(out var log);

@@ -1,3 +1,4 @@
+using ActorEtcd.Log;
 using ActorEtcd.Raft;
 using Xunit;
 using static ActorEtcd.Specs.Actors.Raft.CoreMember;
@@ -33,19 +34,38 @@ public sealed class LogRetentionSpec
     }
 
     [Fact]
-    public void Wiped_member_is_sent_a_checkpoint_only_once_one_covers_the_dropped_entries()
+    public void Wiped_member_is_sent_the_entries_from_the_WAL_without_a_checkpoint()
     {
-        var term = Replicate(_member, 3).State.Term;
-        var response = new PeerMessage.HeartbeatReply(Third, Me, term, 0, 0, 0);
-        _member.State.Leading!.Find(Third)!.LostLog(Log.LastIndex);
-        _member.Receive(new PeerMessage.AppendReply(Third, Me, term, Accepted: false, 3, 0, 0));
-        Assert.Equal([new RaftEffect.TakeCheckpoint(3)], _member.Effects);
+        var term = WipeThird();
+        var stored = LogRecovered.Nothing with { Entries = [Entry(1, term), Entry(2, term), Entry(3, term)] };
+        Assert.Empty(_member.Do((s, fx) => RaftCore.LogRead(s, stored, fx)).Effects);
 
-        _member.Do((s, fx) => RaftCore.CheckpointSaved(s, Manifest(2, term), fx)).Receive(response);
+        _member.Do(RaftCore.HeartbeatTimeout).Receive(new PeerMessage.HeartbeatReply(Third, Me, term, 0, 0, 0));
+        Assert.Equal<LogEntry>(stored.Entries, _member.SentOne<PeerMessage.AppendEntries>().Entries);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Wiped_member_of_a_leader_with_an_unusable_WAL_is_sent_only_a_checkpoint_that_covers_the_dropped_entries(bool isTooShort)
+    {
+        var term = WipeThird();
+        var response = new PeerMessage.HeartbeatReply(Third, Me, term, 0, 0, 0);
+        _member.Do((s, fx) => RaftCore.LogRead(s, isTooShort ? LogRecovered.Nothing : null, fx));
         Assert.Equal([new RaftEffect.TakeCheckpoint(3)], _member.Effects);
+        Assert.Empty(_member.Do((s, fx) => RaftCore.CheckpointSaved(s, Manifest(2, term), fx)).Receive(response).Effects);
 
         _member.Do((s, fx) => RaftCore.CheckpointSaved(s, Manifest(3, term), fx)).Receive(response);
         Assert.Equal(3, _member.SentOne<PeerMessage.InstallSnapshot>().Manifest.Index);
+    }
+
+    private long WipeThird()
+    {
+        var term = Replicate(_member, 3).State.Term;
+        _member.State.Leading!.Find(Third)!.LostLog(Log.LastIndex);
+        _member.Receive(new PeerMessage.AppendReply(Third, Me, term, Accepted: false, 3, 0, 0));
+        Assert.Equal([RaftEffect.ReadLog.Instance], _member.Effects);
+        return term;
     }
 
     private static CoreMember Replicate(CoreMember leader, long slowest) => leader.LeadOpenly().Propose("a", "b").Flush()

@@ -120,6 +120,14 @@ internal sealed class RaftSimDisk
         return recovered;
     }
 
+    /// <summary>Reads the entries after the checkpoint, as the log actor's reader does.</summary>
+    public LogRecovered ReadBack()
+    {
+        var read = Replay(Durable.AtCheckpoint()).ToRecovered();
+        _world.Check(read.Entries.SequenceEqual(Durable.ToRecovered().Entries), $"member {_owner}: the entries read back differ from the live fold");
+        return read;
+    }
+
     private LogState Replay()
     {
         var replayed = new LogState();
@@ -128,6 +136,11 @@ internal sealed class RaftSimDisk
             replayed.Restore(saved.Snapshot, saved.SequenceNr);
         }
 
+        return Replay(replayed);
+    }
+
+    private LogState Replay(LogState replayed)
+    {
         foreach (var (sequenceNr, logEvent) in _journal)
         {
             if (sequenceNr > replayed.SequenceNr)

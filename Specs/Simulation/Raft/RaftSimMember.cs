@@ -326,6 +326,10 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
             case RaftEffect.RefuseRead e:
                 world.Check(_reads.Remove(e.Context), $"member {Id}: read {e.Context} was refused but does not wait");
                 break;
+            case RaftEffect.ReadLog:
+                var stored = world.Random.Next(4) == 0 ? null : Disk.ReadBack();
+                StepAfter(world.FetchLatency(), (s, fx) => RaftCore.LogRead(s, stored, fx));
+                break;
             case RaftEffect.TakeCheckpoint e when _checkpointed < e.Index:
                 Checkpoint(state.Log.TermAt(_applied));
                 break;

@@ -1,0 +1,46 @@
+using Akka.Actor;
+using Akka.Event;
+using Akka.Persistence;
+
+namespace ActorEtcd.Log;
+
+/// <summary>
+/// Reads the entries after the checkpoint from the journal while the log actor keeps writing, responds with <see cref="LogRead"/> and stops.
+/// <code>
+/// ReplayedMessage         folded, as in a recovery
+/// RecoverySuccess         responds with the entries
+/// ReplayMessagesFailure   responds without them; a newer checkpoint may have deleted them meanwhile
+/// </code>
+/// </summary>
+internal sealed class LogReaderActor(LogState state, IActorRef requester) : UntypedActor
+{
+    private readonly ILoggingAdapter _log = Context.GetLogger();
+
+    public static Props Props(LogState state, IActorRef requester) => Akka.Actor.Props.Create(() => new LogReaderActor(state, requester));
+
+    protected override void OnReceive(object message)
+    {
+        switch (message)
+        {
+            case ReplayedMessage replayed: state.Fold((LogEvent)replayed.Persistent.Payload, replayed.Persistent.SequenceNr); break;
+            case RecoverySuccess: Respond(state.ToRecovered()); break;
+            case ReplayMessagesFailure failure: Fail(failure.Cause); break;
+            default: Unhandled(message); break;
+        }
+    }
+
+    // An event did not fit the ones before it.
+    protected override void PostRestart(Exception reason) => Fail(reason);
+
+    private void Fail(Exception cause)
+    {
+        _log.Warning("failed to read log entries for a follower, which now needs a newer checkpoint: {0}", cause.Message);
+        Respond(null);
+    }
+
+    private void Respond(LogRecovered? log)
+    {
+        requester.Tell(new LogRead(log));
+        Context.Stop(Self);
+    }
+}
