@@ -89,7 +89,7 @@ public sealed class TenantAdmissionSpec : LongTimeoutTestKit
             await PassedAsync(Puts("a", concurrent, keepsValue ? new PutRequest("a/k", "", IgnoreValue: true) : large));
         }
 
-        Assert.InRange(_edge.Node.View.Size.LiveBytes, 0.33 * StoreBytes, (keepsValue ? 0.52 : 0.36) * StoreBytes);
+        Assert.InRange(_edge.Node.View.Size.LiveBytes, 0.33 * StoreBytes, 0.36 * StoreBytes);
         Assert.Equal(EtcdError.PrefixQuotaExceeded, (await Assert.ThrowsAsync<EtcdException>(() => Puts("a", 1, large)[0])).Error);
         Assert.Equal(10, await PassedAsync([.. Puts("b", 5, large with { Key = "b/k" }), .. Puts("a", 5, large with { Key = "a/other" })]));
 
