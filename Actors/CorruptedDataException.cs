@@ -6,6 +6,9 @@ namespace ActorEtcd;
 /// </summary>
 internal abstract class CorruptedDataException(string message, Exception? cause = null) : Exception(message, cause)
 {
+    /// <summary>The data was deleted on purpose. That is corruption for a recovery, but a running member's read may just have come late.</summary>
+    public virtual bool IsDeletion => false;
+
     /// <summary>Whether corruption caused the failure, at any depth of inner exceptions.</summary>
     public static bool IsBehind(Exception? failure) => failure switch
     {

@@ -34,7 +34,15 @@ internal sealed class LogReaderActor(LogState state, IActorRef requester) : Unty
 
     private void Fail(Exception cause)
     {
-        _log.Warning("failed to read log entries for a follower, which now needs a newer checkpoint: {0}", cause.Message);
+        if (cause.GetBaseException() is CorruptedDataException { IsDeletion: false })
+        {
+            _log.Error("the WAL is corrupt, so this member may not restart from it; replace its disk once the others have caught up: {0}", cause.Message);
+        }
+        else
+        {
+            _log.Info("could not read log entries for a follower, which gets a newer checkpoint instead: {0}", cause.Message);
+        }
+
         Respond(null);
     }
 

@@ -10,6 +10,8 @@ internal sealed class WalEventsDeletedException(string persistenceId, long fromS
         $"events of {persistenceId} from {fromSequenceNr} on are needed, but those up to {deletedTo} were deleted"
         + (snapshotCorruption is null ? string.Empty : $"; {snapshotCorruption}"))
 {
+    public override bool IsDeletion => true;
+
     public string PersistenceId { get; } = persistenceId;
 
     public long FromSequenceNr { get; } = fromSequenceNr;
