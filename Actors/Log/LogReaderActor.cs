@@ -22,7 +22,7 @@ internal sealed class LogReaderActor(LogState state, IActorRef requester) : Unty
     {
         switch (message)
         {
-            case ReplayedMessage replayed: state.Fold((LogEvent)replayed.Persistent.Payload, replayed.Persistent.SequenceNr); break;
+            case ReplayedMessage replayed: Fold(replayed.Persistent); break;
             case RecoverySuccess: Respond(state.ToRecovered()); break;
             case ReplayMessagesFailure failure: Fail(failure.Cause); break;
             default: Unhandled(message); break;
@@ -31,6 +31,18 @@ internal sealed class LogReaderActor(LogState state, IActorRef requester) : Unty
 
     // An event did not fit the ones before it.
     protected override void PostRestart(Exception reason) => Fail(reason);
+
+    private void Fold(IPersistentRepresentation stored)
+    {
+        // The journal skips files that are deleted during the read. An event in one of them may have replaced entries that were read before.
+        if (stored.SequenceNr != state.SequenceNr + 1)
+        {
+            Fail(new IOException($"event {state.SequenceNr + 1} was deleted"));
+            return;
+        }
+
+        state.Fold((LogEvent)stored.Payload, stored.SequenceNr);
+    }
 
     private void Fail(Exception cause)
     {

@@ -2,6 +2,7 @@ using ActorEtcd.Log;
 using ActorEtcd.Specs.Support;
 using ActorEtcd.Store;
 using Akka.Actor;
+using Akka.Persistence;
 using Akka.TestKit;
 using Xunit;
 
@@ -64,6 +65,16 @@ public sealed class LogActorSpec : LongTimeoutTestKit
         log.Tell(ReadLog.Instance, TestActor);
 
         Assert.Equal([(3L, 1L, 1), (4L, 2L, 1)], ExpectMsg<LogRead>().Log!.Entries.Select(static e => (e.Index, e.Term, e.Data.Length)));
+    }
+
+    [Fact]
+    public void Read_that_misses_an_event_returns_no_entries_although_their_indexes_fit()
+    {
+        var reader = Sys.ActorOf(LogReaderActor.Props(new LogState(), TestActor));
+        reader.Tell(new ReplayedMessage(new Persistent(new LogEvent.EntriesAppended(0, [Entry(1, 1)], 0), sequenceNr: 1)));
+        reader.Tell(new ReplayedMessage(new Persistent(new LogEvent.EntriesAppended(1, [Entry(2, 2)], 0), sequenceNr: 3)));
+        reader.Tell(new RecoverySuccess(3));
+        Assert.Null(ExpectMsg<LogRead>().Log);
     }
 
     [Fact]
