@@ -100,6 +100,19 @@ public sealed class EtcdServer : IAsyncDisposable
         }
     }
 
+    /// <summary>A large store takes long to load, and the member must obey a signal meanwhile.</summary>
+    internal static async Task UntilListeningAsync(Task listening, Task exit)
+    {
+        // Of two tasks that complete in quick succession, WhenAny may return the later.
+        await Task.WhenAny(listening, exit);
+        if (!listening.IsCompleted)
+        {
+            throw new OperationCanceledException("shutdown was requested before this member was ready to serve");
+        }
+
+        await listening;
+    }
+
     private static async Task<EtcdServer> StartAsync(ServerOptions options, LogWriter log, ServerExit exit, bool ownsProcess)
     {
         IneffectiveFlags.Report(options, log);
@@ -135,14 +148,7 @@ public sealed class EtcdServer : IAsyncDisposable
         var host = _host = new ServerHost(system, options, log, _exit, _ownsProcess);
         _ = FailWithSystemAsync(host);
         _member.Run(system, host);
-
-        // A large store takes long to load, and the member must obey a signal meanwhile.
-        if (await Task.WhenAny(host.Listening, _exit.Code) != host.Listening)
-        {
-            throw new OperationCanceledException("shutdown was requested before this member was ready to serve");
-        }
-
-        await host.Listening;
+        await UntilListeningAsync(host.Listening, _exit.Code);
         akkaLog.EndStart();
     }
 
