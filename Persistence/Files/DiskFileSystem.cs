@@ -1,9 +1,15 @@
+using Microsoft.Win32.SafeHandles;
+
 namespace ActorEtcd.Persistence.Files;
 
 /// <summary>The operating system's files.</summary>
 internal sealed class DiskFileSystem(PinnedDirectories pinned) : IWalFileSystem
 {
+    private const long PlentyBytes = 1L << 30;
+
     public static readonly DiskFileSystem Instance = new(PinnedDirectories.None);
+
+    private Task _freeing = Task.CompletedTask;
 
     public IWalFileSystem Through(PinnedDirectories directories) => new DiskFileSystem(directories);
 
@@ -21,7 +27,41 @@ internal sealed class DiskFileSystem(PinnedDirectories pinned) : IWalFileSystem
 
     public void Delete(string path) => pinned.Delete(path);
 
+    public void DeleteLarge(string path)
+    {
+        // One file at a time, so that a fast writer cannot pile them up.
+        var directory = Path.GetDirectoryName(path)!;
+        var file = !pinned.IsPortable && !pinned.SkipsFsync && _freeing.IsCompleted && Preallocation.FreeBytes(directory) > PlentyBytes ? TryOpen(path) : null;
+        try
+        {
+            Delete(path);
+            FlushDirectory(directory);
+        }
+        catch
+        {
+            file?.Dispose();
+            throw;
+        }
+
+        if (file is not null)
+        {
+            _freeing = DeletedFile.FreeAsync(file);
+        }
+    }
+
     public void FlushDirectory(string directory) => pinned.FlushDirectory(directory);
 
     public IDisposable Lock(string directory) => DirectoryLock.Acquire(directory);
+
+    private SafeFileHandle? TryOpen(string path)
+    {
+        try
+        {
+            return pinned.Open(path, FileMode.Open);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
 }

@@ -21,6 +21,13 @@ internal interface IWalFileSystem
 
     void Delete(string path);
 
+    /// <summary>Deletes a large file and fsyncs its directory. While the volume has plenty of space, the file's may be freed a moment later.</summary>
+    void DeleteLarge(string path)
+    {
+        Delete(path);
+        FlushDirectory(Path.GetDirectoryName(path)!);
+    }
+
     /// <summary>Returns when created, renamed and deleted entries of the directory are on the device.</summary>
     void FlushDirectory(string directory);
 

@@ -174,8 +174,7 @@ internal sealed partial class WalWriter : IDisposable
             while (OldestBefore(firstKept) is { } segment)
             {
                 // Delete in ascending order with an fsync after each, so that neither a crash nor a failure leaves a gap.
-                _options.FileSystem.Delete(segment.Path);
-                _options.FileSystem.FlushDirectory(_options.Directory);
+                _options.FileSystem.DeleteLarge(segment.Path);
                 Forget(segment);
             }
         }
@@ -285,6 +284,13 @@ internal sealed partial class WalWriter : IDisposable
         catch (FileNotFoundException) when (Interlocked.Read(ref _firstKept) > segment.Sequence)
         {
             // The segment was trimmed after the reader started, so its records are obsolete.
+            return;
+        }
+
+        if (Interlocked.Read(ref _firstKept) > segment.Sequence)
+        {
+            // An open that overlaps the deletion can yield a file whose blocks are being freed.
+            file.Dispose();
             return;
         }
 

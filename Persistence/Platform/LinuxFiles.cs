@@ -12,6 +12,7 @@ internal static partial class LinuxFiles
     private const int PathOnly = 0x200000;
     private const int EmptyPath = 0x1000;
     private const int WantInode = 0x100;
+    private const int WantLinks = 0x4;
     private const int NoSuchFile = 2;
     private const int Interrupted = 4;
     private const int NotADirectory = 20;
@@ -60,6 +61,14 @@ internal static partial class LinuxFiles
         && Statx(WorkingDirectory, other, 0, WantInode, out var second) == 0
         && first.Device == second.Device;
 
+    /// <summary>True if the file is known to have no name, and to be open nowhere else.</summary>
+    public static bool IsLastReference(SafeFileHandle file) =>
+        Os.IsLinux
+        && Statx(file, string.Empty, EmptyPath, WantLinks, out var status) == 0
+        && (status.Mask & WantLinks) != 0
+        && status.Links == 0
+        && SystemCalls.IsOpenOnlyHere(file);
+
     private static SafeFileHandle Open(SafeFileHandle directory, string name, int flags, string path)
     {
         int descriptor;
@@ -91,6 +100,12 @@ internal static partial class LinuxFiles
     [StructLayout(LayoutKind.Explicit, Size = 256)]
     private struct Status
     {
+        [FieldOffset(0)]
+        public uint Mask;
+
+        [FieldOffset(16)]
+        public uint Links;
+
         [FieldOffset(32)]
         public ulong Inode;
 

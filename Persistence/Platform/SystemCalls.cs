@@ -13,6 +13,12 @@ internal static partial class SystemCalls
     private const int NotSupported = 95;
     private const int SetStatusFlags = 4;
     private const int Append = 0x400;
+    private const int SetSignal = 10;
+    private const int SetLease = 1024;
+    private const int WriteLock = 1;
+    private const int Unlock = 2;
+    private const int UrgentSignal = 23;
+    private const int SyncRangeWrite = 2;
     private const int MacFullFsync = 51;
 
     // Binds these calls as the dynamic linker would, so that preloaded libraries, such as fault injectors, see them.
@@ -157,6 +163,22 @@ internal static partial class SystemCalls
         }
     }
 
+    /// <summary>Starts writing a part of the file to the device. The fsync that must follow is shorter, and reports any error.</summary>
+    public static void StartWriteback(SafeFileHandle file, long offset, long length)
+    {
+        if (Os.IsLinux)
+        {
+            _ = SyncFileRange(file, offset, length, SyncRangeWrite);
+        }
+    }
+
+    /// <summary>
+    /// Linux grants a write lease only on a file that nobody else has open. If someone opens it during the lease, the process gets a signal:
+    /// SIGURG is ignored, while the default would end it.
+    /// </summary>
+    public static bool IsOpenOnlyHere(SafeFileHandle file) =>
+        Os.IsLinux && Fcntl(file, SetSignal, UrgentSignal) == 0 && Fcntl(file, SetLease, WriteLock) == 0 && Fcntl(file, SetLease, Unlock) == 0;
+
     /// <summary>Enables direct I/O. Returns false if the file system does not support it.</summary>
     public static bool TryBypassCache(SafeFileHandle file) =>
         Os.IsLinux && Direct != 0 && Fcntl(file, SetStatusFlags, Direct) == 0;
@@ -217,6 +239,9 @@ internal static partial class SystemCalls
 
     [LibraryImport("libc", EntryPoint = "posix_fadvise")]
     private static partial int Fadvise(SafeFileHandle file, long offset, long length, int advice);
+
+    [LibraryImport("libc", EntryPoint = "sync_file_range")]
+    private static partial int SyncFileRange(SafeFileHandle file, long offset, long length, int flags);
 
     [LibraryImport("libc", EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int Open(string path, int flags);
