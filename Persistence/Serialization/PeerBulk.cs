@@ -20,7 +20,7 @@ namespace ActorEtcd.Persistence.Serialization;
 internal static class PeerBulk
 {
     /// <summary>Smaller messages are cheaper to copy.</summary>
-    private const int BytesMin = 16 * 1024;
+    private const int BytesMin = 1024;
 
     /// <summary>No protobuf message begins like this.</summary>
     private const byte TicketMark = 0;

@@ -197,7 +197,10 @@ internal sealed partial class MemberRun(MemberRuntime member, ActorSystem system
             catch (EtcdException refusal) when (refusal.Error != EtcdError.Stopped)
             {
                 member.Log(LogLevel.WarningLevel, "failed to publish local member to cluster through raft, retrying", ("reason", refusal.Error.ToString()));
-                await Retry.WaitAsync(_time, _stopping.Token).ConfigureAwait(false);
+                if (refusal.Error != EtcdError.Timeout)
+                {
+                    await Retry.WaitAsync(_time, _stopping.Token).ConfigureAwait(false);
+                }
             }
         }
     }
