@@ -1,8 +1,9 @@
 namespace ActorEtcd.Host.Server;
 
 /// <summary>
-/// Chooses the garbage collections that return memory after a burst, once the server is nearly idle. Only a compacting collection
-/// returns it, and pauses about 1 ms per live megabyte, so a background collection measures the live heap first.
+/// Chooses the garbage collections that return memory after a burst, once the server is nearly idle. A compacting collection returns the
+/// most, but pauses about 1 ms per live megabyte, so a background collection measures the live heap first. A heap that is too large to
+/// compact gets further background collections, because the runtime returns a free region only after several have found it unused.
 /// </summary>
 /// <param name="electionTimeout">The pause stays far below it.</param>
 internal sealed class IdleCollectionPolicy(TimeSpan electionTimeout)
@@ -15,21 +16,27 @@ internal sealed class IdleCollectionPolicy(TimeSpan electionTimeout)
 
     private const long BurstBytesMin = 128L << 20;
     private const long LiveBytesMax = 64L << 20;
+    private const int ReleasesMax = 7;
 
     private long _allocated;
-    private long _burstBytes;
+
+    // The start counts as a burst: it leaves more garbage than an idle server has objects.
+    private long _burstBytes = BurstBytesMin;
     private bool _isMeasured;
+    private int _releasesLeft;
 
     public enum Step
     {
         None,
         Measure,
         Compact,
+        Release,
     }
 
     /// <param name="allocated">Bytes since the start.</param>
     /// <param name="heapBytes">Bytes of the objects that no collection has found dead yet.</param>
-    public Step Look(long allocated, long heapBytes)
+    /// <param name="freeBytes">Bytes of the regions that the heap holds without using them.</param>
+    public Step Look(long allocated, long heapBytes, long freeBytes)
     {
         var (since, wasMeasured) = (allocated - _allocated, _isMeasured);
         (_allocated, _isMeasured) = (allocated, false);
@@ -41,8 +48,19 @@ internal sealed class IdleCollectionPolicy(TimeSpan electionTimeout)
 
         if (wasMeasured)
         {
-            _burstBytes = 0;
-            return heapBytes <= LiveBytesMax * Math.Min(1, electionTimeout.TotalSeconds) ? Step.Compact : Step.None;
+            (_burstBytes, _releasesLeft) = (0, 0);
+            if (heapBytes <= LiveBytesMax * Math.Min(1, electionTimeout.TotalSeconds))
+            {
+                return Step.Compact;
+            }
+
+            _releasesLeft = freeBytes > heapBytes / 4 ? ReleasesMax : 0;
+        }
+
+        if (_releasesLeft > 0)
+        {
+            _releasesLeft--;
+            return Step.Release;
         }
 
         // A burst that is small relative to the heap is not worth a full collection.

@@ -15,6 +15,9 @@ internal sealed class IdleMemoryTrimmer : IDisposable
     /// <summary>A server that allocates less than this between two checks is checked less often.</summary>
     private const long QuietBytes = 1L << 20;
 
+    /// <summary>A server that allocates less than this between two checks has no clients to disturb, and is collected earlier.</summary>
+    private const long IdleBytes = 128L << 10;
+
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan QuietInterval = TimeSpan.FromMilliseconds(500);
 
@@ -39,8 +42,9 @@ internal sealed class IdleMemoryTrimmer : IDisposable
 
     private static void Follow(IdleCollectionPolicy end)
     {
-        var step = end.Look(GC.GetTotalAllocatedBytes(), GC.GetTotalMemory(forceFullCollection: false));
-        if (step == IdleCollectionPolicy.Step.Measure)
+        var heap = GC.GetGCMemoryInfo();
+        var step = end.Look(GC.GetTotalAllocatedBytes(), GC.GetTotalMemory(forceFullCollection: false), heap.TotalCommittedBytes - heap.HeapSizeBytes);
+        if (step is IdleCollectionPolicy.Step.Measure or IdleCollectionPolicy.Step.Release)
         {
             GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
         }
@@ -58,7 +62,7 @@ internal sealed class IdleMemoryTrimmer : IDisposable
         _garbage = collections == _collections ? _garbage + since : 0;
         _allocated = allocated;
         _collections = collections;
-        if (_garbage >= GarbageBytes && since < BusyBytes)
+        if (_garbage >= (since < IdleBytes ? QuietBytes : GarbageBytes) && since < BusyBytes)
         {
             GC.Collect(0, GCCollectionMode.Forced, blocking: true);
         }

@@ -10,10 +10,10 @@ internal sealed class WalBuffer : IBufferWriter<byte>
 
     private const int FirstBytes = 64 << 10;
 
-    /// <summary>Larger arrays are left to the garbage collector, because the shared pool would keep every size that a burst used.</summary>
+    /// <summary>Larger arrays are allocated at their exact size, and not pooled.</summary>
     private const int PooledBytesMax = 8 << 20;
 
-    private byte[] _bytes = ArrayPool<byte>.Shared.Rent(FirstBytes);
+    private byte[] _bytes = BufferPool.Rent(FirstBytes);
 
     public int Length { get; private set; }
 
@@ -49,7 +49,7 @@ internal sealed class WalBuffer : IBufferWriter<byte>
         if (_bytes.Length > KeptBytes)
         {
             Release();
-            _bytes = ArrayPool<byte>.Shared.Rent(FirstBytes);
+            _bytes = BufferPool.Rent(FirstBytes);
         }
     }
 
@@ -63,7 +63,7 @@ internal sealed class WalBuffer : IBufferWriter<byte>
 
         Invariant.Check(needed <= Array.MaxLength, $"a pending batch of {needed} bytes exceeds the log's buffer limit");
         var wanted = (int)Math.Min(Math.Max(needed, 2L * _bytes.Length), Array.MaxLength);
-        var larger = wanted > PooledBytesMax ? GC.AllocateUninitializedArray<byte>(wanted) : ArrayPool<byte>.Shared.Rent(wanted);
+        var larger = wanted > PooledBytesMax ? GC.AllocateUninitializedArray<byte>(wanted) : BufferPool.Rent(wanted);
         Written.CopyTo(larger);
         Release();
         _bytes = larger;
@@ -73,7 +73,7 @@ internal sealed class WalBuffer : IBufferWriter<byte>
     {
         if (_bytes.Length <= PooledBytesMax)
         {
-            ArrayPool<byte>.Shared.Return(_bytes);
+            BufferPool.Return(_bytes);
         }
     }
 }

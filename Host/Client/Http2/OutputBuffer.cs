@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using ActorEtcd.Persistence;
 
@@ -6,7 +5,7 @@ namespace ActorEtcd.Host.Client.Http2;
 
 /// <summary>Frames waiting to be sent, back to back in one growing array. Not thread-safe.</summary>
 /// <param name="isShared">
-/// Rent the array from the shared pool and return it while empty, for servers with thousands of idle connections.
+/// Rent the array from the pool and return it while empty, for servers with thousands of idle connections.
 /// </param>
 internal sealed class OutputBuffer(bool isShared = false)
 {
@@ -65,7 +64,7 @@ internal sealed class OutputBuffer(bool isShared = false)
         if (end > _bytes.Length)
         {
             int size = Math.Max(end, _bytes.Length * 2);
-            byte[] larger = isShared ? ArrayPool<byte>.Shared.Rent(Math.Max(size, SharedBytesMin)) : GC.AllocateUninitializedArray<byte>(size, pinned: true);
+            byte[] larger = isShared ? BufferPool.Rent(Math.Max(size, SharedBytesMin)) : GC.AllocateUninitializedArray<byte>(size, pinned: true);
             _bytes.AsSpan(0, Count).CopyTo(larger);
             GiveBack();
             _bytes = larger;
@@ -118,7 +117,7 @@ internal sealed class OutputBuffer(bool isShared = false)
     {
         if (isShared && _bytes.Length > 0)
         {
-            HeapLimit.ReturnToPool(_bytes);
+            BufferPool.Return(_bytes);
         }
     }
 }

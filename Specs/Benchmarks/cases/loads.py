@@ -67,11 +67,11 @@ def shake_hands(cluster, count):
 
 
 def light(contender):
-    """An idle cluster, 200 puts a second, and TLS handshakes."""
-    seconds, puts, handshakes = map(contender.scaled, (5, 1000, 100))
+    """An idle cluster from 15 s after its start, 200 puts a second, and TLS handshakes."""
+    seconds, puts, handshakes = map(contender.scaled, (8, 1000, 100))
     with contender.cluster() as cluster:
         leader = [cluster.leader()]
-        time.sleep(contender.scaled(2))
+        time.sleep(contender.scaled(15))
         cpu, _ = cluster.cpu_seconds_of(lambda: time.sleep(seconds))
         yield "Idle", "CPU time, ms per second", cpu / seconds * 1e3
         yield "Idle", "Anonymous memory, MB", cluster.resident_mb("RssAnon")

@@ -11,7 +11,14 @@ public sealed class IdleCollectionPolicySpec
         Assert.Equal([None, Measure, Compact, None, None, Measure, Compact], Steps([200, 1, 1, 1, 200, 1, 1]));
 
     [Fact]
-    public void Server_without_a_burst_never_collects() => Assert.All(Steps([.. Enumerable.Repeat(1, 1000)]), static step => Assert.Equal(None, step));
+    public void Server_without_a_burst_compacts_only_after_its_start() =>
+        Assert.Equal([Measure, Compact, .. Enumerable.Repeat(None, 998)], Steps([.. Enumerable.Repeat(1, 1000)]));
+
+    [Fact]
+    public void Large_heap_with_many_free_regions_is_collected_in_the_background_while_the_server_is_idle() =>
+        Assert.Equal(
+            [None, Measure, Release, None, .. Enumerable.Repeat(Release, 6), None, None],
+            Steps([900, 1, 1, 5, .. Enumerable.Repeat(1, 8)], heapMegabytes: 200, freeMegabytes: 600));
 
     [Fact]
     public void New_work_postpones_the_pause() => Assert.Equal([None, Measure, None, None, Measure, Compact], Steps([200, 1, 5, 5, 1, 1]));
@@ -25,10 +32,10 @@ public sealed class IdleCollectionPolicySpec
     [Fact]
     public void Burst_that_is_small_beside_the_heap_brings_no_collection() => Assert.Equal([None, None], Steps([200, 1], heapMegabytes: 1000));
 
-    private static List<IdleCollectionPolicy.Step> Steps(int[] megabytesByLook, long heapMegabytes = 30, double electionSeconds = 1)
+    private static List<IdleCollectionPolicy.Step> Steps(int[] megabytesByLook, long heapMegabytes = 30, double electionSeconds = 1, long freeMegabytes = 5)
     {
         var end = new IdleCollectionPolicy(TimeSpan.FromSeconds(electionSeconds));
         var allocated = 0L;
-        return [.. megabytesByLook.Select(megabytes => end.Look(allocated += (long)megabytes << 20, heapMegabytes << 20))];
+        return [.. megabytesByLook.Select(megabytes => end.Look(allocated += (long)megabytes << 20, heapMegabytes << 20, freeMegabytes << 20))];
     }
 }

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.IO.Compression;
 using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Persistence;
 using ActorEtcd.Wire;
 
 namespace ActorEtcd.Host.Server.Api.Grpc;
@@ -18,7 +19,7 @@ internal static class GrpcCompression
     public static byte[] Inflate(in ReadOnlySequence<byte> payload, int maxBytes, out int length)
     {
         maxBytes = Math.Min(maxBytes, Array.MaxLength);
-        byte[] output = ArrayPool<byte>.Shared.Rent((int)Math.Min(Math.Max(payload.Length * 4, 1024), maxBytes));
+        byte[] output = BufferPool.Rent((int)Math.Min(Math.Max(payload.Length * 4, 1024), maxBytes));
         try
         {
             using var source = new CompressedInput(payload);
@@ -44,7 +45,7 @@ internal static class GrpcCompression
         }
         catch (InvalidDataException error)
         {
-            ArrayPool<byte>.Shared.Return(output);
+            BufferPool.Return(output);
             throw new GrpcStatusException(StatusCode.Internal, $"grpc: failed to decompress the message: {error.Message}");
         }
     }
@@ -80,9 +81,9 @@ internal static class GrpcCompression
 
     private static byte[] Grow(byte[] array, int maxBytes)
     {
-        byte[] larger = ArrayPool<byte>.Shared.Rent((int)Math.Min(array.Length * 2L, maxBytes));
+        byte[] larger = BufferPool.Rent((int)Math.Min(array.Length * 2L, maxBytes));
         array.CopyTo(larger, 0);
-        ArrayPool<byte>.Shared.Return(array);
+        BufferPool.Return(array);
         return larger;
     }
 }

@@ -236,7 +236,7 @@ internal sealed class GrpcFrameReader(BufferCharge? charge = null)
         {
             _inflated = null;
             Payload = default;
-            HeapLimit.ReturnToPool(array);
+            BufferPool.Return(array);
         }
     }
 }

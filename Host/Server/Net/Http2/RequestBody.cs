@@ -186,7 +186,7 @@ internal sealed class RequestBody(ServerStream stream, BufferCharge charge) : Pi
             seen = _examined - before;
             if (!ReferenceEquals(_held, _bytes) && _held.Length > 0)
             {
-                HeapLimit.ReturnToPool(_held);
+                BufferPool.Return(_held);
             }
 
             _held = null;
@@ -254,7 +254,7 @@ internal sealed class RequestBody(ServerStream stream, BufferCharge charge) : Pi
     {
         if (_bytes.Length > KeepBytesMax)
         {
-            HeapLimit.ReturnToPool(_bytes);
+            BufferPool.Return(_bytes);
             _bytes = [];
             charge.Set(0);
         }
@@ -280,13 +280,13 @@ internal sealed class RequestBody(ServerStream stream, BufferCharge charge) : Pi
         byte[] target = _bytes;
         if (_held is not null || left + count > _bytes.Length)
         {
-            target = ArrayPool<byte>.Shared.Rent(Math.Max(BytesMin, Math.Max(left + count, left * 2)));
+            target = BufferPool.Rent(Math.Max(BytesMin, Math.Max(left + count, left * 2)));
         }
 
         _bytes.AsSpan(_start, left).CopyTo(target);
         if (!ReferenceEquals(target, _bytes) && !ReferenceEquals(_held, _bytes) && _bytes.Length > 0)
         {
-            HeapLimit.ReturnToPool(_bytes);
+            BufferPool.Return(_bytes);
         }
 
         _bytes = target;

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.IO.Pipelines;
 using System.Threading.Tasks.Sources;
 using ActorEtcd.Persistence;
@@ -27,7 +26,7 @@ internal sealed class ResponseBody(ServerStream stream) : PipeWriter, IValueTask
         _count = 0;
         if (_bytes.Length > KeepBytesMax)
         {
-            HeapLimit.ReturnToPool(_bytes);
+            BufferPool.Return(_bytes);
             _bytes = [];
         }
     }
@@ -80,11 +79,11 @@ internal sealed class ResponseBody(ServerStream stream) : PipeWriter, IValueTask
         int needed = _count + Math.Max(1, sizeHint);
         if (needed > _bytes.Length)
         {
-            byte[] larger = ArrayPool<byte>.Shared.Rent(Math.Max(BytesMin, Math.Max(needed, _bytes.Length * 2)));
+            byte[] larger = BufferPool.Rent(Math.Max(BytesMin, Math.Max(needed, _bytes.Length * 2)));
             Written.CopyTo(larger);
             if (_bytes.Length > 0)
             {
-                HeapLimit.ReturnToPool(_bytes);
+                BufferPool.Return(_bytes);
             }
 
             _bytes = larger;
