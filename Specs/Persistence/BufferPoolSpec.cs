@@ -5,6 +5,7 @@ using Xunit;
 
 namespace ActorEtcd.Specs.Persistence;
 
+[Collection(AloneCollection.Name)]
 public sealed class BufferPoolSpec
 {
     [Fact]
@@ -12,7 +13,7 @@ public sealed class BufferPoolSpec
     {
         var buffer = RentAndReturn();
 
-        // Another spec may be using the pool during a collection. The shared pool would keep the buffer for 30 s or more.
+        // Another thread may be using the pool during a collection. The shared pool would keep the buffer for 30 s or more.
         await Poll.UntilAsync("the buffer to be freed", TimeSpan.FromSeconds(25), () =>
         {
             GC.Collect();

@@ -35,6 +35,19 @@ def keys(contender):
             yield title, what, cluster.bench(f"{command} {shape} {MANY} --total {contender.scaled(100_000)}")["requests_per_second"]
 
 
+def burst(contender):
+    """One member with a million small keys receives 1,000 values of 500 KB from 200 clients, and is then idle."""
+    batches, puts, seconds = map(contender.scaled, (10_000, 1000, 60))
+    title = f"{puts:,} puts of 500 KB beside {batches * 100:,} keys"
+    with contender.cluster(1, client_tls=False) as cluster:
+        cluster.bench(f"txn --key-space-size {batches * 100} --val-size 256 --conns 10 --clients 100 --txn-ops 100 --total {batches} --sequential-keys")
+        yield title, "Anonymous memory before, MB", cluster.resident_mb("RssAnon")
+        yield title, "Puts/s", cluster.bench(f"put --conns 50 --clients 200 --val-size 500000 --total {puts}")["requests_per_second"]
+        yield title, "Anonymous memory after, MB", cluster.resident_mb("RssAnon")
+        time.sleep(seconds)
+        yield title, f"Anonymous memory {seconds} s later, MB", cluster.resident_mb("RssAnon")
+
+
 def watchers(contender):
     """One member with 10,000 watchers."""
     streams = contender.scaled(100)
