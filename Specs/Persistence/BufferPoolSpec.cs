@@ -5,7 +5,6 @@ using Xunit;
 
 namespace ActorEtcd.Specs.Persistence;
 
-[Collection(AloneCollection.Name)]
 public sealed class BufferPoolSpec
 {
     [Fact]
