@@ -1,4 +1,3 @@
-using ActorEtcd.Dispatch;
 using Akka.Actor;
 using Akka.Dispatch;
 using Akka.Event;
@@ -44,11 +43,11 @@ internal sealed class DueTimeScheduler : SchedulerBase, IDateTimeOffsetNowTimePr
 
     protected override void InternalScheduleTellOnce(
         TimeSpan delay, ICanTell receiver, object message, IActorRef sender, ICancelable cancelable) =>
-        Schedule(delay, Timeout.InfiniteTimeSpan, () => Deliver(receiver, message, sender), cancelable);
+        Schedule(delay, Timeout.InfiniteTimeSpan, () => receiver.Tell(message, sender), cancelable);
 
     protected override void InternalScheduleTellRepeatedly(
         TimeSpan initialDelay, TimeSpan interval, ICanTell receiver, object message, IActorRef sender, ICancelable cancelable) =>
-        Schedule(initialDelay, interval, () => Deliver(receiver, message, sender), cancelable);
+        Schedule(initialDelay, interval, () => receiver.Tell(message, sender), cancelable);
 
     protected override void InternalScheduleOnce(TimeSpan delay, Action action, ICancelable cancelable) =>
         Schedule(delay, Timeout.InfiniteTimeSpan, action, cancelable);
@@ -75,20 +74,6 @@ internal sealed class DueTimeScheduler : SchedulerBase, IDateTimeOffsetNowTimePr
         }
 
         new Entry(this, action, interval).Start(delay, cancelable?.Token ?? CancellationToken.None);
-    }
-
-    // The timer has already woken a thread of the pool, so the receiver need not wake another.
-    private static void Deliver(ICanTell receiver, object message, IActorRef sender)
-    {
-        InlineExecutor.Open(isBrief: true);
-        try
-        {
-            receiver.Tell(message, sender);
-        }
-        finally
-        {
-            InlineExecutor.Run();
-        }
     }
 
     /// <summary>Round up: timers truncate to milliseconds, and nothing may run before it is due.</summary>
