@@ -17,6 +17,9 @@ internal static partial class LinuxFiles
     private const int Interrupted = 4;
     private const int NotADirectory = 20;
     private const int StaleHandle = 116;
+    private const uint Ext4 = 0xEF53;
+    private const uint Xfs = 0x58465342;
+    private const uint Btrfs = 0x9123683E;
 
     private static readonly SafeFileHandle WorkingDirectory = new(-100, ownsHandle: false);
 
@@ -61,6 +64,8 @@ internal static partial class LinuxFiles
         && Statx(WorkingDirectory, other, 0, WantInode, out var second) == 0
         && first.Device == second.Device;
 
+    public static bool IsOnLocalDisk(SafeFileHandle file) => Fstatfs(file, out var volume) == 0 && volume.Type is Ext4 or Xfs or Btrfs;
+
     /// <summary>True if the file is known to have no name, and to be open nowhere else.</summary>
     public static bool IsLastReference(SafeFileHandle file) =>
         Os.IsLinux
@@ -95,6 +100,17 @@ internal static partial class LinuxFiles
 
     [LibraryImport("libc", EntryPoint = "statx", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int Statx(SafeFileHandle directory, string name, int flags, int mask, out Status status);
+
+    [LibraryImport("libc", EntryPoint = "fstatfs")]
+    private static partial int Fstatfs(SafeFileHandle file, out VolumeStatus status);
+
+    /// <summary><c>struct statfs</c>, with space for its largest layout.</summary>
+    [StructLayout(LayoutKind.Explicit, Size = 256)]
+    private struct VolumeStatus
+    {
+        [FieldOffset(0)]
+        public uint Type;
+    }
 
     /// <summary><c>struct statx</c>, whose layout is the same on every architecture.</summary>
     [StructLayout(LayoutKind.Explicit, Size = 256)]

@@ -174,10 +174,11 @@ internal static partial class SystemCalls
 
     /// <summary>
     /// Linux grants a write lease only on a file that nobody else has open. If someone opens it during the lease, the process gets a signal:
-    /// SIGURG is ignored, while the default would end it.
+    /// SIGURG is ignored, while the default would end it. A lease on overlayfs or FUSE does not see who has the underlying file open.
     /// </summary>
     public static bool IsOpenOnlyHere(SafeFileHandle file) =>
-        Os.IsLinux && Fcntl(file, SetSignal, UrgentSignal) == 0 && Fcntl(file, SetLease, WriteLock) == 0 && Fcntl(file, SetLease, Unlock) == 0;
+        Os.IsLinux && LinuxFiles.IsOnLocalDisk(file)
+        && Fcntl(file, SetSignal, UrgentSignal) == 0 && Fcntl(file, SetLease, WriteLock) == 0 && Fcntl(file, SetLease, Unlock) == 0;
 
     /// <summary>Enables direct I/O. Returns false if the file system does not support it.</summary>
     public static bool TryBypassCache(SafeFileHandle file) =>
