@@ -1,9 +1,10 @@
 namespace ActorEtcd.Host.Server;
 
 /// <summary>
-/// Chooses the garbage collections that return memory after a burst, once the server is nearly idle. A compacting collection returns the
-/// most, but pauses about 1 ms per live megabyte, so a background collection measures the live heap first. A heap that is too large to
+/// Chooses the garbage collections that return memory after a burst, once the load has dropped. A compacting collection returns the
+/// most, but pauses 1 to 2 ms per live megabyte, so a background collection measures the live heap first. A heap that is too large to
 /// compact gets further background collections, because the runtime returns a free region only after several have found it unused.
+/// So does a server under light load, whose clients would feel the pause.
 /// </summary>
 /// <param name="electionTimeout">The pause stays far below it.</param>
 internal sealed class IdleCollectionPolicy(TimeSpan electionTimeout)
@@ -14,6 +15,9 @@ internal sealed class IdleCollectionPolicy(TimeSpan electionTimeout)
     /// <summary>The server counts as idle if it allocates less than this per interval.</summary>
     private const long IdleBytes = 4L << 20;
 
+    /// <summary>The limit of a light load. It is far below a burst, so that no steady load alternates between the two.</summary>
+    private const long LightBytes = 32L << 20;
+
     private const long BurstBytesMin = 128L << 20;
     private const long LiveBytesMax = 64L << 20;
     private const int ReleasesMax = 7;
@@ -22,6 +26,9 @@ internal sealed class IdleCollectionPolicy(TimeSpan electionTimeout)
 
     // The start counts as a burst: it leaves more garbage than an idle server has objects.
     private long _burstBytes = BurstBytesMin;
+
+    // Only intervals that were a burst by themselves justify collections while clients are active.
+    private long _peakBytes;
     private bool _isMeasured;
     private int _releasesLeft;
 
@@ -40,16 +47,18 @@ internal sealed class IdleCollectionPolicy(TimeSpan electionTimeout)
     {
         var (since, wasMeasured) = (allocated - _allocated, _isMeasured);
         (_allocated, _isMeasured) = (allocated, false);
-        if (since >= IdleBytes)
+        var isIdle = since < IdleBytes;
+        _burstBytes += isIdle ? 0 : since;
+        _peakBytes += since < BurstBytesMin ? 0 : since;
+        if (since >= LightBytes)
         {
-            _burstBytes += since;
             return Step.None;
         }
 
         if (wasMeasured)
         {
-            (_burstBytes, _releasesLeft) = (0, 0);
-            if (heapBytes <= LiveBytesMax * Math.Min(1, electionTimeout.TotalSeconds))
+            (_burstBytes, _peakBytes, _releasesLeft) = (isIdle ? 0 : _burstBytes, 0, 0);
+            if (isIdle && heapBytes <= LiveBytesMax * Math.Min(1, electionTimeout.TotalSeconds))
             {
                 return Step.Compact;
             }
@@ -64,13 +73,13 @@ internal sealed class IdleCollectionPolicy(TimeSpan electionTimeout)
         }
 
         // A burst that is small relative to the heap is not worth a full collection.
-        if (_burstBytes < Math.Max(BurstBytesMin, heapBytes))
+        if ((isIdle ? _burstBytes : _peakBytes) < Math.Max(BurstBytesMin, heapBytes))
         {
             return Step.None;
         }
 
         // If load resumes before the compaction, only a small heap is measured again without a new burst.
-        (_isMeasured, _burstBytes) = (true, BurstBytesMin);
+        (_isMeasured, _burstBytes, _peakBytes) = (true, BurstBytesMin, Math.Min(_peakBytes, BurstBytesMin));
         return Step.Measure;
     }
 }

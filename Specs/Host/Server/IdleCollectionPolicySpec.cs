@@ -18,7 +18,17 @@ public sealed class IdleCollectionPolicySpec
     public void Large_heap_with_many_free_regions_is_collected_in_the_background_while_the_server_is_idle() =>
         Assert.Equal(
             [None, Measure, Release, None, .. Enumerable.Repeat(Release, 6), None, None],
-            Steps([900, 1, 1, 5, .. Enumerable.Repeat(1, 8)], heapMegabytes: 200, freeMegabytes: 600));
+            Steps([900, 1, 1, 50, .. Enumerable.Repeat(1, 8)], heapMegabytes: 200, freeMegabytes: 600));
+
+    [Fact]
+    public void Light_load_after_a_burst_gets_background_collections_and_the_pause_waits_until_it_ends() =>
+        Assert.Equal(
+            [None, Measure, .. Enumerable.Repeat(Release, 7), None, None, Measure, Compact],
+            Steps([900, .. Enumerable.Repeat(15, 10), 1, 1], freeMegabytes: 300));
+
+    [Fact]
+    public void Varying_load_without_a_burst_brings_no_collection() =>
+        Assert.Equal([None], Steps([.. Enumerable.Range(0, 1000).Select(static look => 5 + (look % 100))], freeMegabytes: 300).Distinct());
 
     [Fact]
     public void New_work_postpones_the_pause() => Assert.Equal([None, Measure, None, None, Measure, Compact], Steps([200, 1, 5, 5, 1, 1]));
