@@ -21,7 +21,9 @@ internal static partial class HoconFile
         var text = TextFile.Read(path);
         try
         {
-            ConfigurationFactory.ParseString(text);
+            HoconNesting.Check(text);
+            ConfigurationFactory.ParseString(
+                text, static other => throw new FormatException($"include is not supported: copy the settings of {other} into this file."));
             return FacadeTypeName().Replace(text, WithCurrentAssembly);
         }
         catch (Exception error)

@@ -65,6 +65,7 @@ internal sealed class IneffectiveFlags
 
         check.CheckClientListeners();
         check.CheckCertificates();
+        check.CheckHocon();
         check.CheckAuth();
         check.CheckOtherClusters();
         check.CheckFeatures();
@@ -129,7 +130,21 @@ internal sealed class IneffectiveFlags
         Warn(_options.PeerTls is not null, "--peer-cert-file takes precedence.", ["peer-auto-tls"]);
         Warn(!_options.ClientAutoTls && !_options.PeerAutoTls, "no certificate is generated.", ["self-signed-cert-validity"]);
         Warn(!HasClientTls && !HasPeerTls, "no listener uses https.", ["tls-min-version", "tls-max-version", "cipher-suites"], Incoming);
-        if (_options.Hocon is { } hocon && Akka.Configuration.ConfigurationFactory.ParseString(hocon).HasPath("akka.etcd.security"))
+    }
+
+    private void CheckHocon()
+    {
+        if (_options.Hocon is not { } hocon)
+        {
+            return;
+        }
+
+        if (HoconNesting.Check(hocon) is { } problem)
+        {
+            _warnings.Add($"--hocon-file is malformed: {problem}. The settings after it may have no effect.");
+        }
+
+        if (Akka.Configuration.ConfigurationFactory.ParseString(hocon).HasPath("akka.etcd.security"))
         {
             _warnings.Add("--hocon-file sets akka.etcd.security, which has no effect in a server: give those settings as flags.");
         }

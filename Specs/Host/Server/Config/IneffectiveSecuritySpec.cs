@@ -52,6 +52,7 @@ public sealed partial class IneffectiveSecuritySpec : IDisposable
         new("audit-log-rotation-config-json", "--audit-log-rotation-config-json={}"),
         new("audit-log-rotation-config-json", "--audit-log=log --audit-log-rotation-config-json={}"),
         new("hocon-file", "--hocon-file=DIR/security.conf"),
+        new("hocon-file", "--hocon-file=DIR/unbalanced.conf"),
         new("client-cert-auth", "--config-file=DIR/etcd.yml --client-cert-auth"),
         new("backup-key-file", "--backup-key-file=k") { IsRefused = true },
         new("standby-cacert", "--standby-of=https://127.0.0.1:3,http://127.0.0.1:4 --standby-cacert=CERT") { IsRefused = true },
@@ -133,6 +134,7 @@ public sealed partial class IneffectiveSecuritySpec : IDisposable
     {
         File.WriteAllText(Path.Combine(_dir.Path, "secret"), new string('k', 40));
         File.WriteAllText(Path.Combine(_dir.Path, "security.conf"), "akka.etcd.security.client-cert-auth = on");
+        File.WriteAllText(Path.Combine(_dir.Path, "unbalanced.conf"), "} akka.etcd.security.client-cert-auth = on");
         File.WriteAllText(Path.Combine(_dir.Path, "etcd.yml"), "name: a");
         List<string> warnings = [];
         var options = ServerOptionsReader.Read(FlagParser.Parse(ServerFlags.All, Expand(arguments), new Dictionary<string, string>(), warnings.Add));
