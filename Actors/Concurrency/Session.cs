@@ -19,6 +19,7 @@ internal sealed class Session : IAsyncDisposable
 
     // Never disposed: owners keep the token, and the source has no timer.
     private readonly CancellationTokenSource _lost = new();
+    private ITimer? _deadline;
     private Task _running = Task.CompletedTask;
     private volatile Func<CancellationToken, Task<bool>>? _condition;
     private SessionState _state;
@@ -49,21 +50,22 @@ internal sealed class Session : IAsyncDisposable
     {
         get
         {
-            lock (_gate)
-            {
-                if (UntilDeadline <= TimeSpan.Zero)
-                {
-                    _ = EndAsync(SessionState.TimedOut);
-                }
+            var state = CheckDeadline();
 
-                return _state;
+            // Whoever sees the end also sees the token cancelled. That precedes its callbacks, so the wait is short.
+            var spinner = default(SpinWait);
+            while (state != SessionState.Active && !_lost.IsCancellationRequested)
+            {
+                spinner.SpinOnce();
             }
+
+            return state;
         }
     }
 
     public bool IsActive => State == SessionState.Active;
 
-    /// <summary>Cancelled when the session ends, for any reason. Callbacks run on the thread pool.</summary>
+    /// <summary>Cancelled when the session ends, for any reason. Callbacks run on another thread.</summary>
     public CancellationToken Lost
     {
         get
@@ -138,7 +140,7 @@ internal sealed class Session : IAsyncDisposable
             }
 
             _state = reason;
-            return _lost.CancelAsync();
+            return _options.LossTimers is { } timers ? CancelOnAsync(timers) : _lost.CancelAsync();
         }
     }
 
@@ -171,13 +173,55 @@ internal sealed class Session : IAsyncDisposable
     private async Task RunAsync()
     {
         using var stopping = _options.Stopping.Register(() => _ = EndAsync(SessionState.Stopped));
-        var renewing = KeepAliveAsync();
-        while (IsActive)
-        {
-            await Time.DelayAsync(UntilDeadline, _lost.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
+        using var deadline = _deadline = (_options.LossTimers ?? Time).CreateTimer(
+            _ => WatchDeadline(), state: null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        WatchDeadline();
+        await KeepAliveAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
 
-        await renewing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    private void WatchDeadline()
+    {
+        lock (_gate)
+        {
+            if (CheckDeadline() == SessionState.Active)
+            {
+                _deadline!.Change(Delays.Clamp(UntilDeadline), Timeout.InfiniteTimeSpan);
+            }
+        }
+    }
+
+    private SessionState CheckDeadline()
+    {
+        lock (_gate)
+        {
+            if (UntilDeadline <= TimeSpan.Zero)
+            {
+                _ = EndAsync(SessionState.TimedOut);
+            }
+
+            return _state;
+        }
+    }
+
+    // CancelAsync would leave the callbacks, and with them every linked token, to the thread pool.
+    private Task CancelOnAsync(TimeProvider timers)
+    {
+        var cancelled = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _ = timers.CreateTimer(Cancel, state: null, TimeSpan.Zero, Timeout.InfiniteTimeSpan);
+        return cancelled.Task;
+
+        void Cancel(object? state)
+        {
+            try
+            {
+                _lost.Cancel();
+                cancelled.SetResult();
+            }
+            catch (AggregateException failures)
+            {
+                cancelled.SetException(failures);
+            }
+        }
     }
 
     private async Task KeepAliveAsync()

@@ -15,4 +15,10 @@ internal sealed record SessionOptions(TimeProvider Time)
 
     /// <summary>Called after each successful renewal.</summary>
     public Action<Session>? Renewed { get; init; }
+
+    /// <summary>
+    /// For a process whose thread pool may starve: timers with threads of their own, which run the deadline and the
+    /// callbacks of <see cref="Session.Lost"/>. They must fire without being referenced.
+    /// </summary>
+    public TimeProvider? LossTimers { get; init; }
 }

@@ -18,7 +18,8 @@ public sealed partial class Etcd
     /// <summary>Not Akka's scheduler: a holder's deadline must also fire when that has stopped.</summary>
     internal TimeProvider SessionTime { get; set; } = TimeProvider.System;
 
-    internal SessionOptions SessionOptions => new(SessionTime) { Stopping = _terminated.Token };
+    internal SessionOptions SessionOptions
+        => new(SessionTime) { Stopping = _terminated.Token, LossTimers = DedicatedTimers.Shared };
 
     /// <summary>Retries key-value requests through elections, outages and restarts of the node.</summary>
     internal BackendStore RetryingStore => DirectStore.Retrying(cancellationToken => _terminated.IsCancellationRequested

@@ -13,7 +13,7 @@ using Xunit;
 namespace ActorEtcd.Specs.Host.Member.Api;
 
 /// <summary>The store as applications use it, whatever the back end. Each spec begins without keys.</summary>
-public abstract class EtcdContract(ContractStore store) : IAsyncLifetime
+public abstract partial class EtcdContract(ContractStore store) : IAsyncLifetime
 {
     private Etcd Etcd => store.Instance.Etcd;
 
