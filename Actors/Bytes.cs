@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
+using Newtonsoft.Json;
 
 namespace ActorEtcd;
 
@@ -7,14 +8,22 @@ namespace ActorEtcd;
 /// An immutable byte string with value equality and etcd's key order (unsigned, lexicographic). It does not copy, so the wrapped memory
 /// must not be modified.
 /// </summary>
+/// <remarks>JSON serializers write it as Base64.</remarks>
+[System.Text.Json.Serialization.JsonConverter(typeof(BytesJsonConverter))]
+[JsonObject(MemberSerialization.OptIn)]
 public readonly struct Bytes : IEquatable<Bytes>, IComparable<Bytes>
 {
     // C# converts a null string or array to a Bytes? that has a value. An empty slice of this array remembers the null.
     private static readonly Bytes Null = new(new byte[1].AsMemory(0, 0));
 
+    // Hyperion stores this field in applications' events, so its name and type are a stored format.
     private readonly ReadOnlyMemory<byte> _memory;
 
     public Bytes(ReadOnlyMemory<byte> memory) => _memory = memory;
+
+    // Releases up to 0.3.0 wrote no content.
+    [JsonConstructor]
+    private Bytes(string? base64) => _memory = base64 is null ? default : Convert.FromBase64String(base64);
 
     public static Bytes Empty => default;
 
@@ -28,6 +37,10 @@ public readonly struct Bytes : IEquatable<Bytes>, IComparable<Bytes>
 
     /// <summary>Whether this was converted from a null string or array. In every other respect it equals <see cref="Empty"/>.</summary>
     internal bool IsNull => _memory.Equals(Null._memory);
+
+    // For Akka's default serializer. A converter would omit the type name, which a message of its own needs.
+    [JsonProperty]
+    private string Base64 => Convert.ToBase64String(_memory.Span);
 
     /// <summary>Wraps the array. Null is stored as an empty value; as an expected value it means that the key is missing.</summary>
     public static implicit operator Bytes([AllowNull] byte[] bytes) => bytes is null ? Null : new(bytes);

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Newtonsoft.Json;
 
 namespace ActorEtcd.Messages;
 
@@ -12,13 +13,18 @@ public sealed record PutRequest(
     bool IgnoreLease = false) : RequestOp;
 
 /// <summary>etcd: <c>PutResponse</c>. <paramref name="PrevKv"/> is an encoded <c>mvccpb.KeyValue</c>, or null for none.</summary>
-public sealed record PutResult(long Revision, ReadOnlyMemory<byte>? PrevKv) : OpResult(Revision);
+public sealed record PutResult(
+    long Revision,
+    [property: JsonConverter(typeof(RecordsJsonConverter))] ReadOnlyMemory<byte>? PrevKv) : OpResult(Revision);
 
 /// <summary>Deletes keys (etcd: <c>DeleteRangeRequest</c>).</summary>
 public sealed record DeleteRangeRequest(Bytes Key, Bytes RangeEnd = default, bool PrevKv = false) : RequestOp;
 
 /// <summary>etcd: <c>DeleteRangeResponse</c>. <paramref name="PrevKvs"/> are encoded <c>mvccpb.KeyValue</c>s.</summary>
-public sealed record DeleteRangeResult(long Revision, long Deleted, ImmutableArray<ReadOnlyMemory<byte>> PrevKvs)
+public sealed record DeleteRangeResult(
+    long Revision,
+    long Deleted,
+    [property: JsonConverter(typeof(RecordsJsonConverter))] ImmutableArray<ReadOnlyMemory<byte>> PrevKvs)
     : OpResult(Revision);
 
 /// <summary>

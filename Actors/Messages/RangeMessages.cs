@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Newtonsoft.Json;
 
 namespace ActorEtcd.Messages;
 
@@ -55,5 +56,8 @@ public enum SortTarget
 /// <summary>
 /// etcd: <c>RangeResponse</c>. Each of <paramref name="Kvs"/> is an encoded <c>mvccpb.KeyValue</c>, ready to be sent.
 /// </summary>
-public sealed record RangeResult(long Revision, ImmutableArray<ReadOnlyMemory<byte>> Kvs, bool More, long Count)
-    : OpResult(Revision);
+public sealed record RangeResult(
+    long Revision,
+    [property: JsonConverter(typeof(RecordsJsonConverter))] ImmutableArray<ReadOnlyMemory<byte>> Kvs,
+    bool More,
+    long Count) : OpResult(Revision);

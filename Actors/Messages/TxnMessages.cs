@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json.Serialization;
 
 namespace ActorEtcd.Messages;
 
@@ -12,6 +13,11 @@ public sealed record TxnRequest(
 public sealed record TxnResult(long Revision, bool Succeeded, ImmutableArray<OpResult> Responses) : OpResult(Revision);
 
 /// <summary>An operation on the key space: what a transaction is made of (etcd: <c>RequestOp</c>).</summary>
+[JsonDerivedType(typeof(RangeRequest), "range")]
+[JsonDerivedType(typeof(PutRequest), "put")]
+[JsonDerivedType(typeof(DeleteRangeRequest), "delete")]
+[JsonDerivedType(typeof(TxnRequest), "txn")]
+[JsonDerivedType(typeof(EmptyOp), "empty")]
 public abstract record RequestOp : RaftCommand;
 
 /// <summary>

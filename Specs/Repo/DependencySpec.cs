@@ -67,7 +67,8 @@ public sealed partial class DependencySpec
             static package => Assert.StartsWith("Akka", package.Attribute("Include")?.Value, StringComparison.Ordinal));
         Assert.All(
             typeof(EtcdNode).Assembly.GetReferencedAssemblies(),
-            referenced => Assert.Matches("^(System|Akka)\\b", referenced.Name));
+            // Akka's default serializer comes with Akka, and public values carry its attributes.
+            referenced => Assert.Matches("^(System|Akka|Newtonsoft)\\b", referenced.Name));
     }
 
     [Theory]

@@ -95,8 +95,21 @@ public sealed partial class Etcd
     internal async Task<EtcdTransactionResult> CommitAsync(TxnRequest request, CancellationToken cancellationToken)
     {
         var done = await DirectStore.TxnAsync(request, cancellationToken).ConfigureAwait(false);
-        return new EtcdTransactionResult(done.Succeeded, done.Revision, done.Responses);
+        return new EtcdTransactionResult(done.Succeeded, done.Revision, Detach(done.Responses));
     }
 
     internal static ImmutableArray<EtcdEntry> EntriesOf(RangeResult result) => [.. result.Kvs.Select(EtcdEntry.Of)];
+
+    // A node's records are slices of its segments, which a result would keep mapped and Hyperion would write whole.
+    private static ImmutableArray<OpResult> Detach(ImmutableArray<OpResult> results)
+        => ImmutableArray.CreateRange(results, static result => result switch
+        {
+            RangeResult range => range with { Kvs = ImmutableArray.CreateRange(range.Kvs, Copy) },
+            PutResult { PrevKv: { } previous } put => put with { PrevKv = Copy(previous) },
+            DeleteRangeResult delete => delete with { PrevKvs = ImmutableArray.CreateRange(delete.PrevKvs, Copy) },
+            TxnResult nested => nested with { Responses = Detach(nested.Responses) },
+            _ => result,
+        });
+
+    private static ReadOnlyMemory<byte> Copy(ReadOnlyMemory<byte> record) => record.ToArray();
 }

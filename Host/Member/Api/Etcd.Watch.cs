@@ -64,7 +64,7 @@ public sealed partial class Etcd
         EtcdEntry.Of(change.Kv),
         change.PrevKv.IsEmpty ? null : EtcdEntry.Of(change.PrevKv));
 
-    private sealed class Subscription(IActorRef actor) : IDisposable
+    private sealed class Subscription(IActorRef actor) : IDisposable, ILiveHandle
     {
         public void Dispose() => actor.Tell(PoisonPill.Instance);
     }

@@ -10,7 +10,7 @@ namespace ActorEtcd.Client;
 /// wait until the store is ready. Keys and values are bytes; strings are encoded as UTF-8. Failed requests throw
 /// <see cref="EtcdException"/>.
 /// </summary>
-public sealed partial class Etcd : IExtension
+public sealed partial class Etcd : IExtension, ILiveHandle
 {
     private readonly ActorSystem _system;
     private IEtcdBackend? _backend;

@@ -1,3 +1,6 @@
+using System.Runtime.Serialization;
+using System.Text.Json.Serialization;
+
 #pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Client;
 
@@ -7,8 +10,12 @@ namespace ActorEtcd.Client;
 /// <param name="Previous">The entry before the change; null if there was none or the watch did not request it.</param>
 public sealed record EtcdEvent(bool IsDelete, EtcdEntry Entry, EtcdEntry? Previous = null)
 {
+    [IgnoreDataMember]
+    [JsonIgnore]
     public Bytes Key => Entry.Key;
 
+    [IgnoreDataMember]
+    [JsonIgnore]
     public Bytes Value => Entry.Value;
 
     /// <summary>The revision of the change. Events arrive in revision order; those of one transaction share it.</summary>

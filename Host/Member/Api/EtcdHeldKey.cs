@@ -1,4 +1,5 @@
 using ActorEtcd.Concurrency;
+using ActorEtcd.Host.Member.Api;
 
 #pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Client;
@@ -8,7 +9,7 @@ namespace ActorEtcd.Client;
 /// A process can be paused between checking <see cref="IsHeld"/> and acting on it. Guard writes to the store with <see cref="Key"/>,
 /// and writes to other systems with <see cref="FencingRevision"/>.
 /// </remarks>
-public sealed class EtcdHeldKey : IEtcdHeldKey
+public sealed class EtcdHeldKey : IEtcdHeldKey, ILiveHandle
 {
     private readonly Session _session;
     private readonly Claim _claim;

@@ -1,10 +1,11 @@
 using ActorEtcd.Concurrency;
+using ActorEtcd.Host.Member.Api;
 
 #pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Client;
 
 /// <summary>A lease that is renewed in the background until it is disposed or lost. Thread-safe.</summary>
-public sealed class EtcdKeptLease : IEtcdKeptLease
+public sealed class EtcdKeptLease : IEtcdKeptLease, ILiveHandle
 {
     private readonly Session _session;
 

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using ActorEtcd.Concurrency;
+using ActorEtcd.Host.Member.Api;
 using Akka.Actor;
 using Akka.Coordination;
 using Akka.Event;
@@ -16,7 +17,7 @@ namespace ActorEtcd.Client;
 /// it. Owner names must be unique among running processes: an owner takes over a lease held under its own name at once.
 /// </remarks>
 [SuppressMessage("Reliability", "CA1001", Justification = "A semaphore whose wait handle is not used holds no resources.")]
-public sealed class EtcdLease : Akka.Coordination.Lease
+public sealed class EtcdLease : Akka.Coordination.Lease, ILiveHandle
 {
     private static readonly TimeSpan AkkaDefaultTimeout = TimeSpan.FromSeconds(120);
 
@@ -51,7 +52,7 @@ public sealed class EtcdLease : Akka.Coordination.Lease
 
     /// <inheritdoc cref="Acquire()"/>
     /// <param name="leaseLostCallback">
-    /// Called once, on the thread pool, if the lease is lost other than by <see cref="Release"/>. Its argument is null if the lease was
+    /// Called once, on a dedicated thread, if the lease is lost other than by <see cref="Release"/>. Its argument is null if the lease was
     /// revoked or taken over, and otherwise the cause. It replaces the callback of an earlier call.
     /// </param>
     public override Task<bool> Acquire(Action<Exception?> leaseLostCallback) => RunAsync("acquired", async cancellationToken =>

@@ -1,10 +1,16 @@
+using System.ComponentModel;
+using System.Text.Json.Serialization;
+
 #pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Client;
 
 /// <summary>A single key, a prefix or an interval of keys.</summary>
 public readonly record struct EtcdRange
 {
-    private EtcdRange(Bytes start, Bytes end)
+    /// <summary>For serializers. Use <see cref="Key"/>, <see cref="Prefix"/> or <see cref="Between"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    [JsonConstructor]
+    public EtcdRange(Bytes start, Bytes end)
     {
         Start = start;
         End = end;

@@ -1,4 +1,7 @@
 using System.Collections.Immutable;
+using System.Runtime.Serialization;
+using System.Text.Json.Serialization;
+using ActorEtcd.Host.Member.Api;
 using ActorEtcd.Messages;
 
 #pragma warning disable IDE0130 // The namespace is part of a released name.
@@ -8,7 +11,7 @@ namespace ActorEtcd.Client;
 /// Builds a transaction: if all conditions hold, the <c>Then</c> operations run, otherwise the <c>Else</c> operations. Immutable: each
 /// method returns a new instance, and an instance can be committed more than once.
 /// </summary>
-public sealed class EtcdTransaction
+public sealed class EtcdTransaction : ILiveHandle
 {
     private readonly IEtcd _etcd;
     private readonly ImmutableArray<Compare> _conditions;
@@ -85,5 +88,7 @@ public sealed class EtcdTransaction
 public sealed record EtcdTransactionResult(bool Succeeded, long Revision, ImmutableArray<OpResult> Responses)
 {
     /// <summary>The entries returned by the branch's reads, in order.</summary>
+    [IgnoreDataMember]
+    [JsonIgnore]
     public IEnumerable<EtcdEntry> Entries => Responses.OfType<RangeResult>().SelectMany(static read => Etcd.EntriesOf(read));
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorEtcd.Host.Member.Api;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
 using Akka.Actor;
@@ -11,7 +12,7 @@ namespace ActorEtcd.Client;
 /// of its own member.
 /// </summary>
 /// <param name="inner">The store that receives the calls.</param>
-public abstract class DelegatingEtcd(IEtcd inner) : IEtcd
+public abstract class DelegatingEtcd(IEtcd inner) : IEtcd, ILiveHandle
 {
     /// <inheritdoc/>
     public virtual EtcdHealth Health => inner.Health;

@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using System.Text.Json.Serialization;
+using ActorEtcd.Host.Member.Api;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
 using Akka.Actor;
@@ -10,6 +12,7 @@ namespace ActorEtcd.Client;
 /// The store, for application code that gets it from dependency injection. <see cref="Etcd"/> implements it, and
 /// <see cref="DelegatingEtcd"/> is a base class for decorators. Later releases may add members.
 /// </summary>
+[JsonConverter(typeof(LiveHandleConverter<IEtcd>))]
 public interface IEtcd
 {
     /// <inheritdoc cref="Etcd.Health"/>

@@ -1,7 +1,11 @@
+using System.Text.Json.Serialization;
+using ActorEtcd.Host.Member.Api;
+
 #pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Client;
 
 /// <summary>A held lock, or the leadership of an election. Disposing it releases it. See <see cref="EtcdHeldKey"/>.</summary>
+[JsonConverter(typeof(LiveHandleConverter<IEtcdHeldKey>))]
 public interface IEtcdHeldKey : IAsyncDisposable
 {
     /// <inheritdoc cref="EtcdHeldKey.Key"/>
