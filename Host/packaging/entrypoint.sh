@@ -34,11 +34,13 @@ has_flag() {
   return 1
 }
 
+has_file() { has_flag config-file || [ -n "${ETCD_CONFIG_FILE:-}" ]; }
+
 # A command that was written for etcd's image gets etcd's defaults: a listener that it does not mention stays on localhost.
 if [ "${ACTOR_ETCD_IMAGE_COMMAND:-}" = etcd ] ||
   { [ "${0##*/}" = etcd ] && has_flag data-dir listen-client-urls advertise-client-urls listen-peer-urls; }; then
   [ "$PWD" != / ] || cd "$volume"
-else
+elif ! has_file; then
   has_flag listen-client-urls || export ETCD_LISTEN_CLIENT_URLS="${ETCD_LISTEN_CLIENT_URLS-http://0.0.0.0:2379}"
   has_flag advertise-client-urls || export ETCD_ADVERTISE_CLIENT_URLS="${ETCD_ADVERTISE_CLIENT_URLS-http://localhost:2379}"
   has_flag listen-peer-urls || export ETCD_LISTEN_PEER_URLS="${ETCD_LISTEN_PEER_URLS-http://0.0.0.0:2380}"
@@ -46,7 +48,7 @@ fi
 
 # The default data directory is the same for every form of the command, so that none starts empty beside existing data.
 if ! has_flag data-dir && [ -z "${ETCD_DATA_DIR+set}" ]; then
-  export ETCD_DATA_DIR="$volume"
+  has_file || export ETCD_DATA_DIR="$volume"
   for member in "$volume"/*.etcd/member; do
     if [ -d "$member" ] && [ ! -e "$volume/member" ]; then
       # etcd's image has used this volume. Its default is NAME.etcd in the working directory.
@@ -54,6 +56,11 @@ if ! has_flag data-dir && [ -z "${ETCD_DATA_DIR+set}" ]; then
       cd "$volume"
     fi
   done
+fi
+
+# A configuration file replaces ETCD_DATA_DIR. Changing the working directory instead would break its relative paths.
+if [ "$PWD" = / ] || [ -e "$volume/member" ]; then
+  export ACTOR_ETCD_IMAGE_VOLUME="$volume"
 fi
 
 exec /opt/actor-etcd/lib/actor-etcd "$@"

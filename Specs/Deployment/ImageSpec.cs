@@ -76,6 +76,25 @@ public sealed partial class ImageSpec : IDisposable
     }
 
     [Theory]
+    [InlineData("IMAGE --config-file YAML")]
+    [InlineData("etcd --config-file=YAML")]
+    [InlineData("ETCD_CONFIG_FILE=YAML IMAGE")]
+    public async Task Config_file_keeps_the_data_in_the_volume_unless_it_names_a_directory(string command)
+    {
+        string file = Path.Combine(_root.Path, "etcd.yml");
+        await File.WriteAllTextAsync(file, "name: m1");
+        Started started = await StartAsync(command.Replace("YAML", file, StringComparison.Ordinal));
+        Assert.Equal("/", started.Directory);
+        Assert.Equal(Volume, started.Options.DataDirectory);
+
+        string former = Directory.CreateDirectory(Path.Combine(Volume, "m1.etcd")).FullName;
+        Assert.Equal(former, started.Options.DataDirectory);
+
+        await File.WriteAllTextAsync(file, "data-dir: /data");
+        Assert.Equal("/data", started.Options.DataDirectory);
+    }
+
+    [Theory]
     [InlineData("IMAGE etcdctl put 'a b' '$c'", "etcdctl|put|a b|$c")]
     [InlineData("IMAGE /usr/local/bin/etcdutl version", "etcdutl|version")]
     [InlineData("IMAGE ctl get k", "actor-etcd|ctl|get|k")]

@@ -15,6 +15,9 @@ public static class FlagParser
     private const string VersionFlag = "compat-version";
     private const string Prefix = "ETCD_";
 
+    // The image's entry point cannot use ETCD_DATA_DIR beside a configuration file, which replaces it.
+    private const string VolumeVariable = "ACTOR_ETCD_IMAGE_VOLUME";
+
     private static readonly FlagDialect ServerDialect = new(
         static message => new ConfigException(message, ConfigException.Unreadable),
         static name => $"flag provided but not defined: -{name} (see --help)",
@@ -59,7 +62,8 @@ public static class FlagParser
         {
             var fromFile = ConfigFile.Read(file, definitions, warn);
             Settle(definitions, fromFile, warn);
-            foreach (var flag in definitions.Values.Where(static flag => flag.Section is "Security" or "Auth"))
+            DefaultToVolume(fromFile, environment.GetValueOrDefault(VolumeVariable));
+            foreach (var flag in definitions.Values.Where(IsReplacedByFile))
             {
                 var value = given.GetValueOrDefault(flag.Name) ?? environment.GetValueOrDefault(flag.EnvironmentVariable);
                 if (!string.IsNullOrEmpty(value) && value != fromFile.GetValueOrDefault(flag.Name, flag.Default))
@@ -108,6 +112,20 @@ public static class FlagParser
         }
 
         return null;
+    }
+
+    private static bool IsReplacedByFile(FlagDefinition flag)
+        => flag.Name != ConfigFileFlag && !SpecialVariables.Contains(flag.EnvironmentVariable);
+
+    // A member that already has etcd's default directory keeps it.
+    private static void DefaultToVolume(Dictionary<string, string> settings, string? volume)
+    {
+        var named = $"{settings.GetValueOrDefault("name", "default")}.etcd";
+        if (!string.IsNullOrEmpty(volume) && !Path.Exists(named))
+        {
+            var inVolume = Path.Combine(volume, named);
+            settings.TryAdd("data-dir", Path.Exists(inVolume) ? inVolume : volume);
+        }
     }
 
     // --help and --version work even if other arguments are invalid.

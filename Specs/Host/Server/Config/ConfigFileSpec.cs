@@ -103,7 +103,7 @@ public sealed class ConfigFileSpec : IDisposable
         Assert.Equal("file", flags.Text("name"));
         Assert.False(flags.IsGiven("data-dir"));
         Assert.Equal(path, flags.File);
-        Assert.Empty(_warnings);
+        Assert.Equal(["--data-dir", "--name"], _warnings.Select(static text => text.Split(" has no effect")[0]).Order());
     }
 
     [Theory]
