@@ -153,6 +153,11 @@ internal sealed class MemberLifecycle(StartupSettings settings)
             decision = await DecideAsync(state, cancellation).ConfigureAwait(false);
         }
 
+        if (StartWarnings.Of(settings, state, decision) is { } warning)
+        {
+            Log(LogLevel.WarningLevel, warning);
+        }
+
         var start = StartActions.Apply(data, settings, decision);
         if (start.QuarantinePath is { } path)
         {

@@ -144,10 +144,7 @@ internal sealed class IneffectiveFlags
             _warnings.Add($"--hocon-file is malformed: {problem}. The settings after it may have no effect.");
         }
 
-        if (Akka.Configuration.ConfigurationFactory.ParseString(hocon).HasPath("akka.etcd.security"))
-        {
-            _warnings.Add("--hocon-file sets akka.etcd.security, which has no effect in a server: give those settings as flags.");
-        }
+        _warnings.AddRange(IneffectiveKeys.WarningsFor(hocon));
     }
 
     private void CheckAuth()

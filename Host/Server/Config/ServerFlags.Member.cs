@@ -42,7 +42,7 @@ public static partial class ServerFlags
             new("raft-write-timeout", FlagKind.Duration, "5s", section, "Write timeout of peer connections.") { Notice = "Akka.Remote has its own timeouts, see --hocon-file." },
             new("memory-mlock", FlagKind.Switch, "false", section, "Lock memory, so that it is not swapped out.") { Notice = "memory that .NET manages cannot be locked." },
             new("config-file", FlagKind.Text, "", section, "YAML configuration file; other flags and environment variables are ignored."),
-            new("hocon-file", FlagKind.Text, "", section, "HOCON file with expert settings, which override all others; hocon/ has the keys."),
+            new("hocon-file", FlagKind.Text, "", section, "HOCON file with expert settings that have no flag; hocon/ has the keys."),
         ];
     }
 

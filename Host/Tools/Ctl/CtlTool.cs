@@ -77,6 +77,9 @@ internal static class CtlTool
         }
     }
 
+    private static bool IsOnlyInV2(string word, CtlCommand root)
+        => root.Child(word) is null && V2Commands.All().Any(command => command.Name == word);
+
     private static async Task<int> RunV3Async(IReadOnlyList<string> given, CtlConsole console)
     {
         var (path, arguments) = CtlCommandLine.Find(CtlCommands.Root(console.ProgramName), given);
@@ -107,6 +110,10 @@ internal static class CtlTool
             else
             {
                 console.Error.WriteLine($"Run '{console.ProgramName} --help' for usage.");
+                if (arguments.Find(word => IsOnlyInV2(word, path[0])) is { } name)
+                {
+                    console.Error.WriteLine($"\"{name}\" is a command of the v2 API: run it with {ApiVariable}=2.");
+                }
             }
 
             return rejection.ExitCode;

@@ -17,6 +17,19 @@ public sealed class CtlTextSpec
     [InlineData("\U0001F600\uFFFF", "\"😀\\uffff\"")]
     public void Text_is_quoted_as_in_Go(string text, string quoted) => Assert.Equal(quoted, GoText.Quote(text));
 
+    [Theory]
+    [InlineData("ls --recursive /", true)]
+    [InlineData("--no-sync set k v", true)]
+    [InlineData("cluster-health", true)]
+    [InlineData("nonsense get", false)]
+    public async Task Command_of_v2_names_the_variable_that_selects_it(string command, bool isV2)
+    {
+        var result = await CtlRun.RunAsync(command.Split(' '));
+
+        Assert.Equal(1, result.ExitCode);
+        Assert.Equal(isV2, result.Errors.Contains("ETCDCTL_API=2", StringComparison.Ordinal));
+    }
+
     [Fact]
     public void Non_text_bytes_are_quoted_as_escapes()
         => Assert.Equal("\"a\\xff\\xc3b\"", GoText.Quote([(byte)'a', 0xff, 0xc3, (byte)'b']));

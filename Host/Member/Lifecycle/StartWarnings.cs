@@ -1,0 +1,93 @@
+using System.Text.Json;
+using ActorEtcd.Persistence.DataDir;
+using ActorEtcd.Persistence.Files;
+
+namespace ActorEtcd.Host.Member.Lifecycle;
+
+/// <summary>Starts that are valid, and that etcd accepts too, but that the operator probably did not intend.</summary>
+internal static class StartWarnings
+{
+    private const int NeighboursMax = 256;
+
+    public static string? Of(StartupSettings settings, DirectoryState state, StartDecision decision) => decision switch
+    {
+        StartDecision.Bootstrap => DataNearby(settings),
+        StartDecision.Refuse when state.Condition == DirectoryCondition.Empty && settings.IsJoining
+            => DataNearby(settings),
+        StartDecision.Restart when !settings.ForceNewCluster => IgnoredPeers(settings, state),
+        _ => null,
+    };
+
+    private static string? IgnoredPeers(StartupSettings settings, DirectoryState state)
+    {
+        var wasAlwaysAlone = state.Known is { } known
+            && ForcedStartCheck.MemberIdsOf(known) == 1
+            && known.Find(state.Self) is not null
+            && !state.HasLostLog;
+        return wasAlwaysAlone && settings.InitialCluster.Count > 1
+            ? $"--initial-cluster has no effect: it lists {settings.InitialCluster.Count} members, but "
+                + $"{settings.DataDirectory} holds a cluster of one, which stays separate from them. To form one "
+                + $"cluster, stop this member, move {Path.Combine(settings.DataDirectory, "member")} and any WAL "
+                + "directory away, and start it again. To keep its keys instead, empty the others and add them with "
+                + "`etcdctl member add`"
+            : null;
+    }
+
+    private static string? DataNearby(StartupSettings settings)
+    {
+        string[] found = [.. Neighbours(settings.DataDirectory).Where(path => HoldsData(path, settings)).Take(3)];
+        return found.Length == 0
+            ? null
+            : $"the data directory {settings.DataDirectory} is empty, but there is data in {string.Join(", ", found)}. "
+                + $"To serve that data, stop this member and start it with --data-dir {found[0]} "
+                + "(ETCD_DATA_DIR in etcd.conf)";
+    }
+
+    private static IEnumerable<string> Neighbours(string data)
+    {
+        var parent = Path.GetDirectoryName(data) ?? data;
+        var hasUnrelatedSiblings = parent == Path.GetPathRoot(data) || parent == DurableFiles.FullPath(Path.GetTempPath());
+        string[] siblings = hasUnrelatedSiblings ? [] : Subdirectories(parent);
+        return Subdirectories(data).Append(parent).Concat(siblings).Except([data]);
+    }
+
+    private static string[] Subdirectories(string path)
+    {
+        try
+        {
+            return [.. Directory.EnumerateDirectories(path).Take(NeighboursMax).Order(StringComparer.Ordinal)];
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            return [];
+        }
+    }
+
+    private static bool HoldsData(string path, StartupSettings settings)
+    {
+        var metadata = Path.Combine(path, "member", MetadataFile.FileName);
+        return File.Exists(metadata)
+            ? !BelongsToPeer(metadata, settings)
+            : File.Exists(Path.Combine(path, "member", "snap", "db"));
+    }
+
+    // The members of a cluster on one machine have their directories side by side.
+    private static bool BelongsToPeer(string metadata, StartupSettings settings)
+    {
+        try
+        {
+            // That member may be replacing the file.
+            using var file = File.Open(metadata, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+            using var json = JsonDocument.Parse(file);
+            return json.RootElement.TryGetProperty("name", out var field)
+                && field.GetString() is { } name
+                && name != settings.Name
+                && settings.InitialCluster.ContainsKey(name);
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or JsonException
+            or InvalidOperationException)
+        {
+            return false;
+        }
+    }
+}

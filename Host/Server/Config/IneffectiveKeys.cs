@@ -1,0 +1,87 @@
+using System.Text.RegularExpressions;
+using ActorEtcd.Host.Config;
+using ActorEtcd.Nodes;
+using ActorEtcd.Persistence;
+using Akka.Configuration;
+using Akka.Configuration.Hocon;
+
+namespace ActorEtcd.Host.Server.Config;
+
+/// <summary>Finds the keys of <c>--hocon-file</c> that a server never reads. Akka's sections are not checked.</summary>
+internal static class IneffectiveKeys
+{
+    // Substitutions can form cycles.
+    private const int DepthMax = 7;
+    private const string Unknown = "it is unknown; compare it with the files in hocon/.";
+
+    private static readonly Dictionary<string, string> RenamedFlags = new()
+    {
+        ["quota-bytes"] = "quota-backend-bytes",
+        ["data-directory"] = "data-dir",
+        ["wal-directory"] = "wal-dir",
+        ["client-urls"] = "listen-client-urls",
+        ["raft-catch-up-entries"] = "snapshot-catchup-entries",
+        ["auto-compaction-retention-period"] = "auto-compaction-retention",
+        ["auto-compaction-retention-revisions"] = "auto-compaction-retention",
+    };
+
+    public static IEnumerable<string> WarningsFor(string hocon)
+    {
+        Akka.Configuration.Config[] defaults =
+        [
+            EtcdConfig.Default(), PersistenceConfig.Default(), ConfigurationFactory.Default(),
+            Akka.Persistence.Persistence.DefaultConfig(),
+        ];
+        var known = defaults.SelectMany(static config => KeysOf(config.Root, []))
+            .SelectMany(static key => key.Select((_, last) => string.Join('.', key[..(last + 1)])))
+            .ToHashSet();
+        foreach (var key in KeysOf(ConfigurationFactory.ParseString(hocon).Root, []))
+        {
+            if (ReasonOf(key, known) is { } reason && !IsReferenced(key, hocon))
+            {
+                yield return $"--hocon-file sets {string.Join('.', key)}, which has no effect in a server: {reason}";
+            }
+        }
+    }
+
+    private static string? ReasonOf(string[] key, HashSet<string> known)
+    {
+        string? UnlessKnown(params string[] path) => known.Contains(string.Join('.', path)) ? null : Unknown;
+        return key switch
+        {
+            ["akka", "etcd", "dispatcher" or "consensus-dispatcher" or "blocking-io-dispatcher", ..] => null,
+            ["akka", "etcd", "raft", "catch-up-entries"] => FlagFor(key[2..]),
+            ["akka", "etcd", "raft" or "request-batcher" or "apply" or "store", ..] => UnlessKnown(key),
+            ["akka", "etcd", "gateway", var name] => UnlessKnown("akka.etcd.request-batcher", name),
+            ["akka", "etcd", "security" or "server", .. var name] => FlagFor(name) ?? Unknown,
+            ["akka", "etcd", .. var name] => FlagFor(name) ?? UnlessKnown(key) ?? "only embedded nodes read it.",
+            ["akka", "remote", "etcd", ..] => UnlessKnown(key),
+            ["akka", "persistence", var kind, "etcd-wal" or "etcd-snap", var name, ..]
+                when !known.Contains($"akka.persistence.{kind}-plugin-fallback.{name}") => UnlessKnown(key[..5]),
+            ["akka", "cluster", ..] => null,
+            ["akka", _, ..] => UnlessKnown(key[..2]),
+            _ => FlagFor(key) ?? Unknown,
+        };
+    }
+
+    private static string? FlagFor(string[] key)
+    {
+        var name = string.Join('-', key);
+        name = RenamedFlags.GetValueOrDefault(name, name);
+        return ServerFlags.All.Any(flag => flag.Name == name) ? $"use the flag --{name}." : null;
+    }
+
+    // The operator's own sections may hold substituted values, or a dispatcher that another key names.
+    private static bool IsReferenced(string[] key, string hocon)
+        => key[0] != "akka" && Regex.IsMatch(hocon, $@"(\$\{{\??|[=:]\s*""?){Regex.Escape(key[0])}(?![\w-])");
+
+    private static IEnumerable<string[]> KeysOf(HoconValue? value, string[] path)
+    {
+        if (path.Length < DepthMax && value?.GetObject() is { } section)
+        {
+            return section.Items.SelectMany(item => KeysOf(item.Value, [.. path, item.Key]));
+        }
+
+        return path.Length == 0 ? [] : [path];
+    }
+}
