@@ -89,7 +89,10 @@ internal static class GatewayCommand
             Caller,
             "ready to proxy client requests",
             ("endpoints", endpoints.Select(static endpoint => $"{endpoint.Target}:{endpoint.Port}")));
-        return await exit.Code;
+        ServiceManager.Ready();
+        var code = await exit.Code;
+        ServiceManager.Stopping();
+        return code;
     }
 
     private static IReadOnlyList<SrvRecord> Discovered(FlagValues flags, LogWriter log)

@@ -49,6 +49,23 @@ public sealed partial class PackagingSpec
     }
 
     [Fact]
+    public async Task Service_manager_hears_of_a_gateway_too()
+    {
+        using var node = new Node();
+        string name = Path.Combine(node.Directory, "notify");
+        using var manager = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
+        manager.ReceiveTimeout = 60_000;
+        manager.Bind(new UnixDomainSocketEndPoint(name));
+        await using ServerRun run = ServerRun.Start(
+            ["gateway", "start", $"--listen-addr=127.0.0.1:{node.PeerPort}", $"--endpoints={node.ClientUrl}"],
+            new Dictionary<string, string> { ["NOTIFY_SOCKET"] = name });
+
+        Assert.Equal("READY=1", Receive(manager));
+        Assert.Equal(0, await run.EndAsync());
+        Assert.Equal("STOPPING=1", Receive(manager));
+    }
+
+    [Fact]
     public async Task Missing_service_manager_does_not_prevent_serving()
     {
         using var node = new Node();

@@ -12,13 +12,16 @@ internal sealed class JournalLogOutput : LogOutput
     public const string SocketPath = "/run/systemd/journal/socket";
 
     private readonly Socket _socket = new(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
+    private readonly UnixDomainSocketEndPoint _journal;
 
     /// <exception cref="IOException">The journal socket is not available.</exception>
     public JournalLogOutput(string path = SocketPath)
     {
+        _journal = new UnixDomainSocketEndPoint(path);
         try
         {
-            _socket.Connect(new UnixDomainSocketEndPoint(path));
+            using var probe = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
+            probe.Connect(_journal);
         }
         catch (SocketException error)
         {
@@ -34,7 +37,8 @@ internal sealed class JournalLogOutput : LogOutput
         fields.Write(line);
         try
         {
-            _socket.Send(fields.WrittenSpan);
+            // A connected socket would not follow a journal that creates its socket again.
+            _socket.SendTo(fields.WrittenSpan, _journal);
         }
         catch (SocketException)
         {

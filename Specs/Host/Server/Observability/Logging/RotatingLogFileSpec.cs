@@ -83,6 +83,23 @@ public sealed class RotatingLogFileSpec : IDisposable
     }
 
     [Fact]
+    public void Journal_with_a_new_socket_gets_the_next_line()
+    {
+        string path = Path.Combine(_dir.Path, "journal");
+        using var first = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
+        using var second = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
+        first.Bind(new UnixDomainSocketEndPoint(path));
+        using var output = new JournalLogOutput(path);
+        first.Close();
+        output.Write(LogSeverity.Warn, "dropped\n"u8);
+        second.Bind(new UnixDomainSocketEndPoint(path));
+
+        output.Write(LogSeverity.Warn, "{}\n"u8);
+
+        Assert.NotEqual(0, second.Available);
+    }
+
+    [Fact]
     public void Journal_that_is_not_there_is_an_error_at_the_start()
         => Assert.Throws<IOException>(() => new JournalLogOutput(Path.Combine(_dir.Path, "nobody")));
 
