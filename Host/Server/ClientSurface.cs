@@ -108,6 +108,7 @@ internal sealed class ClientSurface : IClientSurface
         NodeMetrics.Register(_registry, _options.Features);
         HealthMetrics.Register(_registry, node);
         BackupMetrics.Register(_registry, backup);
+        CertificateMetrics.Register(_registry, _options.ClientTls, _options.PeerTls);
         QuotaMetrics.Register(_registry, node);
         StandbyMetrics.Register(_registry, standby);
         _unsent = new UnsentMessages((ExtendedActorSystem)_system, node, _peers);

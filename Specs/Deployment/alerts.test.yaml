@@ -276,6 +276,15 @@ tests:
       - expr: sum without (alertname, alertstate) (ALERTS{alertname="ActorEtcdBackupNotOnAllMembers", alertstate="firing"})
         eval_time: 31m
         exp_samples: [{labels: '{job="etcd-bad", severity="warning"}', value: 1}]
+  - name: ActorEtcdCertificateExpiring
+    interval: 1m
+    input_series:
+      - {series: 'actor_etcd_certificate_expiry_timestamp_seconds{job="etcd-bad", flag="cert-file"}', values: '1800000x1'}
+      - {series: 'actor_etcd_certificate_expiry_timestamp_seconds{job="etcd-good", flag="cert-file"}', values: '1900000x1'}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="ActorEtcdCertificateExpiring", alertstate="firing"})
+        eval_time: 1m
+        exp_samples: [{labels: '{job="etcd-bad", flag="cert-file", severity="warning"}', value: 1}]
   - name: ActorEtcdStandbyBehind
     interval: 1m
     input_series:

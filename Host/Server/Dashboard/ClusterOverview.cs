@@ -55,6 +55,7 @@ internal sealed class ClusterOverview(MemberConnections links, ClusterCalls call
             if (response.Status is { } status)
             {
                 json.WriteMessage("status", status);
+                json.WriteString("release", sampler.ReleaseOf(response.Member.ID));
                 json.WriteStartObject("gauges");
                 foreach (var (column, value) in sampler.HealthOf(response.Member.ID))
                 {

@@ -21,6 +21,9 @@ internal sealed class MemberSamples(ulong id)
     /// <summary>What was wrong with the member at its last successful scrape.</summary>
     public (string Column, double Value)[] Symptoms { get; set; } = [];
 
+    /// <summary>The release of ActorEtcd at the last successful scrape; null for etcd.</summary>
+    public string? Release { get; set; }
+
     public void Add(long at, double[] values)
     {
         lock (_gate)

@@ -85,6 +85,13 @@ internal static class MetricColumns
         .Zip(sample[^Health.Length..], static (source, value) => (source.Column, Value: value))
         .Where(static gauge => double.IsFinite(gauge.Value));
 
+    /// <summary>The release of ActorEtcd that exported the metrics; null for etcd.</summary>
+    public static string? ReleaseOf(string text) => text.Split("\nactor_etcd_version{version=\"", 2) switch
+    {
+        [_, var rest] => rest.Split('"', 2)[0],
+        _ => text.Contains("\nactor_etcd_", StringComparison.Ordinal) ? "before 0.4.0" : null,
+    };
+
     private static string Method(string name) => $"grpc_method=\"{name}\"";
 
     private static string Type(string name) => $"type=\"{name}\"";

@@ -55,6 +55,9 @@ internal sealed class MetricSampler(MemberConnections links, TimeProvider time) 
     public IEnumerable<(string Column, double Value)> HealthOf(ulong member)
         => _members.FirstOrDefault(one => one.Id == member) is { Latest: { } sample } samples ? MetricColumns.HealthOf(sample).Concat(samples.Symptoms) : [];
 
+    public string? ReleaseOf(ulong member)
+        => _members.FirstOrDefault(one => one.Id == member) is { Fault: null } samples ? samples.Release : null;
+
     public async ValueTask ServeAsync(HttpCall http)
     {
         var request = await JsonReply.ReadAsync(http);
@@ -141,6 +144,7 @@ internal sealed class MetricSampler(MemberConnections links, TimeProvider time) 
         {
             if (await TextOfAsync(member.Id) is { } text)
             {
+                member.Release = MetricColumns.ReleaseOf(text);
                 member.Symptoms = Symptoms.Read(text);
                 member.Add(time.GetUtcNow().ToUnixTimeMilliseconds(), MetricColumns.Read(text));
             }

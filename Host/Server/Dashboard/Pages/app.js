@@ -51,7 +51,7 @@ function navigation(page) {
 }
 
 async function show(content, [, name, module], where, signal) {
-  document.title = `${name ?? 'Key'} \u2013 etcd dashboard`;
+  document.title = `${name ?? 'Key'} \u2013 ActorEtcd dashboard`;
   try {
     const { default: render } = await import(module);
     await render(content, where, signal);

@@ -22,15 +22,15 @@ export default async function render(content, where, signal) {
 }
 
 /** Derives the cluster's health from the members' status responses. */
-function judge({ header, now, leader, served_by: servedBy, actor_etcd_version: release, quota_bytes: quota, members }) {
-  const rows = members.map(({ member, status, gauges, latency_ms: latency, error }) => ({
+function judge({ header, now, leader, served_by: servedBy, actor_etcd_version: ownRelease, quota_bytes: quota, members }) {
+  const rows = members.map(({ member, status, release, gauges, latency_ms: latency, error }) => ({
     id: member.ID,
     name: member.name ?? '',
     urls: member.clientURLs ?? [],
     peerUrls: member.peerURLs ?? [],
     isLearner: !!member.isLearner,
     isServing: member.ID === servedBy,
-    release: member.ID === servedBy ? release : null,
+    release: member.ID === servedBy ? ownRelease : release,
     quota: Number(status?.dbSizeQuota ?? quota ?? 0),
     // ActorEtcd's quota counts the bytes in use, and etcd's the whole file.
     used: Number((servedBy ? status?.dbSizeInUse : status?.dbSize) ?? 0),

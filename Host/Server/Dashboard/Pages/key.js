@@ -26,7 +26,7 @@ export default async function render(content, where, signal) {
   const entry = kvs[0] && { key, value: fromBase64(kvs[0].value), kv: kvs[0] };
   const current = latest === undefined ? kvs[0] ?? null : latest;
   const isOld = !!entry && entry.kv.mod_revision !== current?.mod_revision;
-  document.title = `${show(key)} \u2013 etcd dashboard`;
+  document.title = `${show(key)} \u2013 ActorEtcd dashboard`;
   add(content, h('h1.key', { tabindex: -1 }, stored(show(key) || '(no name)')), path(key, true));
   if (isOld) {
     add(content, h('div.verdict.warn', { role: 'status' },

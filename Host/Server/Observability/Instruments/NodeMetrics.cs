@@ -50,6 +50,8 @@ internal static class NodeMetrics
         registry.GaugeOf("etcd_debugging_mvcc_compact_revision", "The revision of the last compaction.", () => node.View.CompactRevision);
         registry.GaugeOf("etcd_debugging_auth_revision", "The revision of users and roles.", () => node.Auth.Revision);
         registry.Gauges("etcd_server_id", "Always 1; the label is this member's id.", "server_id").With(self.ToString()).Set(1);
+        var release = typeof(NodeMetrics).Assembly.GetName().Version!.ToString(3);
+        registry.Gauges("actor_etcd_version", "Always 1; the label is the release.", "version").With(release).Set(1);
         registry.Gauges("etcd_server_version", "Always 1; the label is the version.", "server_version").With(version).Set(1);
         registry.InfoOf(
             "etcd_cluster_version", "Always 1; the label is the cluster's version.", "cluster_version", () => VersionTexts.ShortClusterOf(node));

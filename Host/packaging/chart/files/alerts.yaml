@@ -188,6 +188,15 @@ groups:
           summary: Only some members of {{ $labels.job }} have continuous backup.
           description: Give every member the same --backup-url.
 
+  - name: actor-etcd-certificates
+    rules:
+      - alert: ActorEtcdCertificateExpiring
+        expr: actor_etcd_certificate_expiry_timestamp_seconds{job=~".*etcd.*"} - time() < 21 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: A certificate in --{{ $labels.flag }} of {{ $labels.instance }} expires within three weeks.
+          description: Renew it, for example with 'actor-etcd init renew', and replace the file. No restart is needed.
+
   - name: actor-etcd-standby
     rules:
       - alert: ActorEtcdStandbyBehind

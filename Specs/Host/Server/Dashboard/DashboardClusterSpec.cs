@@ -29,7 +29,7 @@ public sealed class DashboardClusterSpec(Browser browser) : IClassFixture<Browse
             await Expect(page.GetByText("The cluster is healthy")).ToBeVisibleAsync();
             ILocator row = page.GetByRole(AriaRole.Row, new() { Name = next.Settings.Name });
             string release = $"ActorEtcd {typeof(MemberId).Assembly.GetName().Version!.ToString(3)}";
-            await Expect(row.GetByText(release)).ToHaveCountAsync(beside is null ? 1 : 0);
+            await Expect(page.GetByText(release)).ToHaveCountAsync(beside is null ? 3 : 0);
             await row.GetByRole(AriaRole.Button, new() { Name = "Make leader" }).ClickAsync();
             await page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Make leader" }).ClickAsync();
             await Expect(row.GetByText("Leader", new() { Exact = true })).ToBeVisibleAsync();
