@@ -23,6 +23,8 @@ internal static partial class LinuxFiles
 
     private static readonly SafeFileHandle WorkingDirectory = new(-100, ownsHandle: false);
 
+    private static bool LacksStatx { get; set; }
+
     public static SafeFileHandle OpenDirectory(string path) => Open(WorkingDirectory, path, 0, path);
 
     /// <summary>A handle that keeps the inode number from being reused, and does not interfere with locks.</summary>
@@ -89,6 +91,28 @@ internal static partial class LinuxFiles
         return new SafeFileHandle(descriptor, ownsHandle: true);
     }
 
+    private static int Statx(SafeFileHandle directory, string name, int flags, int mask, out Status status)
+    {
+        if (!LacksStatx)
+        {
+            try
+            {
+                return LibcStatx(directory, name, flags, mask, out status);
+            }
+            catch (EntryPointNotFoundException)
+            {
+                // glibc has it from 2.28 on.
+                LacksStatx = true;
+            }
+        }
+
+        var isX64 = RuntimeInformation.ProcessArchitecture == Architecture.X64;
+        var result = StatAt(version: isX64 ? 1 : 0, directory, name, out var stat, flags);
+        var links = isX64 ? stat.LinksOnX64 : stat.LinksOnArm64;
+        status = new Status { Mask = WantInode | WantLinks, Links = links, Inode = stat.Inode, Device = stat.Device };
+        return result;
+    }
+
     [LibraryImport("libc", EntryPoint = "openat", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int OpenAt(SafeFileHandle directory, string name, int flags, int mode);
 
@@ -99,7 +123,10 @@ internal static partial class LinuxFiles
     private static partial int UnlinkAt(SafeFileHandle directory, string name, int flags);
 
     [LibraryImport("libc", EntryPoint = "statx", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int Statx(SafeFileHandle directory, string name, int flags, int mask, out Status status);
+    private static partial int LibcStatx(SafeFileHandle directory, string name, int flags, int mask, out Status status);
+
+    [LibraryImport("libc", EntryPoint = "__fxstatat", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int StatAt(int version, SafeFileHandle directory, string name, out Stat status, int flags);
 
     [LibraryImport("libc", EntryPoint = "fstatfs")]
     private static partial int Fstatfs(SafeFileHandle file, out VolumeStatus status);
@@ -110,6 +137,23 @@ internal static partial class LinuxFiles
     {
         [FieldOffset(0)]
         public uint Type;
+    }
+
+    /// <summary><c>struct stat</c>.</summary>
+    [StructLayout(LayoutKind.Explicit, Size = 256)]
+    private struct Stat
+    {
+        [FieldOffset(0)]
+        public ulong Device;
+
+        [FieldOffset(8)]
+        public ulong Inode;
+
+        [FieldOffset(16)]
+        public uint LinksOnX64;
+
+        [FieldOffset(20)]
+        public uint LinksOnArm64;
     }
 
     /// <summary><c>struct statx</c>, whose layout is the same on every architecture.</summary>
