@@ -48,6 +48,8 @@ public sealed partial class PageCommandsSpec
         "Authentication Enabled\n",
         "etcdserver: permission denied\n",
         "equals the cluster",
+        "{flag=\"peer-cert-file\"} 365 days\n",
+        "{flag=\"trusted-ca-file\"} 3650 days\n",
         "etcd_server_has_leader 1\n",
         "etcd_server_quota_backend_bytes 4294967296\n",
         "actor_etcd_client_buffered_bytes_limit 268435456\n",
@@ -119,7 +121,12 @@ public sealed partial class PageCommandsSpec
         var ports = new Dictionary<string, int>();
         return Port().Replace(script, match =>
         {
-            ports.TryAdd(match.Value, FreePorts.Next());
+            if (!ports.ContainsKey(match.Value))
+            {
+                // A member from 'init' also takes the next port.
+                ports[match.Value] = FreePorts.Consecutive(2);
+            }
+
             return $"{ports[match.Value]}";
         });
     }

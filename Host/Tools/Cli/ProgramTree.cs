@@ -5,6 +5,7 @@ using ActorEtcd.Host.Tools.Ctl;
 using ActorEtcd.Host.Tools.Dashboard;
 using ActorEtcd.Host.Tools.Demo;
 using ActorEtcd.Host.Tools.GrpcProxy;
+using ActorEtcd.Host.Tools.Init;
 using ActorEtcd.Host.Tools.Proxy;
 using ActorEtcd.Host.Tools.Utl;
 
@@ -26,6 +27,16 @@ internal static class ProgramTree
             CtlCommand.Group("gateway", "A TCP gateway in front of a cluster.", new CtlCommand("start", "Starts the gateway.", run: null, [.. GatewayCommand.Flags.Select(CtlFlag.Of)])),
             CtlCommand.Group("grpc-proxy", "A gRPC proxy in front of a cluster.", new CtlCommand("start", "Starts the proxy.", run: null, [.. GrpcProxyFlags.All.Select(CtlFlag.Of)])),
             new("dashboard", "A web dashboard for any etcd cluster.", run: null, [.. DashboardFlags.All.Select(CtlFlag.Of)]),
+            new("init", "Writes the certificates and settings of a cluster.", run: null)
+            {
+                Inherited = [.. InitCommand.Flags.Select(CtlFlag.Of)],
+                Children =
+                [
+                    new("client", "Issues a user's certificate.", run: null),
+                    new("member", "Prepares a further member.", run: null),
+                    new("renew", "Renews the certificates.", run: null),
+                ],
+            },
             new("demo", "A local cluster with temporary data.", run: null, [.. DemoCommand.Flags.Select(CtlFlag.Of)]),
             CtlCommand.Group("completion", "Prints a shell completion script.", [.. ShellScript.Commands()]),
         ],

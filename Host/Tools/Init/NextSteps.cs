@@ -1,0 +1,70 @@
+namespace ActorEtcd.Host.Tools.Init;
+
+/// <summary>What <c>init</c> prints: the remaining commands, each indented and ready to paste.</summary>
+internal sealed class NextSteps(string root)
+{
+    // The service is ready only with a quorum, so waiting for the first member would never end.
+    private const string Start = " && systemctl enable --now --no-block actor-etcd";
+    private const string MarkFormed = "'sed -i /^ETCD_INITIAL_CLUSTER_STATE=/s/new/existing/ /etc/etcd/etcd.conf'";
+
+    private string AsRoot => $". {Quoted(ClusterFolder.Admin, "env")}";
+
+    public string AfterCreate(IReadOnlyList<PlannedMember> members) => $"""
+        Wrote {root}. Keep it secret: it has root's key, and the CA keys in {ClusterFolder.Authorities}/.
+
+        1. Install the package on each host. Then copy its folder and start it:
+            {Lines(members.Select(member => Copy(member, ".", Start)))}
+
+        2. Enable users. Until then, every client certificate has full access. The password is for the dashboard:
+            {AsRoot}
+            etcdctl endpoint health --dial-timeout 60s --command-timeout 60s
+            etcdctl user add root && etcdctl user grant-role root root && etcdctl auth enable
+
+        3. Let a member that loses its disk recover from its peers:
+            {Lines(members.Select(static member => $"ssh root@{member.Host} {MarkFormed}"))}
+
+        4. Serve the dashboard at http://127.0.0.1:23800/dashboard/, and sign in as root:
+            actor-etcd dashboard --endpoints "$ETCDCTL_ENDPOINTS" --cacert "$ETCDCTL_CACERT" \
+              --cert "$ETCDCTL_CERT" --key "$ETCDCTL_KEY"
+
+        Backups are off until you set ETCD_BACKUP_URL. For applications and renewal, see 'actor-etcd init --help'.
+        """;
+
+    public string AfterMember(PlannedMember member) => $"""
+        1. Install the package on {member.Host}. Then add the member, copy its folder and start it:
+            {AsRoot}
+            etcdctl member add {member.Name} --learner --peer-urls '{member.PeerUrl}'
+            {Copy(member, ".", Start)}
+
+        2. Once it has caught up, run 'etcdctl member promote ID' with the ID that 'member add' printed.
+
+        3. Copy its ETCD_INITIAL_CLUSTER to the other members' settings, and give clients {member.ClientUrl}.
+        """;
+
+    public string AfterClient(string user) => $"""
+        Give {Quoted(ClusterFolder.Clients, user)} to the application. Create its user, with the prefix that it needs:
+            {AsRoot}
+            etcdctl role add {user} && etcdctl role grant-permission {user} --prefix readwrite /{user}/
+            etcdctl user add {user} --no-password && etcdctl user grant-role {user} {user}
+        """;
+
+    public string AfterRenewal(string[] files, IReadOnlyList<PlannedMember> members) => $"""
+        {string.Join('\n', files.Select(static file => $"Renewed {file}"))}
+
+        Give each client its client.pem, and copy the members' certificates. No member needs a restart:
+            {Lines(members.Select(member => Copy(member, "server.pem peer.pem", "")))}
+        """;
+
+    private static string Lines(IEnumerable<string> commands) => string.Join("\n    ", commands);
+
+    private string Copy(PlannedMember member, string files, string then)
+        => $"tar -C {Quoted(member.Name)} -cf - {files} | ssh root@{member.Host} "
+            + $"'tar -C /etc/etcd -xof - && chown -R etcd: /etc/etcd{then}'";
+
+    private string Quoted(params string[] parts)
+    {
+        var path = Path.Combine(root.StartsWith('-') ? $"./{root}" : root, Path.Combine(parts));
+        var isPlain = path.All(static letter => char.IsAsciiLetterOrDigit(letter) || letter is '/' or '.' or '_' or '-');
+        return isPlain ? path : $"'{path.Replace("'", @"'\''", StringComparison.Ordinal)}'";
+    }
+}
