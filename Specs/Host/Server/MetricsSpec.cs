@@ -241,6 +241,7 @@ public sealed partial class MetricsSpec
         .Select(line => Row().Match(line))
         .Where(match => match.Success)
         .Select(match => match.Groups[1].Value)
+        .Except(["actor_etcd_certificate_expiry_timestamp_seconds"]) // It needs TLS; PageCommandsSpec checks it.
         .Order(StringComparer.Ordinal);
 
     private static string FamilyOf(string series) => HistogramSuffix().Replace(series.Split('{')[0], "$1");
