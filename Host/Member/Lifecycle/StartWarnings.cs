@@ -1,4 +1,3 @@
-using System.Text.Json;
 using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Persistence.Files;
 
@@ -46,7 +45,8 @@ internal static class StartWarnings
     private static IEnumerable<string> Neighbours(string data)
     {
         var parent = Path.GetDirectoryName(data) ?? data;
-        var hasUnrelatedSiblings = parent == Path.GetPathRoot(data) || parent == DurableFiles.FullPath(Path.GetTempPath());
+        var hasUnrelatedSiblings = parent == Path.GetPathRoot(data)
+            || parent == DurableFiles.FullPath(Path.GetTempPath());
         string[] siblings = hasUnrelatedSiblings ? [] : Subdirectories(parent);
         return Subdirectories(data).Append(parent).Concat(siblings).Except([data]);
     }
@@ -65,29 +65,21 @@ internal static class StartWarnings
 
     private static bool HoldsData(string path, StartupSettings settings)
     {
-        var metadata = Path.Combine(path, "member", MetadataFile.FileName);
-        return File.Exists(metadata)
-            ? !BelongsToPeer(metadata, settings)
-            : File.Exists(Path.Combine(path, "member", "snap", "db"));
-    }
-
-    // The members of a cluster on one machine have their directories side by side.
-    private static bool BelongsToPeer(string metadata, StartupSettings settings)
-    {
+        var member = Path.Combine(path, "member");
         try
         {
-            // That member may be replacing the file.
-            using var file = File.Open(metadata, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
-            using var json = JsonDocument.Parse(file);
-            return json.RootElement.TryGetProperty("name", out var field)
-                && field.GetString() is { } name
-                && name != settings.Name
-                && settings.InitialCluster.ContainsKey(name);
+            if (MetadataFile.Read(member) is not { } metadata)
+            {
+                return File.Exists(Path.Combine(member, "snap", "db"));
+            }
+
+            // The members of a cluster on one machine have their directories side by side.
+            var isOfPeer = metadata.Name != settings.Name && settings.InitialCluster.ContainsKey(metadata.Name);
+            return !isOfPeer;
         }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException or JsonException
-            or InvalidOperationException)
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or DataDirException)
         {
-            return false;
+            return File.Exists(Path.Combine(member, MetadataFile.FileName));
         }
     }
 }

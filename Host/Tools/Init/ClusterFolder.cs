@@ -142,7 +142,7 @@ internal sealed partial class ClusterFolder(string root, DateTimeOffset now, int
     private CertificateAuthority Authority(string name)
     {
         var path = Path.Combine(root, Authorities, name);
-        return new CertificateAuthority(File.ReadAllText($"{path}.pem"), File.ReadAllText($"{path}-key.pem"), now, days);
+        return new(File.ReadAllText($"{path}.pem"), File.ReadAllText($"{path}-key.pem"), now, days);
     }
 
     private void WriteMember(PlannedMember member, string settings)

@@ -64,7 +64,7 @@ internal sealed class NextSteps(string root)
     private string Quoted(params string[] parts)
     {
         var path = Path.Combine(root.StartsWith('-') ? $"./{root}" : root, Path.Combine(parts));
-        var isPlain = path.All(static letter => char.IsAsciiLetterOrDigit(letter) || letter is '/' or '.' or '_' or '-');
+        var isPlain = path.All(static one => char.IsAsciiLetterOrDigit(one) || one is '/' or '.' or '_' or '-');
         return isPlain ? path : $"'{path.Replace("'", @"'\''", StringComparison.Ordinal)}'";
     }
 }
