@@ -27,10 +27,10 @@ internal sealed class ChaosChecks
         }
     }
 
-    public static IReadOnlyList<string> Run(HistoryEvent[] history, ChaosLog log)
+    public static IReadOnlyList<string> Run(HistoryEvent[] history, ChaosLog log, long firstRevision = 2)
     {
         var checks = new ChaosChecks(history, log);
-        checks.RevisionsHaveNoGap();
+        checks.RevisionsHaveNoGap(firstRevision);
         checks.EveryChangeWasAskedForOnce();
         checks.AcknowledgedWritesAreInTheHistory();
         checks.ComparisonsHeld();
@@ -57,9 +57,9 @@ internal sealed class ChaosChecks
     }
 
     /// <summary>Every revision has a change that the watch delivered.</summary>
-    private void RevisionsHaveNoGap()
+    private void RevisionsHaveNoGap(long first)
     {
-        long expected = 2;
+        long expected = first;
         foreach (HistoryEvent change in _history)
         {
             if (change.Revision != expected && change.Revision != expected - 1)

@@ -296,7 +296,9 @@ internal sealed class ChaosCluster : IAsyncDisposable
     /// <summary>Settings of a member that has never run; the client port of its place stays, the others are new.</summary>
     private MemberSettings Make(int place)
     {
-        int clientPort = FreePorts.Next();
+        int clientPort = _settings.KeepsClientPorts && _members[place] is { } predecessor
+            ? predecessor.Settings.ListenClientPort
+            : FreePorts.Next();
         _clientPorts[place]?.Dispose();
         _clientPorts[place] = new TcpProxy(clientPort);
         return Make($"infra{place}{(_made >= _settings.Members ? $"-{_made}" : "")}", _clientPorts[place].Port, clientPort);
@@ -325,7 +327,8 @@ internal sealed class ChaosCluster : IAsyncDisposable
 
     private void Put(int place, MemberSettings settings)
     {
-        bool hasDisk = DiskFaults.IsAvailable && SpecEnvironment.ServerUnderTest == ServerKind.ActorEtcd;
+        bool hasDisk = !_settings.UsesDefaults
+            && DiskFaults.IsAvailable && SpecEnvironment.ServerUnderTest == ServerKind.ActorEtcd;
         _disks[place] = hasDisk ? new DiskFaults(_dir.Path, settings.Name, settings.DataDir) : null;
         _members[place] = MemberProcess.Of(
             SpecEnvironment.ServerUnderTest,
@@ -335,6 +338,11 @@ internal sealed class ChaosCluster : IAsyncDisposable
     /// <summary>Little log is kept behind a checkpoint; etcd 3.4 does not know all of it.</summary>
     private string[] Arguments()
     {
+        if (_settings.UsesDefaults)
+        {
+            return [.. _settings.MemberArguments];
+        }
+
         string count = _settings.SnapshotCount.ToString(CultureInfo.InvariantCulture);
         string[] common = ["--snapshot-count", count, "--heartbeat-interval", "50", "--election-timeout", "500", .. _settings.MemberArguments];
         return SpecEnvironment.ServerUnderTest == ServerKind.Etcd

@@ -35,6 +35,12 @@ internal sealed record ChaosSettings
     /// <summary>Few, so that members that were away need checkpoints.</summary>
     public int SnapshotCount { get; init; } = 300;
 
+    /// <summary>Members run with default timeouts and checkpoints, and without the disk fault library.</summary>
+    public bool UsesDefaults { get; init; }
+
+    /// <summary>A successor listens on its predecessor's client port, for clients with fixed endpoints.</summary>
+    public bool KeepsClientPorts { get; init; }
+
     /// <summary>Further flags of every member.</summary>
     public ImmutableArray<string> MemberArguments { get; init; } = [];
 

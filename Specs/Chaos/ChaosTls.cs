@@ -19,7 +19,10 @@ internal sealed class ChaosTls : IDisposable
         IssuedCertificate client = _authority.Issue("client");
         _client = X509Certificate2.CreateFromPemFile(client.CertificatePath, client.KeyPath);
         ForOwnClient = ClientTls.Load(client.CertificatePath, client.KeyPath, _authority.Path, "localhost", skipsVerification: false, isDefault: true);
+        EtcdctlArguments = ["--cert", client.CertificatePath, "--key", client.KeyPath, "--cacert", _authority.Path];
     }
+
+    public IReadOnlyList<string> EtcdctlArguments { get; }
 
     public ClientTls ForOwnClient { get; }
 

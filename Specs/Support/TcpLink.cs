@@ -16,6 +16,12 @@ internal sealed class TcpLink
         set => _delayMilliseconds = (int)value.TotalMilliseconds;
     }
 
+    /// <summary>The bandwidth of each connection; 0 for no limit.</summary>
+    public int BytesPerSecond { get; set; }
+
+    /// <summary>The share of packets that are dropped. See <see cref="PacketLoss"/>.</summary>
+    public int LossPercent { get; set; }
+
     /// <summary>Silently holds back traffic.</summary>
     public void Block()
     {
@@ -28,6 +34,8 @@ internal sealed class TcpLink
     public void Heal()
     {
         Delay = TimeSpan.Zero;
+        BytesPerSecond = 0;
+        LossPercent = 0;
         _open.TrySetResult();
     }
 

@@ -113,6 +113,7 @@ internal sealed class TcpProxyConnection(Socket client, TcpRoute route, Action<T
     private async Task ReadAsync(Socket source, TcpLink link, ChannelWriter<(long ReadAt, byte[] Bytes)> chunks)
     {
         var buffer = new byte[ChunkBytes];
+        int lossPercent = 0;
         try
         {
             while (await source.ReceiveAsync(buffer.AsMemory()) is > 0 and var count && !_isBroken)
@@ -123,6 +124,20 @@ internal sealed class TcpProxyConnection(Socket client, TcpRoute route, Action<T
 
                     // A blocked link reads no further, so the sender's buffers fill.
                     await link.Open;
+                }
+
+                if (lossPercent != link.LossPercent)
+                {
+                    lossPercent = link.LossPercent;
+                    PacketLoss.Set(client, route.ToServer.LossPercent);
+                    PacketLoss.Set(_server, route.ToClient.LossPercent);
+                }
+
+                if (link.BytesPerSecond is > 0 and var rate)
+                {
+                    // Otherwise the kernel would queue many seconds of traffic.
+                    source.ReceiveBufferSize = 2 * ChunkBytes;
+                    await Task.Delay(TimeSpan.FromSeconds((double)count / rate));
                 }
             }
         }

@@ -11,6 +11,7 @@ internal sealed class PeerLinks : IDisposable
 {
     private readonly ConcurrentDictionary<(string From, string To), TcpLink> _links = new();
     private readonly ConcurrentDictionary<string, TcpProxy> _proxies = new();
+    private volatile int _bytesPerSecond;
 
     /// <summary>The current members.</summary>
     public Func<IReadOnlyList<MemberProcess>> Members { get; set; } = static () => [];
@@ -29,7 +30,18 @@ internal sealed class PeerLinks : IDisposable
         Reset((from, _) => from == member);
     }
 
-    public TcpLink Between(string from, string to) => _links.GetOrAdd((from, to), static _ => new TcpLink());
+    public TcpLink Between(string from, string to) =>
+        _links.GetOrAdd((from, to), _ => new TcpLink { BytesPerSecond = _bytesPerSecond });
+
+    /// <summary>Limits the bandwidth of all links, including those of members that join later.</summary>
+    public void Throttle(int bytesPerSecond)
+    {
+        _bytesPerSecond = bytesPerSecond;
+        foreach (TcpLink link in _links.Values)
+        {
+            link.BytesPerSecond = bytesPerSecond;
+        }
+    }
 
     /// <summary>Resets the connections of the chosen pairs; they may be dialed again.</summary>
     public void Reset(Func<string, string, bool> chosen)
@@ -42,6 +54,7 @@ internal sealed class PeerLinks : IDisposable
 
     public void HealAll()
     {
+        _bytesPerSecond = 0;
         foreach (TcpLink link in _links.Values)
         {
             link.Heal();

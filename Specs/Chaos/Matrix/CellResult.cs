@@ -1,0 +1,23 @@
+namespace ActorEtcd.Specs.Chaos.Matrix;
+
+/// <summary>What one fault cost the clients, from its first moment until after it was healed.</summary>
+/// <param name="Acknowledged">Writes that succeeded.</param>
+/// <param name="Holds">Acquisitions of the mutex.</param>
+/// <param name="Repeated">Writes that were applied again.</param>
+/// <param name="FailedShort">Failed puts with a short deadline.</param>
+/// <param name="FailedLong">Failed puts, reads and transactions with a long deadline.</param>
+/// <param name="Lost5">Lost sessions with a TTL of 5 s.</param>
+/// <param name="Lost10">Lost sessions with a TTL of 10 s.</param>
+/// <param name="GapSeconds">The longest time without an acknowledged write.</param>
+/// <param name="Errors">Each error, how often it occurred, and when.</param>
+internal sealed record CellResult(
+    int Acknowledged,
+    int Holds,
+    int Repeated,
+    int FailedShort,
+    int FailedLong,
+    int Lost5,
+    int Lost10,
+    double GapSeconds,
+    IReadOnlyList<string> Violations,
+    IReadOnlyList<string> Errors);

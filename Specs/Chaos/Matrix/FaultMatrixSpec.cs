@@ -1,0 +1,66 @@
+using System.Text.Json;
+using ActorEtcd.Specs.Repo;
+using ActorEtcd.Specs.Support;
+using Xunit;
+
+namespace ActorEtcd.Specs.Chaos.Matrix;
+
+/// <summary>Single faults under etcd's Go client, which decides from our statuses what to repeat and where.</summary>
+[Trait("Category", "Processes")]
+public sealed class FaultMatrixSpec
+{
+    private static readonly JsonSerializerOptions Indented = new() { WriteIndented = true };
+
+    /// <summary>The cells mostly wait, so they run side by side.</summary>
+    [Fact]
+    public async Task Go_client_under_stalls_isolation_and_a_kill_repeats_no_write_and_keeps_its_sessions()
+    {
+        using var stalls = new StallDetector(isOfProcess: true);
+        DateTimeOffset start = DateTimeOffset.UtcNow;
+        string[] cells = ["stalls.3", "follower-isolate.3", "leader-kill.tls"];
+        string folder = Path.Combine(Repository.Root, ".cache", "matrix", "specs");
+
+        CellResult[] results = await Task.WhenAll(cells.Select(cell => Task.Run(() => RunAsync(cell, folder))));
+
+        // A session that has to move to another member has about two seconds to spare.
+        (DateTimeOffset end, TimeSpan stall) = (DateTimeOffset.UtcNow, TimeSpan.FromSeconds(1));
+        bool hasStalled = stalls.Explains(end, processorFor: stall, diskFor: stall, before: end - start);
+        Assert.All(cells.Zip(results), pair =>
+        {
+            (string cell, CellResult result) = pair;
+            string report = $"{cell}: {JsonSerializer.Serialize(result, Indented)}\n{stalls}; logs are in {folder}";
+            Assert.True(result is { Repeated: 0, Violations: [], Acknowledged: > 0 }, report);
+            Assert.True(result.Lost10 <= 1 || hasStalled, report);
+        });
+    }
+
+    /// <summary>The part of <c>run.py</c> that measures. The script judges the results.</summary>
+    [LongFact]
+    public Task Cells_of_the_command_are_measured()
+    {
+        var options = new ParallelOptions { MaxDegreeOfParallelism = JsonSerializer.Deserialize<int>(Option("JOBS")) };
+        return Parallel.ForEachAsync(Option("CELLS").Split(','), options, static async (cell, cancellation) =>
+        {
+            try
+            {
+                await RunAsync(cell, Option("DIR"));
+            }
+            catch (Exception failure)
+            {
+                string file = Path.Combine(Option("DIR"), cell, "failure.log");
+                await File.WriteAllTextAsync(file, failure.ToString(), cancellation);
+            }
+        });
+    }
+
+    private static async Task<CellResult> RunAsync(string cell, string folder)
+    {
+        CellResult result = await MatrixCell.RunAsync(cell, Path.Combine(folder, cell));
+        string json = JsonSerializer.Serialize(result, Indented);
+        await File.WriteAllTextAsync(Path.Combine(folder, cell, "result.json"), json);
+        return result;
+    }
+
+    private static string Option(string name) => Environment.GetEnvironmentVariable("ACTOR_ETCD_SPECS_MATRIX_" + name)
+        ?? throw new InvalidOperationException("start this spec with Specs/Chaos/Matrix/run.py");
+}

@@ -1,0 +1,106 @@
+using System.Diagnostics;
+using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Specs.Support;
+using Google.Protobuf;
+
+namespace ActorEtcd.Specs.Chaos.Matrix;
+
+/// <summary>Runs one fault on a cluster of its own, under the Go client's load.</summary>
+internal static class MatrixCell
+{
+    private const string Password = "secret";
+
+    /// <summary>With the workload's start, this outlasts the time for which a new link does not count.</summary>
+    private static readonly TimeSpan Settling = TimeSpan.FromSeconds(5);
+
+    /// <summary>How long the load runs before the fault, and after every member serves again.</summary>
+    private static readonly TimeSpan Margin = TimeSpan.FromSeconds(2);
+
+    /// <param name="name">A fault of <see cref="MatrixFaults"/>, a dot, and <c>3</c>, <c>5</c> or <c>tls</c>.</param>
+    /// <param name="folder">Where the logs of the members and the workload are kept.</param>
+    public static async Task<CellResult> RunAsync(string name, string folder)
+    {
+        string[] parts = name.Split('.');
+        (string fault, string setup) = (parts[0], parts[1]);
+        Directory.CreateDirectory(folder);
+        await using ChaosCluster cluster = await ChaosCluster.StartAsync(SettingsOf(setup));
+        string[] credentials = await EnableAuthAsync(cluster);
+        await Task.Delay(Settling);
+
+        var log = new ChaosLog();
+        await using var faults = new MatrixFaults(cluster, log, fault);
+        await faults.PrepareAsync();
+
+        // The client logs in at its endpoints in order, so both systems must get them in the same order of roles.
+        MemberProcess[] members = [.. faults.ByRole.Reverse()];
+        await using GoWorkload workload = await GoWorkload.StartAsync(
+            await RevisionAsync(members[^1]) + 1,
+            ["--endpoints", Urls(members), "--running", Urls(members.Where(one => one.IsRunning)), .. credentials]);
+        try
+        {
+            await Task.Delay(Margin);
+            long onset = Stopwatch.GetTimestamp();
+            log.Fault($"{fault} at {DateTime.UtcNow:O}, timestamp {onset}; {members[^1].Settings.Name} leads");
+            await faults.InjectAsync();
+            log.Fault("healing");
+            await faults.HealAsync();
+            log.Fault("all members serve");
+            await Task.Delay(Margin);
+            return await workload.FinishAsync(log, onset, folder);
+        }
+        finally
+        {
+            await File.WriteAllLinesAsync(Path.Combine(folder, "members.log"), [.. log.Faults, cluster.Logs]);
+            await File.WriteAllTextAsync(Path.Combine(folder, "workload.log"), workload.Log);
+        }
+    }
+
+    private static ChaosSettings SettingsOf(string setup) => new()
+    {
+        Seed = 0,
+        Length = MatrixFaults.Length,
+        Members = setup == "5" ? 5 : 3,
+        PeerTls = setup == "tls",
+        ClientTls = setup == "tls",
+        UsesDefaults = true,
+        KeepsClientPorts = true,
+
+        // etcd 3.4 has no pre-vote by default. Dozens of logins at the default cost would disturb the other cells.
+        MemberArguments = ["--pre-vote=true", "--bcrypt-cost=4"],
+    };
+
+    /// <summary>These bypass the client proxies, so that a dead member refuses connections.</summary>
+    private static string Urls(IEnumerable<MemberProcess> members) =>
+        string.Join(',', members.Select(member => member.Settings.ListenClientUrl));
+
+    private static async Task<long> RevisionAsync(MemberProcess member)
+    {
+        await using EtcdChannel channel = await member.ConnectAsync();
+        var read = new RangeRequest { Key = ByteString.CopyFromUtf8("any") };
+        return (await channel.UntilDoneAsync(EtcdMethods.Range, read)).Header.Revision;
+    }
+
+    /// <summary>The harness is the user of its certificate, and the workload logs in with a password.</summary>
+    /// <returns>The workload's flags.</returns>
+    private static async Task<string[]> EnableAuthAsync(ChaosCluster cluster)
+    {
+        if (cluster.ClientTls is not { } tls)
+        {
+            return [];
+        }
+
+        await using EtcdChannel channel = await cluster.Members[0].ConnectAsync();
+        foreach (string user in new[] { "root", "client" })
+        {
+            var add = new AuthUserAddRequest { Name = user, Password = Password };
+            var grant = new AuthUserGrantRoleRequest { User = user, Role = "root" };
+            await channel.OnceAsync(AuthMethods.UserAdd, add, "etcdserver: user name already exists");
+            await channel.UntilDoneAsync(AuthMethods.UserGrantRole, grant);
+        }
+
+        await channel.UntilDoneAsync(AuthMethods.Enable, new AuthEnableRequest());
+        await cluster.StartAllAsync();
+        return [.. tls.EtcdctlArguments, "--user", $"root:{Password}"];
+    }
+}
