@@ -18,7 +18,9 @@ internal sealed class PeerLinks : IDisposable
 
     /// <summary>Opens the port by which the others reach the member that listens on the target port.</summary>
     public void Listen(string member, int port, int target) => _proxies[member] = new TcpProxy(
-        target, port, source => Dialer(source) is { } from ? new TcpRoute(from, Between(from, member), Between(member, from)) : null);
+        target, port, source => !RefusesAll(member) && Dialer(source) is { } from
+            ? new TcpRoute(from, Between(from, member), Between(member, from))
+            : null);
 
     public void Forget(string member)
     {
@@ -68,6 +70,10 @@ internal sealed class PeerLinks : IDisposable
             proxy.Dispose();
         }
     }
+
+    /// <summary>Peers dial a dead member many times a second, and finding each dialer takes milliseconds.</summary>
+    private bool RefusesAll(string member) => _links.Values.All(static link => link.Open.IsCompleted)
+        && !Members().Any(one => one is { IsRunning: true } && one.Settings.Name == member);
 
     /// <summary>The member that connected from the port; null if it has exited.</summary>
     private string? Dialer(int port)

@@ -38,6 +38,8 @@ public sealed class FaultMatrixSpec
     [LongFact]
     public Task Cells_of_the_command_are_measured()
     {
+        // This setting is for the proxies, and the members must not inherit it.
+        Environment.SetEnvironmentVariable("DOTNET_ThreadPool_UnfairSemaphoreSpinLimit", null);
         var options = new ParallelOptions { MaxDegreeOfParallelism = JsonSerializer.Deserialize<int>(Option("JOBS")) };
         return Parallel.ForEachAsync(Option("CELLS").Split(','), options, static async (cell, cancellation) =>
         {

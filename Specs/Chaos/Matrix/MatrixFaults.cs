@@ -67,7 +67,7 @@ internal sealed class MatrixFaults(ChaosCluster cluster, ChaosLog log, string na
         "slow-disk" => DelayFsyncsAsync(Target, "500ms"),
         "hung-disk" => DelayFsyncsAsync(Target, "600s"),
         "full-disk" => TraceAsync(Target, "pwrite64,pwritev,fallocate", "error=ENOSPC"),
-        "catch-up" => CatchUpAsync(),
+        "catch-up" => CatchUp(),
         "replace" => ReplaceAsync(),
         "rolling-restart" => RestartEachAsync(),
         "stalls" => StallAsync(),
@@ -143,10 +143,11 @@ internal sealed class MatrixFaults(ChaosCluster cluster, ChaosLog log, string na
         }
     }
 
-    private Task CatchUpAsync()
+    private Task CatchUp()
     {
         cluster.Links.Throttle(CatchUpBytesPerSecond);
-        return cluster.StartAllAsync();
+        cluster.Start(Place);
+        return Task.CompletedTask;
     }
 
     private async Task ReplaceAsync()
@@ -154,7 +155,12 @@ internal sealed class MatrixFaults(ChaosCluster cluster, ChaosLog log, string na
         MemberProcess old = Target;
         cluster.Links.Throttle(CatchUpBytesPerSecond);
         using var timeout = new CancellationTokenSource(ChaosCluster.ReadyWithin);
-        await new MemberReplacement(cluster, log).ReplaceAsync(Place, timeout.Token);
+        Task replacing = new MemberReplacement(cluster, log).ReplaceAsync(Place, timeout.Token);
+
+        // Over a throttled link, etcd does not always catch up.
+        await Task.WhenAny(replacing, Task.Delay(2 * Length));
+        cluster.Links.HealAll();
+        await replacing;
         if (Target == old)
         {
             throw new InvalidOperationException($"the removal of {old.Settings.Name} was refused");

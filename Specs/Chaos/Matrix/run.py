@@ -55,6 +55,7 @@ def measure(options, server, cells):
     environment = {
         **os.environ,
         "TMPDIR": "/dev/shm",  # On a shared disk, each cell's fsyncs would delay the others'.
+        "DOTNET_ThreadPool_UnfairSemaphoreSpinLimit": "0",  # Spinning proxies would take the members' CPU time.
         "ACTOR_ETCD_SPECS_ETCD" if server == "etcd" else "ACTOR_ETCD_BINARY": str(options.servers[server]),
         "ACTOR_ETCD_SPECS_SERVER": server,
         "ACTOR_ETCD_SPECS_LONG": "1",
