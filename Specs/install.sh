@@ -54,6 +54,12 @@ if [ ${#packages[@]} -gt 0 ]; then
   retry as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${packages[@]}" >/dev/null
 fi
 
+if [ ! -d .cache/go/usr ]; then
+  echo "unpacking Go and etcd's client into .cache"
+  go=Specs/Conformance/ClientLibraries/go.sh
+  "$go" version || { retry as_root apt-get update -qq && retry "$go" version; }
+fi
+
 if [ ! -d .cache/npm/node_modules/etcd3 ]; then
   echo "installing npm's etcd3 into .cache"
   retry timeout 120 npm install --prefix .cache/npm --no-save --no-audit --no-fund --ignore-scripts --loglevel=error etcd3@1.1.2 >/dev/null

@@ -8,6 +8,7 @@
 #   deployment   the alert rules, the image's commands and the Helm chart
 #   tenants      two Kubernetes API servers under prefix quotas
 #   isolation    a Kubernetes API server while a member is cut off; needs root and nftables
+#   matrix       single faults under etcd's Go client, beside etcd; needs root
 #   arm64        the arm64 archive under qemu-user
 #   portable     specs on the portable path and under Wine
 #   disk-errors  every disk error, in the build that 'specs' does not use
@@ -17,6 +18,8 @@ set -uo pipefail
 export ACTOR_ETCD_SPECS_LONG=1
 root=$(cd "$(dirname "$0")/.." && pwd)
 
+publish() { dotnet publish "$root/Host" -c Release --nologo -v quiet -p:RunAnalyzers=false -o "$root/.cache/program"; }
+
 part_specs() { "$root/test.sh" --filter Speed=Slow "$@"; }
 part_model() { "$root/Specs/Model/run.sh" long; }
 part_deployment() { "$root/Specs/Deployment/run.sh"; }
@@ -25,18 +28,25 @@ part_isolation() { "$root/Specs/Benchmarks/isolation.py" --ours "${ACTOR_ETCD_BI
 part_arm64() { "$root/Specs/Deployment/arm64.sh"; }
 part_portable() { "$root/Specs/Portable/run.sh"; }
 
+# The JIT build starts too slowly for a comparison of timings.
+part_matrix() {
+  [ -n "${ACTOR_ETCD_BINARY:-}" ] || publish || return
+  "$root/Specs/Chaos/Matrix/run.py" --ours "${ACTOR_ETCD_BINARY:-$root/.cache/program/actor-etcd}" \
+    --etcd "${ACTOR_ETCD_SPECS_ETCD:-/usr/bin/etcd}"
+}
+
 # The published program and the JIT build reach libc in different ways.
 part_disk-errors() (
   if [ -n "${ACTOR_ETCD_BINARY:-}" ]; then
     unset ACTOR_ETCD_BINARY
   else
-    dotnet publish "$root/Host" -c Release --nologo -v quiet -p:RunAnalyzers=false -o "$root/.cache/program" || exit
+    publish || exit
     export ACTOR_ETCD_BINARY=$root/.cache/program/actor-etcd
   fi
   "$root/test.sh" --filter FullyQualifiedName~DiskErrorSpec "$@"
 )
 
-all=(specs model deployment tenants isolation arm64 portable disk-errors)
+all=(specs model deployment tenants isolation matrix arm64 portable disk-errors)
 parts=()
 while [ $# -gt 0 ] && [[ $1 != -* ]]; do
   if ! declare -F "part_$1" >/dev/null; then

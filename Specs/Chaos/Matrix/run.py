@@ -34,7 +34,7 @@ def parse_options():
     parser.add_argument("--ours", type=Path, help="the actor-etcd executable")
     parser.add_argument("--etcd", type=Path, help="the etcd executable")
     parser.add_argument("--results", type=Path, default=ROOT / ".cache/matrix", help="where results and logs are saved")
-    parser.add_argument("--jobs", type=int, default=4, help="cells that run side by side")
+    parser.add_argument("--jobs", type=int, default=3, help="cells that run side by side")
     parser.add_argument("--add", action="store_true", help="keep these cells' earlier runs, and take medians")
     parser.add_argument("--no-build", action="store_true", help="use the specs as they were last built")
     options = parser.parse_args()
@@ -49,7 +49,7 @@ def parse_options():
     return options
 
 
-def measure(options, server, cells):
+def measure(options, server, cells, jobs):
     folder = options.results.resolve() / server / time.strftime("%Y%m%d-%H%M%S")
     print(f"measuring {len(cells)} cells into {folder}", file=sys.stderr)
     environment = {
@@ -60,7 +60,7 @@ def measure(options, server, cells):
         "ACTOR_ETCD_SPECS_SERVER": server,
         "ACTOR_ETCD_SPECS_LONG": "1",
         "ACTOR_ETCD_SPECS_MATRIX_CELLS": ",".join(cells),
-        "ACTOR_ETCD_SPECS_MATRIX_JOBS": str(options.jobs),
+        "ACTOR_ETCD_SPECS_MATRIX_JOBS": str(jobs),
         "ACTOR_ETCD_SPECS_MATRIX_DIR": str(folder),
     }
     specs = ROOT / "Specs/bin/Release/net10.0/ActorEtcd.Specs.dll"
@@ -128,12 +128,12 @@ def main():
         if not options.add:
             for run in (run for cell in options.cells for run in runs(options, server, cell)):
                 shutil.rmtree(run)
-        measure(options, server, options.cells)
+        measure(options, server, options.cells, options.jobs)
 
-    # One unlucky election must not decide, so a cell that looks worse is judged by three runs of each server.
+    # An unlucky election or a busy neighbour must not decide, so a cell that looks worse is judged by three runs.
     if len(options.servers) == 2 and (doubtful := [cell for cell in options.cells if shortfalls(options, cell)]):
         for server in [*options.servers] * 2:
-            measure(options, server, doubtful)
+            measure(options, server, doubtful, jobs=1)
 
     print_table(options)
     for violation in violations(options, "etcd"):
