@@ -75,6 +75,32 @@ internal sealed class ClusterReadiness
         };
     }
 
+    /// <summary>Why the cluster would be less available with this learner as a voter; null if it would not.</summary>
+    public string? ObstacleToPromoting(MemberId id)
+    {
+        var (learner, problem) = Members.FirstOrDefault(entry => entry.Member.Id == id);
+        if (learner is null)
+        {
+            return _unknownBecause ?? "it is no longer a member";
+        }
+
+        var voters = Members.Where(static entry => !entry.Member.IsLearner).ToArray();
+        var isSlowest = HasWarning(id) && !voters.All(voter => HasWarning(voter.Member.Id));
+        if (problem.Length > 0 || isSlowest)
+        {
+            return $"{NameOf(learner)} {(problem.Length > 0 ? problem : Warnings[id])}";
+        }
+
+        // The new quorum must not depend on the learner, except that a cluster of one has no other way to grow.
+        var problems = voters.Where(static voter => voter.Problem.Length > 0)
+            .Select(static voter => $"{NameOf(voter.Member)} {voter.Problem}");
+        return ReadyVoters >= Math.Min(Voters, RaftConfiguration.Majority(Voters + 1))
+            ? null
+            : $"{string.Join("; ", problems)}; repair or remove the voters that stay unready";
+    }
+
+    private bool HasWarning(MemberId id) => Warnings.GetValueOrDefault(id) is { Length: > 0 };
+
     private static string NameOf(ActorEtcd.Members.Member member) => member.Name.Length > 0 ? member.Name : member.Id.ToString();
 
     private StopVerdict Judge(ActorEtcd.Members.Member member)

@@ -97,7 +97,7 @@ internal sealed partial class MemberRun
         var promoter = new LearnerPromoter(member.Settings.ElectionTimeout, _time, member.Log)
         {
             Learners = () => node.Status.Leader == member.Start.Self ? node.Members.Members.Values.Where(static other => other.IsLearner) : [],
-            ReadinessOf = ReadinessOfAsync,
+            Survey = SurveyOf(node).RunAsync,
             Promote = id => node.MemberPromoteAsync(id).AsTask(),
         };
         return promoter.RunAsync(_stopping.Token);

@@ -48,6 +48,22 @@ public sealed class ClusterReadinessSpec
         Assert.EndsWith("m2 is not connected to m3; m3 is not connected to m2", verdict.Reason, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("RL", 0, null)]
+    [InlineData("RRRL", 0, null)]
+    [InlineData("RRRDL", 0, null)]
+    [InlineData("RRDL", 0, "m3 does not respond; repair or remove the voters that stay unready")]
+    [InlineData("RRRL", 1, "m4 has a slow disk")]
+    [InlineData("RRRL", 4, null)]
+    public void Learner_is_promoted_unless_it_would_weaken_the_quorum(string cluster, int slowLast, string? obstacle)
+    {
+        var reports = ReportsOf(cluster)
+            .Select((each, i) => i < cluster.Length - slowLast ? each : each with { Warning = "has a slow disk" });
+        var learner = new MemberId((ulong)cluster.Length);
+
+        Assert.Equal(obstacle, ClusterReadiness.Of(TableOf(cluster), reports).ObstacleToPromoting(learner));
+    }
+
     [Fact]
     public void Voter_added_during_the_survey_does_not_count()
         => Assert.Equal(StopOutcome.Unsafe, ClusterReadiness.Of(TableOf("RRRR"), ReportsOf("RRR")).Judge("m1").Outcome);

@@ -1,5 +1,4 @@
 using ActorEtcd.Host.Member.Runtime;
-using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Members;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
@@ -34,7 +33,9 @@ public sealed class LearnerPromoterSpec
         var promoter = new LearnerPromoter(Interval, time, static (_, _, _) => { })
         {
             Learners = () => history[check] == 'f' ? [] : [Learner],
-            ReadinessOf = member => Task.FromResult(new MemberReadiness(member.Id.Value, history[check] == '+' ? "" : "is starting", [])),
+            Survey = () => Task.FromResult(ClusterReadiness.Of(
+                MemberTable.Of(1, [new(new MemberId(1), "voter", [], []), Learner]),
+                [new(1, "", [7]), new(7, history[check] == '+' ? "" : "is starting", [1])])),
             Promote = _ =>
             {
                 attempts.Add(check);
