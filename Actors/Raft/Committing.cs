@@ -47,6 +47,7 @@ internal static class Committing
     public static void CommitTo(RaftState s, long index, List<RaftEffect> fx)
     {
         s.Log.CommitTo(index);
+        s.Backoff.Reset();
         ApplyReady(s, fx);
     }
 

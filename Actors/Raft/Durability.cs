@@ -19,6 +19,7 @@ internal static class Durability
     public static void Persisted(RaftState s, long sequence, List<RaftEffect> fx)
     {
         s.Health.Disk.Flushed(s.Now);
+        var wasWritingVote = s.IsWritingVote;
         var lastIndex = s.Persist.Acknowledge(sequence, s.Now);
         if (lastIndex > s.Log.DurableIndex)
         {
@@ -26,9 +27,9 @@ internal static class Durability
         }
 
         Release(s, fx);
-        if (s.Role == RaftRole.Candidate && s.OwnVoteSequence > 0 && s.OwnVoteSequence <= s.Persist.Acknowledged)
+        if (wasWritingVote && !s.IsWritingVote && s.Leader.IsNone)
         {
-            Elections.OwnVoteDurable(s, fx);
+            Elections.OnVoteDurable(s, fx);
         }
 
         if (s.Leading is not null && s.Leading.Find(s.Id)!.Accepted(s.Log.DurableIndex))

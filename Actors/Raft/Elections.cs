@@ -9,7 +9,8 @@ internal static class Elections
     /// <summary>Restarts the election timeout.</summary>
     public static void ResetDeadline(RaftState s, List<RaftEffect> fx)
     {
-        var wait = Failover.Wait(s) ?? s.RandomizedTimeout;
+        var awaitsOutcome = s.Leader.IsNone && s.Role != RaftRole.PreCandidate;
+        var wait = Failover.Wait(s) ?? (awaitsOutcome ? s.Backoff.Factor * s.RandomizedTimeout : s.RandomizedTimeout);
         s.ElectionDeadline = s.Now + wait;
         if (s.ElectionTimerAt is null || s.ElectionTimerAt > s.ElectionDeadline)
         {
@@ -37,14 +38,16 @@ internal static class Elections
             return;
         }
 
-        if (!MayCampaign(s))
+        if (s.IsWritingVote)
         {
             s.Leader = MemberId.None;
             ResetDeadline(s, fx);
-            return;
         }
-
-        if (s.Settings.PreVote)
+        else if (!MayCampaign(s))
+        {
+            BecomeFollower(s, MemberId.None, fx);
+        }
+        else if (s.Settings.PreVote)
         {
             PreCampaign(s, fx);
         }
@@ -86,14 +89,19 @@ internal static class Elections
         s.Role = RaftRole.Candidate;
         s.CampaignIsTransfer = transfer;
         s.Votes.Clear();
-        s.OwnVoteSequence = s.Persist.Requested;
+        s.Backoff.Campaigned(s.Term, s.Now);
         NewWait(s, fx);
     }
 
-    /// <summary>The candidate's own vote is on disk: count it and ask the others.</summary>
-    public static void OwnVoteDurable(RaftState s, List<RaftEffect> fx)
+    /// <summary>The term and vote are on disk, so the wait for the outcome begins. A candidate asks now.</summary>
+    public static void OnVoteDurable(RaftState s, List<RaftEffect> fx)
     {
-        s.OwnVoteSequence = 0;
+        ResetDeadline(s, fx);
+        if (s.Role != RaftRole.Candidate)
+        {
+            return;
+        }
+
         foreach (var member in s.Configuration.Members)
         {
             if (member != s.Id && s.Configuration.IsVoter(member))
@@ -108,27 +116,27 @@ internal static class Elections
 
     public static void OnVote(RaftState s, MemberId voter, bool granted, List<RaftEffect> fx)
     {
-        s.Votes.TryAdd(voter, granted);
-        switch (Quorum.Tally(s.Configuration, s.Votes))
+        if (Wins(s, s.Votes, voter, granted, fx))
         {
-            case Quorum.Outcome.Won when s.Role == RaftRole.PreCandidate:
-                Campaign(s, transfer: false, fx);
-                break;
-            case Quorum.Outcome.Won:
-                BecomeLeader(s, fx);
-                break;
-            case Quorum.Outcome.Lost:
-                BecomeFollower(s, MemberId.None, fx);
-                break;
-            default:
-                break;
+            BecomeLeader(s, fx);
+        }
+    }
+
+    public static void OnPreVote(RaftState s, MemberId voter, bool granted, List<RaftEffect> fx)
+    {
+        if (Wins(s, s.PreVotes, voter, granted, fx))
+        {
+            Campaign(s, transfer: false, fx);
         }
     }
 
     public static void OnRequestPreVote(RaftState s, PeerMessage.RequestPreVote m, List<RaftEffect> fx)
     {
         var granted = m.Term > s.Term && MaySupport(s, m, m.LastIndex, m.LastTerm);
-        if (granted && !Failover.TryYield(s, m, fx))
+
+        // A new term would void a vote that is still on its way: this member's, or the sender's for this member.
+        var isVotePending = s.IsWritingVote || (s.Role == RaftRole.Candidate && !s.Votes.ContainsKey(m.From));
+        if (granted && (isVotePending || !Failover.TryYield(s, m, fx)))
         {
             return;
         }
@@ -150,7 +158,8 @@ internal static class Elections
         var isFree = s.Vote == m.From || (s.Vote.IsNone && s.Leader.IsNone);
         if (!isFree || !MaySupport(s, m, m.LastIndex, m.LastTerm))
         {
-            fx.Add(new RaftEffect.Send(new PeerMessage.VoteReply(s.Id, m.From, s.Term, Granted: false)));
+            // The delay makes a candidate that cannot win back off, instead of outrunning this disk with new terms.
+            Durability.SendWhenDurable(s, new PeerMessage.VoteReply(s.Id, m.From, s.Term, Granted: false), fx);
             SendCommitHint(s, m.From, m.LastIndex, fx);
             return;
         }
@@ -160,7 +169,8 @@ internal static class Elections
             Terms.SetVote(s, m.From, fx);
         }
 
-        ResetDeadline(s, fx);
+        // A pre-vote of this member must not go on to depose the candidate.
+        BecomeFollower(s, s.Leader, fx);
         Durability.SendWhenDurable(s, new PeerMessage.VoteReply(s.Id, m.From, s.Term, Granted: true), fx);
     }
 
@@ -203,7 +213,7 @@ internal static class Elections
 
         s.Role = RaftRole.Follower;
         s.Leader = leader;
-        s.OwnVoteSequence = 0;
+        s.Votes.Clear();
         if (!leader.IsNone)
         {
             s.LeaderHeardAt = s.Now;
@@ -230,8 +240,7 @@ internal static class Elections
     {
         s.Role = RaftRole.PreCandidate;
         s.Leader = MemberId.None;
-        s.OwnVoteSequence = 0;
-        s.Votes.Clear();
+        s.PreVotes.Clear();
         NewWait(s, fx);
         foreach (var member in s.Configuration.Members)
         {
@@ -242,10 +251,25 @@ internal static class Elections
             }
         }
 
-        OnVote(s, s.Id, granted: true, fx);
+        OnPreVote(s, s.Id, granted: true, fx);
     }
 
-    private static bool MaySupport(RaftState s, PeerMessage request, long lastIndex, long lastTerm) =>
+    /// <summary>Counts a response. A member that can no longer win becomes a follower.</summary>
+    private static bool Wins(
+        RaftState s, Dictionary<MemberId, bool> votes, MemberId voter, bool granted, List<RaftEffect> fx)
+    {
+        // A rejection may be the late response to a request of an earlier term.
+        votes[voter] = granted || votes.GetValueOrDefault(voter);
+        var outcome = Quorum.Tally(s.Configuration, votes);
+        if (outcome == Quorum.Outcome.Lost)
+        {
+            BecomeFollower(s, MemberId.None, fx);
+        }
+
+        return outcome == Quorum.Outcome.Won;
+    }
+
+    public static bool MaySupport(RaftState s, PeerMessage request, long lastIndex, long lastTerm) =>
         LogRecovery.Allows(s, request.Term, new LogEnd(lastTerm, lastIndex))
         && IsEligible(s, lastIndex, lastTerm)
         && !HistoryCheck.LacksCommitted(s.Log, request, lastIndex);
@@ -265,7 +289,7 @@ internal static class Elections
     /// </summary>
     private static void BecomeLeader(RaftState s, List<RaftEffect> fx)
     {
-        Invariant.Check(s.Role == RaftRole.Candidate, $"a {s.Role} cannot become leader of term {s.Term}");
+        Invariant.Check(s.Vote == s.Id, $"a {s.Role} that voted for {s.Vote} cannot become leader of term {s.Term}");
         s.Role = RaftRole.Leader;
         s.Leader = s.Id;
         s.Leading = new Leadership
@@ -273,6 +297,7 @@ internal static class Elections
             TermStartIndex = s.Log.LastIndex + 1,
             PendingConfigurationIndex = s.Log.LastIndex,
             CommitLimit = Membership.PendingIndex(s),
+            GraceUntil = s.Now + s.Backoff.FirstResponseWithin(s.Now),
         };
         s.Leading.Follow(s.Configuration, s.Id, s.Log.LastIndex, s.Now);
         s.Leading.Find(s.Id)!.Accepted(s.Log.DurableIndex);

@@ -34,7 +34,12 @@ internal sealed class HealthState(RaftSettings settings, PersistPipeline writes)
             && s.Log.CommitIndex - s.Log.AppliedIndex <= settings.UnappliedEntriesMax;
 
         // The report's arrival proves the link to the leader, on which probes can wait behind entries.
-        var unreached = s.Configuration.Voters.Count(id => id != s.Id && id != s.Leader && !Links.IsSteady(id, s.Now));
-        return new FollowerReport(canLead, unreached, Disk.Worst(s.Now), Priority.At(s.Now), !writes.IsIdle && HasRoom(s) ? s.VerifiedIndex : 0);
+        var unreached = s.Configuration.Voters
+            .RemoveAll(id => id == s.Id || id == s.Leader || Links.IsSteady(id, s.Now));
+        var received = !writes.IsIdle && HasRoom(s) ? s.VerifiedIndex : 0;
+        return new FollowerReport(canLead, unreached.Length, Disk.Worst(s.Now), Priority.At(s.Now), received)
+        {
+            UnreachedSet = unreached.Sum(id => FollowerReport.BitOf(s.Configuration, id)),
+        };
     }
 }

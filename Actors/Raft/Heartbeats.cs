@@ -35,7 +35,7 @@ internal static class Heartbeats
     /// </summary>
     public static void StartGrace(RaftState s, Leadership leading)
     {
-        if (leading.HeardQuorum)
+        if (leading.HeardQuorum && leading.GraceUntil < s.Now + s.Settings.Grace)
         {
             leading.GraceUntil = s.Now + s.Settings.Grace;
         }

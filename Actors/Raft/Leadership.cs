@@ -32,8 +32,8 @@ internal sealed class Leadership
     public Placement Placement { get; } = new();
 
     /// <summary>
-    /// The end of the grace period after CPU starvation, during which silence of peers or disk is ignored. It is renewed only after a
-    /// quorum was heard, or a permanently starved leader would never step down.
+    /// The end of the grace period after the election or CPU starvation, during which silence of peers or disk is
+    /// ignored. It is renewed only after a quorum was heard, or a permanently starved leader would never step down.
     /// </summary>
     public TimeSpan GraceUntil { get; set; }
 

@@ -1,9 +1,12 @@
+using ActorEtcd.Log;
+
 namespace ActorEtcd.Raft;
 
 /// <summary>
 /// Moves leadership to the best voter: the one that reaches the most voters, then one with a healthy disk, then the higher priority.
 /// It uses the ordinary transfer, so a wrong report can cost an election but no data. Against flapping, the leader is judged by its
 /// present state and a successor by its recent worst, and the successor must be better for a whole period.
+/// A successor counts as no faster than the quorum that would have to elect it and store its entries.
 /// </summary>
 internal sealed class Placement
 {
@@ -46,9 +49,7 @@ internal sealed class Placement
             }
         }
 
-        // A stall has lasted an election timeout already.
-        if (best is not null && s.Transfer is null && s.Now >= _nextAttemptAt
-            && (s.Now - best.BetterSince >= s.Settings.HealthPeriod || s.Health.Disk.IsStalled(s.Now)))
+        if (best is not null && s.Transfer is null && s.Now >= _nextAttemptAt && IsDue(s, own, best))
         {
             // An attempt that fails has paused proposals for an election timeout.
             _attempts = Math.Min(_attempts + 1, BackoffDoublingsMax);
@@ -64,6 +65,7 @@ internal sealed class Placement
         .Where(progress => IsResponsiveVoter(s, progress))
         .OrderByDescending(progress => mustBeLongest ? progress.Match : 0)
         .ThenBy(progress => (progress.Report is { CanLead: false }, !IsCaughtUp(progress), s.Now - progress.HeardAt > s.Settings.Grace))
+        .ThenByDescending(progress => IsQuick(s, QuorumFlush(s, progress, countsHidden: true)))
         .ThenBy(progress => RankOf(s, progress))
         .ThenByDescending(static progress => progress.Match)
         .FirstOrDefault()?.Id ?? MemberId.None;
@@ -78,6 +80,18 @@ internal sealed class Placement
     private static bool IsResponsiveVoter(RaftState s, Progress progress)
         => progress.Id != s.Id && s.Configuration.IsVoter(progress.Id) && s.Now - progress.HeardAt < s.Settings.ElectionTimeout;
 
+    /// <summary>Silent here for so long that the others would report it too if it were down.</summary>
+    private static bool IsHidden(RaftState s, Progress voter) => voter.Id != s.Id && s.Configuration.IsVoter(voter.Id)
+        && s.Now - voter.HeardAt >= 2 * s.Health.Links.SilenceMax && !s.Health.Links.IsUp(voter.Id, s.Now);
+
+    /// <summary>A transfer takes two flushes and two round trips, and is given up after an election timeout.</summary>
+    private static bool IsQuick(RaftState s, TimeSpan? step) => step < s.Settings.ElectionTimeout / 2;
+
+    /// <summary>The flush time of the fastest quorum with this many voters to spare; null if there is none.</summary>
+    private static TimeSpan? Slowest(RaftState s, IEnumerable<TimeSpan?> flushes, int spare) => flushes
+        .Where(static flush => flush is not null).Order().Skip(spare)
+        .ElementAtOrDefault(RaftConfiguration.Majority(s.Configuration.Voters.Length) - 1);
+
     /// <summary>Lower is better.</summary>
     private static (int Unreached, bool IsSlow, int Priority) RankOf(RaftState s, Progress progress)
         => progress.Report is { } report ? (report.Unreached, report.FlushTime >= s.Settings.SlowFlush, -report.Priority) : default;
@@ -86,13 +100,62 @@ internal sealed class Placement
 
     private MoveReason? ReasonFor(RaftState s, FollowerReport own, Progress progress)
     {
-        var isStalled = s.Health.Disk.IsStalled(s.Now);
-        if (!IsResponsiveVoter(s, progress) || !IsCaughtUp(progress) || (isStalled && progress.Match <= s.Log.DurableIndex))
+        if (SuccessorFlush(s, progress) is not { } flush)
         {
             return null;
         }
 
         // Of a member of release 0.2.0, the leader knows only that it has stored more.
-        return progress.Report is { } report ? Compare(own, report, s.Settings.SlowFlush) : isStalled ? MoveReason.Disk : null;
+        return progress.Report is { } report ? Compare(own, report with { FlushTime = flush }, s.Settings.SlowFlush)
+            : s.Health.Disk.IsStalled(s.Now) ? MoveReason.Disk
+            : null;
+    }
+
+    /// <summary>Within the period, reports show simultaneous faults. Only a stall is worth a slow election.</summary>
+    private bool IsDue(RaftState s, FollowerReport own, Progress successor)
+    {
+        var flush = SuccessorFlush(s, successor);
+        var isUrgent = s.Health.Disk.IsStalled(s.Now) && own.FlushTime >= DiskFactor * flush;
+        var isQuick = IsQuick(s, successor.RoundTrip) && IsQuick(s, successor.RoundTrip + flush);
+        return (isUrgent || isQuick) && s.Now - successor.BetterSince >= s.Settings.HealthPeriod;
+    }
+
+    /// <summary>Only a leader without a quick quorum of its own relies on voters that it cannot see.</summary>
+    private TimeSpan? SuccessorFlush(RaftState s, Progress successor)
+    {
+        if (successor.Id == s.Id || FlushOf(s, successor) is null)
+        {
+            return null;
+        }
+
+        var present = Slowest(s, s.Leading!.Members.Select(voter => FlushOf(s, voter)), spare: 0);
+        return QuorumFlush(s, successor, countsHidden: !IsQuick(s, present));
+    }
+
+    /// <summary>The flush time of the successor and the fastest quorum that it reaches; null if it has none.</summary>
+    private TimeSpan? QuorumFlush(RaftState s, Progress successor, bool countsHidden)
+    {
+        var unreached = successor.Report?.UnreachedSet ?? 0;
+        var flushes = s.Leading!.Members
+            .Where(voter => (unreached & FollowerReport.BitOf(s.Configuration, voter.Id)) == 0)
+            .Select(voter => countsHidden && successor.Report is not null && IsHidden(s, voter)
+                ? TimeSpan.Zero
+                : FlushOf(s, voter));
+        var (quorum, own) = (Slowest(s, flushes, successor.Report?.Unnamed ?? 0), successor.Report?.FlushTime);
+        return own > quorum ? own : quorum;
+    }
+
+    /// <summary>Null unless the member can be relied on to vote and to store entries.</summary>
+    private TimeSpan? FlushOf(RaftState s, Progress voter)
+    {
+        var isStalled = s.Health.Disk.IsStalled(s.Now);
+        if (voter.Id == s.Id)
+        {
+            return isStalled || s.Health.IsStopping ? null : s.Health.Disk.Worst(s.Now);
+        }
+
+        var sharesStall = isStalled && voter.Match <= s.Log.DurableIndex;
+        var isReliable = IsResponsiveVoter(s, voter) && IsCaughtUp(voter) && voter.Report is not { CanLead: false };
+        return isReliable && !sharesStall ? voter.Report?.FlushTime ?? TimeSpan.Zero : null;
     }
 }

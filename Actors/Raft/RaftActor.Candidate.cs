@@ -3,7 +3,7 @@ namespace ActorEtcd.Raft;
 /// <summary>
 /// The candidate role: persists its own vote, then waits for the others'.
 /// <code>
-/// ElectionTick                                   starts another election
+/// ElectionTick                                   starts another election, once its own vote is durable
 /// LogPersisted                                   counts its own vote and requests the others (Common)
 /// Propose, ProposeConfigurationChange, ReadIndex   refused: no leader
 /// TransferLeadership                             refused: not the leader

@@ -14,6 +14,7 @@ internal sealed class RaftState
     {
         Settings = settings;
         Health = new HealthState(settings, Persist);
+        Backoff = new ElectionBackoff(settings);
         Configuration = recovered.Manifest?.Configuration ?? settings.InitialConfiguration;
         Checkpoint = recovered.Manifest;
         Term = recovered.Term;
@@ -91,16 +92,25 @@ internal sealed class RaftState
     /// <summary>Not null from the report that the leader is down until a leader is known.</summary>
     public FailoverWindow? Failover { get; internal set; }
 
-    /// <summary>The votes of the current election, including this member's.</summary>
+    public ElectionBackoff Backoff { get; }
+
+    /// <summary>
+    /// The votes for this member in its term, from when its own is durable until it becomes a follower. They outlast
+    /// the start of a pre-vote, so that a slow voter can still decide the election.
+    /// </summary>
     public Dictionary<MemberId, bool> Votes { get; } = [];
+
+    /// <summary>The responses to the current pre-vote, including this member's.</summary>
+    public Dictionary<MemberId, bool> PreVotes { get; } = [];
 
     /// <summary>The leader asked for the campaign.</summary>
     public bool CampaignIsTransfer { get; internal set; }
 
-    /// <summary>
-    /// The write of this candidate's own vote; the vote counts and others are asked once it is durable.
-    /// </summary>
-    public long OwnVoteSequence { get; internal set; }
+    /// <summary>The last write of the term and vote.</summary>
+    public long VoteSequence { get; internal set; }
+
+    /// <summary>Whether the term or vote is not durable yet. Another term would only queue behind it.</summary>
+    public bool IsWritingVote => VoteSequence > Persist.Acknowledged;
 
     /// <summary>The leader asked for a campaign while a committed change of the group was not in force here yet.</summary>
     public bool CampaignIsDeferred { get; internal set; }

@@ -6,6 +6,11 @@ internal static class Terms
     /// <summary>Whether the message is to be handled, after this member has adopted its term if newer.</summary>
     public static bool Admit(RaftState s, PeerMessage message, List<RaftEffect> fx)
     {
+        if (message is PeerMessage.VoteReply)
+        {
+            s.Backoff.Responded(message.Term, s.Now);
+        }
+
         if (message.Term == 0 || message.Term == s.Term)
         {
             return true;
@@ -33,7 +38,8 @@ internal static class Terms
     public static void SetVote(RaftState s, MemberId vote, List<RaftEffect> fx)
     {
         s.Vote = vote;
-        fx.Add(new RaftEffect.WriteTermAndVote(s.Persist.Request(lastIndex: 0, bytes: 0, s.Now), s.Term, vote));
+        s.VoteSequence = s.Persist.Request(lastIndex: 0, bytes: 0, s.Now);
+        fx.Add(new RaftEffect.WriteTermAndVote(s.VoteSequence, s.Term, vote));
     }
 
     /// <summary>Only a leader sends such a message.</summary>
@@ -55,8 +61,10 @@ internal static class Terms
             return true;
         }
 
-        var leader = IsOfLeader(message) ? message.From : MemberId.None;
-        Elections.StepDown(s, message.Term, leader, fx);
+        // The term and the vote share one write, which saves the election an fsync.
+        var isSupported = message is PeerMessage.RequestVote m && Elections.MaySupport(s, m, m.LastIndex, m.LastTerm);
+        Adopt(s, message.Term, isSupported ? message.From : MemberId.None, fx);
+        Elections.BecomeFollower(s, IsOfLeader(message) ? message.From : MemberId.None, fx);
         return true;
     }
 

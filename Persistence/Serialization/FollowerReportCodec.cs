@@ -3,14 +3,18 @@ using ActorEtcd.Wire;
 
 namespace ActorEtcd.Persistence.Serialization;
 
-/// <summary>The protobuf form of <see cref="FollowerReport"/>: 1 can lead; 2 unreached; 3 flush time in milliseconds; 4 priority; 5 received.</summary>
+/// <summary>
+/// The protobuf form of <see cref="FollowerReport"/>: 1 can lead; 2 unreached; 3 flush time in milliseconds;
+/// 4 priority; 5 received; 6 unreached set.
+/// </summary>
 internal static class FollowerReportCodec
 {
     public static int Size(FollowerReport report) => ProtoSize.Bool(1, report.CanLead)
         + ProtoSize.Int64(2, report.Unreached)
         + ProtoSize.Int64(3, (int)report.FlushTime.TotalMilliseconds)
         + ProtoSize.Int64(4, report.Priority)
-        + ProtoSize.Int64(5, report.Received);
+        + ProtoSize.Int64(5, report.Received)
+        + ProtoSize.Int64(6, report.UnreachedSet);
 
     public static void Write(ref ProtoWriter writer, FollowerReport report)
     {
@@ -19,12 +23,13 @@ internal static class FollowerReportCodec
         writer.Int64(3, (int)report.FlushTime.TotalMilliseconds);
         writer.Int64(4, report.Priority);
         writer.Int64(5, report.Received);
+        writer.Int64(6, report.UnreachedSet);
     }
 
     /// <exception cref="MalformedMessageException">The bytes are malformed.</exception>
     public static FollowerReport Decode(ReadOnlyMemory<byte> bytes)
     {
-        var (canLead, unreached, milliseconds, priority, received) = (false, 0, 0, 0, 0L);
+        var (canLead, unreached, milliseconds, priority, received, unreachedSet) = (false, 0, 0, 0, 0L, 0L);
         var reader = new ProtoReader(bytes);
         while (reader.Next())
         {
@@ -35,11 +40,15 @@ internal static class FollowerReportCodec
                 case 3: milliseconds = Count(reader.Int64()); break;
                 case 4: priority = Count(reader.Int64()); break;
                 case 5: received = reader.Int64(); break;
+                case 6: unreachedSet = reader.Int64(); break;
                 default: reader.Skip(); break;
             }
         }
 
-        return new FollowerReport(canLead, unreached, TimeSpan.FromMilliseconds(milliseconds), priority, received);
+        return new FollowerReport(canLead, unreached, TimeSpan.FromMilliseconds(milliseconds), priority, received)
+        {
+            UnreachedSet = unreachedSet,
+        };
     }
 
     private static int Count(long number) => number is >= 0 and <= int.MaxValue

@@ -77,6 +77,32 @@ public sealed class FailoverSimulationSpec
         world.RunUntil(world.Now + Observed);
     });
 
+    [Fact]
+    public void Election_when_every_fsync_outlasts_its_timeout_ends() => Run(3, resetRate: 1, static (world, leader) =>
+    {
+        SetSlowness(2.2 * SimMember.ElectionTimeout, world.Members);
+        leader.CrashNow();
+        world.Check(world.RunUntil(world.Now + (4 * Observed), () => LeaderOf(world) is not null), "no member won");
+        SetSlowness(TimeSpan.Zero, world.Members);
+    });
+
+    [Fact]
+    public void Leader_whose_slow_disk_every_quorum_needs_stays() => Run(3, resetRate: 0, static (world, leader) =>
+    {
+        world.Network.Isolate(world.Members[(leader.Number + 1) % 3]);
+        SetSlowness(2.2 * SimMember.ElectionTimeout, leader);
+        world.Check(!world.RunUntil(world.Now + Observed, () => LeaderOf(world) != leader), "the leader left");
+        SetSlowness(TimeSpan.Zero, leader);
+    });
+
+    private static void SetSlowness(TimeSpan slowness, params IEnumerable<SimMember> members)
+    {
+        foreach (SimMember member in members)
+        {
+            member.Disk.Slowness = slowness;
+        }
+    }
+
     private static SimMember? LeaderOf(SimWorld world)
         => world.Members.FirstOrDefault(static member => member is { IsUp: true, Raft.Role: RaftRole.Leader });
 

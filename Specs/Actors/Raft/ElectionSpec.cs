@@ -86,6 +86,41 @@ public sealed class ElectionSpec
     }
 
     [Fact]
+    public void Voter_writes_once_and_meanwhile_neither_starts_nor_supports_another_election()
+    {
+        var member = new CoreMember().Receive(new PeerMessage.RequestVote(Second, Me, 5, 0, 0, Transfer: false));
+        var preVote = new PeerMessage.RequestPreVote(Third, Me, 6, 0, 0);
+        Assert.Single(member.Effects.OfType<RaftEffect.WriteTermAndVote>());
+        Assert.Empty(member.TimeOut().Sent<PeerMessage>());
+        Assert.Empty(member.Receive(preVote).Sent<PeerMessage>());
+        Assert.True(member.Flush().Receive(preVote).SentOne<PeerMessage.PreVoteReply>().Granted);
+    }
+
+    [Theory]
+    [InlineData(false, RaftRole.Leader)]
+    [InlineData(true, RaftRole.PreCandidate)]
+    public void Vote_that_arrives_during_the_next_pre_vote_counts_unless_the_candidate_has_restarted(
+        bool hasRestarted, RaftRole role)
+    {
+        var member = hasRestarted
+            ? new CoreMember(recovered: new LogRecovered(1, Me, null, [], 0))
+            : new CoreMember().TimeOut().Receive(new PeerMessage.PreVoteReply(Second, Me, 1, Granted: true)).Flush();
+        member.TimeOut().Receive(new PeerMessage.VoteReply(Second, Me, 1, Granted: true));
+        member.Receive(new PeerMessage.VoteReply(Third, Me, 1, Granted: true));
+        Assert.Equal((role, 1), (member.State.Role, member.State.Term));
+    }
+
+    [Fact]
+    public void Candidate_grants_no_pre_vote_to_a_member_whose_vote_it_awaits()
+    {
+        var member = new CoreMember().TimeOut().Receive(new PeerMessage.PreVoteReply(Second, Me, 1, Granted: true));
+        var preVote = new PeerMessage.RequestPreVote(Second, Me, 2, 0, 0);
+        Assert.Empty(member.Flush().Receive(preVote).Sent<PeerMessage>());
+        member.Receive(new PeerMessage.VoteReply(Second, Me, 1, Granted: false));
+        Assert.True(member.Receive(preVote).SentOne<PeerMessage.PreVoteReply>().Granted);
+    }
+
+    [Fact]
     public void Vote_of_a_term_is_given_once_and_repeated_to_the_same_candidate()
     {
         var member = new CoreMember();
@@ -180,7 +215,7 @@ public sealed class ElectionSpec
         member.After(5000).Receive(new PeerMessage.Heartbeat(Third, Me, member.State.Term + 1, 0, 0, 0));
         Assert.Equal(RaftRole.Follower, member.State.Role);
         Assert.Single(member.Effects.OfType<RaftEffect.ArmElectionTimer>());
-        Assert.Equal(RaftRole.PreCandidate, member.TimeOut().State.Role);
+        Assert.Equal(RaftRole.PreCandidate, member.Flush().TimeOut().State.Role);
     }
 
     [Fact]

@@ -39,6 +39,31 @@ public sealed class HealthSpec
         Assert.Equal(new MemberId(successor), member.SentOne<PeerMessage.TimeoutNow>().To);
     }
 
+    /// <summary>Member 5 is down. A report of release 0.3.0 does not say which voter is unreached.</summary>
+    [Theory]
+    [InlineData(0b10000, true)]
+    [InlineData(0b01000, false)]
+    [InlineData(0, false)]
+    public void Leader_whose_disk_stalls_moves_only_to_a_member_known_to_reach_a_quorum(long unreached, bool moves)
+    {
+        var member = new CoreMember(voters: 5).Receive(new PeerMessage.TimeoutNow(Second, Me, 1)).Flush();
+        MemberId[] peers = [Second, Third, new(4)];
+        Array.ForEach(peers, peer => member.Receive(new PeerMessage.VoteReply(peer, Me, 2, Granted: true)));
+        var report = Preferred with { Unreached = 1, UnreachedSet = unreached };
+        for (var second = 0; second < 3; second++)
+        {
+            member.After(1000);
+            foreach (var peer in peers)
+            {
+                member.Accept(peer, 1).Receive(new PeerMessage.HeartbeatReply(peer, Me, 2, 0, 0, 0, report));
+            }
+
+            member.Do(RaftCore.HeartbeatTimeout);
+        }
+
+        Assert.Equal(moves, member.Sent<PeerMessage.TimeoutNow>().Any());
+    }
+
     [Fact]
     public void Leader_that_must_stay_with_a_hung_disk_refuses_proposals_beyond_its_bound()
     {
@@ -84,6 +109,6 @@ public sealed class HealthSpec
     }
 
     private static bool BeatMoves(CoreMember member) => member
-        .Receive(new PeerMessage.HeartbeatReply(Second, Me, member.State.Term, 0, 0, 0, Preferred))
+        .Receive(new PeerMessage.HeartbeatReply(Second, Me, member.State.Term, 0, 0, member.State.Now.Ticks, Preferred))
         .After(100).Do(RaftCore.HeartbeatTimeout).Effects.OfType<RaftEffect.LeaderMoving>().Any();
 }

@@ -60,7 +60,8 @@ public sealed class IncarnationSpec
         var member = Start(WithData).Receive(Probe(Second, Peer, Own with { Starts = 6 }));
         Assert.Empty(member.TimeOut().Sent<PeerMessage>());
         Assert.Equal(2, Save(member).Sent<PeerMessage.RequestRecoveryStatus>().Count());
-        Assert.False(member.Receive(new PeerMessage.RequestVote(Third, Me, 3, 9, 2, Transfer: false)).SentOne<PeerMessage.VoteReply>().Granted);
+        member.Receive(new PeerMessage.RequestVote(Third, Me, 3, 9, 2, Transfer: false));
+        Assert.False(member.Flush().SentOne<PeerMessage.VoteReply>().Granted);
     }
 
     [Theory]

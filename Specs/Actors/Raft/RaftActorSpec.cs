@@ -64,6 +64,7 @@ public sealed class RaftActorSpec : LongTimeoutTestKit
         var raft = Start();
         raft.Tell(new PeerMessage.Heartbeat(Second, Me, 1, 0, 1, 0));
         _second.ExpectMsg<PeerMessage.HeartbeatReply>();
+        raft.Tell(new LogPersisted(_log.ExpectMsg<PersistTermAndVote>().Sequence));
 
         // All timers of three seconds at once: the tick comes late. The leader's heartbeat was behind it.
         Time.Advance(TimeSpan.FromSeconds(3));

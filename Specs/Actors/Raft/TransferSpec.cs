@@ -9,21 +9,21 @@ public sealed class TransferSpec
     private static readonly MemberId Second = CoreMember.Second;
     private static readonly MemberId Third = CoreMember.Third;
 
-    [Fact]
-    public void Leader_whose_disk_stalls_transfers_leadership_to_a_follower_that_has_more_on_its_disk()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Leader_whose_disk_stalls_transfers_leadership_only_if_a_quorum_has_more_on_its_disks(bool isQuorum)
     {
         var member = new CoreMember().LeadOpenly();
         member.Propose("a");
         member.Accept(Second, member.State.Log.LastIndex);
-        for (var beat = 0; beat < 9; beat++)
+        for (var beat = 0; beat < 20; beat++)
         {
-            Beat(member);
             Assert.Empty(member.Sent<PeerMessage.TimeoutNow>());
+            Beat(member.Accept(Third, member.State.Log.LastIndex - (isQuorum ? 0 : 1)));
         }
 
-        Beat(member);
-
-        Assert.Equal(Second, member.SentOne<PeerMessage.TimeoutNow>().To);
+        Assert.Equal(isQuorum, member.Sent<PeerMessage.TimeoutNow>().Any());
     }
 
     [Fact]

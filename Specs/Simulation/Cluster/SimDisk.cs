@@ -18,6 +18,9 @@ internal sealed class SimDisk(SimWorld world, SimMember owner)
 
     public SimFileSystem Files { get; private set; } = new(world, owner);
 
+    /// <summary>Added to each flush of the WAL.</summary>
+    public TimeSpan Slowness { get; set; }
+
     /// <summary>The WAL threads of the current incarnation.</summary>
     public SimThreads? Threads { get; private set; }
 

@@ -22,7 +22,7 @@ internal sealed class SimThreads(SimMember member) : IWalThreads
         else if (_due is null)
         {
             _due = turn;
-            member.After(_run, member.World.FlushTime(), WriteDue);
+            member.After(_run, member.World.FlushTime() + member.Disk.Slowness, WriteDue);
         }
     }
 

@@ -12,7 +12,7 @@ internal sealed class RaftSimGrayCluster
 
     private long _payload;
 
-    public RaftSimGrayCluster(int seed, RaftSimBug bug = RaftSimBug.None, int? preferred = null)
+    public RaftSimGrayCluster(int seed, RaftSimBug bug = RaftSimBug.None, int? preferred = null, bool preVote = true)
     {
         World = new RaftSimWorld(new RaftSimSettings
         {
@@ -21,6 +21,7 @@ internal sealed class RaftSimGrayCluster
             DelayMax = TimeSpan.FromMilliseconds(5),
             HasProbes = true,
             Preferred = preferred,
+            PreVote = preVote,
             Bug = bug,
         });
         World.StartAll();
@@ -105,7 +106,18 @@ internal sealed class RaftSimGrayCluster
         }
     }
 
-    private bool AreLinked(int one, int other) => !World.Cuts.Contains((one, other)) && !World.Cuts.Contains((other, one));
+    public bool AreLinked(int one, int other) =>
+        !World.Cuts.Contains((one, other)) && !World.Cuts.Contains((other, one));
+
+    /// <summary>In seconds; infinite if the member is down or its disk hangs.</summary>
+    public double FlushOf(int member) => this[member] is { IsUp: true, Disk: { IsHung: false } disk }
+        ? disk.Slowness.TotalSeconds
+        : double.PositiveInfinity;
+
+    /// <summary>The flush time of the fastest quorum that this member reaches.</summary>
+    public double QuorumFlushOf(int member) => All
+        .Select(peer => AreLinked(member, peer) ? FlushOf(peer) : double.PositiveInfinity)
+        .Order().ElementAt(All.Length / 2);
 
     private (int Unreached, bool IsSick, bool IsOrdinary) RankOf(int member) => (
         All.Count(peer => !AreLinked(member, peer)),

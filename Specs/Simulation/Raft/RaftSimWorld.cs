@@ -64,6 +64,9 @@ internal sealed class RaftSimWorld
     /// <summary>The directions in which no message arrives.</summary>
     public ISet<(int From, int To)> Cuts => _cut;
 
+    /// <summary>Added to the delay of every message.</summary>
+    public TimeSpan Latency { get; set; }
+
     public TimeSpan Now { get; private set; }
 
     public bool IsAnyPaused => _pausedUntil.Max() >= Now;
@@ -137,7 +140,7 @@ internal sealed class RaftSimWorld
         var epoch = _networkEpoch;
         for (var copy = 0; copy < copies; copy++)
         {
-            _events.Enqueue(new SimEvent(to, RunNumber: -1, Arrive), (Now + Delay(), ++_number));
+            _events.Enqueue(new SimEvent(to, RunNumber: -1, Arrive), (Now + Latency + Delay(), ++_number));
         }
 
         void Arrive()
