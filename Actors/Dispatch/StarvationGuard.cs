@@ -54,10 +54,15 @@ internal static class StarvationGuard
     private static void Supervise()
     {
         var ready = ThreadReady = new Queue<GuardedTurn>();
+        var watched = new Queue<GuardedTurn>();
         while (true)
         {
-            ParkWhileIdle(ready);
-            var due = Scheduled.Count;
+            if (watched.Count == 0)
+            {
+                ParkWhileIdle(ready);
+            }
+
+            TakeScheduled(watched);
             var until = Environment.TickCount64 + (long)Interval.TotalMilliseconds;
             while (until - Environment.TickCount64 is > 0 and var left)
             {
@@ -70,17 +75,30 @@ internal static class StarvationGuard
                 next.Run();
             }
 
-            for (; Scheduled.TryPeek(out var turn) && (due > 0 || turn.HasStarted); due--)
+            while (watched.TryDequeue(out var turn))
             {
-                Scheduled.TryDequeue(out _);
                 if (!turn.HasStarted)
                 {
                     ready.Enqueue(turn);
                 }
             }
+
+            TakeScheduled(watched);
         }
     }
 #pragma warning restore RS0030
+
+    // Never peek: a concurrent queue then keeps the items that it has dequeued, and with them stopped actor systems.
+    private static void TakeScheduled(Queue<GuardedTurn> watched)
+    {
+        for (var left = Scheduled.Count; left > 0 && Scheduled.TryDequeue(out var turn); left--)
+        {
+            if (!turn.HasStarted)
+            {
+                watched.Enqueue(turn);
+            }
+        }
+    }
 
     private static void ParkWhileIdle(Queue<GuardedTurn> ready)
     {
