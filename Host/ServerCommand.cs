@@ -16,6 +16,7 @@ using ActorEtcd.Persistence.Bbolt;
 using ActorEtcd.Persistence.EtcdData;
 using ActorEtcd.Persistence.Files;
 using ActorEtcd.Persistence.Platform;
+using ActorEtcd.Persistence.Segments;
 
 namespace ActorEtcd.Host;
 
@@ -146,6 +147,7 @@ internal static class ServerCommand
         }
 
         int code;
+        RegionSweeper.Shared.ToleratedRegions = 0;
         using var memory = new IdleMemoryTrimmer(options.ElectionTimeout);
         await using (var server = await EtcdServer.StartAsync(options, log, exit))
         {

@@ -24,7 +24,10 @@ internal sealed class RegionSweeper(TimeProvider time, Action collect)
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
 
     public static readonly RegionSweeper Shared = new(
-        TimeProvider.System, static () => GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false));
+        TimeProvider.System, static () => GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false))
+    {
+        ToleratedRegions = 16,
+    };
 
     private readonly Lock _gate = new();
     private readonly List<(WeakReference Region, long Since)> _retired = [];
@@ -37,6 +40,13 @@ internal sealed class RegionSweeper(TimeProvider time, Action collect)
     private ITimer? _timer;
     private long _sweeps;
     private long _collectedAt;
+    private volatile bool _isDiskFull;
+
+    /// <summary>
+    /// Unless the disk is full, so many regions may wait for a collection that the process makes anyway. A forced one
+    /// pauses the application that hosts the node.
+    /// </summary>
+    public int ToleratedRegions { get; set; }
 
     /// <summary>The most memory that <see cref="ReleaseDeletedFiles"/> holds at a time.</summary>
     public long CopiedBytesMax { get; init; } = Math.Min(1L << 30, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 8);
@@ -44,6 +54,7 @@ internal sealed class RegionSweeper(TimeProvider time, Action collect)
     /// <summary>For a full disk: frees the space of deleted files now, and gives their readers a copy in memory. True if it freed any.</summary>
     public bool ReleaseDeletedFiles()
     {
+        _isDiskFull = true;
         lock (_unmapping)
         {
             var before = _copied.Count;
@@ -111,7 +122,9 @@ internal sealed class RegionSweeper(TimeProvider time, Action collect)
             }
 
             _retired.RemoveAll(static retired => !retired.Region.IsAlive);
-            mustCollect = _retired.Exists(retired => IsOverdue(retired.Since));
+            _isDiskFull &= _retired.Count > 0;
+            var needsSpace = _isDiskFull || _retired.Count > ToleratedRegions;
+            mustCollect = needsSpace && _retired.Exists(retired => IsOverdue(retired.Since));
             _collectedAt = mustCollect ? _sweeps : _collectedAt;
             if (_retired.Count == 0 && _released.Count == 0)
             {

@@ -61,6 +61,20 @@ public sealed class RegionSweeperSpec : IDisposable
     }
 
     [Fact]
+    public void Tolerated_region_causes_no_collection_until_the_disk_is_full()
+    {
+        _storage.Sweeper.ToleratedRegions = 1;
+        WriteAndDelete(wasFlushedWhole: false);
+
+        _time.Advance(TimeSpan.FromMinutes(20));
+        Assert.Equal(0, _collections);
+
+        _storage.Sweeper.ReleaseDeletedFiles();
+        _time.Advance(RegionSweeper.Interval);
+        Assert.Equal(1, _collections);
+    }
+
+    [Fact]
     public void Reader_that_stays_keeps_its_bytes_and_causes_few_collections()
     {
         WriteAndDelete(wasFlushedWhole: false);
