@@ -18,6 +18,7 @@ internal sealed class Append
     private readonly long _first;
     private readonly Bytes _head;
     private readonly Bytes _fence;
+    private readonly Bytes _listing;
     private readonly Func<bool> _isWriterAlive;
     private readonly List<Encoded> _records = [];
     private readonly TaskCompletionSource _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -26,11 +27,14 @@ internal sealed class Append
     private readonly byte[] _headValue = new byte[HeadBytes];
     private bool _isNew;
 
+    /// <summary>An id is listed with its first stored event, so not while all its writes were rejected.</summary>
+    private bool _isListed;
+
     public Append(KeyLayout keys, string id, long first, Func<bool> isWriterAlive)
     {
         (_keys, _id, _first, _isWriterAlive, _isNew) = (keys, id, first, isWriterAlive, first == 1);
-        (_head, _fence) = (keys.Head(id), keys.Fence(id));
-        Size = (4 * _head.Length) + _fence.Length + (8 * PluginSettings.OpBytes);
+        (_head, _fence, _listing, _isListed) = (keys.Head(id), keys.Fence(id), keys.Id(id), !_isNew);
+        Size = (6 * _head.Length) + _fence.Length + (10 * PluginSettings.OpBytes);
         Guid.NewGuid().TryWriteBytes(_headValue.AsSpan(sizeof(long)));
     }
 
@@ -81,9 +85,9 @@ internal sealed class Append
     {
         var puts = ImmutableArray.CreateBuilder<RequestOp>(Ops);
         puts.Add(new PutRequest(_head, _headValue));
-        if (_isNew)
+        if (!_isListed && _records.Count > 0)
         {
-            puts.Add(new PutRequest(_keys.Id(_id), Bytes.Empty));
+            puts.Add(new PutRequest(_listing, Bytes.Empty));
         }
 
         foreach (var record in _records)
@@ -102,14 +106,19 @@ internal sealed class Append
         var isNext = _isNew
             ? new Compare(CompareResult.Equal, CompareTarget.Create, _head)
             : new Compare(CompareResult.Less, CompareTarget.Value, _head, Value: first);
+        var isUnfenced = new Compare(CompareResult.Less, CompareTarget.Mod, _fence, Revision + 1);
+        var listing = new Compare(_isListed ? CompareResult.Greater : CompareResult.Equal, CompareTarget.Create, _listing);
         return new TxnRequest(
-            [isNext, new Compare(CompareResult.Less, CompareTarget.Mod, _fence, Revision + 1)], puts.DrainToImmutable(), [new RangeRequest { Key = _head }]);
+            _records.Count > 0 ? [isNext, isUnfenced, listing] : [isNext, isUnfenced],
+            puts.DrainToImmutable(),
+            [new RangeRequest { Key = _head }, new RangeRequest { Key = _listing, CountOnly = true }]);
     }
 
     /// <summary>Completes the append, or prepares its next attempt.</summary>
     public void Resolve(TxnResult result, long revision)
     {
         var head = result.Succeeded ? null : new EtcdTransactionResult(Succeeded: false, revision, result.Responses).Entries.FirstOrDefault();
+        var isListed = result.Responses is [_, RangeResult { Count: > 0 }];
         if (result.Succeeded || (head is not null && head.Value.Span.SequenceEqual(_headValue)))
         {
             _done.TrySetResult();
@@ -120,9 +129,9 @@ internal sealed class Append
                 $"another writer of the persistence id {KeyLayout.Escape(_id)} has reached sequence number {highest}, and this one is at {_first}; "
                 + "run only one actor for each persistence id"));
         }
-        else if (_isNew != (head is null))
+        else if (_isNew != (head is null) || _isListed != isListed)
         {
-            _isNew = head is null;
+            (_isNew, _isListed) = (head is null, isListed);
         }
         else if (_isWriterAlive())
         {

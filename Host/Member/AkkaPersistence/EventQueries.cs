@@ -49,7 +49,7 @@ internal sealed class EventQueries(PluginStore store, bool isLive)
         {
             var (highest, revision) = await _events.HeadAsync(id, cancellationToken).ConfigureAwait(false);
             var stored = _events.PagesAsync(id, done + 1, to, highest, cancellationToken).SelectMany(static IEnumerable<EtcdEntry> (page) => page);
-            var records = highest < to ? stored.Concat(PutsAsync(Keys.Records(id), revision, cancellationToken)) : stored;
+            var records = highest < to ? stored.Concat(NewRecordsAsync(id, to, revision, cancellationToken)) : stored;
             await foreach (var entry in records.ConfigureAwait(false))
             {
                 var record = EventRecord.Decode(entry);
@@ -138,6 +138,39 @@ internal sealed class EventQueries(PluginStore store, bool isLive)
             {
                 buffer.Writer.Complete(failure);
             }
+        }
+    }
+
+    // A rejected write takes sequence numbers and leaves no record, so only the head shows that it reached the bound.
+    private async IAsyncEnumerable<EtcdEntry> NewRecordsAsync(
+        string id, long to, long after, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        Bytes head = Keys.Head(id);
+        Task? reached = to == long.MaxValue ? null : PutsAsync(Keys.Head(id), after, stop.Token)
+            .AnyAsync(entry => entry.Key == head && Append.HighestOf(entry) >= to, stop.Token).AsTask().Observed();
+        var records = PutsAsync(Keys.Records(id), after, stop.Token).GetAsyncEnumerator(stop.Token);
+        var next = records.MoveNextAsync().AsTask();
+        try
+        {
+            while (await Task.WhenAny(next, reached ?? next).ConfigureAwait(false) == next)
+            {
+                if (!await next.ConfigureAwait(false))
+                {
+                    yield break;
+                }
+
+                yield return records.Current;
+                next = records.MoveNextAsync().AsTask();
+            }
+
+            await reached!.ConfigureAwait(false);
+        }
+        finally
+        {
+            await stop.CancelAsync().ConfigureAwait(false);
+            await ((Task)next).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await records.DisposeAsync().ConfigureAwait(false);
         }
     }
 

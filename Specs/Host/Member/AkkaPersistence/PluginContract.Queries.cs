@@ -9,6 +9,21 @@ namespace ActorEtcd.Specs.Host.Member.AkkaPersistence;
 public abstract partial class PluginContract
 {
     [Fact]
+    public async Task Rejected_event_lists_no_id_and_completes_a_live_query_that_ends_with_it()
+    {
+        var next = _client.Open(_client.Queries.EventsByPersistenceId(_id, 1, 3));
+        await _client.TryWriteAsync(Atomic(_id, 1, new byte[2_000_000]));
+        Assert.DoesNotContain(_id, await _client.AllAsync(_client.Queries.CurrentPersistenceIds()));
+
+        await _client.WriteAsync(Atomic(_id, 2, "b"));
+        Assert.Contains(_id, await _client.AllAsync(_client.Queries.CurrentPersistenceIds()));
+        Assert.Equal("b", (await next())?.Event);
+
+        await _client.TryWriteAsync(Atomic(_id, 3, new byte[2_000_000]));
+        Assert.Null(await next());
+    }
+
+    [Fact]
     public async Task Current_events_by_id_are_those_in_the_interval_that_were_not_deleted()
     {
         Assert.Equal("", await ReadAsync(0, All));
