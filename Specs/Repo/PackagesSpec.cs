@@ -48,6 +48,16 @@ public sealed class PackagesSpec(PackagesSpec.Feed feed) : IClassFixture<Package
     }
 
     [Fact]
+    public async Task Trimmed_publish_fails_with_the_reason()
+    {
+        Assert.Contains("buildTransitive/net10.0/ActorEtcd.targets", feed.FilesOf("ActorEtcd"));
+        string[] check = ["msbuild", Path.Combine(Repository.Root, "Host/Member/ActorEtcd.targets")];
+        await feed.DotnetAsync(check);
+        var refusal = await Record.ExceptionAsync(() => feed.DotnetAsync([.. check, "-p:PublishTrimmed=true"]));
+        Assert.Contains("cannot be trimmed", refusal?.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Only_the_backup_package_depends_on_the_S3_and_compression_libraries()
     {
         Assert.All(["AWSSDK.S3", "ZstdSharp.Port"], id => Assert.Contains($"id=\"{id}\"", feed.DescriptionOf("ActorEtcd.Backup"), StringComparison.Ordinal));
