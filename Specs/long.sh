@@ -4,6 +4,7 @@
 # usage: Specs/long.sh [PART...] [OPTIONS for 'dotnet test']
 #
 #   specs        thousands of seeds, longer chaos runs, and coverage-guided fuzzing
+#   contract     the application API's contract, with a compaction and a restart before each spec
 #   model        the model of recovery and membership, within larger bounds
 #   deployment   the alert rules, the image's commands and the Helm chart
 #   tenants      two Kubernetes API servers under prefix quotas
@@ -21,6 +22,7 @@ root=$(cd "$(dirname "$0")/.." && pwd)
 publish() { dotnet publish "$root/Host" -c Release --nologo -v quiet -p:RunAnalyzers=false -o "$root/.cache/program"; }
 
 part_specs() { "$root/test.sh" --filter Speed=Slow "$@"; }
+part_contract() { "$root/test.sh" --filter FullyQualifiedName~EtcdContractOf "$@"; }
 part_model() { "$root/Specs/Model/run.sh" long; }
 part_deployment() { "$root/Specs/Deployment/run.sh"; }
 part_tenants() { "$root/Specs/Benchmarks/tenants.py" --ours "${ACTOR_ETCD_BINARY:-$root/Host/bin/Release/net10.0/actor-etcd}"; }
@@ -46,7 +48,7 @@ part_disk-errors() (
   "$root/test.sh" --filter FullyQualifiedName~DiskErrorSpec "$@"
 )
 
-all=(specs model deployment tenants isolation matrix arm64 portable disk-errors)
+all=(specs contract model deployment tenants isolation matrix arm64 portable disk-errors)
 parts=()
 while [ $# -gt 0 ] && [[ $1 != -* ]]; do
   if ! declare -F "part_$1" >/dev/null; then

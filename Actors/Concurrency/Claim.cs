@@ -15,16 +15,21 @@ internal sealed record Claim(IKeyStore Store, Bytes Key, LeaseId Lease, long Fen
     /// Takes a lock that is a single key with its owner's name as the value, without waiting: the layout of Akka.Coordination leases.
     /// An owner takes the key over from its previous incarnation. From then on, the session ends if it loses the key.
     /// </summary>
-    /// <returns>Null if another owner has the key.</returns>
-    public static async Task<Claim?> TryAcquireAsync(IKeyStore store, Session session, Bytes key, Bytes owner, CancellationToken cancellationToken)
+    /// <param name="ban">A key whose existence refuses this owner; empty for none.</param>
+    /// <returns>Null if another owner has the key, or this one is banned.</returns>
+    public static async Task<Claim?> TryAcquireAsync(
+        IKeyStore store, Session session, Bytes key, Bytes owner, CancellationToken cancellationToken, Bytes ban = default)
     {
+        Compare[] isAllowed = ban.IsEmpty ? [] : [new Compare(CompareResult.Equal, CompareTarget.Create, ban)];
+        RequestOp[] readBan = ban.IsEmpty ? [] : [new RangeRequest { Key = ban }];
+
         // Comparing the revision, not the name, keeps a delayed attempt from taking the key from a later one of the same owner.
         for (long expected = 0; ;)
         {
             var take = new TxnRequest(
-                [new Compare(CompareResult.Equal, CompareTarget.Mod, key, expected)],
+                [new Compare(CompareResult.Equal, CompareTarget.Mod, key, expected), .. isAllowed],
                 [new PutRequest(key, owner, session.Lease)],
-                [new RangeRequest { Key = key }]);
+                [new RangeRequest { Key = key }, .. readBan]);
             var taken = await store.TxnAsync(take, cancellationToken).ConfigureAwait(false);
             if (taken.Succeeded)
             {
@@ -34,7 +39,8 @@ internal sealed record Claim(IKeyStore Store, Bytes Key, LeaseId Lease, long Fen
             }
 
             var found = ((RangeResult)taken.Responses[0]).Kvs;
-            if (!found.IsEmpty && !KeyValue.Parse(found[0].Span).Value.SequenceEqual(owner.Span))
+            var isBanned = taken.Responses is [_, RangeResult { Count: > 0 }];
+            if (isBanned || (!found.IsEmpty && !KeyValue.Parse(found[0].Span).Value.SequenceEqual(owner.Span)))
             {
                 return null;
             }

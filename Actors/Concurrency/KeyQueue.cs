@@ -42,6 +42,20 @@ internal sealed class KeyQueue(IKeyStore store, Bytes name)
         }
     }
 
+    /// <summary>Joins only an empty queue, so that a refused attempt never stands in the way of another.</summary>
+    /// <returns>Null if the queue has a holder.</returns>
+    public async Task<Claim?> TryAcquireAsync(Session session, CancellationToken cancellationToken)
+    {
+        // The key exists in the second branch if an earlier attempt of this request was applied.
+        var own = new RangeRequest { Key = KeyOf(name, session.Lease) };
+        var isEmpty = new Compare(CompareResult.Equal, CompareTarget.Create, _keys.Start, RangeEnd: _keys.End);
+        var join = new TxnRequest([isEmpty], [new PutRequest(own.Key, Bytes.Empty, session.Lease), own], [own]);
+        var found = (await store.TxnAsync(join, cancellationToken).ConfigureAwait(false)).Responses[^1];
+        return ((RangeResult)found).Kvs.IsEmpty
+            ? null
+            : new Claim(store, own.Key, session.Lease, FirstOf(found).CreateRevision);
+    }
+
     /// <summary>
     /// Joins with a lease that other calls may use too. An existing key keeps its place, and its value if that is null. It is always
     /// written, which stops the <see cref="LeaveAsync"/> of every earlier call, however late that arrives.

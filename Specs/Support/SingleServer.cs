@@ -34,6 +34,16 @@ internal sealed class SingleServer : IAsyncDisposable
         }
     }
 
+    /// <summary>Kills the server, starts it on its data, and connects again.</summary>
+    public async Task RestartAsync()
+    {
+        await Channel.DisposeAsync();
+        await Process.KillAsync();
+        await Process.StartAndWaitAsync();
+        Channel = await Process.ConnectAsync();
+        await MemberProcess.ProbeAsync(Channel);
+    }
+
     public async ValueTask DisposeAsync()
     {
         if (Channel != null)

@@ -42,9 +42,20 @@ internal sealed partial class ClusterClient : IAsyncDisposable
     {
         _options = options;
         _token = options.Token;
+        Endpoints = options.Endpoints;
     }
 
-    public IReadOnlyList<ClientEndpoint> Endpoints => _options.Endpoints;
+    /// <summary>A new list applies from the next connection attempt.</summary>
+    public IReadOnlyList<ClientEndpoint> Endpoints { get; set; }
+
+    private ClientEndpoint NextEndpoint
+    {
+        get
+        {
+            var endpoints = Endpoints;
+            return endpoints[_next % endpoints.Count];
+        }
+    }
 
     private TimeSpan? DialTimeout => _options.DialTimeout > TimeSpan.Zero ? _options.DialTimeout : null;
 
@@ -106,7 +117,7 @@ internal sealed partial class ClusterClient : IAsyncDisposable
                     if (isLost || attempt > 1)
                     {
                         _lastFailure = isLost ? failure.Detail : _lastFailure;
-                        Warn(Endpoints[_next % Endpoints.Count], attempt);
+                        Warn(NextEndpoint, attempt);
                     }
 
                     throw new ClientRpcException(StatusCode.DeadlineExceeded, ClientRpcException.DeadlineText);
@@ -284,7 +295,7 @@ internal sealed partial class ClusterClient : IAsyncDisposable
         var until = deadline.IsSet ? deadline : Deadline.After(DialTimeout);
         for (int attempt = 0; ; attempt++)
         {
-            var endpoint = Endpoints[_next % Endpoints.Count];
+            var endpoint = NextEndpoint;
 
             // Without a dial timeout, a silent endpoint must still not hide the others: each round allows more time.
             var limit = DialTimeout ?? (Endpoints.Count > 1 ? FailoverStep * (1 + (attempt / Endpoints.Count)) : until.Left);

@@ -182,6 +182,13 @@ internal sealed class EmbeddedBackend : IEtcdBackend
     public async Task<long> RenewAsync(LeaseId lease, TimeSpan timeout, CancellationToken cancellationToken)
         => await (await LeasesAsync(cancellationToken).ConfigureAwait(false)).RenewAsync(lease, timeout, cancellationToken).ConfigureAwait(false);
 
+    public async Task<long> TimeToLiveAsync(LeaseId lease, CancellationToken cancellationToken)
+    {
+        var node = await NodeAsync(cancellationToken).ConfigureAwait(false);
+        var ttl = await node.LeaseTimeToLiveAsync(lease).WaitAsync(cancellationToken).ConfigureAwait(false);
+        return ttl.RemainingSeconds;
+    }
+
     public async Task RevokeAsync(LeaseId lease, CancellationToken cancellationToken)
         => await (await LeasesAsync(cancellationToken).ConfigureAwait(false)).RevokeAsync(lease, cancellationToken).ConfigureAwait(false);
 

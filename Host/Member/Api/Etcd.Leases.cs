@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using ActorEtcd.Concurrency;
 using ActorEtcd.Host.Member.Api;
+using ActorEtcd.Host.Member.Hosting;
 
 #pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Client;
@@ -17,6 +18,9 @@ public sealed partial class Etcd
 
     /// <summary>Not Akka's scheduler: a holder's deadline must also fire when that has stopped.</summary>
     internal TimeProvider SessionTime { get; set; } = TimeProvider.System;
+
+    /// <summary>Null without <c>WithEtcdClustering</c>.</summary>
+    internal DownedInstances? Downed { get; set; }
 
     internal SessionOptions SessionOptions
         => new(SessionTime) { Stopping = _terminated.Token, LossTimers = DedicatedTimers.Shared };
@@ -34,6 +38,69 @@ public sealed partial class Etcd
     /// <exception cref="NodeFailedException">The local node has failed.</exception>
     public async Task<EtcdKeptLease> GrantLeaseAsync(TimeSpan timeToLive, CancellationToken cancellationToken = default)
         => new(await Session.OpenAsync(DirectStore, timeToLive, SessionOptions, cancellationToken).ConfigureAwait(false));
+
+    /// <summary>Writes a key that expires, under a new lease that nobody renews.</summary>
+    /// <param name="timeToLive">Rounded up to whole seconds and to the cluster's minimum.</param>
+    /// <returns>The lease. It is also the key's <see cref="EtcdEntry.Lease"/>, and other puts can share it.</returns>
+    /// <inheritdoc cref="PutAsync" path="/exception"/>
+    public async Task<LeaseId> PutExpiringAsync(
+        Bytes key, Bytes value, TimeSpan timeToLive, CancellationToken cancellationToken = default)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(timeToLive, TimeSpan.Zero);
+        var seconds = (long)Math.Ceiling(timeToLive.TotalSeconds);
+        var lease = (await DirectStore.GrantAsync(seconds, cancellationToken).ConfigureAwait(false)).Id;
+
+        // A failure leaves the lease to expire: if the put was applied after all, revoking would delete the key.
+        await PutAsync(key, value, lease, cancellationToken).ConfigureAwait(false);
+        return lease;
+    }
+
+    /// <summary>Asks how long a lease lasts unless it is renewed.</summary>
+    /// <returns>The time in whole seconds, or null if the lease does not exist.</returns>
+    /// <inheritdoc cref="GetAsync" path="/exception"/>
+    public async Task<TimeSpan?> TimeToLiveAsync(LeaseId lease, CancellationToken cancellationToken = default)
+    {
+        var seconds = await DirectStore.Telemetry
+            .RunAsync<long>("lease_ttl", () => new(Backend.TimeToLiveAsync(lease, cancellationToken)))
+            .ConfigureAwait(false);
+        return seconds < 0 ? null : TimeSpan.FromSeconds(seconds);
+    }
+
+    /// <summary>Revokes any client's lease, which deletes its keys. Succeeds if the lease does not exist.</summary>
+    /// <inheritdoc cref="PutAsync" path="/exception"/>
+    public Task RevokeLeaseAsync(LeaseId lease, CancellationToken cancellationToken = default)
+        => DirectStore.RevokeAsync(lease, cancellationToken);
+
+    /// <summary>Acquires the lock of <see cref="LockAsync"/> if it is free, without waiting for a holder.</summary>
+    /// <returns>The held lock, or null if it has a holder. Disposing it releases it.</returns>
+    /// <inheritdoc cref="LockAsync" path="/exception"/>
+    public async Task<EtcdHeldKey?> TryLockAsync(
+        Bytes name, TimeSpan? timeToLive = null, CancellationToken cancellationToken = default)
+    {
+        var queue = new KeyQueue(DirectStore, name.NotNull(nameof(name)));
+        var session = await Session
+            .OpenAsync(DirectStore, timeToLive ?? LockTimeToLive, SessionOptions, cancellationToken)
+            .ConfigureAwait(false);
+        EtcdHeldKey? held = null;
+        try
+        {
+            var claim = await queue.TryAcquireAsync(session, cancellationToken).ConfigureAwait(false);
+            if (claim is not null)
+            {
+                (claim with { Store = RetryingStore }).Monitor(session);
+                held = session.IsActive ? new(session, claim) : throw new EtcdException(EtcdError.LeaseNotFound);
+            }
+
+            return held;
+        }
+        finally
+        {
+            if (held is null)
+            {
+                await session.DisposeAsync().ConfigureAwait(false);
+            }
+        }
+    }
 
     /// <summary>Acquires a cluster-wide lock. Waiters get it in the order of their arrival.</summary>
     /// <remarks>

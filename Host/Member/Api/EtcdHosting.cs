@@ -46,9 +46,15 @@ public static class EtcdHosting
             throw new ConfigurationException(RemoteSettings.NeitherIsSet);
         }
 
+        if (builder.Setups.OfType<Added>().Any())
+        {
+            return builder;
+        }
+
         // A cluster starts before the extensions, and its resolver may ask for a lease at once.
         return builder
             .AddHocon(EtcdConfig.Default(), HoconAddMode.Append)
+            .AddSetup(new Added())
             .WithExtension<EtcdExtension>()
             .WithEtcdStartup()
             .WithHealthCheck(HealthCheckName, static (system, _, _) => Task.FromResult(Check(Etcd.Get(system).Health)));
@@ -58,4 +64,7 @@ public static class EtcdHosting
 
     internal static HealthCheckResult Check(EtcdHealth health)
         => health.IsHealthy ? HealthCheckResult.Healthy() : HealthCheckResult.Unhealthy(health.Reason);
+
+    /// <summary>Marks a builder that has the store, so that further calls only change its settings.</summary>
+    private sealed class Added : Akka.Actor.Setup.Setup;
 }

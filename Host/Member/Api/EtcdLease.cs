@@ -74,6 +74,12 @@ public sealed class EtcdLease : Akka.Coordination.Lease, ILiveHandle
     {
         if (_holding is { Session.State: SessionState.Active or SessionState.Closed } held)
         {
+            if (Etcd.Get(_system).Downed?.StillNeeds(this) == true)
+            {
+                // The split brain resolver asks again every second.
+                return false;
+            }
+
             await held.Session.CloseAsync(cancellationToken).ConfigureAwait(false);
         }
 
@@ -93,7 +99,10 @@ public sealed class EtcdLease : Akka.Coordination.Lease, ILiveHandle
         var session = await Session.OpenAsync(store, Settings.TimeoutSettings.HeartbeatTimeout, options, cancellationToken).ConfigureAwait(false);
         try
         {
-            if (await Claim.TryAcquireAsync(store, session, key, Settings.OwnerName, cancellationToken).ConfigureAwait(false) is not { } claim)
+            var claim = await Claim
+                .TryAcquireAsync(store, session, key, Settings.OwnerName, cancellationToken, ban: etcd.Downed?.OwnKey)
+                .ConfigureAwait(false);
+            if (claim is null)
             {
                 return null;
             }

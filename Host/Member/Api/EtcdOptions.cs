@@ -160,6 +160,7 @@ public sealed class EtcdOptions
         Add("remote.password", Remote.Password);
         Add("remote.connect-timeout", Remote.ConnectTimeout);
         Add("remote.request-timeout", Remote.RequestTimeout);
+        Add("remote.sync-endpoints", Remote.SyncEndpoints);
         Add("name", Name);
         Add("initial-cluster", InitialCluster);
         Add("initial-cluster-state", JoinsExistingCluster ? "existing" : null);

@@ -27,4 +27,7 @@ public sealed class EtcdRemoteOptions
     /// is abandoned.
     /// </summary>
     public TimeSpan? RequestTimeout { get; set; }
+
+    /// <summary>Whether the client also uses the client URLs that the current voters advertise; off by default.</summary>
+    public bool? SyncEndpoints { get; set; }
 }

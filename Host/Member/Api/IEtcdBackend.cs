@@ -31,6 +31,9 @@ internal interface IEtcdBackend : ILeaseStore, IStoreSpace
     /// <param name="cancellationToken">Ends the watch.</param>
     IAsyncEnumerable<ImmutableArray<WatchEvent>> WatchAsync(WatchRange range, long fromRevision, bool withPrevious, CancellationToken cancellationToken);
 
+    /// <returns>The remaining seconds; negative if the lease does not exist.</returns>
+    Task<long> TimeToLiveAsync(LeaseId lease, CancellationToken cancellationToken);
+
     /// <summary>Reads the members. The read is linearizable.</summary>
     Task<ImmutableArray<ActorEtcd.Members.Member>> MembersAsync(CancellationToken cancellationToken);
 

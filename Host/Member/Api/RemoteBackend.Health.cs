@@ -49,11 +49,32 @@ internal sealed partial class RemoteBackend
         try
         {
             await ReadRevisionAsync(timeout, _terminated).ConfigureAwait(false);
+            if (_settings.SyncsEndpoints)
+            {
+                await SyncEndpointsAsync(timeout).ConfigureAwait(false);
+            }
+
             return await AlarmsAsync(timeout).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
             return $"no member at akka.etcd.endpoints serves this client: {(failure as ClientRpcException)?.Detail ?? failure.Message}";
+        }
+    }
+
+    // Follows a linearizable read, so the member's list is current. Learners refuse most requests.
+    private async Task SyncEndpointsAsync(TimeSpan timeout)
+    {
+        var request = new Rpc.MemberListRequest();
+        var list = await _client
+            .RetryWithinAsync(EtcdMethods.MemberList, request, isIdempotent: true, timeout, _terminated)
+            .ConfigureAwait(false);
+        var voters = list.Members.Where(static member => !member.IsLearner);
+        var endpoints = _settings.EndpointsWith(voters.SelectMany(static member => member.ClientURLs));
+        if (!endpoints.SequenceEqual(_client.Endpoints))
+        {
+            _client.Endpoints = endpoints;
+            _log.Info("the endpoints are now {0}", string.Join(',', endpoints.Select(static one => one.Text)));
         }
     }
 

@@ -14,6 +14,7 @@ namespace ActorEtcd.Host.Member.Api;
 internal sealed partial class RemoteBackend : IEtcdBackend
 {
     private readonly ClusterClient _client;
+    private readonly RemoteSettings _settings;
     private readonly RemoteStore _leases;
     private readonly TimeSpan _timeout;
     private readonly ILoggingAdapter _log;
@@ -24,6 +25,7 @@ internal sealed partial class RemoteBackend : IEtcdBackend
     public RemoteBackend(RemoteSettings settings, ILoggingAdapter log, CancellationToken terminated)
     {
         _client = ClusterClient.Create(settings.Client);
+        _settings = settings;
         _leases = new RemoteStore(_client);
         _timeout = settings.RequestTimeout;
         _log = log;
@@ -72,6 +74,13 @@ internal sealed partial class RemoteBackend : IEtcdBackend
         {
             throw translated;
         }
+    }
+
+    public async Task<long> TimeToLiveAsync(LeaseId lease, CancellationToken cancellationToken)
+    {
+        var request = new Rpc.LeaseTimeToLiveRequest { ID = lease.Value };
+        return (await CallAsync(EtcdMethods.LeaseTimeToLive, request, isIdempotent: true, cancellationToken)
+            .ConfigureAwait(false)).TTL;
     }
 
     public async Task RevokeAsync(LeaseId lease, CancellationToken cancellationToken)

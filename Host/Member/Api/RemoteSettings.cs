@@ -17,6 +17,8 @@ internal sealed record RemoteSettings(ClusterClientOptions Client, TimeSpan Requ
 
     private const string EndpointsKey = "akka.etcd.endpoints (EtcdOptions.Endpoints)";
 
+    public bool SyncsEndpoints { get; private init; }
+
     /// <param name="etcd">The section <c>akka.etcd</c>, with its defaults.</param>
     /// <returns>Null if no endpoints are set.</returns>
     /// <exception cref="ConfigurationException">A value is invalid; the message names the key.</exception>
@@ -51,7 +53,38 @@ internal sealed record RemoteSettings(ClusterClientOptions Client, TimeSpan Requ
             Password = password ?? string.Empty,
             DialTimeout = TimeoutOf(etcd, "remote.connect-timeout"),
         };
-        return new RemoteSettings(client, TimeoutOf(etcd, "remote.request-timeout"));
+        return new RemoteSettings(client, TimeoutOf(etcd, "remote.request-timeout"))
+        {
+            SyncsEndpoints = EmbeddedSettings.Switch(etcd, "remote.sync-endpoints"),
+        };
+    }
+
+    /// <summary>The configured endpoints, followed by those of the members' client URLs that are safe to use.</summary>
+    public ClientEndpoint[] EndpointsWith(IEnumerable<string> advertised)
+    {
+        var needsTls = Client.Tls is not null || Client.Endpoints.Any(static endpoint => endpoint.IsSecure == true);
+
+        // Members advertise localhost by default, where a client on another machine may find another cluster.
+        var isLocalCluster = Client.Endpoints.All(IsLocal);
+        var learned = advertised.Order(StringComparer.Ordinal).Select(TryParse).OfType<ClientEndpoint>()
+            .Where(endpoint => (endpoint.IsSecure == true || !needsTls) && (isLocalCluster || !IsLocal(endpoint)));
+        return [.. Client.Endpoints.UnionBy(learned, static endpoint => endpoint.Address)];
+    }
+
+    private static bool IsLocal(ClientEndpoint endpoint) => endpoint.Address is IPEndPoint { Address: var address }
+        ? IPAddress.IsLoopback(address) || address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any)
+        : endpoint.Host.Equals("localhost", StringComparison.OrdinalIgnoreCase);
+
+    private static ClientEndpoint? TryParse(string text)
+    {
+        try
+        {
+            return EndpointOf(text);
+        }
+        catch (ConfigurationException)
+        {
+            return null;
+        }
     }
 
     // Timers and gRPC's timeout header have limits.

@@ -19,10 +19,10 @@ internal sealed class EmbeddedMember : IExtension
 
     public EmbeddedMember(ActorSystem system)
     {
-        var section = EmbeddedSettings.SectionOf(system.Settings.Config);
+        var setup = EmbeddedNodeSetup.Of(system);
+        var section = setup.Edit(EmbeddedSettings.SectionOf(system.Settings.Config));
         var settings = EmbeddedSettings.Read(section);
         Plugin = EmbeddedSettings.PluginClassOf(section) is { } name ? LoadPlugin(name, [system, section, settings]) : null;
-        var setup = EmbeddedNodeSetup.Of(system);
         settings = settings with
         {
             PeerTls = Plugin?.PeerTls,

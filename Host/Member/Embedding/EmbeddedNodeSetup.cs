@@ -20,5 +20,8 @@ internal sealed class EmbeddedNodeSetup : Setup
     /// <summary>For the transport adapters in the node's own actor system.</summary>
     public ActorSystemSetup SystemSetup { get; init; } = ActorSystemSetup.Empty;
 
+    /// <summary>Edits the section <c>akka.etcd</c>. HOCON can override keys, but not remove them.</summary>
+    public Func<Akka.Configuration.Config, Akka.Configuration.Config> Edit { get; set; } = static section => section;
+
     public static EmbeddedNodeSetup Of(ActorSystem system) => system.Settings.Setup.Get<EmbeddedNodeSetup>().GetOrElse(new EmbeddedNodeSetup());
 }

@@ -123,7 +123,7 @@ internal static class EmbeddedSettings
 
     private static string? TextOrNull(Akka.Configuration.Config etcd, string key) => etcd.GetString(key) is { Length: > 0 } text ? text : null;
 
-    private static bool Switch(Akka.Configuration.Config etcd, string key) => Value(key, key => etcd.GetBoolean(key), static _ => true, "on or off");
+    public static bool Switch(Akka.Configuration.Config etcd, string key) => Value(key, key => etcd.GetBoolean(key), static _ => true, "on or off");
 
     private static int Count(Akka.Configuration.Config etcd, string key) => Value(key, key => etcd.GetInt(key), static count => count >= 0, "a number of 0 or more");
 

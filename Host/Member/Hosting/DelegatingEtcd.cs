@@ -98,4 +98,22 @@ public abstract class DelegatingEtcd(IEtcd inner) : IEtcd, ILiveHandle
     /// <inheritdoc/>
     public virtual Task<bool> RemoveMemberAsync(string member, CancellationToken cancellationToken = default)
         => inner.RemoveMemberAsync(member, cancellationToken);
+
+    /// <inheritdoc/>
+    public virtual Task<LeaseId> PutExpiringAsync(
+        Bytes key, Bytes value, TimeSpan timeToLive, CancellationToken cancellationToken = default)
+        => inner.PutExpiringAsync(key, value, timeToLive, cancellationToken);
+
+    /// <inheritdoc/>
+    public virtual Task<TimeSpan?> TimeToLiveAsync(LeaseId lease, CancellationToken cancellationToken = default)
+        => inner.TimeToLiveAsync(lease, cancellationToken);
+
+    /// <inheritdoc/>
+    public virtual Task RevokeLeaseAsync(LeaseId lease, CancellationToken cancellationToken = default)
+        => inner.RevokeLeaseAsync(lease, cancellationToken);
+
+    /// <inheritdoc/>
+    public virtual Task<IEtcdHeldKey?> TryLockAsync(
+        Bytes name, TimeSpan? timeToLive = null, CancellationToken cancellationToken = default)
+        => inner.TryLockAsync(name, timeToLive, cancellationToken);
 }

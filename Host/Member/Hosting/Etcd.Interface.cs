@@ -49,6 +49,9 @@ public sealed partial class Etcd : IEtcd
     async Task<IEtcdHeldKey> IEtcd.LockAsync(Bytes name, TimeSpan? timeToLive, CancellationToken cancellationToken)
         => await LockAsync(name, timeToLive, cancellationToken).ConfigureAwait(false);
 
+    async Task<IEtcdHeldKey?> IEtcd.TryLockAsync(Bytes name, TimeSpan? timeToLive, CancellationToken cancellationToken)
+        => await TryLockAsync(name, timeToLive, cancellationToken).ConfigureAwait(false);
+
     async Task<IEtcdHeldKey> IEtcd.CampaignAsync(Bytes name, Bytes value, TimeSpan? timeToLive, CancellationToken cancellationToken)
         => await CampaignAsync(name, value, timeToLive, cancellationToken).ConfigureAwait(false);
 

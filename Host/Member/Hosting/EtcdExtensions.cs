@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Akka;
 using Akka.Actor;
 using Akka.Streams.Dsl;
@@ -19,4 +20,63 @@ public static class EtcdExtensions
     /// <remarks>Each materialization starts with a listing of its own. Backpressure pauses the watch, and cancellation ends it.</remarks>
     public static Source<EtcdUpdate, NotUsed> ListAndWatchSource(this IEtcd etcd, EtcdRange range)
         => Source.From(() => etcd.ListAndWatchAsync(range));
+
+    /// <summary>Reads a key whose value is JSON.</summary>
+    /// <returns>The value, or the type's default if the key does not exist.</returns>
+    /// <exception cref="JsonException">The value is not JSON of this type.</exception>
+    public static async Task<T?> GetJsonAsync<T>(
+        this IEtcd etcd,
+        Bytes key,
+        JsonSerializerOptions? options = null,
+        CancellationToken cancellationToken = default)
+        => Parse<T>(await etcd.GetAsync(key, cancellationToken).ConfigureAwait(false), options);
+
+    /// <summary>Writes a value as JSON, like <see cref="Etcd.PutAsync"/>.</summary>
+    /// <returns>The revision of the write.</returns>
+    public static Task<long> PutJsonAsync<T>(
+        this IEtcd etcd,
+        Bytes key,
+        T value,
+        LeaseId lease = default,
+        JsonSerializerOptions? options = null,
+        CancellationToken cancellationToken = default)
+        => etcd.PutAsync(key, JsonSerializer.SerializeToUtf8Bytes(value, options), lease, cancellationToken);
+
+    /// <summary>Changes a JSON value atomically. The key keeps its lease.</summary>
+    /// <param name="update">
+    /// Takes the current value, or the type's default for a missing key. Called again if another writer came first.
+    /// </param>
+    /// <returns>The value that was written.</returns>
+    /// <exception cref="JsonException">The value is not JSON of this type. Nothing was written.</exception>
+    /// <exception cref="EtcdException">As for a put: after a timeout, the update may have been applied once.</exception>
+    public static async Task<T> UpdateAsync<T>(
+        this IEtcd etcd,
+        Bytes key,
+        Func<T?, T> update,
+        JsonSerializerOptions? options = null,
+        CancellationToken cancellationToken = default)
+    {
+        var entry = await etcd.GetAsync(key, cancellationToken).ConfigureAwait(false);
+        while (true)
+        {
+            var value = update(Parse<T>(entry, options));
+            var result = await etcd.Transaction()
+                .IfUnchanged(key, entry?.ModRevision ?? 0)
+                .ThenPut(key, JsonSerializer.SerializeToUtf8Bytes(value, options), entry?.Lease ?? LeaseId.None)
+                .ElseGet(key)
+                .CommitAsync(cancellationToken).ConfigureAwait(false);
+            if (result.Succeeded)
+            {
+                return value;
+            }
+
+            entry = result.Entries.FirstOrDefault();
+        }
+    }
+
+    // A value that was put from a file may begin with a byte order mark.
+    private static T? Parse<T>(EtcdEntry? entry, JsonSerializerOptions? options) => entry is null
+        ? default
+        : JsonSerializer.Deserialize<T>(
+            entry.Value.Span is [0xEF, 0xBB, 0xBF, .. var rest] ? rest : entry.Value.Span, options);
 }

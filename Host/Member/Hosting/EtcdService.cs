@@ -1,4 +1,5 @@
 using ActorEtcd.Client;
+using ActorEtcd.Host.Member.Embedding;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
@@ -21,7 +22,8 @@ internal sealed class EtcdService : IHostedLifecycleService, IHealthCheck, IAsyn
     private readonly IServiceProvider _services;
     private readonly ActorSystem _system;
 
-    public EtcdService(IServiceProvider services)
+    /// <param name="overrides">The test kit's settings, which take precedence over the application's.</param>
+    public EtcdService(IServiceProvider services, Akka.Configuration.Config? overrides = null, EmbeddedNodeSetup? node = null)
     {
         _services = services;
         var loggers = services.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance;
@@ -34,7 +36,10 @@ internal sealed class EtcdService : IHostedLifecycleService, IHealthCheck, IAsyn
               coordinated-shutdown.run-by-clr-shutdown-hook = off
             }
             """).WithFallback(services.GetRequiredService<IOptions<EtcdOptions>>().Value.ToHocon());
-        _system = ActorSystem.Create("etcd", BootstrapSetup.Create().WithConfig(config).And(new LoggerFactorySetup(loggers)));
+        var setup = BootstrapSetup.Create().WithConfig(overrides?.WithFallback(config) ?? config)
+            .And(new LoggerFactorySetup(loggers))
+            .And(node ?? new EmbeddedNodeSetup());
+        _system = ActorSystem.Create("etcd", setup);
         try
         {
             Etcd = Etcd.Get(_system);
@@ -48,6 +53,8 @@ internal sealed class EtcdService : IHostedLifecycleService, IHealthCheck, IAsyn
     }
 
     public Etcd Etcd { get; }
+
+    public ActorSystem System => _system;
 
     /// <summary>Must run before two stores collide over the name of the health check, a port or a directory, which would hide the cause.</summary>
     public static void RefuseSecondStore(IServiceProvider services)

@@ -10,7 +10,7 @@ namespace ActorEtcd.Client;
 
 /// <summary>
 /// The store, for application code that gets it from dependency injection. <see cref="Etcd"/> implements it, and
-/// <see cref="DelegatingEtcd"/> is a base class for decorators. Later releases may add members.
+/// <see cref="DelegatingEtcd"/> is a base class for decorators. Members that later releases add throw by default.
 /// </summary>
 [JsonConverter(typeof(LiveHandleConverter<IEtcd>))]
 public interface IEtcd
@@ -78,4 +78,25 @@ public interface IEtcd
 
     /// <inheritdoc cref="Etcd.RemoveMemberAsync"/>
     Task<bool> RemoveMemberAsync(string member, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="Etcd.PutExpiringAsync"/>
+    Task<LeaseId> PutExpiringAsync(
+        Bytes key, Bytes value, TimeSpan timeToLive, CancellationToken cancellationToken = default)
+        => throw Missing(nameof(PutExpiringAsync));
+
+    /// <inheritdoc cref="Etcd.TimeToLiveAsync"/>
+    Task<TimeSpan?> TimeToLiveAsync(LeaseId lease, CancellationToken cancellationToken = default)
+        => throw Missing(nameof(TimeToLiveAsync));
+
+    /// <inheritdoc cref="Etcd.RevokeLeaseAsync"/>
+    Task RevokeLeaseAsync(LeaseId lease, CancellationToken cancellationToken = default)
+        => throw Missing(nameof(RevokeLeaseAsync));
+
+    /// <inheritdoc cref="Etcd.TryLockAsync"/>
+    Task<IEtcdHeldKey?> TryLockAsync(
+        Bytes name, TimeSpan? timeToLive = null, CancellationToken cancellationToken = default)
+        => throw Missing(nameof(TryLockAsync));
+
+    private NotSupportedException Missing(string member)
+        => new($"{GetType().Name} lacks {member}; implement it, or derive from {nameof(DelegatingEtcd)}");
 }

@@ -27,6 +27,9 @@ public abstract class ContractStore : IAsyncLifetime
     /// <summary>Ends every watch stream, and returns when requests succeed again.</summary>
     public abstract Task InterruptAsync();
 
+    /// <summary>Restarts the node or the server on its data, and returns when requests succeed again.</summary>
+    public abstract Task RestartAsync();
+
     private protected abstract Task<Instance> StartAsync();
 
     public sealed class Embedded : ContractStore, IDisposable
@@ -45,6 +48,8 @@ public abstract class ContractStore : IAsyncLifetime
             await Poll.UntilAsync("the end of the node", Application.WaitTimeout, () => Task.FromResult(Instance.Etcd.Node.IsFaulted));
             await Instance.Etcd.RestartAsync().WaitAsync(Application.WaitTimeout);
         }
+
+        public override Task RestartAsync() => Instance.Etcd.RestartAsync().WaitAsync(Application.WaitTimeout);
 
         public void Dispose() => _data.Dispose();
 
@@ -78,6 +83,12 @@ public abstract class ContractStore : IAsyncLifetime
             _proxy!.Cut();
             _proxy.Heal();
             return Instance.Etcd.GetAsync("any");
+        }
+
+        public override async Task RestartAsync()
+        {
+            await Server.RestartAsync();
+            await Instance.Etcd.GetAsync("any");
         }
 
         public override async Task DisposeAsync()

@@ -13,6 +13,7 @@ using Xunit;
 namespace ActorEtcd.Specs.Host.Member.Api;
 
 /// <summary>The store as applications use it, whatever the back end. Each spec begins without keys.</summary>
+/// <remarks>In a long run, each also begins after a compaction and a restart.</remarks>
 public abstract partial class EtcdContract(ContractStore store) : IAsyncLifetime
 {
     private Etcd Etcd => store.Instance.Etcd;
@@ -372,7 +373,14 @@ public abstract partial class EtcdContract(ContractStore store) : IAsyncLifetime
         }
     }
 
-    public Task InitializeAsync() => Etcd.DeleteRangeAsync(EtcdRange.All);
+    public async Task InitializeAsync()
+    {
+        await Etcd.DeleteRangeAsync(EtcdRange.All);
+        if (SpecEnvironment.Length(brief: 0, full: 1) > 0)
+        {
+            await CompactAndRestartAsync();
+        }
+    }
 
     public Task DisposeAsync() => Task.CompletedTask;
 

@@ -1,0 +1,92 @@
+using System.Text.Json;
+using ActorEtcd.Client;
+using ActorEtcd.Specs.Host.Member.Embedding;
+using ActorEtcd.Specs.Host.Member.Hosting;
+using ActorEtcd.Specs.Support;
+using Xunit;
+
+namespace ActorEtcd.Specs.Host.Member.Api;
+
+// Try-locks, expiring keys and JSON values, and all kinds of state across a restart.
+public abstract partial class EtcdContract
+{
+    private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
+
+    [Fact]
+    public async Task Try_lock_has_one_winner_and_leaves_no_waiter()
+    {
+        var attempts = await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => Etcd.TryLockAsync("job", Hour)));
+        var winner = Assert.Single(attempts.OfType<EtcdHeldKey>());
+        Assert.Equal(winner.FencingRevision, Assert.Single(await Etcd.GetPrefixAsync("job/")).CreateRevision);
+
+        var waiting = Etcd.LockAsync("job", Hour);
+        await Etcd.DeleteAsync(winner.Key);
+        await TestHosts.UntilAsync("the loss", () => !winner.IsHeld);
+        await using var next = await waiting;
+        Assert.Null(await Etcd.TryLockAsync("job", Hour));
+    }
+
+    [Fact]
+    public async Task Expiring_key_goes_by_itself_or_with_its_lease()
+    {
+        var lease = await Etcd.PutExpiringAsync("long", "1", Hour);
+        Assert.InRange((await Etcd.TimeToLiveAsync(lease))!.Value, Hour / 2, Hour);
+        await Etcd.RevokeLeaseAsync(lease);
+        await Etcd.RevokeLeaseAsync(lease);
+        Assert.Null(await Etcd.GetAsync("long"));
+        Assert.Null(await Etcd.TimeToLiveAsync(lease));
+        Assert.Null(await Etcd.TimeToLiveAsync(LeaseId.None));
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => Etcd.PutExpiringAsync("a", "1", TimeSpan.Zero));
+
+        var deletions = Etcd.WatchAsync("short").Where(static change => change.IsDelete);
+        await Poll.UntilAsync("the put", Application.WaitTimeout, async () =>
+            !(await Etcd.PutExpiringAsync("short", "1", TimeSpan.FromSeconds(1))).IsNone);
+        await deletions.NextAsync();
+    }
+
+    [Fact]
+    public async Task Concurrent_updates_of_a_json_value_all_count_and_keep_its_lease()
+    {
+        await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => Etcd.UpdateAsync<int>("count", static n => n + 1)));
+        Assert.Equal(8, await Etcd.GetJsonAsync<int>("count"));
+        Assert.Null(await Etcd.GetJsonAsync<int?>("missing"));
+
+        var lease = await Etcd.PutExpiringAsync("list", "\uFEFF[\"é\"]", Hour);
+        Assert.Equal(["é", "b"], await Etcd.UpdateAsync<string[]>("list", static list => [.. list!, "b"]));
+        Assert.Equal(lease, (await Etcd.GetAsync("list"))!.Lease);
+
+        await Etcd.PutJsonAsync("text", "a");
+        await Assert.ThrowsAsync<JsonException>(() => Etcd.UpdateAsync<int>("text", static n => n + 1));
+        Assert.Equal("\"a\"", await Etcd.GetAsync("text"));
+    }
+
+    [Fact]
+    public async Task Keys_leases_locks_and_observers_outlast_a_compaction_and_a_restart()
+    {
+        var lease = await Etcd.PutExpiringAsync("a", "1", Hour);
+        var entry = (await Etcd.GetAsync("a"))!;
+        await using var first = await Etcd.CampaignAsync("job", "first", Hour);
+        var joins = Etcd.WatchAsync(EtcdRange.Prefix("job/"));
+        var waiting = Etcd.CampaignAsync("job", "second", Hour);
+        await joins.NextAsync();
+        await using var leaders = Etcd.LeadersAsync("job").GetAsyncEnumerator();
+        Assert.Equal("first", await NextAsync(leaders));
+
+        await CompactAndRestartAsync();
+
+        Assert.Equal(entry, await Etcd.GetAsync("a"));
+        await RefusedAsync(EtcdError.Compacted, () => Etcd.RangeAsync("a", revision: entry.ModRevision));
+        Assert.NotNull(await Etcd.TimeToLiveAsync(lease));
+        Assert.True(first.IsHeld && !waiting.IsCompleted);
+        await first.DisposeAsync();
+        await using var second = await waiting.WaitAsync(Application.WaitTimeout);
+        Assert.Equal("second", await NextAsync(leaders));
+    }
+
+    private async Task CompactAndRestartAsync()
+    {
+        await store.CompactAsync(await Etcd.PutAsync("compacted", "1"));
+        await Etcd.DeleteAsync("compacted");
+        await store.RestartAsync();
+    }
+}
