@@ -59,13 +59,14 @@ public sealed partial class EtcdCluster
         }
     }
 
-    /// <summary>Removes all link and disk faults. Killed members stay down until they are restarted.</summary>
+    /// <summary>Ends all link faults, disk faults and pauses. Killed members stay down until they are restarted.</summary>
     public void Heal()
     {
         _links.Heal();
-        foreach (var member in Members)
+        foreach (var member in Instances)
         {
             member.HealDisk();
+            member.Resume();
         }
     }
 

@@ -25,6 +25,7 @@ public sealed class EtcdClusterOptions
     public int Seed { get; init; } = 1;
 
     /// <summary>Adds the application's services and configuration sources, each time that an instance starts.</summary>
+    /// <remarks>It may call <c>AddEtcd</c> with options or <c>AddAkka</c>: the store is moved into the cluster.</remarks>
     public Action<IHostApplicationBuilder, EtcdMember>? ConfigureHost { get; init; }
 
     /// <summary>Adds the application's actors, each time that an instance starts; without <c>WithEtcd</c>, which the cluster adds itself.</summary>

@@ -1,10 +1,9 @@
+using System.Collections.Concurrent;
 using System.Net.Sockets;
 using ActorEtcd.Client;
 using ActorEtcd.Host.Member.Embedding;
 using Akka.Actor;
 using Akka.Actor.Setup;
-using Akka.Configuration;
-using Akka.Hosting;
 using Microsoft.Extensions.Hosting;
 
 namespace ActorEtcd.TestKit;
@@ -15,31 +14,6 @@ namespace ActorEtcd.TestKit;
 /// </summary>
 public sealed class EtcdMember
 {
-    private const string SystemName = "test";
-
-    /// <summary>
-    /// Defaults that the application can override: no logging, which would be full of lost connections, and fast reconnects.
-    /// </summary>
-    private static readonly Config Defaults = ConfigurationFactory.ParseString("""
-        akka {
-          loglevel = OFF
-          stdout-loglevel = OFF
-          log-dead-letters = off
-          remote.retry-gate-closed-for = 200ms
-        }
-        """);
-
-    /// <summary>A killed member must not transfer leadership.</summary>
-    private static readonly Config Own = ConfigurationFactory.ParseString($$"""
-        akka {
-          coordinated-shutdown.run-by-actor-system-terminate = off
-          remote {
-            etcd.applied-adapters = [{{LinkAdapter.Name}}]
-            adapters.{{LinkAdapter.Name}} = "{{typeof(LinkAdapter).FullName}},{{typeof(LinkAdapter).Assembly.GetName().Name}}"
-          }
-        }
-        """);
-
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(50);
 
     /// <summary>Null for a client-only instance.</summary>
@@ -48,6 +22,7 @@ public sealed class EtcdMember
     private readonly MemberLinks _links;
     private readonly MemberDisk _disk = new();
     private readonly EtcdClusterOptions _cluster;
+    private readonly ConcurrentQueue<EtcdExit> _exits = [];
     private MemberHost? _host;
     private int _copies;
     private volatile bool _hasEnded;
@@ -74,10 +49,13 @@ public sealed class EtcdMember
     public string DataDirectory => _node?.DataDirectory ?? throw NoDisk();
 
     /// <summary>
-    /// Whether the instance is running, even if it is partitioned or its disk is faulty. False once it is killed or its actor system has
-    /// terminated, for example because the split brain resolver downed it.
+    /// Whether the instance is running, even if it is paused, partitioned or its disk is faulty. False once it is killed
+    /// or stopped, or has stopped by itself; see <see cref="Exits"/>.
     /// </summary>
-    public bool IsRunning => _host is { System.WhenTerminated.IsCompleted: false };
+    public bool IsRunning => _host is { IsRunning: true };
+
+    /// <summary>Each time that the instance stopped by itself, as its process would have, oldest first.</summary>
+    public IReadOnlyList<EtcdExit> Exits => [.. _exits];
 
     /// <summary>The member's actor system, which is new after each restart.</summary>
     /// <exception cref="InvalidOperationException">The member is not running.</exception>
@@ -89,7 +67,7 @@ public sealed class EtcdMember
 
     /// <summary>The store, accessed through this member.</summary>
     /// <exception cref="InvalidOperationException">The member is not running.</exception>
-    public Etcd Etcd => Etcd.Get(System);
+    public Etcd Etcd => Running.Etcd;
 
     /// <summary>The member's position in order of creation, from 1.</summary>
     internal int Number { get; }
@@ -99,8 +77,8 @@ public sealed class EtcdMember
     /// <summary>Opens the endpoints of a client-only instance for one run.</summary>
     internal Func<ClientRelay[]> OpenRelays { get; init; } = static () => [];
 
-    internal EtcdNode? Node => _host is { System: { WhenTerminated.IsCompleted: false } system }
-        && Etcd.Get(system).Node is { IsCompletedSuccessfully: true, Result: var node } ? node : null;
+    internal EtcdNode? Node
+        => _host is { IsRunning: true, Etcd.Node: { IsCompletedSuccessfully: true, Result: var node } } ? node : null;
 
     private MemberHost Running => _host ?? throw new InvalidOperationException($"{Name} was killed; start it again first");
 
@@ -115,9 +93,34 @@ public sealed class EtcdMember
         if (Interlocked.Exchange(ref _host, null) is { } host)
         {
             _links.Silence(Id, isSilent: true);
+            _links.Pause(Id, isPaused: false);
             await host.KillAsync().ConfigureAwait(false);
         }
     }
+
+    /// <summary>
+    /// Stops the instance gracefully, like SIGTERM: its hosted services stop, it leaves its Akka cluster, and its node
+    /// transfers leadership. Does nothing if it is not running.
+    /// </summary>
+    /// <exception cref="TimeoutException">It does not stop within <see cref="EtcdCluster.OperationTimeout"/>.</exception>
+    public async Task StopAsync(CancellationToken cancellationToken = default)
+    {
+        if (_host is { } host)
+        {
+            Resume();
+            await host.StopAsync().WaitAsync(EtcdCluster.OperationTimeout, cancellationToken).ConfigureAwait(false);
+            await KillAsync().ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>
+    /// Freezes the instance's actors, node and links until <see cref="Resume"/>, like a suspended process. Code outside
+    /// actors, such as a hosted service, keeps running. Does nothing if the instance is not running.
+    /// </summary>
+    public void Pause() => SetPaused(IsRunning);
+
+    /// <summary>Ends a <see cref="Pause"/>, as <see cref="EtcdCluster.Heal"/> does too.</summary>
+    public void Resume() => SetPaused(false);
 
     /// <summary>Kills the member if it runs, starts it on its existing data, and waits until it serves.</summary>
     /// <exception cref="TimeoutException">
@@ -144,24 +147,17 @@ public sealed class EtcdMember
 
         await KillAsync().ConfigureAwait(false);
         var relays = OpenRelays();
-        var starting = new CancellationTokenSource();
-        var created = new TaskCompletionSource<ActorSystem>(TaskCreationOptions.RunContinuationsAsynchronously);
         IHost? host = null;
         try
         {
-            host = Build(relays, created);
+            host = Build(relays);
             _links.Silence(Id, isSilent: false);
-
-            // The application's start-up may block its thread until the store serves.
-            var started = Task.Run(() => host.StartAsync(starting.Token), CancellationToken.None);
-            await Task.WhenAny(created.Task, started).Unwrap().WaitAsync(EtcdCluster.OperationTimeout, cancellationToken).ConfigureAwait(false);
-            _host = new MemberHost(host, await created.Task.ConfigureAwait(false), started, starting, relays);
+            _host = await Task.Run(() => new MemberHost(host, relays, _exits.Enqueue), cancellationToken)
+                .ConfigureAwait(false);
         }
         catch
         {
             Array.ForEach(relays, static relay => relay.Dispose());
-            await starting.CancelAsync().ConfigureAwait(false);
-            starting.Dispose();
             host?.Dispose();
             throw;
         }
@@ -178,7 +174,7 @@ public sealed class EtcdMember
         try
         {
             await host.Started.WaitAsync(deadline.Token).ConfigureAwait(false);
-            var etcd = Etcd.Get(host.System);
+            var etcd = host.Etcd;
             await (IsClientOnly ? ReachAsync(etcd, deadline.Token) : etcd.Node.WaitAsync(deadline.Token)).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (deadline.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
@@ -265,36 +261,23 @@ public sealed class EtcdMember
 
     private InvalidOperationException NoDisk() => new($"{Name} is client-only and has no disk; choose one of {nameof(EtcdCluster.Members)}");
 
-    private IHost Build(ClientRelay[] relays, TaskCompletionSource<ActorSystem> created)
+    private void SetPaused(bool isPaused)
     {
-        var builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
-        builder.Services.AddAkka(SystemName, akka =>
-        {
-            akka.WithActors((system, _) => created.SetResult(system));
-            Configure(akka, relays);
-        });
-        _cluster.ConfigureHost?.Invoke(builder, this);
-        return builder.Build();
+        _links.Pause(Id, isPaused);
+        _host?.Pause(isPaused);
     }
 
-    private void Configure(AkkaConfigurationBuilder akka, ClientRelay[] relays)
+    private IHost Build(ClientRelay[] relays)
     {
         var links = new MemberLinksSetup(Id, _links);
-        akka.AddSetup(links);
-        akka.AddSetup(new EmbeddedNodeSetup
+        var node = new EmbeddedNodeSetup
         {
             Files = _disk,
             Wire = (other, connection) => new LinkStream((NetworkStream)connection, _links, other, Id),
             RandomSeed = _random.Next(),
             SystemSetup = ActorSystemSetup.Create(links),
-        });
-        _cluster.ConfigureAkka?.Invoke(akka, this);
-        if (_cluster.IncludeRemoting)
-        {
-            RemotingAdapter.AddTo(akka);
-        }
-
-        akka.AddHocon(Defaults, HoconAddMode.Append).AddHocon(Own, HoconAddMode.Prepend)
-            .WithEtcd(_node ?? new EtcdOptions { Endpoints = string.Join(',', relays.Select(static relay => relay.Url)) });
+        };
+        var store = _node ?? new EtcdOptions { Endpoints = string.Join(',', relays.Select(static relay => relay.Url)) };
+        return new InstanceBuilder(this, _cluster, store, node, links).Build();
     }
 }

@@ -1,26 +1,171 @@
+using System.Diagnostics.CodeAnalysis;
+using ActorEtcd.Client;
+using ActorEtcd.Host.Member.Hosting;
 using ActorEtcd.Persistence.Embedding;
 using Akka.Actor;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
 namespace ActorEtcd.TestKit;
 
-/// <summary>One run of an instance's application, from its start until it is killed: what a process is in production.</summary>
-/// <param name="Host">The application.</param>
-/// <param name="System">Its actor system.</param>
-/// <param name="Started">Completes when its hosted services have started, which may take a quorum.</param>
-/// <param name="Starting">Cancels that start.</param>
-/// <param name="Relays">The connections of a client-only instance; empty for a member.</param>
-internal sealed record MemberHost(IHost Host, ActorSystem System, Task Started, CancellationTokenSource Starting, ClientRelay[] Relays)
+/// <summary>One run of an instance's application, from its start to its end: what a process is in production.</summary>
+[SuppressMessage("Reliability", "CA1001", Justification = "A cancellation source without a timer holds no resources.")]
+internal sealed class MemberHost
 {
-    public async Task KillAsync()
+    private readonly CancellationTokenSource _starting = new();
+    private readonly TaskCompletionSource _stopping = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _killed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ClientRelay[] _relays;
+    private readonly Action<EtcdExit> _exited;
+    private readonly ActorSystem _store;
+    private readonly EmbeddedMember? _node;
+    private readonly Task _running;
+    private readonly CrashLog _crashes;
+    private readonly Lock _gate = new();
+    private bool _isPaused;
+
+    /// <summary>Creates the actor systems, and starts the host in the background.</summary>
+    /// <param name="relays">The connections of a client-only instance; empty for a member.</param>
+    /// <param name="exited">Called if the application stops by itself.</param>
+    public MemberHost(IHost host, ClientRelay[] relays, Action<EtcdExit> exited)
     {
-        Array.ForEach(Relays, static relay => relay.Dispose());
+        (Host, _relays, _exited) = (host, relays, exited);
+        _crashes = host.Services.GetRequiredService<CrashLog>();
+        var plain = host.Services.GetService<EtcdService>();
+        if (plain is not null)
+        {
+            EtcdService.RefuseSecondStore(host.Services);
+        }
+
+        System = host.Services.GetService<ActorSystem>() ?? plain!.System;
+        _store = plain?.System ?? System;
+        Etcd = Etcd.Get(_store);
+        _node = relays.Length == 0 ? EmbeddedMember.Get(_store) : null;
+        host.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping.Register(() => End(Diagnose));
+
+        // The application's start-up may block its thread until the store serves.
+        Started = Task.Run(StartAsync).Observed();
+        _running = RunAsync();
+    }
+
+    public IHost Host { get; }
+
+    public ActorSystem System { get; }
+
+    public Etcd Etcd { get; }
+
+    /// <summary>Completes when the hosted services have started, which may take a quorum.</summary>
+    public Task Started { get; }
+
+    public bool IsRunning
+    {
+        get
+        {
+            // The host hears of it a moment later. While it starts, its failure is the better reason.
+            if (System.WhenTerminated.IsCompleted && Started.IsCompleted)
+            {
+                End(Diagnose);
+            }
+
+            return !(_stopping.Task.IsCompleted && System.WhenTerminated.IsCompleted);
+        }
+    }
+
+    public Task StopAsync()
+    {
+        End(why: null);
+        return _running;
+    }
+
+    public Task KillAsync()
+    {
+        _killed.TrySetResult();
+        return StopAsync();
+    }
+
+    /// <summary>Suspends or resumes every actor of the application and of its node.</summary>
+    public void Pause(bool isPaused)
+    {
+        lock (_gate)
+        {
+            var systems = isPaused == _isPaused ? [] : new[] { System, _store, _node?.System }.Distinct();
+            _isPaused = isPaused;
+            foreach (var system in systems.OfType<ExtendedActorSystem>())
+            {
+                Action<IInternalActorRef> change = isPaused ? actor => actor.Suspend() : actor => actor.Resume();
+                change(system.Guardian);
+                change(system.SystemGuardian);
+            }
+        }
+    }
+
+    private async Task StartAsync()
+    {
+        try
+        {
+            await Host.StartAsync(_starting.Token).ConfigureAwait(false);
+        }
+        catch (Exception failure)
+        {
+            End(() => new EtcdExit("the host failed to start", failure));
+            throw;
+        }
+    }
+
+    private void End(Func<EtcdExit>? why)
+    {
+        lock (_gate)
+        {
+            if (why is not null && !_stopping.Task.IsCompleted)
+            {
+                _exited(why());
+            }
+
+            _stopping.TrySetResult();
+        }
+    }
+
+    private EtcdExit Diagnose()
+    {
+        // Libraries such as Serilog replace the logger factory, and with it the providers.
+        if ((_crashes.Failure ?? FaultOfService()) is { } failure)
+        {
+            return new EtcdExit("a hosted service failed", failure);
+        }
+
+        if (!System.WhenTerminated.IsCompleted)
+        {
+            return new EtcdExit("the application stopped its host", Exception: null);
+        }
+
+        var reason = CoordinatedShutdown.Get(System).ShutdownReason?.GetType().Name ?? nameof(System.Terminate);
+        return new EtcdExit(
+            $"the actor system terminated: {reason}", Etcd.Node.Exception?.InnerException as NodeFailedException);
+    }
+
+    private Exception? FaultOfService() => System.WhenTerminated.IsCompleted
+        ? null
+        : Host.Services.GetServices<IHostedService>().OfType<BackgroundService>()
+            .Select(static service => service.ExecuteTask?.Exception?.InnerException)
+            .FirstOrDefault(static failure => failure is not null);
+
+    private async Task RunAsync()
+    {
+        await _stopping.Task.ConfigureAwait(false);
+        if (!_killed.Task.IsCompleted && Started.IsCompletedSuccessfully)
+        {
+            await Task.WhenAny(Task.Run(() => Host.StopAsync()).Observed(), _killed.Task).ConfigureAwait(false);
+        }
+
+        Array.ForEach(_relays, static relay => relay.Dispose());
+        Pause(isPaused: false);
 
         // The node would otherwise serve the application's actors while they stop.
-        var node = Relays.Length == 0 ? EmbeddedMember.Get(System).StopAsync(isGraceful: false) : Task.CompletedTask;
+        var node = _node?.StopAsync(isGraceful: false) ?? Task.CompletedTask;
         await Task.WhenAll(node, System.Terminate()).ConfigureAwait(false);
-        await Starting.CancelAsync().ConfigureAwait(false);
-        Starting.Dispose();
+        await _starting.CancelAsync().ConfigureAwait(false);
         Host.Dispose();
+        RemotingCaches.Clear(System);
+        RemotingCaches.Clear(_node?.System);
     }
 }

@@ -11,6 +11,7 @@ internal sealed class MemberLinks(int seed)
     private readonly Random _random = new(seed);
     private readonly Dictionary<(MemberId From, MemberId To), MemberLink> _links = [];
     private readonly HashSet<MemberId> _silent = [];
+    private readonly HashSet<MemberId> _paused = [];
     private readonly HashSet<ILinkConnection> _connections = new(ReferenceEqualityComparer.Instance);
     private TaskCompletionSource _changed = NewSource();
 
@@ -35,7 +36,7 @@ internal sealed class MemberLinks(int seed)
         lock (_gate)
         {
             var link = _links.GetValueOrDefault((from, to));
-            return link.IsCut || _silent.Contains(from) || _silent.Contains(to) ? null : link.Delay;
+            return IsCut(from, to) || _silent.Contains(from) || _silent.Contains(to) ? null : link.Delay;
         }
     }
 
@@ -56,7 +57,7 @@ internal sealed class MemberLinks(int seed)
     {
         lock (_gate)
         {
-            return _links.GetValueOrDefault((from, to)).IsCut;
+            return _links.GetValueOrDefault((from, to)).IsCut || _paused.Contains(from) || _paused.Contains(to);
         }
     }
 
@@ -84,6 +85,10 @@ internal sealed class MemberLinks(int seed)
     /// <summary>A killed member neither sends nor receives.</summary>
     public void Silence(MemberId member, bool isSilent)
         => Change(() => _ = isSilent ? _silent.Add(member) : _silent.Remove(member));
+
+    /// <summary>The links of a paused instance hold back their traffic.</summary>
+    public void Pause(MemberId member, bool isPaused)
+        => Change(() => _ = isPaused ? _paused.Add(member) : _paused.Remove(member));
 
     public void Heal() => Change(_links.Clear);
 

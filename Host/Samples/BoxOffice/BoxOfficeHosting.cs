@@ -67,7 +67,13 @@ public static class BoxOfficeHosting
                 "shows",
                 static (_, _, services) => show => services.Props<Show>(show),
                 HashCodeMessageExtractor.Create(maxNumberOfShards: 50, static message => (message as IShowCommand)?.Show),
-                new ShardOptions { StateStoreMode = StateStoreMode.DData })
+                new ShardOptions
+                {
+                    // Without the lease, a partitioned instance would run its shows until it has downed itself.
+                    StateStoreMode = StateStoreMode.DData,
+                    LeaseImplementation = lease,
+                    LeaseRetryInterval = lease.RetryInterval,
+                })
             .WithSingleton<Reporter>(
                 Reporter.Name,
                 (_, _, services) => services.Props<Reporter>(name),

@@ -47,10 +47,12 @@ public class BoxOfficeTest
         await office.UntilAsync("every instance to see it", () => cluster.Instances.All(static instance =>
             instance.Services.GetRequiredService<IOptionsMonitor<BoxOfficeOptions>>().CurrentValue.Price == NewPrice));
 
-        for (var round = 0; round < randomFaults; round++)
+        await cluster.RunFaultsAsync(new EtcdFaultSchedule
         {
-            await InjectRandomFaultAsync();
-        }
+            Rounds = randomFaults,
+            DuringFault = office.FailOverUnaidedAsync,
+            AfterFault = office.HealAsync,
+        });
 
         await office.UntilAsync("a sale at the new price", () => customers.Tickets.Any(static ticket => ticket.Price == NewPrice));
         var tickets = customers.FinishAsync();
@@ -64,24 +66,11 @@ public class BoxOfficeTest
         }
 
         var last = await office.NextReportAsync();
+        Assert.True(office.HasSeenShows, "the check for duplicate shows has found shows");
         AssertNothingIsLost(await tickets, last);
         AssertReportersTookTurns(await office.ReportsUntilAsync(last));
 
         EtcdMember Pick(IReadOnlyList<EtcdMember> instances) => instances[cluster.Random.Next(instances.Count)];
-
-        async Task InjectRandomFaultAsync()
-        {
-            EtcdMember[] victims = cluster.Random.Next(2) == 0 ? [Pick(cluster.Instances)] : [Pick(cluster.Members), Pick(cluster.Clients)];
-            switch (cluster.Random.Next(3))
-            {
-                case 0: cluster.Partition(victims); break;
-                case 1: await Task.WhenAll(victims.Select(static victim => victim.KillAsync())); break;
-                default: await Task.WhenAll(victims.Select(static victim => victim.IsClientOnly ? victim.KillAsync() : victim.WipeAsync())); break;
-            }
-
-            await office.FailOverAsync(victims);
-            await office.HealAsync();
-        }
     }
 
     private static void AssertNothingIsLost(Ticket[] acknowledged, Report report)

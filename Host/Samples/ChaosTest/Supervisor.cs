@@ -3,13 +3,16 @@ using System.Text.Json;
 using ActorEtcd.Client;
 using ActorEtcd.Samples.BoxOffice;
 using ActorEtcd.TestKit;
+using Akka.Actor;
 using Akka.Cluster;
+using Akka.Cluster.Sharding;
+using Akka.Hosting;
 using Xunit;
 
 namespace ActorEtcd.Samples.ChaosTest;
 
 /// <summary>
-/// Waits for the application. Meanwhile it checks that at most one instance holds the singleton's lease, and restarts downed instances as
+/// Waits for the application. Meanwhile it checks that no show and no singleton runs twice, and restarts downed instances as
 /// an orchestrator would: on a busy machine the failure detector may down a healthy one.
 /// </summary>
 internal sealed class Supervisor(EtcdCluster cluster)
@@ -21,6 +24,10 @@ internal sealed class Supervisor(EtcdCluster cluster)
     /// <summary>The instances that the current fault has hit; they are left alone.</summary>
     private EtcdMember[] _victims = [];
 
+    private Task _checkingShows = Task.CompletedTask;
+
+    public bool HasSeenShows { get; private set; }
+
     private IEnumerable<EtcdMember> Others => cluster.Instances.Except(_victims);
 
     /// <summary>Waits until the other instances have taken over the singleton and all shows.</summary>
@@ -30,6 +37,16 @@ internal sealed class Supervisor(EtcdCluster cluster)
 
         // If the failure detector has downed the others too, they form a new Akka cluster only together with the victims.
         await NextReportAsync(giveUp: () => !Others.Any(static instance => CountUp(instance) > 0));
+    }
+
+    /// <summary>The same, and none of the other instances may need a restart for it.</summary>
+    public async Task FailOverUnaidedAsync(EtcdMember[] victims)
+    {
+        var exits = cluster.Instances.Except(victims).Select(static instance => (instance.Name, instance.Exits.Count));
+        var before = exits.ToList();
+        await FailOverAsync(victims);
+        Assert.All(Others, static instance => Assert.NotEqual(0, CountUp(instance)));
+        Assert.Equal(before, exits);
     }
 
     /// <summary>Ends the fault, and waits until the victims are back in the Akka cluster and in the store.</summary>
@@ -76,6 +93,12 @@ internal sealed class Supervisor(EtcdCluster cluster)
         while (waited.Elapsed < Timeout)
         {
             AssertAtMostOneLeaseHolder();
+            if (_checkingShows.IsCompleted)
+            {
+                await _checkingShows;
+                _checkingShows = AssertNoShowRunsTwiceAsync();
+            }
+
             foreach (var instance in Others)
             {
                 await instance.StartAsync();
@@ -125,6 +148,32 @@ internal sealed class Supervisor(EtcdCluster cluster)
             return read?.Version >= before + 2 && (report = read) is not null;
         });
         return report;
+    }
+
+    private static async Task<IEnumerable<(string Show, string Instance)>> ShowsAtAsync(EtcdMember instance)
+    {
+        try
+        {
+            var state = await ActorRegistry.For(instance.System).Get<Show>()
+                .Ask<CurrentShardRegionState>(GetShardRegionState.Instance, 10 * Pause);
+            return state.Shards.SelectMany(static shard => shard.EntityIds, (_, show) => (show, instance.Name));
+        }
+        catch (Exception)
+        {
+            // The instance is down, paused or starting.
+            return [];
+        }
+    }
+
+    // A show that only moves is not seen at both instances in both passes.
+    private async Task AssertNoShowRunsTwiceAsync()
+    {
+        var running = (await PassAsync()).Intersect(await PassAsync()).ToList();
+        HasSeenShows |= running.Count > 0;
+        Assert.All(running.GroupBy(static found => found.Show), static copies => Assert.Single(copies));
+
+        async Task<IEnumerable<(string Show, string Instance)>> PassAsync()
+            => (await Task.WhenAll(cluster.Instances.Select(ShowsAtAsync))).SelectMany(static shows => shows);
     }
 
     // A token that is seen in both passes was held at the moment between them, however long this thread is paused.

@@ -1,0 +1,20 @@
+namespace ActorEtcd.TestKit;
+
+/// <summary>What <see cref="EtcdCluster.RunFaultsAsync"/> does to an instance.</summary>
+public enum EtcdFault
+{
+    /// <summary>See <see cref="EtcdMember.KillAsync"/>.</summary>
+    Kill,
+
+    /// <summary>See <see cref="EtcdMember.StopAsync"/>.</summary>
+    Stop,
+
+    /// <summary>See <see cref="EtcdMember.Pause"/>.</summary>
+    Pause,
+
+    /// <summary>See <see cref="EtcdCluster.Partition"/>.</summary>
+    Partition,
+
+    /// <summary>See <see cref="EtcdMember.WipeAsync"/>. Only a kill for a client, or below three members.</summary>
+    Wipe,
+}

@@ -1,0 +1,125 @@
+using ActorEtcd.Client;
+using ActorEtcd.Host.Member.Embedding;
+using ActorEtcd.Host.Member.Hosting;
+using Akka.Configuration;
+using Akka.Configuration.Hocon;
+using Akka.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace ActorEtcd.TestKit;
+
+/// <summary>Builds an instance's host, and moves the store that its application configures into the cluster.</summary>
+/// <param name="store">The instance's directory and peers, or its endpoints.</param>
+internal sealed class InstanceBuilder(
+    EtcdMember instance, EtcdClusterOptions cluster, EtcdOptions store, EmbeddedNodeSetup node, MemberLinksSetup links)
+{
+    /// <summary>A killed instance must not leave its Akka cluster.</summary>
+    private const string AbruptEnd = "akka.coordinated-shutdown.run-by-actor-system-terminate = off";
+
+    /// <summary>Clears the settings with which a test would reach the application's real data and servers.</summary>
+    private const string Unplaced = """
+        akka.etcd {
+          data-directory = "", wal-directory = "", endpoints = "", backup.url = "", backup.key-file = ""
+          listen-peer-urls = "", client-urls = "", advertise-client-urls = ""
+          initial-cluster-state = new, force-new-cluster = off
+          remote { ca-file = "", cert-file = "", key-file = "", user = "", password = "", sync-endpoints = off }
+        }
+        """;
+
+    private const string SystemName = "test";
+
+    /// <summary>
+    /// Defaults that the application can override: no logging, which would be full of lost connections, and fast reconnects.
+    /// </summary>
+    private static readonly Config Defaults = ConfigurationFactory.ParseString("""
+        akka {
+          loglevel = OFF
+          stdout-loglevel = OFF
+          log-dead-letters = off
+          remote.retry-gate-closed-for = 200ms
+        }
+        """);
+
+    private static readonly Config FaultyLinks = ConfigurationFactory.ParseString($$"""
+        akka.remote {
+          etcd.applied-adapters = [{{LinkAdapter.Name}}]
+          adapters.{{LinkAdapter.Name}} = "{{typeof(LinkAdapter).FullName}},{{typeof(LinkAdapter).Assembly.GetName().Name}}"
+        }
+        """);
+
+    public IHost Build()
+    {
+        var builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(new());
+        var services = builder.Services;
+        cluster.ConfigureHost?.Invoke(builder, instance);
+        var crashes = new CrashLog();
+        services.AddSingleton(crashes);
+        builder.Logging.AddProvider(crashes).AddFilter<CrashLog>(CrashLog.Category, LogLevel.Critical);
+        var isPlain = services.Any(static service => service.ServiceType == typeof(EtcdService));
+        if (isPlain)
+        {
+            node.Edit = WithoutListenerFlags;
+            var overrides = FaultyLinks.WithFallback(store.ToHocon()).WithFallback(Unplaced);
+            services.AddSingleton(provider => new EtcdService(provider, overrides, node));
+        }
+
+        var own = services.LastOrDefault(static service => service.ServiceType == typeof(AkkaConfigurationBuilder));
+        if (own?.ImplementationFactory is { } create)
+        {
+            services[services.IndexOf(own)] = ServiceDescriptor.Singleton(
+                provider => Configure((AkkaConfigurationBuilder)create(provider), isPlain));
+        }
+        else if (!isPlain || cluster.ConfigureAkka is not null || cluster.IncludeRemoting)
+        {
+            // The actors start before the application's hosted services.
+            var hosted = services.Where(static service => service.ServiceType == typeof(IHostedService)).ToList();
+            services.AddAkka(SystemName, akka => Configure(akka, isPlain));
+            hosted.ForEach(service => services.Remove(service));
+            hosted.ForEach(services.Add);
+        }
+
+        return builder.Build();
+    }
+
+    // They name certificates, and ports that the instances cannot share.
+    private static Config WithoutListenerFlags(Config section)
+    {
+        var kept = new HoconObject();
+        foreach (var (key, value) in section.Root.GetObject().Items)
+        {
+            if (key is not ("security" or "server"))
+            {
+                kept.Items[key] = value;
+            }
+        }
+
+        var root = new HoconValue();
+        root.AppendValue(kept);
+        return new Config(new HoconRoot(root));
+    }
+
+    private AkkaConfigurationBuilder Configure(AkkaConfigurationBuilder akka, bool isPlain)
+    {
+        cluster.ConfigureAkka?.Invoke(akka, instance);
+        if (cluster.IncludeRemoting)
+        {
+            RemotingAdapter.AddTo(akka);
+        }
+
+        akka.AddSetup(links).AddHocon(Defaults, HoconAddMode.Append).AddHocon(AbruptEnd, HoconAddMode.Prepend);
+        if (isPlain)
+        {
+            return akka;
+        }
+
+        if (EtcdHosting.HasStore(akka.Configuration.Value))
+        {
+            node.Edit = WithoutListenerFlags;
+            akka.AddHocon(Unplaced, HoconAddMode.Prepend);
+        }
+
+        return akka.AddSetup(node).AddHocon(FaultyLinks, HoconAddMode.Prepend).WithEtcd(store);
+    }
+}
