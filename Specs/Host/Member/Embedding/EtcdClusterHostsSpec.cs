@@ -127,13 +127,12 @@ public sealed class EtcdClusterHostsSpec
         var first = await RunAndDisposeAsync();
 
         // The stack of a shared thread may refer to the cluster that used it last.
-        for (var later = 0; later < 30 && first.IsAlive; later++)
+        await Poll.UntilAsync("the collection", EtcdCluster.OperationTimeout, async () =>
         {
             await RunAndDisposeAsync();
             GC.Collect();
-        }
-
-        Assert.False(first.IsAlive);
+            return !first.IsAlive;
+        });
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
