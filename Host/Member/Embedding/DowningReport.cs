@@ -15,11 +15,11 @@ namespace ActorEtcd.Host.Member.Embedding;
 internal static class DowningReport
 {
     public const string Resolver = "akka.cluster.split-brain-resolver";
+    public const string Lease = $"{Resolver}.lease-majority.lease-implementation";
+    public const string StableAfter = $"{Resolver}.stable-after";
 
     private const string Strategy = $"{Resolver}.active-strategy";
-    private const string Lease = $"{Resolver}.lease-majority.lease-implementation";
     private const string DownAll = $"{Resolver}.down-all-when-unstable";
-    private const string StableAfter = $"{Resolver}.stable-after";
     private const string Ttl = "heartbeat-timeout";
 
     public static void Log(ActorSystem system)

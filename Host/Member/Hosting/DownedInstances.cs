@@ -17,6 +17,8 @@ namespace ActorEtcd.Host.Member.Hosting;
 /// </remarks>
 internal sealed class DownedInstances : INoSerializationVerificationNeeded
 {
+    private const string LeaseName = $"{DowningReport.Resolver}.lease-majority.lease-name";
+
     private static readonly TimeSpan Retention = TimeSpan.FromDays(1);
 
     private readonly Etcd _etcd;
@@ -30,17 +32,16 @@ internal sealed class DownedInstances : INoSerializationVerificationNeeded
     public DownedInstances(ActorSystem system, TimeProvider time)
     {
         var (config, self) = (system.Settings.Config, Cluster.Get(system).SelfUniqueAddress);
-        var resolver = config.GetConfig(DowningReport.Resolver);
-        var name = resolver.GetString("lease-majority.lease-name")?.Trim() is { Length: > 0 } named
+        var name = config.GetString(LeaseName)?.Trim() is { Length: > 0 } named
             ? named
             : $"{system.Name}-akka-sbr";
-        var path = resolver.GetString("lease-majority.lease-implementation");
+        var path = config.GetString(DowningReport.Lease);
         (_etcd, _time) = (Etcd.Get(system), time);
         _prefix = $"{config.GetString($"{EtcdLeaseOptions.Path}.prefix")}{name}/downed/";
         _resolverLease = LeaseProvider.Get(system).GetLease(name, path, self.Address.HostPort());
 
         // Instances of release 0.3.0 ignore the records, so the lease stays as long as it can do no harm.
-        _holdFor = resolver.GetTimeSpan("stable-after") / 2;
+        _holdFor = config.GetTimeSpan(DowningReport.StableAfter) / 2;
         OwnKey = KeyOf(self);
     }
 

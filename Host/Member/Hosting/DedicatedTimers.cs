@@ -1,4 +1,4 @@
-namespace ActorEtcd.Host.Member.Api;
+namespace ActorEtcd.Host.Member.Hosting;
 
 /// <summary>
 /// One-shot timers that do not use the thread pool, which an application can starve. A thread runs a callback only
