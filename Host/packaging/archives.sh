@@ -4,7 +4,8 @@
 #   Host/packaging/archives.sh OUTPUT_DIRECTORY [linux-x64] [linux-arm64]      # default: both
 #
 # The archive for the other architecture needs its gcc: on Debian, gcc-aarch64-linux-gnu or gcc-x86-64-linux-gnu.
-# The program needs the glibc that it was linked against or a newer one, so build on the oldest system that you support.
+# The program is linked against the glibc of sysroot.sh, which needs micromamba.
+# With PUBLISHED=DIRECTORY, it packs that output of 'dotnet publish' instead, for the one runtime that you name.
 set -euo pipefail
 fail() { echo "archives.sh: $*" >&2; exit 1; }
 
@@ -13,6 +14,8 @@ root=$(cd "$(dirname "$0")/../.." && pwd)
 output=$1
 shift
 (($# > 0)) || set -- linux-x64 linux-arm64
+
+[[ -z ${PUBLISHED:-} || $# = 1 ]] || fail "name the one runtime of $PUBLISHED"
 
 declare -A machines=([linux-x64]=x86_64 [linux-arm64]=aarch64) prefixes
 for runtime; do
@@ -34,13 +37,18 @@ trap 'rm -rf "$work"' EXIT
 for runtime; do
   name=actor-etcd-$version-$runtime
   prefix=${prefixes[$runtime]}
-  echo "Building $name; this takes several minutes"
-  dotnet publish "$root/Host" -c Release -r "$runtime" -o "$work/$runtime" --nologo -v quiet -nodeReuse:false \
-    -p:PublishAot=true -p:RunAnalyzers=false -p:CppCompilerAndLinker="${prefix}gcc" -p:ObjCopyName="${prefix}objcopy" \
-    -p:CustomAfterMicrosoftCommonTargets="$root/Host/packaging/CrossLink.targets"
+  if [ -z "${PUBLISHED:-}" ]; then
+    echo "Building $name; this takes several minutes"
+    sysroot=$("$root/Host/packaging/sysroot.sh" "${machines[$runtime]}")
+    # The up-to-date check ignores the linker's arguments.
+    rm -f "$root"/Host/bin/Release/*/"$runtime"/native/actor-etcd
+    dotnet publish "$root/Host" -c Release -r "$runtime" -o "$work/$runtime" --nologo -v quiet -nodeReuse:false \
+      -p:PublishAot=true -p:RunAnalyzers=false -p:CppCompilerAndLinker="${prefix}gcc" -p:ObjCopyName="${prefix}objcopy" \
+      -p:SysRoot="$sysroot" -p:CustomAfterMicrosoftCommonTargets="$root/Host/packaging/CrossLink.targets"
+  fi
 
   mkdir "$work/$name"
-  cp "$work/$runtime"/{actor-etcd,libsodium.so} "$root"/{LICENSE,README.md,CHANGELOG.md} \
+  cp "${PUBLISHED:-$work/$runtime}"/{actor-etcd,libsodium.so} "$root"/{LICENSE,README.md,CHANGELOG.md} \
     "$root"/Host/packaging/{actor-etcd.service,etcd.conf} "$work/$name"
   for tool in etcd etcdctl etcdutl; do ln -s actor-etcd "$work/$name/$tool"; done
   tar -C "$work" --sort=name --owner=0 --group=0 --numeric-owner --mode=u+w,go-w,a+rX --mtime="@$timestamp" -c "$name" |

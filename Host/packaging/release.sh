@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Builds the NuGet packages, the Helm chart and the archives from a clean clone of HEAD, and smoke-tests them. It uploads nothing.
+# Builds the NuGet packages, the Helm chart, the archives, debs, rpms and images from a clean clone of HEAD, and smoke-tests them.
+# It uploads nothing.
 #
 #   Host/packaging/release.sh OUTPUT_DIRECTORY [linux-x64] [linux-arm64]      # default: both
 #
@@ -17,7 +18,7 @@ shift
 
 # Checked now, because the stages that need these come after minutes of compiling.
 [ -z "$(ls -A "$output" 2> /dev/null)" ] || fail "$output is not an empty directory; name a new one"
-for tool in git dotnet helm gcc curl openssl; do needs "$tool"; done
+for tool in git dotnet helm gcc curl openssl micromamba dpkg-deb rpmbuild umoci; do needs "$tool"; done
 for runtime; do
   case $runtime/$(uname -m) in
     linux-x64/x86_64 | linux-arm64/aarch64) ;;
@@ -56,8 +57,11 @@ dotnet pack ActorEtcd.sln -c Release --no-build --nologo -v quiet -o "$output"
 
 # The native programs are compiled from the same libraries that were packed. They have no symbols to embed sources in.
 stage "the archives"
-BuildProjectReferences=false EmbedAllSources=false Host/packaging/archives.sh "$output" "$@"
-(cd "$output" && sha256sum -- *.tar.gz *.nupkg *.tgz > SHA256SUMS)
+PUBLISHED= BuildProjectReferences=false EmbedAllSources=false Host/packaging/archives.sh "$output" "$@"
+
+stage "the debs, rpms and images"
+for archive in "$output"/*.tar.gz; do Host/packaging/packages.sh "$archive"; done
+(cd "$output" && sha256sum -- *.tar.gz *.deb *.rpm *.oci.tar *.nupkg *.tgz > SHA256SUMS)
 
 stage "the smoke test"
 Specs/Deployment/smoke.sh "$output" || fail "the smoke test failed; repeat it with: Specs/Deployment/smoke.sh $output"

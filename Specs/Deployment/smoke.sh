@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs and uses the files of a release in a temporary directory, with an empty NuGet cache. It does not change them.
 #
-#   Specs/Deployment/smoke.sh DIRECTORY [chart] [archives] [tool] [libraries]      # default: all
+#   Specs/Deployment/smoke.sh DIRECTORY [chart] [archives] [glibc] [tool] [libraries]      # default: all
 set -euo pipefail
 fail() { echo "smoke.sh: $*" >&2; exit 1; }
 
@@ -35,6 +35,18 @@ part_archives() {
   done
 }
 
+part_glibc() {
+  local archive sysroot
+  archive=$release/actor-etcd-$version-linux-$(uname -m | sed 's/x86_64/x64/; s/aarch64/arm64/').tar.gz
+  [ -f "$archive" ] || { echo "skipped: no archive is for this machine"; return; }
+  mkdir oldest
+  tar -xf "$archive" -C oldest --strip-components=1
+  sysroot=$("$here/../../Host/packaging/sysroot.sh" "$(uname -m)")
+  micromamba create -y -q -p "$PWD/ssl" -c conda-forge openssl=1.1.1
+  "$here/three-members.sh" env DOTNET_OPENSSL_VERSION_OVERRIDE=1.1 "$sysroot/lib64/ld-2.17.so" --inhibit-cache \
+    --library-path "$sysroot/lib64:$PWD/ssl/lib" "$PWD/oldest/actor-etcd"
+}
+
 part_tool() {
   dotnet tool install actor-etcd --version "$version" --source "$release" --tool-path tool
   check_version tool/actor-etcd
@@ -59,12 +71,12 @@ part_libraries() {
   timeout --foreground 300 dotnet out/app.dll
 }
 
-[ -f "${1:-}/SHA256SUMS" ] || fail "usage: smoke.sh DIRECTORY [chart] [archives] [tool] [libraries], with the output of release.sh"
+[ -f "${1:-}/SHA256SUMS" ] || fail "usage: smoke.sh DIRECTORY [chart] [archives] [glibc] [tool] [libraries], with the output of release.sh"
 here=$(cd "$(dirname "$0")" && pwd)
 release=$(realpath "$1")
 shift
-(($# > 0)) || set -- chart archives tool libraries
-for part; do declare -F "part_$part" > /dev/null || fail "unknown part '$part'; choose from: chart archives tool libraries"; done
+(($# > 0)) || set -- chart archives glibc tool libraries
+for part; do declare -F "part_$part" > /dev/null || fail "unknown part '$part'; choose from: chart archives glibc tool libraries"; done
 
 (cd "$release" && sha256sum --check --quiet SHA256SUMS)
 version=$(sed -n 's/.* actor-etcd\.\(.*\)\.nupkg$/\1/p' "$release/SHA256SUMS")
