@@ -7,6 +7,7 @@
 #   contract     the application API's contract, with a compaction and a restart before each spec
 #   model        the model of recovery and membership, within larger bounds
 #   deployment   the alert rules, the image's commands and the Helm chart
+#   guest        the packages, the image and the runbooks under systemd and a kubelet, in qemu; needs root
 #   tenants      two Kubernetes API servers under prefix quotas
 #   isolation    a Kubernetes API server while a member is cut off; needs root and nftables
 #   matrix       single faults under etcd's Go client, beside etcd; needs root
@@ -25,6 +26,7 @@ part_specs() { "$root/test.sh" --filter Speed=Slow "$@"; }
 part_contract() { "$root/test.sh" --filter FullyQualifiedName~EtcdContractOf "$@"; }
 part_model() { "$root/Specs/Model/run.sh" long; }
 part_deployment() { "$root/Specs/Deployment/run.sh"; }
+part_guest() { "$root/Specs/Deployment/guest/run.sh"; }
 part_tenants() { "$root/Specs/Benchmarks/tenants.py" --ours "${ACTOR_ETCD_BINARY:-$root/Host/bin/Release/net10.0/actor-etcd}"; }
 part_isolation() { "$root/Specs/Benchmarks/isolation.py" --ours "${ACTOR_ETCD_BINARY:-$root/Host/bin/Release/net10.0/actor-etcd}"; }
 part_arm64() { "$root/Specs/Deployment/arm64.sh"; }
@@ -48,7 +50,7 @@ part_disk-errors() (
   "$root/test.sh" --filter FullyQualifiedName~DiskErrorSpec "$@"
 )
 
-all=(specs contract model deployment tenants isolation matrix arm64 portable disk-errors)
+all=(specs contract model deployment guest tenants isolation matrix arm64 portable disk-errors)
 parts=()
 while [ $# -gt 0 ] && [[ $1 != -* ]]; do
   if ! declare -F "part_$1" >/dev/null; then
