@@ -12,7 +12,9 @@ namespace ActorEtcd.Alarms;
 /// Raises this member's NOSPACE alarm, and clears it once deletes and compaction have freed space.
 /// <code>
 /// QuotaExceeded          proposes the alarm unless it is active or already proposed
-/// Check               below the low-water mark, clears this member's alarm; the leader clears every member's
+/// Check               below the low-water mark, clears this member's alarm; the leader clears every member's.
+///                     Above the memory quota, raises it: the writes may come through members with more memory
+/// LeaseRefused        logged, at a limited rate
 /// LeadershipChanged   recorded
 /// </code>
 /// An alarm that an operator raised while there was space is never cleared automatically. Others are cleared only after some space was
@@ -26,8 +28,9 @@ internal sealed class SpaceAlarmActor : UntypedActor, IWithTimers
     private readonly ReplicatedSource _replicated;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private TimeSpan _quietUntil;
+    private TimeSpan _logsRefusalAt;
     private bool _clears;
-    private long _mostLiveBytes;
+    private long _mostUsedBytes;
     private bool _wasActive;
     private bool _isLeader;
 
@@ -46,6 +49,16 @@ internal sealed class SpaceAlarmActor : UntypedActor, IWithTimers
 
     private long LiveBytes => SpaceUse.LiveBytes(_views.Current, _replicated.V2.State);
 
+    private long MemoryBytes => SpaceUse.MemoryBytes(_views.Current, _replicated);
+
+    private long UsedBytes
+        => SpaceUse.UsedBytes(_views.Current, _replicated, _settings.QuotaBytes, _settings.MemoryQuotaBytes);
+
+    // The alarm does not stop a standby's copying.
+    private bool NeedsMemoryAlarm => MemoryBytes > SpaceUse.WithOvershoot(_settings.MemoryQuotaBytes)
+        && _views.Current.Standby is not { IsActive: true }
+        && !_replicated.Alarms.Any(static alarm => alarm.Alarm == AlarmType.NoSpace);
+
     private AlarmMember Own => new(_settings.Member, AlarmType.NoSpace);
 
     public static Props Props(
@@ -59,14 +72,31 @@ internal sealed class SpaceAlarmActor : UntypedActor, IWithTimers
     {
         switch (message)
         {
-            case QuotaExceeded: Raise(); break;
+            case QuotaExceeded: Raise(SpaceAlarmSettings.CheckInterval); break;
+            case LeaseRefused refused: Log(refused); break;
+            case Check when NeedsMemoryAlarm: Raise(SpaceAlarmSettings.RetryInterval); break;
             case Check: ClearIfThereIsSpace(); break;
             case LeadershipChanged changed: _isLeader = changed.Leader == _settings.Member; break;
             default: Unhandled(message); break;
         }
     }
 
-    private void Raise()
+    private void Log(LeaseRefused refused)
+    {
+        if (Now >= _logsRefusalAt)
+        {
+            _logsRefusalAt = Now + SpaceAlarmSettings.RefusalLogInterval;
+            _log.Warning(
+                "refusing leases: user \"{0}\" has {1} of the {2} leases, and this member has memory for {3}; "
+                + "revoke the leaked ones, or raise the memory limit",
+                refused.User,
+                _replicated.Leases.CountOf(refused.User),
+                _replicated.Leases.Count,
+                refused.Limit);
+        }
+    }
+
+    private void Raise(TimeSpan retryAfter)
     {
         _clears = true;
         if (_replicated.Alarms.Contains(Own) || Now < _quietUntil)
@@ -74,12 +104,24 @@ internal sealed class SpaceAlarmActor : UntypedActor, IWithTimers
             return;
         }
 
-        _mostLiveBytes = LiveBytes;
-        _log.Warning(
-            "database space exceeded: {0} live bytes with a quota of {1}, raising alarm NOSPACE",
-            LiveBytes,
-            _settings.QuotaBytes);
-        Propose(AlarmAction.Activate, _settings.Member);
+        _mostUsedBytes = UsedBytes;
+        if (MemoryBytes >= _settings.MemoryQuotaBytes / 10 * 9)
+        {
+            _log.Warning(
+                "memory quota exceeded: keys, history and leases take {0} of {1} bytes, raising alarm NOSPACE; "
+                + "delete keys and compact, or raise the memory limit",
+                MemoryBytes,
+                _settings.MemoryQuotaBytes);
+        }
+        else
+        {
+            _log.Warning(
+                "database space exceeded: {0} live bytes with a quota of {1}, raising alarm NOSPACE",
+                LiveBytes,
+                _settings.QuotaBytes);
+        }
+
+        Propose(AlarmAction.Activate, _settings.Member, retryAfter);
         _settings.Raised?.Invoke();
     }
 
@@ -90,35 +132,35 @@ internal sealed class SpaceAlarmActor : UntypedActor, IWithTimers
         {
             // An alarm that is proposed but not applied yet does not count as cleared.
             _clears &= !_wasActive;
-            _mostLiveBytes = _wasActive ? 0 : _mostLiveBytes;
+            _mostUsedBytes = _wasActive ? 0 : _mostUsedBytes;
             _wasActive = false;
             return;
         }
 
         _wasActive = true;
-        var live = LiveBytes;
-        _mostLiveBytes = Math.Max(_mostLiveBytes, live);
+        var live = UsedBytes;
+        _mostUsedBytes = Math.Max(_mostUsedBytes, live);
         if (live >= _settings.LowWaterBytes)
         {
             _clears = true;
             return;
         }
 
-        if (!_clears || live == _mostLiveBytes || Now < _quietUntil)
+        if (!_clears || live == _mostUsedBytes || Now < _quietUntil)
         {
             return;
         }
 
         foreach (var alarm in active.Where(alarm => _isLeader || alarm.Member == _settings.Member))
         {
-            _log.Info("database size of {0} bytes is below the quota of {1} again, disarming the NOSPACE alarm of {2}", live, _settings.QuotaBytes, alarm.Member);
-            Propose(AlarmAction.Deactivate, alarm.Member);
+            _log.Info("database size of {0} bytes is below the quota of {1} again, disarming the NOSPACE alarm of {2}", LiveBytes, _settings.QuotaBytes, alarm.Member);
+            Propose(AlarmAction.Deactivate, alarm.Member, SpaceAlarmSettings.RetryInterval);
         }
     }
 
-    private void Propose(AlarmAction action, MemberId member)
+    private void Propose(AlarmAction action, MemberId member, TimeSpan retryAfter)
     {
-        _quietUntil = Now + (action == AlarmAction.Activate ? SpaceAlarmSettings.CheckInterval : SpaceAlarmSettings.RetryInterval);
+        _quietUntil = Now + retryAfter;
         _proposer.Propose(new AlarmRequest(action, member, AlarmType.NoSpace));
     }
 

@@ -10,6 +10,10 @@ internal sealed record SpaceAlarmSettings(MemberId Member, long QuotaBytes)
     /// <summary>Delay before proposing again, in case the proposal was lost in a leader change.</summary>
     public static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(2);
 
+    public static readonly TimeSpan RefusalLogInterval = TimeSpan.FromSeconds(10);
+
+    public long MemoryQuotaBytes { get; init; } = SpaceUse.NoMemoryQuota;
+
     /// <summary>Called on the actor's thread when it proposes the alarm; must not block.</summary>
     public Action? Raised { get; init; }
 

@@ -263,7 +263,7 @@ internal sealed class Applier : ILeaseSet
                 DeleteRangeRequest delete => (WithLeases(_store.DeleteRange(delete)), EtcdError.None),
                 RangeRequest range => (_store.Range(range), EtcdError.None),
                 CompactionRequest compaction => Compact(compaction),
-                LeaseGrantRequest grant => Grant(grant),
+                LeaseGrantRequest grant => Grant(grant, requester),
                 LeaseRevokeRequest revoke => Revoke(revoke, entry.Term),
                 LeaseCheckpointRequest checkpoint => Checkpoint(checkpoint, entry.Term),
                 AlarmRequest alarm => (Alarm(alarm), EtcdError.None),
@@ -322,9 +322,11 @@ internal sealed class Applier : ILeaseSet
         return (new CompactionResult(_store.Revision), EtcdError.None);
     }
 
-    private (OpResult? Result, EtcdError Error) Grant(LeaseGrantRequest grant)
+    private (OpResult? Result, EtcdError Error) Grant(LeaseGrantRequest grant, AuthInfo? requester)
     {
-        var error = _leases.Grant(grant.Id, grant.TtlSeconds);
+        // The stored name, so that a user's leases share one string.
+        var user = requester is null ? null : Auth.FindUser(requester.User)?.Name;
+        var error = _leases.Grant(grant.Id, grant.TtlSeconds, user);
         if (error != EtcdError.None)
         {
             return (null, error);

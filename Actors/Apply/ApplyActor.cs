@@ -27,6 +27,7 @@ namespace ActorEtcd.Apply;
 /// CheckpointNeeded                    makes a checkpoint due, unless the last one is recent enough
 /// CheckpointTaken, CheckpointFailed   completes the checkpoint in progress
 /// ListLeases, ListLeaseKeys           responds from the lease table
+/// CheckLeaseKeys                      responds whether the requester may use the keys of leases
 /// CaptureState                        responds with the view and the other state at the same index
 /// CaptureBase                         responds with the segments and the other state at the same index, for continuous backup
 /// </code>
@@ -125,9 +126,14 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
             case CaptureState capture: Capture(capture.Reply); break;
             case CaptureBase capture: capture.Reply.TryComplete(CapturedBase.Of(_applier, _index, _term)); break;
             case ListLeaseKeys list: list.Reply.TryComplete([.. _applier.Leases.KeysOf(list.Id)]); break;
+            case CheckLeaseKeys check: check.Reply.TryComplete(RefusalOf(check)); break;
             default: Unhandled(message); break;
         }
     }
+
+    private EtcdError RefusalOf(CheckLeaseKeys check) => check.Ids
+        .Select(id => _applier.Auth.CheckAll(check.Requester, _applier.Leases.KeySetOf(id), check.IsWrite))
+        .FirstOrDefault(static error => error != EtcdError.None);
 
     private void Take(ApplyCommitted committed)
     {
@@ -269,7 +275,7 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
         _replicated.Members = _applier.Members;
         _replicated.Alarms = _applier.Alarms;
         _replicated.Versions = _applier.Versions;
-        _replicated.LeaseCount = _applier.Leases.Count;
+        _replicated.Leases = _applier.Leases.Use;
         var v2 = _replicated.V2.State;
         _replicated.V2.State = _applier.V2.State;
         _replicated.AppliedIndex = batch.Index;

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorEtcd.Auth;
 using ActorEtcd.Dispatch;
 using ActorEtcd.Log;
 using Akka.Actor;
@@ -19,6 +20,13 @@ internal sealed record ListLeases(Pending<ImmutableArray<LeaseId>> Reply) : IAwa
 
 /// <summary>To the apply actor: list the keys attached to a lease, in key order.</summary>
 internal sealed record ListLeaseKeys(LeaseId Id, Pending<ImmutableArray<Bytes>> Reply) : IAwaitedRequest
+{
+    public void Fail(EtcdError error) => Reply.TryFail(error);
+}
+
+/// <summary>To the apply actor: check the permission for all keys of the leases.</summary>
+internal sealed record CheckLeaseKeys(
+    ImmutableArray<LeaseId> Ids, AuthInfo? Requester, bool IsWrite, Pending<EtcdError> Reply) : IAwaitedRequest
 {
     public void Fail(EtcdError error) => Reply.TryFail(error);
 }

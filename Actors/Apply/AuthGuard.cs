@@ -17,9 +17,6 @@ internal sealed class AuthGuard
     private readonly AuthInfo? _requester;
     private readonly LeaseTable _leases;
 
-    /// <summary>Leases whose keys were read for this command, so that many puts with one lease read them once.</summary>
-    private HashSet<LeaseId>? _checkedLeases;
-
     private AuthGuard(AuthState auth, AuthInfo? requester, LeaseTable leases)
     {
         _auth = auth;
@@ -93,29 +90,5 @@ internal sealed class AuthGuard
         return EtcdError.None;
     }
 
-    private EtcdError CheckLease(LeaseId lease)
-    {
-        if (lease.IsNone || _auth.CheckAdmin(_requester) == EtcdError.None || !(_checkedLeases ??= []).Add(lease))
-        {
-            return EtcdError.None;
-        }
-
-        // Usually one permission covers all keys of a lease.
-        if (_leases.BoundsOf(lease) is not { } bounds || _auth.CheckWrite(_requester, bounds.Start, bounds.End) == EtcdError.None)
-        {
-            return EtcdError.None;
-        }
-
-        // The error is the same for every refused key, so their order does not matter.
-        foreach (var key in _leases.UnorderedKeysOf(lease))
-        {
-            var error = _auth.CheckWrite(_requester, key, default);
-            if (error != EtcdError.None)
-            {
-                return error;
-            }
-        }
-
-        return EtcdError.None;
-    }
+    private EtcdError CheckLease(LeaseId lease) => _auth.CheckAll(_requester, _leases.KeySetOf(lease), isWrite: true);
 }

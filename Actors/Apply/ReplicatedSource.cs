@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorEtcd.Auth;
+using ActorEtcd.Lease;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
 using ActorEtcd.V2;
@@ -22,7 +23,7 @@ internal sealed class ReplicatedSource(
     private volatile AuthVersion _auth = new(auth ?? AuthState.Initial);
     private volatile ClusterVersions _versions = ClusterVersions.Unknown;
     private long _appliedIndex = appliedIndex;
-    private volatile int _leaseCount;
+    private volatile LeaseUse _leases = new();
 
     public ApplyCounters Counters { get; } = new();
 
@@ -57,10 +58,10 @@ internal sealed class ReplicatedSource(
         internal set => _versions = value;
     }
 
-    public int LeaseCount
+    public LeaseUse Leases
     {
-        get => _leaseCount;
-        internal set => _leaseCount = value;
+        get => _leases;
+        internal set => _leases = value;
     }
 
     public long AppliedIndex

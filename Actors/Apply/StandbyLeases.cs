@@ -29,7 +29,7 @@ internal sealed class StandbyLeases(LeaseTable leases, ImmutableArray<LeaseChang
         }
 
         // The deletes of a lease's keys may still be on their way.
-        foreach (var id in request.Ended.Where(id => leases.Exists(id) && leases.UnorderedKeysOf(id).Count == 0))
+        foreach (var id in request.Ended.Where(id => leases.Exists(id) && leases.KeyCountOf(id) == 0))
         {
             leases.Remove(id);
             changes.Add(new LeaseChange.Removed(id));
@@ -40,7 +40,7 @@ internal sealed class StandbyLeases(LeaseTable leases, ImmutableArray<LeaseChang
     public void Move(Bytes key, LeaseId from, LeaseId to)
     {
         leases.Detach(from, key);
-        if (_placeholders.Contains(from) && leases.UnorderedKeysOf(from).Count == 0)
+        if (_placeholders.Contains(from) && leases.KeyCountOf(from) == 0)
         {
             // A history names many leases that ended long ago.
             _placeholders.Remove(from);

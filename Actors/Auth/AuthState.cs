@@ -15,14 +15,14 @@ public sealed class AuthState
         revision: 1,
         ImmutableSortedDictionary.Create<string, AuthUser>(NameOrder.Instance),
         ImmutableSortedDictionary.Create<string, AuthRole>(NameOrder.Instance),
-        sum: 0,
+        sum: default,
         ImmutableDictionary<string, ulong>.Empty);
 
     /// <summary>By user; null for one with the root role. Computed lazily. Concurrent computations give the same result.</summary>
     private readonly ConcurrentDictionary<string, RangePermissions?> _permissions = new();
 
-    /// <summary>An order-independent hash of all users and roles, updated with every change.</summary>
-    private readonly ulong _sum;
+    /// <summary>Of all users and roles, updated with every change.</summary>
+    private readonly AuthSum _sum;
 
     /// <summary>
     /// By user, a revision since which the user has had this password. It is not stored, so members may differ, and applying a command
@@ -35,7 +35,7 @@ public sealed class AuthState
         ulong revision,
         ImmutableSortedDictionary<string, AuthUser> users,
         ImmutableSortedDictionary<string, AuthRole> roles,
-        ulong sum,
+        AuthSum sum,
         ImmutableDictionary<string, ulong> passwordRevisions)
     {
         IsEnabled = isEnabled;
@@ -58,7 +58,9 @@ public sealed class AuthState
     public ImmutableSortedDictionary<string, AuthRole> Roles { get; }
 
     /// <summary>The digest for divergence checks. It includes the revision only while auth is enabled.</summary>
-    public ulong Digest => StateHash.Mix(_sum, IsEnabled ? Revision : 0);
+    public ulong Digest => StateHash.Mix(_sum.Digest, IsEnabled ? Revision : 0);
+
+    internal long MemoryBytes => _sum.Bytes;
 
     public AuthUser? FindUser(string name) => Users.GetValueOrDefault(name);
 
@@ -71,25 +73,25 @@ public sealed class AuthState
         Revision + 1,
         Users.SetItem(user.Name, user),
         Roles,
-        _sum - SumOf(FindUser(user.Name)) + AuthDigest.Of(user),
+        _sum - AuthSum.Of(FindUser(user.Name)) + AuthSum.Of(user),
         FindUser(user.Name) is { } known && known.PasswordHash == user.PasswordHash ? _passwordRevisions : _passwordRevisions.SetItem(user.Name, Revision + 1));
 
     public AuthState WithoutUser(string name) =>
-        new(IsEnabled, Revision + 1, Users.Remove(name), Roles, _sum - SumOf(FindUser(name)), _passwordRevisions.Remove(name));
+        new(IsEnabled, Revision + 1, Users.Remove(name), Roles, _sum - AuthSum.Of(FindUser(name)), _passwordRevisions.Remove(name));
 
     public AuthState WithRole(AuthRole role) => new(
-        IsEnabled, Revision + 1, Users, Roles.SetItem(role.Name, role), _sum - SumOf(FindRole(role.Name)) + AuthDigest.Of(role), _passwordRevisions);
+        IsEnabled, Revision + 1, Users, Roles.SetItem(role.Name, role), _sum - AuthSum.Of(FindRole(role.Name)) + AuthSum.Of(role), _passwordRevisions);
 
     /// <summary>Deletes the role and revokes it from all users.</summary>
     public AuthState WithoutRole(string name)
     {
         var users = Users.ToBuilder();
-        var sum = _sum - SumOf(FindRole(name));
+        var sum = _sum - AuthSum.Of(FindRole(name));
         foreach (var holder in Users.Values.Where(user => user.HasRole(name)))
         {
             var left = holder with { Roles = holder.Roles.Remove(name) };
             users[holder.Name] = left;
-            sum += AuthDigest.Of(left) - AuthDigest.Of(holder);
+            sum += AuthSum.Of(left) - AuthSum.Of(holder);
         }
 
         return new(IsEnabled, Revision + 1, users.ToImmutable(), Roles.Remove(name), sum, _passwordRevisions);
@@ -100,15 +102,15 @@ public sealed class AuthState
     {
         var allUsers = Initial.Users.SetItems(users.Select(static user => KeyValuePair.Create(user.Name, user)));
         var allRoles = Initial.Roles.SetItems(roles.Select(static role => KeyValuePair.Create(role.Name, role)));
-        ulong sum = 0;
+        AuthSum sum = default;
         foreach (var user in allUsers.Values)
         {
-            sum += AuthDigest.Of(user);
+            sum += AuthSum.Of(user);
         }
 
         foreach (var role in allRoles.Values)
         {
-            sum += AuthDigest.Of(role);
+            sum += AuthSum.Of(role);
         }
 
         return new(isEnabled, revision, allUsers, allRoles, sum, allUsers.Keys.ToImmutableDictionary(static name => name, _ => revision));
@@ -145,9 +147,19 @@ public sealed class AuthState
     internal bool IsSuperseded(AuthInfo requester)
         => requester.Revision < Revision && requester.Revision < _passwordRevisions.GetValueOrDefault(requester.User, Revision);
 
-    private static ulong SumOf(AuthUser? user) => user is null ? 0 : AuthDigest.Of(user);
+    /// <summary>Checks many keys in a time that depends on the user's permissions, not on the number of keys.</summary>
+    internal EtcdError CheckAll(AuthInfo? requester, SortedSet<Bytes>? keys, bool isWrite)
+    {
+        if (keys is not { Count: > 0 } || CheckAdmin(requester) == EtcdError.None)
+        {
+            return EtcdError.None;
+        }
 
-    private static ulong SumOf(AuthRole? role) => role is null ? 0 : AuthDigest.Of(role);
+        var error = Check(requester, keys.Min, default, isWrite);
+        return error != EtcdError.None || PermissionsOf(Users[requester!.User])!.CoversAll(keys, isWrite)
+            ? error
+            : EtcdError.PermissionDenied;
+    }
 
     private EtcdError Check(AuthInfo? requester, Bytes key, Bytes rangeEnd, bool isWrite)
     {

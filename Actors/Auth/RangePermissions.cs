@@ -29,9 +29,26 @@ internal sealed class RangePermissions
 
     public bool CanWrite(Bytes key, Bytes rangeEnd) => Covers(_writable, key, rangeEnd);
 
-    private static bool Covers(ImmutableArray<Interval> intervals, Bytes key, Bytes rangeEnd)
+    /// <param name="keys">Not empty.</param>
+    public bool CoversAll(SortedSet<Bytes> keys, bool isWrite)
     {
-        // The last interval that begins at or before the key is the only one that can hold it.
+        var (intervals, key, last) = (isWrite ? _writable : _readable, keys.Min, keys.Max);
+        while (CandidateFor(intervals, key) is { } interval && interval.EndsAfter(key))
+        {
+            if (interval.EndsAfter(last))
+            {
+                return true;
+            }
+
+            key = keys.GetViewBetween(interval.End, last).Min;
+        }
+
+        return false;
+    }
+
+    // The last interval that begins at or before the key is the only one that can hold it.
+    private static Interval? CandidateFor(ImmutableArray<Interval> intervals, Bytes key)
+    {
         int low = 0, high = intervals.Length;
         while (low < high)
         {
@@ -46,15 +63,19 @@ internal sealed class RangePermissions
             }
         }
 
-        if (low == 0)
+        return low == 0 ? null : intervals[low - 1];
+    }
+
+    private static bool Covers(ImmutableArray<Interval> intervals, Bytes key, Bytes rangeEnd)
+    {
+        if (CandidateFor(intervals, key) is not { } interval)
         {
             return false;
         }
 
-        var interval = intervals[low - 1];
         if (rangeEnd.IsEmpty)
         {
-            return interval.IsOpen || key < interval.End;
+            return interval.EndsAfter(key);
         }
 
         if (Permission.IsOpenEnded(rangeEnd))
@@ -87,6 +108,8 @@ internal sealed class RangePermissions
     /// <summary>The keys in [Begin, End), or from Begin without an upper bound.</summary>
     private readonly record struct Interval(Bytes Begin, Bytes End, bool IsOpen)
     {
+        public bool EndsAfter(Bytes key) => IsOpen || key < End;
+
         public static Interval Of(Permission permission) => permission.RangeEnd.IsEmpty
             ? new Interval(permission.Key, (byte[])[.. permission.Key.Span, 0], IsOpen: false)
             : new Interval(permission.Key, permission.RangeEnd, Permission.IsOpenEnded(permission.RangeEnd));

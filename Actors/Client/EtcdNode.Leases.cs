@@ -11,6 +11,11 @@ namespace ActorEtcd.Client;
 /// <summary>Lease requests. Grants and revokes go through the log; the leader's lease actor handles renewals.</summary>
 public sealed partial class EtcdNode
 {
+    private const int LeasesPerCheck = 1024;
+
+    /// <summary>Limits listings of leases and of their keys, which the apply actor has to copy.</summary>
+    private readonly SemaphoreSlim _leaseListings = new(4);
+
     /// <summary>Grants a lease; an id of 0 lets the node choose.</summary>
     public async ValueTask<OpResult> LeaseGrantAsync(LeaseGrantRequest request, Credentials credentials = default)
     {
@@ -20,7 +25,6 @@ public sealed partial class EtcdNode
             throw new EtcdException(EtcdError.LeaseTTLTooLarge);
         }
 
-        Refuse(_running.Replicated.LeaseCount >= Settings.LeasesMax ? EtcdError.TooManyRequests : EtcdError.None);
         var id = request.Id;
         while (id.IsNone)
         {
@@ -28,7 +32,7 @@ public sealed partial class EtcdNode
         }
 
         var grant = new LeaseGrantRequest(id, Math.Max(request.TtlSeconds, Settings.LeaseTtlSecondsMin));
-        return await SubmitAsync(grant, credentials).ConfigureAwait(false);
+        return await GrantWithinShareAsync(grant, credentials).ConfigureAwait(false);
     }
 
     public async ValueTask<OpResult> LeaseRevokeAsync(LeaseId id, Credentials credentials = default)
@@ -61,7 +65,7 @@ public sealed partial class EtcdNode
         Refuse(requester is null ? EtcdError.UserEmpty : EtcdError.None);
         if (Auth.CheckAdmin(requester) != EtcdError.None)
         {
-            Refuse(CheckKeys(await AppliedLeaseKeysAsync(id).ConfigureAwait(false), requester, isWrite: true));
+            Refuse(await CheckLeaseKeysAsync([id], requester, isWrite: true).ConfigureAwait(false));
             Refuse(revision == Auth.Revision ? EtcdError.None : EtcdError.AuthOldRevision);
         }
 
@@ -92,7 +96,7 @@ public sealed partial class EtcdNode
         if (Auth.IsEnabled && !credentials.IsInternal)
         {
             var requester = await IdentifyAsync(credentials).ConfigureAwait(false);
-            Refuse(CheckKeys(keys, requester, isWrite: false));
+            Refuse(CheckReadable(keys, requester));
             Refuse(revision == Auth.Revision ? EtcdError.None : EtcdError.AuthOldRevision);
         }
 
@@ -102,13 +106,15 @@ public sealed partial class EtcdNode
     public async ValueTask<ImmutableArray<Bytes>> LeaseKeysAsync(LeaseId id)
     {
         await LinearizeAsync().ConfigureAwait(false);
-        return await AppliedLeaseKeysAsync(id).ConfigureAwait(false);
-    }
-
-    private ValueTask<ImmutableArray<Bytes>> AppliedLeaseKeysAsync(LeaseId id)
-    {
         var reply = new Pending<ImmutableArray<Bytes>>();
         _running.Actors.Apply.Tell(new ListLeaseKeys(id, reply));
+        return await reply.Completion.ConfigureAwait(false);
+    }
+
+    private ValueTask<EtcdError> CheckLeaseKeysAsync(ImmutableArray<LeaseId> ids, AuthInfo? requester, bool isWrite)
+    {
+        var reply = new Pending<EtcdError>();
+        _running.Actors.Apply.Tell(new CheckLeaseKeys(ids, requester, isWrite, reply));
         return reply.Completion;
     }
 
@@ -136,9 +142,9 @@ public sealed partial class EtcdNode
         Refuse(requester is null ? EtcdError.UserEmpty : EtcdError.None);
         if (Auth.CheckAdmin(requester) != EtcdError.None)
         {
-            foreach (var lease in leases)
+            foreach (var part in leases.Chunk(LeasesPerCheck))
             {
-                Refuse(CheckKeys(await AppliedLeaseKeysAsync(lease).ConfigureAwait(false), requester, isWrite: false));
+                Refuse(await CheckLeaseKeysAsync([.. part], requester, isWrite: false).ConfigureAwait(false));
             }
 
             Refuse(revision == Auth.Revision ? EtcdError.None : EtcdError.AuthOldRevision);
@@ -147,7 +153,11 @@ public sealed partial class EtcdNode
         return leases;
     }
 
-    private EtcdError CheckKeys(ImmutableArray<Bytes> keys, AuthInfo? requester, bool isWrite)
+    /// <summary>Runs a remote client's listing of leases, or of a lease's keys, when it is its turn.</summary>
+    internal ValueTask<T> ListInTurnAsync<T>(Credentials credentials, IRemoteCaller caller, Func<ValueTask<T>> list)
+        => RunInTurnAsync(_leaseListings, credentials, caller, list);
+
+    private EtcdError CheckReadable(ImmutableArray<Bytes> keys, AuthInfo? requester)
     {
         var auth = Auth;
         if (auth.CheckAdmin(requester) == EtcdError.None)
@@ -157,7 +167,7 @@ public sealed partial class EtcdNode
 
         foreach (var key in keys)
         {
-            var error = isWrite ? auth.CheckWrite(requester, key, default) : auth.CheckRead(requester, key, default);
+            var error = auth.CheckRead(requester, key, default);
             if (error != EtcdError.None)
             {
                 return error;

@@ -26,7 +26,7 @@ public sealed partial class EtcdNode
     internal void CompactIfNearQuota()
     {
         var view = View;
-        var (live, quota) = (LiveBytesOf(view), Settings.QuotaBytes);
+        var (live, quota) = (UsedBytesOf(view), Settings.QuotaBytes);
         if (live < quota / 5 * 4 || IsActiveStandby)
         {
             Volatile.Write(ref _bytesAfterCompaction, 0);
@@ -43,11 +43,13 @@ public sealed partial class EtcdNode
         }
     }
 
-    private long LiveBytesOf(StoreView view) => SpaceUse.LiveBytes(view, V2.State);
+    /// <inheritdoc cref="SpaceUse.UsedBytes"/>
+    internal long UsedBytesOf(StoreView view)
+        => SpaceUse.UsedBytes(view, _running.Replicated, Settings.QuotaBytes, Settings.MemoryQuotaBytes);
 
     private bool ExceedsQuota(int size) => ExceedsQuota(size, View);
 
-    private bool ExceedsQuota(int size, StoreView view) => LiveBytesOf(view) + size + QuotaOverheadBytes > Settings.QuotaBytes;
+    private bool ExceedsQuota(int size, StoreView view) => UsedBytesOf(view) > Settings.QuotaBytes - size - QuotaOverheadBytes;
 
     private async ValueTask<OpResult> SubmitAfterCompactionAsync(ulong requestId, RaftCommand command, ReadOnlyMemory<byte> payload, Caller? caller)
     {
@@ -108,7 +110,7 @@ public sealed partial class EtcdNode
                 await AwaitCompactionAsync().ConfigureAwait(false);
             }
 
-            Volatile.Write(ref _bytesAfterCompaction, LiveBytesOf(View));
+            Volatile.Write(ref _bytesAfterCompaction, UsedBytesOf(View));
             return EtcdError.None;
         }
         catch (EtcdException refusal)

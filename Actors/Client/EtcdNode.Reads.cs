@@ -56,7 +56,7 @@ public sealed partial class EtcdNode
             Refuse(await CheckBeforeCountingAsync(request, credentials).ConfigureAwait(false));
         }
 
-        if (KeysOf(request) < LargeReadKeys)
+        if (KeysOf(request) + ComparedKeysOf(request) < LargeReadKeys)
         {
             return await ReadAllowedAsync(request, read, credentials).ConfigureAwait(false);
         }
@@ -182,11 +182,18 @@ public sealed partial class EtcdNode
         _ => 1,
     };
 
+    /// <summary>The number of keys that a transaction compares in ranges. Check the permission first.</summary>
+    private long ComparedKeysOf(RequestOp request) => request is TxnRequest txn && RangesOf(txn) > 0
+        ? txn.Compares.Sum(compare => KeysOf(new RangeRequest { Key = compare.Key, RangeEnd = compare.RangeEnd }))
+            + txn.Success.Sum(ComparedKeysOf) + txn.Failure.Sum(ComparedKeysOf)
+        : 0;
+
     /// <summary>The number of reads that can select several keys. One such read is bounded by the index, which fits in memory.</summary>
     private static int RangesOf(RequestOp request) => request switch
     {
         RangeRequest { RangeEnd.IsEmpty: false } => 1,
-        TxnRequest txn => txn.Success.Aggregate(0, AddRanges) + txn.Failure.Aggregate(0, AddRanges),
+        TxnRequest txn => txn.Success.Aggregate(0, AddRanges) + txn.Failure.Aggregate(0, AddRanges)
+            + txn.Compares.Aggregate(0, static (count, compare) => count + (compare.RangeEnd.IsEmpty ? 0 : 1)),
         _ => 0,
     };
 

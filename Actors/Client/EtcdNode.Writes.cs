@@ -99,13 +99,14 @@ public sealed partial class EtcdNode
 
     private ValueTask<OpResult> TxnAsync(TxnRequest request, int ranges, Credentials credentials, IRemoteCaller? caller)
     {
-        Refuse(ranges > 1 && KeysOf(request) > Settings.TxnReadKeysMax ? EtcdError.RequestTooLarge : EtcdError.None);
+        var keys = ranges > 0 ? KeysOf(request) + ComparedKeysOf(request) : 0;
+        Refuse(ranges > 1 && keys > Settings.TxnReadKeysMax ? EtcdError.RequestTooLarge : EtcdError.None);
         if (TxnReads.IsReadOnly(request))
         {
             return ReadAsync(request, TxnReads.IsSerializable(request), ReadTxn, credentials, caller);
         }
 
-        return caller is not null && ranges > 0 && KeysOf(request) >= LargeResultKeys
+        return caller is not null && keys >= LargeResultKeys
             ? SubmitInTurnAsync(request, credentials, caller)
             : SubmitAsync(request, credentials);
     }
@@ -211,8 +212,7 @@ public sealed partial class EtcdNode
         }
 
         var pending = PendingOf(requestId, command, payload, caller);
-        _running.Actors.Requests.Tell(new Submit(pending));
-        return pending.Completion;
+        return SendWithinMemoryAsync(command, pending);
     }
 
     private bool IsReserved(RaftCommand command) => command is CompactionRequest or AlarmRequest or MemberAttributesRequest or StandbyRequest or QuotaRequest

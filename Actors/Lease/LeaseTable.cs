@@ -23,6 +23,8 @@ internal sealed class LeaseTable
 
     public int Count => _leases.Count;
 
+    public LeaseUse Use { get; } = new();
+
     /// <summary>
     /// An order-independent digest for divergence checks. It omits remaining TTLs, which etcd stores or not depending on a per-member
     /// flag.
@@ -41,7 +43,7 @@ internal sealed class LeaseTable
     }
 
     /// <returns><see cref="EtcdError.None"/>, or why the lease is refused.</returns>
-    public EtcdError Grant(LeaseId id, long ttlSeconds)
+    public EtcdError Grant(LeaseId id, long ttlSeconds, string? user = null)
     {
         if (id.IsNone)
         {
@@ -54,12 +56,13 @@ internal sealed class LeaseTable
         }
 
         var record = new LeaseRecord(id, ttlSeconds);
-        if (!_leases.TryAdd(id, new Held(record)))
+        if (!_leases.TryAdd(id, new Held(record) { User = user }))
         {
             return EtcdError.LeaseExist;
         }
 
         Digest += DigestOf(record);
+        Use.AddLeases(user, 1);
         return EtcdError.None;
     }
 
@@ -69,6 +72,7 @@ internal sealed class LeaseTable
         Remove(record.Id);
         _leases.Add(record.Id, new Held(record));
         Digest += DigestOf(record);
+        Use.AddLeases(user: null, 1);
     }
 
     /// <summary>Adds a lease, or replaces its record and keeps its keys.</summary>
@@ -86,33 +90,23 @@ internal sealed class LeaseTable
     }
 
     /// <summary>The keys to delete when the lease ends, in key order so that every member deletes them alike.</summary>
-    public IReadOnlyList<Bytes> KeysOf(LeaseId id)
-    {
-        if (!_leases.TryGetValue(id, out var held) || held.Keys is null)
-        {
-            return [];
-        }
+    public IReadOnlyList<Bytes> KeysOf(LeaseId id) => KeySetOf(id)?.ToArray() ?? [];
 
-        var keys = held.Keys.ToArray();
-        Array.Sort(keys);
-        return keys;
-    }
+    /// <summary>The lease's own set, which the caller must not change. It may be null if there are no keys.</summary>
+    public SortedSet<Bytes>? KeySetOf(LeaseId id) => _leases.GetValueOrDefault(id)?.Keys;
 
-    /// <summary>The lease's keys in no order, without copying them.</summary>
-    public IReadOnlyCollection<Bytes> UnorderedKeysOf(LeaseId id) => _leases.GetValueOrDefault(id)?.Keys ?? (IReadOnlyCollection<Bytes>)[];
-
-    /// <summary>
-    /// A range that holds all keys of the lease, or null if it has none. It may be wider than needed, by an amount that differs between
-    /// members, so it may save work but must not decide a result.
-    /// </summary>
-    public (Bytes Start, Bytes End)? BoundsOf(LeaseId id)
-        => _leases.TryGetValue(id, out var held) && held.Keys is { Count: > 0 } ? (held.Lowest, new Bytes((byte[])[.. held.Highest.Span, 0])) : null;
+    public int KeyCountOf(LeaseId id) => KeySetOf(id)?.Count ?? 0;
 
     public void Remove(LeaseId id)
     {
         if (_leases.Remove(id, out var held))
         {
             Digest -= DigestOf(held.Record);
+            Use.AddLeases(held.User, -1);
+            foreach (var key in held.Keys ?? [])
+            {
+                Use.RemoveKey(key);
+            }
         }
     }
 
@@ -126,22 +120,18 @@ internal sealed class LeaseTable
 
     public void Attach(LeaseId id, Bytes key)
     {
-        if (_leases.TryGetValue(id, out var held))
+        // A copy, since the key may be a slice of a request or a segment that should not live as long as the lease.
+        if (_leases.TryGetValue(id, out var held) && (held.Keys ??= []).Add(key.ToArray()))
         {
-            // A copy, since the key may be a slice of a request or a segment that should not live as long as the lease.
-            var copy = key.ToArray();
-            var isFirst = held.Keys is not { Count: > 0 };
-            (held.Keys ??= []).Add(copy);
-            held.Lowest = isFirst || key < held.Lowest ? new Bytes(copy) : held.Lowest;
-            held.Highest = isFirst || key > held.Highest ? new Bytes(copy) : held.Highest;
+            Use.AddKey(key);
         }
     }
 
     public void Detach(LeaseId id, Bytes key)
     {
-        if (_leases.TryGetValue(id, out var held))
+        if (KeySetOf(id)?.Remove(key) == true)
         {
-            held.Keys?.Remove(key);
+            Use.RemoveKey(key);
         }
     }
 
@@ -152,10 +142,8 @@ internal sealed class LeaseTable
     {
         public LeaseRecord Record { get; set; } = record;
 
-        public HashSet<Bytes>? Keys { get; set; }
+        public SortedSet<Bytes>? Keys { get; set; }
 
-        public Bytes Lowest { get; set; }
-
-        public Bytes Highest { get; set; }
+        public string? User { get; init; }
     }
 }

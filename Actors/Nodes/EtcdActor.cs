@@ -232,7 +232,7 @@ internal sealed class EtcdActor : UntypedActor
         var replicated = new ReplicatedSource(applier.Members, applier.Alarms, opened.Manifest.Index, applier.Auth, new V2Source(applier.V2.State, applier.V2.Counters))
         {
             Versions = applier.Versions,
-            LeaseCount = applier.Leases.Count,
+            Leases = applier.Leases.Use,
         };
         _settings.Peers.Follow(replicated.Members);
         _requests = Context.ActorOf(
@@ -252,7 +252,11 @@ internal sealed class EtcdActor : UntypedActor
             "compaction");
         _space = Context.ActorOf(
             SpaceAlarmActor.Props(
-                new SpaceAlarmSettings(_settings.Raft.Id, _settings.QuotaBytes) { Raised = _settings.SpaceAlarmRaised },
+                new SpaceAlarmSettings(_settings.Raft.Id, _settings.QuotaBytes)
+                {
+                    MemoryQuotaBytes = _settings.MemoryQuotaBytes,
+                    Raised = _settings.SpaceAlarmRaised,
+                },
                 _requests,
                 _settings.RequestIds,
                 views,

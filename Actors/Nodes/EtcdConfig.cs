@@ -80,6 +80,9 @@ internal static class EtcdConfig
     public static StoreSettings Apply(Config config, StoreSettings settings)
     {
         var store = Section(config, "store");
+        settings = store.GetInt("memory-quota-percent", 0) is var percent and > 0 and <= 100
+            ? settings with { MemoryQuotaPercent = percent }
+            : throw Wrong("memory-quota-percent", "1 to 100");
         var ratio = store.GetDouble("rewrite-live-ratio", 0);
         var segmentBytes = Bytes(store, "segment-bytes");
         return ratio is > 0 and < 1 && segmentBytes <= int.MaxValue

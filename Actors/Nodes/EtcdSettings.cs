@@ -113,8 +113,11 @@ public sealed record EtcdSettings
     /// <summary>The most keys that the ranges of one transaction may select together, because the result refers to each.</summary>
     internal long TxnReadKeysMax { get; init; } = long.MaxValue;
 
-    /// <summary>The number of leases at which this member refuses to propose more. The quota does not count them.</summary>
+    /// <summary>The number of leases at which this member refuses to propose more.</summary>
     internal long LeasesMax { get; init; } = long.MaxValue;
+
+    /// <summary>The most <see cref="MemoryCost"/> of the replicated state.</summary>
+    internal long MemoryQuotaBytes { get; init; } = SpaceUse.NoMemoryQuota;
 
     internal long V2HistoryBytesMax { get; init; } = V2.V2History.BytesMax;
 

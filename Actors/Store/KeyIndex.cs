@@ -27,6 +27,9 @@ internal sealed class KeyIndex
     /// <summary>The segments that hold the records.</summary>
     public SegmentTable Segments { get; set; } = SegmentTable.Empty;
 
+    /// <summary>The <see cref="MemoryCost"/> of all keys and changes.</summary>
+    public long MemoryBytes { get; private set; }
+
     /// <summary>The tree as the writer sees it, until the next change.</summary>
     public KeyTree Tree => new(_root, Segments);
 
@@ -70,6 +73,7 @@ internal sealed class KeyIndex
     public void Push(RevisionEntry change)
     {
         CheckFound();
+        MemoryBytes += MemoryCost.Change;
         if (change.IsTombstone || _leaf.Slots[_index].IsTombstone)
         {
             Own();
@@ -96,6 +100,7 @@ internal sealed class KeyIndex
         }
 
         Own();
+        MemoryBytes -= MemoryCost.Change;
         _leaf.Pop(_index);
         UpdatePath();
     }
@@ -105,6 +110,7 @@ internal sealed class KeyIndex
     {
         CheckFound();
         Own();
+        MemoryBytes -= (ChangeCount() - count) * MemoryCost.Change;
         _leaf.KeepNewest(_index, count);
         UpdatePath();
     }
@@ -114,6 +120,7 @@ internal sealed class KeyIndex
     {
         Invariant.Check(!_isFound, "inserted a key that the index holds");
         Own();
+        MemoryBytes += MemoryCost.OfNewKey(key.Length);
         if (_leaf.Count == TreeNode.Width)
         {
             InsertSplitting(key, change);
@@ -132,6 +139,7 @@ internal sealed class KeyIndex
     {
         CheckFound();
         Own();
+        MemoryBytes -= Key.Length + MemoryCost.Key + (ChangeCount() * MemoryCost.Change);
         _leaf.RemoveAt(_index);
         UpdatePath();
         _isFound = false;
@@ -153,6 +161,8 @@ internal sealed class KeyIndex
             _root = new LeafNode(_epoch, new RevisionList());
         }
     }
+
+    private long ChangeCount() => _leaf.Revisions[_leaf.Slots[_index].Head].Older + 1;
 
     private void CheckFound() => Invariant.Check(_isFound, "changed a key that the index does not hold");
 

@@ -11,6 +11,7 @@ internal sealed partial class MvccStore
 
     // A tombstone at the compact revision itself stays until the next compaction, since watchers may begin there.
     private readonly Queue<Garbage> _tombstonesAtCompaction = new();
+    private long _keptTombstoneBytes;
 
     // Unpublished compactions that have removed nothing yet.
     private ImmutableArray<(long Previous, long Revision)> _newCompactions = [];
@@ -22,6 +23,10 @@ internal sealed partial class MvccStore
 
     /// <summary>The number of superseded changes removed since the store was opened.</summary>
     public long CompactedChanges { get; private set; }
+
+    // Kept tombstones count half. Otherwise a full store whose keys were all deleted at once could never take the write
+    // that the next compaction needs.
+    private long IndexBytes => _index.MemoryBytes - (_keptTombstoneBytes / 2);
 
     /// <summary>
     /// Removes roughly the given number of compacted changes, and returns whether more remain. Published views are unaffected.
@@ -37,8 +42,9 @@ internal sealed partial class MvccStore
             var queue = _tombstonesAtCompaction.TryPeek(out var tombstone) && tombstone.Main < _compactRevision
                 ? _tombstonesAtCompaction
                 : _garbage;
-            items += 1 + CutHistory(queue.Peek().Key);
-            queue.Dequeue();
+            items += 1 + CutHistory(queue.Peek());
+            var done = queue.Dequeue();
+            _keptTombstoneBytes -= queue == _tombstonesAtCompaction ? MemoryCost.OfNewKey(done.Key.Length) : 0;
         }
 
         Shrink(_garbage);
@@ -54,9 +60,16 @@ internal sealed partial class MvccStore
         }
     }
 
-    // Returns the number of nodes that had to be built or dropped.
-    private int CutHistory(byte[] key)
+    private void KeepTombstone(Garbage tombstone)
     {
+        _tombstonesAtCompaction.Enqueue(tombstone);
+        _keptTombstoneBytes += MemoryCost.OfNewKey(tombstone.Key.Length);
+    }
+
+    // Returns the number of nodes that had to be built or dropped.
+    private int CutHistory(Garbage garbage)
+    {
+        var key = garbage.Key;
         _index.Seek(key);
         if (_index.Head is not { } head || head.At(_compactRevision) is not { } newest)
         {
@@ -78,9 +91,9 @@ internal sealed partial class MvccStore
         }
 
         CompactedChanges += work;
-        if (newest.IsTombstone && newest.Main == _compactRevision)
+        if (newest.IsTombstone && garbage.Main == _compactRevision)
         {
-            _tombstonesAtCompaction.Enqueue(new Garbage(newest.Main, key));
+            KeepTombstone(garbage);
         }
 
         var isKept = !newest.IsTombstone || newest.Main == _compactRevision;

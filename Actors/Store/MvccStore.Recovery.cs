@@ -130,7 +130,7 @@ internal sealed partial class MvccStore
         }
         else if (frame.IsTombstone)
         {
-            _tombstonesAtCompaction.Enqueue(new Garbage(frame.Main, key));
+            KeepTombstone(new Garbage(frame.Main, key));
         }
     }
 }

@@ -173,6 +173,7 @@ internal sealed partial class MvccStore
     private StoreView NewView(long appliedIndex, long term) => new(
         _index.Freeze(), _revision, _compactRevision, _historyHash, appliedIndex, term, Size)
     {
+        IndexBytes = IndexBytes,
         Standby = Standby,
         Quotas = Quotas,
         NewCompactions = _newCompactions,

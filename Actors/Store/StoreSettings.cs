@@ -11,4 +11,7 @@ public sealed record StoreSettings
 
     /// <summary>A sealed segment with a smaller part of live bytes is rewritten.</summary>
     public double RewriteLiveRatio { get; init; } = 0.5;
+
+    /// <summary>The part of the heap limit that the replicated state may take.</summary>
+    internal int MemoryQuotaPercent { get; init; } = 25;
 }

@@ -51,6 +51,9 @@ public sealed class StoreView
 
     public StoreSize Size { get; }
 
+    /// <inheritdoc cref="KeyIndex.MemoryBytes"/>
+    internal long IndexBytes { get; init; }
+
     /// <summary>Null unless the cluster is or was a standby.</summary>
     internal StandbyState? Standby { get; init; }
 

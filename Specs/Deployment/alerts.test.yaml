@@ -124,6 +124,17 @@ tests:
       - expr: sum without (alertname, alertstate) (ALERTS{alertname="ActorEtcdQuotaNearlyFull", alertstate="firing"})
         eval_time: 11m
         exp_samples: [{labels: '{job="etcd-bad", severity="warning"}', value: 1}]
+  - name: ActorEtcdMemoryQuotaNearlyFull
+    interval: 1m
+    input_series:
+      - {series: 'actor_etcd_memory_quota_used_bytes{job="etcd-bad", instance="a"}', values: '81x6'}
+      - {series: 'actor_etcd_memory_quota_used_bytes{job="etcd-good", instance="a"}', values: '79x6'}
+      - {series: 'actor_etcd_memory_quota_bytes{job="etcd-bad", instance="a"}', values: '100x6'}
+      - {series: 'actor_etcd_memory_quota_bytes{job="etcd-good", instance="a"}', values: '100x6'}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="ActorEtcdMemoryQuotaNearlyFull", alertstate="firing"})
+        eval_time: 6m
+        exp_samples: [{labels: '{instance="a", job="etcd-bad", severity="warning"}', value: 1}]
   - name: ActorEtcdPrefixQuotaNearlyFull
     interval: 1m
     input_series:

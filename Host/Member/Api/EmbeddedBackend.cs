@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
-using ActorEtcd.Alarms;
 using ActorEtcd.Auth;
 using ActorEtcd.Client;
 using ActorEtcd.Host.Member.Embedding;
@@ -106,7 +105,7 @@ internal sealed class EmbeddedBackend : IEtcdBackend
     public async Task<(long Used, long Quota)> SizeAsync(CancellationToken cancellationToken)
     {
         var node = await NodeAsync(cancellationToken).ConfigureAwait(false);
-        return (SpaceUse.LiveBytes(node.View, node.V2.State), node.Settings.QuotaBytes);
+        return (node.UsedBytesOf(node.View), node.Settings.QuotaBytes);
     }
 
     public async Task<bool> TryCompactAsync(CancellationToken cancellationToken)

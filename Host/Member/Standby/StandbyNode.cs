@@ -36,6 +36,11 @@ internal sealed class StandbyNode(EtcdNode node) : IStandbyNode
             yield return $"the data ({used} bytes) fills the standby's quota; raise --quota-backend-bytes on its members";
         }
 
+        if (node.MemoryBytes >= node.Settings.MemoryQuotaBytes)
+        {
+            yield return "the data fills the standby's memory quota; raise the memory limit of its members";
+        }
+
         if (node.Settings.Apply.Space.IsFull)
         {
             yield return "this member's disk is full; free some space";

@@ -115,8 +115,9 @@ internal sealed class LeaseService(EtcdNode node, ResponseHeaders headers)
     private async ValueTask<LeaseTimeToLiveResponse> TimeToLiveAsync(LeaseTimeToLiveRequest request, GrpcCall call)
     {
         var id = new LeaseId(request.ID);
-        var (ttl, keys) = await call.WithinDeadline(
-            node.LeaseTimeToLiveAsync(id, request.Keys, CallCredentials.Of(call)));
+        var credentials = CallCredentials.Of(call);
+        var query = () => call.WithinDeadline(node.LeaseTimeToLiveAsync(id, request.Keys, credentials));
+        var (ttl, keys) = await (request.Keys ? node.ListInTurnAsync(credentials, call, query) : query());
         var response = new LeaseTimeToLiveResponse
         {
             ID = request.ID,
@@ -135,7 +136,8 @@ internal sealed class LeaseService(EtcdNode node, ResponseHeaders headers)
     private async ValueTask<LeaseLeasesResponse> LeasesAsync(LeaseLeasesRequest request, GrpcCall call)
     {
         var response = new LeaseLeasesResponse();
-        foreach (var id in await node.LeasesAsync(CallCredentials.Of(call)))
+        var credentials = CallCredentials.Of(call);
+        foreach (var id in await node.ListInTurnAsync(credentials, call, () => node.LeasesAsync(credentials)))
         {
             response.Leases.Add(new LeaseStatus { ID = id.Value });
         }

@@ -107,6 +107,14 @@ groups:
         annotations:
           summary: "{{ $labels.job }} uses more than 95% of its quota."
           description: Puts are rejected at 100%. Delete keys and compact, or raise --quota-backend-bytes.
+      - alert: ActorEtcdMemoryQuotaNearlyFull
+        expr: >-
+          actor_etcd_memory_quota_used_bytes{job=~".*etcd.*"} / actor_etcd_memory_quota_bytes{job=~".*etcd.*"} > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} uses more than 80% of its memory quota."
+          description: Puts are rejected at 100%. Delete keys and compact, or raise the memory limit of all members.
       - alert: ActorEtcdPrefixQuotaNearlyFull
         expr: max by (job) (actor_etcd_prefix_quota_max_use_ratio{job=~".*etcd.*"}) > 0.8
         for: 5m

@@ -1,0 +1,29 @@
+namespace ActorEtcd;
+
+/// <summary>
+/// What replicated state takes of the heap, in bytes, with the spare capacity of its collections. The memory quota
+/// counts these estimates, because the heap's own size includes garbage, buffers and an embedding application's
+/// objects. They decide no log entry.
+/// </summary>
+internal static class MemoryCost
+{
+    /// <summary>A key in the index, without its bytes and its changes.</summary>
+    public const int Key = 80;
+
+    /// <summary>A put or delete that is not compacted.</summary>
+    public const int Change = 80;
+
+    /// <summary>A lease, with its timer on the leader.</summary>
+    public const int Lease = 384;
+
+    /// <summary>A key in its lease's set, without its bytes.</summary>
+    public const int LeasedKey = 88;
+
+    /// <summary>A user, role or permission, without its names and keys.</summary>
+    public const int AuthItem = 256;
+
+    /// <summary>The v2 store keeps UTF-16 strings, and counts UTF-8.</summary>
+    public const int V2Factor = 2;
+
+    public static long OfNewKey(int length) => length + Key + Change;
+}

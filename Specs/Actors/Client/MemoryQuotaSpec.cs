@@ -1,0 +1,139 @@
+using ActorEtcd.Auth;
+using ActorEtcd.Client;
+using ActorEtcd.Messages;
+using ActorEtcd.Specs.Support;
+using Xunit;
+
+namespace ActorEtcd.Specs.Actors.Client;
+
+/// <summary>Each kind of state that a client can grow, on a node whose memory is far below its storage quota.</summary>
+public sealed class MemoryQuotaSpec : NodeSpecBase
+{
+    private const int Quota = 40_000;
+
+    private static readonly LeaseGrantRequest Grant = new(LeaseId.None, 3600);
+
+    public MemoryQuotaSpec() => Settings = Settings with { MemoryQuotaBytes = Quota };
+
+    [Theory]
+    [InlineData("keys")]
+    [InlineData("history")]
+    [InlineData("leases")]
+    [InlineData("v2")]
+    [InlineData("roles")]
+    public async Task Growth_beyond_the_quota_is_refused_and_raises_the_alarm(string kind)
+    {
+        var node = await StartAsync();
+        var refusal = await FillAsync(async number => _ = kind switch
+        {
+            "keys" => await node.PutAsync(PutOf($"{number}", "")),
+            "history" => await node.PutAsync(PutOf("k", "")),
+            "leases" => await node.LeaseGrantAsync(Grant),
+            "v2" => await node.V2Async(new V2Request(V2Request.Put, $"/1/{number}")),
+            _ => await node.AuthAsync(new AuthRequest.RoleAdd($"{number}"), default),
+        });
+
+        Assert.Equal(EtcdError.NoSpace, refusal);
+        Assert.InRange(node.MemoryBytes, Quota - 1, kind == "roles" ? Quota * 7 / 4 : Quota + 1000);
+        await UntilAsync(() => !node.Alarms.IsEmpty);
+    }
+
+    [Fact]
+    public async Task Revoke_and_compaction_return_all_memory_and_clear_the_alarm()
+    {
+        var node = await StartAsync();
+        var lease = ((LeaseGrantResult)await node.LeaseGrantAsync(Grant)).Id;
+        await FillAsync(number => node.PutAsync(PutOf($"{number % 100}", "", lease)).AsTask());
+        await UntilAsync(() => !node.Alarms.IsEmpty);
+
+        await node.CompactAsync(new CompactionRequest((await node.LeaseRevokeAsync(lease)).Revision));
+        await UntilAsync(() => node.Alarms.IsEmpty);
+        await node.CompactAsync(new CompactionRequest((await node.PutAsync(PutOf("k", ""))).Revision, Physical: true));
+        Assert.Equal(1 + MemoryCost.Key + MemoryCost.Change, node.MemoryBytes);
+    }
+
+    [Fact]
+    public async Task Delete_of_all_keys_and_one_compaction_clear_the_alarm()
+    {
+        var node = await StartAsync();
+        await FillAsync(number => node.PutAsync(PutOf($"{number}", "")).AsTask());
+        await UntilAsync(() => !node.Alarms.IsEmpty);
+
+        var deleted = await node.DeleteRangeAsync(new DeleteRangeRequest(All.Key, All.RangeEnd));
+        await node.CompactAsync(new CompactionRequest(deleted.Revision));
+        await UntilAsync(() => node.Alarms.IsEmpty);
+        await node.PutAsync(PutOf("k", ""));
+    }
+
+    [Fact]
+    public async Task Node_that_compacts_near_its_quota_does_so_for_memory_too()
+    {
+        Settings = Settings with { AutoCompaction = Settings.AutoCompaction with { CompactsNearQuota = true } };
+        var node = await StartAsync();
+        Assert.Equal(EtcdError.None, await FillAsync(_ => node.PutAsync(PutOf("k", "")).AsTask()));
+        Assert.InRange(node.MemoryBytes, 1, Quota + 1000);
+    }
+
+    [Fact]
+    public async Task Burst_of_transactions_is_admitted_only_as_far_as_it_fits()
+    {
+        var node = new EdgeNode(TestActor, static settings => settings with { MemoryQuotaBytes = Quota }).Node;
+        var txn = new TxnRequest([], [.. Enumerable.Range(0, 100).Select(static key => PutOf($"{key}", ""))], []);
+        Task[] calls = [.. Enumerable.Range(0, 3).Select(_ => node.TxnAsync(txn).AsTask())];
+
+        Assert.Equal([false, false, true], calls.Select(static call => call.IsCompleted));
+        Assert.Equal(EtcdError.TooManyRequests, (await Assert.ThrowsAsync<EtcdException>(() => calls[2])).Error);
+    }
+
+    [Theory]
+    [InlineData(32)]
+    [InlineData(long.MaxValue)]
+    public async Task User_who_leaks_leases_leaves_some_for_the_others(long leasesMax)
+    {
+        Settings = Settings with { LeasesMax = leasesMax };
+        var node = await StartWithUsersAsync();
+        var first = (LeaseGrantResult)await node.LeaseGrantAsync(Grant, As("a"));
+        await EventFilter.Warning(contains: "user \"a\" has").ExpectOneAsync(async () => Assert.Equal(
+            EtcdError.TooManyRequests, await FillAsync(_ => node.LeaseGrantAsync(Grant, As("a")).AsTask())));
+
+        await node.LeaseRevokeAsync(first.Id, As("a"));
+        await node.LeaseGrantAsync(Grant, As("a"));
+        await node.LeaseGrantAsync(Grant, As("b"));
+        await node.LeaseGrantAsync(Grant, As("root"));
+    }
+
+    private static Credentials As(string user) => new(null, user);
+
+    private static Task UntilAsync(Func<bool> holds)
+        => Poll.UntilAsync("a change of the alarms", WaitTimeout, () => Task.FromResult(holds()));
+
+    private static async Task<EtcdError> FillAsync(Func<int, Task> grow)
+    {
+        try
+        {
+            for (var number = 0; number < 1000; number++)
+            {
+                await grow(number);
+            }
+
+            return EtcdError.None;
+        }
+        catch (EtcdException refusal)
+        {
+            return refusal.Error;
+        }
+    }
+
+    private async Task<EtcdNode> StartWithUsersAsync()
+    {
+        var node = await StartAsync();
+        foreach (var user in "a b root".Split(' '))
+        {
+            await node.AuthAsync(new AuthRequest.UserAdd(user, "", HasNoPassword: true), default);
+        }
+
+        await node.AuthAsync(new AuthRequest.UserGrantRole("root", "root"), default);
+        await node.AuthAsync(new AuthRequest.Enable(), default);
+        return node;
+    }
+}

@@ -1,0 +1,41 @@
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Specs.Support;
+using Xunit;
+using static ActorEtcd.Specs.Host.Cluster.Abuse.SmallHeapCluster;
+
+namespace ActorEtcd.Specs.Host.Cluster.Abuse;
+
+/// <summary>The estimates of the memory quota against a real heap limit.</summary>
+[Trait("Category", "Processes")]
+public sealed class FullHeapSpec
+{
+    [Fact]
+    public async Task Member_that_is_full_of_small_keys_restarts_deletes_them_at_once_and_takes_writes_again()
+    {
+        await using var member = await SmallHeapMember.StartAsync("--max-txn-ops=2000");
+        await using (var channel = await member.Process.ConnectAsync())
+        {
+            var refusal = await Assert.ThrowsAsync<GrpcCallException>(async () =>
+            {
+                foreach (var keys in Enumerable.Range(0, 3_000_000).Chunk(2000))
+                {
+                    var puts = keys.Select(static key => new RequestOp { RequestPut = Put($"k/{key:d58}", 20) });
+                    await channel.UntilDoneAsync(EtcdMethods.Txn, new TxnRequest { Success = { puts } });
+                }
+            });
+            Assert.Equal(EtcdErrors.NoSpace.Message, refusal.Detail);
+        }
+
+        await member.Process.KillAsync();
+        await member.Process.StartAndWaitAsync();
+        await using var again = await member.Process.ConnectAsync();
+        var all = Range("k/", "k0");
+        var delete = new DeleteRangeRequest { Key = all.Key, RangeEnd = all.RangeEnd };
+        var revision = (await again.UntilDoneAsync(EtcdMethods.DeleteRange, delete)).Header.Revision;
+        var compaction = new CompactionRequest { Revision = revision };
+        await again.OnceAsync(EtcdMethods.Compact, compaction, EtcdErrors.Compacted.Message);
+        await member.AssertServesAsync();
+    }
+}
