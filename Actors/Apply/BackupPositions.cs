@@ -16,10 +16,17 @@ internal static class BackupPositions
     public static void Feed(BackupFeed feed, Applier applier, LogEntry entry, DateTimeOffset time, bool hasChanged, TimeSpan? lag)
     {
         // An idle cluster logs these too: lease checkpoints, health checks and logins.
-        var mayWait = applier.LastOp?.Op is AppliedOp.LeaseCheckpoint or AppliedOp.Alarm or AppliedOp.Range or AppliedOp.Txn
-            or AppliedOp.DeleteRange or AppliedOp.V2QuorumGet or AppliedOp.Authenticate or AppliedOp.AuthStatus
+        var mayWait = applier.LastOp?.Op is AppliedOp.LeaseCheckpoint or AppliedOp.Alarm or AppliedOp.Range
+            or AppliedOp.V2QuorumGet or AppliedOp.Authenticate or AppliedOp.AuthStatus
             or AppliedOp.AuthUserGet or AppliedOp.AuthUserList or AppliedOp.AuthRoleGet or AppliedOp.AuthRoleList;
-        var archived = applier.LastOp?.Op == AppliedOp.Authenticate ? WithoutToken(entry) : entry;
+
+        // No quota counts the bytes of these, so only their place is kept. A failed v2 request may create directories.
+        var isVoid = !hasChanged && applier.LastOp is { Op: AppliedOp.Txn or AppliedOp.DeleteRange }
+            or { IsSuccess: false, Op: not (AppliedOp.V2Put or AppliedOp.V2Post or AppliedOp.V2Delete) };
+        mayWait |= isVoid;
+        var archived = isVoid ? entry with { Kind = EntryKind.NoOp, Data = default }
+            : applier.LastOp?.Op == AppliedOp.Authenticate ? WithoutToken(entry)
+            : entry;
         feed.Append(archived, new BackupPoint(Of(applier, entry.Index, entry.Term), time), isWrite: hasChanged || !mayWait, lag);
     }
 

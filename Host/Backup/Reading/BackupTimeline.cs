@@ -95,6 +95,13 @@ internal sealed class BackupTimeline
     /// <summary>The stored size of the log and the segments. Only <see cref="TimelineCheck"/> fills it in.</summary>
     public long Bytes { get; init; }
 
+    /// <summary>
+    /// Whether this timeline begins after the other's end, as when a cluster could not prove that it continues it.
+    /// </summary>
+    public bool Follows(BackupTimeline other) => ClusterId == other.ClusterId && Directory != other.Directory
+        && Ranges is [{ First: var first }, ..]
+        && first.Index > other.End.Index && first.Revision >= other.End.Revision && first.Time > other.End.Time;
+
     /// <summary>The newest base at or before a revision.</summary>
     public BackupBase? BaseFor(long revision) => Bases.LastOrDefault(found => found.Point.Revision <= revision);
 

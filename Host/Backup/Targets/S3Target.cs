@@ -49,12 +49,19 @@ internal sealed class S3Target(BackupUrl url, Func<string, string?> environment)
         {
             try
             {
-                using var response = await client.GetObjectAsync(url.Bucket, url.Path + name, token).ConfigureAwait(false);
+                // Without a range, the SDK takes the ETag for an MD5 sum, which S3 does not promise.
+                var all = new ByteRange("bytes=0-");
+                var request = new GetObjectRequest { BucketName = url.Bucket, Key = url.Path + name, ByteRange = all };
+                using var response = await client.GetObjectAsync(request, token).ConfigureAwait(false);
                 return await DownloadAsync(response, stall, token).ConfigureAwait(false);
             }
             catch (AmazonS3Exception absent) when (absent.ErrorCode == "NoSuchKey")
             {
                 return null;
+            }
+            catch (AmazonS3Exception empty) when (empty.StatusCode == HttpStatusCode.RequestedRangeNotSatisfiable)
+            {
+                return [];
             }
             catch (AmazonS3Exception cold) when (cold.ErrorCode == "InvalidObjectState")
             {

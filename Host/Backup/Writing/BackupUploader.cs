@@ -176,13 +176,19 @@ internal sealed class BackupUploader(BackupContext context)
         await (fitsKey ? Task.CompletedTask : KeyCheck.RunAsync(context.Archive, _source.ClusterId, cancellation)).ConfigureAwait(false);
         var tip = _mustBeginTimeline ? null : await _takeover.FindAsync(trees, cancellation).ConfigureAwait(false);
         var runs = tip is null ? new RunWriter(context, _leadership.Term) : new RunWriter(context, _leadership.Term, tip.Tree, tip.Tail);
+        if (tip is null && !_mustBeginTimeline && trees.Any(static tree => tree.Runs.Keys.Any(tree.HasBase)))
+        {
+            context.Status.CountGap();
+        }
+
         _mustBeginTimeline = false;
         context.Log(
             tip is null && trees.Length > 0 ? LogLevel.WarningLevel : LogLevel.InfoLevel,
             tip is not null ? $"backup: continuing timeline {runs.Timeline} in {context.Archive.Location} after revision {tip.End.Revision}"
             : trees.Length == 0 ? $"backup: starting timeline {runs.Timeline} in {context.Archive.Location}"
             : $"backup: starting timeline {runs.Timeline} in {context.Archive.Location}, because this cluster is not known to continue one of those"
-                + " with its id; retention leaves them alone");
+                + " with its id; revisions since their end are missing. Retention leaves them alone,"
+                + " so delete their directories once they have expired");
         return _writer = new TimelineWriter(context, runs);
     }
 

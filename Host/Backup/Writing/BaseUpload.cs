@@ -58,7 +58,11 @@ internal sealed class BaseUpload(BackupContext context, string directory, Captur
             var manifest = new BaseManifest(run.Start, context.Source.FeatureLevel, checkpoint, [.. pieces], NamesOf(state));
             var name = ObjectNames.OfRun(directory, run.Run, ObjectNames.BaseSuffix);
             await context.Archive.WriteAsync(name, manifest, ArchiveJson.Default.BaseManifest, cancellation).ConfigureAwait(false);
-            return manifest;
+
+            // A target may take uploads and refuse downloads. A later base has read the previous one.
+            return run.Base is null
+                ? await context.Archive.ReadBaseAsync(directory, run.Run, cancellation).ConfigureAwait(false)
+                : manifest;
         }
         finally
         {

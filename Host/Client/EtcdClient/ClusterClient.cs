@@ -215,7 +215,8 @@ internal sealed partial class ClusterClient : IAsyncDisposable
         }
 
         var deadline = Deadline.After(DialTimeout);
-        var request = new AuthenticateRequest { Name = _options.User, Password = _options.Password };
+        var password = _options.PasswordFile?.ReadText() ?? _options.Password;
+        var request = new AuthenticateRequest { Name = _options.User, Password = password };
         while (true)
         {
             var channel = await ChannelAsync(deadline).ConfigureAwait(false);

@@ -1,3 +1,5 @@
+using ActorEtcd.Host.Client.Tls;
+
 namespace ActorEtcd.Host.Client.EtcdClient;
 
 /// <summary>The endpoints, credentials and limits of a cluster client.</summary>
@@ -20,6 +22,9 @@ internal sealed record ClusterClientOptions
     public string? User { get; init; }
 
     public string Password { get; init; } = "";
+
+    /// <summary>Read at each login, instead of <see cref="Password"/>.</summary>
+    public SecretFile? PasswordFile { get; init; }
 
     /// <summary>An existing auth token, instead of user and password.</summary>
     public string? Token { get; init; }

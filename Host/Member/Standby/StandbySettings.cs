@@ -1,9 +1,10 @@
 using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Tls;
 using Akka.Configuration;
 
 namespace ActorEtcd.Host.Member.Standby;
 
-/// <summary>The settings of following another cluster. Not a record, because that would print the password.</summary>
+/// <summary>The settings of following another cluster.</summary>
 internal sealed class StandbySettings
 {
     /// <summary>The client endpoints of the source.</summary>
@@ -19,7 +20,7 @@ internal sealed class StandbySettings
 
     public string? User { get; init; }
 
-    public string Password { get; init; } = string.Empty;
+    public SecretFile? PasswordFile { get; init; }
 
     /// <summary>The pause between hash comparisons; zero turns the periodic ones off.</summary>
     public TimeSpan CheckInterval { get; init; } = TimeSpan.FromMinutes(1);
@@ -30,5 +31,6 @@ internal sealed class StandbySettings
         ? throw new ConfigurationException("akka.etcd.standby-of: an embedded node cannot follow a source; run the standby as a server with --standby-of")
         : null;
 
-    public ClusterClientOptions ClientOptions() => new() { Endpoints = Endpoints, Tls = Tls, User = User, Password = Password };
+    public ClusterClientOptions ClientOptions()
+        => new() { Endpoints = Endpoints, Tls = Tls, User = User, PasswordFile = PasswordFile };
 }

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Member.Standby;
 using ActorEtcd.Persistence;
@@ -38,7 +39,7 @@ internal static class StandbyFlags
             Tls = TlsOf(flags.Text("standby-cert"), flags.Text("standby-key"), flags.Text("standby-cacert")),
             HasCertificate = flags.Text("standby-cert").Length > 0,
             User = user,
-            Password = passwordFile is null ? string.Empty : PasswordIn(passwordFile),
+            PasswordFile = passwordFile is null ? null : PasswordIn(passwordFile),
             CheckInterval = interval < CheckIntervalMax ? interval : CheckIntervalMax,
         };
     }
@@ -88,11 +89,11 @@ internal static class StandbyFlags
         }
     }
 
-    private static string PasswordIn(string path)
+    private static SecretFile PasswordIn(string path)
     {
         try
         {
-            return File.ReadAllText(path).TrimEnd('\r', '\n');
+            return new SecretFile(path);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

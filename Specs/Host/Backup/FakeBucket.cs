@@ -115,7 +115,7 @@ internal sealed class FakeBucket : IDisposable
             if (response.Transfer != Transfer.NeverBegins)
             {
                 var sent = request.Verb == "HEAD" ? 0 : response.Body.Length / (response.Transfer == Transfer.Whole ? 1 : 2);
-                await stream.WriteAsync(Encoding.ASCII.GetBytes($"HTTP/1.1 {response.Status} X\r\nConnection: close\r\nContent-Length: {response.Body.Length}\r\n\r\n"), cancellation);
+                await stream.WriteAsync(Encoding.ASCII.GetBytes($"HTTP/1.1 {response.Status} X\r\n{response.Headers}Connection: close\r\nContent-Length: {response.Body.Length}\r\n\r\n"), cancellation);
                 await stream.WriteAsync(response.Body.AsMemory(0, sent), cancellation);
             }
 
@@ -168,5 +168,8 @@ internal sealed class FakeBucket : IDisposable
         }
 
         public Transfer Transfer { get; init; }
+
+        /// <summary>Whole lines.</summary>
+        public string Headers { get; init; } = "";
     }
 }

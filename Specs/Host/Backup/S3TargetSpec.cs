@@ -32,6 +32,16 @@ public sealed class S3TargetSpec : IDisposable
     }
 
     [Theory]
+    [InlineData("\"00112233445566778899aabbccddeeff\"")]
+    [InlineData("W/\"opaque\"")]
+    public async Task Bucket_whose_etags_are_not_md5_sums_is_a_target(string etag)
+    {
+        _bucket.Intercept = (_, serve) => serve() with { Headers = $"ETag: {etag}\r\n" };
+        using var target = _bucket.Target();
+        await FileTargetSpec.AssertContractAsync(target);
+    }
+
+    [Theory]
     [InlineData(403, "AccessDenied")]
     [InlineData(409, "ObjectLockedByBucketPolicy")]
     [InlineData(400, "InvalidRequest")]

@@ -1,6 +1,7 @@
 using ActorEtcd.Host.Backup.Format;
 using ActorEtcd.Host.Backup.Reading;
 using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Tools.Restore;
 using ActorEtcd.Host.Tools.Utl.Backup;
 using ActorEtcd.Messages;
 using ActorEtcd.Specs.Host.Backup.Oracle;
@@ -142,6 +143,46 @@ public sealed class TimelineSpec
         var timeline = await rig.AssertRestorableAsync();
         Assert.Equal(timelines, (await Replay.TimelinesAsync(rig.Archive)).Length);
         Assert.Equal(isCompacted ? [] : [BackupProblemKind.Gap], timeline.Problems.Select(static problem => problem.Kind));
+        Assert.Equal(1, rig.Leader.Status.Gaps);
+
+        var (undo, good) = (new UndoAttempt(rig, timelineName: null), rig.Leader.Position.Revision);
+        rig.Commit(new PutRequest("key/mistake", default));
+        await rig.RunAsync();
+        await undo.RunAsync("key/", new RestoreTarget(good));
+        Assert.True(undo.Writes == "key/mistake", undo.ToString());
+        TimelineChoice.WarnOfGapBefore(undo, await undo.ReadCatalogAsync(), timeline);
+        Assert.Equal(isCompacted, undo.Says("there is a gap"));
+    }
+
+    [Fact]
+    public async Task First_base_counts_only_once_it_was_read_back()
+    {
+        var rig = new BackupRig().Start();
+        rig.Target.Before = static (verb, _) => verb == "GET" ? throw MemoryTarget.Failure() : Task.CompletedTask;
+        await rig.RunAsync(puts: 1);
+        Assert.True(rig.Leader.Status is { Revision: 0, Failures: > 0 });
+
+        rig.Target.Before = null;
+        await rig.RunAsync(step: TimeSpan.FromSeconds(30));
+        Assert.Equal((await rig.AssertRestorableAsync()).End.Revision, rig.Leader.Status.Revision);
+    }
+
+    [Fact]
+    public async Task Requests_that_change_nothing_are_archived_without_their_bytes()
+    {
+        var rig = new BackupRig().Start();
+        await rig.RunAsync(puts: 1);
+        var noise = new byte[100_000];
+        new Random(1).NextBytes(noise);
+        rig.Commit(new PutRequest("k", noise, new LeaseId(404)));
+        rig.Commit(new TxnRequest([], [], [new PutRequest("k", noise)]));
+        rig.Commit(new DeleteRangeRequest(noise));
+        rig.Commit(new AuthRequest.RoleRevokePermission("missing", noise, default));
+        rig.Put();
+        await rig.RunAsync();
+
+        await rig.AssertRestorableAsync();
+        Assert.InRange(rig.Leader.Status.UploadedBytes, 1, noise.Length / 2);
     }
 
     [Fact]

@@ -138,6 +138,7 @@ internal static class RpcDetails
         nameof(Rpcs.MemberRemove) => Etcd.MemberRemoveRequest.Parser,
         nameof(Rpcs.MemberPromote) => Etcd.MemberPromoteRequest.Parser,
         nameof(Rpcs.Alarm) => Etcd.AlarmRequest.Parser,
+        nameof(Rpcs.Downgrade) => Etcd.DowngradeRequest.Parser,
         nameof(Rpcs.MoveLeader) => Etcd.MoveLeaderRequest.Parser,
         nameof(Rpcs.Authenticate) => Etcd.AuthenticateRequest.Parser,
         nameof(Rpcs.UserAdd) => Etcd.AuthUserAddRequest.Parser,
@@ -177,6 +178,7 @@ internal static class RpcDetails
             case Etcd.MemberPromoteRequest promote: details.Add(("member_id", AuditRecord.Hex(promote.ID))); break;
             case Etcd.MoveLeaderRequest move: details.Add(("member_id", AuditRecord.Hex(move.TargetID))); break;
             case Etcd.AlarmRequest alarm: details.AddRange(("action", alarm.Action.ToString()), ("alarm", alarm.Alarm.ToString())); break;
+            case Etcd.DowngradeRequest downgrade: details.Add(("action", downgrade.Action.ToString())); break;
             case Etcd.AuthenticateRequest login: record.User = login.Name; break;
             case Etcd.AuthUserAddRequest add: details.Add(("target_user", add.Name)); break;
             case Etcd.AuthUserDeleteRequest delete: details.Add(("target_user", delete.Name)); break;

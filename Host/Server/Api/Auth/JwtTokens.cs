@@ -9,7 +9,7 @@ namespace ActorEtcd.Host.Server.Api.Auth;
 /// <summary>
 /// Signed JSON web tokens (etcd: <c>auth/jwt.go</c>). They are stateless, and valid until they expire or the auth revision changes.
 /// </summary>
-internal sealed class JwtTokens(JwtKey key, TimeSpan ttl, TimeProvider clock) : IAuthTokens
+internal sealed class JwtTokens(JwtKeyFiles keys, TimeSpan ttl, TimeProvider clock) : IAuthTokens
 {
     /// <summary>The size of the cache of verified tokens. It is cleared when full.</summary>
     private const int KnownMax = 10_000;
@@ -22,6 +22,7 @@ internal sealed class JwtTokens(JwtKey key, TimeSpan ttl, TimeProvider clock) : 
 
     public string Sign(string user, ulong authRevision)
     {
+        var key = keys.Current();
         if (!key.CanSign)
         {
             throw new EtcdException(EtcdError.VerifyOnly);
@@ -44,9 +45,10 @@ internal sealed class JwtTokens(JwtKey key, TimeSpan ttl, TimeProvider clock) : 
 
     public AuthInfo? Find(string token, ulong authRevision)
     {
-        if (!_known.TryGetValue(token, out var claims))
+        var key = keys.Current();
+        if (!_known.TryGetValue(token, out var claims) || claims.Key != key)
         {
-            claims = Verify(token);
+            claims = Verify(key, token);
             if (claims is null)
             {
                 return null;
@@ -99,18 +101,20 @@ internal sealed class JwtTokens(JwtKey key, TimeSpan ttl, TimeProvider clock) : 
         return Base64Url.EncodeToString(stream.GetBuffer().AsSpan(0, (int)stream.Length));
     }
 
-    private Claims? Verify(string token)
+    private static Claims? Verify(JwtKey key, string token)
     {
         var parts = token.Length > TokenLengthMax ? [] : token.Split('.');
         try
         {
-            if (parts.Length != 3 || !HasMethod(Base64Url.DecodeFromChars(parts[0])))
+            if (parts.Length != 3 || !HasMethod(key, Base64Url.DecodeFromChars(parts[0])))
             {
                 return null;
             }
 
             var signed = Encoding.ASCII.GetBytes($"{parts[0]}.{parts[1]}");
-            return key.Verify(signed, Base64Url.DecodeFromChars(parts[2])) ? Read(Base64Url.DecodeFromChars(parts[1])) : null;
+            return key.Verify(signed, Base64Url.DecodeFromChars(parts[2]))
+                ? Read(key, Base64Url.DecodeFromChars(parts[1]))
+                : null;
         }
         catch (Exception malformed) when (malformed is FormatException or JsonException or InvalidOperationException or OverflowException)
         {
@@ -119,13 +123,13 @@ internal sealed class JwtTokens(JwtKey key, TimeSpan ttl, TimeProvider clock) : 
     }
 
     // Always use the configured method: a token must not choose how it is verified.
-    private bool HasMethod(byte[] header)
+    private static bool HasMethod(JwtKey key, byte[] header)
     {
         using var json = JsonDocument.Parse(header);
         return json.RootElement.TryGetProperty("alg", out var method) && method.GetString() == key.Method;
     }
 
-    private static Claims? Read(byte[] claims)
+    private static Claims? Read(JwtKey key, byte[] claims)
     {
         using var json = JsonDocument.Parse(claims);
         var root = json.RootElement;
@@ -137,6 +141,7 @@ internal sealed class JwtTokens(JwtKey key, TimeSpan ttl, TimeProvider clock) : 
         }
 
         return new Claims(
+            key,
             new AuthInfo(name, checked((ulong)revision.GetDouble())),
             TimeOf(root, "exp") ?? double.PositiveInfinity,
             TimeOf(root, "nbf") ?? double.NegativeInfinity);
@@ -145,5 +150,5 @@ internal sealed class JwtTokens(JwtKey key, TimeSpan ttl, TimeProvider clock) : 
     private static double? TimeOf(JsonElement root, string name)
         => root.TryGetProperty(name, out var time) ? time.GetDouble() : null;
 
-    private sealed record Claims(AuthInfo Info, double ExpiresAt, double NotBefore);
+    private sealed record Claims(JwtKey Key, AuthInfo Info, double ExpiresAt, double NotBefore);
 }

@@ -1,5 +1,6 @@
 using ActorEtcd.Auth;
 using ActorEtcd.Host.Client.Text;
+using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Persistence;
 
@@ -52,10 +53,11 @@ internal static class TokenOptions
                 throw new ConfigException($"invalid ttl duration \"{given}\"");
             }
 
-            var key = JwtKey.Load(
+            var key = new JwtKeyFiles(
                 options.GetValueOrDefault("sign-method", string.Empty),
                 Read(options.GetValueOrDefault("pub-key")),
-                Read(options.GetValueOrDefault("priv-key")));
+                Read(options.GetValueOrDefault("priv-key")),
+                clock);
             return new JwtTokens(key, ttl, clock);
         }
         catch (Exception error) when (error is ConfigException or IOException or UnauthorizedAccessException)
@@ -64,7 +66,7 @@ internal static class TokenOptions
         }
     }
 
-    private static byte[] Read(string? path) => string.IsNullOrEmpty(path) ? [] : File.ReadAllBytes(path);
+    private static SecretFile? Read(string? path) => string.IsNullOrEmpty(path) ? null : new SecretFile(path);
 
     private static ConfigException Invalid(string text, string reason)
         => new($"invalid value \"{text}\" for flag --auth-token: auth: invalid auth options: {reason}");

@@ -6,6 +6,7 @@ using ActorEtcd.Host.Member.Standby.Promotion;
 using ActorEtcd.Host.Protos.Actoretcdpb;
 using ActorEtcd.Host.Server.Api.Auth;
 using ActorEtcd.Host.Server.Api.Grpc;
+using ActorEtcd.Host.Server.Observability.Audit;
 using ActorEtcd.Messages;
 using Akka.Event;
 
@@ -106,6 +107,8 @@ internal sealed class StandbyService(EtcdNode node, ResponseHeaders headers, Mem
         {
             return;
         }
+
+        call.Audit?.Details.AddRange((AuditRecord.DryRun, requests.Current.DryRun), ("force", requests.Current.Force));
 
         // The guard has checked the stream when it was opened, which may be long ago.
         await call.WithinDeadline(node.LinearizeAsync(isReserved: true));

@@ -7,6 +7,9 @@ namespace ActorEtcd.Host.Server.Observability.Audit;
 /// <param name="address">Null for a Unix socket.</param>
 internal sealed class AuditRecord(string operation, EndPoint? address)
 {
+    /// <summary>The detail that is true for a request that only checks.</summary>
+    public const string DryRun = "dry_run";
+
     private bool? _isPasswordValid;
 
     public string Operation => operation;

@@ -55,6 +55,7 @@ internal sealed class AuditTrail(AuditLog? audit, LogWriter log, TimeProvider ti
 
     private static string MessageOf(AuditRecord record) => (record.Outcome, record.Operation) switch
     {
+        _ when record.Details.Contains((AuditRecord.DryRun, true)) => "checked an administrative request in a dry run",
         (not AuditOutcome.Ok, _) => "an administrative request may have been applied",
         (_, "Auth.AuthEnable") => "enabled authentication",
         (_, "Auth.AuthDisable") => "disabled authentication",

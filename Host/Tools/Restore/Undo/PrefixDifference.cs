@@ -112,7 +112,7 @@ internal sealed class PrefixDifference(ByteString prefix, bool keepsNew, Action<
         var common = was.Value.CommonPrefixLength(live.Value.Span);
         var from = Math.Max(was.Value.Length, live.Value.Length) <= ExcerptBytes ? 0 : Math.Max(0, common - ContextBytes);
         show($"~ {GoText.Quote(was.Key)} {Excerpt(live.Value.Span, from)} -> {Excerpt(was.Value, from)}");
-        Changes.Add(new KeyChange(live.Key, ValueOf(record), live.ModRevision));
+        Changes.Add(new KeyChange(live.Key, ValueOf(record), live.ModRevision, live.Value.Length));
     }
 
     private void Created(LiveKey live)
@@ -128,7 +128,7 @@ internal sealed class PrefixDifference(ByteString prefix, bool keepsNew, Action<
         else
         {
             show($"- {GoText.Quote(live.Key.Span)} {Excerpt(live.Value.Span)}");
-            Changes.Add(new KeyChange(live.Key, Value: null, live.ModRevision));
+            Changes.Add(new KeyChange(live.Key, Value: null, live.ModRevision, live.Value.Length));
         }
     }
 

@@ -17,6 +17,8 @@ internal sealed class UndoWriter(ClusterClient client, TimeSpan timeout, Restore
     /// <summary>What a compare and an operation need beside the key and the value.</summary>
     private const int OverheadBytes = 40;
 
+    private static readonly TimeSpan RatePause = TimeSpan.FromMilliseconds(200);
+
     // Within the defaults of --max-txn-ops and --max-request-bytes, and lowered when the server has others.
     private int _opsMax = 128;
     private long _bytesMax = 1 << 20;
@@ -28,6 +30,8 @@ internal sealed class UndoWriter(ClusterClient client, TimeSpan timeout, Restore
 
     public async Task WriteAsync(KeyChange[] changes, CancellationToken cancellation)
     {
+        // What frees space goes first, so every state on the way fits a quota that the last one fits.
+        changes = [.. changes.OrderBy(static change => change.AddedBytes > 0)];
         for (var next = 0; next < changes.Length;)
         {
             cancellation.ThrowIfCancellationRequested();
@@ -37,18 +41,18 @@ internal sealed class UndoWriter(ClusterClient client, TimeSpan timeout, Restore
                 end++;
             }
 
-            await WriteBatchAsync(changes[next..end]);
+            await WriteBatchAsync(changes[next..end], cancellation);
             next = end;
             progress.Report($"wrote {Written} of {changes.Length} keys");
         }
     }
 
-    private async Task WriteBatchAsync(KeyChange[] batch)
+    private async Task WriteBatchAsync(KeyChange[] batch, CancellationToken cancellation)
     {
         var reason = "it was changed after the difference was shown";
         try
         {
-            if ((await client.CallAsync(EtcdMethods.Txn, TxnOf(batch), timeout, isRead: true)).Succeeded
+            if ((await SendWithinRateAsync(TxnOf(batch), cancellation)).Succeeded
                 || (batch is [var only] && await IsWrittenAsync(only)))
             {
                 Written += batch.Length;
@@ -72,8 +76,25 @@ internal sealed class UndoWriter(ClusterClient client, TimeSpan timeout, Restore
             return;
         }
 
-        await WriteBatchAsync(batch[..(batch.Length / 2)]);
-        await WriteBatchAsync(batch[(batch.Length / 2)..]);
+        await WriteBatchAsync(batch[..(batch.Length / 2)], cancellation);
+        await WriteBatchAsync(batch[(batch.Length / 2)..], cancellation);
+    }
+
+    private async Task<TxnResponse> SendWithinRateAsync(TxnRequest txn, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            try
+            {
+                return await client.CallAsync(EtcdMethods.Txn, txn, timeout, isRead: true);
+            }
+            catch (ClientRpcException busy)
+                when (busy.Detail.StartsWith(EtcdErrors.TooManyRequests.Message, StringComparison.Ordinal))
+            {
+                progress.Report($"waiting after {Written} keys: {busy.Message}");
+                await Task.Delay(RatePause, cancellation);
+            }
+        }
     }
 
     // An earlier attempt may have been applied without a response.
@@ -86,7 +107,7 @@ internal sealed class UndoWriter(ClusterClient client, TimeSpan timeout, Restore
     private static TxnRequest TxnOf(KeyChange[] batch)
     {
         var txn = new TxnRequest();
-        foreach (var (key, value, modRevision) in batch)
+        foreach (var (key, value, modRevision, _) in batch)
         {
             txn.Compare.Add(new Compare { Key = key, Target = Compare.Types.CompareTarget.Mod, Result = Compare.Types.CompareResult.Equal, ModRevision = modRevision });
             txn.Success.Add(value is { } bytes

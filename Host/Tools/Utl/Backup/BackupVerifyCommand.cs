@@ -43,6 +43,7 @@ internal static class BackupVerifyCommand
             }
         }
 
+        verdicts.ForEach(verdict => TimelineChoice.WarnOfGapBefore(invocation, catalog, verdict.Timeline));
         string[] failures =
         [
             .. catalog.Problems

@@ -69,6 +69,16 @@ internal static class TimelineChoice
         return timeline;
     }
 
+    public static void WarnOfGapBefore(ITimelineSource source, BackupCatalog catalog, BackupTimeline timeline)
+    {
+        if (catalog.Timelines.FirstOrDefault(timeline.Follows) is { } left)
+        {
+            source.Progress.Warn(
+                $"there is a gap between timeline {left.Id}, which ends at revision {left.End.Revision}, "
+                + $"and timeline {timeline.Id}, which begins at revision {timeline.Ranges[0].First.Revision}");
+        }
+    }
+
     // A cluster begins a new timeline whenever it cannot continue its last one, and a runbook may still have the old id.
     private static void WarnOfSuccessor(ITimelineSource source, BackupCatalog catalog, BackupTimeline named)
     {

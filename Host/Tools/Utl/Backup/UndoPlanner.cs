@@ -37,7 +37,13 @@ internal sealed class UndoPlanner(
 
     private async Task<(BackupTimeline Timeline, bool IsOwn)> TimelineAsync(TimelineOwner owner, long revision)
     {
-        var timeline = TimelineChoice.Of(source, await source.ReadCatalogAsync(), owner);
+        var catalog = await source.ReadCatalogAsync();
+
+        // A timeline that was left before the target is no candidate. The chosen one is compared with the cluster.
+        bool WasLeft(BackupTimeline old) => source.TimelineName is null && catalog.Timelines.Any(
+            later => later.Follows(old) && owner.Owns(later) && target.Includes(later.Ranges[0].First));
+        var candidates = catalog with { Timelines = catalog.Timelines.RemoveAll(WasLeft) };
+        var timeline = TimelineChoice.Of(source, candidates, owner);
         if (!owner.Owns(timeline))
         {
             source.Progress.Warn(timeline.ClusterId == owner.ClusterId

@@ -40,7 +40,7 @@ public sealed class StandbyAccessSpec
         var said = await Tools.Ctl.CtlRun.RunAsync(status);
         Assert.Contains("for the source's users", said.Output + said.Errors, StringComparison.Ordinal);
         Assert.Equal(stopped, await RevisionAsync());
-        await ChangePasswordAsync("root");
+        await File.WriteAllTextAsync(password, "new\n");
         await UntilCopiedAsync(after);
         Assert.Equal(0, await standby.MetricAsync("users_wait_seconds"));
 

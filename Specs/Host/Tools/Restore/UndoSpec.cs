@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text;
 using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Host.Protos.Actoretcdpb;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Tools.Restore;
 using ActorEtcd.Specs.Host.Server;
@@ -70,6 +71,23 @@ public sealed class UndoSpec(UndoSpec.Member member) : IClassFixture<UndoSpec.Me
         result.Failed("3 keys were left as they are");
         Assert.Contains($"\"{_prefix}b\" was not put back", result.Errors, StringComparison.Ordinal);
         Assert.Equal(["a=later", "b=later", "c=old", "d=old", "e=later"], await KeysAsync());
+    }
+
+    [Fact]
+    public async Task Undo_under_a_quota_finishes_if_its_result_fits_and_otherwise_writes_nothing()
+    {
+        string[] old = [.. Enumerable.Range(10, 20).Select(static number => $"a{number}=")];
+        string[] moved = [.. old.Select(static key => $"b{key}")];
+        var before = $"--to-revision={await PutAsync(old)}";
+        await DeleteAsync([.. old.Select(static key => key[..^1])]);
+        await PutAsync(moved);
+
+        var quota = new QuotaSetRequest { Prefix = Key(""), MaxKeys = 20, MaxRate = 1 };
+        await Channel.UntilDoneAsync(QuotaMethods.Set, quota);
+        (await UndoAsync("", before, "--yes", "--keep-new")).Failed("would have 40 keys");
+        Assert.Equal(moved, await KeysAsync());
+        (await UndoAsync("", before, "--yes")).Succeeded();
+        Assert.Equal(old, await KeysAsync());
     }
 
     [Fact]

@@ -48,6 +48,21 @@ public sealed class PromotionAccessSpec
         Assert.Empty((await atSource.UntilDoneAsync(EtcdMethods.Alarm, new AlarmRequest())).Alarms);
     }
 
+    [Fact]
+    public async Task Dry_run_is_not_recorded_as_a_promotion()
+    {
+        using var dir = new TempDir();
+        await using var source = new ActorEtcdProcess(MemberSettings.Alone(dir.Path, "source"));
+        await source.StartAndWaitAsync();
+        await using var standby = StandbyChecks.StandbyOf(dir, source.Endpoint);
+        await standby.StartAndWaitAsync();
+        await new StandbyCtl(standby.Endpoint).UntilPromotedAsync("--dry-run");
+
+        await standby.UntilLoggedAsync("Standby.Promote");
+        Assert.Contains("\"dry_run\":true,\"force\":false", standby.Log, StringComparison.Ordinal);
+        Assert.DoesNotContain("applied an administrative request", standby.Log, StringComparison.Ordinal);
+    }
+
     private static async Task ReadUntilAsync(EtcdStream<PromoteRequest, PromoteEvent> call, PromoteEvent.Types.Kind kind)
     {
         PromoteEvent next;

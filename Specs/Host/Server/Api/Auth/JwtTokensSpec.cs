@@ -178,6 +178,23 @@ public sealed class JwtTokensSpec : IDisposable
         return $"{parts[0]}.{Encode(claims)}.{parts[2]}";
     }
 
+    [Fact]
+    public void Key_that_is_rotated_in_its_files_replaces_the_old_one_once_the_pair_matches()
+    {
+        var ((publicKey, privateKey), (nextPublic, nextPrivate)) = (KeysOf("ES256"), KeysOf("ES256"));
+        var tokens = Tokens($"jwt,sign-method=ES256,pub-key={publicKey},priv-key={privateKey}");
+        var old = tokens.Sign("u", 1);
+        File.Delete(publicKey);
+        File.Copy(nextPrivate, privateKey, overwrite: true);
+        _clock.Advance(TimeSpan.FromSeconds(1));
+        Assert.NotNull(tokens.Find(old, 1));
+
+        File.Copy(nextPublic, publicKey);
+        _clock.Advance(TimeSpan.FromSeconds(1));
+        Assert.Null(tokens.Find(old, 1));
+        Assert.NotNull(Tokens($"jwt,sign-method=ES256,pub-key={nextPublic}").Find(tokens.Sign("u", 1), 1));
+    }
+
     private IAuthTokens Tokens(string text) => TokenOptions.Parse(text, TimeSpan.FromMinutes(5), _clock);
 
     private (string Public, string Private) KeysOf(string method)
