@@ -17,6 +17,9 @@ internal sealed class AuthGuard
     private readonly AuthInfo? _requester;
     private readonly LeaseTable _leases;
 
+    /// <summary>Leases whose keys were read for this command, so that many puts with one lease read them once.</summary>
+    private HashSet<LeaseId>? _checkedLeases;
+
     private AuthGuard(AuthState auth, AuthInfo? requester, LeaseTable leases)
     {
         _auth = auth;
@@ -90,5 +93,7 @@ internal sealed class AuthGuard
         return EtcdError.None;
     }
 
-    private EtcdError CheckLease(LeaseId lease) => _auth.CheckAll(_requester, _leases.KeySetOf(lease), isWrite: true);
+    private EtcdError CheckLease(LeaseId lease) => lease.IsNone || !(_checkedLeases ??= []).Add(lease)
+        ? EtcdError.None
+        : _auth.CheckAll(_requester, _leases.KeySetOf(lease), isWrite: true);
 }
