@@ -1,3 +1,4 @@
+using System.Text;
 using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Raft;
 using ActorEtcd.Specs.Support;
@@ -10,6 +11,8 @@ namespace ActorEtcd.Specs.Host.Cluster;
 public sealed class ReplacedDirectorySpec
 {
     private const string Recovered = "this member votes again";
+    private const string GivenUpKey = "only-in-the-given-up-history";
+    private const string LaterKey = "only-in-the-later-history";
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(120);
     private static readonly Dictionary<string, string> Acknowledged = new() { ["order"] = "paid" };
@@ -269,6 +272,7 @@ public sealed class ReplacedDirectorySpec
             await Task.WhenAll(cluster.Members.Select(static member => member.KillAsync()));
             await Task.WhenAll(cluster.Members.Select(CopyAsync));
             await RestartAllAsync(cluster, givenUpRuns);
+            (await Etcdctl.UntilTakenAsync(returner.Endpoint, "put", GivenUpKey, "v")).Succeeded();
             (await Etcdctl.UntilTakenAsync(returner.Endpoint, "defrag")).Succeeded();
             await Task.WhenAll(cluster.Members.Select(static member => member.KillAsync()));
             await DirectoryCopy.MakeAsync(directory, $"{directory}.given-up");
@@ -279,8 +283,9 @@ public sealed class ReplacedDirectorySpec
             Directory.Move($"{directory}.given-up", $"{directory}.copy");
             PutCopyBack(returner);
             returner.Start();
-            await LogsAsync(returner, "two histories");
-            await PutAsync(bystander);
+            await AssertKeptApartAsync(returner, bystander);
+
+            // What matters of the returner is its data, whether or not it has begun a recovery.
             Assert.All(cluster.Members.Take(2), static member => Assert.DoesNotContain("recovers its log", member.Log, StringComparison.Ordinal));
         });
     }
@@ -296,7 +301,7 @@ public sealed class ReplacedDirectorySpec
             await Task.WhenAll(cluster.Members.Select(static member => member.KillAsync()));
             await Task.WhenAll(cluster.Members.Select(CopyAsync));
             await RestartAllAsync(cluster, runs: 1);
-            await PutAsync(returner);
+            (await Etcdctl.UntilTakenAsync(returner.Endpoint, "put", GivenUpKey, "v")).Succeeded();
 
             // The checkpoint replaces the entries that would show the difference.
             (await Etcdctl.UntilTakenAsync(returner.Endpoint, "defrag")).Succeeded();
@@ -314,9 +319,25 @@ public sealed class ReplacedDirectorySpec
             Directory.Move($"{directory}.given-up", $"{directory}.copy");
             PutCopyBack(returner);
             returner.Start();
-            await LogsAsync(returner, "two histories");
-            await PutAsync(bystander);
+            await AssertKeptApartAsync(returner, bystander);
         });
+    }
+
+    private static async Task AssertKeptApartAsync(MemberProcess returner, MemberProcess bystander)
+    {
+        await LogsAsync(returner, "two histories");
+        (await Etcdctl.UntilTakenAsync(bystander.Endpoint, "put", LaterKey, "v")).Succeeded();
+        Assert.Empty((await Etcdctl.UntilTakenAsync(bystander.Endpoint, "get", GivenUpKey)).Succeeded());
+
+        // It may have exited by now.
+        await returner.DisposeAsync();
+        string[] files = Directory.GetFiles($"{returner.Settings.DataDir}/member", "*", SearchOption.AllDirectories);
+        Assert.DoesNotContain(files, static file => file.Contains(Quarantine.Prefix, StringComparison.Ordinal));
+        Assert.Contains(files, static file => Holds(file, GivenUpKey));
+        Assert.DoesNotContain(files, static file => Holds(file, LaterKey));
+
+        static bool Holds(string file, string key)
+            => File.ReadAllBytes(file).AsSpan().IndexOf(Encoding.UTF8.GetBytes(key)) >= 0;
     }
 
     /// <summary>Starts the stopped members so many times, each time until all have recorded each other's new run.</summary>

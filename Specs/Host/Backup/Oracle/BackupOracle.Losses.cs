@@ -13,6 +13,11 @@ internal sealed partial class BackupOracle
 
         // A leader that was cut off for longer than the retention may still upload to a deleted run. Readers must then suspect a loss.
         Assert.True(WasCorrupted || catalog.Problems.All(problem => rig.Target.Count("DELETE", problem.Name) > 0), $"nothing was lost, but: {string.Join("; ", catalog.Problems)}");
+        if (!WasCorrupted && !catalog.Problems.IsEmpty)
+        {
+            Exempt(LateUploadExemption);
+        }
+
         foreach (var directory in catalog.Timelines.Select(static timeline => timeline.Directory).Distinct())
         {
             await CheckLostKindsAsync(directory);

@@ -63,12 +63,16 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
     {
         var (timelines, present) = (await TimelinesAsync(), Present.States[^1]);
         var attempts = await AttemptsAsync(timelines, RestoreTarget.Latest);
-        if (_clones.Count > 0 && WasCorrupted && attempts.Any(attempt => attempt.Offered == present.Revision))
+        if (!attempts.Any(GivesPresent) && _clones.Count > 0 && WasCorrupted
+            && attempts.Any(attempt => attempt.Offered == present.Revision))
         {
-            attempts = [.. attempts, .. await AttemptsAsync(timelines, new RestoreTarget(Revision: present.Revision))];
+            Exempt(CloneExemption);
+            attempts = await AttemptsAsync(timelines, new RestoreTarget(Revision: present.Revision));
         }
 
-        return attempts.Any(attempt => attempt.State?.IsSameAs(present) == true);
+        return attempts.Any(GivesPresent);
+
+        bool GivesPresent(RestoreAttempt attempt) => attempt.State?.IsSameAs(present) == true;
     }
 
     /// <summary>Tries a few targets of each kind on every timeline.</summary>

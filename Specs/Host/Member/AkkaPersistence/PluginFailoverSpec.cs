@@ -30,7 +30,9 @@ public sealed class PluginFailoverSpec
         await inFlight;
 
         var stored = await clients[1].AllAsync(clients[1].Queries.CurrentEventsByTag("t", Offset.NoOffset()));
-        Assert.Equal(Writers * Events, stored.DistinctBy(static found => (found.PersistenceId, found.SequenceNr)).Count());
+        (string, long)[] ids = [.. stored.Select(static found => (found.PersistenceId, found.SequenceNr))];
+        Assert.Distinct(ids);
+        Assert.Equal(Writers * Events, ids.Length);
         foreach (var expected in stored)
         {
             Assert.Equal(expected.ToString(), (await next())?.ToString());

@@ -11,14 +11,18 @@ namespace ActorEtcd.Specs.Host.Member.Standby.Histories;
 [Trait("Speed", "Slow")]
 public sealed class StandbyHistorySpec(ITestOutputHelper output)
 {
+    private const int NewSeeds = 0;
+
     [Theory]
     [InlineData(1, 100)]
     [InlineData(1324, 1)]
     [LongInlineData(1000, 1000)]
     [LongInlineData(2000, 1000)]
-    [LongInlineData(3000, 1000)]
+    [LongInlineData(NewSeeds, 1000)]
     public Task Standby_in_generated_histories_equals_the_reference_or_says_that_it_does_not(int first, int count)
-        => CheckAsync(SpecEnvironment.Seed is { } seed ? [seed] : [.. Enumerable.Range(first, count)]);
+        => CheckAsync(SpecEnvironment.Seed is { } seed
+            ? [seed]
+            : [.. Enumerable.Range(first == NewSeeds ? Random.Shared.Next(1 << 30) : first, count)]);
 
     [Fact]
     public async Task Seed_gives_the_same_history_again()
