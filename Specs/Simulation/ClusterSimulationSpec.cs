@@ -26,6 +26,12 @@ public sealed class ClusterSimulationSpec(ITestOutputHelper output)
     private static readonly int ForcedSeeds = SpecEnvironment.Length(brief: 6, full: 300);
     private static readonly SimFault[] ForceFaults = [SimFault.Forced, SimFault.ForceRefused, SimFault.ReturnedAfterForce];
 
+    private static readonly SimFault[] FeatureFaults =
+    [
+        SimFault.QuotaRefusal, SimFault.LockAwaited, SimFault.Defragmented, SimFault.BackupReplayed,
+        SimFault.BurstServed,
+    ];
+
     /// <summary>The seeds that found the bugs come first; those that are not named were found with the first of all.</summary>
     private static readonly Dictionary<SimBug, int> SeedsThatFound = new()
     {
@@ -56,7 +62,8 @@ public sealed class ClusterSimulationSpec(ITestOutputHelper output)
     [Trait("Category", "Extended")]
     public void Cluster_under_random_faults_keeps_every_invariant_and_recovers()
     {
-        SimFault[] missing = RunSeeds(Enumerable.Range(1, Seeds).Append(SeedWithRareFault), SimSettings.Random, [.. Enum.GetValues<SimFault>().Except(ForceFaults)]);
+        var wanted = Enum.GetValues<SimFault>().Except([.. ForceFaults, .. FeatureFaults, SimFault.BurstTimedOut]);
+        SimFault[] missing = RunSeeds(SeedsOf(Seeds).Append(SeedWithRareFault), SimSettings.Random, [.. wanted]);
 
         // Any change to the product gives the seeds other runs, and a rare fault may move to one that comes later.
         for (int next = Math.Max(Seeds, SeedWithRareFault) + 1; missing.Length > 0 && next <= SeedsToFindFault; next += SeedsMore)
@@ -72,7 +79,7 @@ public sealed class ClusterSimulationSpec(ITestOutputHelper output)
     [Trait("Category", "Extended")]
     public void Forced_member_keeps_every_invariant_and_serves()
     {
-        SimFault[] missing = RunSeeds(Enumerable.Range(1, ForcedSeeds), SimSettings.Forced, ForceFaults);
+        SimFault[] missing = RunSeeds(SeedsOf(ForcedSeeds), SimSettings.Forced, ForceFaults);
         for (int next = ForcedSeeds + 1; missing.Length > 0 && next <= SeedsToFindBug; next += Threads)
         {
             missing = RunSeeds(Enumerable.Range(next, Threads), SimSettings.Forced, missing);
@@ -80,6 +87,12 @@ public sealed class ClusterSimulationSpec(ITestOutputHelper output)
 
         Assert.Empty(missing);
     }
+
+    /// <summary>Replay a seed with <c>--features</c>.</summary>
+    [Fact]
+    [Trait("Category", "Extended")]
+    public void Features_together_keep_every_invariant()
+        => Assert.Empty(RunSeeds(SeedsOf(SpecEnvironment.Length(16, 630)), SimSettings.Combined, FeatureFaults));
 
     [Fact]
     public void Entry_of_an_older_term_on_a_quorum_is_overwritten_without_a_violation()
@@ -128,6 +141,10 @@ public sealed class ClusterSimulationSpec(ITestOutputHelper output)
         Assert.Empty(missed);
     }
 
+    private static IEnumerable<int> SeedsOf(int count) => SpecEnvironment.Seed is { } seed
+        ? [seed]
+        : Enumerable.Range(SpecEnvironment.IsLong ? Random.Shared.Next(1 << 30) : 1, count);
+
     private static async Task<string> RunElsewhere(int seed)
     {
         // The specs have the libraries that the program needs; next to it here some are missing.
@@ -151,6 +168,14 @@ public sealed class ClusterSimulationSpec(ITestOutputHelper output)
         soak.Print(table);
         output.WriteLine(table.ToString());
         Assert.True(!soak.Violations.Any(), table.ToString());
-        return [.. wanted.Where(fault => soak.Runs.All(run => run.Faults[(int)fault] == 0))];
+        if (SpecEnvironment.Seed is not null)
+        {
+            return [];
+        }
+
+        Assert.InRange(CountOf(SimFault.BurstTimedOut), 0, CountOf(SimFault.BurstServed) / 5);
+        return [.. wanted.Where(fault => CountOf(fault) == 0)];
+
+        long CountOf(SimFault fault) => soak.Runs.Sum(run => run.Faults[(int)fault]);
     }
 }

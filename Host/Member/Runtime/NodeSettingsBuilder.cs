@@ -24,6 +24,21 @@ internal static class NodeSettingsBuilder
     public static EtcdSettings Build(
         MemberSettings member, MemberStart start, PeerBook peers, ISegmentStorage segments, Akka.Configuration.Config config, Action<string> onFatal)
     {
+        var nonce = BitConverter.ToUInt32(RandomNumberGenerator.GetBytes(sizeof(uint)));
+        var settings = Derive(member, start, peers, segments, config, onFatal);
+        var incarnations = IncarnationFile.BeginRun(start.Directory, nonce);
+        return settings with { Raft = settings.Raft with { Incarnations = incarnations } };
+    }
+
+    /// <summary>All settings but the incarnation. It writes nothing.</summary>
+    public static EtcdSettings Derive(
+        MemberSettings member,
+        MemberStart start,
+        PeerBook peers,
+        ISegmentStorage segments,
+        Akka.Configuration.Config config,
+        Action<string> onFatal)
+    {
         var requests = EtcdConfig.Apply(config, RequestSettings.For(member.ElectionTimeout));
         var raft = EtcdConfig.Apply(config, new RaftSettings
         {
@@ -37,7 +52,6 @@ internal static class NodeSettingsBuilder
             LeaderPriority = member.LeaderPriority,
             RandomSeed = member.RandomSeed ?? Environment.TickCount ^ (int)start.Self.Value,
             LostLogGroup = start.LostLogGroup,
-            Incarnations = IncarnationFile.BeginRun(start.Directory, BitConverter.ToUInt32(RandomNumberGenerator.GetBytes(sizeof(uint)))),
         });
         return FitToHeap(HeapLimit.Bytes, new EtcdSettings
         {

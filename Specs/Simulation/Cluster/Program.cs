@@ -13,6 +13,7 @@ internal static class Program
         actor-etcd-sim --seeds A..B [--threads N] [--bug NAME]       many runs and a table
         actor-etcd-sim --seeds A..B --bugs                           the first run that finds each planted bug
         --force with --seed or --seeds                               the runs with --force-new-cluster
+        --features with --seed or --seeds                            the runs that combine features
         """;
 
     public static int Main(string[] args)
@@ -31,7 +32,9 @@ internal static class Program
     private static int Run(Dictionary<string, string> options)
     {
         SimBug bug = options.TryGetValue("--bug", out string? name) ? BugNamed(name) : SimBug.None;
-        Func<int, SimSettings> settingsOf = options.ContainsKey("--force") ? SimSettings.Forced : seed => SimSettings.ToFind(bug, seed);
+        Func<int, SimSettings> settingsOf = options.ContainsKey("--force") ? SimSettings.Forced
+            : options.ContainsKey("--features") ? SimSettings.Combined
+            : seed => SimSettings.ToFind(bug, seed);
         if (options.TryGetValue("--seeds", out string? range) && range.Split("..") is [var first, var last])
         {
             int from = Number(first);
@@ -61,7 +64,7 @@ internal static class Program
         int missed = 0;
         foreach (SimBug bug in Enum.GetValues<SimBug>().Where(static bug => bug != SimBug.None))
         {
-            SimRun? found = SimSoak.FindBug(bug, seeds, threads);
+            SimRun? found = SimSoak.FindBug(bug, seeds, threads, Console.Error);
             missed += found is null ? 1 : 0;
             Console.WriteLine(found is null
                 ? $"{bug,-22} NOT FOUND in {seeds.Length} seeds"

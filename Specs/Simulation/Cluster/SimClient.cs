@@ -77,11 +77,16 @@ internal sealed class SimClient(SimWorld world, int number)
         var put = new PutRequest(Bytes.FromUtf8(key), Bytes.FromUtf8(value), attached);
         SimOutcome<OpResult> outcome = await world.Load.Call(member, node => node.PutAsync(put, SimUsers.Root));
         Trace(member, $"put {key} {value}", outcome);
+        if (outcome.Error == EtcdError.PrefixQuotaExceeded)
+        {
+            world.Count(SimFault.QuotaRefusal);
+        }
+
         if (outcome.IsSuccess)
         {
             world.History.PutCompleted(acknowledged, outcome.Result!.Revision, key, value);
         }
-        else if (outcome.Error == EtcdError.NoSpace && world.Random.Next(3) == 0)
+        else if (outcome.Error is EtcdError.NoSpace or EtcdError.PrefixQuotaExceeded && world.Random.Next(3) == 0)
         {
             await FreeSpaceAsync(member);
         }

@@ -59,4 +59,10 @@ internal enum SimFault
     UsersChanged,
     FalseReport,
     ConnectionsReset,
+    QuotaRefusal,
+    LockAwaited,
+    Defragmented,
+    BackupReplayed,
+    BurstServed,
+    BurstTimedOut,
 }

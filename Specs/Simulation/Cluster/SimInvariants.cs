@@ -76,6 +76,7 @@ internal sealed class SimInvariants(SimWorld world)
         }
 
         Summed(member);
+        world.Backup.Collect(member);
         _seen[member] = (member.RunNumber, s.Log.CommitIndex, s.Term, s.Role);
         if (s.Role == RaftRole.Leader && !(isSameRun && last.Role == RaftRole.Leader && last.Term == s.Term))
         {

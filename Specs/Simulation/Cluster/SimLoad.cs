@@ -35,6 +35,12 @@ internal sealed class SimLoad(SimWorld world)
             _watchers.Add(watcher);
             _ = Guard(watcher.RunAsync());
         }
+
+        var locks = new SimLocks(world);
+        _ = Guard(RepeatAsync(SimFeatures.Locks, locks.UseAsync));
+        _ = Guard(RepeatAsync(SimFeatures.Locks, locks.UseAsync));
+        _ = Guard(RepeatAsync(SimFeatures.PrefixQuotas, world.Tenants.SetQuotaAsync));
+        _ = Guard(RepeatAsync(SimFeatures.Defragmentation, DefragmentAsync));
     }
 
     public static string KeyOf(int number) => $"k{number}";
@@ -92,6 +98,23 @@ internal sealed class SimLoad(SimWorld world)
         {
             world.Fail($"a call failed: {broken}");
             done.TrySetResult(default);
+        }
+    }
+
+    private async Task RepeatAsync(SimFeatures feature, Func<SimMember, Task> use)
+    {
+        while (world.Settings.Has(feature) && !IsStopped)
+        {
+            await (AnyMember() is { } member ? use(member) : Task.CompletedTask);
+            await Delay(TimeSpan.FromMilliseconds(world.Random.Next(1, 1500)));
+        }
+    }
+
+    private async Task DefragmentAsync(SimMember member)
+    {
+        if ((await Call(member, static node => node.DefragmentAsync())).IsSuccess)
+        {
+            world.Count(SimFault.Defragmented);
         }
     }
 

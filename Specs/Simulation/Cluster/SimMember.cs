@@ -1,23 +1,16 @@
 using System.Globalization;
 using System.Reflection;
-using ActorEtcd.Apply;
 using ActorEtcd.Client;
-using ActorEtcd.Compaction;
 using ActorEtcd.Dispatch;
 using ActorEtcd.Host.Member.Api;
 using ActorEtcd.Host.Member.Lifecycle;
-using ActorEtcd.Lease;
-using ActorEtcd.Log;
 using ActorEtcd.Members;
-using ActorEtcd.Messages;
 using ActorEtcd.Nodes;
 using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Persistence.Journal;
 using ActorEtcd.Persistence.Serialization;
 using ActorEtcd.Raft;
-using ActorEtcd.Requests;
 using ActorEtcd.Store;
-using ActorEtcd.Watch;
 using Akka.Actor;
 
 namespace ActorEtcd.Specs.Simulation.Cluster;
@@ -423,45 +416,9 @@ internal sealed class SimMember
 
     private EtcdSettings Settings(MemberStart start, IncarnationFile incarnations)
     {
-        SimSettings settings = World.Settings;
         int runNumber = RunNumber;
-        return new EtcdSettings
+        return SimNodeSettings.Of(this, _startup.Flags!, start, incarnations) with
         {
-            Raft = new RaftSettings
-            {
-                Id = Id,
-                IsForced = World.Force.HasFlag(this),
-                InitialConfiguration = RaftConfiguration.Empty,
-                HeartbeatInterval = Heartbeat,
-                ElectionTimeout = ElectionTimeout,
-                PreVote = settings.PreVote,
-                CheckQuorum = settings.CheckQuorum,
-                RandomSeed = World.Random.Next(),
-                AppendBytesMax = settings.AppendBytesMax,
-                InFlightAppendsMax = 4,
-                ApplyBytesMax = 1500,
-                ApplyBatchBytesMax = 500,
-                CatchUpEntries = settings.CatchUpEntries,
-                ReplicatedBytesMax = 100L * settings.CatchUpEntries,
-                LostLogGroup = start.LostLogGroup,
-                Incarnations = incarnations,
-            },
-            ForceNewCluster = World.Force.HasFlag(this),
-            Bootstrap = start.State,
-            BootstrapEntries = start.Entries,
-            Peers = new PeerBook(start.Known),
-            Segments = Segments,
-            Store = new StoreSettings { SegmentCapacity = 4096 },
-            SegmentTransfer = new SegmentTransferSettings { FetchDispatcher = SimConfig.DiskDispatcher, ChunkBytes = 700, Window = 2 },
-            Watch = new WatchSettings(TimeSpan.FromSeconds(3), 600),
-            Lease = new LeaseSettings(Id, ElectionTimeout, TimeSpan.FromSeconds(3)),
-            Requests = RequestSettings.For(ElectionTimeout) with { RequestTimeout = TimeSpan.FromSeconds(3) },
-            Apply = new ApplySettings(settings.SnapshotCount),
-            AutoCompaction = new AutoCompactionSettings(null, null),
-            RequestIds = new RequestIds(Id, DateTimeOffset.UnixEpoch + World.Now + TimeSpan.FromMilliseconds(RunNumber)),
-            LearnersMax = 2,
-            QuotaBytes = settings.QuotaBytes,
-            StrictReconfigurationCheck = settings.StrictReconfigurationCheck,
             OnFatal = reason =>
             {
                 if (runNumber == RunNumber && IsUp)

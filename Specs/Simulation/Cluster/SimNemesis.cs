@@ -59,6 +59,9 @@ internal sealed class SimNemesis(SimWorld world)
         bool even = world.RunUntil(world.Now + QuietTime, IsEven);
         Expect(even, "the members or the watchers do not come to the same revision in a quiet cluster");
         CompareStates();
+        world.Tenants.CheckBurst(Group());
+        world.Tenants.CheckQuota();
+        world.Backup.CheckReplay();
     }
 
     private void Expect(bool condition, string message)

@@ -74,6 +74,8 @@ internal sealed record SimSettings
     /// <summary>Whether <see cref="SimForce"/> takes part.</summary>
     public bool HasForce { get; init; }
 
+    public SimFeatures Features { get; init; }
+
     public SimBug Bug { get; init; }
 
     /// <summary>The run ends after so many turns of actors and arrivals, whatever is left to do.</summary>
@@ -81,6 +83,8 @@ internal sealed record SimSettings
 
     /// <summary>The maximum delay before a crashed member restarts.</summary>
     public TimeSpan RestartMax { get; init; } = TimeSpan.FromSeconds(4);
+
+    public bool Has(SimFeatures feature) => Features.HasFlag(feature);
 
     /// <summary>The run of the seed in which a planted bug is looked for.</summary>
     public static SimSettings ToFind(SimBug bug, int seed) => bug switch
@@ -142,6 +146,10 @@ internal sealed record SimSettings
         StrictReconfigurationCheck = true,
         FaultTime = TimeSpan.FromSeconds(30),
     };
+
+    /// <summary>A random run with a subset of the features. Any 63 seeds in a row have all subsets.</summary>
+    public static SimSettings Combined(int seed)
+        => Random(seed) with { Features = (SimFeatures)(1 + (seed * 23L % (int)SimFeatures.All)) };
 
     public static SimSettings Random(int seed)
     {

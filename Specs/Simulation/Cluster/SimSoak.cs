@@ -29,14 +29,14 @@ internal sealed class SimSoak
     /// <summary>Runs the settings in order until all are done, or until one fails when that is what is wanted.</summary>
     /// <param name="settings">One for each run.</param>
     /// <param name="threads">How many runs go on at a time.</param>
-    /// <param name="untilViolation">No more runs after the first that fails.</param>
+    /// <param name="until">No more runs after the first that this holds for.</param>
     /// <param name="progress">Receives the progress, and every violation as soon as it is found.</param>
     public static SimSoak Run(
-        IEnumerable<SimSettings> settings, int threads, bool untilViolation = false, TextWriter? progress = null)
+        IEnumerable<SimSettings> settings, int threads, Predicate<SimRun>? until = null, TextWriter? progress = null)
     {
         var waiting = new Queue<SimSettings>(settings);
         var soak = new SimSoak(waiting.Count, progress ?? TextWriter.Null);
-        Thread[] workers = [.. Enumerable.Range(0, threads).Select(_ => new Thread(() => soak.Work(waiting, untilViolation), 4 * 1024 * 1024))];
+        Thread[] workers = [.. Enumerable.Range(0, threads).Select(_ => new Thread(() => soak.Work(waiting, until), 4 * 1024 * 1024))];
         foreach (Thread worker in workers)
         {
             worker.Start();
@@ -53,8 +53,12 @@ internal sealed class SimSoak
     }
 
     /// <summary>The first of the runs that finds a planted bug; null when none does.</summary>
-    public static SimRun? FindBug(SimBug bug, IEnumerable<int> seeds, int threads) =>
-        Run(seeds.Select(seed => SimSettings.ToFind(bug, seed)), threads, untilViolation: true).Violations.FirstOrDefault();
+    public static SimRun? FindBug(SimBug bug, IEnumerable<int> seeds, int threads, TextWriter? progress = null)
+    {
+        return Run(seeds.Select(seed => SimSettings.ToFind(bug, seed)), threads, Shows, progress)._runs.Find(Shows);
+
+        bool Shows(SimRun run) => SimFindings.Shows(run, bug);
+    }
 
     public void Print(TextWriter output)
     {
@@ -77,14 +81,14 @@ internal sealed class SimSoak
 
     private long Sum(Func<SimRun, long> value) => _runs.Sum(value);
 
-    private void Work(Queue<SimSettings> waiting, bool untilViolation)
+    private void Work(Queue<SimSettings> waiting, Predicate<SimRun>? until)
     {
         while (true)
         {
             SimSettings? next;
             lock (_runs)
             {
-                if (!waiting.TryDequeue(out next) || (untilViolation && Violations.Any()))
+                if (!waiting.TryDequeue(out next) || (until is not null && _runs.Exists(until)))
                 {
                     return;
                 }

@@ -13,11 +13,14 @@ internal sealed class SimStartup(SimWorld world, SimMember member)
     /// <summary>Corruption that the node found while opening its store; the next start acts on it.</summary>
     public string? Corruption { get; set; }
 
+    /// <summary>Those of the latest start.</summary>
+    public StartupSettings? Flags { get; private set; }
+
     /// <returns>Null if the member refused to start or lost power meanwhile.</returns>
     public (MemberStart Start, IncarnationFile Incarnations)? Run()
     {
         SimDisk disk = member.Disk;
-        StartupSettings settings = Settings();
+        StartupSettings settings = Flags = Settings();
         try
         {
             // Any write fails until the decision is made, which proves that a refusal changes nothing.

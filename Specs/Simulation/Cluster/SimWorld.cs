@@ -44,6 +44,8 @@ internal sealed class SimWorld
         Leases = new SimLeases(this);
         V2 = new SimV2(this);
         Admission = new SimAdmission(this);
+        Backup = new SimBackup(this);
+        Tenants = new SimTenants(this);
         Load = new SimLoad(this);
         Changes = new SimMemberChanges(this);
         Copies = new SimCopies(this);
@@ -74,6 +76,10 @@ internal sealed class SimWorld
     public SimV2 V2 { get; }
 
     public SimAdmission Admission { get; }
+
+    public SimBackup Backup { get; }
+
+    public SimTenants Tenants { get; }
 
     public SimLoad Load { get; }
 

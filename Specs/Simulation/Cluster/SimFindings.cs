@@ -1,0 +1,34 @@
+using System.Text.RegularExpressions;
+
+namespace ActorEtcd.Specs.Simulation.Cluster;
+
+/// <summary>The invariant that must catch each planted bug. Another violation may be a fault of the planting.</summary>
+internal static class SimFindings
+{
+    public static bool Shows(SimRun run, SimBug bug) => Regex.IsMatch(run.Violation ?? string.Empty, PatternOf(bug));
+
+    private static string PatternOf(SimBug bug) => bug switch
+    {
+        SimBug.VoteForgotten => @"voted for \w+ and \w+ in term",
+        SimBug.OlderTermCommitted => "without the committed entry",
+        SimBug.AckBeforeFlush => "before it was durable|but the disk has|not on a majority of disks",
+        SimBug.TruncationBelowCommit => "acknowledged .* (but the disk has|and restarted)|not on a majority of disks",
+        SimBug.StaleReadIndex or SimBug.ReadWithoutRound => "(linearizable read|v2 get).* was due",
+        SimBug.LeaseExpiredByDeposed => "leader that was deposed",
+        SimBug.WatchBatchSplit => "events of revision",
+        SimBug.AppliedTwice => "another member",
+        SimBug.WatchEventLost => "but not that revision",
+        SimBug.VoteNotFlushed => "voted .* and restarted",
+        SimBug.RenewalForgotten => "although it was granted or renewed",
+        SimBug.AlarmForgotten => "took effect .* an alarm for space",
+        SimBug.AuthRevisionIgnored => "took effect .* users and roles are at",
+        SimBug.V2ClockOfMember => "v2 .* another member",
+        SimBug.RetriedEarly => "is committed a second time",
+        SimBug.CallerForgotten => "after its caller left",
+        SimBug.ServedDuringReplay or SimBug.ServedBeforeOwnTail => "although it had durably committed",
+        SimBug.ServedAfterTimer or SimBug.ServedDuringRecovery => "without the data and users",
+        SimBug.AnyProcessAdmitted => "has all its data but is in log recovery",
+        SimBug.CheckOutlivesList => "passed the strict check",
+        _ => throw new ArgumentOutOfRangeException(nameof(bug), bug, "name the invariant that catches this bug"),
+    };
+}

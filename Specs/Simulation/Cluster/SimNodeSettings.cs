@@ -1,0 +1,88 @@
+using ActorEtcd.Host.Member.Lifecycle;
+using ActorEtcd.Host.Member.Runtime;
+using ActorEtcd.Lease;
+using ActorEtcd.Members;
+using ActorEtcd.Messages;
+using ActorEtcd.Nodes;
+using ActorEtcd.Persistence.DataDir;
+using ActorEtcd.Watch;
+
+namespace ActorEtcd.Specs.Simulation.Cluster;
+
+/// <summary>The product's settings of a node, with sizes and times that a short run reaches.</summary>
+internal static class SimNodeSettings
+{
+    private const int SmallMemoryQuota = 9000;
+
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
+
+    public static EtcdSettings Of(
+        SimMember member, StartupSettings startup, MemberStart start, IncarnationFile incarnations)
+    {
+        var (world, run) = (member.World, member.World.Settings);
+
+        // The transport, which spreads a feature level, is not simulated.
+        int level = run.Has(SimFeatures.PrefixQuotas) ? QuotaRequest.Level : FeatureTable.BaseLevel;
+        var peers = new PeerBook(start.Known) { Levels = new(FeatureTable.Current, level, static _ => { }) };
+        EtcdSettings real = NodeSettingsBuilder.Derive(
+            FlagsOf(member, startup), start, peers, member.Segments, member.System!.Settings.Config, world.Fail);
+        TimeSpan now = world.Now + TimeSpan.FromMilliseconds(member.RunNumber);
+        return real with
+        {
+            Raft = real.Raft with
+            {
+                IsForced = startup.ForceNewCluster,
+                CheckQuorum = run.CheckQuorum,
+                AppendBytesMax = run.AppendBytesMax,
+                InFlightAppendsMax = 4,
+                ApplyBytesMax = 1500,
+                ApplyBatchBytesMax = 500,
+                ReplicatedBytesMax = 100L * run.CatchUpEntries,
+                Incarnations = incarnations,
+            },
+            Store = real.Store with { SegmentCapacity = 4096 },
+            SegmentTransfer = new() { FetchDispatcher = SimConfig.DiskDispatcher, ChunkBytes = 700, Window = 2 },
+            Watch = new WatchSettings(Timeout, 600),
+            Lease = new LeaseSettings(member.Id, SimMember.ElectionTimeout, Timeout),
+            Requests = real.Requests with { RequestTimeout = Timeout },
+            Apply = real.Apply with { BackupFeed = world.Backup.NewFeed(member) },
+            RequestIds = new RequestIds(member.Id, DateTimeOffset.UnixEpoch + now),
+            MemoryQuotaBytes = run.Has(SimFeatures.MemoryQuota)
+                ? SmallMemoryQuota * (1 + (member.Number % 2))
+                : real.MemoryQuotaBytes,
+        };
+    }
+
+    private static MemberSettings FlagsOf(SimMember member, StartupSettings startup)
+    {
+        SimSettings run = member.World.Settings;
+        return new MemberSettings
+        {
+            Startup = startup,
+            IsEmbedded = false,
+            PeerListeners = [],
+            AdvertiseClientUrls = [],
+            HeartbeatInterval = SimMember.Heartbeat,
+            ElectionTimeout = SimMember.ElectionTimeout,
+            ShortFirstElection = true,
+            PreVote = run.PreVote,
+            LeaderPriority = run.Has(SimFeatures.Priorities) ? member.Number % 3 : 0,
+            StrictReconfigurationCheck = run.StrictReconfigurationCheck,
+            LearnersMax = 2,
+            AutoPromoteLearners = false,
+            SnapshotCount = run.SnapshotCount,
+            SnapshotsMax = 5,
+            CatchUpEntries = run.CatchUpEntries,
+            QuotaBytes = run.QuotaBytes,
+            TxnOpsMax = 128,
+            RequestBytesMax = 1 << 20,
+            AutoCompaction = new(null, null),
+            HashCheck = new(),
+            WatchProgressInterval = Timeout,
+            WarningApplyDuration = Timeout,
+            Backup = null,
+            Standby = null,
+            RandomSeed = member.World.Random.Next(),
+        };
+    }
+}
