@@ -17,6 +17,7 @@ public sealed partial class DependencySpec
         ["Actors/Client/EtcdNode.cs"] = "the edge between tasks and actors",
         ["Actors/Client/EtcdNode.Backup.cs"] = "the edge",
         ["Actors/Client/EtcdNode.Leases.cs"] = "the edge",
+        ["Actors/Client/EtcdNode.Memory.cs"] = "the edge",
         ["Actors/Client/EtcdNode.Quota.cs"] = "the edge",
         ["Actors/Client/EtcdNode.Reads.cs"] = "the edge",
         ["Actors/Client/EtcdNode.Writes.cs"] = "the edge",
