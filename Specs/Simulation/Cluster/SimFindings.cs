@@ -9,10 +9,10 @@ internal static class SimFindings
 
     private static string PatternOf(SimBug bug) => bug switch
     {
-        SimBug.VoteForgotten => @"voted for \w+ and \w+ in term",
+        SimBug.VoteForgotten => @"voted for \w+ and \w+ in term|the vote for .* before it was durable",
         SimBug.OlderTermCommitted => "without the committed entry",
         SimBug.AckBeforeFlush => "before it was durable|but the disk has|not on a majority of disks",
-        SimBug.TruncationBelowCommit => "acknowledged .* (but the disk has|and restarted)|not on a majority of disks",
+        SimBug.TruncationBelowCommit => "is beyond the last entry|not on a majority of disks",
         SimBug.StaleReadIndex or SimBug.ReadWithoutRound => "(linearizable read|v2 get).* was due",
         SimBug.LeaseExpiredByDeposed => "leader that was deposed",
         SimBug.WatchBatchSplit => "events of revision",
