@@ -21,9 +21,10 @@ public sealed class SharedCostsSpec : LongTimeoutTestKit
         var txn = new TxnRequest([], [new TxnRequest([compare], [AppliedStore.Put("k", "")], [])], []);
 
         // Only the queue notices that this caller has left.
-        var call = edge.Node.TxnAsync(txn, default, new Departed(null, new CancellationToken(canceled: true)));
+        var caller = new Departed(null, new CancellationToken(canceled: true));
+        var call = edge.Node.TxnAsync(txn, default, caller).AsTask();
         Assert.True(call.IsCompleted);
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(call.AsTask);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call);
     }
 
     [Fact]
