@@ -35,22 +35,22 @@ public sealed class ClusterSimulationSpec(ITestOutputHelper output)
     /// <summary>The seeds that found the bugs come first; those that are not named were found with the first of all.</summary>
     private static readonly Dictionary<SimBug, int> SeedsThatFound = new()
     {
-        [SimBug.VoteForgotten] = 4,
+        [SimBug.VoteForgotten] = 2,
         [SimBug.TruncationBelowCommit] = 2,
         [SimBug.StaleReadIndex] = 3,
-        [SimBug.LeaseExpiredByDeposed] = 42,
-        [SimBug.VoteNotFlushed] = 6,
-        [SimBug.ReadWithoutRound] = 5,
+        [SimBug.LeaseExpiredByDeposed] = 23,
+        [SimBug.VoteNotFlushed] = 2,
+        [SimBug.ReadWithoutRound] = 3,
         [SimBug.RenewalForgotten] = 3,
         [SimBug.AlarmForgotten] = 15,
-        [SimBug.AuthRevisionIgnored] = 5,
-        [SimBug.V2ClockOfMember] = 2,
+        [SimBug.AuthRevisionIgnored] = 28,
+        [SimBug.V2ClockOfMember] = 3,
         [SimBug.RetriedEarly] = 3,
         [SimBug.CallerForgotten] = 5,
-        [SimBug.ServedAfterTimer] = 9,
-        [SimBug.ServedDuringRecovery] = 8,
-        [SimBug.AnyProcessAdmitted] = 4,
-        [SimBug.CheckOutlivesList] = 7,
+        [SimBug.ServedAfterTimer] = 5,
+        [SimBug.ServedDuringRecovery] = 2,
+        [SimBug.AnyProcessAdmitted] = 16,
+        [SimBug.CheckOutlivesList] = 8,
     };
 
     /// <summary>A sample for the default tier, from seeds that the next spec rarely reaches.</summary>

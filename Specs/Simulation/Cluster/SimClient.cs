@@ -41,6 +41,7 @@ internal sealed class SimClient(SimWorld world, int number)
     {
         long revision = world.History.Acknowledged;
         Trace(member, $"free space by compacting {revision}", await world.Load.Call(member, node => node.CompactAsync(new CompactionRequest(revision))));
+        await (world.IsHealed ? _v2.DequeueAsync(member) : Task.CompletedTask);
         await world.Load.Delay(DisarmAfter);
         if (member.Node is { Alarms: [{ Alarm: AlarmType.NoSpace } alarm, ..] })
         {

@@ -14,12 +14,17 @@ internal sealed class SimV2Client(SimWorld world)
     public Task UseAsync(SimMember member) => world.Random.Next(8) switch
     {
         < 3 => GetAsync(member),
-        _ => ChangeAsync(member),
+        _ => ChangeAsync(member, AnyChange(PathOf(world.Random.Next(Keys)), UnixNanoseconds(member))),
     };
 
-    private async Task ChangeAsync(SimMember member)
+    /// <summary>Deletes the head of the queue, which would otherwise fill a small quota for good.</summary>
+    public Task DequeueAsync(SimMember member)
+        => member.Node?.V2.State.Get(V2Path.Keys + "/queue", true, 0) is ({ Node.Nodes: [var head, ..] }, _)
+            ? ChangeAsync(member, new V2Request(V2Request.Delete, head.Key) { Time = UnixNanoseconds(member) })
+            : Task.CompletedTask;
+
+    private async Task ChangeAsync(SimMember member, V2Request change)
     {
-        V2Request change = AnyChange(PathOf(world.Random.Next(Keys)), UnixNanoseconds(member));
         ulong acknowledged = world.V2.Acknowledged;
         SimOutcome<V2Result> outcome = await world.Load.Call(member, node => node.V2Async(change));
         world.Trace($"v2 client at {member.Number + 1}: {change}: {(outcome.IsSuccess ? outcome.Result!.ToString() : outcome.IsKnown ? outcome.Error.ToString() : "unknown")}");
