@@ -100,16 +100,6 @@ internal sealed partial class ClusterClient
     /// <summary>Cancelled when the client has failed over, and keeps the connection only for its writes. Streams should leave it.</summary>
     public CancellationToken AbandonmentOf(GrpcChannel channel) => _abandoned.GetOrAdd(channel, static _ => new()).Token;
 
-    private static bool IsRejectedForNow(string error)
-        => error is "etcdserver: no leader" or "etcdserver: too many requests" or "etcdserver: rpc not supported for learner"
-            or "raft proposal dropped" or "etcdserver: cluster is a read-only standby";
-
-    // etcd 3.4 reports a timeout of its Alarm RPC with the code Unknown.
-    private static bool IsInterrupted(StatusCode code, string error)
-        => code is StatusCode.Unavailable or StatusCode.DeadlineExceeded or StatusCode.Canceled or StatusCode.Internal
-            || error is "the server closed the stream" or "context canceled" or ClientRpcException.DeadlineText
-            || error.StartsWith("etcdserver: request timed out", StringComparison.Ordinal);
-
     // The request had no effect, and the next one gets the new revision, from a certificate or a login. A given token keeps its own.
     private bool LostToAuthChange(string error) => _options.Token == null && error.EndsWith(AuthRevisionOld, StringComparison.Ordinal);
 
@@ -134,8 +124,8 @@ internal sealed partial class ClusterClient
         catch (GrpcCallException failure)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            bool isRejected = failure.IsUnprocessed || IsRejectedForNow(failure.Detail);
-            bool isInterrupted = IsInterrupted(failure.Code, failure.Detail);
+            bool isRejected = failure.IsUnprocessed || CallOutcomes.IsRefusedForNow(failure.Detail);
+            bool isInterrupted = CallOutcomes.IsInterrupted(failure.Code, failure.Detail);
 
             // Auth was enabled after the login: without a token, the server takes the name in a client certificate for the user.
             bool isAnonymous = token == null && _options.User != null && failure.Detail == "etcdserver: permission denied";
@@ -215,7 +205,8 @@ internal sealed partial class ClusterClient
             _isUnreachable = false;
             return channel;
         }
-        catch (ClientRpcException failure) when (IsRejectedForNow(failure.Detail) || IsInterrupted(failure.Code, failure.Detail))
+        catch (ClientRpcException failure) when (CallOutcomes.IsRefusedForNow(failure.Detail)
+            || CallOutcomes.IsInterrupted(failure.Code, failure.Detail))
         {
             _isUnreachable = true;
             if (_needsToken && _channel is { } silent)

@@ -8,7 +8,7 @@ using DowngradeAction = ActorEtcd.Host.Protos.Etcdserverpb.DowngradeRequest.Type
 
 namespace ActorEtcd.Specs.Host.Cluster;
 
-/// <summary>Without a quorum, a request fails at the client's deadline; the server's own timeout would give a different error.</summary>
+/// <summary>Without a quorum, a call fails at its deadline: a write with a status that Go does not repeat.</summary>
 [Trait("Category", "Processes")]
 public sealed class DeadlineSpec
 {
@@ -39,6 +39,11 @@ public sealed class DeadlineSpec
                 }),
                 AssertDeadlineAsync(channel, EtcdMethods.Downgrade, new DowngradeRequest { Action = DowngradeAction.Validate, Version = "3.6" }),
                 AssertDeadlineAsync(channel, EtcdMethods.Downgrade, new DowngradeRequest { Action = DowngradeAction.Cancel }));
+
+            // The member's own timeout has the same status, and would have counted the reads that the calls began.
+            using var http = new HttpClient();
+            string metrics = await http.GetStringAsync(new Uri(cluster.Members[0].Settings.ClientUrl + "/metrics"));
+            Assert.Contains("etcd_server_read_indexes_failed_total 0", metrics, StringComparison.Ordinal);
         });
     }
 
@@ -46,6 +51,7 @@ public sealed class DeadlineSpec
         GrpcChannel channel, GrpcMethod<TRequest, TResponse> method, TRequest request)
     {
         var refusal = await Assert.ThrowsAsync<GrpcCallException>(() => channel.UnaryAsync(method, request, metadata: Deadline).AsTask());
-        Assert.Equal((method, StatusCode.DeadlineExceeded, "context deadline exceeded"), (method, refusal.Code, refusal.Detail));
+        var expected = request is RangeRequest or MemberListRequest ? GrpcStatus.DeadlineExceeded : EtcdErrors.Timeout;
+        Assert.Equal((method, expected.Code, expected.Message), (method, refusal.Code, refusal.Detail));
     }
 }

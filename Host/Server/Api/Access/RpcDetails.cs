@@ -51,8 +51,7 @@ internal static class RpcDetails
         record.Error = status.Message;
         record.Outcome = record.Outcome != AuditOutcome.Ok ? record.Outcome
             : Refusals.Includes(status.Message) ? AuditOutcome.Refused
-            : status.Message == EtcdErrors.StandbyLoading.Message ? AuditOutcome.Failed
-            : status.Code is StatusCode.Unavailable or StatusCode.DeadlineExceeded or StatusCode.Canceled or StatusCode.Internal or StatusCode.Unknown ? AuditOutcome.Unknown
+            : CallOutcomes.IsUnknown(status) ? AuditOutcome.Unknown
             : AuditOutcome.Failed;
     }
 

@@ -14,6 +14,9 @@ internal sealed partial class GrpcCall
     private const string VersionHeader = "client-api-version";
     private const string EncodingHeader = "grpc-encoding";
 
+    /// <summary>Time for the client's own timer to end the call, so that it reports its usual error.</summary>
+    private static readonly TimeSpan ClientTimerGrace = TimeSpan.FromMilliseconds(250);
+
     internal async Task RunAsync(GrpcMethodTable table, GrpcOptions options, ILogger logger)
     {
         if (!Accept(table, options))
@@ -61,6 +64,11 @@ internal sealed partial class GrpcCall
             status = StatusOf(error, logger);
         }
 
+        if (_method.MayWrite && CallOutcomes.IsOfContext(status.Code))
+        {
+            status = await StatusOfInterruptedWriteAsync(status);
+        }
+
         // Waits for a running callback, which must not reach the next call of this object.
         await stop.DisposeAsync();
         if (needsLeader)
@@ -71,6 +79,14 @@ internal sealed partial class GrpcCall
         RpcSpans.End(rpc, operation, status);
         Complete(status);
         _method.Observe(Stopwatch.GetElapsedTime(startedAt).TotalSeconds, status.Code == StatusCode.OK);
+    }
+
+    // No clock proves that the client's context has ended. Only a client that has left is not there to read the status.
+    private async Task<GrpcStatus> StatusOfInterruptedWriteAsync(GrpcStatus status)
+    {
+        CancellationToken left = _lifetime.RequestAborted;
+        await Task.Delay(ClientTimerGrace, left).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return left.IsCancellationRequested ? status : CallOutcomes.ForWrite(status, DeadlinePassed);
     }
 
     private CancellationTokenRegistration CancelWhen(CancellationToken stopping)

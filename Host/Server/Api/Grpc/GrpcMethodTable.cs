@@ -49,7 +49,10 @@ internal sealed class GrpcMethodTable
         }
 
         handler = _guard?.Wrap(route, handler) ?? handler;
-        var row = new ServerMethod(route.Service, route.Method, type, handler, _metrics);
+        var row = new ServerMethod(route.Service, route.Method, type, handler, _metrics)
+        {
+            MayWrite = type == GrpcMethodType.Unary && route.Auditing is Auditing.Writes or Auditing.Administration,
+        };
         _methods.Add(row.Path, row);
         return this;
     }

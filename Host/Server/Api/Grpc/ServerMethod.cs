@@ -36,6 +36,9 @@ internal sealed class ServerMethod
     /// <summary>See <see cref="GrpcMethodTable.Quick"/>.</summary>
     internal bool IsQuick { get; set; }
 
+    /// <summary>Whether repeating a call could repeat its effect.</summary>
+    internal bool MayWrite { get; init; }
+
     internal bool HasOneRequest => Type is GrpcMethodType.Unary or GrpcMethodType.ServerStream;
 
     /// <summary>Whether a call lasts until the client ends it: watches, lease renewals and observers, but not snapshots or ranges.</summary>
