@@ -5,8 +5,6 @@ namespace ActorEtcd.Client;
 /// <summary>Raft's verdicts on this member. The node's own methods wait out an outage, because the member uses them to catch up.</summary>
 public sealed partial class EtcdNode
 {
-    internal Outage Outage => Serving.Outage;
-
     internal DiskHealth Disk => _running.Status.Disk;
 
     /// <inheritdoc cref="RaftStatusHolder.MovesFor"/>

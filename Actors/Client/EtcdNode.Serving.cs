@@ -3,7 +3,7 @@ using ActorEtcd.Raft;
 namespace ActorEtcd.Client;
 
 /// <summary>
-/// The gate in front of client requests; see <see cref="ServingFacts"/>. The other methods of the node do not pass it, because the
+/// The gate in front of client requests; see <see cref="MemberCondition"/>. The other methods of the node do not pass it, because the
 /// member uses them to catch up.
 /// </summary>
 public sealed partial class EtcdNode
@@ -14,6 +14,10 @@ public sealed partial class EtcdNode
     internal bool IsServing => Serving.State == ServingState.Serving;
 
     internal ServingTracker Serving => _running.Status.Serving;
+
+    /// <exception cref="EtcdException">The verdict is to go elsewhere.</exception>
+    internal void RefuseInOutage(RequestClass request)
+        => Refuse(Serving.Verdict(request) is { Refuses: true } verdict ? verdict.Error : EtcdError.None);
 
     /// <summary>Call it before checking permissions.</summary>
     /// <exception cref="EtcdException">The request timeout has passed, too many requests wait, or the node is stopping.</exception>

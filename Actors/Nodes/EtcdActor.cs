@@ -271,6 +271,7 @@ internal sealed class EtcdActor : UntypedActor
             ApplyActor.Props(applier, opened.Manifest, listeners, views, replicated, _settings.Apply with { Member = _settings.Raft.Id }).WithDispatcher(Dispatcher),
             "apply");
         var segments = Context.ActorOf(SegmentsActor.Props(_settings.Segments, _settings.SegmentTransfer, views), "segments");
+        _status.Serving.Space = _settings.Apply.Space;
         _status.Serving.IsNameApplied = () => replicated.Members.Find(_settings.Raft.Id) is { Name.Length: > 0 };
         _raft = Context.ActorOf(
             RaftActor.Props(

@@ -94,6 +94,7 @@ internal static class Following
     /// <summary>The leader's commit index applies only to entries that were matched against its log in this term.</summary>
     private static void CommitVerified(RaftState s, long leaderCommit, List<RaftEffect> fx)
     {
+        s.Health.Outage.Lag.LeaderCommitted(leaderCommit, s.Now);
         var index = Math.Min(leaderCommit, s.VerifiedIndex);
         if (index > s.Log.CommitIndex)
         {

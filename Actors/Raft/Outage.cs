@@ -1,6 +1,6 @@
 namespace ActorEtcd.Raft;
 
-/// <summary>Why a member cannot complete writes and linearizable reads. An ordinary election is no outage.</summary>
+/// <summary>Why a member cannot serve a request. An ordinary election is no outage.</summary>
 internal enum Outage
 {
     None,
@@ -13,4 +13,19 @@ internal enum Outage
 
     /// <summary>Its disk has stalled, and it cannot go on following the leader in memory.</summary>
     Backlog,
+
+    /// <summary>It has a leader, and has not applied what that leader committed seconds ago.</summary>
+    Lagging,
+
+    /// <summary>Its disk is full, while a quorum has space.</summary>
+    FullDisk,
+
+    /// <inheritdoc cref="ServingState.Replaying"/>
+    Replaying,
+
+    /// <inheritdoc cref="ServingState.Recovering"/>
+    Recovering,
+
+    /// <inheritdoc cref="ServingState.CatchingUp"/>
+    CatchingUp,
 }

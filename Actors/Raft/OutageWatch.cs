@@ -10,31 +10,54 @@ internal sealed class OutageWatch
     /// <summary>The default request timeout, so that no election fails a request that it would not have timed out.</summary>
     private const int ElectionPeriods = 7;
 
+    /// <summary>Longer than an ordinary election, in which the next endpoint may be the frozen leader.</summary>
+    private const int SuspectPeriods = 3;
+
+    private const int LaggingPeriods = SuspectPeriods + ElectionPeriods;
+
+    private bool _hadContact;
     private TimeSpan _contactAt;
     private TimeSpan _withoutQuorumAt;
-    private TimeSpan? _suspectedAt;
+    private TimeSpan? _foundAt;
 
     public Outage Current { get; private set; }
 
-    /// <summary>Peers that are starting too get as long as an election.</summary>
-    public void Start(RaftState s) => _contactAt = s.Now + ((ElectionPeriods - IsolatedPeriods) * s.Settings.HealthPeriod);
+    /// <summary>An outage that may be beginning. The evidence suffices to prefer another member.</summary>
+    public Outage Suspected { get; private set; }
+
+    public LagWatch Lag { get; } = new();
+
+    /// <summary>A member is suspect until it has caught up. Peers that start too get as long as an election.</summary>
+    public void Start(RaftState s)
+    {
+        _contactAt = s.Now + ((ElectionPeriods - IsolatedPeriods) * s.Settings.HealthPeriod);
+        Lag.Reset(s.Now - (SuspectPeriods * s.Settings.HealthPeriod));
+        Suspected = Outage.NoLeader;
+    }
 
     /// <summary>This member leads, or has a leader that hears it.</summary>
-    public void InContact(TimeSpan now) => _contactAt = now;
+    public void InContact(TimeSpan now) => (_contactAt, _hadContact) = (now, true);
 
     public void Check(RaftState s)
     {
         _withoutQuorumAt = ReachesQuorum(s) ? _withoutQuorumAt : s.Now;
         var found = Find(s);
-        _suspectedAt = found == Outage.None ? null : _suspectedAt ?? s.Now;
+        _foundAt = found == Outage.None ? null : _foundAt ?? s.Now;
 
         // After a pause of this process, the messages that disprove the suspicion are still queued.
-        Current = s.Now - _suspectedAt >= s.Settings.Grace ? found : Outage.None;
+        Current = s.Now - _foundAt >= s.Settings.Grace ? found : Outage.None;
+        Suspected = found == Outage.None ? Suspect(s) : found;
     }
 
     public void EndIfOver(RaftState s)
     {
-        if (Current != Outage.None)
+        Lag.Applied(s.Log.AppliedIndex);
+        if (s.Leading is not null)
+        {
+            Lag.Reset(s.Now);
+        }
+
+        if (Suspected != Outage.None)
         {
             Check(s);
         }
@@ -50,6 +73,18 @@ internal sealed class OutageWatch
             : s.Health.Disk.IsStalled(s.Now) && (s.Install is not null || !HealthState.HasRoom(s)) ? Outage.Backlog
             : _withoutQuorumAt == s.Now && silence >= IsolatedPeriods * period ? Outage.Isolated
             : silence >= ElectionPeriods * period && s.Now - _withoutQuorumAt >= ElectionPeriods * period ? Outage.NoLeader
+            : silence < period && Lag.Of(s) >= LaggingPeriods * period ? Outage.Lagging
+            : Outage.None;
+    }
+
+    private Outage Suspect(RaftState s)
+    {
+        var (period, silence) = (s.Settings.HealthPeriod, s.Now - _contactAt);
+        var missesLeader = s.Leader.IsNone || silence >= period;
+        return s.Leading is not null ? Outage.None
+            : missesLeader && _withoutQuorumAt == s.Now ? Outage.Isolated
+            : !_hadContact || silence >= SuspectPeriods * period ? Outage.NoLeader
+            : Lag.Of(s) >= SuspectPeriods * period ? Outage.Lagging
             : Outage.None;
     }
 }

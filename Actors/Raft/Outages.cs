@@ -9,6 +9,11 @@ internal static class Outages
         Outage.Isolated => "reaches neither a leader nor a quorum",
         Outage.NoLeader => "reaches no leader",
         Outage.Backlog => "cannot follow the leader with a stalled disk",
+        Outage.Lagging => QuorumStanding.Lagging,
+        Outage.FullDisk => "has a full disk",
+        Outage.Replaying => "is applying its log",
+        Outage.Recovering => QuorumStanding.Recovering,
+        Outage.CatchingUp => "has not caught up with a leader yet",
         _ => null,
     };
 }

@@ -29,13 +29,13 @@ internal sealed partial class RaftActor
 
     private void PublishOutage()
     {
-        var outage = StateData.Health.Outage.Current;
-        if (outage == _status.Serving.Outage)
+        var (before, outage) = (_status.Serving.Outage, StateData.Health.Outage.Current);
+        _status.Serving.SetOutage(outage, StateData.Health.Outage.Suspected);
+        if (outage == before)
         {
             return;
         }
 
-        _status.Serving.SetOutage(outage);
         if (outage.Phrase() is { } phrase)
         {
             _log.Warning("refusing requests that need a quorum: this member {0}", phrase);

@@ -344,8 +344,8 @@ internal sealed partial class RaftActor : FSM<RaftRole, RaftState>, IWithTimers
     {
         var s = StateData;
         var last = _status.Current;
-        _status.Serving.Observe(s);
         PublishOutage();
+        _status.Serving.Observe(s);
         _status.ExpectsLeader = !s.Leader.IsNone || (s.LeaderHeardAt > TimeSpan.Zero && s.Now - s.LeaderHeardAt < _settings.ElectionTimeout);
         if (!ReferenceEquals(last, RaftStatus.Unknown)
             && last.CommitIndex == s.Log.CommitIndex && last.AppliedIndex == s.Log.AppliedIndex

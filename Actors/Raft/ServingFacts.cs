@@ -1,7 +1,7 @@
 namespace ActorEtcd.Raft;
 
 /// <summary>
-/// The one rule that decides whether a member takes client requests. It uses no clock, and needs no quorum if the data is intact.
+/// Decides whether a member's data may be shown to clients. It uses no clock, and needs no quorum if the data is intact.
 /// <para>
 /// A member publishes its name through the log at each start. A state that contains that entry contains everything committed before
 /// the start, including the users. The name therefore also records, in the log itself, that the first catch-up is complete: a member

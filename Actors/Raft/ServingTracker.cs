@@ -1,6 +1,8 @@
+using ActorEtcd.Apply;
+
 namespace ActorEtcd.Raft;
 
-/// <summary>Collects the <see cref="ServingFacts"/> of one run, and lets any thread read or await their result.</summary>
+/// <summary>Collects the <see cref="MemberCondition"/> of one run. Any thread reads or awaits its verdicts.</summary>
 internal sealed class ServingTracker
 {
     private readonly Lock _gate = new();
@@ -10,9 +12,12 @@ internal sealed class ServingTracker
     private volatile ServingState _state;
     private volatile bool _hasServed;
     private volatile Outage _outage;
+    private volatile Outage _suspected;
+    private volatile bool _isAlone;
 
     // Owned by the Raft actor, so that a turn that changes nothing takes no lock.
     private (bool IsReplayed, bool HasLostData) _observed;
+    private MemberCondition _signalled;
 
     public ServingState State => _state;
 
@@ -36,9 +41,28 @@ internal sealed class ServingTracker
     /// <summary>Whether the applied member list has this member's name. Set before the Raft actor starts.</summary>
     public Func<bool> IsNameApplied { get; set; } = static () => false;
 
+    /// <summary>Set before the Raft actor starts.</summary>
+    public DiskSpace Space { get; set; } = new();
+
+    /// <summary>Whether this is the only voter, so that its clients have nowhere else to go.</summary>
+    public bool IsAlone => _isAlone;
+
+    private MemberCondition Condition
+    {
+        get
+        {
+            var isDiskFull = Space.IsFull && !Space.IsQuorumFull && !_isAlone;
+            return new(_state, _outage, _suspected, isDiskFull, isDiskFull && Space.IsLogFull);
+        }
+    }
+
+    /// <summary>By default, the verdict on readiness. It takes no lock, because every request reads it.</summary>
+    public ServingVerdict Verdict(RequestClass request = RequestClass.Growth) => Condition.VerdictOn(request);
+
     /// <summary>Called by the Raft actor after each turn.</summary>
     public void Observe(RaftState s)
     {
+        _isAlone = s.Configuration.IsSoleVoter(s.Id);
         var observed = (IsReplayed: _observed.IsReplayed || ServingFacts.HasReplayed(s), HasLostData: ServingFacts.IsDataLost(s));
         if (observed == _observed)
         {
@@ -54,12 +78,18 @@ internal sealed class ServingTracker
         }
     }
 
-    public void SetOutage(Outage outage)
+    /// <summary>Called by the Raft actor after each turn, so that waiters also learn of the disk's changes.</summary>
+    public void SetOutage(Outage outage, Outage suspected = Outage.None)
     {
-        lock (_gate)
+        _suspected = suspected;
+        _outage = outage;
+        if (Condition is var condition && condition != _signalled)
         {
-            _outage = outage;
-            Signal();
+            _signalled = condition;
+            lock (_gate)
+            {
+                Signal();
+            }
         }
     }
 
@@ -89,6 +119,24 @@ internal sealed class ServingTracker
         {
             await changed.WaitAsync(cancellationToken).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>The verdict once it is no longer to wait, or at the timeout.</summary>
+    /// <exception cref="EtcdException">The node is stopping and does not serve.</exception>
+    public async Task<ServingVerdict> SettleAsync(
+        RequestClass request, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        limit.CancelAfter(timeout);
+        while (!limit.IsCancellationRequested && NextChange(IsSettled) is { } changed)
+        {
+            await changed.WaitAsync(limit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        cancellationToken.ThrowIfCancellationRequested();
+        return Verdict(request);
+
+        bool IsSettled(ServingState state) => Verdict(request).Action != ServingAction.Wait;
     }
 
     private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);

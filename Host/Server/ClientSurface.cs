@@ -103,7 +103,9 @@ internal sealed class ClientSurface : IClientSurface
         var v2Access = new V2Access(node, v2Users, login, _options.LeavesV2KeysOpen);
         var guard = new HttpGuard(gate, login, v2Access, _audit);
         var rpcGuard = new RpcGuard(node, gate, _audit);
-        var methods = Services(node, rpcGuard, bcrypt, standby);
+        var version = Version.Parse(_options.CompatVersion);
+        var serving = new ServingGuard(node, new LearnerGuard(node, new MemberListGuard(version, rpcGuard)));
+        var methods = Services(node, serving, rpcGuard, bcrypt, standby);
         NodeMetrics.Register(_registry, node, _options.CompatVersion);
         NodeMetrics.Register(_registry, _options.Features);
         HealthMetrics.Register(_registry, node);
@@ -115,7 +117,10 @@ internal sealed class ClientSurface : IClientSurface
         _system.EventStream.Subscribe(_unsent, typeof(Akka.Event.SuppressedDeadLetter));
         _system.EventStream.Subscribe(_unsent, typeof(ActorEtcd.Host.Member.Transport.RaftMessageDropped));
         _telemetry = _options.Tracing is { } tracing ? ServerTelemetry.Start(tracing, _registry) : null;
-        _leader = new LeaderRequirement(() => node.ExpectsLeader, node.Settings.Raft.ElectionTimeout);
+        _leader = new LeaderRequirement(() => node.ExpectsLeader, node.Settings.Raft.ElectionTimeout)
+        {
+            IsRedirected = serving.Redirects,
+        };
         var grpc = new GrpcOptions
         {
             MaxRequestBytes = node.Settings.RequestBytesMax,
@@ -208,18 +213,18 @@ internal sealed class ClientSurface : IClientSurface
             ["version"] = peer.Value.Version,
         })));
 
-    private GrpcMethodTable Services(EtcdNode node, RpcGuard access, Bcrypt bcrypt, MemberStandby standby)
+    private GrpcMethodTable Services(
+        EtcdNode node, ServingGuard guard, RpcGuard access, Bcrypt bcrypt, MemberStandby standby)
     {
         var version = Version.Parse(_options.CompatVersion);
         var headers = new ResponseHeaders(node);
-        var guard = new LearnerGuard(node, new OutageGuard(node.Serving, 3 * node.Settings.Raft.HealthPeriod, new MemberListGuard(version, access)));
         var meter = new LoadMeter(call => CallUsers.Of(node, call), TimeProvider.System, Random.Shared);
         var sizes = new SizeCache(() => node.View, TimeProvider.System);
         _largestPrefixes = new LargestPrefixesLog(sizes, () => node.V2.State.Sum.Bytes, _log);
         var table = new GrpcMethodTable(_registry, guard, _options.ExtensiveMetrics) { Observer = meter };
         new KvService(node, headers).Register(table);
         new WatchService(node, headers, new WatchMetrics(_registry), meter) { OnRefused = access.WatchRefused }.Register(table);
-        new LeaseService(node, headers).Register(table);
+        new LeaseService(node, headers, guard).Register(table);
         new ClusterService(node, headers, _registry, TimeProvider.System).Register(table);
         new MaintenanceService(node, headers, new HashMetrics(_registry), new StorageMetrics(_registry), _options.CompatVersion).Register(table);
         new SnapshotService(node, new StorageMetrics(_registry), _options.CompatVersion).Register(table);

@@ -113,7 +113,7 @@ internal sealed partial class ClusterClient
         Task<T>? attempt = null;
         try
         {
-            attempt = call(channel, Metadata(requiresLeader: true));
+            attempt = call(channel, Metadata(requiresLeader: true, failsOver: Endpoints.Count > 1));
             if (!isIdempotent)
             {
                 _writes[attempt] = channel;

@@ -104,9 +104,10 @@ internal sealed partial class ClusterClient : IAsyncDisposable
             var channel = await ChannelAsync(deadline).ConfigureAwait(false);
             try
             {
+                var metadata = Metadata(failsOver: attempt < Endpoints.Count);
                 return channel.IsBlocking
-                    ? channel.Unary(method, request, deadline.Left, Metadata())
-                    : await channel.UnaryAsync(method, request, deadline.Left, metadata: Metadata()).ConfigureAwait(false);
+                    ? channel.Unary(method, request, deadline.Left, metadata)
+                    : await channel.UnaryAsync(method, request, deadline.Left, metadata: metadata).ConfigureAwait(false);
             }
             catch (GrpcCallException failure)
             {
@@ -186,9 +187,9 @@ internal sealed partial class ClusterClient : IAsyncDisposable
         }
     }
 
-    private List<KeyValuePair<string, string>>? Metadata(bool requiresLeader = false)
+    private List<KeyValuePair<string, string>>? Metadata(bool requiresLeader = false, bool failsOver = false)
     {
-        if (_token == null && !requiresLeader)
+        if (_token == null && !requiresLeader && !failsOver)
         {
             return null;
         }
@@ -197,6 +198,11 @@ internal sealed partial class ClusterClient : IAsyncDisposable
         if (_token != null)
         {
             metadata.Add(new("token", _token));
+        }
+
+        if (failsOver)
+        {
+            metadata.Add(CallOutcomes.FailsOver);
         }
 
         if (requiresLeader)
@@ -217,16 +223,18 @@ internal sealed partial class ClusterClient : IAsyncDisposable
         var deadline = Deadline.After(DialTimeout);
         var password = _options.PasswordFile?.ReadText() ?? _options.Password;
         var request = new AuthenticateRequest { Name = _options.User, Password = password };
-        while (true)
+        for (int attempt = 1; ; attempt++)
         {
             var channel = await ChannelAsync(deadline).ConfigureAwait(false);
             try
             {
                 // Hashing a password may take a server longer than reaching it.
                 var timeout = DialTimeout + DialTimeout;
+                KeyValuePair<string, string>[]? metadata = attempt < Endpoints.Count ? [CallOutcomes.FailsOver] : null;
                 var response = channel.IsBlocking
-                    ? channel.Unary(AdminMethods.Authenticate, request, timeout)
-                    : await channel.UnaryAsync(AdminMethods.Authenticate, request, timeout).ConfigureAwait(false);
+                    ? channel.Unary(AdminMethods.Authenticate, request, timeout, metadata)
+                    : await channel.UnaryAsync(AdminMethods.Authenticate, request, timeout, metadata: metadata)
+                        .ConfigureAwait(false);
                 _token = response.Token;
                 return;
             }

@@ -6,6 +6,12 @@ namespace ActorEtcd.Host.Client.Grpc;
 /// </summary>
 internal static class CallOutcomes
 {
+    /// <summary>Only after this text does etcd's Go client repeat a write, at its next endpoint.</summary>
+    public static readonly GrpcStatus TryElsewhere = new(StatusCode.Unavailable, "there is no connection available");
+
+    /// <summary>The metadata of a client that has another endpoint, and prefers a refusal to a long wait.</summary>
+    public static readonly KeyValuePair<string, string> FailsOver = new("fails-over", "true");
+
     /// <summary>Whether the call had no effect, and another member or a later attempt may serve it.</summary>
     public static bool IsRefusedForNow(string text) => text is "etcdserver: no leader"
         or "etcdserver: too many requests"

@@ -124,11 +124,7 @@ internal sealed class EmbeddedBackend : IEtcdBackend
         var node = await NodeAsync(cancellationToken).ConfigureAwait(false);
 
         // Lease calls wait instead. A release is not repeated, so refusing it would keep the lock from the others until it expires.
-        if (node.Outage != Outage.None && TxnReads.NeedsQuorum(request))
-        {
-            throw new EtcdException(EtcdError.NoLeader);
-        }
-
+        node.RefuseInOutage(TxnReads.NeedsQuorum(request) ? RequestClass.Read : RequestClass.Local);
         if (request is RangeRequest range)
         {
             return await node.RangeAsync(range, Credentials.Internal).WaitAsync(cancellationToken).ConfigureAwait(false);

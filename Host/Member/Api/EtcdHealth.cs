@@ -9,7 +9,7 @@ public readonly record struct EtcdHealth(bool IsHealthy, string Reason)
     // The same checks as etcd's /health.
     internal static EtcdHealth Of(EtcdNode node)
         => !node.Status.HasLeader ? new EtcdHealth(IsHealthy: false, "this member knows no leader")
-            : !node.IsServing ? new EtcdHealth(IsHealthy: false, "this member is recovering its log")
+            : node.Serving.Verdict().Problem is { } problem ? new EtcdHealth(IsHealthy: false, problem)
             : node.Alarms.FirstOrDefault() is { Alarm: not AlarmType.None } alarm ? new EtcdHealth(IsHealthy: false, $"member {alarm.Member} has raised the alarm {alarm.Alarm}")
             : new EtcdHealth(IsHealthy: true, string.Empty);
 }

@@ -46,7 +46,7 @@ internal sealed partial class MemberRun
             : since == 0 ? QuorumStanding.Starting
             : _time.GetElapsedTime(since) < StableTimeouts * member.Settings.ElectionTimeout ? "has just started"
             : node.Disk == DiskHealth.Stalled ? "has a stalled disk"
-            : node.Outage.Phrase() is { } outage ? outage
+            : node.Serving.Verdict().Reason.Phrase() is { } outage ? outage
             : node.Settings.Apply.Space.IsFull ? "has a full disk"
             : node.Alarms.Any(alarm => alarm.Alarm == AlarmType.Corrupt && alarm.Member == member.Start.Self) ? "has a CORRUPT alarm"
             : null;

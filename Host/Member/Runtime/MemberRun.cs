@@ -163,6 +163,10 @@ internal sealed partial class MemberRun(MemberRuntime member, ActorSystem system
             try
             {
                 await node.LinearizeAsync().AsTask().Observed().WaitAsync(_stopping.Token).ConfigureAwait(false);
+
+                // The read can complete just before the verdict changes, which the application's health check reads.
+                await node.Serving.SettleAsync(RequestClass.Read, node.Settings.Raft.Grace, _stopping.Token)
+                    .ConfigureAwait(false);
                 return;
             }
             catch (EtcdException refusal) when (refusal.Error != EtcdError.Stopped)

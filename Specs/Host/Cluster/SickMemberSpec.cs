@@ -81,24 +81,33 @@ public sealed class SickMemberSpec : IDisposable
         });
     }
 
-    [Fact]
-    public async Task Keep_alive_of_a_go_client_with_only_the_isolated_member_is_ended_and_resumes_while_a_plain_watch_stays()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Streams_of_a_go_client_at_an_isolated_member_end_unless_a_watch_could_not_resume(bool compacts)
     {
         await using ThreeNodeCluster cluster = await StartLinkedAsync();
         MemberProcess isolated = await cluster.FollowerAsync();
         await using EtcdChannel channel = await isolated.ConnectAsync();
-        LeaseGrantResponse lease = await channel.UntilDoneAsync(EtcdMethods.LeaseGrant, new LeaseGrantRequest { TTL = 45 });
+        LeaseGrantResponse lease = await channel.UntilDoneAsync(EtcdMethods.LeaseGrant, new LeaseGrantRequest { TTL = 30 });
         using Process client = Etcdctl.Start(isolated.Endpoint, ["lease", "keep-alive", $"{lease.ID:x}"]);
         using Process observer = Etcdctl.Start(isolated.Endpoint, ["elect", "--listen", "election"]);
         try
         {
             Assert.Contains("keepalived", await client.StandardOutput.ReadLineAsync().WaitAsync(Timeout), StringComparison.Ordinal);
             await Poll.UntilAsync("the watch", Timeout, async () => (await GetAsync(isolated, "/metrics")).Contains("mvcc_watcher_total 1", StringComparison.Ordinal));
+            if (compacts)
+            {
+                long revision = (await channel.UntilDoneAsync(EtcdMethods.Put, Put)).Header.Revision;
+                await channel.UntilDoneAsync(EtcdMethods.Compact, new CompactionRequest { Revision = revision });
+            }
+
             Cut(isolated, [.. cluster.Members]);
+            await ShowsAsync(isolated, "reason:isolated");
             await Poll.UntilAsync("the stream to end", Timeout, () => WasEndedAsync("LeaseKeepAlive"));
             _links.HealAll();
             Assert.Contains("keepalived", await client.StandardOutput.ReadLineAsync().WaitAsync(Timeout), StringComparison.Ordinal);
-            Assert.False(await WasEndedAsync("Watch"));
+            Assert.Equal(!compacts, await WasEndedAsync("Watch"));
         }
         finally
         {

@@ -1,5 +1,6 @@
 using ActorEtcd.Client;
 using ActorEtcd.Host.Member.Routes;
+using ActorEtcd.Raft;
 
 namespace ActorEtcd.Host.Server.Api.Access;
 
@@ -14,6 +15,7 @@ internal sealed class MemberGate(EtcdNode node)
     {
         if (!route.RespondsEarly)
         {
+            node.RefuseInOutage(route.NeedsCurrentUsers && !isRead ? RequestClass.Read : RequestClass.Local);
             await node.WaitUntilServingAsync(caller.CancellationToken);
         }
 

@@ -66,7 +66,10 @@ internal sealed class Upstream : IAsyncDisposable
             var channel = endpoint?.Ready ?? await WaitForAnyAsync(context);
             try
             {
-                return await channel.UnaryAsync(method, request, context.Remaining, context.Cancellation, context.Metadata);
+                var metadata = attempt < _endpoints.Length
+                    ? [.. context.Metadata ?? [], CallOutcomes.FailsOver]
+                    : context.Metadata;
+                return await channel.UnaryAsync(method, request, context.Remaining, context.Cancellation, metadata);
             }
             catch (GrpcCallException failure)
             {

@@ -29,6 +29,9 @@ internal sealed class LeaderRequirement : IAsyncDisposable
         _watching = WatchAsync();
     }
 
+    /// <summary>Selects the calls that are sent to another member instead of being refused.</summary>
+    public Func<GrpcCall, bool> IsRedirected { get; init; } = static _ => false;
+
     public async ValueTask DisposeAsync()
     {
         _timer.Dispose();
@@ -44,7 +47,7 @@ internal sealed class LeaderRequirement : IAsyncDisposable
             return false;
         }
 
-        if (!_hasLeader())
+        if (!_hasLeader() && !IsRedirected(call))
         {
             throw EtcdErrors.NoLeader.ToException();
         }
@@ -95,7 +98,7 @@ internal sealed class LeaderRequirement : IAsyncDisposable
             // A cancelled call may leave, on this very thread, while the others are still to be cancelled.
             foreach (GrpcCall stream in _streams.ToArray())
             {
-                if (_streams.Contains(stream))
+                if (_streams.Contains(stream) && !IsRedirected(stream))
                 {
                     stream.Cancel(EtcdErrors.NoLeader);
                 }

@@ -23,15 +23,15 @@ internal sealed class HealthService(ServingTracker member)
         .Unary(Rpcs.HealthList, HealthListRequest.Parser, List)
         .ServerStream(Rpcs.HealthWatch, HealthCheckRequest.Parser, WatchAsync);
 
-    private HealthCheckResponse ResponseFor(ServingState state) => state == ServingState.Serving && member.Outage == Outage.None ? Serving : NotServing;
+    private HealthCheckResponse Current => member.Verdict().Serves ? Serving : NotServing;
 
     private ValueTask<HealthCheckResponse> Check(HealthCheckRequest request, GrpcCall call)
         => request.Service.Length == 0
-            ? new ValueTask<HealthCheckResponse>(ResponseFor(member.State))
+            ? new ValueTask<HealthCheckResponse>(Current)
             : throw new GrpcStatusException(StatusCode.NotFound, "unknown service");
 
     private ValueTask<HealthListResponse> List(HealthListRequest request, GrpcCall call)
-        => new(new HealthListResponse { Statuses = { [string.Empty] = ResponseFor(member.State) } });
+        => new(new HealthListResponse { Statuses = { [string.Empty] = Current } });
 
     private async ValueTask WatchAsync(HealthCheckRequest request, GrpcCall call)
     {
@@ -43,9 +43,9 @@ internal sealed class HealthService(ServingTracker member)
 
         while (true)
         {
-            var sent = ResponseFor(member.State);
+            var sent = Current;
             await call.RespondAndFlushAsync(sent);
-            await member.WaitAsync(state => ResponseFor(state).Status != sent.Status, call.CancellationToken);
+            await member.WaitAsync(_ => Current.Status != sent.Status, call.CancellationToken);
         }
     }
 }

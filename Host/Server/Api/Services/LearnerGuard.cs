@@ -8,7 +8,8 @@ namespace ActorEtcd.Host.Server.Api.Services;
 
 /// <summary>
 /// A learner serves only local requests: serializable ranges, its status, usage and snapshots (etcd:
-/// <c>isRPCSupportedForLearner</c> in <c>etcdserver/api/v3rpc</c>).
+/// <c>isRPCSupportedForLearner</c> in <c>etcdserver/api/v3rpc</c>). It runs behind the <see cref="ServingGuard"/>,
+/// because a member that is catching up may not have applied its own addition or promotion yet.
 /// </summary>
 internal sealed class LearnerGuard(EtcdNode node, IGrpcGuard next) : IGrpcGuard
 {
@@ -21,19 +22,10 @@ internal sealed class LearnerGuard(EtcdNode node, IGrpcGuard next) : IGrpcGuard
         return (route.Service, route.Method) switch
         {
             ("etcdserverpb.Maintenance", "Status" or "Snapshot") or ("actoretcdpb.Usage", _) or ("actoretcdpb.Standby", "Status") => guarded,
-            ("etcdserverpb.KV", "Range") => OnceServing(call => IsLearner && !IsSerializable(call) ? throw Refusal() : guarded(call)),
+            ("etcdserverpb.KV", "Range") => call => IsLearner && !IsSerializable(call) ? throw Refusal() : guarded(call),
             _ when route.Service.StartsWith("grpc.", StringComparison.Ordinal) => guarded,
-            _ => OnceServing(call => IsLearner ? throw Refusal() : guarded(call)),
+            _ => call => IsLearner ? throw Refusal() : guarded(call),
         };
-    }
-
-    // A member that is catching up may not have applied its own addition or promotion yet.
-    private GrpcHandler OnceServing(GrpcHandler handler) => call => node.IsServing ? handler(call) : WaitAndServeAsync(handler, call);
-
-    private async ValueTask WaitAndServeAsync(GrpcHandler handler, GrpcCall call)
-    {
-        await node.WaitUntilServingAsync(call.CancellationToken);
-        await handler(call);
     }
 
     private static EtcdException Refusal() => new(EtcdError.NotSupportedForLearner);

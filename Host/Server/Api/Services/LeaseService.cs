@@ -12,7 +12,7 @@ using Google.Protobuf;
 namespace ActorEtcd.Host.Server.Api.Services;
 
 /// <summary>etcd's <c>Lease</c> service.</summary>
-internal sealed class LeaseService(EtcdNode node, ResponseHeaders headers)
+internal sealed class LeaseService(EtcdNode node, ResponseHeaders headers, ServingGuard guard)
 {
     private const string Name = "etcdserverpb.Lease";
     private const int PipelinedRenewalsMax = 1000;
@@ -88,7 +88,10 @@ internal sealed class LeaseService(EtcdNode node, ResponseHeaders headers)
                 return earlier;
             }
 
-            var ttl = Math.Max(0, (await renewal).RemainingSeconds);
+            var renewed = renewal.IsCompleted
+                ? await renewal
+                : await guard.AwaitRenewalAsync(renewal.AsTask().Observed(), call);
+            var ttl = Math.Max(0, renewed.RemainingSeconds);
             await call.RespondAndFlushAsync(new LeaseKeepAliveResponse { Header = header, ID = id.Value, TTL = ttl });
             return null;
         }

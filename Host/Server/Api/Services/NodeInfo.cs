@@ -32,13 +32,9 @@ internal sealed class NodeInfo(EtcdNode node, string version) : IServerInfo
             .. node.Settings.Apply.Space.IsFull ? ["NOSPACE"] : Array.Empty<string>(),
         ];
 
-    public string? NotServingReason => node.Serving.State switch
-    {
-        ServingState.Replaying => "this member is applying its log",
-        ServingState.Recovering => "this member is recovering its log",
-        ServingState.CatchingUp => "this member has not caught up with a leader yet",
-        _ => null,
-    };
+    public string? NotServingReason => node.Serving.Verdict(RequestClass.Local).Problem;
+
+    public string? RefusalReason => node.Serving.Verdict() is { Refuses: true } verdict ? verdict.Problem : null;
 
     public async ValueTask<string?> TryReadAsync(bool serializable, CancellationToken cancellationToken)
     {
@@ -47,15 +43,17 @@ internal sealed class NodeInfo(EtcdNode node, string version) : IServerInfo
             return "the actor system has terminated";
         }
 
-        if (!serializable && node.Outage.Phrase() is { } outage)
-        {
-            return $"this member {outage}";
-        }
-
         try
         {
             if (!serializable)
             {
+                var grace = node.Settings.Raft.Grace;
+                var verdict = await node.Serving.SettleAsync(RequestClass.Read, grace, cancellationToken);
+                if (!verdict.Serves)
+                {
+                    return verdict.Problem;
+                }
+
                 await node.LinearizeAsync(isReserved: true);
             }
 

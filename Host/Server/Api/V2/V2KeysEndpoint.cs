@@ -97,11 +97,7 @@ internal sealed class V2KeysEndpoint(
         {
             bool isRead = operation.Method is "GET" or "HEAD";
             bool isQuorum = request.IsQuorum && operation.Method == "GET";
-            if (node.Outage != Raft.Outage.None && (isQuorum || !isRead))
-            {
-                throw new EtcdException(EtcdError.NoLeader);
-            }
-
+            node.RefuseInOutage(isQuorum ? Raft.RequestClass.Read : Raft.RequestClass.Local);
             if (isRead)
             {
                 return await node.V2GetAsync(operation.Path, operation.IsRecursive, isQuorum, operation.Time);

@@ -9,6 +9,8 @@ const reasons = {
   backlog: ['cannot follow the leader', `${refuses} Repair or replace its disk.`],
   isolated: ['reaches neither a leader nor a quorum', `${refuses} Check its peers and the network between them.`],
   no_leader: ['reaches no leader', `${refuses} Check its peers and the network between them.`],
+  lagging: ['is catching up with the leader', `${refuses} If this lasts, check its link to the leader.`],
+  full_disk: ['has a full disk', 'It refuses writes that add data. Free space, or enlarge its volume.'],
 };
 
 /** The problems of the members that respond, in the form of the Cluster page. A broken link is listed once. */

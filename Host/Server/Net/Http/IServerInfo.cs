@@ -21,6 +21,9 @@ internal interface IServerInfo
     /// <summary>Why the member takes no client requests yet; null if it does.</summary>
     string? NotServingReason { get; }
 
+    /// <summary>Why it sends some requests elsewhere, even if reads work; null if it does not.</summary>
+    string? RefusalReason => null;
+
     /// <summary>Reads one key, whether or not the member serves. Null when that works, otherwise the error's text.</summary>
     ValueTask<string?> TryReadAsync(bool serializable, CancellationToken cancellationToken);
 }

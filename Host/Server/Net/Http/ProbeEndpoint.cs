@@ -60,7 +60,9 @@ internal sealed class ProbeEndpoint
     private static ValueTask<string?> Check(bool holds, string reason) => new(holds ? null : reason);
 
     private static ValueTask<string?> ReadAsClientAsync(IServerInfo info, bool serializable, CancellationToken cancel)
-        => info.NotServingReason is { } waiting ? new(waiting) : info.TryReadAsync(serializable, cancel);
+        => (info.NotServingReason ?? (serializable ? null : info.RefusalReason)) is { } reason
+            ? new(reason)
+            : info.TryReadAsync(serializable, cancel);
 
     private async ValueTask ServeAsync(HttpCall call, Func<string, bool> wanted)
     {

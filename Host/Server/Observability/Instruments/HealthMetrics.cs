@@ -16,9 +16,11 @@ internal static class HealthMetrics
         [
             Series("slow_disk", node.Disk == DiskHealth.Slow),
             Series("stalled_disk", node.Disk == DiskHealth.Stalled),
-            Series("backlog", node.Outage == Outage.Backlog),
-            Series("isolated", node.Outage == Outage.Isolated),
-            Series("no_leader", node.Outage == Outage.NoLeader),
+            Series("backlog", RefusesFor(Outage.Backlog)),
+            Series("isolated", RefusesFor(Outage.Isolated)),
+            Series("no_leader", RefusesFor(Outage.NoLeader)),
+            Series("lagging", RefusesFor(Outage.Lagging)),
+            Series("full_disk", RefusesFor(Outage.FullDisk)),
         ]);
         registry.GaugesOf(
             LinkDown,
@@ -30,6 +32,9 @@ internal static class HealthMetrics
             registry.CountersOf(
                 "actor_etcd_leader_moves_total", "Transfers to a better leader that this member has begun.", "reason", label, () => node.MovesFor(reason));
         }
+
+        bool RefusesFor(Outage reason)
+            => node.Serving.Verdict() == new ServingVerdict(ServingAction.GoElsewhere, reason);
     }
 
     private static (string[] Labels, double Value) Series(string label, bool holds) => ([label], holds ? 1 : 0);

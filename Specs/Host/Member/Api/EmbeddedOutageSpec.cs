@@ -21,7 +21,7 @@ public sealed class EmbeddedOutageSpec
         var (etcd, node) = (apart.Etcd, await apart.Etcd.Node);
         var held = await etcd.LockAsync("job", LongTtl);
         cluster.Partition(apart);
-        await Poll.UntilAsync("the outage", Timeout, () => Task.FromResult(node.Outage == Outage.Isolated));
+        await Poll.UntilAsync("the outage", Timeout, () => Task.FromResult(node.Serving.Outage == Outage.Isolated));
 
         await EtcdContract.RefusedAsync(EtcdError.NoLeader, () => etcd.PutAsync("key", "refused"));
         await EtcdContract.RefusedAsync(EtcdError.NoLeader, () => etcd.GetAsync("key"));

@@ -1,0 +1,118 @@
+using ActorEtcd.Client;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Member.Routes;
+using ActorEtcd.Host.Server.Api.Grpc;
+using ActorEtcd.Raft;
+
+namespace ActorEtcd.Host.Server.Api.Services;
+
+/// <summary>
+/// Applies the <see cref="ServingVerdict"/> to RPCs. Connections stay open: etcd's Go client would reconnect at once
+/// after a GOAWAY, and refusing it would also end serializable reads and snapshots.
+/// Invariant: a unary call is sent elsewhere only before its handler runs, so repeating it is safe.
+/// </summary>
+internal sealed class ServingGuard(EtcdNode node, IGrpcGuard next) : IGrpcGuard
+{
+    private const int GoClientAttempts = 100;
+
+    /// <summary>A Go client without another endpoint comes back, and so waits a request timeout in all.</summary>
+    private TimeSpan BriefWait => node.Settings.Requests.RequestTimeout / GoClientAttempts;
+
+    public GrpcHandler Wrap(Route route, GrpcHandler handler)
+    {
+        var guarded = next.Wrap(route, handler);
+        var serve = route == Rpcs.Watch
+            ? call => IsGoClient(call) ? WatchAsync(guarded, call) : guarded(call)
+            : guarded;
+        return route.RespondsEarly
+            ? serve
+            : call => node.Serving.Verdict().Serves ? serve(call) : AdmitAsync(route, serve, call);
+    }
+
+    /// <summary>Whether a call that requires a leader is left to this guard. Go would give up at "no leader".</summary>
+    public bool Redirects(GrpcCall call) => IsGoClient(call) && node.Serving.Verdict(RequestClass.Read)
+        is { Action: ServingAction.Wait } or { Reason: Outage.Backlog or Outage.Lagging };
+
+    /// <summary>
+    /// Awaits a renewal, or ends its stream in time for the client to renew elsewhere. Idle streams and those that
+    /// work stay, because their client may have no other member.
+    /// </summary>
+    public async Task<T> AwaitRenewalAsync<T>(Task<T> renewal, GrpcCall call)
+    {
+        for (var waited = BriefWait; !renewal.IsCompleted; waited += BriefWait)
+        {
+            Task wait = renewal.WaitAsync(BriefWait, call.CancellationToken);
+            await wait.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            call.CancellationToken.ThrowIfCancellationRequested();
+            var verdict = node.Serving.Verdict(RequestClass.Read);
+            var isStuck = verdict.Reason is Outage.Isolated or Outage.NoLeader
+                || waited >= node.Settings.Raft.HealthPeriod;
+            if (!renewal.IsCompleted && isStuck && RefusalOf(verdict, call) is { } refusal)
+            {
+                call.Cancel(refusal);
+                throw refusal.ToException();
+            }
+        }
+
+        return await renewal;
+    }
+
+    private static bool IsGoClient(GrpcCall call) => call.RequestHeaders.ContainsKey("client-api-version")
+        && call.RequestHeaders["user-agent"].ToString().Contains("grpc-go/", StringComparison.Ordinal);
+
+    private bool FailsOver(GrpcCall call)
+        => !node.Serving.IsAlone && (IsGoClient(call) || call.RequestHeaders.ContainsKey(CallOutcomes.FailsOver.Key));
+
+    private GrpcStatus? RefusalOf(ServingVerdict verdict, GrpcCall call) => verdict.Serves ? null
+        : FailsOver(call) ? IsGoClient(call) ? CallOutcomes.TryElsewhere : EtcdErrors.NoLeader
+        : verdict.Refuses ? EtcdErrors.Of(verdict.Error)
+        : null;
+
+    private async ValueTask AdmitAsync(Route route, GrpcHandler handler, GrpcCall call)
+    {
+        // Another client's watch is opened, and gets its events when the outage ends.
+        var failsOver = FailsOver(call);
+        var request = route == Rpcs.Watch && failsOver ? RequestClass.Read : RequestClasses.Of(route, call);
+        var verdict = failsOver
+            ? await node.Serving.SettleAsync(request, BriefWait, call.CancellationToken)
+            : node.Serving.Verdict(request);
+        if (RefusalOf(verdict, call) is { } refusal)
+        {
+            throw refusal.ToException();
+        }
+
+        await node.WaitUntilServingAsync(call.CancellationToken);
+        await handler(call);
+    }
+
+    /// <summary>The Go client resumes its watches at its next endpoint.</summary>
+    private async ValueTask WatchAsync(GrpcHandler handler, GrpcCall call)
+    {
+        using var ended = new CancellationTokenSource();
+        call.MakeCancellable();
+        var ending = EndInOutageAsync(call, ended.Token);
+        try
+        {
+            await handler(call);
+        }
+        finally
+        {
+            // The call's object is reused, so nothing may cancel it later.
+            await ended.CancelAsync();
+            await ending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task EndInOutageAsync(GrpcCall call, CancellationToken ended)
+    {
+        var compactedAtStart = node.View.CompactRevision;
+        await node.Serving.WaitAsync(_ => node.Serving.Verdict(RequestClass.Read).Refuses, ended);
+
+        // An idle watch resumes at its last event, and would fail if that revision has been compacted since.
+        var canResume = node.View.CompactRevision == compactedAtStart;
+        if (canResume || LeaderRequirement.IsRequested(call.RequestHeaders))
+        {
+            call.Cancel(CallOutcomes.TryElsewhere);
+        }
+    }
+}
