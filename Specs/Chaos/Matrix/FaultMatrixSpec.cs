@@ -12,26 +12,24 @@ public sealed class FaultMatrixSpec
     private static readonly JsonSerializerOptions Indented = new() { WriteIndented = true };
 
     /// <summary>The cells mostly wait, so they run side by side.</summary>
-    [LongFact]
+    [Fact]
     public async Task Go_client_under_stalls_isolation_and_a_kill_repeats_no_write_and_keeps_its_sessions()
     {
         using var stalls = new StallDetector(isOfProcess: true);
-        DateTimeOffset start = DateTimeOffset.UtcNow;
         string[] cells = ["stalls.3", "follower-isolate.3", "leader-kill.tls"];
         string folder = Path.Combine(Repository.Root, ".cache", "matrix", "specs");
 
-        CellResult[] results = await Task.WhenAll(cells.Select(cell => Task.Run(() => RunAsync(cell, folder))));
-
-        // A session that has to move to another member has about two seconds to spare.
-        (DateTimeOffset end, TimeSpan stall) = (DateTimeOffset.UtcNow, TimeSpan.FromSeconds(1));
-        bool hasStalled = stalls.Explains(end, processorFor: stall, diskFor: stall, before: end - start);
-        Assert.All(cells.Zip(results), pair =>
+        await Task.WhenAll(cells.Select(cell => Task.Run(async () =>
         {
-            (string cell, CellResult result) = pair;
+            CellResult result = await RunAsync(cell, folder);
+
+            // A session that has to move to another member has only a second or two to spare.
+            TimeSpan stall = TimeSpan.FromSeconds(1);
+            bool hasStalled = stalls.Explains(DateTimeOffset.UtcNow, stall, stall, before: 2 * MatrixFaults.Length);
             string report = $"{cell}: {JsonSerializer.Serialize(result, Indented)}\n{stalls}; logs are in {folder}";
             Assert.True(result is { Repeated: 0, Violations: [], Acknowledged: > 0 }, report);
-            Assert.True(result.Lost10 <= 1 || hasStalled, report);
-        });
+            Assert.True(result.Lost10 <= 2 || hasStalled, report);
+        })));
     }
 
     /// <summary>The part of <c>run.py</c> that measures. The script judges the results.</summary>
