@@ -121,13 +121,13 @@ public sealed partial class PageCommandsSpec
         var ports = new Dictionary<string, int>();
         return Port().Replace(script, match =>
         {
-            if (!ports.ContainsKey(match.Value))
+            if (!ports.TryGetValue(match.Value, out int port))
             {
                 // A member from 'init' also takes the next port.
-                ports[match.Value] = FreePorts.Consecutive(2);
+                ports[match.Value] = port = FreePorts.Consecutive(2);
             }
 
-            return $"{ports[match.Value]}";
+            return $"{port}";
         });
     }
 
