@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using Akka;
 using Akka.Actor;
@@ -9,6 +10,8 @@ namespace ActorEtcd.Client;
 /// <summary>Operations that are built on <see cref="IEtcd"/>, and so pass through a decorator or a fake.</summary>
 public static class EtcdExtensions
 {
+    private const string UsesReflection = "JSON serialization uses reflection.";
+
     /// <summary>Starts building a transaction, which is sent through <see cref="IEtcd.CommitAsync"/>.</summary>
     public static EtcdTransaction Transaction(this IEtcd etcd) => new(etcd, [], [], []);
 
@@ -24,6 +27,8 @@ public static class EtcdExtensions
     /// <summary>Reads a key whose value is JSON.</summary>
     /// <returns>The value, or the type's default if the key does not exist.</returns>
     /// <exception cref="JsonException">The value is not JSON of this type.</exception>
+    [RequiresDynamicCode(UsesReflection)]
+    [RequiresUnreferencedCode(UsesReflection)]
     public static async Task<T?> GetJsonAsync<T>(
         this IEtcd etcd,
         Bytes key,
@@ -33,6 +38,8 @@ public static class EtcdExtensions
 
     /// <summary>Writes a value as JSON, like <see cref="Etcd.PutAsync"/>.</summary>
     /// <returns>The revision of the write.</returns>
+    [RequiresDynamicCode(UsesReflection)]
+    [RequiresUnreferencedCode(UsesReflection)]
     public static Task<long> PutJsonAsync<T>(
         this IEtcd etcd,
         Bytes key,
@@ -49,6 +56,8 @@ public static class EtcdExtensions
     /// <returns>The value that was written.</returns>
     /// <exception cref="JsonException">The value is not JSON of this type. Nothing was written.</exception>
     /// <exception cref="EtcdException">As for a put: after a timeout, the update may have been applied once.</exception>
+    [RequiresDynamicCode(UsesReflection)]
+    [RequiresUnreferencedCode(UsesReflection)]
     public static async Task<T> UpdateAsync<T>(
         this IEtcd etcd,
         Bytes key,
@@ -75,6 +84,8 @@ public static class EtcdExtensions
     }
 
     // A value that was put from a file may begin with a byte order mark.
+    [RequiresDynamicCode(UsesReflection)]
+    [RequiresUnreferencedCode(UsesReflection)]
     private static T? Parse<T>(EtcdEntry? entry, JsonSerializerOptions? options) => entry is null
         ? default
         : JsonSerializer.Deserialize<T>(
