@@ -95,6 +95,34 @@ public sealed partial class ImageSpec : IDisposable
     }
 
     [Theory]
+    [InlineData("IMAGE --data-dir m1.data --wal-dir m1.wal")]
+    [InlineData("ETCD_DATA_DIR=./m1.data ETCD_WAL_DIR=../m1.wal actor-etcd")]
+    [InlineData("etcd --config-file YAML")]
+    public async Task Relative_directories_are_in_the_volume(string command)
+    {
+        string file = Path.Combine(_root.Path, "etcd.yml");
+        await File.WriteAllTextAsync(file, "data-dir: m1.data\nwal-dir: m1.wal");
+
+        Started started = await StartAsync(command.Replace("YAML", file, StringComparison.Ordinal));
+
+        Assert.Equal(Path.Combine(Volume, "m1.data"), started.Options.DataDirectory);
+        Assert.Equal(Path.Combine(Volume, "m1.wal"), started.Options.WalDirectory);
+    }
+
+    [Theory]
+    [InlineData("ETCD_DATA_DIR= IMAGE")]
+    [InlineData("IMAGE --data-dir=")]
+    [InlineData("IMAGE --data-dir .")]
+    public async Task Empty_data_directory_is_the_volume(string command)
+        => Assert.Equal(Volume, (await StartAsync(command)).Options.DataDirectory);
+
+    [Theory]
+    [InlineData("IMAGE --data-dir var/m1")]
+    [InlineData("mkdir /var/lib/etcd/member; cd /usr; IMAGE --data-dir m1.data")]
+    public async Task Relative_directory_that_may_be_in_another_mount_stays_there(string command)
+        => Assert.DoesNotContain(Volume, (await StartAsync(command)).Options.DataDirectory, StringComparison.Ordinal);
+
+    [Theory]
     [InlineData("IMAGE etcdctl put 'a b' '$c'", "etcdctl|put|a b|$c")]
     [InlineData("IMAGE /usr/local/bin/etcdutl version", "etcdutl|version")]
     [InlineData("IMAGE ctl get k", "actor-etcd|ctl|get|k")]

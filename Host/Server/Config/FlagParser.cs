@@ -72,12 +72,15 @@ public static class FlagParser
                 }
             }
 
+            ResolveInVolume(fromFile, environment);
             return new FlagValues(definitions, fromFile) { File = file };
         }
 
         ParseEnvironment(definitions, environment, given, warn);
         OldSpellings.Translate(given);
         Settle(definitions, given, warn);
+        DefaultToVolume(given, environment.GetValueOrDefault(VolumeVariable));
+        ResolveInVolume(given, environment);
         return new FlagValues(definitions, given);
     }
 
@@ -121,10 +124,32 @@ public static class FlagParser
     private static void DefaultToVolume(Dictionary<string, string> settings, string? volume)
     {
         var named = $"{settings.GetValueOrDefault("name", "default")}.etcd";
-        if (!string.IsNullOrEmpty(volume) && !Path.Exists(named))
+        var isDefault = string.IsNullOrEmpty(settings.GetValueOrDefault("data-dir"));
+        if (isDefault && !string.IsNullOrEmpty(volume) && !Path.Exists(named))
         {
             var inVolume = Path.Combine(volume, named);
-            settings.TryAdd("data-dir", Path.Exists(inVolume) ? inVolume : volume);
+            settings["data-dir"] = Path.Exists(inVolume) ? inVolume : volume;
+        }
+    }
+
+    // The image works in "/", which is lost with the container. A path that begins with something there may be a mount.
+    private static void ResolveInVolume(
+        Dictionary<string, string> settings, IReadOnlyDictionary<string, string> environment)
+    {
+        var volume = environment.GetValueOrDefault(VolumeVariable);
+        if (string.IsNullOrEmpty(volume) || environment.GetValueOrDefault("PWD") != "/")
+        {
+            return;
+        }
+
+        foreach (var flag in (string[])["data-dir", "wal-dir"])
+        {
+            if (settings.GetValueOrDefault(flag) is [not '/', ..] path)
+            {
+                var fromRoot = Path.GetFullPath(path, "/")[1..];
+                var top = fromRoot.Length == 0 ? "member" : fromRoot.Split('/')[0];
+                settings[flag] = Path.Exists($"/{top}") ? path : Path.Combine(volume, fromRoot);
+            }
         }
     }
 
