@@ -12,7 +12,7 @@ if [ ! -e $settings ] && [ ! -L $settings ]; then
   if [ -f $settings.rpmsave ]; then
     cp -p $settings.rpmsave $settings
   else
-    install -D -m 600 /usr/share/actor-etcd/etcd.conf $settings
+    install -D -m 640 -g etcd /usr/share/actor-etcd/etcd.conf $settings
     if [ -d /var/lib/etcd/default.etcd/member ] && [ ! -e /var/lib/etcd/member ]; then
       sed -i 's#^ETCD_DATA_DIR=.*#ETCD_DATA_DIR="/var/lib/etcd/default.etcd"#' $settings
     fi

@@ -3,9 +3,17 @@ namespace ActorEtcd.Host.Tools.Init;
 /// <summary>What <c>init</c> prints: the remaining commands, each indented and ready to paste.</summary>
 internal sealed class NextSteps(string root)
 {
+    // Root owns the files, so that the service's account cannot change what root and systemd read.
+    private const string Pack = "tar --owner=root --group=etcd --mode=u=rwX,g=rX,o=";
+    private const string MarkFormed = "sed -i /^ETCD_INITIAL_CLUSTER_STATE=/s/new/existing/";
+
+    // A host with data would lose its keys and stay a cluster of its own.
     // The service is ready only with a quorum, so waiting for the first member would never end.
-    private const string Start = " && systemctl enable --now --no-block actor-etcd";
-    private const string MarkFormed = "'sed -i /^ETCD_INITIAL_CLUSTER_STATE=/s/new/existing/ /etc/etcd/etcd.conf'";
+    private const string DefineStart = """
+        start='if systemctl -q is-active actor-etcd || find /var/lib/etcd/ -maxdepth 2 -name member | grep .; then
+                echo "This host has a member. To discard it, stop it and move its data out of /var/lib/etcd."; false
+              else tar -C /etc/etcd -xf - && systemctl enable --now --no-block actor-etcd; fi'
+        """;
 
     private string AsRoot => $". {Quoted(ClusterFolder.Admin, "env")}";
 
@@ -13,7 +21,8 @@ internal sealed class NextSteps(string root)
         Wrote {root}. Keep it secret: it has root's key, and the CA keys in {ClusterFolder.Authorities}/.
 
         1. Install the package on each host. Then copy its folder and start it:
-            {Lines(members.Select(member => Copy(member, ".", Start)))}
+            {DefineStart}
+            {Lines(members.Select(Start))}
 
         2. Enable users. Until then, every client certificate has full access. The password is for the dashboard:
             {AsRoot}
@@ -21,7 +30,8 @@ internal sealed class NextSteps(string root)
             etcdctl user add root && etcdctl user grant-role root root && etcdctl auth enable
 
         3. Let a member that loses its disk recover from its peers:
-            {Lines(members.Select(static member => $"ssh root@{member.Host} {MarkFormed}"))}
+            {MarkFormed} {Quoted()}/*/etcd.conf
+            {Lines(members.Select(static member => $"ssh root@{member.Host} {MarkFormed} /etc/etcd/etcd.conf"))}
 
         4. Serve the dashboard at http://127.0.0.1:23800/dashboard/, and sign in as root:
             actor-etcd dashboard --endpoints "$ETCDCTL_ENDPOINTS" --cacert "$ETCDCTL_CACERT" \
@@ -34,7 +44,8 @@ internal sealed class NextSteps(string root)
         1. Install the package on {member.Host}. Then add the member, copy its folder and start it:
             {AsRoot}
             etcdctl member add {member.Name} --learner --peer-urls '{member.PeerUrl}'
-            {Copy(member, ".", Start)}
+            {DefineStart}
+            {Start(member)}
 
         2. Once it has caught up, run 'etcdctl member promote ID' with the ID that 'member add' printed.
 
@@ -52,14 +63,15 @@ internal sealed class NextSteps(string root)
         {string.Join('\n', files.Select(static file => $"Renewed {file}"))}
 
         Give each client its client.pem, and copy the members' certificates. No member needs a restart:
-            {Lines(members.Select(member => Copy(member, "server.pem peer.pem", "")))}
+            {Lines(members.Select(member => Copy(member, "server.pem peer.pem", "tar -C /etc/etcd -xf -")))}
         """;
 
     private static string Lines(IEnumerable<string> commands) => string.Join("\n    ", commands);
 
-    private string Copy(PlannedMember member, string files, string then)
-        => $"tar -C {Quoted(member.Name)} -cf - {files} | ssh root@{member.Host} "
-            + $"'tar -C /etc/etcd -xof - && chown -R etcd: /etc/etcd{then}'";
+    private string Start(PlannedMember member) => Copy(member, ".", "\"${start:?}\"");
+
+    private string Copy(PlannedMember member, string files, string receiver)
+        => $"{Pack} -C {Quoted(member.Name)} -cf - {files} | ssh root@{member.Host} {receiver}";
 
     private string Quoted(params string[] parts)
     {

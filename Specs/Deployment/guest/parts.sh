@@ -72,6 +72,15 @@ part_deb() {
   expect etcd "$(value from)"
   curl -fs 127.0.0.1:2381/metrics | grep -x 'etcd_server_quota_backend_bytes 123456789'
 
+  # The runbook on Debian's settings, which have another data directory and no peer URL.
+  etcdctl snapshot save backup.db
+  etcdctl del from
+  (
+    ssh() { bash -c "${*:2}"; }
+    hosts=(guest) members=guest=http://localhost:2380
+    page backup 'Restore a snapshot' 1 3 4
+  )
+
   apt purge actor-etcd
   fails systemctl is-active actor-etcd
   page install Packages 1 2
@@ -129,6 +138,12 @@ part_cluster() {
   systemctl stop dashboard
   journalctl --unit 'host-*' | fails grep 'has no effect'
 
+  # Another cluster's folders must not replace these keys, and the service's account must be unable to.
+  actor-etcd init --member m1=10.0.0.1 --out other | sed -n '/^2\./q; s/^    //p' > steps
+  fails . ./steps
+  diff -r cluster/m1 /hosts/10.0.0.1/etc
+  expect '' "$(find /hosts/*/etc ! -user root -o -perm /022 -o -type f -perm /007)"
+
   follow_init 'Add an application'
   as_app put /app/k v
   fails as_app get hello
@@ -156,11 +171,12 @@ part_cluster() {
   systemctl stop host-10.0.0.1
   retry etcdctl put hello latest
   systemctl stop host-10.0.0.3
-  rm -r /hosts/10.0.0.3/data/*
-  page backup 'Recover from a lost quorum' 1 2 3 > ends
-  cat ends
-  grep -oP 'last-(term|index)\D+\K\d+' ends | paste -d . - - | sort --version-sort --check --unique
+  rm -r /hosts/10.0.0.3/{data,etc}/*
+  page backup 'Recover from a lost quorum' 1 2 3 4 > ends
+  cat ~/ends
+  grep -oP 'last-(term|index)\D+\K\d+' ~/ends | paste -d . - - | sort --version-sort --check --unique
   page backup 'Restore a snapshot' 2 3 4
+  cd
   expect latest "$(value hello)"
   fails as_app get hello
 

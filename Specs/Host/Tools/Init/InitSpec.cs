@@ -40,6 +40,18 @@ public sealed class InitSpec : IDisposable
     }
 
     [Fact]
+    public void Every_printed_copy_leaves_the_files_to_root()
+    {
+        string[] printed = [Init(Three), Init("member m4=10.0.0.4"), Init("renew")];
+
+        Assert.All(printed, static text =>
+        {
+            Assert.Contains("--owner=root --group=etcd --mode=u=rwX,g=rX,o= ", text, StringComparison.Ordinal);
+            Assert.DoesNotContain("chown", text, StringComparison.Ordinal);
+        });
+    }
+
+    [Fact]
     public void Further_member_joins_the_members_that_have_folders()
     {
         Init(Three);
