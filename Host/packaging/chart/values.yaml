@@ -1,4 +1,4 @@
-# docs/operating/kubernetes.md explains installation, scaling and recovery.
+# docs/operating/helm.md explains installation, scaling and recovery.
 
 image:
   # Required: the image that you built from Host/packaging/Dockerfile.

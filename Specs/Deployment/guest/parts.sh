@@ -64,11 +64,11 @@ part_deb() {
   printf '%s\n' ETCD_QUOTA_BACKEND_BYTES=123456789 'DAEMON_ARGS="--listen-metrics-urls http://127.0.0.1:2381"' >> /etc/default/etcd
   systemctl enable --now etcd
   etcdctl put from etcd
-  page install 'Replace a packaged etcd' 1 2
+  page migration 'Replace a packaged etcd' 1 2
   apt install --purge ./actor-etcd_*.deb
   dpkg --purge etcd-server
   fails systemctl is-active actor-etcd
-  page install 'Replace a packaged etcd' 3
+  page migration 'Replace a packaged etcd' 3
   expect etcd "$(value from)"
   curl -fs 127.0.0.1:2381/metrics | grep -x 'etcd_server_quota_backend_bytes 123456789'
 

@@ -189,7 +189,7 @@ start() {
       if has_data && [ -z "$is_removed" ]; then
         serve "$@" "$alone" --initial-cluster-state=existing
       fi
-      log "waiting for a quorum of the cluster: $error. If the cluster is gone, see 'Recovery' in docs/operating/kubernetes.md." \
+      log "waiting for a quorum of the cluster: $error. If the cluster is gone, see 'Recovery' in docs/operating/helm.md." \
         "To create an empty one, delete all of its volumes, the ConfigMap $record and then the pods"
     elif is_listed; then
       # The server decides whether to restart, recover its log, or quarantine the data of a removed member and join.
