@@ -30,8 +30,10 @@ internal sealed class NextSteps(string root)
             etcdctl user add root && etcdctl user grant-role root root && etcdctl auth enable
 
         3. Let a member that loses its disk recover from its peers:
-            {MarkFormed} {Quoted()}/*/etcd.conf
-            {Lines(members.Select(static member => $"ssh root@{member.Host} {MarkFormed} /etc/etcd/etcd.conf"))}
+            etcdctl endpoint health && {MarkFormed} {Quoted()}/*/etcd.conf &&
+              for host in {string.Join(' ', members.Select(static member => member.Host))}; do
+                ssh root@$host {MarkFormed} /etc/etcd/etcd.conf
+              done
 
         4. Serve the dashboard at http://127.0.0.1:23800/dashboard/, and sign in as root:
             actor-etcd dashboard --endpoints "$ETCDCTL_ENDPOINTS" --cacert "$ETCDCTL_CACERT" \
