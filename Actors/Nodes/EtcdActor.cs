@@ -380,6 +380,7 @@ internal sealed class EtcdActor : UntypedActor
         if (!_isRemoved)
         {
             _isRemoved = true;
+            _status.Serving.Removed();
             _settings.OnRemoved();
         }
     }

@@ -28,4 +28,7 @@ internal enum Outage
 
     /// <inheritdoc cref="ServingState.CatchingUp"/>
     CatchingUp,
+
+    /// <summary>It is no longer a member, and will soon stop.</summary>
+    Removed,
 }

@@ -14,6 +14,7 @@ internal static class Outages
         Outage.Replaying => "is applying its log",
         Outage.Recovering => QuorumStanding.Recovering,
         Outage.CatchingUp => "has not caught up with a leader yet",
+        Outage.Removed => "was removed from the cluster",
         _ => null,
     };
 }

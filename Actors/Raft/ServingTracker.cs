@@ -14,6 +14,7 @@ internal sealed class ServingTracker
     private volatile Outage _outage;
     private volatile Outage _suspected;
     private volatile bool _isAlone;
+    private volatile bool _isRemoved;
 
     // Owned by the Raft actor, so that a turn that changes nothing takes no lock.
     private (bool IsReplayed, bool HasLostData) _observed;
@@ -52,7 +53,8 @@ internal sealed class ServingTracker
         get
         {
             var isDiskFull = Space.IsFull && !Space.IsQuorumFull && !_isAlone;
-            return new(_state, _outage, _suspected, isDiskFull, isDiskFull && Space.IsLogFull);
+            var suspected = _isRemoved ? Outage.Removed : _suspected;
+            return new(_state, _outage, suspected, isDiskFull, isDiskFull && Space.IsLogFull);
         }
     }
 
@@ -101,6 +103,9 @@ internal sealed class ServingTracker
             Set(_facts with { IsPublished = true });
         }
     }
+
+    /// <summary>No leader will respond to this member again, although it has just heard from one.</summary>
+    public void Removed() => _isRemoved = true;
 
     /// <summary>The node is stopping, so a member that does not serve never will.</summary>
     public void Close()

@@ -39,6 +39,16 @@ public sealed class ServingVerdictSpec
     }
 
     [Fact]
+    public void Member_that_was_removed_serves_only_its_own_data()
+    {
+        var member = ServingTrackers.Serving();
+        member.Removed();
+        member.SetOutage(Outage.None);
+        Assert.Equal(Outage.Removed, member.Verdict(RequestClass.Read).Reason);
+        Assert.True(member.Verdict(RequestClass.Local).Serves);
+    }
+
+    [Fact]
     public void Follower_that_starts_behind_is_suspect_at_once_and_has_an_outage_after_the_request_timeout()
     {
         var member = new CoreMember();
