@@ -16,6 +16,8 @@ internal sealed class OldRelease
 
     public static OldRelease V020 { get; } = new("d6271dc6");
 
+    public static OldRelease V030 { get; } = new("f1109f5a");
+
     public Task<string> BinaryAsync() => _binary.Value;
 
     private static async Task<string> BuildAsync(string commit)
