@@ -37,7 +37,7 @@ internal static class Checkpointing
     {
         Following.Heard(s, m.From, fx);
         var manifest = m.Manifest;
-        if (HistoryCheck.Rejects(s, m, fx))
+        if (PeerAdmission.RejectsEntries(s, m, fx))
         {
             return;
         }

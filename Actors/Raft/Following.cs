@@ -43,7 +43,7 @@ internal static class Following
     public static void OnAppendEntries(RaftState s, PeerMessage.AppendEntries m, List<RaftEffect> fx)
     {
         Heard(s, m.From, fx);
-        if (HistoryCheck.Rejects(s, m, fx))
+        if (PeerAdmission.RejectsEntries(s, m, fx))
         {
             return;
         }

@@ -30,55 +30,28 @@ internal static class HistoryCheck
     public static bool LacksCommitted(RaftLog log, PeerMessage request, long lastIndex) =>
         request.Stamp?.Log is { } candidate && !log.IsEmpty && (lastIndex < log.CommitIndex || log.Terms.DiffersAt(log.CommitIndex, candidate.Terms));
 
-    /// <summary>Whether the message must be dropped. Its sender may not have committed anything yet, or sends no summary.</summary>
-    public static bool Rejects(RaftState s, PeerMessage.AppendEntries m, List<RaftEffect> fx)
+    /// <summary>The first index at which a leader's entries or checkpoint differ from what this log keeps.</summary>
+    public static long? FirstContradiction(RaftLog log, PeerMessage message)
     {
-        var isRejected = Rejects(s, m, m.PrevIndex, m.PrevTerm, fx);
-        for (var i = 0; !isRejected && i < m.Entries.Length && m.Entries[i].Index <= s.Log.LastIndex; i++)
+        if (message is PeerMessage.InstallSnapshot { Manifest: var manifest })
         {
-            isRejected = Rejects(s, m, m.Entries[i].Index, m.Entries[i].Term, fx);
+            return log.Contradicts(manifest.Index, manifest.Term) ? manifest.Index : null;
         }
 
-        return isRejected;
-    }
-
-    public static bool Rejects(RaftState s, PeerMessage.InstallSnapshot m, List<RaftEffect> fx) => Rejects(s, m, m.Manifest.Index, m.Manifest.Term, fx);
-
-    /// <summary>Stops this member with its data unchanged. A voter dismisses a leader that it does not list instead.</summary>
-    public static void OnOtherLeader(RaftState s, MemberId leader, List<RaftEffect> fx)
-    {
-        // After --force-new-cluster, an entry that is still being replayed may remove the sender.
-        if (s.Incarnations is not { } known || Membership.HasUnappliedChange(s))
+        var append = (PeerMessage.AppendEntries)message;
+        if (log.Contradicts(append.PrevIndex, append.PrevTerm))
         {
-            return;
+            return append.PrevIndex;
         }
 
-        var isDismissed = s.Recovery is null && s.Configuration.IsVoter(s.Id) && !s.Configuration.Contains(leader);
-        if (!isDismissed || s.Leader == leader)
+        for (var i = 0; i < append.Entries.Length && append.Entries[i].Index <= log.LastIndex; i++)
         {
-            Elections.BecomeFollower(s, MemberId.None, fx);
+            if (log.Contradicts(append.Entries[i].Index, append.Entries[i].Term))
+            {
+                return append.Entries[i].Index;
+            }
         }
 
-        if (isDismissed)
-        {
-            UnlistedPeers.Dismiss(known, leader, fx);
-        }
-        else
-        {
-            known.ConflictWith = leader;
-            fx.Add(new RaftEffect.StopForConflict(leader, IsForked: false) { Leads = true });
-        }
-    }
-
-    private static bool Rejects(RaftState s, PeerMessage m, long index, long term, List<RaftEffect> fx)
-    {
-        if (!s.Log.Contradicts(index, term))
-        {
-            return false;
-        }
-
-        fx.Add(new RaftEffect.Ignore(m, $"entry {index} contradicts this log, committed up to {s.Log.CommitIndex}", IsFault: true));
-        OnOtherLeader(s, m.From, fx);
-        return true;
+        return null;
     }
 }

@@ -36,6 +36,13 @@ internal sealed class IncarnationState(IncarnationTable initial, uint nonce)
         Update(Table with { Own = own, Lineage = Table.Lineage.After(Table.Own), Status = IncarnationStatus.Current }, fx);
     }
 
+    public void Dismiss(MemberId peer, List<RaftEffect> fx)
+    {
+        SeenBy.Remove(peer);
+        Update(Table.WithDismissed(peer), fx);
+        fx.Add(new RaftEffect.UnlistedPeerIgnored(peer));
+    }
+
     /// <summary>Changes the table. One write is in flight at a time; changes made meanwhile share the next.</summary>
     public void Update(IncarnationTable table, List<RaftEffect> fx)
     {

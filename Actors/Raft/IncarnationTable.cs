@@ -5,6 +5,9 @@ namespace ActorEtcd.Raft;
 /// <summary>A member's own incarnation and the latest that it has seen of each peer, as stored in its data directory.</summary>
 internal sealed record IncarnationTable(Incarnation Own, IncarnationStatus Status, ImmutableSortedDictionary<MemberId, Incarnation> Peers)
 {
+    /// <summary>How the file format marks a dismissed peer.</summary>
+    private static readonly Incarnation Dismissed = new(DirectoryId: 0, Recoveries: uint.MaxValue, Starts: 0, Nonce: 0);
+
     /// <summary>That of <see cref="Own"/>.</summary>
     public Lineage Lineage { get; init; }
 
@@ -14,6 +17,13 @@ internal sealed record IncarnationTable(Incarnation Own, IncarnationStatus Statu
 
     /// <summary>Whether this directory can have all the data of that run of its member.</summary>
     public bool Continues(Incarnation run) => !Lineage.Excludes(Own, run);
+
+    /// <summary>Null for a peer that is unknown or dismissed.</summary>
+    public Incarnation? RunOf(MemberId peer) => Peers.TryGetValue(peer, out var run) && run != Dismissed ? run : null;
+
+    public bool HasDismissed(MemberId peer) => Peers.GetValueOrDefault(peer) == Dismissed;
+
+    public IncarnationTable WithDismissed(MemberId peer) => this with { Peers = Peers.SetItem(peer, Dismissed) };
 }
 
 /// <summary>What is known about a data directory. The numbers are stored on disk.</summary>

@@ -11,7 +11,7 @@ namespace ActorEtcd.Raft;
 /// </summary>
 internal abstract record PeerMessage(MemberId From, MemberId To, long Term) : INodeMessage
 {
-    /// <summary>Added when the message is sent; see <see cref="IncarnationCheck"/>.</summary>
+    /// <summary>Added when the message is sent; see <see cref="PeerDecider"/>.</summary>
     public IncarnationStamp? Stamp { get; init; }
 
     /// <summary>Reports where the sender's log ends and, unless it is a response, asks for the same; see <see cref="Probing"/>.</summary>

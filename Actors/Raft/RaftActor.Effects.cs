@@ -163,7 +163,7 @@ internal sealed partial class RaftActor
             }
 
             // The message carries the sender's member id. Serializing and resolving a sender path would add 5% to read latency.
-            peer.Tell(IncarnationCheck.Stamp(StateData, message), ActorRefs.NoSender);
+            peer.Tell(Stamps.Stamp(StateData, message), ActorRefs.NoSender);
         }
         else if (_unknownPeers.Add(message.To))
         {

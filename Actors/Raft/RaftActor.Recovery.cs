@@ -5,7 +5,7 @@ using Akka.Event;
 
 namespace ActorEtcd.Raft;
 
-/// <summary>The effects of <see cref="IncarnationCheck"/>, <see cref="Probing"/> and <see cref="LogRecovery"/>.</summary>
+/// <summary>The effects of <see cref="PeerAdmission"/>, <see cref="Probing"/> and <see cref="LogRecovery"/>.</summary>
 internal sealed partial class RaftActor
 {
     private const string ProbeTimer = "probe";

@@ -42,7 +42,7 @@ internal static class RaftCore
     /// <summary>The table of a <see cref="RaftEffect.SaveIncarnations"/> is durable.</summary>
     public static void IncarnationsSaved(RaftState s, IncarnationTable table, List<RaftEffect> fx)
     {
-        IncarnationCheck.OnSaved(s, table, fx);
+        Stamps.OnSaved(s, table, fx);
         Finish(s, fx);
     }
 
@@ -148,20 +148,9 @@ internal static class RaftCore
         {
             fx.Add(new RaftEffect.Ignore(message, "the sender was removed"));
         }
-        else if (UnlistedPeers.IsForeignLeader(s, message))
+        else if (PeerAdmission.Admit(s, message, fx) && Terms.Admit(s, message, fx))
         {
-            IncarnationCheck.Stop(s, message.From, isForked: true, fx);
-        }
-        else if (IncarnationCheck.Admit(s, message, fx))
-        {
-            if (UnlistedPeers.IsForeignCandidate(s, message))
-            {
-                fx.Add(new RaftEffect.UnlistedPeerIgnored(message.From));
-            }
-            else if (Terms.Admit(s, message, fx))
-            {
-                Dispatch(s, message, fx);
-            }
+            Dispatch(s, message, fx);
         }
 
         Finish(s, fx);

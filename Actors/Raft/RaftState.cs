@@ -125,7 +125,7 @@ internal sealed class RaftState
     /// <summary>Not null while this member recovers its log.</summary>
     public LogRecoveryState? Recovery { get; internal set; }
 
-    /// <summary>Null for a node without a data directory, which takes no part in <see cref="IncarnationCheck"/>.</summary>
+    /// <summary>Null for a node without a data directory, which takes no part in <see cref="PeerDecider"/>.</summary>
     public IncarnationState? Incarnations { get; }
 
     /// <summary>Not null for a short time after the start.</summary>

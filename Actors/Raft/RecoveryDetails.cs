@@ -11,7 +11,7 @@ internal sealed record RecoveryDetails(long LastTerm, ImmutableArray<MemberId> N
     public static RecoveryDetails Of(RaftState s) => new(
         s.Log.LastTerm,
         s.Recovery is null && Membership.PendingVoters(s) is { } pending ? pending.Voters : [],
-        [.. IncarnationCheck.InformedPeersOf(s).Order()])
+        [.. Stamps.InformedPeersOf(s).Order()])
     {
         BeganEmpty = s.Recovery is not null && s.Incarnations is { Table.Own.Starts: 0 },
     };

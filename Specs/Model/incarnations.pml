@@ -1,4 +1,4 @@
-/* IncarnationCheck and ProcessClaim: which process is heard under a member's id. Each inline leaves its result in ok. */
+/* PeerDecider and ProcessClaim: which process is heard under a member's id. Each inline leaves its result in ok. */
 
 /* Two runs from copies of one disk never draw the same nonce. */
 #define NONCE(p)    ((p) == CLONE -> 15 : actions)

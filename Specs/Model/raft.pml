@@ -142,8 +142,7 @@ inline accept_entry(p, q) {
     complete_recovery(q, p)
 }
 
-/* Sends the first entry that q lacks, if any, and the commit index. Entries are matched by index and term alone. */
-inline replicate(p, q) {
+inline stop_if_foreign(p, q) {
 #ifndef FOREIGN_LEADER_IGNORED
     /* A sole voter stops for a leader that it does not list, even a dismissed one. A removed leader is not heard. */
     if
@@ -151,11 +150,20 @@ inline replicate(p, q) {
     :: else
     fi;
 #endif
+    skip
+}
+
+#define LEADS_OTHER_HISTORY(p, q) (is_other && mem[p].up && mem[q].up && !disk[p].recovering \
+    && !CONTRADICTS(q, p) && !IGNORES(q, p))
+
+/* Sends the first entry that q lacks, if any, and the commit index. Entries are matched by index and term alone. */
+inline replicate(p, q) {
+    stop_if_foreign(p, q);
     exchange(p, q);
     no_fork_serves_beside(p, q);
     compare_logs(p, q);
     if
-    :: is_other && mem[p].up && mem[q].up && !disk[p].recovering && !CONTRADICTS(q, p) && !IGNORES(q, p) -> contradict(p, q)
+    :: LEADS_OTHER_HISTORY(p, q) -> contradict(p, q)
     :: ok && disk[p].term < disk[q].term -> adopt_term(p, disk[q].term)
     :: ok && disk[p].term >= disk[q].term && mem[p].role == LEADER && (!disk[q].recovering || mem[q].informed) ->
         adopt_term(q, disk[p].term);

@@ -109,7 +109,7 @@ public sealed class HistoryCheckSpec
     public void Follower_sends_its_summary_until_it_has_matched_the_leader()
     {
         var (follower, read) = (Start().Receive(new PeerMessage.Heartbeat(Second, Me, 3, 50, 0, 0)), new PeerMessage.RequestReadIndex(Me, Second, 1));
-        Assert.NotNull(IncarnationCheck.Stamp(follower.State, read).Stamp!.Log);
+        Assert.NotNull(Stamps.Stamp(follower.State, read).Stamp!.Log);
         Assert.Equal((3, 30u), HistoryCheck.MatchedTerm(follower.Receive(Append(3, 50, 3, 50)).State, read));
     }
 

@@ -39,7 +39,7 @@ public sealed class IncarnationSpec
     public void Next_incarnation_is_presented_only_once_it_is_durable()
     {
         var member = Start(WithData).Receive(Probe(Second, Peer, Own));
-        Incarnation? Presented() => IncarnationCheck.Stamp(member.State, new PeerMessage.Probe(Me, Second, 2, 2, IsResponse: false)).Stamp!.Sender;
+        Incarnation? Presented() => Stamps.Stamp(member.State, new PeerMessage.Probe(Me, Second, 2, 2, IsResponse: false)).Stamp!.Sender;
         Assert.Equal(Own, Presented());
         Save(member);
         Assert.Equal(6u, Presented()!.Value.Starts);

@@ -23,7 +23,7 @@ public sealed class UnlistedPeersSpec
         var member = Following(leaderLastIndex: 3).Receive(probe);
         AssertIgnored(member);
         AssertIgnored(Start(table: member.State.Incarnations!.Table).Receive(probe));
-        Assert.Null(IncarnationCheck.Stamp(member.State, new PeerMessage.Probe(Me, Added, 2, 2, IsResponse: true)).Stamp!.Receiver);
+        Assert.Null(Stamps.Stamp(member.State, new PeerMessage.Probe(Me, Added, 2, 2, IsResponse: true)).Stamp!.Receiver);
     }
 
     [Fact]

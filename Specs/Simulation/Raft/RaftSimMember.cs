@@ -275,7 +275,7 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
         {
             case RaftEffect.Send e:
                 world.Invariants.Sent(this, e.Message);
-                var stamped = IncarnationCheck.Stamp(state, e.Message);
+                var stamped = Stamps.Stamp(state, e.Message);
                 if (stamped.Stamp!.Matched is not null)
                 {
                     LastMatched[stamped.To] = stamped;
