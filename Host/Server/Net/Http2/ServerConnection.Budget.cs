@@ -5,20 +5,12 @@ using Microsoft.AspNetCore.Http;
 
 namespace ActorEtcd.Host.Server.Net.Http2;
 
-/// <content>
-/// The connection's part in the member's budgets. A stream object is charged from its creation until it is discarded, so a request that
-/// reuses one touches no shared counter, and the handler of a reset stream counts until it returns.
-/// </content>
+/// <content>The connection's part in the member's budgets.</content>
 internal sealed partial class ServerConnection : IBudgetedConnection
 {
-    private const int IdleStreamsMax = 100;
-
-    private readonly Stack<ServerStream> _idle = [];
+    private readonly StreamPool _pool;
     private readonly BufferCharge _inputCharge;
     private readonly BufferCharge _outputCharge;
-
-    /// <summary>The fewest idle streams since the last check. That many were not needed.</summary>
-    private int _unusedStreams;
 
     /// <summary>For how many checks the current write to the socket has been blocked.</summary>
     private int _blockedSeconds;
@@ -34,7 +26,7 @@ internal sealed partial class ServerConnection : IBudgetedConnection
         bool mustSend;
         lock (_gate)
         {
-            DiscardUnusedStreamsLocked();
+            _pool.DiscardUnused();
             if (_isSending && ++_blockedSeconds > deadlines.Response)
             {
                 Account?.Evict(ClientEnding.Timeout);
@@ -67,46 +59,6 @@ internal sealed partial class ServerConnection : IBudgetedConnection
         }
 
         SendIf(mustSend);
-    }
-
-    /// <returns>Null if the client has used up its share of streams.</returns>
-    private ServerStream? TakeStreamLocked()
-    {
-        if (_idle.TryPop(out ServerStream? stream))
-        {
-            _unusedStreams = Math.Min(_unusedStreams, _idle.Count);
-            return stream;
-        }
-
-        return Account?.TryAdmit(ClientResource.Streams, 1) == false ? null : new ServerStream(this, _requests);
-    }
-
-    private void Recycle(ServerStream stream)
-    {
-        stream.End();
-        if (_idle.Count < IdleStreamsMax)
-        {
-            _idle.Push(stream);
-        }
-        else
-        {
-            stream.Discard();
-            Account?.Add(ClientResource.Streams, -1);
-        }
-    }
-
-    private void DiscardUnusedStreamsLocked()
-    {
-        if (_unusedStreams > 0)
-        {
-            Account?.Add(ClientResource.Streams, -_unusedStreams);
-            for (; _unusedStreams > 0; _unusedStreams--)
-            {
-                _idle.Pop().Discard();
-            }
-        }
-
-        _unusedStreams = _idle.Count;
     }
 
     /// <summary>Responds without a handler, in a form that clients report as an overloaded server.</summary>

@@ -13,15 +13,10 @@ internal sealed partial class ServerConnection
 
     // gRPC's default, used when the flag is zero.
     private static readonly TimeSpan PingMinTimeDefault = TimeSpan.FromMinutes(5);
-    private static readonly TimeSpan KeepAliveMin = TimeSpan.FromSeconds(1);
 
     private readonly TimeProvider _time;
     private readonly FloodGuard _floods;
-    private ITimer? _aliveTimer;
-    private long _heardAt;
-
-    /// <summary>When the unacknowledged ping was sent; 0 if there is none. Used only by the timer.</summary>
-    private long _pingedAt;
+    private readonly KeepAlive _keepAlive;
 
     private void Begin()
     {
@@ -43,12 +38,7 @@ internal sealed partial class ServerConnection
         }
 
         SendIf(mustSend);
-        if (_limits.PingInterval != Timeout.InfiniteTimeSpan && _limits.PingTimeout > TimeSpan.Zero)
-        {
-            _heardAt = _time.GetTimestamp();
-            _aliveTimer = _time.CreateTimer(
-                static connection => ((ServerConnection)connection!).CheckAlive(), this, AtLeast(_limits.PingInterval), Timeout.InfiniteTimeSpan);
-        }
+        _keepAlive.Start();
     }
 
     protected override void OnOverhead() => _floods.CountOverhead();
@@ -60,7 +50,7 @@ internal sealed partial class ServerConnection
         lock (_gate)
         {
             _floods.CountOverhead(1 + (payload.Length / Frames.SettingSize) + (_streams.Count / StreamsPerOverheadFrame));
-            int window = _peerInitialWindow;
+            int window = _windows.Initial;
             int highest = window;
             for (; !payload.IsEmpty; payload = payload[Frames.SettingSize..])
             {
@@ -80,29 +70,12 @@ internal sealed partial class ServerConnection
                 }
             }
 
-            ResizeWindowsLocked(window, highest);
+            _windows.Resize(window, highest);
 
             // The acknowledgement comes first, because a client may enforce its old window until then.
             _filling.AppendFrameHeader(0, Frames.Settings, Frames.Ack, 0);
             SendAwaitedLocked();
         }
-    }
-
-    /// <summary>Applies all initial window sizes of one frame in one pass: the last one stays, and none may overflow a window.</summary>
-    private void ResizeWindowsLocked(int last, int highest)
-    {
-        if (last == _peerInitialWindow && highest == last)
-        {
-            return;
-        }
-
-        foreach (ServerStream stream in _streams.Values)
-        {
-            stream.SendWindow = Grown(stream.SendWindow, highest - _peerInitialWindow) - highest + last;
-            AwaitConnectionWindowLocked(stream);
-        }
-
-        _peerInitialWindow = last;
     }
 
     protected override void OnWindowUpdate(int streamId, int credit)
@@ -121,7 +94,7 @@ internal sealed partial class ServerConnection
         {
             if (streamId == 0)
             {
-                _sendWindow = Grown(_sendWindow, credit);
+                _windows.Grow(credit);
                 SendAwaitedLocked();
             }
             else if (_streams.TryGetValue(streamId, out ServerStream? stream))
@@ -130,7 +103,7 @@ internal sealed partial class ServerConnection
                 if (!overflows)
                 {
                     SendUnsentLocked(stream);
-                    AwaitConnectionWindowLocked(stream);
+                    _windows.AwaitIfReady(stream);
                 }
             }
             else if (_halfClosed?.GetValueOrDefault(streamId) is { } halfClosed)
@@ -147,28 +120,14 @@ internal sealed partial class ServerConnection
         }
     }
 
-    private static long Grown(long window, int credit) => window + credit <= int.MaxValue
-        ? window + credit
-        : throw new Http2Exception(Frames.ErrorFlowControl, "flow-control window overflow");
-
     // Round-robin, so that no stream monopolizes the connection window.
     private void SendAwaitedLocked()
     {
-        for (int left = _awaitingWindow.Count; left > 0 && _sendWindow > 0 && _filling.Count < FramedBytesMax; left--)
+        for (int left = _windows.Waiting; left > 0 && _windows.IsOpen && _filling.Count < FramedBytesMax; left--)
         {
-            ServerStream stream = _awaitingWindow.Dequeue();
-            stream.AwaitsWindow = false;
+            ServerStream stream = _windows.Next();
             SendUnsentLocked(stream);
-            AwaitConnectionWindowLocked(stream);
-        }
-    }
-
-    // A stream without window of its own stays out of the queue. Otherwise each update of the connection's window would visit it.
-    private void AwaitConnectionWindowLocked(ServerStream stream)
-    {
-        if (!stream.IsClosed && stream.Unsent.Count > 0 && stream.SendWindow > 0)
-        {
-            AwaitWindowLocked(stream);
+            _windows.AwaitIfReady(stream);
         }
     }
 
@@ -223,34 +182,15 @@ internal sealed partial class ServerConnection
         }
     }
 
-    private void Heard() => Volatile.Write(ref _heardAt, _time.GetTimestamp());
-
-    /// <summary>Pings an idle client, and closes the connection if it does not respond.</summary>
-    private void CheckAlive()
-    {
-        long heardAt = Volatile.Read(ref _heardAt);
-        bool isPingPending = _pingedAt != 0 && heardAt < _pingedAt;
-        TimeSpan next = isPingPending
-            ? AtLeast(_limits.PingTimeout) - _time.GetElapsedTime(_pingedAt)
-            : AtLeast(_limits.PingInterval) - _time.GetElapsedTime(heardAt);
-        if (next <= TimeSpan.Zero)
-        {
-            if (_closesWhenSent)
-            {
-                _bytes.Abort();
-                return;
-            }
-
-            _pingedAt = isPingPending ? _pingedAt : _time.GetTimestamp();
-            next = isPingPending ? CloseGrace : AtLeast(_limits.PingTimeout);
-            PingOrLeave(isPingPending);
-        }
-
-        _aliveTimer?.Change(next, Timeout.InfiniteTimeSpan);
-    }
-
     private void PingOrLeave(bool isSilent)
     {
+        if (_closesWhenSent)
+        {
+            _keepAlive.Stop();
+            _bytes.Abort();
+            return;
+        }
+
         bool mustSend;
         lock (_gate)
         {
@@ -270,7 +210,4 @@ internal sealed partial class ServerConnection
 
         SendIf(mustSend);
     }
-
-    // The minimum that grpc-go applies too.
-    private static TimeSpan AtLeast(TimeSpan time) => time > KeepAliveMin ? time : KeepAliveMin;
 }

@@ -33,7 +33,7 @@ internal sealed partial class ServerConnection
         int count = 0;
         while (await _bytes.ReceiveAsync(_input.AsMemory(count)) is > 0 and var received)
         {
-            Heard();
+            _keepAlive.Heard();
             if (_drain == DrainState.Lingering)
             {
                 count = 0;

@@ -26,7 +26,7 @@ internal sealed partial class ServerConnection : IThreadPoolWorkItem
 
     private readonly ResponseHeaderEncoder _encoder = new();
     private readonly List<ServerStream> _awaitingBufferSpace = [];
-    private readonly Queue<ServerStream> _awaitingWindow = [];
+    private readonly SendWindows _windows;
     private OutputBuffer _filling = new(isShared: true);
     private OutputBuffer _sending = new(isShared: true);
     private TaskCompletionSource? _readerAwaitsBufferSpace;
@@ -47,9 +47,6 @@ internal sealed partial class ServerConnection : IThreadPoolWorkItem
 
     /// <summary>The reader is dispatching frames, and flushes afterwards.</summary>
     private bool _isTaking;
-
-    private long _sendWindow = Frames.DefaultWindow;
-    private int _peerInitialWindow = Frames.DefaultWindow;
 
     /// <summary>Sends what a handler has written; waits while the client is slow.</summary>
     public ValueTask<FlushResult> FlushAsync(ServerStream stream)
@@ -118,7 +115,7 @@ internal sealed partial class ServerConnection : IThreadPoolWorkItem
         {
             stream.Unsent.Append(written[sent..]);
             stream.ChargeUnsent();
-            AwaitWindowLocked(stream);
+            _windows.Await(stream);
         }
 
         stream.Response.Clear();
@@ -136,26 +133,6 @@ internal sealed partial class ServerConnection : IThreadPoolWorkItem
         stream.Unsent.Take(AppendData(stream, stream.Unsent.Left));
         stream.ChargeUnsent();
         EndLocked(stream);
-    }
-
-    private void AwaitWindowLocked(ServerStream stream)
-    {
-        if (!stream.AwaitsWindow)
-        {
-            stream.AwaitsWindow = true;
-            _awaitingWindow.Enqueue(stream);
-        }
-
-        // Streams that were reset stay in the queue until there is window, which may be never.
-        for (int left = _awaitingWindow.Count > (2 * _streams.Count) + IdleStreamsMax ? _awaitingWindow.Count : 0; left > 0; left--)
-        {
-            ServerStream queued = _awaitingWindow.Dequeue();
-            queued.AwaitsWindow = !queued.IsClosed;
-            if (queued.AwaitsWindow)
-            {
-                _awaitingWindow.Enqueue(queued);
-            }
-        }
     }
 
     private void EndLocked(ServerStream stream)
@@ -192,8 +169,8 @@ internal sealed partial class ServerConnection : IThreadPoolWorkItem
         int sent = 0;
         while (sent < bytes.Length && _filling.Count < FramedBytesMax)
         {
-            int part = (int)Math.Min(Math.Min(bytes.Length - sent, Frames.DefaultFrameBytesMax), Math.Min(_sendWindow, stream.SendWindow));
-            if (part <= 0)
+            int part = _windows.Take(stream, Math.Min(bytes.Length - sent, Frames.DefaultFrameBytesMax));
+            if (part == 0)
             {
                 break;
             }
@@ -201,8 +178,6 @@ internal sealed partial class ServerConnection : IThreadPoolWorkItem
             _filling.AppendFrameHeader(part, Frames.Data, 0, stream.Id);
             _filling.Append(bytes.Slice(sent, part));
             _floods.DataSent(part);
-            _sendWindow -= part;
-            stream.SendWindow -= part;
             sent += part;
         }
 
@@ -367,7 +342,7 @@ internal sealed partial class ServerConnection : IThreadPoolWorkItem
                 {
                     _sending.Clear();
                     _blockedSeconds = 0;
-                    if (_awaitingWindow.Count > 0 && !_isSentAway && !_closesWhenSent)
+                    if (_windows.Waiting > 0 && !_isSentAway && !_closesWhenSent)
                     {
                         SendAwaitedLocked();
                         CloseIfDoneLocked();

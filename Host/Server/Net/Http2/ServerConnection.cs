@@ -12,11 +12,10 @@ namespace ActorEtcd.Host.Server.Net.Http2;
 internal sealed partial class ServerConnection : Http2Connection
 {
     // Closing while the client is still sending resets the connection, which can discard the GOAWAY.
-    private static readonly TimeSpan CloseGrace = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan CloseGrace = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
     private readonly IByteStream _bytes;
-    private readonly IRequestHandler _requests;
     private readonly ConnectionLimits _limits;
     private readonly ClientPings _pings;
     private readonly Dictionary<int, ServerStream> _streams = [];
@@ -41,12 +40,14 @@ internal sealed partial class ServerConnection : Http2Connection
     {
         _bytes = bytes;
         Client = client;
-        _requests = requests;
         _limits = limits;
         _pings = new ClientPings(limits.PingMinTime > TimeSpan.Zero ? limits.PingMinTime : PingMinTimeDefault, time);
         _floods = new FloodGuard(time);
         _time = time;
         Account = client.Get<ClientAccount>();
+        _windows = new SendWindows(_streams);
+        _pool = new StreamPool(this, requests, Account);
+        _keepAlive = new KeepAlive(limits, time, PingOrLeave);
         _inputCharge = new BufferCharge(Account);
         _outputCharge = new BufferCharge(Account);
     }
@@ -112,7 +113,7 @@ internal sealed partial class ServerConnection : Http2Connection
             stream.HasResponded = true;
             if (stream.IsClosed)
             {
-                Recycle(stream);
+                _pool.Recycle(stream);
             }
             else if (hasFailed || IsEvicted)
             {
@@ -157,14 +158,14 @@ internal sealed partial class ServerConnection : Http2Connection
                 return;
             }
 
-            stream = TakeStreamLocked();
+            stream = _pool.Take();
             if (stream is null)
             {
                 RefuseOverBudgetLocked(id, head.IsGrpc, isWhole);
                 return;
             }
 
-            stream.Begin(id, head, _peerInitialWindow);
+            stream.Begin(id, head, _windows.Initial);
             _streams.Add(id, stream);
             _serving++;
             if (head.AwaitsContinue && !isWhole)
@@ -223,7 +224,7 @@ internal sealed partial class ServerConnection : Http2Connection
 
         if (stream.HasResponded)
         {
-            Recycle(stream);
+            _pool.Recycle(stream);
         }
     }
 
@@ -251,7 +252,7 @@ internal sealed partial class ServerConnection : Http2Connection
 
     private void End()
     {
-        _aliveTimer?.Dispose();
+        _keepAlive.Stop();
         _holdTimer?.Dispose();
         lock (_gate)
         {

@@ -9,7 +9,7 @@ namespace ActorEtcd.Specs.Host.Server.Net.Http2;
 /// <summary>Clients that begin something and do not finish it.</summary>
 public sealed class InputTimeoutSpec
 {
-    private const int Limit = ServerConnection.InputTicksMax;
+    private const int Limit = InputTimeouts.TicksMax;
     private const string TimedOut = "GOAWAY PROTOCOL_ERROR";
 
     [Theory]
