@@ -129,7 +129,7 @@ public sealed partial class EtcdNode
         return auth.IsSuperseded(known) ? throw new EtcdException(EtcdError.AuthOldRevision) : known;
     }
 
-    private static void Refuse(EtcdError error)
+    internal static void Refuse(EtcdError error)
     {
         if (error != EtcdError.None)
         {

@@ -35,10 +35,4 @@ public sealed partial class EtcdNode
         // Raising the level closed the peer connections. A proposal forwarded before they are back would be lost.
         await LinearizeAsync().ConfigureAwait(false);
     }
-
-    private async ValueTask<OpResult> SubmitAtLevelAsync(int level, ulong requestId, RaftCommand command, ReadOnlyMemory<byte> payload, Caller? caller)
-    {
-        await UseLevelAsync(level).ConfigureAwait(false);
-        return await SubmitAsync(requestId, command, payload, caller).ConfigureAwait(false);
-    }
 }

@@ -7,9 +7,6 @@ namespace ActorEtcd.Client;
 /// <summary>What a standby refuses before the log does, and the commands that make it follow its source.</summary>
 public sealed partial class EtcdNode
 {
-    /// <summary>Fits in a message between members whatever their request limit is.</summary>
-    private const int StandbyCommandBytesMax = 64 << 20;
-
     private volatile bool _expectsStandby;
 
     /// <summary>As applied by this member. Null unless the cluster is or was a standby.</summary>
@@ -52,16 +49,10 @@ public sealed partial class EtcdNode
         => Refuse(ServingPhase == StandbyPhase.Loading && !Auth.IsEnabled ? EtcdError.StandbyLoading : EtcdError.None);
 
     // A client may have been told of the promotion by a member that applies faster.
-    private async ValueTask RequirePromotedAsync()
+    internal async ValueTask RequirePromotedAsync()
     {
         await LinearizeAsync().ConfigureAwait(false);
         Refuse(IsActiveStandby ? EtcdError.Standby : EtcdError.None);
-    }
-
-    private async ValueTask<OpResult> SubmitIfPromotedAsync(ulong requestId, RaftCommand command, ReadOnlyMemory<byte> payload, Caller? caller)
-    {
-        await RequirePromotedAsync().ConfigureAwait(false);
-        return await SubmitAsync(requestId, command, payload, caller).ConfigureAwait(false);
     }
 
     private async ValueTask<LeaseTtl> RenewIfPromotedAsync(LeaseId id, Caller? caller)

@@ -1,15 +1,13 @@
 using System.Buffers;
-using ActorEtcd.Alarms;
 using ActorEtcd.Apply;
 using ActorEtcd.Auth;
 using ActorEtcd.Messages;
 using ActorEtcd.Store;
-using Akka.Actor;
 
 namespace ActorEtcd.Client;
 
 /// <summary>
-/// The write path: validate the request, add its id and user, encode it, apply admission control, and send it to the request batcher.
+/// The write path: validate the request, add its id and user, encode it, and pass it to <see cref="WriteAdmission"/>.
 /// The request completes when this member has applied it.
 /// </summary>
 public sealed partial class EtcdNode
@@ -18,9 +16,6 @@ public sealed partial class EtcdNode
 
     /// <summary>Limits writes that also read many keys, because all results of a batch of entries exist at once.</summary>
     private readonly SemaphoreSlim _largeWrites = new(2);
-
-    /// <summary>The quota overhead of a key-value pair, as etcd counts it.</summary>
-    private const long QuotaOverheadBytes = 512;
 
     public ValueTask<OpResult> PutAsync(PutRequest request, Credentials credentials = default)
     {
@@ -45,7 +40,7 @@ public sealed partial class EtcdNode
         encoded.CopyTo(body.Span);
         var request = KvCodec.ReadPut(body);
         RequestValidation.Check(request);
-        return SubmitAsync(requestId, request, payload, credentials.Caller);
+        return _admission.SubmitAsync(new(requestId, request, payload, credentials.Caller));
     }
 
     /// <summary>A put without a requester whose command is encoded already, with <paramref name="requestId"/> from <see cref="NextRequestId"/>.</summary>
@@ -60,7 +55,7 @@ public sealed partial class EtcdNode
         }
 
         RequestValidation.Check(request);
-        return SubmitAsync(requestId, request, payload, caller: null);
+        return _admission.SubmitAsync(new(requestId, request, payload, Caller: null));
     }
 
     public ulong NextRequestId() => Settings.RequestIds.Next();
@@ -121,7 +116,7 @@ public sealed partial class EtcdNode
         var result = await SubmitAsync(request, caller: caller).ConfigureAwait(false);
         if (request.Physical)
         {
-            await AwaitCompactionAsync().ConfigureAwait(false);
+            await Compactor.AwaitCompactionAsync().ConfigureAwait(false);
         }
 
         return result;
@@ -151,80 +146,7 @@ public sealed partial class EtcdNode
     private ValueTask<OpResult> SubmitAsync(RaftCommand command, AuthInfo? requester = null, Caller? caller = null)
     {
         var requestId = NextRequestId();
-        return SubmitAsync(requestId, command, CommandCodec.Encode(requestId, command, requester), caller);
-    }
-
-    private ValueTask<OpResult> SubmitAsync(ulong requestId, RaftCommand command, ReadOnlyMemory<byte> payload, Caller? caller)
-    {
-        // The size limit applies to client requests, not to a member publishing its attributes.
-        if (payload.Length > Settings.RequestBytesMax && command is not MemberAttributesRequest
-            && (command is not StandbyRequest || payload.Length > StandbyCommandBytesMax))
-        {
-            throw new EtcdException(EtcdError.RequestTooLarge);
-        }
-
-        if (IsActiveStandby && StandbyGuard.IsWrite(command))
-        {
-            return SubmitIfPromotedAsync(requestId, command, payload, caller);
-        }
-
-        if (Status.CommitIndex > AppliedIndex + ReservedCapacity.Limit(Settings.UnappliedEntriesMax, IsReserved(command)))
-        {
-            throw new EtcdException(EtcdError.TooManyRequests);
-        }
-
-        var space = Settings.Apply.Space;
-        if (space.IsLogFull || ((space.IsFull || space.IsQuorumFull) && AlarmGuard.TakesSpace(command)))
-        {
-            // Commands that free space pass for as long as the WAL can take them.
-            throw new EtcdException(EtcdError.NoSpace);
-        }
-
-        if (!AlarmGuard.TakesSpace(command))
-        {
-            return EnqueueAsync(requestId, command, payload, caller);
-        }
-
-        if (!Settings.AutoCompaction.CompactsNearQuota || payload.Length + QuotaOverheadBytes > Settings.QuotaBytes)
-        {
-            CheckQuota(payload.Length);
-            return EnqueueAsync(requestId, command, payload, caller);
-        }
-
-        CompactIfNearQuota();
-        return ExceedsQuota(payload.Length)
-            ? SubmitAfterCompactionAsync(requestId, command, payload, caller)
-            : EnqueueAsync(requestId, command, payload, caller);
-    }
-
-    private ValueTask<OpResult> EnqueueAsync(ulong requestId, RaftCommand command, ReadOnlyMemory<byte> payload, Caller? caller)
-    {
-        // The alarm refuses v3 writes when they are applied. etcd's quota does not count the v2 store, so its writes are refused here.
-        if (command is V2Request && AlarmGuard.TakesSpace(command) && Alarms.Any(static alarm => alarm.Alarm == AlarmType.NoSpace))
-        {
-            throw new EtcdException(EtcdError.NoSpace);
-        }
-
-        var level = Levels.Table.LevelOf(command);
-        if (level > Levels.InUse)
-        {
-            return SubmitAtLevelAsync(level, requestId, command, payload, caller);
-        }
-
-        var pending = PendingOf(requestId, command, payload, caller);
-        return SendWithinMemoryAsync(command, pending);
-    }
-
-    private bool IsReserved(RaftCommand command) => command is CompactionRequest or AlarmRequest or MemberAttributesRequest or StandbyRequest or QuotaRequest
-        || (command is LeaseRevokeRequest && Settings.Requests.PrioritizesRevokes);
-
-    // etcd: quotaAlarmer in v3rpc/quota.go. The request is refused here; the alarm then refuses writes on all members.
-    private void CheckQuota(int size)
-    {
-        if (ExceedsQuota(size))
-        {
-            _running.Actors.Space.Tell(QuotaExceeded.Instance);
-            throw new EtcdException(EtcdError.NoSpace);
-        }
+        var payload = CommandCodec.Encode(requestId, command, requester);
+        return _admission.SubmitAsync(new(requestId, command, payload, caller));
     }
 }

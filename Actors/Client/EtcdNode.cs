@@ -19,8 +19,16 @@ namespace ActorEtcd.Client;
 public sealed partial class EtcdNode
 {
     private readonly RunningNode _running;
+    private readonly WriteAdmission _admission;
 
-    internal EtcdNode(RunningNode running) => _running = running;
+    internal EtcdNode(RunningNode running)
+    {
+        _running = running;
+        _admission = new WriteAdmission(this, running.Actors);
+        Compactor = new QuotaCompactor(this, running.Actors);
+    }
+
+    internal QuotaCompactor Compactor { get; }
 
     public EtcdSettings Settings => _running.Settings;
 

@@ -111,7 +111,7 @@ internal sealed class EmbeddedBackend : IEtcdBackend
     public async Task<bool> TryCompactAsync(CancellationToken cancellationToken)
     {
         var node = await NodeAsync(cancellationToken).ConfigureAwait(false);
-        return node.Settings.AutoCompaction.CompactsNearQuota && await node.CompactOnceAsync(node.View).WaitAsync(cancellationToken).ConfigureAwait(false) switch
+        return node.Settings.AutoCompaction.CompactsNearQuota && await node.Compactor.CompactOnceAsync(node.View).WaitAsync(cancellationToken).ConfigureAwait(false) switch
         {
             EtcdError.None => true,
             EtcdError.NoSpace => false,

@@ -151,7 +151,7 @@ internal sealed partial class MemberRun(MemberRuntime member, ActorSystem system
     {
         while (true)
         {
-            node.CompactIfNearQuota();
+            node.Compactor.CompactIfNearQuota();
             await Task.Delay(UpkeepInterval, _stopping.Token).ConfigureAwait(false);
         }
     }

@@ -45,10 +45,10 @@ public sealed class EmbeddedQuotaSpec : IDisposable
         var node = await application.Etcd.Node;
         await OverwriteAsync(application.Etcd, 10);
         var stale = node.View;
-        Assert.Equal(EtcdError.None, await node.CompactOnceAsync(stale));
+        Assert.Equal(EtcdError.None, await node.Compactor.CompactOnceAsync(stale));
         Assert.Equal(6, node.View.CompactRevision);
 
-        Assert.Equal(EtcdError.None, await node.CompactOnceAsync(stale));
+        Assert.Equal(EtcdError.None, await node.Compactor.CompactOnceAsync(stale));
 
         Assert.Equal(6, node.View.CompactRevision);
     }

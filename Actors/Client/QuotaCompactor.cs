@@ -2,8 +2,10 @@ using ActorEtcd.Alarms;
 using ActorEtcd.Apply;
 using ActorEtcd.Dispatch;
 using ActorEtcd.Messages;
+using ActorEtcd.Nodes;
 using ActorEtcd.Store;
 using Akka.Actor;
+using static ActorEtcd.Client.EtcdNode;
 
 namespace ActorEtcd.Client;
 
@@ -12,8 +14,11 @@ namespace ActorEtcd.Client;
 /// compacted in the background. A write that outruns this waits, and is refused only if it does not fit without any history. The
 /// compactions are ordinary requests, so they work on a follower and with any leader.
 /// </summary>
-public sealed partial class EtcdNode
+internal sealed class QuotaCompactor(EtcdNode node, NodeActors actors)
 {
+    /// <summary>The quota overhead of a key-value pair, as etcd counts it.</summary>
+    private const long QuotaOverheadBytes = 512;
+
     /// <summary>Enough to halve any history down to nothing.</summary>
     private const int CompactionRoundsMax = 64;
 
@@ -23,11 +28,11 @@ public sealed partial class EtcdNode
     private long _bytesAwaitingSpace;
 
     /// <summary>Starts a compaction if one is due. Does not wait for it.</summary>
-    internal void CompactIfNearQuota()
+    public void CompactIfNearQuota()
     {
-        var view = View;
-        var (live, quota) = (UsedBytesOf(view), Settings.QuotaBytes);
-        if (live < quota / 5 * 4 || IsActiveStandby)
+        var view = node.View;
+        var (live, quota) = (node.UsedBytesOf(view), node.Settings.QuotaBytes);
+        if (live < quota / 5 * 4 || node.IsActiveStandby)
         {
             Volatile.Write(ref _bytesAfterCompaction, 0);
             return;
@@ -36,38 +41,56 @@ public sealed partial class EtcdNode
         // Current values alone may exceed the threshold. Compacting at every write would then leave watchers no history, so wait until
         // half of the remaining space is used. An alarm stops that growth, and clears only when space is freed.
         var after = Volatile.Read(ref _bytesAfterCompaction);
-        var isDue = live >= after + ((quota - after) / 2) || Alarms.Any(static alarm => alarm.Alarm == AlarmType.NoSpace);
+        var isDue = live >= after + ((quota - after) / 2) || node.Alarms.Any(static alarm => alarm.Alarm == AlarmType.NoSpace);
         if (isDue && view.CompactRevision < view.Revision)
         {
             _ = CompactOnceAsync(view);
         }
     }
 
-    /// <inheritdoc cref="SpaceUse.UsedBytes"/>
-    internal long UsedBytesOf(StoreView view)
-        => SpaceUse.UsedBytes(view, _running.Replicated, Settings.QuotaBytes, Settings.MemoryQuotaBytes);
-
-    private bool ExceedsQuota(int size) => ExceedsQuota(size, View);
-
-    private bool ExceedsQuota(int size, StoreView view) => UsedBytesOf(view) > Settings.QuotaBytes - size - QuotaOverheadBytes;
-
-    private async ValueTask<OpResult> SubmitAfterCompactionAsync(ulong requestId, RaftCommand command, ReadOnlyMemory<byte> payload, Caller? caller)
+    /// <returns>False if the write must wait for <see cref="MakeRoomAsync"/>.</returns>
+    /// <exception cref="EtcdException">It exceeds the quota, and no compaction will help.</exception>
+    public bool Fits(int size)
     {
-        var cost = payload.Length + QuotaOverheadBytes;
+        if (!node.Settings.AutoCompaction.CompactsNearQuota || size + QuotaOverheadBytes > node.Settings.QuotaBytes)
+        {
+            CheckQuota(size);
+            return true;
+        }
+
+        CompactIfNearQuota();
+        return !ExceedsQuota(size, node.View);
+    }
+
+    // etcd: quotaAlarmer. The request is refused here; the alarm then refuses writes on all members.
+    private void CheckQuota(int size)
+    {
+        if (ExceedsQuota(size, node.View))
+        {
+            actors.Space.Tell(QuotaExceeded.Instance);
+            throw new EtcdException(EtcdError.NoSpace);
+        }
+    }
+
+    private bool ExceedsQuota(int size, StoreView view) => node.UsedBytesOf(view) > node.Settings.QuotaBytes - size - QuotaOverheadBytes;
+
+    public async ValueTask MakeRoomAsync(int size)
+    {
+        var cost = size + QuotaOverheadBytes;
         var waiting = Interlocked.Add(ref _bytesAwaitingSpace, cost);
         try
         {
-            for (var round = 0; View is var view && ExceedsQuota(payload.Length, view); round++)
+            for (var round = 0; node.View is var view && ExceedsQuota(size, view); round++)
             {
-                Refuse(round == CompactionRoundsMax || waiting > Settings.Requests.PendingBytesMax ? EtcdError.TooManyRequests : EtcdError.None);
+                Refuse(round == CompactionRoundsMax || waiting > node.Settings.Requests.PendingBytesMax ? EtcdError.TooManyRequests : EtcdError.None);
                 var error = await CompactOnceAsync(view).ConfigureAwait(false);
                 if (error != EtcdError.NoSpace)
                 {
                     Refuse(error);
                 }
-                else if (View.CompactRevision >= View.Revision || Settings.Apply.Space.IsFull)
+                else if (node.View.CompactRevision >= node.View.Revision || node.Settings.Apply.Space.IsFull)
                 {
-                    CheckQuota(payload.Length);
+                    CheckQuota(size);
                 }
             }
         }
@@ -75,13 +98,11 @@ public sealed partial class EtcdNode
         {
             Interlocked.Add(ref _bytesAwaitingSpace, -cost);
         }
-
-        return await EnqueueAsync(requestId, command, payload, caller).ConfigureAwait(false);
     }
 
     /// <summary>Joins the running compaction, or starts one.</summary>
     /// <param name="before">The view that was found too large. A compaction may have finished since, and must not be repeated.</param>
-    internal Task<EtcdError> CompactOnceAsync(StoreView before)
+    public Task<EtcdError> CompactOnceAsync(StoreView before)
     {
         lock (_compactionGate)
         {
@@ -98,7 +119,7 @@ public sealed partial class EtcdNode
         {
             // Another member's compaction may be freeing the space already.
             await AwaitCompactionAsync().ConfigureAwait(false);
-            if (View.Size.LiveBytes >= before.Size.LiveBytes)
+            if (node.View.Size.LiveBytes >= before.Size.LiveBytes)
             {
                 var compacted = Math.Max(before.CompactRevision, 0);
                 if (compacted >= before.Revision)
@@ -106,11 +127,11 @@ public sealed partial class EtcdNode
                     return EtcdError.NoSpace;
                 }
 
-                await SubmitAsync(new CompactionRequest(compacted + ((before.Revision - compacted + 1) / 2))).ConfigureAwait(false);
+                await node.CompactAsync(new CompactionRequest(compacted + ((before.Revision - compacted + 1) / 2))).ConfigureAwait(false);
                 await AwaitCompactionAsync().ConfigureAwait(false);
             }
 
-            Volatile.Write(ref _bytesAfterCompaction, UsedBytesOf(View));
+            Volatile.Write(ref _bytesAfterCompaction, node.UsedBytesOf(node.View));
             return EtcdError.None;
         }
         catch (EtcdException refusal)
@@ -119,10 +140,10 @@ public sealed partial class EtcdNode
         }
     }
 
-    private ValueTask<bool> AwaitCompactionAsync()
+    public ValueTask<bool> AwaitCompactionAsync()
     {
         var done = new Pending<bool>();
-        _running.Actors.Apply.Tell(new AwaitCompaction(done));
+        actors.Apply.Tell(new AwaitCompaction(done));
         return done.Completion;
     }
 }

@@ -1,0 +1,74 @@
+using ActorEtcd.Apply;
+using ActorEtcd.Auth;
+using ActorEtcd.Messages;
+using ActorEtcd.Requests;
+using ActorEtcd.Store;
+
+namespace ActorEtcd.Client;
+
+/// <summary>What a write is charged under prefix quotas, and whose turn it waits for.</summary>
+internal sealed class TenantCharges(EtcdNode node)
+{
+    public PendingCommand PendingOf(EncodedWrite write, bool isReserved)
+    {
+        var (requestId, command, payload, caller) = write;
+        var view = node.View;
+
+        // Every user may list the alarms and revoke leases, so a client waits for its turn with those.
+        if (view.Quotas.IsEmpty || (isReserved && (caller is null || command is not (AlarmRequest { Action: AlarmAction.Get } or LeaseRevokeRequest))))
+        {
+            return new PendingCommand(requestId, payload) { IsReserved = isReserved, Caller = caller };
+        }
+
+        // Apply will refuse a write without permission. It must neither use up another tenant's rate nor learn of its quota.
+        var auth = node.Auth;
+        var requester = auth.IsEnabled ? CommandCodec.RequesterOf(payload) : null;
+        var charges = command is RequestOp op && AuthGuard.CheckRead(auth, requester, op) == EtcdError.None ? ChargesOf(view, op) : [];
+        return new TenantCommand(requestId, payload, charges, node.HistoryLimits, node.Members.Members.Count)
+        {
+            User = auth.IsEnabled ? requester?.User ?? (command as AuthRequest.Authenticate)?.Name ?? string.Empty : null,
+            Caller = caller,
+        };
+    }
+
+    private QuotaCharge[] ChargesOf(StoreView view, RequestOp request)
+    {
+        if (request is PutRequest put && view.Quotas.Innermost(put.Key.Span) is var only && only?.Parent is null)
+        {
+            return only is null ? [] : [WithPut(new(only), put)];
+        }
+
+        Dictionary<QuotaAccount, QuotaCharge> charges = [];
+        AddCharges(view, request, charges);
+        return [.. charges.Values];
+    }
+
+    private void AddCharges(StoreView view, RequestOp request, Dictionary<QuotaAccount, QuotaCharge> charges)
+    {
+        if (request is TxnRequest txn)
+        {
+            foreach (var operation in txn.Success.Concat(txn.Failure))
+            {
+                AddCharges(view, operation, charges);
+            }
+        }
+        else if (request is PutRequest put && view.Quotas.Innermost(put.Key.Span) is { } innermost)
+        {
+            charges[innermost] = WithPut(charges.GetValueOrDefault(innermost, new(innermost)), put);
+            for (var outer = innermost.Parent; outer is not null; outer = outer.Parent)
+            {
+                charges.TryAdd(outer, new(outer));
+            }
+        }
+    }
+
+    // A tombstone stores the key again.
+    private QuotaCharge WithPut(QuotaCharge charge, PutRequest put) => new(
+        charge.Account,
+        charge.Bytes + put.Key.Length + PrefixQuota.SizeOf(put.Key.Length, put.Value.Length) + (put.IgnoreValue ? node.View.NewestRecordBytesOf(put.Key) : 0),
+        charge.KeptBytes + (put.IgnoreValue ? LargestValueOf(charge.Account) : 0));
+
+    // A kept value may grow before its put is applied, also through another member.
+    private long LargestValueOf(QuotaAccount account)
+        => account.Quota.BytesMax == 0 ? node.Settings.RequestBytesMax : Math.Min(node.Settings.RequestBytesMax, Math.Max(account.Quota.BytesMax, account.Use.Bytes));
+}

@@ -1,0 +1,138 @@
+using ActorEtcd.Alarms;
+using ActorEtcd.Apply;
+using ActorEtcd.Auth;
+using ActorEtcd.Messages;
+using ActorEtcd.Nodes;
+using ActorEtcd.Store;
+using ActorEtcd.V2;
+using Akka.Actor;
+using static ActorEtcd.Client.EtcdNode;
+
+namespace ActorEtcd.Client;
+
+/// <summary>
+/// Decides whether a write goes to the request batcher. It checks in this order: size, standby, backlog, disk, quota,
+/// feature level and memory. A write that is refused here has had no effect.
+/// </summary>
+internal sealed class WriteAdmission(EtcdNode node, NodeActors actors)
+{
+    /// <summary>Fits in a message between members whatever their request limit is.</summary>
+    private const int StandbyCommandBytesMax = 64 << 20;
+
+    /// <summary>The limits on pending requests bound smaller writes well enough.</summary>
+    private const int ReservedGrowthMin = 512;
+
+    private readonly TenantCharges _tenants = new(node);
+    private long _pendingGrowth;
+
+    public ValueTask<OpResult> SubmitAsync(EncodedWrite write)
+    {
+        var (command, size) = (write.Command, write.Payload.Length);
+        Refuse(size > BytesMaxOf(command) ? EtcdError.RequestTooLarge : EtcdError.None);
+        if (node.IsActiveStandby && StandbyGuard.IsWrite(command))
+        {
+            return AfterAsync(node.RequirePromotedAsync(), SubmitAsync, write);
+        }
+
+        var backlogMax = ReservedCapacity.Limit(node.Settings.UnappliedEntriesMax, IsReserved(command));
+        Refuse(node.Status.CommitIndex > node.AppliedIndex + backlogMax ? EtcdError.TooManyRequests : EtcdError.None);
+
+        // Commands that free space pass for as long as the WAL can take them.
+        var (space, takesSpace) = (node.Settings.Apply.Space, AlarmGuard.TakesSpace(command));
+        var lacksDisk = space.IsLogFull || (takesSpace && (space.IsFull || space.IsQuorumFull));
+        Refuse(lacksDisk ? EtcdError.NoSpace : EtcdError.None);
+        return takesSpace && !node.Compactor.Fits(size)
+            ? AfterAsync(node.Compactor.MakeRoomAsync(size), EnqueueAsync, write)
+            : EnqueueAsync(write);
+    }
+
+    private static async ValueTask<OpResult> AfterAsync(
+        ValueTask wait, Func<EncodedWrite, ValueTask<OpResult>> next, EncodedWrite write)
+    {
+        await wait.ConfigureAwait(false);
+        return await next(write).ConfigureAwait(false);
+    }
+
+    private int BytesMaxOf(RaftCommand command) => command switch
+    {
+        // The limit is for clients.
+        MemberAttributesRequest => int.MaxValue,
+        StandbyRequest => Math.Max(node.Settings.RequestBytesMax, StandbyCommandBytesMax),
+        _ => node.Settings.RequestBytesMax,
+    };
+
+    private bool IsReserved(RaftCommand command)
+        => command is CompactionRequest or AlarmRequest or MemberAttributesRequest or StandbyRequest or QuotaRequest
+            || (command is LeaseRevokeRequest && node.Settings.Requests.PrioritizesRevokes);
+
+    private ValueTask<OpResult> EnqueueAsync(EncodedWrite write)
+    {
+        // The alarm refuses v3 writes when they are applied, but not those of v2, which etcd's quota does not count.
+        var command = write.Command;
+        var growsV2 = command is V2Request && AlarmGuard.TakesSpace(command);
+        if (growsV2 && node.Alarms.Any(static alarm => alarm.Alarm == AlarmType.NoSpace))
+        {
+            throw new EtcdException(EtcdError.NoSpace);
+        }
+
+        var level = node.Levels.Table.LevelOf(command);
+        return level > node.Levels.InUse
+            ? AfterAsync(node.UseLevelAsync(level), SubmitAsync, write)
+            : SendWithinMemoryAsync(command, _tenants.PendingOf(write, IsReserved(command)));
+    }
+
+    /// <summary>The most memory that applying the command can add.</summary>
+    private static long GrowthOf(RaftCommand command, int payloadBytes) => command switch
+    {
+        PutRequest put => MemoryCost.OfNewKey(put.Key.Length)
+            + (put.Lease.IsNone ? 0 : put.Key.Length + MemoryCost.LeasedKey),
+        TxnRequest txn => Math.Max(txn.Success.Aggregate(0L, AddGrowth), txn.Failure.Aggregate(0L, AddGrowth)),
+
+        // Each parent directory may be new, and holds its whole path.
+        V2Request v2 when AlarmGuard.TakesSpace(v2) => MemoryCost.V2Factor
+            * (payloadBytes + ((long)v2.Path.AsSpan().Count('/') * (V2Sum.NodeBytes + v2.Path.Length))),
+        _ => 0,
+    };
+
+    private static long AddGrowth(long sum, RequestOp operation) => sum + GrowthOf(operation, 0);
+
+    private static bool GrowsUnderAlarm(RaftCommand command) => command
+        is AuthRequest.UserAdd or AuthRequest.RoleAdd or AuthRequest.UserGrantRole or AuthRequest.RoleGrantPermission
+        or StandbyRequest.Append or StandbyRequest.Stage;
+
+    private ValueTask<OpResult> SendWithinMemoryAsync(RaftCommand command, PendingCommand pending)
+    {
+        // Tombstones can take a full store this far, so a standby can follow a source with the same memory.
+        if (GrowsUnderAlarm(command)
+            && node.MemoryBytes > SpaceUse.WithOvershoot(node.Settings.MemoryQuotaBytes) / 2 * 3)
+        {
+            throw EtcdException.WithReason(EtcdError.NoSpace, "the memory quota is exhausted; raise the memory limit");
+        }
+
+        var growth = GrowthOf(command, pending.Payload.Length);
+        return growth < ReservedGrowthMin ? SendAsync(pending) : SendReservedAsync(pending, growth);
+    }
+
+    private ValueTask<OpResult> SendAsync(PendingCommand pending)
+    {
+        actors.Requests.Tell(new Submit(pending));
+        return pending.Completion;
+    }
+
+    // A transaction of short keys takes ten times its size, and every member may admit as many at the same time.
+    private async ValueTask<OpResult> SendReservedAsync(PendingCommand pending, long growth)
+    {
+        var free = SpaceUse.WithOvershoot(node.Settings.MemoryQuotaBytes) - node.MemoryBytes - growth;
+        Refuse(free < 0 ? EtcdError.NoSpace : EtcdError.None);
+        var others = Interlocked.Add(ref _pendingGrowth, growth) - growth;
+        try
+        {
+            Refuse(others * node.Members.Members.Count > free ? EtcdError.TooManyRequests : EtcdError.None);
+            return await SendAsync(pending).ConfigureAwait(false);
+        }
+        finally
+        {
+            Interlocked.Add(ref _pendingGrowth, -growth);
+        }
+    }
+}
