@@ -37,6 +37,7 @@ internal sealed class ClientSurface : IClientSurface
     private readonly LogWriter _log;
     private readonly MetricRegistry _registry = new();
     private readonly PeerMetrics _peers;
+    private readonly CommitMetrics _commits;
     private readonly V2PeerStats _peerStats;
     private readonly CancellationTokenSource _stopping = new();
     private volatile EtcdNode? _node;
@@ -54,19 +55,23 @@ internal sealed class ClientSurface : IClientSurface
         _log = log;
         _peers = new PeerMetrics(_registry);
         _peerStats = new V2PeerStats(_peers);
+        _commits = new CommitMetrics(_registry);
+        WalObserver = new WalMetrics(_registry, _commits);
+        SnapshotFileObserver = new SnapshotFileMetrics(_registry);
     }
+
+    public IWalObserver WalObserver { get; }
+
+    public ISnapshotFileObserver SnapshotFileObserver { get; }
 
     /// <summary>What the client and metrics listeners serve, once they listen.</summary>
     public (GrpcMethodTable Methods, HttpRouter Client, HttpRouter Metrics) Registered { get; private set; }
 
-    public EtcdSettings Instrument(EtcdSettings settings, WalServices wal, MemberTable known)
+    public EtcdSettings Instrument(EtcdSettings settings, MemberTable known)
     {
         var self = settings.Raft.Id;
         ProcessMetrics.Register(_registry);
         PeerTraffic.Get(_system).Observer = _peerStats;
-        var commits = new CommitMetrics(_registry);
-        wal.Observer = new WalMetrics(_registry, commits);
-        wal.SnapshotFiles = new SnapshotFileMetrics(_registry);
         var snapshots = new SnapshotMetrics(_registry);
         var members = new MemberMetrics(_registry, self, () => _node?.Status.Leader == self, snapshots.Know);
         members.Changed(known);
@@ -74,7 +79,7 @@ internal sealed class ClientSurface : IClientSurface
         return settings with
         {
             Raft = settings.Raft with { Checkpoints = snapshots },
-            Segments = new MeasuredSegmentStorage(settings.Segments, commits),
+            Segments = new MeasuredSegmentStorage(settings.Segments, _commits),
             Lease = settings.Lease with { Observer = new LeaseMetrics(_registry) },
             Apply = settings.Apply with { Compaction = new CompactionMetrics(_registry), Observer = new ApplyMetrics(_registry) },
             Reads = new ReadMetrics(_registry),

@@ -10,8 +10,12 @@ namespace ActorEtcd.Host.Member.Runtime;
 /// <summary>What the package ActorEtcd.Server adds to one run of a node: metrics and client listeners.</summary>
 internal interface IClientSurface : IAsyncDisposable
 {
-    /// <summary>Attaches the metrics, before the node and its journal start.</summary>
-    EtcdSettings Instrument(EtcdSettings settings, WalServices wal, MemberTable known);
+    IWalObserver WalObserver { get; }
+
+    ISnapshotFileObserver SnapshotFileObserver { get; }
+
+    /// <summary>Attaches the other metrics, before the node starts.</summary>
+    EtcdSettings Instrument(EtcdSettings settings, MemberTable known);
 
     /// <summary>Opens the listeners.</summary>
     Task ListenAsync(EtcdNode node, ClusterSurvey survey, MemberBackup backup, MemberStandby standby);

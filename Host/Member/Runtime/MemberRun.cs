@@ -114,15 +114,9 @@ internal sealed partial class MemberRun(MemberRuntime member, ActorSystem system
             OnRemoved = () => _ = LeaveAsync(),
             Reachability = new PeerReachability { Changed = member.Settings.IsEmbedded ? null : LogReachability },
         };
-        settings = settings with { Raft = settings.Raft with { HeartbeatTimer = ThreadTimer.Start } };
-        var wal = WalServices.Get(system);
-        _storage.Connect(settings, wal);
-        wal.ClearSnapshotCorruption();
-        wal.HighWaterMark = start.Directory.HighWaterMark;
-        wal.Observer = SilentWalObserver.Instance;
-        settings = surface?.Instrument(settings, wal, start.Known) ?? settings;
-        wal.Observer = new WalSpaceObserver(settings.Apply.Space, member.Log, wal.Observer);
-        return _standby.Attach(_backup.Attach(settings));
+        _storage.Connect(settings, WalServices.Get(system), member.Log, surface);
+        settings = _backup.Attach(settings with { Raft = settings.Raft with { HeartbeatTimer = ThreadTimer.Start } });
+        return surface?.Instrument(settings, start.Known) ?? settings;
     }
 
     private async Task ServeAsync(EtcdNode node)

@@ -38,11 +38,16 @@ internal sealed class MemberStorage : IDisposable
 
     public FileSegmentStorage Segments { get; }
 
-    public void Connect(EtcdSettings settings, WalServices wal)
+    /// <summary>The only writer of the journal's services, which outlive a run.</summary>
+    public void Connect(EtcdSettings settings, WalServices wal, MemberLog log, IClientSurface? surface)
     {
         var space = settings.Apply.Space;
         var reserve = new DiskReserve(_directory.Files, _directory.MemberPath, Segments, space) { SegmentBytes = settings.Store.SegmentCapacity };
         space.Reserve = reserve;
+        wal.ClearSnapshotCorruption();
+        wal.HighWaterMark = _directory.HighWaterMark;
+        wal.Observer = new WalSpaceObserver(space, log, surface?.WalObserver ?? SilentWalObserver.Instance);
+        wal.SnapshotFiles = surface?.SnapshotFileObserver;
         wal.FileSystem = _directory.Files;
         wal.AvailableBytes = () => reserve.AvailableTo(_directory.WalPath);
     }

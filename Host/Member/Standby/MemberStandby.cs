@@ -54,10 +54,6 @@ internal sealed class MemberStandby(StandbySettings? settings, ActorSystem syste
         }
     }
 
-    /// <summary>Called before the node starts. An exception fails the start.</summary>
-    [SuppressMessage("Performance", "CA1822", Justification = "The runtime attaches all parts of a member alike.")]
-    public EtcdSettings Attach(EtcdSettings node) => node;
-
     /// <summary>Called once the node has loaded its data, before the client listeners open.</summary>
     /// <param name="fail">Stops the member. One that joins or recovers learns only later that its cluster has data of its own.</param>
     public void Start(EtcdNode node, Action<Exception> fail)
