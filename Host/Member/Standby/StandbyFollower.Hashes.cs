@@ -2,6 +2,8 @@ using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Store;
+using static ActorEtcd.Host.Member.Standby.SnapshotFetcher;
+using static ActorEtcd.Host.Member.Standby.StandbyJobs;
 
 namespace ActorEtcd.Host.Member.Standby;
 
@@ -11,7 +13,6 @@ internal sealed partial class StandbyFollower
     private const int CheckAttemptsMax = 3;
 
     private static readonly TimeSpan HashTimeout = TimeSpan.FromMinutes(10);
-    private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>How often the records are compared while hashes differ for no known reason.</summary>
     private static readonly TimeSpan RecordsInterval = TimeSpan.FromHours(1);
@@ -19,9 +20,6 @@ internal sealed partial class StandbyFollower
     private volatile HashComparison? _lastComparison;
     private long _comparisons;
     private long _mismatches;
-
-    /// <summary>Of the source's last snapshot. etcd's hashes include it.</summary>
-    private long _bumpedRevision;
 
     /// <summary>Set when the records were equal although the hashes were not, until a hash is equal or the source may have changed.</summary>
     private volatile bool _areHashesUseless;
@@ -55,7 +53,7 @@ internal sealed partial class StandbyFollower
         var compactedBefore = node.View.CompactRevision;
 
         // Older versions of etcd refuse to hash their compact revision by its number, and do not report which revision they hashed.
-        var theirs = await OnSourceAsync(_bulkClient, static source => source.CallAsync(EtcdMethods.HashKV, new HashKVRequest(), HashTimeout), cancellationToken)
+        var theirs = await _calls.OnSourceAsync(_bulkClient, static source => source.CallAsync(EtcdMethods.HashKV, new HashKVRequest(), HashTimeout), cancellationToken)
             .ConfigureAwait(false);
         var revision = HashedRevisionOf(theirs);
         var hasReached = await ReachesAsync(revision, cancellationToken).ConfigureAwait(false);
@@ -64,7 +62,7 @@ internal sealed partial class StandbyFollower
             : view.CompactRevision > Math.Max(theirs.CompactRevision, compactedBefore) ? Inconclusive("the source was compacted meanwhile")
             : await MatchesAsync(view, theirs, revision, cancellationToken).ConfigureAwait(false) ? new(HashOutcome.Equal, revision, $"hash {theirs.Hash}")
             : !mayDownload ? Inconclusive("the hashes differ, as they did when every record was equal")
-            : await WithSnapshotAsync(snapshot => ConfirmAsync(snapshot, view, theirs, revision, cancellationToken), cancellationToken).ConfigureAwait(false);
+            : await Fetcher.WithSnapshotAsync(snapshot => ConfirmAsync(snapshot, view, theirs, revision, cancellationToken), cancellationToken).ConfigureAwait(false);
         Interlocked.Add(ref _comparisons, comparison.Outcome == HashOutcome.Inconclusive ? 0 : 1);
         return _lastComparison = comparison;
 
@@ -119,7 +117,7 @@ internal sealed partial class StandbyFollower
     // It does not follow the source's compaction first, which would delete history for a source that may turn out to be another.
     private async Task<bool> MatchesAsync(StoreView view, HashKVResponse theirs, long revision, CancellationToken cancellationToken)
     {
-        var bumped = Volatile.Read(ref _bumpedRevision);
+        var bumped = Fetcher.BumpedRevision;
         var isEqual = view.CompactRevision <= theirs.CompactRevision && theirs.CompactRevision <= revision && theirs.Hash == await node
             .RunLongAsync(() => view.HashKvOfSource(revision, theirs.CompactRevision, bumped), cancellationToken).WaitAsync(cancellationToken).ConfigureAwait(false);
         if (isEqual)
@@ -133,7 +131,7 @@ internal sealed partial class StandbyFollower
     // Hashes alone prove nothing: those of etcd depend on its version, on how far its compaction has got, and on earlier restores.
     private async Task<HashComparison> ConfirmAsync(Snapshot snapshot, StoreView hashed, HashKVResponse theirs, long hashedRevision, CancellationToken cancellationToken)
     {
-        var comparison = await CompareRecordsAsync(snapshot, cancellationToken).ConfigureAwait(false);
+        var comparison = await Fetcher.CompareRecordsAsync(snapshot, cancellationToken).ConfigureAwait(false);
         if (comparison.DifferentRevision is null && snapshot.Database.BumpedRevision > 0
             && await MatchesAsync(hashed, theirs, hashedRevision, cancellationToken).ConfigureAwait(false))
         {

@@ -4,6 +4,7 @@ using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Messages;
 using ActorEtcd.Persistence;
 using Akka.Event;
+using static ActorEtcd.Host.Member.Standby.StandbyJobs;
 
 namespace ActorEtcd.Host.Member.Standby;
 
@@ -11,7 +12,6 @@ namespace ActorEtcd.Host.Member.Standby;
 internal sealed partial class StandbyFollower
 {
     private const string Following = "following the source";
-    private const string Writing = "writing to this cluster";
 
     private static readonly TimeSpan StallTimeoutMin = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan StallTimeoutMax = TimeSpan.FromMinutes(3);
@@ -32,17 +32,15 @@ internal sealed partial class StandbyFollower
     /// <summary>Set from a comparison with a snapshot until the next watch, which needs no other evidence.</summary>
     private bool _isJustCompared;
 
-    /// <summary>A new leader checks once whether an earlier divergence still holds.</summary>
-    private volatile bool _mayResume;
     private string _loggedDivergence = string.Empty;
 
     /// <summary>Whether the source has compacted beyond the revision.</summary>
     public Task<bool> IsSourceCompactedAsync(long revision, CancellationToken cancellationToken)
-        => OnSourceAsync(client, async source => await CompactRevisionAsync(source, revision).ConfigureAwait(false) > revision, cancellationToken);
+        => _calls.OnSourceAsync(async source => await CompactRevisionAsync(source, revision).ConfigureAwait(false) > revision, cancellationToken);
 
     private async Task FollowAsync(CancellationToken cancellationToken)
     {
-        if (node.Standby is { Phase: StandbyPhase.Diverged } && !_mayResume)
+        if (node.Standby is { Phase: StandbyPhase.Diverged } && !_calls.MayResume)
         {
             LogDivergence();
             return;
@@ -52,7 +50,7 @@ internal sealed partial class StandbyFollower
         switch (node.Standby)
         {
             case null or { Phase: StandbyPhase.Loading }:
-                var header = await OnSourceAsync(_snapshotClient, static source => Task.FromResult(source.Header), cancellationToken).ConfigureAwait(false);
+                var header = await _calls.OnSourceAsync(_snapshotClient, static source => Task.FromResult(source.Header), cancellationToken).ConfigureAwait(false);
                 await node.SubmitAsync(new StandbyRequest.Source(header.ClusterId, (long)header.RaftTerm, (long)NewId()), cancellationToken).ConfigureAwait(false);
                 await CopyAsync(cancellationToken).ConfigureAwait(false);
                 break;
@@ -61,7 +59,7 @@ internal sealed partial class StandbyFollower
                 await TryResumeAsync(diverged, cancellationToken).ConfigureAwait(false);
                 break;
             case { IsFollowing: true }:
-                _mayResume = false;
+                _calls.MayResume = false;
                 await ContinueAsync(cancellationToken).ConfigureAwait(false);
                 break;
             default:
@@ -74,7 +72,7 @@ internal sealed partial class StandbyFollower
         var isCompared = _isJustCompared;
         _isJustCompared = false;
         var through = _needsFragments ? _bulkClient : _watchClient;
-        if (await OnSourceAsync(through, source => WatchAsync(source, isCompared, cancellationToken), cancellationToken).ConfigureAwait(false) is not { } gap)
+        if (await _calls.OnSourceAsync(through, source => WatchAsync(source, isCompared, cancellationToken), cancellationToken).ConfigureAwait(false) is not { } gap)
         {
             return;
         }
@@ -108,7 +106,7 @@ internal sealed partial class StandbyFollower
         try
         {
             // The source may have been restored since the last watch. Repeated events are no proof that it was not: a heartbeat is the same in both histories.
-            var writer = new RevisionWriter(node.View, request => WriteAsync(request, cancellationToken), NewId);
+            var writer = new RevisionWriter(node.View, request => _jobs.WriteAsync(request, cancellationToken), NewId);
             _areHashesUseless = _areHashesUseless && isCompared;
             return isCompared || await HasSameHashAsync(source, writer.Revision, cancellationToken).ConfigureAwait(false)
                 ? await ReadEventsAsync(source, writer, cancellationToken).ConfigureAwait(false)
@@ -122,7 +120,8 @@ internal sealed partial class StandbyFollower
         }
         finally
         {
-            (_isContinuous, _cover) = (false, null);
+            _isContinuous = false;
+            Users.WatchClosed();
         }
     }
 
@@ -131,7 +130,7 @@ internal sealed partial class StandbyFollower
         var all = new WatchCreateRequest { Key = SourceMember.FirstKey, RangeEnd = SourceMember.FirstKey, StartRevision = writer.Revision, Fragment = _needsFragments };
         var call = await source.WatchAsync(all).ConfigureAwait(false);
         await using var cancelling = call.ConfigureAwait(false);
-        var cover = _cover = new UsersCover(time);
+        var cover = Users.WatchOpened();
         while (node.Standby is { IsFollowing: true })
         {
             // What arrives while one command is applied forms the next. Meanwhile flow control holds the source back.
@@ -159,14 +158,14 @@ internal sealed partial class StandbyFollower
 
             // An open watch outlives its password, and at etcd even 'auth enable'.
             if (response.Events is [.., { Kv.ModRevision: var last }] && last > writer.Revision
-                && !await AwaitUsersAsync(cover, last, writer, cancellationToken).ConfigureAwait(false))
+                && !await Users.AwaitUsersAsync(cover, last, writer, cancellationToken).ConfigureAwait(false))
             {
                 return null;
             }
 
             if (response.Created)
             {
-                Recovered(Following);
+                _jobs.Recovered(Following);
             }
 
             if (response.CompactRevision != 0 || !await writer.AddAsync(response).ConfigureAwait(false))
@@ -215,36 +214,10 @@ internal sealed partial class StandbyFollower
         return true;
     }
 
-    /// <summary>Submits until the command is applied or conflicts. Starting over instead would make the source send the data again.</summary>
-    private async Task WriteAsync(StandbyRequest request, CancellationToken cancellationToken)
-    {
-        try
-        {
-            while (true)
-            {
-                try
-                {
-                    await node.SubmitAsync(request, cancellationToken).ConfigureAwait(false);
-                    return;
-                }
-                catch (EtcdException refusal) when (refusal.Error is not (EtcdError.StandbyConflict or EtcdError.RequestTooLarge or EtcdError.Stopped))
-                {
-                    Failed(Writing, refusal);
-                    await time.PauseAsync(RetryInterval, cancellationToken).ConfigureAwait(false);
-                }
-            }
-        }
-        finally
-        {
-            _failures.TryRemove(Writing, out _);
-        }
-    }
-
     private async Task FollowCompactionAsync(CancellationToken cancellationToken)
     {
         var known = node.View.CompactRevision;
-        var (header, compacted) = await OnSourceAsync(
-            client,
+        var (header, compacted) = await _calls.OnSourceAsync(
             async source => (source.Header, await CompactRevisionAsync(source, known).ConfigureAwait(false)),
             cancellationToken).ConfigureAwait(false);
         await RecordTermAsync(header, cancellationToken).ConfigureAwait(false);

@@ -13,7 +13,7 @@ internal sealed partial class StandbyFollower
     /// <param name="attempt">The promotion that has fenced the source; 0 for a poll.</param>
     public async Task SyncQuotasAsync(ulong attempt, CancellationToken cancellationToken)
     {
-        if (await OnSourceAsync(client, ListQuotasAsync, cancellationToken).ConfigureAwait(false) is not { } quotas || quotas.SequenceEqual(node.View.Quotas.Limits))
+        if (await _calls.OnSourceAsync(ListQuotasAsync, cancellationToken).ConfigureAwait(false) is not { } quotas || quotas.SequenceEqual(node.View.Quotas.Limits))
         {
             return;
         }

@@ -4,58 +4,20 @@ using ActorEtcd.Persistence.Bbolt;
 using ActorEtcd.Persistence.EtcdData;
 using ActorEtcd.Store;
 using Akka.Event;
+using static ActorEtcd.Host.Member.Standby.SnapshotFetcher;
 
 namespace ActorEtcd.Host.Member.Standby;
 
-/// <content>Snapshots of the source: the first copy, catching up after a compaction, and comparing record by record.</content>
+/// <content>Snapshots of the source: the first copy, catching up after a compaction, and resuming.</content>
 internal sealed partial class StandbyFollower
 {
     private const long ProgressBytes = 256L << 20;
 
-    /// <summary>There is one file, so one snapshot at a time.</summary>
-    private readonly SemaphoreSlim _snapshotting = new(1);
-    private long _snapshots;
-
-    /// <summary>The snapshots downloaded since the start.</summary>
-    public long Snapshots => Volatile.Read(ref _snapshots);
-
-    private static string DiffersAt(long revision) => $"the source's history differs from this cluster's at revision {revision}";
-
-    /// <summary>Why a snapshot without a proven difference may still be of another history; null if copying it rests on no inference.</summary>
-    private static string? DoubtOf(Snapshot snapshot, SnapshotComparison comparison)
-    {
-        var (revision, database) = (snapshot.ViewBefore.Revision, snapshot.Database);
-        return comparison.CommonRevision == revision ? null
-            : database.BumpedRevision > revision
-                ? $"the source was restored and bumped to revision {database.BumpedRevision}, and may lack this cluster's writes after revision {comparison.CommonRevision}"
-            : comparison.UnprovenDeletes is > 0 and var keys
-                ? $"the source has compacted beyond revision {revision} and lacks {keys} of this cluster's newest keys; it has either deleted them or was restored"
-            : null;
-    }
-
-    /// <summary>Compares every record. If one differs, the cluster is diverged afterwards.</summary>
-    private async Task<SnapshotComparison> CompareRecordsAsync(Snapshot snapshot, CancellationToken cancellationToken)
-    {
-        var database = snapshot.Database;
-        var comparison = await node.RunLongAsync(
-            () => new SnapshotComparison(snapshot.ViewBefore, database.Records(), database.CompactRevision, cancellationToken), cancellationToken).ConfigureAwait(false);
-        if (comparison.DifferentRevision is { } different)
-        {
-            await DivergeAsync(DiffersAt(different), cancellationToken).ConfigureAwait(false);
-        }
-        else
-        {
-            Volatile.Write(ref _bumpedRevision, database.BumpedRevision);
-        }
-
-        return comparison;
-    }
-
-    private Task<bool> CopyAsync(CancellationToken cancellationToken) => WithSnapshotAsync(
+    private Task<bool> CopyAsync(CancellationToken cancellationToken) => Fetcher.WithSnapshotAsync(
         async snapshot =>
         {
             var (database, view) = (snapshot.Database, snapshot.ViewBefore);
-            var comparison = await CompareRecordsAsync(snapshot, cancellationToken).ConfigureAwait(false);
+            var comparison = await Fetcher.CompareRecordsAsync(snapshot, cancellationToken).ConfigureAwait(false);
             if (comparison.DifferentRevision is not null)
             {
                 return false;
@@ -63,19 +25,19 @@ internal sealed partial class StandbyFollower
 
             if (DoubtOf(snapshot, comparison) is { } doubt)
             {
-                await DivergeAsync(doubt, cancellationToken).ConfigureAwait(false);
+                await _calls.DivergeAsync(doubt, cancellationToken).ConfigureAwait(false);
                 return false;
             }
 
             // Users first: the keys must never be readable without the protection that they have in the source.
-            if (!await SetUsersAsync(snapshot, cancellationToken).ConfigureAwait(false)
-                && await FencedRevisionAsync(cancellationToken).ConfigureAwait(false) < database.Revision)
+            if (!await Users.SetUsersAsync(snapshot, cancellationToken).ConfigureAwait(false)
+                && await Users.FencedRevisionAsync(cancellationToken).ConfigureAwait(false) < database.Revision)
             {
                 throw new StandbyException("keys wait for the source's users, which are not copied during a promotion");
             }
 
-            await SetLeasesAsync(database.Leases, cancellationToken).ConfigureAwait(false);
-            var copy = new RecordCopy(request => WriteAsync(request, cancellationToken), NewId(), view.Revision);
+            await Leases.SetLeasesAsync(database.Leases, cancellationToken).ConfigureAwait(false);
+            var copy = new RecordCopy(request => _jobs.WriteAsync(request, cancellationToken), NewId(), view.Revision);
             var bytes = 0L;
             foreach (var record in comparison.NewerOf(database.Records()))
             {
@@ -95,9 +57,9 @@ internal sealed partial class StandbyFollower
     // A source that has compacted beyond this cluster cannot prove that it has the same history, so that only excuses a wrong endpoint.
     private async Task TryResumeAsync(StandbyState diverged, CancellationToken cancellationToken)
     {
-        var revision = await WithSnapshotAsync(
-            async snapshot => await CompareRecordsAsync(snapshot, cancellationToken).ConfigureAwait(false) is { DifferentRevision: null } comparison
-                && (comparison.IsConclusive || (diverged.Divergence.StartsWith(OtherCluster, StringComparison.Ordinal) && DoubtOf(snapshot, comparison) is null))
+        var revision = await Fetcher.WithSnapshotAsync(
+            async snapshot => await Fetcher.CompareRecordsAsync(snapshot, cancellationToken).ConfigureAwait(false) is { DifferentRevision: null } comparison
+                && (comparison.IsConclusive || (diverged.Divergence.StartsWith(SourceCalls.OtherCluster, StringComparison.Ordinal) && DoubtOf(snapshot, comparison) is null))
                     ? snapshot.ViewBefore.Revision
                     : 0,
             cancellationToken).ConfigureAwait(false);
@@ -108,51 +70,6 @@ internal sealed partial class StandbyFollower
             log(LogLevel.InfoLevel, $"standby: the source continues this cluster's revision {revision}; following again");
         }
 
-        _mayResume = false;
+        _calls.MayResume = false;
     }
-
-    /// <exception cref="StandbyException">The snapshot cannot be stored or read.</exception>
-    private async Task<T> WithSnapshotAsync<T>(Func<Snapshot, Task<T>> work, CancellationToken cancellationToken)
-    {
-        var path = settings.SnapshotPath;
-        await _snapshotting.EnterAsync(time, cancellationToken).ConfigureAwait(false);
-        try
-        {
-            var (view, users) = (node.View, node.Auth);
-            var length = await OnSourceAsync(
-                _snapshotClient,
-                source => source.Header.ClusterId == view.Standby?.SourceClusterId
-                    ? SourceSnapshot.DownloadAsync(source, path, time, text => log(LogLevel.InfoLevel, $"standby: {text}"), cancellationToken)
-                    : throw new StandbyException("the endpoints in --standby-of belong to different clusters"),
-                cancellationToken).ConfigureAwait(false);
-            Interlocked.Increment(ref _snapshots);
-            log(LogLevel.InfoLevel, $"standby: downloaded a snapshot of {length} bytes from the source");
-            using var database = await node.RunLongAsync(() => SourceSnapshot.Open(path), cancellationToken).ConfigureAwait(false);
-            return await work(new Snapshot(database, view, users)).ConfigureAwait(false);
-        }
-        catch (Exception failure) when (failure is EtcdDataException or BboltCorruptedException or IOException or UnauthorizedAccessException)
-        {
-            throw new StandbyException($"cannot use the source's snapshot: {failure.Message}", failure);
-        }
-        finally
-        {
-            DeleteSnapshot();
-            _snapshotting.Release();
-        }
-    }
-
-    private void DeleteSnapshot()
-    {
-        try
-        {
-            File.Delete(settings.SnapshotPath);
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
-        {
-            log(LogLevel.WarningLevel, $"standby: cannot delete {settings.SnapshotPath}: {failure.Message}");
-        }
-    }
-
-    /// <summary>A snapshot, and this member's state from before it was requested, which the snapshot must therefore include.</summary>
-    private sealed record Snapshot(EtcdDatabase Database, StoreView ViewBefore, AuthState UsersBefore);
 }

@@ -39,7 +39,7 @@ internal sealed record StandbyStatus(
             lag.HasBeenLevel,
             follower?.SourceError ?? (isActive ? "this member was started without --standby-of" : string.Empty),
             follower?.FollowerError ?? string.Empty,
-            follower?.UsersWait ?? TimeSpan.Zero,
+            follower?.Users.UsersWait ?? TimeSpan.Zero,
             follower?.LastComparison);
     }
 }

@@ -102,16 +102,16 @@ internal sealed class StandbyCluster(IStandbyNode node, StandbyFollower follower
 
     public async Task CopyUsersAsync(CancellationToken cancellationToken)
     {
-        if (!await RetryAsync(() => follower.SyncUsersAsync(fromSnapshot: node.Auth.Users.Count > 0, cancellationToken), cancellationToken).ConfigureAwait(false))
+        if (!await RetryAsync(() => follower.Users.SyncUsersAsync(fromSnapshot: node.Auth.Users.Count > 0, cancellationToken), cancellationToken).ConfigureAwait(false))
         {
             throw new PromotionException("another promotion has started, and users are not copied during one");
         }
     }
 
-    public Task<bool> HasSourceUsersAsync(CancellationToken cancellationToken) => RetryAsync(() => follower.HasSourceUsersAsync(cancellationToken), cancellationToken);
+    public Task<bool> HasSourceUsersAsync(CancellationToken cancellationToken) => RetryAsync(() => follower.Users.HasSourceUsersAsync(cancellationToken), cancellationToken);
 
     public Task<IReadOnlyList<LeaseId>> CopyLeasesAsync(ulong attempt, CancellationToken cancellationToken)
-        => RetryAsync(() => follower.SyncLeasesAsync(attempt, cancellationToken), cancellationToken);
+        => RetryAsync(() => follower.Leases.SyncLeasesAsync(attempt, cancellationToken), cancellationToken);
 
     public Task CopyQuotasAsync(ulong attempt, CancellationToken cancellationToken)
         => RetryAsync(() => follower.SyncQuotasAsync(attempt, cancellationToken), cancellationToken);

@@ -18,7 +18,7 @@ internal static class StandbyProblems
             problems.Add(state.Drained > 0 && status.Revision > state.Drained ? Disarmed : state.Advice);
         }
 
-        if (status.UsersWait > StandbyFollower.UsersWaitReported)
+        if (status.UsersWait > UserCopier.UsersWaitReported)
         {
             problems.Add($"keys have waited {(long)status.UsersWait.TotalSeconds} s for the source's users" + (state.Phase == StandbyPhase.Promoting
                 ? ", which are not copied during a promotion; unless one is running, run 'etcdctl standby promote --abort'"

@@ -4,14 +4,23 @@ using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Member.Standby.Promotion;
 using ActorEtcd.Messages;
 using Akka.Event;
+using static ActorEtcd.Host.Member.Standby.SnapshotFetcher;
+using static ActorEtcd.Host.Member.Standby.StandbyJobs;
 
 namespace ActorEtcd.Host.Member.Standby;
 
-/// <content>
+/// <summary>
 /// Users and roles. Only a snapshot has their password hashes, so one is fetched when they have changed. Keys wait for them: see
 /// <see cref="UsersCover"/>.
-/// </content>
-internal sealed partial class StandbyFollower
+/// </summary>
+internal sealed class UserCopier(
+    IStandbyNode node,
+    StandbySettings settings,
+    SourceCalls calls,
+    SnapshotFetcher snapshots,
+    LagTracker lag,
+    TimeProvider time,
+    Action<LogLevel, string> log)
 {
     /// <summary>A shorter wait for the users is ordinary lag.</summary>
     public static readonly TimeSpan UsersWaitReported = TimeSpan.FromSeconds(2);
@@ -35,6 +44,10 @@ internal sealed partial class StandbyFollower
 
     private bool AreUsersFrozen => node.Standby is { Phase: StandbyPhase.Promoting };
 
+    public UsersCover WatchOpened() => _cover = new UsersCover(time);
+
+    public void WatchClosed() => _cover = null;
+
     /// <summary>Gives the cluster the source's users, roles, auth setting and auth revision, unless a promotion has begun.</summary>
     /// <param name="fromSnapshot">Fetch a snapshot even if no change is visible.</param>
     /// <returns>False if a promotion has prevented it.</returns>
@@ -50,13 +63,13 @@ internal sealed partial class StandbyFollower
     public async Task<bool> HasSourceUsersAsync(CancellationToken cancellationToken)
         => await CompareUsersAsync(isFirst: true, cancellationToken).ConfigureAwait(false) is not null;
 
-    private bool AreUsersDue() => FollowedRevision > 0
+    public bool AreUsersDue() => calls.FollowedRevision > 0
         && time.GetElapsedTime(_usersPolledAt) > (_cover is { IsCompared: false } or { Wait: not null } ? PollInterval : UsersInterval);
 
-    private bool ArePasswordsDue() => _hidesPasswordChanges && FollowedRevision > 0 && (_hidesUsers || !node.Auth.Users.IsEmpty)
+    public bool ArePasswordsDue() => _hidesPasswordChanges && calls.FollowedRevision > 0 && (_hidesUsers || !node.Auth.Users.IsEmpty)
         && time.GetElapsedTime(Volatile.Read(ref _usersCopiedAt)) > PasswordsInterval;
 
-    private async Task FollowUsersAsync(CancellationToken cancellationToken)
+    public async Task FollowUsersAsync(CancellationToken cancellationToken)
     {
         // Taken first: what is read before a watch is opened may be of a source that has been restored since.
         var cover = _cover;
@@ -64,7 +77,7 @@ internal sealed partial class StandbyFollower
         var isFirst = cover is { IsCompared: false };
         if (isFirst || _isSourceStandby is null)
         {
-            _isSourceStandby = await OnSourceAsync(client, static source => source.IsStandbyAsync(), cancellationToken).ConfigureAwait(false);
+            _isSourceStandby = await calls.OnSourceAsync(static source => source.IsStandbyAsync(), cancellationToken).ConfigureAwait(false);
         }
 
         var start = time.GetTimestamp();
@@ -80,7 +93,7 @@ internal sealed partial class StandbyFollower
 
     /// <summary>Holds back events up to the revision, which have just arrived, until they are covered.</summary>
     /// <returns>False if the cluster has stopped following instead.</returns>
-    private async ValueTask<bool> AwaitUsersAsync(UsersCover cover, long revision, RevisionWriter writer, CancellationToken cancellationToken)
+    public async ValueTask<bool> AwaitUsersAsync(UsersCover cover, long revision, RevisionWriter writer, CancellationToken cancellationToken)
     {
         var (receivedAt, isReported) = (time.GetTimestamp(), false);
         long? askedAt = null;
@@ -140,8 +153,7 @@ internal sealed partial class StandbyFollower
     {
         // After a restore, an equal auth revision does not mean equal users. A standby passes one on without closing its watches.
         var lists = isFirst || _isSourceStandby != false;
-        var (revision, theirs) = await OnSourceAsync(
-            client,
+        var (revision, theirs) = await calls.OnSourceAsync(
             async source => (source.Header.Revision, await SourceUsers.ReadAsync(source, lists, settings.HasCertificate).ConfigureAwait(false)),
             cancellationToken).ConfigureAwait(false);
         var hidesUsers = theirs is { IsUnreadable: true, Revision: null };
@@ -158,8 +170,7 @@ internal sealed partial class StandbyFollower
 
     /// <summary>A promotion copies no users, but must be able to drain the source up to its own fence.</summary>
     /// <returns>The source's revision behind the fence of the running attempt; 0 if there is no such fence.</returns>
-    private Task<long> FencedRevisionAsync(CancellationToken cancellationToken) => OnSourceAsync(
-        client,
+    public Task<long> FencedRevisionAsync(CancellationToken cancellationToken) => calls.OnSourceAsync(
         async source =>
         {
             var alarms = SourceCluster.AlarmsOf(await source.CallAsync(EtcdMethods.Alarm, new Protos.Etcdserverpb.AlarmRequest()).ConfigureAwait(false));
@@ -168,20 +179,20 @@ internal sealed partial class StandbyFollower
         cancellationToken);
 
     /// <returns>The revision of the snapshot whose users are in force; null if a promotion has prevented that.</returns>
-    private Task<long?> CopyUsersAsync(CancellationToken cancellationToken) => WithSnapshotAsync<long?>(
+    private Task<long?> CopyUsersAsync(CancellationToken cancellationToken) => snapshots.WithSnapshotAsync<long?>(
         async snapshot =>
         {
             // A restored source may have users again that were deleted since.
-            var comparison = await CompareRecordsAsync(snapshot, cancellationToken).ConfigureAwait(false);
+            var comparison = await snapshots.CompareRecordsAsync(snapshot, cancellationToken).ConfigureAwait(false);
             if ((comparison.DifferentRevision is { } different ? DiffersAt(different) : DoubtOf(snapshot, comparison)) is not { } reason)
             {
                 return await SetUsersAsync(snapshot, cancellationToken).ConfigureAwait(false) ? snapshot.Database.Revision : null;
             }
 
             // The watch may have the events that settle a doubt, but not if they wait for these users.
-            if (_cover?.Wait is not null && FollowedRevision == snapshot.ViewBefore.Revision && !AreUsersFrozen)
+            if (_cover?.Wait is not null && calls.FollowedRevision == snapshot.ViewBefore.Revision && !AreUsersFrozen)
             {
-                await DivergeAsync(reason, cancellationToken).ConfigureAwait(false);
+                await calls.DivergeAsync(reason, cancellationToken).ConfigureAwait(false);
             }
 
             throw new StandbyException($"its users are not copied, because {reason}");
@@ -189,7 +200,7 @@ internal sealed partial class StandbyFollower
         cancellationToken);
 
     /// <returns>False if they differ and a promotion has prevented the change.</returns>
-    private async Task<bool> SetUsersAsync(Snapshot snapshot, CancellationToken cancellationToken)
+    public async Task<bool> SetUsersAsync(Snapshot snapshot, CancellationToken cancellationToken)
     {
         Bytes theirs = AuthStateCodec.Encode(snapshot.Database.Auth);
         var isFrozen = AreUsersFrozen;

@@ -1,14 +1,17 @@
 using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
 using ActorEtcd.Apply;
 using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Lease;
 using ActorEtcd.Messages;
+using static ActorEtcd.Host.Member.Standby.StandbyJobs;
 
 namespace ActorEtcd.Host.Member.Standby;
 
-/// <content>Leases. The source has no events for them, so their ids are polled, and their TTLs looked up.</content>
-internal sealed partial class StandbyFollower
+/// <summary>Leases. The source has no events for them, so their ids are polled, and their TTLs looked up.</summary>
+[SuppressMessage("Reliability", "CA1001", Justification = "A SemaphoreSlim whose wait handle is not used holds no resources.")]
+internal sealed class LeaseCopier(IStandbyNode node, SourceCalls calls, StandbyJobs jobs, TimeProvider time)
 {
     private const int LeasesPerCommand = 8192;
     private const int ConcurrentLookups = 64;
@@ -33,7 +36,7 @@ internal sealed partial class StandbyFollower
         {
             // Read first, so that a lease that the source does not list afterwards has really ended.
             var (revision, own) = await OwnLeasesAsync(cancellationToken).ConfigureAwait(false);
-            var (listed, isChanged) = await OnSourceAsync(client, source => CopyTtlsAsync(source, own, attempt, cancellationToken), cancellationToken).ConfigureAwait(false);
+            var (listed, isChanged) = await calls.OnSourceAsync(source => CopyTtlsAsync(source, own, attempt, cancellationToken), cancellationToken).ConfigureAwait(false);
             HashSet<LeaseId> ended = [.. own.Keys.Where(id => !listed.Contains(id))];
             foreach (var part in ended.Where(id => revision != _ended.Revision || !_ended.Ids.Contains(id)).Chunk(LeasesPerCommand))
             {
@@ -55,7 +58,7 @@ internal sealed partial class StandbyFollower
     private static bool Lacks(Dictionary<LeaseId, LeaseRecord> own, SourceLease lease)
         => !own.TryGetValue(lease.Id, out var known) || known.TtlSeconds != lease.TtlSeconds || StandbyLeases.IsPlaceholder(known);
 
-    private Task<IReadOnlyList<LeaseId>> FollowLeasesAsync(CancellationToken cancellationToken) => SyncLeasesAsync(attempt: 0, cancellationToken);
+    public Task<IReadOnlyList<LeaseId>> FollowLeasesAsync(CancellationToken cancellationToken) => SyncLeasesAsync(attempt: 0, cancellationToken);
 
     // What was read before a fence must not replace what a promotion has read behind it.
     private async Task SubmitLeasesAsync(StandbyRequest.Leases request, ulong attempt, CancellationToken cancellationToken)
@@ -103,13 +106,13 @@ internal sealed partial class StandbyFollower
 
     /// <summary>Adds the leases of a snapshot, which saves a lookup for each. The next poll removes those that have ended.</summary>
     /// <remarks>Not during a promotion, because the snapshot may be older than the fence.</remarks>
-    private async Task SetLeasesAsync(ImmutableArray<LeaseRecord> leases, CancellationToken cancellationToken)
+    public async Task SetLeasesAsync(ImmutableArray<LeaseRecord> leases, CancellationToken cancellationToken)
     {
         var (_, own) = await OwnLeasesAsync(cancellationToken).ConfigureAwait(false);
         var changed = leases.Select(static lease => new SourceLease(lease.Id, lease.TtlSeconds)).Where(lease => Lacks(own, lease));
         foreach (var part in changed.Chunk(LeasesPerCommand).TakeWhile(_ => node.Standby is not { Phase: StandbyPhase.Promoting }))
         {
-            await WriteAsync(new StandbyRequest.Leases([.. part], []), cancellationToken).ConfigureAwait(false);
+            await jobs.WriteAsync(new StandbyRequest.Leases([.. part], []), cancellationToken).ConfigureAwait(false);
         }
     }
 }
