@@ -31,6 +31,7 @@ internal sealed class StandbyStore(MvccStore store, StandbyLeases leases, AuthSt
     public OpResult Execute(StandbyRequest request, long term, bool isBlank)
     {
         var state = State ?? (isBlank && request is StandbyRequest.Source first ? Loading(first) : throw Conflict());
+        var before = store.Revision;
         State = request switch
         {
             StandbyRequest.CompletePromotion done when !state.IsActive && done.Attempt == state.Attempt => state,
@@ -56,6 +57,9 @@ internal sealed class StandbyStore(MvccStore store, StandbyLeases leases, AuthSt
             StandbyRequest.Diverge diverge when state.Phase != StandbyPhase.Loading => Diverge(state, diverge.Reason),
             _ => throw Conflict(),
         };
+        Invariant.Check(
+            state.IsActive ? store.Revision >= before : store.Revision == before,
+            $"a standby in phase {state.Phase} went from revision {before} to {store.Revision}");
         return new AppliedResult(store.Revision);
     }
 

@@ -8,7 +8,7 @@ internal static class Durability
     {
         if (s.Persist.IsIdle)
         {
-            fx.Add(new RaftEffect.Send(message));
+            Send(s, message, fx);
         }
         else
         {
@@ -38,6 +38,17 @@ internal static class Durability
         }
     }
 
+    private static void Send(RaftState s, PeerMessage message, List<RaftEffect> fx)
+    {
+        // A later term may have replaced the entries since they were written.
+        if (message is PeerMessage.AppendReply { Accepted: true, Index: var index } && message.Term == s.Term)
+        {
+            Invariant.Check(index <= s.Log.DurableIndex, $"acknowledged {index}, but stored {s.Log.DurableIndex}");
+        }
+
+        fx.Add(new RaftEffect.Send(message));
+    }
+
     /// <summary>One acknowledgement of a leader's appends covers those before it, so only the last is sent.</summary>
     private static void Release(RaftState s, List<RaftEffect> fx)
     {
@@ -48,7 +59,7 @@ internal static class Durability
                 && next.To == reply.To && next.Term == reply.Term && next.Index >= reply.Index;
             if (!isCovered)
             {
-                fx.Add(new RaftEffect.Send(message));
+                Send(s, message, fx);
             }
         }
     }

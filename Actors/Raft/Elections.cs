@@ -79,6 +79,9 @@ internal static class Elections
     public static void Campaign(RaftState s, bool transfer, List<RaftEffect> fx)
     {
         Invariant.Check(s.Role != RaftRole.Leader, $"the leader of term {s.Term} cannot campaign");
+        Invariant.Check(
+            s.Role == RaftRole.PreCandidate || !Membership.HasUnappliedChange(s),
+            "an election began with an outdated configuration");
         if (Membership.CommitGrowth(s, fx))
         {
             BecomeFollower(s, MemberId.None, fx);

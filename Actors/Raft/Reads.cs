@@ -58,6 +58,7 @@ internal static class Reads
 
     public static void BeginRound(RaftState s, Leadership leading)
     {
+        Invariant.Check(IsOpen(s, leading), $"a read began before term {s.Term} had committed an entry");
         leading.Reads.Begin(s.Log.CommitIndex, s.Now);
         leading.Find(s.Id)!.AcknowledgedRound = leading.Reads.Current;
     }

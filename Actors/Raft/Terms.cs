@@ -27,7 +27,7 @@ internal static class Terms
     {
         Invariant.Check(term > s.Term, $"term {s.Term} cannot become {term}");
         Proposing.EndTerm(s, fx);
-        s.Term = term;
+        (s.Term, s.Vote) = (term, MemberId.None);
         s.VerifiedIndex = 0;
         s.CampaignIsDeferred = false;
         s.Leader = MemberId.None;
@@ -37,6 +37,7 @@ internal static class Terms
     /// <summary>Records the vote of the term and asks for it to be written.</summary>
     public static void SetVote(RaftState s, MemberId vote, List<RaftEffect> fx)
     {
+        Invariant.Check(s.Vote.IsNone || s.Vote == vote, $"voted for {s.Vote} and {vote} in term {s.Term}");
         s.Vote = vote;
         s.VoteSequence = s.Persist.Request(lastIndex: 0, bytes: 0, s.Now);
         fx.Add(new RaftEffect.WriteTermAndVote(s.VoteSequence, s.Term, vote));

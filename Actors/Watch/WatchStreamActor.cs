@@ -225,6 +225,9 @@ internal sealed partial class WatchStreamActor : UntypedActor, IWithTimers
             return;
         }
 
+        var first = events[0].Revision;
+        Invariant.Check(first > watcher.SentRevision, $"a watcher got revision {first} after {watcher.SentRevision}");
+        watcher.SentRevision = events[^1].Revision;
         watcher.IsBusy = true;
         var watch = watcher.Watch;
         var update = new WatchUpdate(watch.WatchId, view.Revision) { Events = events, WithPrevKv = watch.PrevKv };

@@ -13,6 +13,9 @@ internal sealed class Watcher(CreateWatch watch)
     /// <summary>The cursor: every matching event below this revision has been sent, and none at or above it.</summary>
     public long NextRevision { get; set; } = watch.StartRevision;
 
+    /// <summary>The revision of the last event sent. Kept apart from the cursor, in order to check it.</summary>
+    public long SentRevision { get; set; }
+
     /// <summary>The start revision in the client's request; 0 for future events only.</summary>
     public long RequestedStart { get; init; }
 

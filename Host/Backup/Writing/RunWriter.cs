@@ -115,7 +115,7 @@ internal sealed class RunWriter
             ClockSteps = steps.Length > 0 ? steps : null,
         };
         var name = ObjectNames.OfRun(Directory, header.Run, ObjectNames.HeaderSuffix);
-        _pending = (name, _context.Archive.Encode(name, header, ArchiveJson.Default.RunHeader), Commit);
+        Queue(name, _context.Archive.Encode(name, header, ArchiveJson.Default.RunHeader), Commit);
         await FlushAsync(cancellation).ConfigureAwait(false);
 
         void Commit()
@@ -147,9 +147,10 @@ internal sealed class RunWriter
                 await OpenAsync(End, plansBase: false, cancellation).ConfigureAwait(false);
             }
 
+            Invariant.Check(End.Index < last.Index, $"the archive would go back from {End.Index} to {last.Index}");
             var name = ObjectNames.OfLog(Directory, Head.Run, End.Index + 1, last.Index);
             var size = (Size.Bytes + _buffer.WrittenCount, Size.Objects + 1);
-            _pending = (name, _context.Archive.Encode(name, _buffer.WrittenSpan), () => (End, LastObject, Size) = (last, name, size));
+            Queue(name, _context.Archive.Encode(name, _buffer.WrittenSpan), () => (End, LastObject, Size) = (last, name, size));
             _buffer = _buffer.WrittenCount < SmallBufferBytes && _buffer.Capacity > 4 * SmallBufferBytes ? new() : _buffer;
             await FlushAsync(cancellation).ConfigureAwait(false);
         }
@@ -189,4 +190,10 @@ internal sealed class RunWriter
 
     /// <summary>An object that the newest point needs is lost or cannot be read.</summary>
     public void NoteLoss() => (IsCovered, HasLoss, LastObject, _unfinished) = (false, true, null, []);
+
+    private void Queue(string name, byte[] content, Action commit)
+    {
+        Invariant.Check(_pending is null, $"{name} would overtake {_pending?.Name}, which may not be stored");
+        _pending = (name, content, commit);
+    }
 }

@@ -80,6 +80,8 @@ internal sealed class RevisionWriter(StoreView start, Func<StandbyRequest, Task>
     {
         if (_whole.Count > 0)
         {
+            var last = _whole[^1].Revision.Main;
+            Invariant.Check(last == Revision, $"revision {last} would be applied, but {Revision} is complete");
             await submit(new StandbyRequest.Append([.. _whole])).ConfigureAwait(false);
             _whole.Clear();
             _wholeBytes = 0;

@@ -20,6 +20,8 @@ internal sealed class StreamPool(ServerConnection connection, IRequestHandler re
     {
         if (_idle.TryPop(out ServerStream? stream))
         {
+            // Only the reader takes streams, so a violation ends this connection alone.
+            Invariant.Check(stream is { IsClosed: true, HasResponded: true }, "two requests would share a stream");
             _unusedStreams = Math.Min(_unusedStreams, _idle.Count);
             return stream;
         }
