@@ -1,3 +1,4 @@
+using ActorEtcd.Host.Member.Compatibility;
 using Akka.Actor;
 using Akka.Serialization;
 

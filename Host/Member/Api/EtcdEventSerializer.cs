@@ -1,6 +1,6 @@
 using System.ComponentModel;
 using System.Runtime.Serialization;
-using System.Text;
+using ActorEtcd.Host.Member.Compatibility;
 using Akka.Actor;
 using Hyperion;
 using Serializer = Akka.Serialization.Serializer;
@@ -15,14 +15,6 @@ namespace ActorEtcd.Client;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class EtcdEventSerializer(ExtendedActorSystem system) : Serializer(system)
 {
-    /// <summary>Hyperion writes assembly names, and 0.1.0 accepts only this one.</summary>
-    private const string WireAssembly = "ActorEtcd.Actors";
-
-    /// <summary>Has the length of <see cref="WireAssembly"/>, so one can overwrite the other.</summary>
-    private const string OwnAssembly = "ActorEtcd.Member";
-
-    private static readonly byte[] OwnAssemblyBytes = Encoding.ASCII.GetBytes(OwnAssembly);
-
     public override int Identifier => 2108;
 
     public override bool IncludeManifest => false;
@@ -42,7 +34,7 @@ public sealed class EtcdEventSerializer(ExtendedActorSystem system) : Serializer
         };
         using var stream = new MemoryStream();
         Closed.Serializer.Serialize(form, stream);
-        return WithWireNames(stream.ToArray(), types: form.Entry is null ? 1 : 2);
+        return FormerAssemblyName.Write(stream.ToArray(), types: form.Entry is null ? 1 : 2);
     }
 
     public override object FromBinary(byte[] bytes, Type type)
@@ -54,17 +46,6 @@ public sealed class EtcdEventSerializer(ExtendedActorSystem system) : Serializer
             EventForm ended => new EtcdWatchEnded((EtcdError)ended.Error, ended.Revision),
             _ => throw new SerializationException("malformed watch event"),
         };
-    }
-
-    // Hyperion names each type once, and both names precede the first key or value, so user data is never changed.
-    private static byte[] WithWireNames(byte[] bytes, int types)
-    {
-        for (var i = 0; i < types; i++)
-        {
-            Encoding.ASCII.GetBytes(WireAssembly, bytes.AsSpan(bytes.AsSpan().IndexOf(OwnAssemblyBytes)));
-        }
-
-        return bytes;
     }
 
     private static EntryForm FormOf(EtcdEntry entry) => new()
@@ -109,7 +90,7 @@ public sealed class EtcdEventSerializer(ExtendedActorSystem system) : Serializer
             serializerFactories: null,
             knownTypes: null,
             ignoreISerializable: true,
-            packageNameOverrides: [static name => name.Replace(WireAssembly, OwnAssembly, StringComparison.Ordinal)],
+            packageNameOverrides: [FormerAssemblyName.Read],
             disallowUnsafeTypes: true,
             typeFilter: new TwoForms()));
     }
@@ -119,6 +100,7 @@ public sealed class EtcdEventSerializer(ExtendedActorSystem system) : Serializer
     {
         private static readonly string?[] Names = [typeof(EventForm).FullName, typeof(EntryForm).FullName];
 
-        public bool IsAllowed(string typeName) => typeName.Split(", ") is [var name, OwnAssembly, ..] && Names.Contains(name);
+        public bool IsAllowed(string typeName)
+            => typeName.Split(", ") is [var name, FormerAssemblyName.Own, ..] && Names.Contains(name);
     }
 }

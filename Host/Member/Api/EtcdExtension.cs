@@ -1,4 +1,5 @@
 using ActorEtcd.Host.Member.Api;
+using ActorEtcd.Host.Member.Compatibility;
 using ActorEtcd.Host.Member.Embedding;
 using ActorEtcd.Nodes;
 using ActorEtcd.Persistence.Embedding;
@@ -45,7 +46,7 @@ public sealed class EtcdExtension : ExtensionIdProvider<Etcd>
     private static void AddDefaults(ExtendedActorSystem system, bool isEmbedded)
     {
         system.Settings.InjectTopLevelFallback(EtcdConfig.Default());
-        FormerSerializers.AddTo(system, isEmbedded);
+        FormerSerializers.AddTo(system, isEmbedded && EmbeddedSettings.HasTransport(system.Settings.Config));
     }
 
     // A server creates the extension without either setting, and hosts the node itself.

@@ -1,4 +1,5 @@
 using ActorEtcd.Client;
+using ActorEtcd.Host.Member.Compatibility;
 using ActorEtcd.Host.Member.Embedding;
 using ActorEtcd.Host.Member.Lifecycle;
 using ActorEtcd.Host.Member.Runtime;

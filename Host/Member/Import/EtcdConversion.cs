@@ -1,3 +1,4 @@
+using ActorEtcd.Host.Member.Compatibility;
 using ActorEtcd.Members;
 using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Persistence.EtcdData;

@@ -1,10 +1,9 @@
 using System.Runtime.Serialization;
-using ActorEtcd.Host.Member.Embedding;
 using Akka.Actor;
 using Akka.Remote;
 using Akka.Remote.Serialization;
 
-namespace ActorEtcd.Host.Member.Api;
+namespace ActorEtcd.Host.Member.Compatibility;
 
 /// <summary>
 /// Keeps readable what applications stored while release 0.2.0 gave members the serializers of Akka.Remote. Their ids also occur in
@@ -23,7 +22,7 @@ internal static class FormerSerializers
         (17, "primitive", typeof(PrimitiveSerializers)),
     ];
 
-    public static void AddTo(ExtendedActorSystem system, bool isEmbedded)
+    public static void AddTo(ExtendedActorSystem system, bool hasPeerTransport)
     {
         if (system.Provider is IRemoteActorRefProvider)
         {
@@ -40,7 +39,7 @@ internal static class FormerSerializers
             serializers.{{serializer.Name}} = "{{serializer.Class.FullName}}, Akka.Remote"
             serialization-identifiers { "{{serializer.Class.FullName}}, Akka.Remote" = {{serializer.Id}} }
             """);
-        var bindsProtobuf = isEmbedded && EmbeddedSettings.HasTransport(system.Settings.Config) && !taken.Contains(ProtobufId);
+        var bindsProtobuf = hasPeerTransport && !taken.Contains(ProtobufId);
         var binding = bindsProtobuf ? """serialization-bindings { "Google.Protobuf.IMessage, Google.Protobuf" = proto }""" : string.Empty;
         system.Settings.InjectTopLevelFallback($$"""
             akka.actor {

@@ -5,7 +5,7 @@ using Akka.Remote;
 using Akka.Remote.Serialization;
 using Akka.Serialization;
 
-namespace ActorEtcd.Host.Member.AkkaPersistence;
+namespace ActorEtcd.Host.Member.Compatibility;
 
 /// <summary>
 /// The serialization bindings that release 0.2.0 gave to members through Akka.Remote. The plug-in prefers them on every instance,

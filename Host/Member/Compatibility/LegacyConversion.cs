@@ -1,7 +1,7 @@
 using ActorEtcd.Persistence.Files;
 using ActorEtcd.Persistence.Import;
 
-namespace ActorEtcd.Host.Member.Import;
+namespace ActorEtcd.Host.Member.Compatibility;
 
 /// <summary>
 /// Undoes a conversion that release 0.1.0 left unfinished. It built <c>member.converted</c> and then renamed whole directories,

@@ -2,7 +2,7 @@ using System.Reflection;
 using ActorEtcd.Nodes;
 using Akka.Actor;
 
-namespace ActorEtcd.Host.Member.Embedding;
+namespace ActorEtcd.Host.Member.Compatibility;
 
 /// <summary>
 /// Lets actor selections of <c>/user/etcd</c> in the application's system reach the node, which lived there until release 0.2.0.
