@@ -81,10 +81,8 @@ public sealed class SickMemberSpec : IDisposable
         });
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Streams_of_a_go_client_at_an_isolated_member_end_unless_a_watch_could_not_resume(bool compacts)
+    [Fact]
+    public async Task Keep_alive_of_a_go_client_at_an_isolated_member_is_ended_while_a_plain_watch_stays()
     {
         await using ThreeNodeCluster cluster = await StartLinkedAsync();
         MemberProcess isolated = await cluster.FollowerAsync();
@@ -96,18 +94,12 @@ public sealed class SickMemberSpec : IDisposable
         {
             Assert.Contains("keepalived", await client.StandardOutput.ReadLineAsync().WaitAsync(Timeout), StringComparison.Ordinal);
             await Poll.UntilAsync("the watch", Timeout, async () => (await GetAsync(isolated, "/metrics")).Contains("mvcc_watcher_total 1", StringComparison.Ordinal));
-            if (compacts)
-            {
-                long revision = (await channel.UntilDoneAsync(EtcdMethods.Put, Put)).Header.Revision;
-                await channel.UntilDoneAsync(EtcdMethods.Compact, new CompactionRequest { Revision = revision });
-            }
-
             Cut(isolated, [.. cluster.Members]);
             await ShowsAsync(isolated, "reason:isolated");
             await Poll.UntilAsync("the stream to end", Timeout, () => WasEndedAsync("LeaseKeepAlive"));
             _links.HealAll();
             Assert.Contains("keepalived", await client.StandardOutput.ReadLineAsync().WaitAsync(Timeout), StringComparison.Ordinal);
-            Assert.Equal(!compacts, await WasEndedAsync("Watch"));
+            Assert.False(await WasEndedAsync("Watch"));
         }
         finally
         {

@@ -22,7 +22,7 @@ internal sealed class ServingGuard(EtcdNode node, IGrpcGuard next) : IGrpcGuard
     {
         var guarded = next.Wrap(route, handler);
         var serve = route == Rpcs.Watch
-            ? call => IsGoClient(call) ? WatchAsync(guarded, call) : guarded(call)
+            ? call => MovesWatches(call) ? WatchAsync(guarded, call) : guarded(call)
             : guarded;
         return route.RespondsEarly
             ? serve
@@ -59,6 +59,10 @@ internal sealed class ServingGuard(EtcdNode node, IGrpcGuard next) : IGrpcGuard
 
     private static bool IsGoClient(GrpcCall call) => call.RequestHeaders.ContainsKey("client-api-version")
         && call.RequestHeaders["user-agent"].ToString().Contains("grpc-go/", StringComparison.Ordinal);
+
+    // A plain watch stays, as in etcd: when it resumes, it can meet a compaction or get an event from before its start.
+    private static bool MovesWatches(GrpcCall call)
+        => IsGoClient(call) && LeaderRequirement.IsRequested(call.RequestHeaders);
 
     private bool FailsOver(GrpcCall call)
         => !node.Serving.IsAlone && (IsGoClient(call) || call.RequestHeaders.ContainsKey(CallOutcomes.FailsOver.Key));
@@ -105,14 +109,7 @@ internal sealed class ServingGuard(EtcdNode node, IGrpcGuard next) : IGrpcGuard
 
     private async Task EndInOutageAsync(GrpcCall call, CancellationToken ended)
     {
-        var compactedAtStart = node.View.CompactRevision;
         await node.Serving.WaitAsync(_ => node.Serving.Verdict(RequestClass.Read).Refuses, ended);
-
-        // An idle watch resumes at its last event, and would fail if that revision has been compacted since.
-        var canResume = node.View.CompactRevision == compactedAtStart;
-        if (canResume || LeaderRequirement.IsRequested(call.RequestHeaders))
-        {
-            call.Cancel(CallOutcomes.TryElsewhere);
-        }
+        call.Cancel(CallOutcomes.TryElsewhere);
     }
 }
