@@ -126,7 +126,7 @@ internal sealed class ServingTracker
         }
     }
 
-    /// <summary>The verdict once it is no longer to wait, or at the timeout.</summary>
+    /// <summary>The verdict once it is to serve, or at the timeout.</summary>
     /// <exception cref="EtcdException">The node is stopping and does not serve.</exception>
     public async Task<ServingVerdict> SettleAsync(
         RequestClass request, TimeSpan timeout, CancellationToken cancellationToken)
@@ -141,7 +141,7 @@ internal sealed class ServingTracker
         cancellationToken.ThrowIfCancellationRequested();
         return Verdict(request);
 
-        bool IsSettled(ServingState state) => Verdict(request).Action != ServingAction.Wait;
+        bool IsSettled(ServingState state) => Verdict(request).Serves;
     }
 
     private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -13,10 +13,15 @@ namespace ActorEtcd.Host.Server.Api.Services;
 /// </summary>
 internal sealed class ServingGuard(EtcdNode node, IGrpcGuard next) : IGrpcGuard
 {
-    private const int GoClientAttempts = 100;
+    /// <summary>Half of the attempts after which the Go client gives up.</summary>
+    private const int WaitsPerDeadline = 50;
 
-    /// <summary>A Go client without another endpoint comes back, and so waits a request timeout in all.</summary>
-    private TimeSpan BriefWait => node.Settings.Requests.RequestTimeout / GoClientAttempts;
+    private static readonly TimeSpan BriefWait = TimeSpan.FromMilliseconds(70);
+    private static readonly TimeSpan GoWaitMax = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>Another client's watch gets its events later, and its membership change a precise refusal.</summary>
+    private static readonly Route[] BetterElsewhere =
+        [Rpcs.Watch, Rpcs.MemberAdd, Rpcs.MemberRemove, Rpcs.MemberUpdate, Rpcs.MemberPromote];
 
     public GrpcHandler Wrap(Route route, GrpcHandler handler)
     {
@@ -64,6 +69,11 @@ internal sealed class ServingGuard(EtcdNode node, IGrpcGuard next) : IGrpcGuard
     private static bool MovesWatches(GrpcCall call)
         => IsGoClient(call) && LeaderRequirement.IsRequested(call.RequestHeaders);
 
+    // A Go client that finds no other member comes back, and its attempts should last for most of its deadline.
+    private static TimeSpan WaitOf(GrpcCall call) => !IsGoClient(call) ? BriefWait
+        : call.Remaining / WaitsPerDeadline is { } share && share < GoWaitMax ? share
+        : GoWaitMax;
+
     private bool FailsOver(GrpcCall call)
         => !node.Serving.IsAlone && (IsGoClient(call) || call.RequestHeaders.ContainsKey(CallOutcomes.FailsOver.Key));
 
@@ -74,11 +84,10 @@ internal sealed class ServingGuard(EtcdNode node, IGrpcGuard next) : IGrpcGuard
 
     private async ValueTask AdmitAsync(Route route, GrpcHandler handler, GrpcCall call)
     {
-        // Another client's watch is opened, and gets its events when the outage ends.
         var failsOver = FailsOver(call);
-        var request = route == Rpcs.Watch && failsOver ? RequestClass.Read : RequestClasses.Of(route, call);
+        var request = failsOver && BetterElsewhere.Contains(route) ? RequestClass.Read : RequestClasses.Of(route, call);
         var verdict = failsOver
-            ? await node.Serving.SettleAsync(request, BriefWait, call.CancellationToken)
+            ? await node.Serving.SettleAsync(request, WaitOf(call), call.CancellationToken)
             : node.Serving.Verdict(request);
         if (RefusalOf(verdict, call) is { } refusal)
         {

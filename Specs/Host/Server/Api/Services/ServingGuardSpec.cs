@@ -45,7 +45,17 @@ public sealed class ServingGuardSpec
         _member.SetOutage(Outage.Lagging);
         Assert.Equal([Elsewhere, NoLeader, NoLeader], await CallAsync(Rpcs.Put));
         Assert.Equal([Elsewhere, NoLeader, Handled], await CallAsync(Rpcs.Watch));
+        Assert.Equal([Elsewhere, NoLeader, Handled], await CallAsync(Rpcs.MemberUpdate));
         Assert.Equal([Handled, Handled, Handled], await CallAsync(Rpcs.Snapshot));
+    }
+
+    [Fact]
+    public async Task Wait_that_begins_in_an_outage_lasts_until_the_member_serves()
+    {
+        _member.SetOutage(Outage.Isolated);
+        var waiting = _member.SettleAsync(RequestClass.Read, TimeSpan.FromMinutes(1), CancellationToken.None);
+        _member.SetOutage(Outage.None);
+        Assert.True((await waiting).Serves);
     }
 
     [Fact]
