@@ -9,53 +9,35 @@ internal sealed class ForwardedBatches
     /// <summary>The number of runs remembered per member.</summary>
     public const int RunsKept = 8;
 
-    private readonly Dictionary<MemberId, LinkedList<(long Origin, long Sequence)>> _runs = [];
+    /// <summary>Most recently seen run last.</summary>
+    private readonly Dictionary<MemberId, List<Run>> _runs = [];
 
     /// <summary>Records a batch. Returns false if it, or a later one of the same run, was already accepted.</summary>
-    /// <param name="latest">The latest accepted batch of this run; 0 if there is none.</param>
-    public bool TryTake(MemberId member, long origin, long sequence, out long latest)
+    /// <param name="wasOvertaken">This one is known never to have been accepted, and never will be.</param>
+    public bool TryTake(MemberId member, long origin, long sequence, out bool wasOvertaken)
     {
         if (!_runs.TryGetValue(member, out var runs))
         {
             _runs.Add(member, runs = []);
         }
 
-        var run = runs.First;
-        while (run is not null && run.Value.Origin != origin)
-        {
-            run = run.Next;
-        }
-
-        latest = run?.Value.Sequence ?? 0;
-        if (run is not null && latest >= sequence)
+        var at = runs.FindLastIndex(known => known.Origin == origin);
+        var run = at < 0 ? default : runs[at];
+        wasOvertaken = run.Gap.After < sequence && sequence < run.Gap.Before;
+        if (at >= 0 && run.Latest >= sequence)
         {
             return false;
         }
 
-        Put(runs, run, (origin, sequence));
+        if (at >= 0 || runs.Count == RunsKept)
+        {
+            runs.RemoveAt(Math.Max(at, 0));
+        }
+
+        runs.Add(new Run(origin, sequence, sequence == run.Latest + 1 ? run.Gap : (run.Latest, sequence)));
         return true;
     }
 
-    // Most recently seen run first.
-    private static void Put(
-        LinkedList<(long Origin, long Sequence)> runs, LinkedListNode<(long Origin, long Sequence)>? run, (long, long) value)
-    {
-        if (run is not null)
-        {
-            run.Value = value;
-            if (runs.First != run)
-            {
-                runs.Remove(run);
-                runs.AddFirst(run);
-            }
-
-            return;
-        }
-
-        runs.AddFirst(value);
-        if (runs.Count > RunsKept)
-        {
-            runs.RemoveLast();
-        }
-    }
+    /// <param name="Gap">The batches skipped last, as when the sender changed to another connection.</param>
+    private readonly record struct Run(long Origin, long Latest, (long After, long Before) Gap);
 }

@@ -61,7 +61,7 @@ internal static class Proposing
     /// </summary>
     public static void OnForwarded(RaftState s, PeerMessage.ForwardProposals m, List<RaftEffect> fx)
     {
-        if (!IsNewBatch(s, m, m.LeaderTerm, m.Origin, m.Sequence, fx))
+        if (!IsNewBatch(s, m, m.LeaderTerm, (m.Origin, m.Sequence), m.Payloads, fx))
         {
             return;
         }
@@ -104,7 +104,7 @@ internal static class Proposing
     public static void OnForwardedChange(
         RaftState s, PeerMessage.ForwardConfigurationChange m, List<RaftEffect> fx)
     {
-        if (!IsNewBatch(s, m, m.LeaderTerm, m.Origin, m.Sequence, fx))
+        if (!IsNewBatch(s, m, m.LeaderTerm, (m.Origin, m.Sequence), [m.Change], fx))
         {
             return;
         }
@@ -159,18 +159,31 @@ internal static class Proposing
         Append(s, leading, EntryKind.NoOp, [s.Settings.Incarnations is { } run ? TermHistory.Encode(run.Nonce) : ReadOnlyMemory<byte>.Empty], fx);
 
     // An earlier run of this member may have appended the batch, so a batch for one of its terms is neither appended nor refused.
-    private static bool IsNewBatch(RaftState s, PeerMessage m, long leaderTerm, long origin, long sequence, List<RaftEffect> fx)
+    private static bool IsNewBatch(
+        RaftState s,
+        PeerMessage m,
+        long leaderTerm,
+        (long Origin, long Sequence) batch,
+        ImmutableArray<ReadOnlyMemory<byte>> payloads,
+        List<RaftEffect> fx)
     {
+        var (origin, sequence) = batch;
         if (leaderTerm <= s.EarlierRunsTerm)
         {
             fx.Add(new RaftEffect.Ignore(m, $"batch {sequence} is for the leader of term {leaderTerm}, which may have been an earlier run of this member"));
             return false;
         }
 
-        var isNew = s.ForwardedFrom.TryTake(m.From, origin, sequence, out var latest);
-        if (!isNew)
+        var isNew = s.ForwardedFrom.TryTake(m.From, origin, sequence, out var wasOvertaken);
+        if (wasOvertaken)
         {
-            fx.Add(new RaftEffect.Ignore(m, $"batch {sequence} is not newer than {latest}"));
+            // Appending it could put an abandoned write behind its clean-up. The sender repeats what is still wanted.
+            fx.Add(new RaftEffect.Send(new PeerMessage.ForwardedProposalsRefused(
+                s.Id, m.From, ProposalRefusal.NoLeader, origin, sequence, payloads)));
+        }
+        else if (!isNew)
+        {
+            fx.Add(new RaftEffect.Ignore(m, $"batch {sequence} may be a duplicate"));
         }
 
         return isNew;

@@ -13,12 +13,13 @@ public sealed class ForwardedBatchesSpec
     {
         var batches = new ForwardedBatches();
         Assert.True(batches.TryTake(Second, origin: 10, sequence: 1, out _));
-        Assert.True(batches.TryTake(Second, origin: 10, sequence: 3, out var before));
-        Assert.Equal(1, before);
-
-        Assert.False(batches.TryTake(Second, origin: 10, sequence: 3, out var latest));
-        Assert.False(batches.TryTake(Second, origin: 10, sequence: 2, out _));
-        Assert.Equal(3, latest);
+        Assert.True(batches.TryTake(Second, origin: 10, sequence: 3, out _));
+        Assert.True(batches.TryTake(Second, origin: 10, sequence: 4, out _));
+        for (var sequence = 1; sequence <= 4; sequence++)
+        {
+            Assert.False(batches.TryTake(Second, origin: 10, sequence, out var wasOvertaken));
+            Assert.Equal(sequence == 2, wasOvertaken);
+        }
     }
 
     [Fact]

@@ -248,6 +248,16 @@ public sealed class ReplicationSpec
     }
 
     [Fact]
+    public void Batch_that_a_later_one_has_overtaken_is_returned_to_its_sender()
+    {
+        var leader = new CoreMember().LeadOpenly();
+        var late = new PeerMessage.ForwardProposals(Third, Me, leader.State.Term, 9, Sequence: 1, [new byte[1]]);
+        var last = leader.Receive(late with { Sequence = 2 }).State.Log.LastIndex;
+        Assert.Equal(1, leader.Receive(late).SentOne<PeerMessage.ForwardedProposalsRefused>().Sequence);
+        Assert.Equal(last, leader.State.Log.LastIndex);
+    }
+
+    [Fact]
     public void Batch_for_a_former_leader_is_refused_and_a_refusal_is_accepted_once()
     {
         var former = new CoreMember().LeadOpenly();
