@@ -53,7 +53,12 @@ internal sealed class PeerAssociations(MemberId member, PeerContext context, Pee
             IsRaft = envelope.Serializer == RaftMessageSerializer.Number,
             IsForward = envelope.Serializer == RaftMessageSerializer.Number && RaftMessageCodec.IsForward(envelope.Manifest.Span),
         };
-        session.Send(frame with { IsUrgent = frame.Length <= PeerFrames.ChunkBytesMax && PeerProtocol.IsUrgent(envelope) });
+        var isOneChunk = frame.Length <= PeerFrames.ChunkBytesMax;
+        session.Send(frame with
+        {
+            IsUrgent = isOneChunk && PeerProtocol.IsUrgent(envelope),
+            IsRenewal = isOneChunk && PeerProtocol.IsRenewal(envelope),
+        });
     }
 
     /// <summary>Akka.Remote has ended an association, usually to shut down. Everything else ends too, so both sides start afresh.</summary>

@@ -10,6 +10,9 @@ internal readonly record struct PeerFrame(Memory<byte> Head, ReadOnlyMemory<byte
     /// <summary>Whether it is sent ahead of ordinary frames.</summary>
     public bool IsUrgent { get; init; }
 
+    /// <summary>Whether it is urgent for as long as that leaves room for heartbeats.</summary>
+    public bool IsRenewal { get; init; }
+
     /// <summary>Whether it counts in the metric of failed sends.</summary>
     public bool IsRaft { get; init; }
 

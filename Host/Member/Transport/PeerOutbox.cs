@@ -4,6 +4,7 @@ namespace ActorEtcd.Host.Member.Transport;
 internal sealed class PeerOutbox(long bytesMax)
 {
     private const int UrgentFramesMax = 16 * 1024;
+    private const int UrgentRenewalsMax = 1024;
 
     private readonly Queue<PeerFrame> _urgent = [];
     private readonly Queue<PeerFrame> _ordinary = [];
@@ -18,13 +19,14 @@ internal sealed class PeerOutbox(long bytesMax)
     /// <returns>False if the queue is full. An empty queue accepts a frame of any size, and urgent frames have their own limit.</returns>
     public bool TryAdd(in PeerFrame frame)
     {
-        if (frame.IsUrgent ? _urgent.Count >= UrgentFramesMax : _bytes + frame.Length > bytesMax && !IsEmpty)
+        var isUrgent = frame.IsUrgent || (frame.IsRenewal && _urgent.Count < UrgentRenewalsMax);
+        if (isUrgent ? _urgent.Count >= UrgentFramesMax : _bytes + frame.Length > bytesMax && !IsEmpty)
         {
             return false;
         }
 
         _bytes += frame.Length;
-        (frame.IsUrgent ? _urgent : _ordinary).Enqueue(frame);
+        (isUrgent ? _urgent : _ordinary).Enqueue(frame);
         return true;
     }
 

@@ -8,6 +8,7 @@ namespace ActorEtcd.Host.Member.Transport;
 /// </summary>
 internal static class PeerProtocol
 {
+    private const int LeaseSerializer = 2103;
     private const int ClusterSerializer = 5;
 
     /// <summary>The serializers of Raft, leases, segments, members and hashes. Log events (2102) are never sent.</summary>
@@ -31,6 +32,9 @@ internal static class PeerProtocol
     /// <summary>Whether a message uses the urgent lane, as heartbeats and votes do. Raft tolerates the reordering.</summary>
     public static bool IsUrgent(in PeerEnvelope envelope) =>
         envelope.Serializer == RaftMessageSerializer.Number && RaftMessageCodec.IsUrgent(envelope.Manifest.Span);
+
+    /// <summary>Leases would expire if their renewals waited behind the entries for a lagging follower.</summary>
+    public static bool IsRenewal(in PeerEnvelope envelope) => envelope.Serializer == LeaseSerializer;
 
     // akka.etcd://etcd@98313dff83b8192d:1/user/etcd/raft#1234
     private static ReadOnlySpan<byte> PathOf(ReadOnlySpan<byte> recipient)
