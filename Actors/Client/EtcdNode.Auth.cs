@@ -115,10 +115,14 @@ public sealed partial class EtcdNode
         }
     }
 
+    /// <summary>Whether this member must catch up before it can check the token.</summary>
+    internal bool IsBehind(string token) => Settings.AuthTokens.IndexOf(token) > AppliedIndex
+        || Settings.AuthTokens.Find(token, Auth.Revision)?.Revision > Auth.Revision;
+
     private async ValueTask<AuthInfo?> IdentifyLaterAsync(string token)
     {
         var tokens = Settings.AuthTokens;
-        if (tokens.IndexOf(token) > AppliedIndex || tokens.Find(token, Auth.Revision)?.Revision > Auth.Revision)
+        if (IsBehind(token))
         {
             // Another member may have just issued the token, so catch up with the commit index first.
             await LinearizeAsync().ConfigureAwait(false);

@@ -1,6 +1,7 @@
 using ActorEtcd.Client;
 using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Member.Routes;
+using ActorEtcd.Host.Server.Api.Auth;
 using ActorEtcd.Host.Server.Api.Grpc;
 using ActorEtcd.Raft;
 
@@ -77,6 +78,9 @@ internal sealed class ServingGuard(EtcdNode node, IGrpcGuard next) : IGrpcGuard
     private bool FailsOver(GrpcCall call)
         => !node.Serving.IsAlone && (IsGoClient(call) || call.RequestHeaders.ContainsKey(CallOutcomes.FailsOver.Key));
 
+    private bool HasNewerToken(GrpcCall call)
+        => node.Auth.IsEnabled && CallCredentials.IdentityOf(call).Token is { } token && node.IsBehind(token);
+
     private GrpcStatus? RefusalOf(ServingVerdict verdict, GrpcCall call) => verdict.Serves ? null
         : FailsOver(call) ? IsGoClient(call) ? CallOutcomes.TryElsewhere : EtcdErrors.NoLeader
         : verdict.Refuses ? EtcdErrors.Of(verdict.Error)
@@ -85,7 +89,12 @@ internal sealed class ServingGuard(EtcdNode node, IGrpcGuard next) : IGrpcGuard
     private async ValueTask AdmitAsync(Route route, GrpcHandler handler, GrpcCall call)
     {
         var failsOver = FailsOver(call);
-        var request = failsOver && BetterElsewhere.Contains(route) ? RequestClass.Read : RequestClasses.Of(route, call);
+        var request = RequestClasses.Of(route, call);
+        if (request == RequestClass.Local && failsOver && (BetterElsewhere.Contains(route) || HasNewerToken(call)))
+        {
+            request = RequestClass.Read;
+        }
+
         var verdict = failsOver
             ? await node.Serving.SettleAsync(request, WaitOf(call), call.CancellationToken)
             : node.Serving.Verdict(request);
