@@ -12,7 +12,7 @@ internal static class PeerProtocol
     private const int ClusterSerializer = 5;
 
     /// <summary>The serializers of Raft, leases, segments, members and hashes. Log events (2102) are never sent.</summary>
-    private static readonly int[] OwnSerializers = [RaftMessageSerializer.Number, 2103, 2104, 2105, 2107];
+    private static readonly int[] OwnSerializers = [RaftMessageSerializer.Number, LeaseSerializer, 2104, 2105, 2107];
 
     private static ReadOnlySpan<byte> NodePath => "/user/etcd/"u8;
 
