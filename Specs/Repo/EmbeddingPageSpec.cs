@@ -15,6 +15,7 @@ namespace ActorEtcd.Specs.Repo;
 public sealed partial class EmbeddingPageSpec
 {
     [Theory]
+    [InlineData("README.md", "Specs/Repo/ReadmeSpec.cs")]
     [InlineData("docs/embedding/embedding.md", "Specs/Repo/EmbeddingPageSpec.cs")]
     [InlineData("docs/embedding/hosting.md", "Specs/Repo/HostingPageSpec.cs")]
     [InlineData("docs/embedding/journal-migration.md", "Specs/Host/Member/AkkaPersistence/Sql/SqlOracleSpec.cs")]

@@ -20,14 +20,6 @@ public sealed partial class PageCommandsSpec
 
     [Theory]
     [InlineData("README.md", "greeting\nhello\n", "\"health\":\"true\"")]
-    [InlineData(
-        "docs/operating/continuous-backup.md",
-        "is intact, and equals the cluster at revision 3 in: v3 keys, users and roles, lease ids, alarms. Not compared: lease TTLs, v2 keys and users\n",
-        "~ \"/app/colour\" \"red\" -> \"blue\"\n",
-        "Put back 2 of 2 keys.\n",
-        "/app/colour\nblue\n",
-        "/app/size\n42\n",
-        ", revision 3 at ")]
     [InlineData("docs/operating/install.md", "etcd Version: ")]
     [InlineData("docs/operating/cluster.md", "OK\n", "ETCD_INITIAL_CLUSTER_STATE=\"existing\"")]
     [InlineData(
@@ -108,7 +100,7 @@ public sealed partial class PageCommandsSpec
 
         """;
 
-    private static void LinkPrograms(string folder)
+    internal static void LinkPrograms(string folder)
     {
         foreach (string name in new[] { "actor-etcd", "etcdctl", "etcdutl" })
         {
@@ -131,7 +123,7 @@ public sealed partial class PageCommandsSpec
         });
     }
 
-    private static async Task<string> RunAsync(string script, string directory)
+    internal static async Task<string> RunAsync(string script, string directory)
     {
         var start = new ProcessStartInfo("/bin/bash", ["-c", script])
         {

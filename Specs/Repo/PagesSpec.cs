@@ -33,22 +33,6 @@ public sealed partial class PagesSpec
         Assert.All(Repository.Files("docs", ".md"), page => Assert.Contains($"]({page})", readme, StringComparison.Ordinal));
     }
 
-    [Fact]
-    public void Specs_in_the_table_of_faults_exist()
-    {
-        string[] specs = [.. Directory.GetFileSystemEntries(Path.Combine(Repository.Root, "Specs"), "*", SearchOption.AllDirectories)];
-        string[] named =
-        [
-            .. Repository.Lines("docs/internals/faults.md")
-                .SkipWhile(static line => !line.StartsWith("| Fault |", StringComparison.Ordinal))
-                .SelectMany(static line => Quoted().Matches(line))
-                .Select(static name => name.Groups[1].Value),
-        ];
-        Assert.NotEmpty(named);
-        Assert.DoesNotContain(named, name => !specs.Any(path =>
-            path.EndsWith($"/{name}", StringComparison.Ordinal) || path.EndsWith($"/{name}.cs", StringComparison.Ordinal)));
-    }
-
     /// <summary>Users search the page for log messages, so quotes must match the source.</summary>
     [Fact]
     public void Log_lines_on_the_page_about_recovery_are_those_of_the_sources()

@@ -5,7 +5,6 @@ using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Protos.Mvccpb;
 using ActorEtcd.Host.Protos.V3lockpb;
 using ActorEtcd.Specs.Host.Server.Api.Services;
-using ActorEtcd.Specs.Repo;
 using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
@@ -355,10 +354,6 @@ public sealed class PromotionSpec(ITestOutputHelper output) : IAsyncLifetime, ID
         Assert.Contains(error, (await ctl.RunAsync("standby", "status")).Errors, StringComparison.Ordinal);
         Assert.Contains(error, (await ctl.PromoteAsync("--yes")).Errors, StringComparison.Ordinal);
     }
-
-    [Fact]
-    public Task Commands_of_the_runbook_run_as_printed() => new PageCommandsSpec().Commands_of_the_page_run_as_printed(
-        "docs/operating/standby.md", "Phase: following", "Dry run: nothing was changed.", "Promoted at revision", "k1\nbefore\nk2\nafter\n");
 
     public Task InitializeAsync() => Task.CompletedTask;
 

@@ -1,0 +1,24 @@
+using ActorEtcd.Specs.Support;
+using Xunit;
+
+namespace ActorEtcd.Specs.Repo;
+
+/// <summary>The runbooks for monitoring, continuous backup and standbys; <c>Runbooks/run.sh</c> checks them.</summary>
+[Trait("Category", "Processes")]
+public sealed class RunbookSpec
+{
+    [Theory]
+    [InlineData("backup")]
+    [InlineData("migration")]
+    [LongInlineData("disaster")]
+    [Trait("Speed", "Slow")]
+    public async Task Runbook_on_three_hosts_prints_what_its_page_expects(string runbook)
+    {
+        using var directory = new TempDir();
+        PageCommandsSpec.LinkPrograms(Directory.CreateDirectory(Path.Combine(directory.Path, "bin")).FullName);
+        string script = Path.Combine(Repository.Root, "Specs/Repo/Runbooks/run.sh");
+
+        // Unlike a kill, this timeout lets the script stop its members and print their logs.
+        await PageCommandsSpec.RunAsync($"timeout 280 '{script}' {runbook} {FreePorts.Consecutive(2)}", directory.Path);
+    }
+}

@@ -1,0 +1,126 @@
+#!/bin/bash
+# Runs the commands of a runbook on stand-ins for its hosts, with mutual TLS and auth.
+# Usage, in a directory that has only the programs in bin: run.sh backup|migration|disaster PORT
+# The host 10.0.A.B becomes 127.10.A.B. Its clients use PORT, and its peers the next one.
+set -Eeuo pipefail
+here=$(cd "$(dirname "$0")" && pwd)
+port=$2
+export HOSTS=$PWD/hosts PATH_WITH_ETCD=$here/host:$PATH no_proxy='*'
+PATH=$PWD/bin:$PATH_WITH_ETCD
+unset "${!ETCD@}"
+mkdir hosts mnt
+exec 3>&2
+
+# Named in full, so that the real ssh can never run in its place.
+ssh() { "$here/host/ssh" "$@"; }
+crash() { for host; do ssh "root@${host##*/}" systemctl kill --signal=KILL any; done; }
+trap 'echo "failed: $BASH_COMMAND" >&3' ERR
+trap '(($? == 0)) || tail -n 30 output hosts/*/log >&3 || true; crash hosts/*' EXIT
+
+etcdctl() { command etcdctl --dial-timeout 60s --command-timeout 60s "$@"; }
+etcdutl() { ETCDCTL_DIAL_TIMEOUT=60s ETCDCTL_COMMAND_TIMEOUT=60s command etcdutl "$@"; }
+has() { [ "$(etcdctl get "$1" --print-value-only)" = "$2" ]; }
+retry() { until "$@"; do sleep 0.5; done; }
+
+# Runs code block number $2 below the heading $1 of $page, and confirms its questions.
+step() {
+  local commands
+  commands=$(awk -v heading="$1" -v wanted="$2" '
+    /^ *```/ { inside = !inside; if (inside && found) count++; next }
+    !inside && /^#/ { sub(/^#+ /, ""); found = $0 == heading }
+    inside && found && count == wanted' "$here/../../../docs/operating/$page.md" |
+    sed -E "s/--member \S+/&:2379/g; s/:2379/:$port/g; s/\b10\.0\./127.10./g; s#/mnt/backup#$PWD/mnt#" | grep .)
+  echo "== $page: $1, block $2"
+  eval "$commands" <<< yes > output 2>&1
+}
+
+# The page promises the text $1, and the last step printed it, on $2 lines if that is given.
+printed() {
+  cat output
+  grep -qF -- "$1" "$here/../../../docs/operating/$page.md"
+  grep -cF -- "$1" output | grep -qx "${2:-.*}"
+}
+
+# Starts the program $1 on three hosts, with two keys and auth.
+deploy() {
+  actor-etcd init --member "m1=127.10.0.1:$port" --member "m2=127.10.0.2:$port" --member "m3=127.10.0.3:$port" \
+    --out cluster > /dev/null
+  for number in 1 2 3; do
+    ssh root@127.10.0.$number "cp '$PWD'/cluster/m$number/* etc && touch has-$1"
+    ssh root@127.10.0.$number systemctl enable --now --no-block "$1"
+  done
+  . cluster/admin/env
+  retry etcdctl endpoint health
+  retry etcdctl put /app/colour blue
+  retry etcdctl put /app/size 42
+  etcdctl user add root:secret
+  etcdctl user grant-role root root
+  etcdctl auth enable
+}
+
+backup() {
+  deploy actor-etcd
+  page=monitoring
+  step 'Check it now' 1; printed 'is healthy' 3
+  step 'Set up Prometheus' 1; printed 'etcd_server_has_leader 1'
+
+  page=continuous-backup
+  step 'Continuous backup' 1
+  step 'Set up' 1
+  step 'Set up' 2; printed 'is set up' 3
+  retry etcdctl endpoint health
+  retry step 'Set up' 3; printed 'is intact, and equals the cluster'
+
+  step 'Undo a mistake' 1
+  before=$(date -u +%Y-%m-%dT%H:%M:%S.%NZ)
+  retry etcdctl del --prefix /app/
+  retry etcdctl put /app/colour red
+  step 'Undo a mistake' 2; printed '~ "/app/colour" "red" -> "blue"'; printed 'Put back 2 of 2 keys'
+  step 'Undo a mistake' 4
+  has /app/colour blue
+
+  # Two hosts lose their disks, and the restore must move the third one's data away.
+  retry step 'Set up' 3
+  target="--timeline $(grep -oP 'imeline \K\w+(?=.*equals the cluster)' output)"
+  crash hosts/*
+  rm -r hosts/127.10.0.[12]/data
+  step 'Restore a cluster' 1; cat output
+  step 'Restore a cluster' 3; printed 'is restored' 3
+  step 'Restore a cluster' 4; printed 'is healthy' 3
+  has /app/size 42
+  test -d hosts/127.10.0.3/data/before-restore.*/member
+}
+
+follow() {
+  deploy "$1"
+  cp -r cluster/admin source
+  page=standby
+  for block in 1 2; do step 'Start a standby' $block; done
+  retry step 'Start a standby' 3; printed 'Phase: following'
+  page=promotion
+}
+
+migration() {
+  follow etcd
+  retry step Migrate 1; printed 'Dry run: nothing was changed'
+  step Migrate 2; printed 'Promoted at revision'
+  step Migrate 3; printed 'is healthy' 3
+  retry etcdctl put /app/colour green
+
+  step 'Back to etcd' 1; printed 'Snapshot saved'
+  step 'Back to etcd' 2; printed 'is restored' 3
+  retry step 'Back to etcd' 3; printed 'the keys are equal'
+  has /app/colour green
+  has /app/size 42
+}
+
+disaster() {
+  follow actor-etcd
+  crash 127.10.0.{1,2,3}
+  step 'Disaster recovery' 1; printed 'Promoted at revision'
+  step 'Disaster recovery' 2
+  has /app/size 42
+  retry etcdctl put /app/colour green
+}
+
+"$1"
