@@ -29,7 +29,8 @@ step() {
     /^ *```/ { inside = !inside; if (inside && found) count++; next }
     !inside && /^#/ { sub(/^#+ /, ""); found = $0 == heading }
     inside && found && count == wanted' "$here/../../../docs/operating/$page.md" |
-    sed -E "s/--member \S+/&:2379/g; s/:2379/:$port/g; s/\b10\.0\./127.10./g; s#/mnt/backup#$PWD/mnt#" | grep .)
+    sed -E "s/--member \S+/&:2379/g; s/:2379\b/:$port/g; s/:2380\b/:$((port + 1))/g" |
+    sed -E "s/\b10\.0\./127.10./g; s#/mnt/backup#$PWD/mnt#" | grep .)
   echo "== $page: $1, block $2"
   eval "$commands" <<< yes > output 2>&1
 }
@@ -81,12 +82,15 @@ backup() {
 
   # Two hosts lose their disks, and the restore must move the third one's data away.
   retry step 'Set up' 3
-  target="--timeline $(grep -oP 'imeline \K\w+(?=.*equals the cluster)' output)"
+  timeline=$(grep -oP 'timeline \K\w+(?=.*equals the cluster)' output)
   crash hosts/*
   rm -r hosts/127.10.0.[12]/data
-  step 'Restore a cluster' 1; cat output
-  step 'Restore a cluster' 3; printed 'is restored' 3
-  step 'Restore a cluster' 4; printed 'is healthy' 3
+  step 'Restore a cluster' 1; grep "$timeline" output
+  step 'Restore a cluster' 3; printed 'restored 2 keys of timeline'
+  page=backup
+  step 'Restore a snapshot' 2
+  step 'Restore a snapshot' 3; printed 'is restored' 3
+  step 'Restore a snapshot' 4; printed 'is healthy' 3; printed 'Authentication Status: true'
   has /app/size 42
   test -d hosts/127.10.0.3/data/before-restore.*/member
 }
@@ -95,8 +99,9 @@ follow() {
   deploy "$1"
   cp -r cluster/admin source
   page=standby
-  for block in 1 2; do step 'Start a standby' $block; done
-  retry step 'Start a standby' 3; printed 'Phase: following'
+  step 'Start a standby' 1
+  eval "$(sed -n '/^1\. /,/^2\. /s/^    //p' output)"
+  retry step 'Start a standby' 2; printed 'Phase: following'
   page=promotion
 }
 
