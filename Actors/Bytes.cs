@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using Newtonsoft.Json;
@@ -11,6 +12,7 @@ namespace ActorEtcd;
 /// <remarks>JSON serializers write it as Base64.</remarks>
 [System.Text.Json.Serialization.JsonConverter(typeof(BytesJsonConverter))]
 [JsonObject(MemberSerialization.OptIn)]
+[TypeConverter(typeof(BytesTextConverter))]
 public readonly struct Bytes : IEquatable<Bytes>, IComparable<Bytes>
 {
     // C# converts a null string or array to a Bytes? that has a value. An empty slice of this array remembers the null.

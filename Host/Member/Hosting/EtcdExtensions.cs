@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Akka;
 using Akka.Actor;
 using Akka.Streams.Dsl;
@@ -11,6 +12,20 @@ namespace ActorEtcd.Client;
 public static class EtcdExtensions
 {
     private const string UsesReflection = "JSON serialization uses reflection.";
+
+    // With its own defaults, the serializer writes a tuple as {} and reads names in camel case as missing.
+    private static readonly JsonSerializerOptions Lenient = new()
+    {
+        IncludeFields = true,
+        PropertyNameCaseInsensitive = true,
+    };
+
+    // An update writes the whole value, so it would delete or rename what its type does not have.
+    private static readonly JsonSerializerOptions Lossless = new()
+    {
+        IncludeFields = true,
+        UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
+    };
 
     /// <summary>Starts building a transaction, which is sent through <see cref="IEtcd.CommitAsync"/>.</summary>
     public static EtcdTransaction Transaction(this IEtcd etcd) => new(etcd, [], [], []);
@@ -24,7 +39,7 @@ public static class EtcdExtensions
     public static Source<EtcdUpdate, NotUsed> ListAndWatchSource(this IEtcd etcd, EtcdRange range)
         => Source.From(() => etcd.ListAndWatchAsync(range));
 
-    /// <summary>Reads a key whose value is JSON.</summary>
+    /// <summary>Reads a key whose value is JSON. By default, names ignore case and public fields count.</summary>
     /// <returns>The value, or the type's default if the key does not exist.</returns>
     /// <exception cref="JsonException">The value is not JSON of this type.</exception>
     [RequiresDynamicCode(UsesReflection)]
@@ -34,7 +49,7 @@ public static class EtcdExtensions
         Bytes key,
         JsonSerializerOptions? options = null,
         CancellationToken cancellationToken = default)
-        => Parse<T>(await etcd.GetAsync(key, cancellationToken).ConfigureAwait(false), options);
+        => Parse<T>(await etcd.GetAsync(key, cancellationToken).ConfigureAwait(false), options ?? Lenient);
 
     /// <summary>Writes a value as JSON, like <see cref="Etcd.PutAsync"/>.</summary>
     /// <returns>The revision of the write.</returns>
@@ -47,12 +62,13 @@ public static class EtcdExtensions
         LeaseId lease = default,
         JsonSerializerOptions? options = null,
         CancellationToken cancellationToken = default)
-        => etcd.PutAsync(key, JsonSerializer.SerializeToUtf8Bytes(value, options), lease, cancellationToken);
+        => etcd.PutAsync(key, JsonSerializer.SerializeToUtf8Bytes(value, options ?? Lossless), lease, cancellationToken);
 
     /// <summary>Changes a JSON value atomically. The key keeps its lease.</summary>
     /// <param name="update">
     /// Takes the current value, or the type's default for a missing key. Called again if another writer came first.
     /// </param>
+    /// <param name="options">By default, a stored property that the type lacks or spells otherwise is an error.</param>
     /// <returns>The value that was written.</returns>
     /// <exception cref="JsonException">The value is not JSON of this type. Nothing was written.</exception>
     /// <exception cref="EtcdException">As for a put: after a timeout, the update may have been applied once.</exception>
@@ -65,6 +81,7 @@ public static class EtcdExtensions
         JsonSerializerOptions? options = null,
         CancellationToken cancellationToken = default)
     {
+        options ??= Lossless;
         var entry = await etcd.GetAsync(key, cancellationToken).ConfigureAwait(false);
         while (true)
         {

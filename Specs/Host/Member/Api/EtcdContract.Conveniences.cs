@@ -61,6 +61,24 @@ public abstract partial class EtcdContract
     }
 
     [Fact]
+    public async Task Json_value_loses_neither_its_fields_nor_the_properties_of_another_writer()
+    {
+        await Etcd.PutJsonAsync("pair", (1, 2));
+        Assert.Equal((2, 1), await SwapAsync());
+
+        string[] foreign = ["""{"item1":1,"item2":2}""", """{"Item1":1,"Item2":2,"Item3":3}"""];
+        foreach (var json in foreign)
+        {
+            await Etcd.PutAsync("pair", json);
+            Assert.Equal((1, 2), await Etcd.GetJsonAsync<(int, int)>("pair"));
+            await Assert.ThrowsAsync<JsonException>(SwapAsync);
+            Assert.Equal(json, await Etcd.GetAsync("pair"));
+        }
+
+        Task<(int, int)> SwapAsync() => Etcd.UpdateAsync<(int, int)>("pair", static pair => (pair.Item2, pair.Item1));
+    }
+
+    [Fact]
     public async Task Keys_leases_locks_and_observers_outlast_a_compaction_and_a_restart()
     {
         var lease = await Etcd.PutExpiringAsync("a", "1", Hour);

@@ -95,6 +95,16 @@ public sealed class SerializationSpec(ContractStore.Embedded store) : IClassFixt
     }
 
     [Fact]
+    public void Dictionary_in_the_default_serializer_keeps_text_keys_and_refuses_binary_ones()
+    {
+        var values = new Dictionary<Bytes, string> { ["é"] = "text" };
+        Assert.Equal(values, (Dictionary<Bytes, string>)Copy(Default, values));
+
+        values[new byte[] { 0xff }] = "binary";
+        Assert.Contains("not UTF-8", $"{Record.Exception(() => Write(Default, values))}", StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Entry_that_release_0_3_0_stored_still_loads()
     {
         const string Json = """
