@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using ActorEtcd.Concurrency;
 using ActorEtcd.Host.Member.Api;
+using ActorEtcd.Host.Member.Hosting;
 using Akka.Actor;
 using Akka.Coordination;
 using Akka.Event;
@@ -55,17 +56,27 @@ public sealed class EtcdLease : Akka.Coordination.Lease, ILiveHandle
     /// Called once, on a dedicated thread, if the lease is lost other than by <see cref="Release"/>. Its argument is null if the lease was
     /// revoked or taken over, and otherwise the cause. It replaces the callback of an earlier call.
     /// </param>
-    public override Task<bool> Acquire(Action<Exception?> leaseLostCallback) => RunAsync("acquired", async cancellationToken =>
+    public override async Task<bool> Acquire(Action<Exception?> leaseLostCallback)
     {
-        var held = _holding is { Session.IsActive: true } current ? current : await TryAcquireAsync(cancellationToken).ConfigureAwait(false);
-        if (held is not null && leaseLostCallback is not null)
+        while (true)
         {
-            held.Callback.Unregister();
-            held.Callback = held.Session.Lost.Register(() => ReportLoss(held.Session.State, leaseLostCallback));
+            try
+            {
+                return await RunAsync("acquired", token => HoldAsync(leaseLostCallback, token)).ConfigureAwait(false);
+            }
+            catch (LeaseException failure) when (DownedInstances.IsLackOfSpace(failure.InnerException)
+                && Etcd.Get(_system).Downed is { } downed && downed.IsOfResolver(this))
+            {
+                // The resolver takes any failure for a defeat, and a full store would defeat every side. So a side
+                // waits for space, as long as it can read that it has not lost.
+                await downed.PauseForSpaceAsync(failure).ConfigureAwait(false);
+                if (await RunAsync("acquired", downed.ContainsSelfAsync).ConfigureAwait(false))
+                {
+                    return false;
+                }
+            }
         }
-
-        return held is not null;
-    });
+    }
 
     /// <summary>Releases the lease. <see cref="CheckLease"/> turns false before another owner can acquire it.</summary>
     /// <returns>True, also if the lease was not held.</returns>
@@ -89,6 +100,18 @@ public sealed class EtcdLease : Akka.Coordination.Lease, ILiveHandle
 
     /// <summary>Whether this owner holds the lease. Checks the monotonic clock and sends no request, so it is also right after a pause.</summary>
     public override bool CheckLease() => FencingRevision is not null;
+
+    private async Task<bool> HoldAsync(Action<Exception?>? leaseLostCallback, CancellationToken cancellationToken)
+    {
+        var held = _holding is { Session.IsActive: true } current ? current : await TryAcquireAsync(cancellationToken).ConfigureAwait(false);
+        if (held is not null && leaseLostCallback is not null)
+        {
+            held.Callback.Unregister();
+            held.Callback = held.Session.Lost.Register(() => ReportLoss(held.Session.State, leaseLostCallback));
+        }
+
+        return held is not null;
+    }
 
     private async Task<Holding?> TryAcquireAsync(CancellationToken cancellationToken)
     {

@@ -3,9 +3,12 @@ using ActorEtcd.Client;
 using ActorEtcd.Concurrency;
 using ActorEtcd.Host.Member.Api;
 using ActorEtcd.Host.Member.Embedding;
+using ActorEtcd.Host.Member.Transport;
+using ActorEtcd.Messages;
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Coordination;
+using Akka.Event;
 
 namespace ActorEtcd.Host.Member.Hosting;
 
@@ -15,14 +18,17 @@ namespace ActorEtcd.Host.Member.Hosting;
 /// decision and downs the healthy side. Once it is free, a side that has lost but decides late, as after a pause, wins
 /// too. So the lease is released before the next decision can be due, and a recorded instance can acquire no lease.
 /// </remarks>
-internal sealed class DownedInstances : INoSerializationVerificationNeeded
+internal sealed class DownedInstances : IExtension, INoSerializationVerificationNeeded
 {
     private const string LeaseName = $"{DowningReport.Resolver}.lease-majority.lease-name";
 
     private static readonly TimeSpan Retention = TimeSpan.FromDays(1);
+    private static readonly TimeSpan SpacePause = TimeSpan.FromSeconds(1);
 
     private readonly Etcd _etcd;
     private readonly TimeProvider _time;
+    private readonly ILoggingAdapter _log;
+    private readonly LogBackoff _warnings;
     private readonly string _prefix;
     private readonly TimeSpan _holdFor;
     private readonly Akka.Coordination.Lease _resolverLease;
@@ -37,6 +43,7 @@ internal sealed class DownedInstances : INoSerializationVerificationNeeded
             : $"{system.Name}-akka-sbr";
         var path = config.GetString(DowningReport.Lease);
         (_etcd, _time) = (Etcd.Get(system), time);
+        (_log, _warnings) = (Logging.GetLogger(system, "etcd"), new LogBackoff(time));
         _prefix = $"{config.GetString($"{EtcdLeaseOptions.Path}.prefix")}{name}/downed/";
         _resolverLease = LeaseProvider.Get(system).GetLease(name, path, self.Address.HostPort());
 
@@ -48,8 +55,28 @@ internal sealed class DownedInstances : INoSerializationVerificationNeeded
     /// <summary>The key that exists once this instance is downed.</summary>
     public string OwnKey { get; }
 
+    public static bool IsLackOfSpace(Exception? failure)
+        => failure is EtcdException { Error: EtcdError.NoSpace or EtcdError.PrefixQuotaExceeded };
+
+    public bool IsOfResolver(EtcdLease lease) => lease == _resolverLease;
+
+    /// <summary>A linearizable read, so it also shows that this instance reaches a quorum.</summary>
+    public async Task<bool> ContainsSelfAsync(CancellationToken cancellationToken)
+        => (await _etcd.RetryingStore.RangeAsync(new RangeRequest { Key = OwnKey }, cancellationToken)
+            .ConfigureAwait(false)).Count > 0;
+
+    public Task PauseForSpaceAsync(Exception refusal)
+    {
+        if (_warnings.IsDue(OwnKey, nameof(EtcdError.NoSpace)))
+        {
+            _log.Warning("the split brain resolver waits until you free space in the store: {0}", refusal.Message);
+        }
+
+        return _time.DelayAsync(SpacePause, CancellationToken.None);
+    }
+
     /// <summary>Whether this is the resolver's lease, and it is too early to release it.</summary>
-    public bool StillNeeds(EtcdLease lease) => lease == _resolverLease
+    public bool StillNeeds(EtcdLease lease) => IsOfResolver(lease)
         && (Volatile.Read(ref _unrecorded) > 0 || _time.GetElapsedTime(Volatile.Read(ref _downedAt)) < _holdFor);
 
     /// <summary>Does nothing without the resolver's lease: a side that has lost may be wrong about the others.</summary>
@@ -68,9 +95,14 @@ internal sealed class DownedInstances : INoSerializationVerificationNeeded
             {
                 await _time.DelayAsync(Delays.Retry, CancellationToken.None).ConfigureAwait(false);
             }
-            catch (EtcdException)
+            catch (EtcdException refusal) when (refusal.Error == EtcdError.NoSpace)
             {
-                // A full store refuses the record. Keeping the lease for good would lose every later decision.
+                await PauseForSpaceAsync(refusal).ConfigureAwait(false);
+            }
+            catch (EtcdException refusal)
+            {
+                // Keeping the lease for good would lose every later decision.
+                _log.Error("cannot record {0} as downed; make sure that it exits: {1}", instance, refusal.Message);
                 break;
             }
         }

@@ -1,0 +1,77 @@
+using ActorEtcd.Client;
+using ActorEtcd.Host.Member.Embedding;
+using Akka.Actor;
+using Akka.Actor.Setup;
+using Akka.Configuration;
+using Akka.Event;
+using Akka.Hosting;
+
+namespace ActorEtcd.Host.Member.Hosting;
+
+/// <summary>
+/// Starts the <see cref="ClusterMembershipActor"/> with the actor system, and so before the application's start-up
+/// code, which may wait until the instance has joined.
+/// </summary>
+internal sealed class ClusteringExtension : ExtensionIdProvider<DownedInstances>
+{
+    private const string SeedNodes = "akka.cluster.seed-nodes";
+
+    public static void AddTo(AkkaConfigurationBuilder builder, bool leavesWhenNodeFails)
+    {
+        var setup = builder.Setups.OfType<MembershipSetup>().FirstOrDefault();
+        if (setup is null)
+        {
+            setup = new MembershipSetup();
+            builder.AddSetup(setup).WithExtension<ClusteringExtension>();
+        }
+
+        setup.LeavesWhenNodeFails = leavesWhenNodeFails;
+        if (builder.Configuration.Value.GetStringList(SeedNodes, []) is { Count: > 0 } seeds)
+        {
+            setup.Seeds = [.. seeds.Select(Address.Parse)];
+            builder.AddHocon($"{SeedNodes} = []", HoconAddMode.Prepend);
+        }
+    }
+
+    public override DownedInstances CreateExtension(ExtendedActorSystem system)
+    {
+        Check(system);
+        var etcd = Etcd.Get(system);
+        EtcdStartup.Check(system);
+        var setup = system.Settings.Setup.Get<MembershipSetup>().Value;
+        var (seeds, leaves) = (setup.Seeds, setup.LeavesWhenNodeFails);
+        if (system.Settings.Config.GetStringList(SeedNodes, []).Count > 0)
+        {
+            seeds = [];
+            Logging.GetLogger(system, "etcd").Warning(
+                "this instance can take shards before its store serves; set {0} before WithEtcdClustering", SeedNodes);
+        }
+
+        var downed = etcd.Downed = new DownedInstances(system, TimeProvider.System);
+        system.SystemActorOf(
+            Props.Create(() => new ClusterMembershipActor(downed, seeds, leaves)).WithDeploy(Deploy.Local));
+        return downed;
+    }
+
+    private static void Check(ExtendedActorSystem system)
+    {
+        const string Strategy = $"{DowningReport.Resolver}.active-strategy";
+        if (!system.Settings.HasCluster)
+        {
+            throw new ConfigurationException("WithEtcdClustering needs an Akka cluster; call WithClustering before it");
+        }
+
+        // Instances with different strategies can leave two sides running.
+        if (system.Settings.Config.GetString(Strategy) is not "lease-majority" and var other)
+        {
+            throw new ConfigurationException($"a later call has set {Strategy} to {other}; call WithEtcdClustering after WithClustering");
+        }
+    }
+
+    private sealed class MembershipSetup : Setup
+    {
+        public Address[] Seeds { get; set; } = [];
+
+        public bool LeavesWhenNodeFails { get; set; }
+    }
+}
