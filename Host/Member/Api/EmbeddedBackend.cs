@@ -45,8 +45,9 @@ internal sealed class EmbeddedBackend : IEtcdBackend
 
     public EtcdHealth Health => Node switch
     {
-        { IsCompletedSuccessfully: true, Result: var node } => EtcdHealth.Of(node),
         { IsFaulted: true, Exception: var failure } => new EtcdHealth(IsHealthy: false, failure.InnerException!.Message),
+        _ when _terminated.IsCancellationRequested => EtcdHealth.Terminated,
+        { IsCompletedSuccessfully: true, Result: var node } => EtcdHealth.Of(node),
         _ => new EtcdHealth(IsHealthy: false, "the node is starting"),
     };
 
@@ -180,6 +181,7 @@ internal sealed class EmbeddedBackend : IEtcdBackend
     public async Task<long> TimeToLiveAsync(LeaseId lease, CancellationToken cancellationToken)
     {
         var node = await NodeAsync(cancellationToken).ConfigureAwait(false);
+        node.RefuseInOutage(RequestClass.Read);
         var ttl = await node.LeaseTimeToLiveAsync(lease).WaitAsync(cancellationToken).ConfigureAwait(false);
         return ttl.RemainingSeconds;
     }
@@ -190,6 +192,7 @@ internal sealed class EmbeddedBackend : IEtcdBackend
     public async Task<ImmutableArray<ActorEtcd.Members.Member>> MembersAsync(CancellationToken cancellationToken)
     {
         var node = await NodeAsync(cancellationToken).ConfigureAwait(false);
+        node.RefuseInOutage(RequestClass.Read);
         await node.LinearizeAsync().AsTask().Observed().WaitAsync(cancellationToken).ConfigureAwait(false);
         return [.. node.Members.Members.Values];
     }

@@ -6,10 +6,24 @@ namespace ActorEtcd.Client;
 /// <summary>Whether a node can serve requests, and the reason if not.</summary>
 public readonly record struct EtcdHealth(bool IsHealthy, string Reason)
 {
+    /// <summary>Begins the reason of a store that lacks nothing but space.</summary>
+    internal const string OutOfSpace = "the store is out of space";
+
+    internal static EtcdHealth Terminated => new(IsHealthy: false, "the actor system has terminated");
+
     // The same checks as etcd's /health.
     internal static EtcdHealth Of(EtcdNode node)
-        => !node.Status.HasLeader ? new EtcdHealth(IsHealthy: false, "this member knows no leader")
-            : node.Serving.Verdict().Problem is { } problem ? new EtcdHealth(IsHealthy: false, problem)
-            : node.Alarms.FirstOrDefault() is { Alarm: not AlarmType.None } alarm ? new EtcdHealth(IsHealthy: false, $"member {alarm.Member} has raised the alarm {alarm.Alarm}")
-            : new EtcdHealth(IsHealthy: true, string.Empty);
+    {
+        var problem = node.Serving.Verdict().Problem
+            ?? (node.Status.HasLeader ? AlarmOf(node) : "this member knows no leader");
+        return new EtcdHealth(problem is null, problem ?? string.Empty);
+    }
+
+    private static string? AlarmOf(EtcdNode node)
+        => node.Alarms.OrderBy(static raised => raised.Alarm == AlarmType.NoSpace).FirstOrDefault() switch
+        {
+            { Alarm: AlarmType.NoSpace } alarm => $"{OutOfSpace}: member {alarm.Member} has raised the alarm NoSpace",
+            { Alarm: not AlarmType.None } alarm => $"member {alarm.Member} has raised the alarm {alarm.Alarm}",
+            _ => null,
+        };
 }

@@ -62,8 +62,11 @@ public static class EtcdHosting
 
     internal static bool HasStore(Config config) => StoreKeys.Any(key => config.GetString(key, string.Empty) is { Length: > 0 });
 
-    internal static HealthCheckResult Check(EtcdHealth health)
-        => health.IsHealthy ? HealthCheckResult.Healthy() : HealthCheckResult.Unhealthy(health.Reason);
+    // A full store is full for every instance, and they must stay in service to read and to delete.
+    internal static HealthCheckResult Check(EtcdHealth health) => health.IsHealthy ? HealthCheckResult.Healthy()
+        : health.Reason.StartsWith(EtcdHealth.OutOfSpace, StringComparison.Ordinal)
+            ? HealthCheckResult.Degraded(health.Reason)
+            : HealthCheckResult.Unhealthy(health.Reason);
 
     /// <summary>Marks a builder that has the store, so that further calls only change its settings.</summary>
     private sealed class Added : Akka.Actor.Setup.Setup;

@@ -18,7 +18,7 @@ internal sealed partial class RemoteBackend
     private volatile string _fault = Connecting;
 
     public EtcdHealth Health => _terminated.IsCancellationRequested
-        ? new EtcdHealth(IsHealthy: false, "the actor system has terminated")
+        ? EtcdHealth.Terminated
         : _fault is var fault && fault.Length > 0 ? new EtcdHealth(IsHealthy: false, fault) : new EtcdHealth(IsHealthy: true, string.Empty);
 
     public async Task<(long Used, long Quota)> SizeAsync(CancellationToken cancellationToken)
@@ -70,7 +70,8 @@ internal sealed partial class RemoteBackend
             .RetryWithinAsync(EtcdMethods.MemberList, request, isIdempotent: true, timeout, _terminated)
             .ConfigureAwait(false);
         var voters = list.Members.Where(static member => !member.IsLearner);
-        var endpoints = _settings.EndpointsWith(voters.SelectMany(static member => member.ClientURLs));
+        var endpoints = _settings.EndpointsWith(
+            voters.SelectMany(static member => member.ClientURLs), _client.Endpoints);
         if (!endpoints.SequenceEqual(_client.Endpoints))
         {
             _client.Endpoints = endpoints;
@@ -84,7 +85,11 @@ internal sealed partial class RemoteBackend
         try
         {
             var status = await _client.RetryWithinAsync(EtcdMethods.Status, new Rpc.StatusRequest(), isIdempotent: true, timeout, _terminated).ConfigureAwait(false);
-            return status.Errors.Count == 0 ? string.Empty : $"the cluster reports: {string.Join("; ", status.Errors.Select(static error => error.Trim()))}";
+            string[] errors = [.. status.Errors.Select(static error => error.Trim())];
+            var lacksOnlySpace = errors.All(static error => error.Contains("NOSPACE", StringComparison.Ordinal)
+                || error.Contains("no space left", StringComparison.Ordinal));
+            var summary = lacksOnlySpace ? EtcdHealth.OutOfSpace : "the cluster reports";
+            return errors.Length == 0 ? string.Empty : $"{summary}: {string.Join("; ", errors)}";
         }
         catch (ClientRpcException failure) when (!failure.IsTransient)
         {

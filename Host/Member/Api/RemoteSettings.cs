@@ -60,16 +60,27 @@ internal sealed record RemoteSettings(ClusterClientOptions Client, TimeSpan Requ
     }
 
     /// <summary>The configured endpoints, followed by those of the members' client URLs that are safe to use.</summary>
-    public ClientEndpoint[] EndpointsWith(IEnumerable<string> advertised)
+    /// <param name="known">The endpoints so far.</param>
+    public ClientEndpoint[] EndpointsWith(IEnumerable<string> advertised, IEnumerable<ClientEndpoint> known)
     {
         var needsTls = Client.Tls is not null || Client.Endpoints.Any(static endpoint => endpoint.IsSecure == true);
+        ClientEndpoint[] urls = [.. advertised.Order(StringComparer.Ordinal).Select(TryParse).OfType<ClientEndpoint>()];
 
-        // Members advertise localhost by default, where a client on another machine may find another cluster.
-        var isLocalCluster = Client.Endpoints.All(IsLocal);
-        var learned = advertised.Order(StringComparer.Ordinal).Select(TryParse).OfType<ClientEndpoint>()
+        // Members advertise localhost by default. From another machine or through a forwarded port, that may be
+        // another cluster.
+        var isLocalCluster = Client.Endpoints.All(IsLocal) && LocalPorts(known).Intersect(LocalPorts(urls)).Any();
+        var learned = urls
             .Where(endpoint => (endpoint.IsSecure == true || !needsTls) && (isLocalCluster || !IsLocal(endpoint)));
         return [.. Client.Endpoints.UnionBy(learned, static endpoint => endpoint.Address)];
     }
+
+    private static IEnumerable<object> LocalPorts(IEnumerable<ClientEndpoint> endpoints)
+        => endpoints.Where(IsLocal).Select(static object (endpoint) => endpoint.Address switch
+        {
+            IPEndPoint numeric => numeric.Port,
+            DnsEndPoint named => named.Port,
+            var socket => socket,
+        });
 
     private static bool IsLocal(ClientEndpoint endpoint) => endpoint.Address is IPEndPoint { Address: var address }
         ? IPAddress.IsLoopback(address) || address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any)

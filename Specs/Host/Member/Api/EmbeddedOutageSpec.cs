@@ -25,6 +25,9 @@ public sealed class EmbeddedOutageSpec
 
         await EtcdContract.RefusedAsync(EtcdError.NoLeader, () => etcd.PutAsync("key", "refused"));
         await EtcdContract.RefusedAsync(EtcdError.NoLeader, () => etcd.GetAsync("key"));
+        await EtcdContract.RefusedAsync(EtcdError.NoLeader, () => etcd.TimeToLiveAsync(new LeaseId(1)));
+        await EtcdContract.RefusedAsync(EtcdError.NoLeader, () => etcd.MembersAsync());
+        Assert.Equal(node.Serving.Verdict().Problem, etcd.Health.Reason);
         Assert.Single((await etcd.Transaction().Then(new RangeRequest { Key = held.Key, Serializable = true }).CommitAsync()).Entries);
         var observing = etcd.LeadersAsync("job").FirstAsync().AsTask();
 

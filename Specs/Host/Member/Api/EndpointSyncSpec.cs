@@ -13,12 +13,15 @@ public sealed class EndpointSyncSpec
     [InlineData("http://a:1", "http://b:1,http://a:1,no url", "http://a:1,http://b:1")]
     [InlineData("https://a:1", "http://b:1,https://c:1", "https://a:1,https://c:1")]
     [InlineData("http://a:1", "http://localhost:1,http://0.0.0.0:1,http://[::1]:1,unix://s", "http://a:1")]
-    [InlineData("localhost:1", "http://127.0.0.1:2", "localhost:1,http://127.0.0.1:2")]
+    [InlineData("localhost:1", "http://127.0.0.1:2", "localhost:1")]
+    [InlineData("localhost:1", "http://localhost:1,http://127.0.0.1:2", "localhost:1,http://127.0.0.1:2")]
+    [InlineData("localhost:1", "http://127.0.0.1:1", "localhost:1,http://127.0.0.1:1")]
     public void Advertised_urls_are_used_unless_they_drop_tls_or_mean_another_machine(
         string configured, string advertised, string expected)
     {
         var section = EmbeddedSettings.SectionOf(new EtcdOptions { Endpoints = configured }.ToHocon());
-        var endpoints = RemoteSettings.Read(section)!.EndpointsWith(advertised.Split(','));
+        var settings = RemoteSettings.Read(section)!;
+        var endpoints = settings.EndpointsWith(advertised.Split(','), settings.Client.Endpoints);
         Assert.Equal(expected, string.Join(',', endpoints.Select(static endpoint => endpoint.Text)));
     }
 
@@ -26,8 +29,12 @@ public sealed class EndpointSyncSpec
     [Trait("Category", "Processes")]
     public async Task Client_whose_configured_endpoint_is_gone_uses_an_advertised_one()
     {
-        await using var server = await SingleServer.StartAsync(ServerKind.ActorEtcd);
-        using var proxy = new TcpProxy(server.Process.Settings.ClientPort);
+        using var proxy = new TcpProxy(target: 0);
+        using var other = new TcpProxy(target: 0);
+        await using var server = await SingleServer.StartAsync(
+            ServerKind.ActorEtcd, "--advertise-client-urls", $"{proxy.Url},{other.Url}");
+        proxy.SwitchTo(server.Process.Settings.ClientPort);
+        other.SwitchTo(server.Process.Settings.ClientPort);
         await using var client = await Instance.StartAsync(
             etcd => (etcd.Endpoints, etcd.Remote.SyncEndpoints) = (proxy.Url, true));
         await client.Etcd.PutAsync("a", "1");

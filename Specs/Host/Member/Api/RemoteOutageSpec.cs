@@ -5,6 +5,7 @@ using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Specs.Host.Member.Embedding;
 using ActorEtcd.Specs.Support;
 using Google.Protobuf;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Xunit;
 using Rpc = ActorEtcd.Host.Protos.Etcdserverpb;
 
@@ -210,6 +211,7 @@ public abstract class RemoteOutage(ContractStore.Remote store) : IAsyncLifetime
         try
         {
             await UntilAsync("the alarm", () => Other.Health is { IsHealthy: false } health && health.Reason.Contains("NOSPACE", StringComparison.Ordinal));
+            await UntilAsync("the check", () => EtcdHosting.Check(Other.Health).Status == HealthStatus.Degraded);
             await EtcdContract.RefusedAsync(EtcdError.NoSpace, () => Other.PutAsync("a", "1"));
         }
         finally

@@ -4,6 +4,7 @@ using ActorEtcd.Host.Logging;
 using ActorEtcd.Host.Server;
 using ActorEtcd.Specs.Host.Server;
 using ActorEtcd.Specs.Support;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Member.Embedding;
@@ -64,7 +65,8 @@ public sealed class EmbeddedQuotaSpec : IDisposable
         }
 
         Assert.Equal(EtcdError.NoSpace, (await Assert.ThrowsAsync<EtcdException>(() => etcd.PutAsync("more", new byte[100_000]))).Error);
-        await Poll.UntilAsync("the alarm", Application.WaitTimeout, () => Task.FromResult(!etcd.Health.IsHealthy));
+        await Poll.UntilAsync("the alarm", Application.WaitTimeout, () =>
+            Task.FromResult(EtcdHosting.Check(etcd.Health).Status == HealthStatus.Degraded));
         await etcd.DeleteRangeAsync(EtcdRange.All);
         await Poll.UntilAsync("the alarm to clear", Application.WaitTimeout, () => Task.FromResult(etcd.Health.IsHealthy));
         await etcd.PutAsync("more", new byte[100_000]);

@@ -45,7 +45,7 @@ public sealed class ClusterMembershipSpec
     public async Task Instance_that_the_winner_has_downed_gets_no_lease_although_it_is_free()
     {
         await using var cluster = await StartAsync(
-            includesRemoting: false, "stable-after = 10m", "run-coordinated-shutdown-when-down = off");
+            includesRemoting: false, "stable-after = 10m", "akka.cluster.run-coordinated-shutdown-when-down = off");
         var (winner, loser) = (cluster.Members[0], cluster.Members[2]);
         var lease = LeaseOf(winner, ResolverLease);
         await Poll.UntilAsync("the lease", EtcdCluster.OperationTimeout, () => lease.Acquire());
@@ -57,6 +57,50 @@ public sealed class ClusterMembershipSpec
         var outcome = await Poll.UntilAsync<object>(
             "a decision", EtcdCluster.OperationTimeout, async () => await LeaseOf(loser, "free").Acquire());
         Assert.False((bool)outcome);
+    }
+
+    [Fact]
+    public async Task Start_up_code_before_the_call_can_wait_until_the_instance_is_up()
+    {
+        var up = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var cluster = await EtcdCluster.StartAsync(members: 1, configure: akka => akka
+            .WithRemoting("127.0.0.1", _ports[0])
+            .WithClustering(new ClusterOptions { SeedNodes = [$"akka.tcp://test@127.0.0.1:{_ports[0]}"] })
+            .WithActors(async (system, _) =>
+            {
+                AkkaCluster.Get(system).RegisterOnMemberUp(up.SetResult);
+                await up.Task;
+            })
+            .WithEtcdClustering(static options => options.Discovery.RegisterSelf = false));
+
+        Assert.True(up.Task.IsCompleted);
+    }
+
+    [LongFact]
+    [Trait("Speed", "Slow")]
+    public async Task Resolver_without_space_waits_on_the_side_of_the_quorum_and_loses_on_the_other()
+    {
+        await using var cluster = await StartAsync(includesRemoting: false, "stable-after = 10m", """
+            akka.etcd.quota-bytes = 1MiB
+            akka.etcd.coordination.lease-operation-timeout = 15s
+            """);
+        var winner = await cluster.LeaderAsync();
+        var loser = cluster.Members.First(member => member != winner);
+        await Poll.UntilAsync("a full store", EtcdCluster.OperationTimeout, async () =>
+        {
+            await Record.ExceptionAsync(() => winner.Etcd.PutAsync($"fill/{Guid.NewGuid()}", new byte[100_000]));
+            return loser.Etcd.Health.Reason.StartsWith(EtcdHealth.OutOfSpace, StringComparison.Ordinal);
+        });
+        await Assert.ThrowsAnyAsync<LeaseException>(() => LeaseOf(winner, "singleton").Acquire());
+
+        var (winning, losing) = (LeaseOf(winner, ResolverLease).Acquire(), LeaseOf(loser, ResolverLease).Acquire());
+        cluster.Partition(loser);
+
+        await Assert.ThrowsAnyAsync<LeaseException>(() => losing.WaitAsync(EtcdCluster.OperationTimeout));
+        Assert.False(winning.IsCompleted);
+        await Poll.UntilAsync("the deletion", EtcdCluster.OperationTimeout, async () =>
+            await winner.Etcd.DeleteRangeAsync(EtcdRange.Prefix("fill/")) == 0);
+        Assert.True(await winning.WaitAsync(EtcdCluster.OperationTimeout));
     }
 
     [LongFact]
@@ -116,7 +160,7 @@ public sealed class ClusterMembershipSpec
                 .WithRemoting("127.0.0.1", _ports[instance.Name[^1] - '1'])
                 .WithClustering(new ClusterOptions { SeedNodes = seeds })
                 .WithEtcdClustering(options => (options.Lease, options.Discovery.RegisterSelf) = (lease, false))
-                .AddHocon($"akka.cluster {{\nsplit-brain-resolver.{resolver}\n{other}\n}}", HoconAddMode.Prepend),
+                .AddHocon($"akka.cluster.split-brain-resolver.{resolver}\n{other}", HoconAddMode.Prepend),
         });
         await UntilClusterIsAsync(cluster.Members);
         return cluster;
