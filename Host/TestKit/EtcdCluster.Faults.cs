@@ -23,12 +23,12 @@ public sealed partial class EtcdCluster
 
         // A source of its own, because the checks may draw a varying amount of numbers.
         var random = new Random(Random.Next());
-        var earlier = Instances.ToDictionary(static instance => instance, static instance => instance.Exits.Count);
-        var exits = Instances.SelectMany(one => one.Exits.Skip(earlier[one]), static (one, exit) => (one.Name, exit));
+        var earlier = Instances.ToDictionary(static one => one, static one => one.ExitsBeforeStart);
         EtcdFault[] faults = [.. schedule.Faults];
         List<string> steps = [];
         try
         {
+            ThrowIfCrashed();
             for (var round = 0; round < schedule.Rounds; round++)
             {
                 if (round % faults.Length == 0)
@@ -50,22 +50,34 @@ public sealed partial class EtcdCluster
         }
         catch (Exception failure)
         {
-            var lines = steps.Concat(exits.Select(static found => $"{found.Name} exited: {found.exit.Reason}"));
+            var lines = steps.Concat(Exits().Select(static found => $"{found.Name} exited: {found.Exit.Reason}"));
             var report = $"{failure.Message}\nFaults with seed {_options.Seed}:\n{string.Join('\n', lines)}";
             throw cancellationToken.IsCancellationRequested
                 ? new OperationCanceledException(report, failure, cancellationToken)
                 : new InvalidOperationException(report, failure);
         }
 
+        IEnumerable<(string Name, EtcdExit Exit)> Exits() => Instances.SelectMany(
+            one => one.Exits.Skip(earlier.GetValueOrDefault(one)), static (one, exit) => (one.Name, exit));
+
+        // A check may be waiting for an instance that has crashed.
         async Task CheckAsync(Task check)
         {
-            await check.WaitAsync(cancellationToken).ConfigureAwait(false);
+            do
+            {
+                await check.WaitAsync(Pause, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                cancellationToken.ThrowIfCancellationRequested();
+                ThrowIfCrashed();
+            }
+            while (!check.IsCompleted);
+
+            await check.ConfigureAwait(false);
             ThrowIfCrashed();
         }
 
         void ThrowIfCrashed()
         {
-            if (exits.FirstOrDefault(static found => found.exit.Exception is not null) is (var name, { } crash))
+            if (Exits().FirstOrDefault(static found => found.Exit.Exception is not null) is (var name, { } crash))
             {
                 throw new InvalidOperationException($"{name} crashed: {crash.Exception!.Message}", crash.Exception);
             }

@@ -54,7 +54,7 @@ public sealed class EtcdMember
     /// </summary>
     public bool IsRunning => _host is { IsRunning: true };
 
-    /// <summary>Each time that the instance stopped by itself, as its process would have, oldest first.</summary>
+    /// <summary>Each time that the instance stopped by itself, or crashed while it was stopping, oldest first.</summary>
     public IReadOnlyList<EtcdExit> Exits => [.. _exits];
 
     /// <summary>The member's actor system, which is new after each restart.</summary>
@@ -73,6 +73,9 @@ public sealed class EtcdMember
     internal int Number { get; }
 
     internal MemberId Id { get; }
+
+    /// <summary>How many of the <see cref="Exits"/> came before the latest start.</summary>
+    internal int ExitsBeforeStart { get; private set; }
 
     /// <summary>Opens the endpoints of a client-only instance for one run.</summary>
     internal Func<ClientRelay[]> OpenRelays { get; init; } = static () => [];
@@ -146,6 +149,7 @@ public sealed class EtcdMember
         }
 
         await KillAsync().ConfigureAwait(false);
+        ExitsBeforeStart = _exits.Count;
         var relays = OpenRelays();
         IHost? host = null;
         try

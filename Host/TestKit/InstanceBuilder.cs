@@ -55,7 +55,7 @@ internal sealed class InstanceBuilder(
         var services = builder.Services;
         cluster.ConfigureHost?.Invoke(builder, instance);
         var crashes = new CrashLog();
-        services.AddSingleton(crashes);
+        services.AddSingleton(crashes).AddSingleton<IHostLifetime>(new TestLifetime());
         builder.Logging.AddProvider(crashes).AddFilter<CrashLog>(CrashLog.Category, LogLevel.Critical);
         var isPlain = services.Any(static service => service.ServiceType == typeof(EtcdService));
         if (isPlain)
@@ -121,5 +121,13 @@ internal sealed class InstanceBuilder(
         }
 
         return akka.AddSetup(node).AddHocon(FaultyLinks, HoconAddMode.Prepend).WithEtcd(store);
+    }
+
+    /// <summary>The default lifetime would take Ctrl+C and SIGTERM from the test's process.</summary>
+    private sealed class TestLifetime : IHostLifetime
+    {
+        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 }

@@ -23,6 +23,7 @@ internal sealed class MemberHost
     private readonly CrashLog _crashes;
     private readonly Lock _gate = new();
     private bool _isPaused;
+    private bool _hasExited;
 
     /// <summary>Creates the actor systems, and starts the host in the background.</summary>
     /// <param name="relays">The connections of a client-only instance; empty for a member.</param>
@@ -118,6 +119,7 @@ internal sealed class MemberHost
         {
             if (why is not null && !_stopping.Task.IsCompleted)
             {
+                _hasExited = true;
                 _exited(why());
             }
 
@@ -154,7 +156,12 @@ internal sealed class MemberHost
         await _stopping.Task.ConfigureAwait(false);
         if (!_killed.Task.IsCompleted && Started.IsCompletedSuccessfully)
         {
-            await Task.WhenAny(Task.Run(() => Host.StopAsync()).Observed(), _killed.Task).ConfigureAwait(false);
+            var stop = Task.Run(() => Host.StopAsync()).Observed();
+            await Task.WhenAny(stop, _killed.Task).ConfigureAwait(false);
+            if (!_hasExited && stop.Exception?.InnerException is { } failure)
+            {
+                _exited(new EtcdExit("the host failed to stop", failure));
+            }
         }
 
         Array.ForEach(_relays, static relay => relay.Dispose());

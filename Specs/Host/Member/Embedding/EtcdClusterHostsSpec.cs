@@ -30,12 +30,38 @@ public sealed class EtcdClusterHostsSpec
             DuringFault = _ =>
             {
                 work.SetException((Exception)Activator.CreateInstance(kind)!);
-                return TestHosts.UntilAsync("the exit", () => !member.IsRunning);
+                return new TaskCompletionSource().Task;
             },
-        }));
+        }).WaitAsync(Application.WaitTimeout));
 
+        await TestHosts.UntilAsync("the exit", () => !member.IsRunning);
         Assert.IsType(kind, Assert.Single(member.Exits).Exception);
         Assert.Matches("(?s)member-1 crashed.*seed 7.*1. Partition member-1", failure.Message);
+    }
+
+    [Fact]
+    public async Task Crash_before_the_schedule_fails_it_unless_the_test_has_restarted_the_instance()
+    {
+        var work = new TaskCompletionSource();
+        await using var cluster = await StartWithAsync(etcd => new Worker(etcd, work.Task));
+        work.SetException(new IOException());
+        work = new TaskCompletionSource();
+        await TestHosts.UntilAsync("the exit", () => !cluster.Members[0].IsRunning);
+
+        await Assert.ThrowsAsync<InvalidOperationException>(() => RunOnceAsync(cluster, EtcdFault.Kill));
+
+        await cluster.Members[0].RestartAsync();
+        await RunOnceAsync(cluster, EtcdFault.Kill);
+    }
+
+    [Fact]
+    public async Task Crash_during_a_graceful_stop_fails_the_schedule()
+    {
+        await using var cluster = await StartWithAsync(static _ => new FailingStop());
+
+        await Assert.ThrowsAsync<InvalidOperationException>(() => RunOnceAsync(cluster, EtcdFault.Stop));
+
+        Assert.IsType<IOException>(Assert.Single(cluster.Members[0].Exits).Exception);
     }
 
     [Fact]
@@ -46,8 +72,10 @@ public sealed class EtcdClusterHostsSpec
         await member.RestartAsync();
         Assert.Null(await member.Etcd.GetAsync("stopped"));
 
+        var etcd = member.Etcd;
         await member.StopAsync();
 
+        Assert.False(etcd.Health.IsHealthy);
         Assert.False(member.IsRunning);
         await member.RestartAsync();
         Assert.NotNull(await member.Etcd.GetAsync("stopped"));
@@ -145,13 +173,26 @@ public sealed class EtcdClusterHostsSpec
     private static Task PutAsync(IEtcd etcd, string key)
         => Poll.UntilAsync("a put", EtcdCluster.OperationTimeout, async () => await etcd.PutAsync(key, "1") > 0);
 
-    private static Task<EtcdCluster> StartWithWorkerAsync(Task work) => EtcdCluster.StartAsync(new EtcdClusterOptions
+    private static Task<IReadOnlyList<string>> RunOnceAsync(EtcdCluster cluster, EtcdFault fault)
+        => cluster.RunFaultsAsync(new() { Rounds = 1, Faults = [fault], DuringFault = static _ => Task.CompletedTask });
+
+    private static Task<EtcdCluster> StartWithWorkerAsync(Task work) => StartWithAsync(etcd => new Worker(etcd, work));
+
+    private static Task<EtcdCluster> StartWithAsync(Func<IEtcd, BackgroundService> create)
+        => EtcdCluster.StartAsync(new EtcdClusterOptions
+        {
+            Members = 1,
+            Seed = 7,
+            ConfigureHost = (host, _) => host.Services.AddEtcd()
+                .AddHostedService(services => create(services.GetRequiredService<IEtcd>())),
+        });
+
+    private sealed class FailingStop : BackgroundService
     {
-        Members = 1,
-        Seed = 7,
-        ConfigureHost = (host, _) => host.Services.AddEtcd()
-            .AddHostedService(services => new Worker(services.GetRequiredService<IEtcd>(), work)),
-    });
+        public override Task StopAsync(CancellationToken cancellationToken) => throw new IOException();
+
+        protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.CompletedTask;
+    }
 
     private sealed class Worker(IEtcd etcd, Task work) : BackgroundService
     {
