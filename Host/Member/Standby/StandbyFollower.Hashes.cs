@@ -38,7 +38,7 @@ internal sealed partial class StandbyFollower
 
     private async Task CheckAsync(CancellationToken cancellationToken)
     {
-        var mayDownload = !_areHashesUseless || time.GetElapsedTime(Volatile.Read(ref _recordsComparedAt)) > RecordsInterval;
+        var mayDownload = !_areHashesUseless || _time.GetElapsedTime(Volatile.Read(ref _recordsComparedAt)) > RecordsInterval;
         for (var attempt = 0; attempt < (mayDownload ? CheckAttemptsMax : 1); attempt++)
         {
             if ((await CompareAsync(mayDownload, cancellationToken).ConfigureAwait(false)).Outcome != HashOutcome.Inconclusive)
@@ -50,19 +50,19 @@ internal sealed partial class StandbyFollower
 
     private async Task<HashComparison> CompareAsync(bool mayDownload, CancellationToken cancellationToken)
     {
-        var compactedBefore = node.View.CompactRevision;
+        var compactedBefore = _node.View.CompactRevision;
 
         // Older versions of etcd refuse to hash their compact revision by its number, and do not report which revision they hashed.
         var theirs = await _calls.OnSourceAsync(_bulkClient, static source => source.CallAsync(EtcdMethods.HashKV, new HashKVRequest(), HashTimeout), cancellationToken)
             .ConfigureAwait(false);
         var revision = HashedRevisionOf(theirs);
         var hasReached = await ReachesAsync(revision, cancellationToken).ConfigureAwait(false);
-        var view = node.View;
+        var view = _node.View;
         var comparison = !hasReached ? Inconclusive("this cluster has not reached the revision yet")
             : view.CompactRevision > Math.Max(theirs.CompactRevision, compactedBefore) ? Inconclusive("the source was compacted meanwhile")
             : await MatchesAsync(view, theirs, revision, cancellationToken).ConfigureAwait(false) ? new(HashOutcome.Equal, revision, $"hash {theirs.Hash}")
             : !mayDownload ? Inconclusive("the hashes differ, as they did when every record was equal")
-            : await Fetcher.WithSnapshotAsync(snapshot => ConfirmAsync(snapshot, view, theirs, revision, cancellationToken), cancellationToken).ConfigureAwait(false);
+            : await _fetcher.WithSnapshotAsync(snapshot => ConfirmAsync(snapshot, view, theirs, revision, cancellationToken), cancellationToken).ConfigureAwait(false);
         Interlocked.Add(ref _comparisons, comparison.Outcome == HashOutcome.Inconclusive ? 0 : 1);
         return _lastComparison = comparison;
 
@@ -71,7 +71,7 @@ internal sealed partial class StandbyFollower
 
     private async Task<bool> ReachesAsync(long revision, CancellationToken cancellationToken)
     {
-        using var timeout = new CancellationTokenSource(CatchUpTimeout, time);
+        using var timeout = new CancellationTokenSource(CatchUpTimeout, _time);
         using var waiting = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
         try
         {
@@ -88,14 +88,14 @@ internal sealed partial class StandbyFollower
     private async Task<bool> HasSameHashAsync(SourceMember source, long revision, CancellationToken cancellationToken)
     {
         return revision == StoreManifest.Empty.Revision
-            || (await HashAsync().ConfigureAwait(false) is { } theirs && await MatchesAsync(node.View, theirs, revision, cancellationToken).ConfigureAwait(false));
+            || (await HashAsync().ConfigureAwait(false) is { } theirs && await MatchesAsync(_node.View, theirs, revision, cancellationToken).ConfigureAwait(false));
 
         async Task<HashKVResponse?> HashAsync()
         {
             try
             {
                 var hash = await source.CallAsync(EtcdMethods.HashKV, new HashKVRequest { Revision = revision }, HashTimeout).ConfigureAwait(false);
-                var isOutdated = node.View.CompactRevision == revision && hash.CompactRevision < revision;
+                var isOutdated = _node.View.CompactRevision == revision && hash.CompactRevision < revision;
                 return isOutdated ? await CurrentHashAsync().ConfigureAwait(false) ?? hash : hash;
             }
             catch (GrpcCallException refusal) when (refusal.Detail == EtcdErrors.Compacted.Message)
@@ -117,8 +117,8 @@ internal sealed partial class StandbyFollower
     // It does not follow the source's compaction first, which would delete history for a source that may turn out to be another.
     private async Task<bool> MatchesAsync(StoreView view, HashKVResponse theirs, long revision, CancellationToken cancellationToken)
     {
-        var bumped = Fetcher.BumpedRevision;
-        var isEqual = view.CompactRevision <= theirs.CompactRevision && theirs.CompactRevision <= revision && theirs.Hash == await node
+        var bumped = _fetcher.BumpedRevision;
+        var isEqual = view.CompactRevision <= theirs.CompactRevision && theirs.CompactRevision <= revision && theirs.Hash == await _node
             .RunLongAsync(() => view.HashKvOfSource(revision, theirs.CompactRevision, bumped), cancellationToken).WaitAsync(cancellationToken).ConfigureAwait(false);
         if (isEqual)
         {
@@ -131,7 +131,7 @@ internal sealed partial class StandbyFollower
     // Hashes alone prove nothing: those of etcd depend on its version, on how far its compaction has got, and on earlier restores.
     private async Task<HashComparison> ConfirmAsync(Snapshot snapshot, StoreView hashed, HashKVResponse theirs, long hashedRevision, CancellationToken cancellationToken)
     {
-        var comparison = await Fetcher.CompareRecordsAsync(snapshot, cancellationToken).ConfigureAwait(false);
+        var comparison = await _fetcher.CompareRecordsAsync(snapshot, cancellationToken).ConfigureAwait(false);
         if (comparison.DifferentRevision is null && snapshot.Database.BumpedRevision > 0
             && await MatchesAsync(hashed, theirs, hashedRevision, cancellationToken).ConfigureAwait(false))
         {
@@ -150,7 +150,7 @@ internal sealed partial class StandbyFollower
             return new(HashOutcome.Inconclusive, revision, "the hashes differ, and the source was compacted before its records could be compared");
         }
 
-        Volatile.Write(ref _recordsComparedAt, time.GetTimestamp());
+        Volatile.Write(ref _recordsComparedAt, _time.GetTimestamp());
         _areHashesUseless = true;
         return new(HashOutcome.Equal, revision, "the hashes differ, but every record is equal");
     }

@@ -40,18 +40,18 @@ internal sealed partial class StandbyFollower
 
     private async Task FollowAsync(CancellationToken cancellationToken)
     {
-        if (node.Standby is { Phase: StandbyPhase.Diverged } && !_calls.MayResume)
+        if (_node.Standby is { Phase: StandbyPhase.Diverged } && !_calls.MayResume)
         {
             LogDivergence();
             return;
         }
 
-        await node.LinearizeAsync(cancellationToken).ConfigureAwait(false);
-        switch (node.Standby)
+        await _node.LinearizeAsync(cancellationToken).ConfigureAwait(false);
+        switch (_node.Standby)
         {
             case null or { Phase: StandbyPhase.Loading }:
                 var header = await _calls.OnSourceAsync(_snapshotClient, static source => Task.FromResult(source.Header), cancellationToken).ConfigureAwait(false);
-                await node.SubmitAsync(new StandbyRequest.Source(header.ClusterId, (long)header.RaftTerm, (long)NewId()), cancellationToken).ConfigureAwait(false);
+                await _node.SubmitAsync(new StandbyRequest.Source(header.ClusterId, (long)header.RaftTerm, (long)NewId()), cancellationToken).ConfigureAwait(false);
                 await CopyAsync(cancellationToken).ConfigureAwait(false);
                 break;
             case { Phase: StandbyPhase.Diverged } diverged:
@@ -77,7 +77,7 @@ internal sealed partial class StandbyFollower
             return;
         }
 
-        log(LogLevel.WarningLevel, $"standby: {gap}; catching up from a snapshot");
+        _log(LogLevel.WarningLevel, $"standby: {gap}; catching up from a snapshot");
         var before = FollowedRevision;
         await CopyAsync(cancellationToken).ConfigureAwait(false);
         if (isCompared && FollowedRevision == before)
@@ -89,12 +89,12 @@ internal sealed partial class StandbyFollower
 
     private void LogDivergence()
     {
-        if (node.Standby is { Divergence: { Length: > 0 } reason } && reason != _loggedDivergence)
+        if (_node.Standby is { Divergence: { Length: > 0 } reason } && reason != _loggedDivergence)
         {
             _loggedDivergence = reason;
-            log(
+            _log(
                 LogLevel.ErrorLevel,
-                $"standby has diverged and stopped following: {reason}. It keeps its data at revision {node.View.Revision}. If --standby-of is wrong, "
+                $"standby has diverged and stopped following: {reason}. It keeps its data at revision {_node.View.Revision}. If --standby-of is wrong, "
                 + "correct it and restart the members. Otherwise save a snapshot of this cluster, which may have writes that the source has lost. "
                 + "Then promote it with 'etcdctl standby promote --force', or start a new standby from empty data directories");
         }
@@ -106,7 +106,7 @@ internal sealed partial class StandbyFollower
         try
         {
             // The source may have been restored since the last watch. Repeated events are no proof that it was not: a heartbeat is the same in both histories.
-            var writer = new RevisionWriter(node.View, request => _jobs.WriteAsync(request, cancellationToken), NewId);
+            var writer = new RevisionWriter(_node.View, request => _jobs.WriteAsync(request, cancellationToken), NewId);
             _areHashesUseless = _areHashesUseless && isCompared;
             return isCompared || await HasSameHashAsync(source, writer.Revision, cancellationToken).ConfigureAwait(false)
                 ? await ReadEventsAsync(source, writer, cancellationToken).ConfigureAwait(false)
@@ -114,7 +114,7 @@ internal sealed partial class StandbyFollower
         }
         catch (GrpcCallException refusal) when (refusal.Code == StatusCode.ResourceExhausted && !_needsFragments)
         {
-            log(LogLevel.InfoLevel, $"standby: watching in fragments until it has caught up: {refusal.Detail}");
+            _log(LogLevel.InfoLevel, $"standby: watching in fragments until it has caught up: {refusal.Detail}");
             _needsFragments = true;
             return null;
         }
@@ -131,7 +131,7 @@ internal sealed partial class StandbyFollower
         var call = await source.WatchAsync(all).ConfigureAwait(false);
         await using var cancelling = call.ConfigureAwait(false);
         var cover = Users.WatchOpened();
-        while (node.Standby is { IsFollowing: true })
+        while (_node.Standby is { IsFollowing: true })
         {
             // What arrives while one command is applied forms the next. Meanwhile flow control holds the source back.
             var reading = SourceMember.ReadAsync(call);
@@ -178,7 +178,7 @@ internal sealed partial class StandbyFollower
 
             _isContinuous = !writer.AwaitsRepeatedPut;
             _stallTimeout = writer.HasAdvanced ? StallTimeoutMin : _stallTimeout;
-            if (_needsFragments && !response.Fragment && writer.HasAdvanced && writer.Revision >= lag.SourceRevision)
+            if (_needsFragments && !response.Fragment && writer.HasAdvanced && writer.Revision >= _lag.SourceRevision)
             {
                 await writer.FlushAsync().ConfigureAwait(false);
                 _needsFragments = false;
@@ -192,22 +192,22 @@ internal sealed partial class StandbyFollower
     // A partitioned or overloaded member may keep its connection alive and send nothing. The polls, which fail over, reveal that.
     private async Task<bool> ArrivesAsync(Task reading, long revision, CancellationToken cancellationToken)
     {
-        var levelAt = time.GetTimestamp();
+        var levelAt = _time.GetTimestamp();
         while (!reading.IsCompleted)
         {
-            if (node.Standby is not { IsFollowing: true })
+            if (_node.Standby is not { IsFollowing: true })
             {
                 return false;
             }
 
-            levelAt = lag.SourceRevision > revision ? levelAt : time.GetTimestamp();
-            if (time.GetElapsedTime(levelAt) > _stallTimeout)
+            levelAt = _lag.SourceRevision > revision ? levelAt : _time.GetTimestamp();
+            if (_time.GetElapsedTime(levelAt) > _stallTimeout)
             {
                 _stallTimeout = 2 * _stallTimeout < StallTimeoutMax ? 2 * _stallTimeout : StallTimeoutMax;
                 throw new GrpcCallException(StatusCode.Unavailable, "the watch is silent although the source has newer revisions");
             }
 
-            await reading.WaitAsync(PollInterval, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await reading.WaitAsync(PollInterval, _time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             cancellationToken.ThrowIfCancellationRequested();
         }
 
@@ -216,14 +216,14 @@ internal sealed partial class StandbyFollower
 
     private async Task FollowCompactionAsync(CancellationToken cancellationToken)
     {
-        var known = node.View.CompactRevision;
+        var known = _node.View.CompactRevision;
         var (header, compacted) = await _calls.OnSourceAsync(
             async source => (source.Header, await CompactRevisionAsync(source, known).ConfigureAwait(false)),
             cancellationToken).ConfigureAwait(false);
         await RecordTermAsync(header, cancellationToken).ConfigureAwait(false);
-        if (node.View is var view && compacted > view.CompactRevision && compacted <= view.Revision)
+        if (_node.View is var view && compacted > view.CompactRevision && compacted <= view.Revision)
         {
-            await node.SubmitAsync(new StandbyRequest.Compact(compacted), cancellationToken).ConfigureAwait(false);
+            await _node.SubmitAsync(new StandbyRequest.Compact(compacted), cancellationToken).ConfigureAwait(false);
         }
     }
 

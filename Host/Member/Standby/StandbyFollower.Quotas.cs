@@ -13,14 +13,14 @@ internal sealed partial class StandbyFollower
     /// <param name="attempt">The promotion that has fenced the source; 0 for a poll.</param>
     public async Task SyncQuotasAsync(ulong attempt, CancellationToken cancellationToken)
     {
-        if (await _calls.OnSourceAsync(ListQuotasAsync, cancellationToken).ConfigureAwait(false) is not { } quotas || quotas.SequenceEqual(node.View.Quotas.Limits))
+        if (await _calls.OnSourceAsync(ListQuotasAsync, cancellationToken).ConfigureAwait(false) is not { } quotas || quotas.SequenceEqual(_node.View.Quotas.Limits))
         {
             return;
         }
 
         try
         {
-            await node.SubmitAsync(new StandbyRequest.Quotas(attempt, quotas), cancellationToken).ConfigureAwait(false);
+            await _node.SubmitAsync(new StandbyRequest.Quotas(attempt, quotas), cancellationToken).ConfigureAwait(false);
         }
         catch (EtcdException refusal) when (refusal.Error == EtcdError.NotCapable)
         {

@@ -13,11 +13,11 @@ internal sealed partial class StandbyFollower
 {
     private const long ProgressBytes = 256L << 20;
 
-    private Task<bool> CopyAsync(CancellationToken cancellationToken) => Fetcher.WithSnapshotAsync(
+    private Task<bool> CopyAsync(CancellationToken cancellationToken) => _fetcher.WithSnapshotAsync(
         async snapshot =>
         {
             var (database, view) = (snapshot.Database, snapshot.ViewBefore);
-            var comparison = await Fetcher.CompareRecordsAsync(snapshot, cancellationToken).ConfigureAwait(false);
+            var comparison = await _fetcher.CompareRecordsAsync(snapshot, cancellationToken).ConfigureAwait(false);
             if (comparison.DifferentRevision is not null)
             {
                 return false;
@@ -44,12 +44,12 @@ internal sealed partial class StandbyFollower
                 await copy.AddAsync(record).ConfigureAwait(false);
                 if (bytes / ProgressBytes != (bytes += record.Record.Length) / ProgressBytes)
                 {
-                    log(LogLevel.InfoLevel, $"standby: copied {bytes >> 20} MiB, up to revision {record.Revision.Main}");
+                    _log(LogLevel.InfoLevel, $"standby: copied {bytes >> 20} MiB, up to revision {record.Revision.Main}");
                 }
             }
 
             await copy.CommitAsync(database.Revision, database.CompactRevision).ConfigureAwait(false);
-            log(LogLevel.InfoLevel, $"standby: copied the source's snapshot at revision {database.Revision}");
+            _log(LogLevel.InfoLevel, $"standby: copied the source's snapshot at revision {database.Revision}");
             return _isJustCompared = true;
         },
         cancellationToken);
@@ -57,17 +57,17 @@ internal sealed partial class StandbyFollower
     // A source that has compacted beyond this cluster cannot prove that it has the same history, so that only excuses a wrong endpoint.
     private async Task TryResumeAsync(StandbyState diverged, CancellationToken cancellationToken)
     {
-        var revision = await Fetcher.WithSnapshotAsync(
-            async snapshot => await Fetcher.CompareRecordsAsync(snapshot, cancellationToken).ConfigureAwait(false) is { DifferentRevision: null } comparison
+        var revision = await _fetcher.WithSnapshotAsync(
+            async snapshot => await _fetcher.CompareRecordsAsync(snapshot, cancellationToken).ConfigureAwait(false) is { DifferentRevision: null } comparison
                 && (comparison.IsConclusive || (diverged.Divergence.StartsWith(SourceCalls.OtherCluster, StringComparison.Ordinal) && DoubtOf(snapshot, comparison) is null))
                     ? snapshot.ViewBefore.Revision
                     : 0,
             cancellationToken).ConfigureAwait(false);
         if (revision > 0)
         {
-            await node.SubmitAsync(new StandbyRequest.Resume(revision), cancellationToken).ConfigureAwait(false);
+            await _node.SubmitAsync(new StandbyRequest.Resume(revision), cancellationToken).ConfigureAwait(false);
             _loggedDivergence = string.Empty;
-            log(LogLevel.InfoLevel, $"standby: the source continues this cluster's revision {revision}; following again");
+            _log(LogLevel.InfoLevel, $"standby: the source continues this cluster's revision {revision}; following again");
         }
 
         _calls.MayResume = false;

@@ -15,33 +15,49 @@ namespace ActorEtcd.Host.Member.Standby;
 /// Follows the source. Every member polls its revision; the leader also copies its history, leases and users through the log, and compares
 /// hashes. No state here is needed for safety: each command names the replicated state that it continues.
 /// </summary>
-/// <param name="client">For short calls. It stays the caller's.</param>
-/// <param name="connect">Makes the clients for long calls.</param>
-internal sealed partial class StandbyFollower(
-    IStandbyNode node,
-    StandbySettings settings,
-    ISourceClient client,
-    Func<ClusterClientOptions, ISourceClient> connect,
-    LagTracker lag,
-    TimeProvider time,
-    Action<LogLevel, string> log)
+internal sealed partial class StandbyFollower
 {
+    private readonly IStandbyNode _node;
+    private readonly StandbySettings _settings;
+    private readonly LagTracker _lag;
+    private readonly TimeProvider _time;
+    private readonly Action<LogLevel, string> _log;
+    private readonly StandbyJobs _jobs;
+    private readonly SourceCalls _calls;
+    private readonly SnapshotFetcher _fetcher;
+
     // A client closes its connection when a call on it times out, so long calls have clients of their own.
-    private readonly ISourceClient _watchClient = connect(settings.ClientOptions() with { ResponseBytesMax = WholeResponseBytesMax });
-    private readonly ISourceClient _bulkClient = connect(settings.ClientOptions());
+    private readonly ISourceClient _watchClient;
+    private readonly ISourceClient _bulkClient;
 
     // Any other call would queue behind the data of a download, time out and so end it.
-    private readonly ISourceClient _snapshotClient = connect(settings.ClientOptions());
+    private readonly ISourceClient _snapshotClient;
 
-    private readonly StandbyJobs _jobs = new(node, time, log);
-    private readonly SourceCalls _calls = new(node, client);
+    /// <param name="client">For short calls. It stays the caller's.</param>
+    /// <param name="connect">Makes the clients for long calls.</param>
+    public StandbyFollower(
+        IStandbyNode node,
+        StandbySettings settings,
+        ISourceClient client,
+        Func<ClusterClientOptions, ISourceClient> connect,
+        LagTracker lag,
+        TimeProvider time,
+        Action<LogLevel, string> log)
+    {
+        (_node, _settings, _lag, _time, _log) = (node, settings, lag, time, log);
+        _watchClient = connect(settings.ClientOptions() with { ResponseBytesMax = WholeResponseBytesMax });
+        _bulkClient = connect(settings.ClientOptions());
+        _snapshotClient = connect(settings.ClientOptions());
+        _jobs = new StandbyJobs(node, time, log);
+        _calls = new SourceCalls(node, client);
+        _fetcher = new SnapshotFetcher(node, settings, _calls, _snapshotClient, time, log);
+        Users = new UserCopier(node, settings, _calls, _fetcher, lag, time, log);
+        Leases = new LeaseCopier(node, _calls, _jobs, time);
+    }
 
-    // Created on first use, because an initializer cannot name the fields above.
-    public UserCopier Users => LazyInitializer.EnsureInitialized(
-        ref field, () => new UserCopier(node, settings, _calls, Fetcher, lag, time, log));
+    public UserCopier Users { get; }
 
-    public LeaseCopier Leases => LazyInitializer.EnsureInitialized(
-        ref field, () => new LeaseCopier(node, _calls, _jobs, time));
+    public LeaseCopier Leases { get; }
 
     public string SourceError => _jobs.SourceError;
 
@@ -51,24 +67,21 @@ internal sealed partial class StandbyFollower(
     public long FollowedRevision => _calls.FollowedRevision;
 
     /// <inheritdoc cref="SnapshotFetcher.Count"/>
-    public long Snapshots => Fetcher.Count;
-
-    private SnapshotFetcher Fetcher => LazyInitializer.EnsureInitialized(
-        ref field, () => new SnapshotFetcher(node, settings, _calls, _snapshotClient, time, log));
+    public long Snapshots => _fetcher.Count;
 
     /// <summary>Runs until the cluster is promoted.</summary>
     /// <inheritdoc cref="RefuseOwnDataAsync"/>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         // Left behind by a crash.
-        Fetcher.DeleteSnapshot();
+        _fetcher.DeleteSnapshot();
         using var following = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var polling = _jobs.RepeatAsync(Polling, PollAsync, PollInterval, isDue: null, following.Token);
         try
         {
             while (await IsStandbyAsync(cancellationToken).ConfigureAwait(false))
             {
-                await (node.IsLeader ? LeadAsync(cancellationToken) : time.PauseAsync(Tick, cancellationToken)).ConfigureAwait(false);
+                await (_node.IsLeader ? LeadAsync(cancellationToken) : _time.PauseAsync(Tick, cancellationToken)).ConfigureAwait(false);
             }
         }
         finally
@@ -85,13 +98,13 @@ internal sealed partial class StandbyFollower(
     /// <exception cref="StartRefusedException">The cluster has data of its own, and so can never become a standby.</exception>
     public async Task RefuseOwnDataAsync(CancellationToken cancellationToken)
     {
-        if (node.Standby is not null)
+        if (_node.Standby is not null)
         {
             return;
         }
 
         // The first standby command precedes all data of the source, so this holds even while the log is still being replayed.
-        var (view, state, _) = await node.CaptureStateAsync(cancellationToken).ConfigureAwait(false);
+        var (view, state, _) = await _node.CaptureStateAsync(cancellationToken).ConfigureAwait(false);
         if (state.Standby is null && !StandbyStore.IsBlank(view.Revision, state.Leases.Length, state.Auth, state.V2.Sum.Bytes))
         {
             throw new StartRefusedException(
@@ -114,12 +127,12 @@ internal sealed partial class StandbyFollower(
     {
         while (FollowedRevision < revision)
         {
-            if (node.Standby is { IsFollowing: false } state)
+            if (_node.Standby is { IsFollowing: false } state)
             {
                 throw new StandbyException(state.IsActive ? $"the standby has diverged: {state.Divergence}" : "the standby has been promoted or detached");
             }
 
-            await time.PauseAsync(Tick / 10, cancellationToken).ConfigureAwait(false);
+            await _time.PauseAsync(Tick / 10, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -127,9 +140,9 @@ internal sealed partial class StandbyFollower(
 
     private async Task<bool> IsStandbyAsync(CancellationToken cancellationToken)
     {
-        if (node.Standby is { IsActive: false } ended)
+        if (_node.Standby is { IsActive: false } ended)
         {
-            log(
+            _log(
                 LogLevel.InfoLevel,
                 $"this cluster has been {(ended.IsDetached ? "detached" : "promoted")}; --standby-of has no effect and can be removed. "
                 + "To make it a standby again, start all its members with empty data directories");
@@ -148,19 +161,19 @@ internal sealed partial class StandbyFollower(
         var jobs = Task.WhenAll(
             _jobs.RepeatAsync(Following, FollowAsync, Tick, isDue: null, token),
             _jobs.RepeatAsync("following compactions", FollowCompactionAsync, SyncInterval, () => _isContinuous, token),
-            _jobs.RepeatAsync("copying leases", Leases.FollowLeasesAsync, SyncInterval, () => _isContinuous && node.Standby is { Phase: StandbyPhase.Following }, token),
-            _jobs.RepeatAsync("copying quotas", limit => SyncQuotasAsync(attempt: 0, limit), SyncInterval, () => _isContinuous && node.Standby is { Phase: StandbyPhase.Following }, token),
+            _jobs.RepeatAsync("copying leases", Leases.FollowLeasesAsync, SyncInterval, () => _isContinuous && _node.Standby is { Phase: StandbyPhase.Following }, token),
+            _jobs.RepeatAsync("copying quotas", limit => SyncQuotasAsync(attempt: 0, limit), SyncInterval, () => _isContinuous && _node.Standby is { Phase: StandbyPhase.Following }, token),
             _jobs.RepeatAsync("copying users", Users.FollowUsersAsync, Tick, Users.AreUsersDue, token),
             _jobs.RepeatAsync("copying passwords", limit => Users.SyncUsersAsync(fromSnapshot: true, limit), SlowRetryInterval, Users.ArePasswordsDue, token),
-            settings.CheckInterval > TimeSpan.Zero
-                ? _jobs.RepeatAsync("comparing hashes", CheckAsync, settings.CheckInterval, () => FollowedRevision > 0, token)
+            _settings.CheckInterval > TimeSpan.Zero
+                ? _jobs.RepeatAsync("comparing hashes", CheckAsync, _settings.CheckInterval, () => FollowedRevision > 0, token)
                 : Task.CompletedTask);
         try
         {
-            while (node.IsLeader && node.Standby is not { IsActive: false })
+            while (_node.IsLeader && _node.Standby is not { IsActive: false })
             {
                 await RefuseOwnDataAsync(cancellationToken).ConfigureAwait(false);
-                await time.PauseAsync(Tick, cancellationToken).ConfigureAwait(false);
+                await _time.PauseAsync(Tick, cancellationToken).ConfigureAwait(false);
             }
         }
         finally
@@ -172,13 +185,13 @@ internal sealed partial class StandbyFollower(
 
     private async Task PollAsync(CancellationToken cancellationToken)
     {
-        var sentAt = time.GetTimestamp();
+        var sentAt = _time.GetTimestamp();
         var header = await _calls.OnSourceAsync(static source => Task.FromResult(source.Header), cancellationToken).ConfigureAwait(false);
-        lag.Polled(sentAt, header.Revision, FollowedRevision);
+        _lag.Polled(sentAt, header.Revision, FollowedRevision);
     }
 
     private Task RecordTermAsync(Protos.Etcdserverpb.ResponseHeader header, CancellationToken cancellationToken)
-        => node.Standby is { IsFollowing: true } state && (long)header.RaftTerm > state.SourceTerm
-            ? node.SubmitAsync(new StandbyRequest.Source(header.ClusterId, (long)header.RaftTerm), cancellationToken)
+        => _node.Standby is { IsFollowing: true } state && (long)header.RaftTerm > state.SourceTerm
+            ? _node.SubmitAsync(new StandbyRequest.Source(header.ClusterId, (long)header.RaftTerm), cancellationToken)
             : Task.CompletedTask;
 }
