@@ -163,7 +163,8 @@ internal sealed partial class StandbyFollower
             _jobs.RepeatAsync("following compactions", FollowCompactionAsync, SyncInterval, () => _isContinuous, token),
             _jobs.RepeatAsync("copying leases", Leases.FollowLeasesAsync, SyncInterval, () => _isContinuous && _node.Standby is { Phase: StandbyPhase.Following }, token),
             _jobs.RepeatAsync("copying quotas", limit => SyncQuotasAsync(attempt: 0, limit), SyncInterval, () => _isContinuous && _node.Standby is { Phase: StandbyPhase.Following }, token),
-            _jobs.RepeatAsync("copying users", Users.FollowUsersAsync, Tick, Users.AreUsersDue, token),
+            _jobs.RepeatAsync(
+                "copying users", Users.FollowUsersAsync, Tick, Users.AreUsersDue, token, () => Users.CopiedAt),
             _jobs.RepeatAsync("copying passwords", limit => Users.SyncUsersAsync(fromSnapshot: true, limit), SlowRetryInterval, Users.ArePasswordsDue, token),
             _settings.CheckInterval > TimeSpan.Zero
                 ? _jobs.RepeatAsync("comparing hashes", CheckAsync, _settings.CheckInterval, () => FollowedRevision > 0, token)

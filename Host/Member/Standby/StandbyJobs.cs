@@ -39,7 +39,14 @@ internal sealed class StandbyJobs(IStandbyNode node, TimeProvider time, Action<L
     public string FollowerError => string.Join("; ", _failures.Where(static job => job.Key != Polling).Select(static job => $"{job.Key}: {job.Value}").Order());
 
     /// <param name="isDue">Whether a periodic job may run now. Such a job pauses longer if it runs long. Null for one that always runs.</param>
-    public async Task RepeatAsync(string job, Func<CancellationToken, Task> work, TimeSpan interval, Func<bool>? isDue, CancellationToken cancellationToken)
+    /// <param name="doneAt">When any job last did this work. A change ends a long pause: its cause is gone.</param>
+    public async Task RepeatAsync(
+        string job,
+        Func<CancellationToken, Task> work,
+        TimeSpan interval,
+        Func<bool>? isDue,
+        CancellationToken cancellationToken,
+        Func<long>? doneAt = null)
     {
         try
         {
@@ -53,6 +60,12 @@ internal sealed class StandbyJobs(IStandbyNode node, TimeProvider time, Action<L
                 else
                 {
                     pause = await RunOnceAsync(job, work, interval, isPaced: isDue is not null, cancellationToken).ConfigureAwait(false);
+                }
+
+                for (var before = doneAt?.Invoke(); doneAt is not null && pause > SlowRetryInterval;)
+                {
+                    await time.PauseAsync(SyncInterval, cancellationToken).ConfigureAwait(false);
+                    pause = doneAt() == before ? pause - SyncInterval : Tick;
                 }
 
                 await time.PauseAsync(pause, cancellationToken).ConfigureAwait(false);

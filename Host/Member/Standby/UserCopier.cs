@@ -42,6 +42,8 @@ internal sealed class UserCopier(
     /// <summary>For how long this member has held back keys for the source's users.</summary>
     public TimeSpan UsersWait => _cover?.Wait ?? TimeSpan.Zero;
 
+    public long CopiedAt => Volatile.Read(ref _usersCopiedAt);
+
     private bool AreUsersFrozen => node.Standby is { Phase: StandbyPhase.Promoting };
 
     public UsersCover WatchOpened() => _cover = new UsersCover(time);
@@ -67,7 +69,7 @@ internal sealed class UserCopier(
         && time.GetElapsedTime(_usersPolledAt) > (_cover is { IsCompared: false } or { Wait: not null } ? PollInterval : UsersInterval);
 
     public bool ArePasswordsDue() => _hidesPasswordChanges && calls.FollowedRevision > 0 && (_hidesUsers || !node.Auth.Users.IsEmpty)
-        && time.GetElapsedTime(Volatile.Read(ref _usersCopiedAt)) > PasswordsInterval;
+        && time.GetElapsedTime(CopiedAt) > PasswordsInterval;
 
     public async Task FollowUsersAsync(CancellationToken cancellationToken)
     {
