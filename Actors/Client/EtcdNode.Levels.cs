@@ -1,5 +1,4 @@
 using ActorEtcd.Members;
-using ActorEtcd.Messages;
 
 namespace ActorEtcd.Client;
 

@@ -1,5 +1,4 @@
 using System.Buffers;
-using ActorEtcd.Apply;
 using ActorEtcd.Auth;
 using ActorEtcd.Messages;
 using ActorEtcd.Store;

@@ -1,5 +1,4 @@
 using ActorEtcd.Apply;
-using ActorEtcd.Auth;
 using ActorEtcd.Messages;
 using ActorEtcd.Requests;
 using ActorEtcd.Store;

@@ -1,9 +1,7 @@
 using ActorEtcd.Alarms;
 using ActorEtcd.Apply;
-using ActorEtcd.Auth;
 using ActorEtcd.Messages;
 using ActorEtcd.Nodes;
-using ActorEtcd.Store;
 using ActorEtcd.V2;
 using Akka.Actor;
 using static ActorEtcd.Client.EtcdNode;

@@ -3,7 +3,6 @@ using ActorEtcd.Client;
 using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Member.Lifecycle;
 using ActorEtcd.Messages;
-using ActorEtcd.Nodes;
 using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Persistence.EtcdData;
 using Akka.Actor;

@@ -1,6 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
 using ActorEtcd.Auth;
-using ActorEtcd.Messages;
 using ActorEtcd.Persistence.Bbolt;
 using ActorEtcd.Persistence.EtcdData;
 using ActorEtcd.Store;

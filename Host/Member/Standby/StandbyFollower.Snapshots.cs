@@ -1,8 +1,4 @@
-using ActorEtcd.Auth;
 using ActorEtcd.Messages;
-using ActorEtcd.Persistence.Bbolt;
-using ActorEtcd.Persistence.EtcdData;
-using ActorEtcd.Store;
 using Akka.Event;
 using static ActorEtcd.Host.Member.Standby.SnapshotFetcher;
 

@@ -1,9 +1,5 @@
-using System.Collections.Concurrent;
-using System.Diagnostics.CodeAnalysis;
 using ActorEtcd.Apply;
 using ActorEtcd.Host.Client.EtcdClient;
-using ActorEtcd.Host.Client.Grpc;
-using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Member.Lifecycle;
 using ActorEtcd.Messages;
 using Akka.Event;
