@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using System.ComponentModel;
 
 namespace ActorEtcd.Auth;
 
@@ -7,6 +8,7 @@ namespace ActorEtcd.Auth;
 /// Users, roles and whether auth is enabled. Part of the replicated state. Immutable, so any thread can use it and detect changes by
 /// reference.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class AuthState
 {
     /// <summary>The state of a new cluster. As in etcd, its revision is 1.</summary>

@@ -13,4 +13,5 @@ public sealed record MemberAttributesRequest(MemberId Member, string Name, Immut
 
 /// <summary>Starts or cancels a downgrade (etcd: <c>DowngradeInfoSetRequest</c>).</summary>
 /// <param name="Target">The major and minor target version; null cancels the downgrade.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DowngradeRequest(Version? Target) : RaftCommand;

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text.Json.Serialization;
 
 namespace ActorEtcd.Messages;
@@ -13,4 +14,5 @@ public abstract record RaftCommand;
 public abstract record OpResult(long Revision);
 
 /// <summary>The result of a command that returns only the revision.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AppliedResult(long Revision) : OpResult(Revision);

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using System.Text.Json.Serialization;
 
 namespace ActorEtcd.Messages;
@@ -24,6 +25,7 @@ public abstract record RequestOp : RaftCommand;
 /// An operation of unknown kind from a client. It is kept so that validation finds it
 /// in its place and refuses the transaction as etcd does; it never reaches the log.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record EmptyOp : RequestOp
 {
     public static readonly EmptyOp Instance = new();

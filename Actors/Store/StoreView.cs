@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Collections.Immutable;
+using System.ComponentModel;
 using ActorEtcd.Messages;
 
 namespace ActorEtcd.Store;
@@ -7,6 +8,7 @@ namespace ActorEtcd.Store;
 /// <summary>
 /// An immutable, thread-safe snapshot of the store. Every revision since the compaction stays readable while the view is referenced.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StoreView
 {
     private readonly KeyTree _keys;

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using ActorEtcd.Messages;
 
 namespace ActorEtcd.V2;
@@ -10,6 +11,7 @@ namespace ActorEtcd.V2;
 /// <param name="ExpiresAt">The expiry time in Unix nanoseconds; 0 for no expiry.</param>
 /// <param name="Value">Empty for a directory.</param>
 /// <param name="Children">The children by name, in byte order; null for a key.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record V2Node(
     string Path,
     ulong CreatedIndex,

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using ActorEtcd.Messages;
 
 namespace ActorEtcd.V2;
@@ -8,6 +9,7 @@ namespace ActorEtcd.V2;
 /// <param name="Index">The index of the last change.</param>
 /// <param name="History">The newest events.</param>
 /// <param name="Expiries">All nodes with a time to live.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record V2State(V2Node Root, ulong Index, V2History History, ImmutableSortedSet<V2Expiry> Expiries)
 {
     /// <summary>The state of a new cluster.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using ActorEtcd.Host.Client.Text;
 
 #pragma warning disable IDE0130 // The namespace is part of a released name.
@@ -8,6 +9,7 @@ namespace ActorEtcd.Host.Config;
 /// <param name="Default">The value when neither flag nor environment gives one, as text.</param>
 /// <param name="Section">The section of the help text.</param>
 /// <param name="Help">One sentence for the help text.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FlagDefinition(string Name, FlagKind Kind, string Default, string Section, string Help) : IFlag
 {
     /// <summary>Why the flag has no effect here; null if it has.</summary>

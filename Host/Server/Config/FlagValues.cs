@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using ActorEtcd.Host.Client.Text;
 using ActorEtcd.Host.Server.Config;
 
@@ -5,6 +6,7 @@ using ActorEtcd.Host.Server.Config;
 namespace ActorEtcd.Host.Config;
 
 /// <summary>The values of all flags after command line and environment were read.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class FlagValues
 {
     private readonly IReadOnlyDictionary<string, FlagDefinition> _definitions;

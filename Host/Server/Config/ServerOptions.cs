@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using System.Net;
 using ActorEtcd.Auth;
 using ActorEtcd.Host.Client.Tls;
@@ -14,6 +15,7 @@ using ActorEtcd.Host.Server.Observability.Telemetry;
 namespace ActorEtcd.Host.Config;
 
 /// <summary>The server's configuration, checked.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ServerOptions
 {
     public required string Name { get; init; }

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Net;
 using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Host.Logging;
@@ -12,6 +13,7 @@ using ActorEtcd.Persistence.Files;
 namespace ActorEtcd.Host.Config;
 
 /// <summary>Builds validated options from flag values, with etcd's rules (<c>embed/config.go</c>).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ServerOptionsReader
 {
     // The default, used when the flag is 0.
