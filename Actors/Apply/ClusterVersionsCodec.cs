@@ -5,8 +5,8 @@ using ActorEtcd.Wire;
 namespace ActorEtcd.Apply;
 
 /// <summary>
-/// The protobuf wire form of <see cref="ClusterVersions"/>: 1 settled; 2 member {1 id, 2 version}; 3 target of a
-/// downgrade. It is empty if no version is known.
+/// The wire form of <see cref="ClusterVersions"/>. It is empty if no version is known.
+/// Schema: <c>Specs/Schema/Protos/state.proto</c>.
 /// </summary>
 internal static class ClusterVersionsCodec
 {

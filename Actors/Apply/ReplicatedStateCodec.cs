@@ -9,13 +9,7 @@ using ActorEtcd.Wire;
 
 namespace ActorEtcd.Apply;
 
-/// <summary>
-/// The protobuf wire form of <see cref="ReplicatedState"/> in a checkpoint: 1 cluster id; 2 member {1 id, 2 name,
-/// 3 peer URL, 4 client URL, 5 learner}; 3 lease {1 id, 2 ttl, 3 remaining ttl}; 4 alarm {1 member, 2 type};
-/// 5 users and roles; 6 versions; 7 id of a removed member; 8 v2 store, or a part of it behind the one before; 9 the v2 store,
-/// deflated; 10 standby state. Readers skip unknown fields. Prefix quotas therefore share field 1, as a message: a release that
-/// would replay the log without them fails on the wire type, even in an offline tool that ignores the feature level.
-/// </summary>
+/// <summary>The wire form of <see cref="ReplicatedState"/>. Schema: <c>Specs/Schema/Protos/state.proto</c>.</summary>
 internal static class ReplicatedStateCodec
 {
     /// <summary>A v2 store of more bytes is deflated, since it travels between members in one message.</summary>

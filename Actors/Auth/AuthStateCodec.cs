@@ -5,9 +5,8 @@ using ActorEtcd.Wire;
 namespace ActorEtcd.Auth;
 
 /// <summary>
-/// The protobuf wire form of users and roles: etcd's own <c>authpb.User</c>, <c>authpb.Role</c> and
-/// <c>authpb.Permission</c>, as its database holds them, and of the whole state in a checkpoint: 1 enabled, 2 revision,
-/// 3 user, 4 role.
+/// The wire form of users and roles, as etcd's database holds them, and of the whole state in a checkpoint.
+/// Schema: <c>Specs/Schema/Protos/state.proto</c>.
 /// </summary>
 internal static class AuthStateCodec
 {
@@ -58,7 +57,7 @@ internal static class AuthStateCodec
         return AuthState.Of(isEnabled, revision, users, roles);
     }
 
-    /// <summary>etcd: <c>authpb.User</c> {1 name, 2 password, 3 role, 4 options {1 no password}}.</summary>
+    /// <summary>etcd: <c>authpb.User</c>.</summary>
     public static byte[] Encode(AuthUser user)
     {
         // etcd writes options always, also empty ones.
@@ -103,7 +102,7 @@ internal static class AuthStateCodec
         return new AuthUser(name, hash, hasNoPassword, roles.DrainToImmutable());
     }
 
-    /// <summary>etcd: <c>authpb.Role</c> {1 name, 2 permission}.</summary>
+    /// <summary>etcd: <c>authpb.Role</c>.</summary>
     public static byte[] Encode(AuthRole role)
     {
         var permissions = role.Permissions.Select(Encode).ToArray();
@@ -138,7 +137,7 @@ internal static class AuthStateCodec
         return new AuthRole(name, permissions.DrainToImmutable());
     }
 
-    /// <summary>etcd: <c>authpb.Permission</c> {1 type, 2 key, 3 range end}.</summary>
+    /// <summary>etcd: <c>authpb.Permission</c>.</summary>
     public static byte[] Encode(Permission permission)
     {
         var bytes = new byte[ProtoSize.Int64(1, (long)permission.Type)

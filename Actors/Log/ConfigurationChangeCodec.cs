@@ -4,9 +4,8 @@ using ActorEtcd.Wire;
 namespace ActorEtcd.Log;
 
 /// <summary>
-/// The protobuf encoding of <see cref="ConfigurationChange"/> in the log: 2 step {1 kind, 2 member}; 3 context; 100 header {1 request
-/// id}; 101 checked voters. The field numbers are those of etcd's ConfChangeV2, and the header is that of commands, so
-/// <see cref="CommandCodec.RequestIdOf"/> reads both. Field 1, etcd's joint consensus mode, is not used.
+/// The wire form of <see cref="ConfigurationChange"/>. Its header is that of commands, so
+/// <see cref="CommandCodec.RequestIdOf"/> reads both. Schema: <c>Specs/Schema/Protos/commands.proto</c>.
 /// </summary>
 internal static class ConfigurationChangeCodec
 {

@@ -3,10 +3,7 @@ using ActorEtcd.Wire;
 
 namespace ActorEtcd.Members;
 
-/// <summary>
-/// The protobuf wire form of <see cref="MemberChange"/> in the log: 1 kind; 2 member; 3 peer URL; 4 learner; 5 the most
-/// learners.
-/// </summary>
+/// <summary>The wire form of <see cref="MemberChange"/>. Schema: <c>Specs/Schema/Protos/commands.proto</c>.</summary>
 internal static class MemberChangeCodec
 {
     private const int AddKind = 1;

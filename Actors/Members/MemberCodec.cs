@@ -3,10 +3,7 @@ using ActorEtcd.Wire;
 
 namespace ActorEtcd.Members;
 
-/// <summary>
-/// The protobuf wire form of a <see cref="Member"/> in checkpoints and between members: 1 id, 2 name, 3 peer URL,
-/// 4 client URL, 5 learner. Readers pass over fields that they do not know.
-/// </summary>
+/// <summary>The wire form of <see cref="Member"/>. Schema: <c>Specs/Schema/Protos/state.proto</c>.</summary>
 internal static class MemberCodec
 {
     public static int Size(Member member)

@@ -5,9 +5,8 @@ using ActorEtcd.Wire;
 namespace ActorEtcd.Messages;
 
 /// <summary>
-/// Commands as the log holds them: etcd's <c>InternalRaftRequest</c> (<c>api/etcdserverpb/raft_internal.proto</c>),
-/// plus field 100 of a lease revoke or checkpoint for the term fence and of member attributes for the version of the server,
-/// and the commands of <see cref="StandbyCodec"/> and <see cref="QuotaCodec"/>.
+/// Commands as the log holds them: etcd's <c>InternalRaftRequest</c>, with additions.
+/// Schema: <c>Specs/Schema/Protos/commands.proto</c>.
 /// </summary>
 internal static class CommandCodec
 {

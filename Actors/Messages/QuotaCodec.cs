@@ -3,7 +3,7 @@ using ActorEtcd.Wire;
 
 namespace ActorEtcd.Messages;
 
-/// <summary>The wire form of prefix quotas: 1 quota {1 prefix, 2 bytes, 3 keys, 4 rate}, in order of prefix. A command holds exactly one.</summary>
+/// <summary>The wire form of prefix quotas. Schema: <c>Specs/Schema/Protos/state.proto</c>.</summary>
 internal static class QuotaCodec
 {
     public const int SetField = 5101;

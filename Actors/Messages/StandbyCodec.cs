@@ -5,9 +5,8 @@ using ActorEtcd.Wire;
 namespace ActorEtcd.Messages;
 
 /// <summary>
-/// The wire form of the standby commands and state. Each command has a top-level field of its own, and all share one body: 1 id; 2, 3, 4
-/// numbers, in the order of the command's parameters; 5 bytes; 6 record {1 main, 2 sub, 3 tombstone, 4 key-value}; 7 lease {1 id, 2 TTL};
-/// 8 ended lease {1 id}.
+/// The wire form of the standby commands, whose fields all fit one layout, and of the standby state.
+/// Schema: <c>Specs/Schema/Protos/commands.proto</c>.
 /// </summary>
 internal static class StandbyCodec
 {
@@ -65,10 +64,7 @@ internal static class StandbyCodec
         };
     }
 
-    /// <summary>
-    /// 1 phase; 2 source's cluster id; 3 source's term; 4 term offset; 5 attempt; 6 copy; 7, 8 last staged revision; 9 note;
-    /// 10 divergence; 11 nonce.
-    /// </summary>
+    /// <summary>Schema: <c>Specs/Schema/Protos/state.proto</c>.</summary>
     public static byte[] EncodeState(StandbyState state)
     {
         ulong[] numbers =

@@ -3,8 +3,7 @@ using ActorEtcd.Wire;
 namespace ActorEtcd.Messages;
 
 /// <summary>
-/// Encodes <see cref="V2Request"/> as etcd's <c>Request</c> (<c>etcdserverpb/etcdserver.proto</c>). The two optional booleans are
-/// written even when false.
+/// Encodes <see cref="V2Request"/> as etcd's <c>Request</c>. Schema: <c>Specs/Schema/Protos/commands.proto</c>.
 /// </summary>
 internal static class V2RequestCodec
 {

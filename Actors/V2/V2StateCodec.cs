@@ -3,13 +3,8 @@ using ActorEtcd.Wire;
 namespace ActorEtcd.V2;
 
 /// <summary>
-/// Encodes <see cref="V2State"/> as protobuf for checkpoints; <see cref="V2StateReader"/> decodes it.
-/// <code>
-/// 1 index   the store index
-/// 2 node    repeated, parents first: 1 path, 2 created index, 3 modified index, 4 expires at, 5 value, 6 directory
-/// 3 event   repeated: 1 action, 2 node, 3 previous node, 4 refresh; these nodes also have 7 TTL
-/// 4 count   repeated operation counts
-/// </code>
+/// Encodes <see cref="V2State"/> for checkpoints; <see cref="V2StateReader"/> decodes it.
+/// Schema: <c>Specs/Schema/Protos/state.proto</c>.
 /// </summary>
 internal static class V2StateCodec
 {

@@ -9,8 +9,8 @@ using Akka.Serialization;
 namespace ActorEtcd.Persistence.Segments;
 
 /// <summary>
-/// Serializes segment transfer messages as protobuf: 1 transfer, 2 segment (repeated
-/// in lists), 3 offset, 4 length, 5 bytes, 6 no more; 7 to 10 main and sub of the revisions after and before which records lie.
+/// Serializes segment transfer messages. Received chunks are not copied.
+/// Schema: <c>Specs/Schema/Protos/segments.proto</c>.
 /// </summary>
 internal sealed class SegmentMessageSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {

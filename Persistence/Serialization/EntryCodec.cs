@@ -5,8 +5,8 @@ using ActorEtcd.Wire;
 namespace ActorEtcd.Persistence.Serialization;
 
 /// <summary>
-/// The wire form of consecutive log entries: one field per entry {1 term, 2 kind, 3 data}. The index is not
-/// written: it follows from the place, so no sequence of bytes can claim a gap.
+/// The wire form of consecutive log entries. The index is not written: it follows from the place, so no sequence of
+/// bytes can claim a gap. Schema: <c>Specs/Schema/Protos/raft.proto</c>.
 /// </summary>
 internal static class EntryCodec
 {

@@ -3,10 +3,7 @@ using ActorEtcd.Wire;
 
 namespace ActorEtcd.Persistence.Serialization;
 
-/// <summary>
-/// The protobuf form of <see cref="FollowerReport"/>: 1 can lead; 2 unreached; 3 flush time in milliseconds;
-/// 4 priority; 5 received; 6 unreached set.
-/// </summary>
+/// <summary>The wire form of <see cref="FollowerReport"/>. Schema: <c>Specs/Schema/Protos/raft.proto</c>.</summary>
 internal static class FollowerReportCodec
 {
     public static int Size(FollowerReport report) => ProtoSize.Bool(1, report.CanLead)

@@ -1,14 +1,11 @@
 using System.Collections.Immutable;
 using ActorEtcd.Log;
 using ActorEtcd.Wire;
+using Google.Protobuf;
 
 namespace ActorEtcd.Persistence.Serialization;
 
-/// <summary>
-/// The wire form of the log's events and snapshot. EntriesAppended: 1 previous index, 2 commit index, 3 entry;
-/// TermAndVoteChanged: 1 term, 2 vote; CommitAdvanced: 1 index; LogReset: 1 manifest; LogSnapshot: 1 manifest,
-/// 2 term, 3 vote, 4 commit index.
-/// </summary>
+/// <summary>The wire form of the log's events and snapshot. Schema: <c>Protos/log.proto</c>.</summary>
 internal static class LogEventCodec
 {
     public const string EntriesAppended = "EA1";
@@ -31,65 +28,50 @@ internal static class LogEventCodec
         _ => throw new ArgumentException($"{value.GetType()} is not a log event", nameof(value)),
     };
 
-    public static int Size(object value) => value switch
-    {
-        LogEvent.EntriesAppended e =>
-            ProtoSize.Int64(1, e.PrevIndex) + ProtoSize.Int64(2, e.CommitIndex) + EntryCodec.Size(3, e.Entries),
-        LogEvent.TermAndVoteChanged e => ProtoSize.Int64(1, e.Term) + ProtoSize.UInt64(2, e.Vote.Value),
-        LogEvent.CommitAdvanced e => ProtoSize.Int64(1, e.Index),
-        LogEvent.LogReset e => ProtoSize.Message(1, CheckpointManifestCodec.Size(e.Manifest)),
-        LogSnapshot s => ProtoSize.Message(1, CheckpointManifestCodec.Size(s.Manifest))
-            + ProtoSize.Int64(2, s.Term) + ProtoSize.UInt64(3, s.Vote.Value) + ProtoSize.Int64(4, s.CommitIndex),
-        _ => throw new ArgumentException($"{value.GetType()} is not a log event", nameof(value)),
-    };
+    public static int Size(object value) => value is LogEvent.EntriesAppended e
+        ? ProtoSize.Int64(1, e.PrevIndex) + ProtoSize.Int64(2, e.CommitIndex) + EntryCodec.Size(3, e.Entries)
+        : ToProto(value).CalculateSize();
 
-    /// <summary>Writes exactly <see cref="Size"/> bytes; the data of each entry is copied once, here.</summary>
+    /// <summary>Fills exactly <see cref="Size"/> bytes; the data of each entry is copied once, here.</summary>
     public static void Write(Span<byte> output, object value)
     {
-        var writer = new ProtoWriter(output);
-        switch (value)
+        if (value is not LogEvent.EntriesAppended e)
         {
-            case LogEvent.EntriesAppended e:
-                writer.Int64(1, e.PrevIndex);
-                writer.Int64(2, e.CommitIndex);
-                EntryCodec.Write(ref writer, 3, e.Entries);
-                break;
-            case LogEvent.TermAndVoteChanged e:
-                writer.Int64(1, e.Term);
-                writer.UInt64(2, e.Vote.Value);
-                break;
-            case LogEvent.CommitAdvanced e:
-                writer.Int64(1, e.Index);
-                break;
-            case LogEvent.LogReset e:
-                Write(ref writer, e.Manifest);
-                break;
-            case LogSnapshot s:
-                Write(ref writer, s.Manifest);
-                writer.Int64(2, s.Term);
-                writer.UInt64(3, s.Vote.Value);
-                writer.Int64(4, s.CommitIndex);
-                break;
-            default:
-                throw new ArgumentException($"{value.GetType()} is not a log event", nameof(value));
+            ToProto(value).WriteTo(output);
+            return;
         }
+
+        var writer = new ProtoWriter(output);
+        writer.Int64(1, e.PrevIndex);
+        writer.Int64(2, e.CommitIndex);
+        EntryCodec.Write(ref writer, 3, e.Entries);
     }
 
     public static object Decode(ReadOnlyMemory<byte> bytes, string manifest) => manifest switch
     {
         EntriesAppended => DecodeEntries(bytes),
-        TermAndVoteChanged => DecodeTermAndVote(bytes),
-        CommitAdvanced => new LogEvent.CommitAdvanced(DecodeNumbers(bytes)[1]),
-        LogReset or LogResetWithStateBeside => new LogEvent.LogReset(DecodeManifest(bytes)),
-        Snapshot or SnapshotWithStateBeside => DecodeSnapshot(bytes),
+        TermAndVoteChanged => FromProto(StrictParser.Parse<Protos.TermAndVoteChanged>(bytes)),
+        CommitAdvanced => new LogEvent.CommitAdvanced(StrictParser.Parse<Protos.CommitAdvanced>(bytes).Index),
+        LogReset or LogResetWithStateBeside => new LogEvent.LogReset(
+            CheckpointManifestCodec.FromProto(StrictParser.Parse<Protos.LogReset>(bytes).Manifest)),
+        Snapshot or SnapshotWithStateBeside => FromProto(StrictParser.Parse<Protos.LogSnapshot>(bytes)),
         _ => throw new MalformedMessageException($"unknown manifest '{manifest}' of a log event"),
     };
 
-    private static void Write(ref ProtoWriter writer, CheckpointManifest manifest)
+    private static IMessage ToProto(object value) => value switch
     {
-        writer.MessageHeader(1, CheckpointManifestCodec.Size(manifest));
-        CheckpointManifestCodec.Write(ref writer, manifest);
-    }
+        LogEvent.TermAndVoteChanged e => new Protos.TermAndVoteChanged { Term = e.Term, Vote = e.Vote.Value },
+        LogEvent.CommitAdvanced e => new Protos.CommitAdvanced { Index = e.Index },
+        LogEvent.LogReset e => new Protos.LogReset { Manifest = CheckpointManifestCodec.ToProto(e.Manifest) },
+        LogSnapshot s => new Protos.LogSnapshot
+        {
+            Manifest = CheckpointManifestCodec.ToProto(s.Manifest),
+            Term = s.Term,
+            Vote = s.Vote.Value,
+            CommitIndex = s.CommitIndex,
+        },
+        _ => throw new ArgumentException($"{value.GetType()} is not a log event", nameof(value)),
+    };
 
     private static LogEvent.EntriesAppended DecodeEntries(ReadOnlyMemory<byte> bytes)
     {
@@ -124,58 +106,11 @@ internal static class LogEventCodec
         return new LogEvent.EntriesAppended(prevIndex, entries.DrainToImmutable(), commitIndex);
     }
 
-    private static LogEvent.TermAndVoteChanged DecodeTermAndVote(ReadOnlyMemory<byte> bytes)
-    {
-        var numbers = DecodeNumbers(bytes);
-        return numbers[1] <= 0
-            ? throw new MalformedMessageException($"term {numbers[1]}")
-            : new LogEvent.TermAndVoteChanged(numbers[1], new MemberId((ulong)numbers[2]));
-    }
+    private static LogEvent.TermAndVoteChanged FromProto(Protos.TermAndVoteChanged e) => e.Term <= 0
+        ? throw new MalformedMessageException($"term {e.Term}")
+        : new LogEvent.TermAndVoteChanged(e.Term, new MemberId(e.Vote));
 
-    private static LogSnapshot DecodeSnapshot(ReadOnlyMemory<byte> bytes)
-    {
-        var numbers = DecodeNumbers(bytes);
-        return numbers[2] < 0 || numbers[4] < 0
-            ? throw new MalformedMessageException($"invalid snapshot event: term {numbers[2]}, commit index {numbers[4]}")
-            : new LogSnapshot(DecodeManifest(bytes), numbers[2], new MemberId((ulong)numbers[3]), numbers[4]);
-    }
-
-    private static long[] DecodeNumbers(ReadOnlyMemory<byte> bytes)
-    {
-        var numbers = new long[5];
-        var reader = new ProtoReader(bytes);
-        while (reader.Next())
-        {
-            if (reader.Field is >= 1 and <= 4 && reader.Type == WireType.Varint)
-            {
-                var field = reader.Field;
-                numbers[field] = reader.Int64();
-            }
-            else
-            {
-                reader.Skip();
-            }
-        }
-
-        return numbers;
-    }
-
-    private static CheckpointManifest DecodeManifest(ReadOnlyMemory<byte> bytes)
-    {
-        CheckpointManifest? manifest = null;
-        var reader = new ProtoReader(bytes);
-        while (reader.Next())
-        {
-            if (reader.Field == 1)
-            {
-                manifest = CheckpointManifestCodec.Decode(reader.Bytes());
-            }
-            else
-            {
-                reader.Skip();
-            }
-        }
-
-        return manifest ?? throw new MalformedMessageException("the checkpoint manifest is missing");
-    }
+    private static LogSnapshot FromProto(Protos.LogSnapshot s) => s.Term < 0 || s.CommitIndex < 0
+        ? throw new MalformedMessageException($"invalid snapshot event: term {s.Term}, commit index {s.CommitIndex}")
+        : new LogSnapshot(CheckpointManifestCodec.FromProto(s.Manifest), s.Term, new MemberId(s.Vote), s.CommitIndex);
 }

@@ -7,14 +7,8 @@ using ActorEtcd.Wire;
 namespace ActorEtcd.Persistence.Serialization;
 
 /// <summary>
-/// The wire form of <see cref="PeerMessage"/>. Every message: 1 from, 2 to, 3 term, then its own numbers in the
-/// order of the record from field 4 on; 9 is reserved; 10 has the details of a recovery status;
-/// 11 and 12 are the incarnations of sender and receiver; 14 is the cluster; 15 is the bulk: entries, proposals, a manifest or a report.
-/// The sender's incarnation is followed by its lineage, which earlier releases ignore.
-/// 16 and 17 are the terms and the commit index of the sender's log; 18 and 19 are the matched term and its nonce.
-/// The last field, 13, is a checksum over all earlier fields and the manifest's name, so that corruption which passes the network's
-/// own checksums never reaches the log.
-/// Invariant: a manifest's fields never change their meaning; a new field gets a new number.
+/// The wire form of <see cref="PeerMessage"/>. It ends in a checksum, so that corruption which passes the network's own
+/// checksums never reaches the log. Schema: <c>Specs/Schema/Protos/raft.proto</c>.
 /// </summary>
 internal static class RaftMessageCodec
 {
@@ -96,7 +90,7 @@ internal static class RaftMessageCodec
 
         if (message is PeerMessage.RecoveryStatusReply { Details: { } details })
         {
-            size += ProtoSize.Message(DetailsField, RecoveryDetailsCodec.Size(details));
+            size += ProtoSize.Message(DetailsField, RecoveryDetailsCodec.Encode(details).Length);
         }
 
         return size + ChecksumSize + message switch
@@ -105,7 +99,8 @@ internal static class RaftMessageCodec
             PeerMessage.ForwardProposals m => Size(m.Payloads),
             PeerMessage.ForwardConfigurationChange m => ProtoSize.Message(BulkField, m.Change.Length),
             PeerMessage.ForwardedProposalsRefused m => Size(m.Payloads),
-            PeerMessage.InstallSnapshot m => ProtoSize.Message(BulkField, CheckpointManifestCodec.Size(m.Manifest)),
+            PeerMessage.InstallSnapshot m =>
+                ProtoSize.Message(BulkField, CheckpointManifestCodec.ToProto(m.Manifest).CalculateSize()),
             PeerMessage.HeartbeatReply { Report: { } report } => ProtoSize.Message(BulkField, FollowerReportCodec.Size(report)),
             PeerMessage.RecoveryStatusReply { Configuration: { } group } => Size(Encode(group)),
             _ => 0,
@@ -129,8 +124,7 @@ internal static class RaftMessageCodec
 
         if (message is PeerMessage.RecoveryStatusReply { Details: { } details })
         {
-            writer.MessageHeader(DetailsField, RecoveryDetailsCodec.Size(details));
-            RecoveryDetailsCodec.Write(ref writer, details);
+            writer.Message(DetailsField, RecoveryDetailsCodec.Encode(details));
         }
 
         Write(ref writer, SenderField, message.Stamp?.Sender, message.Stamp?.Lineage);
@@ -155,8 +149,7 @@ internal static class RaftMessageCodec
                 Write(ref writer, m.Payloads);
                 break;
             case PeerMessage.InstallSnapshot m:
-                writer.MessageHeader(BulkField, CheckpointManifestCodec.Size(m.Manifest));
-                CheckpointManifestCodec.Write(ref writer, m.Manifest);
+                writer.Message(BulkField, CheckpointManifestCodec.Encode(m.Manifest));
                 break;
             case PeerMessage.HeartbeatReply { Report: { } report }:
                 writer.MessageHeader(BulkField, FollowerReportCodec.Size(report));

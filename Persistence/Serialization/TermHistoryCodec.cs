@@ -15,11 +15,14 @@ internal static class TermHistoryCodec
 
     public static void Write(ref ProtoWriter writer, int field, TermHistory? terms)
     {
-        if (terms is null)
+        if (terms is not null)
         {
-            return;
+            writer.Message(field, Encode(terms));
         }
+    }
 
+    public static byte[] Encode(TermHistory terms)
+    {
         var bytes = new byte[terms.Starts.Length * StartSize];
         var rest = bytes.AsSpan();
         foreach (var start in terms.Starts)
@@ -30,7 +33,7 @@ internal static class TermHistoryCodec
             rest = rest[StartSize..];
         }
 
-        writer.Message(field, bytes);
+        return bytes;
     }
 
     /// <summary>Of a longer history, which a later release may write, only the latest terms are read.</summary>

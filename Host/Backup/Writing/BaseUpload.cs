@@ -6,7 +6,6 @@ using ActorEtcd.Host.Backup.Targets;
 using ActorEtcd.Log;
 using ActorEtcd.Persistence.Serialization;
 using ActorEtcd.Store;
-using ActorEtcd.Wire;
 using Akka.Event;
 
 namespace ActorEtcd.Host.Backup.Writing;
@@ -54,7 +53,8 @@ internal sealed class BaseUpload(BackupContext context, string directory, Captur
             }
 
             var state = await StoreAsync(run.Run, ReplicatedStateCodec.Encode(_state), cancellation).ConfigureAwait(false);
-            var checkpoint = Encode(_checkpoint with { Store = _checkpoint.Store with { Segments = [.. infos] } });
+            var store = _checkpoint.Store with { Segments = [.. infos] };
+            var checkpoint = CheckpointManifestCodec.Encode(_checkpoint with { Store = store });
             var manifest = new BaseManifest(run.Start, context.Source.FeatureLevel, checkpoint, [.. pieces], NamesOf(state));
             var name = ObjectNames.OfRun(directory, run.Run, ObjectNames.BaseSuffix);
             await context.Archive.WriteAsync(name, manifest, ArchiveJson.Default.BaseManifest, cancellation).ConfigureAwait(false);
@@ -69,14 +69,6 @@ internal sealed class BaseUpload(BackupContext context, string directory, Captur
             Array.Clear(_segments);
             _buffer = [];
         }
-    }
-
-    private static byte[] Encode(CheckpointManifest checkpoint)
-    {
-        var encoded = new byte[CheckpointManifestCodec.Size(checkpoint)];
-        var writer = new ProtoWriter(encoded);
-        CheckpointManifestCodec.Write(ref writer, checkpoint);
-        return encoded;
     }
 
     private static bool IsIntact(ReadOnlySpan<byte> content, int records)

@@ -4,7 +4,6 @@ using ActorEtcd.Lease;
 using ActorEtcd.Messages;
 using ActorEtcd.Persistence.Serialization;
 using ActorEtcd.Store;
-using ActorEtcd.Wire;
 using Xunit;
 
 namespace ActorEtcd.Specs.Actors.Apply;
@@ -326,9 +325,7 @@ public sealed class StandbySpec
     private AppliedStore Restarted()
     {
         var manifest = _store.Checkpoint();
-        var bytes = new byte[CheckpointManifestCodec.Size(manifest)];
-        var writer = new ProtoWriter(bytes);
-        CheckpointManifestCodec.Write(ref writer, manifest);
+        var bytes = CheckpointManifestCodec.Encode(manifest);
         return new AppliedStore(_store.Storage, CheckpointManifestCodec.Decode(bytes));
     }
 }
