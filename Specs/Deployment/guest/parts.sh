@@ -65,6 +65,14 @@ part_deb() {
   systemctl enable --now etcd
   etcdctl put from etcd
   page migration 'Replace a packaged etcd' 1 2
+
+  # A purge script that deletes the data in an unknown way stops the installation.
+  local postrm=/var/lib/dpkg/info/etcd-server.postrm
+  echo '[ "$1" != purge ] || rm -fr "/var/lib/etcd"' >> $postrm
+  fails apt install --purge ./actor-etcd_*.deb
+  test -d /var/lib/etcd/default/member
+  sed -i '$d' $postrm
+
   apt install --purge ./actor-etcd_*.deb
   dpkg --purge etcd-server
   fails systemctl is-active actor-etcd
