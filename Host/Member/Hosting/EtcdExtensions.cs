@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
-using System.Text.Json.Serialization;
+using ActorEtcd.Host.Member.Hosting;
 using Akka;
 using Akka.Actor;
 using Akka.Streams.Dsl;
@@ -12,20 +12,6 @@ namespace ActorEtcd.Client;
 public static class EtcdExtensions
 {
     private const string UsesReflection = "JSON serialization uses reflection.";
-
-    // With its own defaults, the serializer writes a tuple as {} and reads names in camel case as missing.
-    private static readonly JsonSerializerOptions Lenient = new()
-    {
-        IncludeFields = true,
-        PropertyNameCaseInsensitive = true,
-    };
-
-    // An update writes the whole value, so it would delete or rename what its type does not have.
-    private static readonly JsonSerializerOptions Lossless = new()
-    {
-        IncludeFields = true,
-        UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
-    };
 
     /// <summary>Starts building a transaction, which is sent through <see cref="IEtcd.CommitAsync"/>.</summary>
     public static EtcdTransaction Transaction(this IEtcd etcd) => new(etcd, [], [], []);
@@ -49,7 +35,7 @@ public static class EtcdExtensions
         Bytes key,
         JsonSerializerOptions? options = null,
         CancellationToken cancellationToken = default)
-        => Parse<T>(await etcd.GetAsync(key, cancellationToken).ConfigureAwait(false), options ?? Lenient);
+        => Parse<T>(await etcd.GetAsync(key, cancellationToken).ConfigureAwait(false), options);
 
     /// <summary>Writes a value as JSON, like <see cref="Etcd.PutAsync"/>.</summary>
     /// <returns>The revision of the write.</returns>
@@ -62,7 +48,8 @@ public static class EtcdExtensions
         LeaseId lease = default,
         JsonSerializerOptions? options = null,
         CancellationToken cancellationToken = default)
-        => etcd.PutAsync(key, JsonSerializer.SerializeToUtf8Bytes(value, options ?? Lossless), lease, cancellationToken);
+        => etcd.PutAsync(
+            key, JsonSerializer.SerializeToUtf8Bytes(value, options ?? JsonDefaults.Lossless), lease, cancellationToken);
 
     /// <summary>Changes a JSON value atomically. The key keeps its lease.</summary>
     /// <param name="update">
@@ -81,7 +68,7 @@ public static class EtcdExtensions
         JsonSerializerOptions? options = null,
         CancellationToken cancellationToken = default)
     {
-        options ??= Lossless;
+        options ??= JsonDefaults.Lossless;
         var entry = await etcd.GetAsync(key, cancellationToken).ConfigureAwait(false);
         while (true)
         {
@@ -106,5 +93,6 @@ public static class EtcdExtensions
     private static T? Parse<T>(EtcdEntry? entry, JsonSerializerOptions? options) => entry is null
         ? default
         : JsonSerializer.Deserialize<T>(
-            entry.Value.Span is [0xEF, 0xBB, 0xBF, .. var rest] ? rest : entry.Value.Span, options);
+            entry.Value.Span is [0xEF, 0xBB, 0xBF, .. var rest] ? rest : entry.Value.Span,
+            options ?? JsonDefaults.Lenient);
 }

@@ -79,6 +79,16 @@ public abstract partial class EtcdContract
     }
 
     [Fact]
+    public async Task Json_value_keeps_the_properties_that_have_no_public_setter()
+    {
+        await Etcd.PutJsonAsync("cart", new Cart().Add("a", 2));
+        await Etcd.UpdateAsync<Cart>("cart", static cart => cart!.Add("b", 3));
+
+        Assert.Equal("""{"Items":["a","b"],"Total":5,"Count":2}""", await Etcd.GetAsync("cart"));
+        Assert.Equal(5, (await Etcd.GetJsonAsync<Cart>("cart"))!.Total);
+    }
+
+    [Fact]
     public async Task Keys_leases_locks_and_observers_outlast_a_compaction_and_a_restart()
     {
         var lease = await Etcd.PutExpiringAsync("a", "1", Hour);
@@ -106,5 +116,21 @@ public abstract partial class EtcdContract
         await store.CompactAsync(await Etcd.PutAsync("compacted", "1"));
         await Etcd.DeleteAsync("compacted");
         await store.RestartAsync();
+    }
+
+    private sealed class Cart
+    {
+        public List<string> Items { get; } = [];
+
+        public int Total { get; private set; }
+
+        public int Count => Items.Count;
+
+        public Cart Add(string item, int price)
+        {
+            Items.Add(item);
+            Total += price;
+            return this;
+        }
     }
 }
