@@ -49,10 +49,18 @@ public sealed partial class Etcd
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(timeToLive, TimeSpan.Zero);
         var seconds = (long)Math.Ceiling(timeToLive.TotalSeconds);
         var lease = (await DirectStore.GrantAsync(seconds, cancellationToken).ConfigureAwait(false)).Id;
-
-        // A failure leaves the lease to expire: if the put was applied after all, revoking would delete the key.
-        await PutAsync(key, value, lease, cancellationToken).ConfigureAwait(false);
-        return lease;
+        try
+        {
+            await PutAsync(key, value, lease, cancellationToken).ConfigureAwait(false);
+            return lease;
+        }
+        catch (EtcdException refusal) when (refusal.Error
+            is EtcdError.PermissionDenied or EtcdError.PrefixQuotaExceeded or EtcdError.RequestTooLarge)
+        {
+            // Other failures leave the lease to expire: if the put was applied, revoking would delete the key.
+            await RevokeLeaseAsync(lease, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw;
+        }
     }
 
     /// <summary>Asks how long a lease lasts unless it is renewed.</summary>

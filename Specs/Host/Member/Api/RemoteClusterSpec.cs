@@ -124,6 +124,22 @@ public sealed class RemoteClusterSpec
         });
     }
 
+    [Fact]
+    public async Task Expiring_put_that_is_denied_leaves_no_lease()
+    {
+        await using var server = await SingleServer.StartAsync(ServerKind.ActorEtcd, GuardedServer.CheapHashes);
+        await GuardedServer.EnableWithUserAsync(server.Channel);
+        await using var client = await Instance.StartAsync(options =>
+            (options.Endpoints, options.Remote.User, options.Remote.Password) = (server.Process.Endpoint, "u", "pw"));
+
+        await EtcdContract.RefusedAsync(
+            EtcdError.PermissionDenied, () => client.Etcd.PutExpiringAsync("foreign", "1", TimeSpan.FromDays(1)));
+
+        var root = await GuardedServer.LoginAsync(server.Channel, "root", "root");
+        var list = await server.Channel.UnaryAsync(EtcdMethods.LeaseLeases, new(), metadata: root);
+        Assert.Empty(list.Leases);
+    }
+
     /// <summary>Writes two keys in one revision, once, however many attempts have an unknown outcome.</summary>
     private static Task AppendAsync(Etcd etcd, int number) => Poll.UntilAsync("a write", Timeout, async () =>
         await etcd.Transaction().IfMissing($"pair/{number}/a").ThenPut($"pair/{number}/a", $"{number}").ThenPut($"pair/{number}/b", $"{number}").CommitAsync() is not null);
