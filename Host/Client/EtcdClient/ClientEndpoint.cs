@@ -9,6 +9,9 @@ internal sealed record ClientEndpoint(string Text, EndPoint Address, string Auth
 {
     private const int DefaultPort = 2379;
 
+    /// <summary>The cluster that must respond here before a client that does not block uses it; null for any.</summary>
+    public ulong? ClusterId { get; init; }
+
     /// <summary>Reads host:port, http(s)://host:port and unix(s)://path.</summary>
     public static ClientEndpoint Parse(string text)
     {

@@ -59,6 +59,9 @@ internal sealed partial class ClusterClient : IAsyncDisposable
 
     private TimeSpan? DialTimeout => _options.DialTimeout > TimeSpan.Zero ? _options.DialTimeout : null;
 
+    // Hashing a password may take a server longer than reaching it.
+    private TimeSpan? LoginTimeout => DialTimeout + DialTimeout;
+
     /// <summary>Authenticates when there is a user; connects at the first call otherwise.</summary>
     /// <exception cref="CtlException">The user is refused or no endpoint can be reached.</exception>
     public static Task<ClusterClient> OpenAsync(ClusterClientOptions options)
@@ -213,6 +216,9 @@ internal sealed partial class ClusterClient : IAsyncDisposable
         return metadata;
     }
 
+    private AuthenticateRequest LoginRequest()
+        => new() { Name = _options.User, Password = _options.PasswordFile?.ReadText() ?? _options.Password };
+
     private async Task AuthenticateAsync()
     {
         if (_options.User == null)
@@ -221,19 +227,16 @@ internal sealed partial class ClusterClient : IAsyncDisposable
         }
 
         var deadline = Deadline.After(DialTimeout);
-        var password = _options.PasswordFile?.ReadText() ?? _options.Password;
-        var request = new AuthenticateRequest { Name = _options.User, Password = password };
+        var request = LoginRequest();
         for (int attempt = 1; ; attempt++)
         {
             var channel = await ChannelAsync(deadline).ConfigureAwait(false);
             try
             {
-                // Hashing a password may take a server longer than reaching it.
-                var timeout = DialTimeout + DialTimeout;
                 KeyValuePair<string, string>[]? metadata = attempt < Endpoints.Count ? [CallOutcomes.FailsOver] : null;
                 var response = channel.IsBlocking
-                    ? channel.Unary(AdminMethods.Authenticate, request, timeout, metadata)
-                    : await channel.UnaryAsync(AdminMethods.Authenticate, request, timeout, metadata: metadata)
+                    ? channel.Unary(AdminMethods.Authenticate, request, LoginTimeout, metadata)
+                    : await channel.UnaryAsync(AdminMethods.Authenticate, request, LoginTimeout, metadata: metadata)
                         .ConfigureAwait(false);
                 _token = response.Token;
                 return;
@@ -311,7 +314,13 @@ internal sealed partial class ClusterClient : IAsyncDisposable
             var timeout = (until.Left < limit ? until.Left : limit) ?? Timeout.InfiniteTimeSpan;
             try
             {
-                return await DialAsync(endpoint, timeout, cancellationToken).ConfigureAwait(false);
+                var channel = await DialAsync(endpoint, timeout, cancellationToken).ConfigureAwait(false);
+                if (endpoint.ClusterId != null)
+                {
+                    await CheckClusterAsync(channel, endpoint, cancellationToken).ConfigureAwait(false);
+                }
+
+                return channel;
             }
             catch (GrpcCallException failure)
             {

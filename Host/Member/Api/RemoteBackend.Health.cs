@@ -71,7 +71,7 @@ internal sealed partial class RemoteBackend
             .ConfigureAwait(false);
         var voters = list.Members.Where(static member => !member.IsLearner);
         var endpoints = _settings.EndpointsWith(
-            voters.SelectMany(static member => member.ClientURLs), _client.Endpoints);
+            voters.SelectMany(static member => member.ClientURLs), _client.Endpoints, list.Header?.ClusterId);
         if (!endpoints.SequenceEqual(_client.Endpoints))
         {
             _client.Endpoints = endpoints;

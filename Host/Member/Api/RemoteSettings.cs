@@ -61,7 +61,11 @@ internal sealed record RemoteSettings(ClusterClientOptions Client, TimeSpan Requ
 
     /// <summary>The configured endpoints, followed by those of the members' client URLs that are safe to use.</summary>
     /// <param name="known">The endpoints so far.</param>
-    public ClientEndpoint[] EndpointsWith(IEnumerable<string> advertised, IEnumerable<ClientEndpoint> known)
+    /// <param name="clusterId">
+    /// The members' cluster; a gRPC proxy names none. Configured endpoints may lead to another, as after a restore.
+    /// </param>
+    public ClientEndpoint[] EndpointsWith(
+        IEnumerable<string> advertised, IEnumerable<ClientEndpoint> known, ulong? clusterId = null)
     {
         var needsTls = Client.Tls is not null || Client.Endpoints.Any(static endpoint => endpoint.IsSecure == true);
         ClientEndpoint[] urls = [.. advertised.Order(StringComparer.Ordinal).Select(TryParse).OfType<ClientEndpoint>()];
@@ -70,7 +74,8 @@ internal sealed record RemoteSettings(ClusterClientOptions Client, TimeSpan Requ
         // another cluster.
         var isLocalCluster = Client.Endpoints.All(IsLocal) && LocalPorts(known).Intersect(LocalPorts(urls)).Any();
         var learned = urls
-            .Where(endpoint => (endpoint.IsSecure == true || !needsTls) && (isLocalCluster || !IsLocal(endpoint)));
+            .Where(endpoint => (endpoint.IsSecure == true || !needsTls) && (isLocalCluster || !IsLocal(endpoint)))
+            .Select(endpoint => endpoint with { ClusterId = clusterId is 0 ? null : clusterId });
         return [.. Client.Endpoints.UnionBy(learned, static endpoint => endpoint.Address)];
     }
 

@@ -25,23 +25,39 @@ public sealed class EndpointSyncSpec
         Assert.Equal(expected, string.Join(',', endpoints.Select(static endpoint => endpoint.Text)));
     }
 
-    [Fact]
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
     [Trait("Category", "Processes")]
-    public async Task Client_whose_configured_endpoint_is_gone_uses_an_advertised_one()
+    public async Task Client_whose_configured_endpoint_is_gone_uses_an_advertised_one_only_in_its_cluster(bool hasAuth)
     {
         using var proxy = new TcpProxy(target: 0);
         using var other = new TcpProxy(target: 0);
         await using var server = await SingleServer.StartAsync(
-            ServerKind.ActorEtcd, "--advertise-client-urls", $"{proxy.Url},{other.Url}");
+            ServerKind.ActorEtcd, GuardedServer.CheapHashes, "--advertise-client-urls", $"{proxy.Url},{other.Url}");
+        await using var foreign = await SingleServer.StartAsync(ServerKind.ActorEtcd, GuardedServer.CheapHashes);
+        if (hasAuth)
+        {
+            await GuardedServer.EnableWithUserAsync(server.Channel);
+            await GuardedServer.EnableWithUserAsync(foreign.Channel);
+        }
+
         proxy.SwitchTo(server.Process.Settings.ClientPort);
-        other.SwitchTo(server.Process.Settings.ClientPort);
-        await using var client = await Instance.StartAsync(
-            etcd => (etcd.Endpoints, etcd.Remote.SyncEndpoints) = (proxy.Url, true));
-        await client.Etcd.PutAsync("a", "1");
+        other.SwitchTo(foreign.Process.Settings.ClientPort);
+        await using var client = await Instance.StartAsync(etcd =>
+        {
+            (etcd.Endpoints, etcd.Remote.SyncEndpoints) = (proxy.Url, true);
+            (etcd.Remote.User, etcd.Remote.Password) = ("u", "pw");
+            etcd.Remote.RequestTimeout = TimeSpan.FromMinutes(1);
+        });
+        await client.Etcd.PutAsync("own/a", "1");
         await TestHosts.UntilAsync("the first probe", () => client.Etcd.Health.IsHealthy);
 
         proxy.Cut();
+        var read = client.Etcd.GetAsync("own/a");
+        await TestHosts.UntilAsync("a second attempt", () => read.IsCompleted || other.Accepted > 1);
+        other.SwitchTo(server.Process.Settings.ClientPort);
 
-        Assert.Equal("1", await client.Etcd.GetAsync("a"));
+        Assert.Equal("1", await read);
     }
 }
