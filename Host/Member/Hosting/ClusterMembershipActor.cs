@@ -1,4 +1,5 @@
 using ActorEtcd.Client;
+using ActorEtcd.Host.Member.Api;
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Event;
@@ -8,7 +9,8 @@ namespace ActorEtcd.Host.Member.Hosting;
 /// <summary>
 /// Makes an instance's membership in the Akka cluster follow its store.
 /// <code>
-/// Serving          the store has responded to a linearizable read: join the seed nodes
+/// Serving          the store has responded to a linearizable read: join the seed nodes, and register
+/// Register         tell the others, through the store, that this instance reads their records
 /// Downed           the resolver of another instance has downed this one
 /// MemberDowned     record it
 /// EtcdNodeFailed   hand over shards and singletons, and shut down
@@ -18,11 +20,12 @@ internal sealed class ClusterMembershipActor(DownedInstances downed, Address[] s
     : UntypedActor, IWithTimers
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RegisterInterval = TimeSpan.FromHours(6);
 
     private readonly ILoggingAdapter _log = Logging.GetLogger(Context.System, "etcd");
     private readonly Cluster _cluster = Cluster.Get(Context.System);
     private readonly Etcd _etcd = Etcd.Get(Context.System);
-    private bool _hasJoined;
+    private bool _hasServed;
 
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -45,9 +48,20 @@ internal sealed class ClusterMembershipActor(DownedInstances downed, Address[] s
             case Follow:
                 _ = FollowAsync(Self);
                 break;
-            case Serving when !_hasJoined && seeds.Length > 0:
-                _hasJoined = true;
-                _cluster.JoinSeedNodes(seeds);
+            case Serving when !_hasServed:
+                _hasServed = true;
+                Self.Tell(new Register());
+                if (seeds.Length > 0)
+                {
+                    _cluster.JoinSeedNodes(seeds);
+                }
+
+                break;
+            case Register:
+                _ = RegisterAsync(Self);
+                break;
+            case RegisterLater later:
+                Timers.StartSingleTimer(nameof(Register), new Register(), later.Pause);
                 break;
             case Downed:
                 _log.Warning("the split brain resolver of another instance has downed this one");
@@ -83,9 +97,31 @@ internal sealed class ClusterMembershipActor(DownedInstances downed, Address[] s
         }
     }
 
+    private async Task RegisterAsync(IActorRef self)
+    {
+        try
+        {
+            await downed.RegisterAsReaderAsync().ConfigureAwait(false);
+            self.Tell(new RegisterLater(RegisterInterval));
+        }
+        catch (Exception failure) when (BackendStore.IsTransient(failure) || DownedInstances.IsLackOfSpace(failure))
+        {
+            self.Tell(new RegisterLater(RetryPause));
+        }
+        catch (Exception refusal)
+        {
+            _log.Warning("WithEtcdClustering needs to write {0}: {1}", downed.OwnReaderKey, refusal.Message);
+            self.Tell(new RegisterLater(RegisterInterval));
+        }
+    }
+
     private abstract record Signal : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private sealed record Follow : Signal;
+
+    private sealed record Register : Signal;
+
+    private sealed record RegisterLater(TimeSpan Pause) : Signal;
 
     private sealed record Serving : Signal;
 

@@ -17,12 +17,17 @@ namespace ActorEtcd.Host.Member.Hosting;
 /// No time for releasing the resolver's lease is right by itself. While it is held, a new Akka leader loses its next
 /// decision and downs the healthy side. Once it is free, a side that has lost but decides late, as after a pause, wins
 /// too. So the lease is released before the next decision can be due, and a recorded instance can acquire no lease.
+/// Instances of release 0.3.0 ignore the records. So the others register as readers, and after the downing of one that
+/// has not, the lease is kept for as long as that release kept it.
 /// </remarks>
 internal sealed class DownedInstances : IExtension, INoSerializationVerificationNeeded
 {
     private const string LeaseName = $"{DowningReport.Resolver}.lease-majority.lease-name";
+    private const string Downed = "downed";
+    private const string Readers = "readers";
 
     private static readonly TimeSpan Retention = TimeSpan.FromDays(1);
+    private static readonly TimeSpan AkkaReleaseAfter = TimeSpan.FromSeconds(40);
     private static readonly TimeSpan SpacePause = TimeSpan.FromSeconds(1);
 
     private readonly Etcd _etcd;
@@ -33,6 +38,7 @@ internal sealed class DownedInstances : IExtension, INoSerializationVerification
     private readonly TimeSpan _holdFor;
     private readonly Akka.Coordination.Lease _resolverLease;
     private long _downedAt;
+    private long _nonReaderDownedAt;
     private int _unrecorded;
 
     public DownedInstances(ActorSystem system, TimeProvider time)
@@ -44,16 +50,19 @@ internal sealed class DownedInstances : IExtension, INoSerializationVerification
         var path = config.GetString(DowningReport.Lease);
         (_etcd, _time) = (Etcd.Get(system), time);
         (_log, _warnings) = (Logging.GetLogger(system, "etcd"), new LogBackoff(time));
-        _prefix = $"{config.GetString($"{EtcdLeaseOptions.Path}.prefix")}{name}/downed/";
+        _prefix = $"{config.GetString($"{EtcdLeaseOptions.Path}.prefix")}{name}/";
         _resolverLease = LeaseProvider.Get(system).GetLease(name, path, self.Address.HostPort());
 
-        // Instances of release 0.3.0 ignore the records, so the lease stays as long as it can do no harm.
+        // The resolver asks for the release without waiting until this instance has heard of every downing.
         _holdFor = config.GetTimeSpan(DowningReport.StableAfter) / 2;
-        OwnKey = KeyOf(self);
+        (OwnKey, OwnReaderKey) = (KeyOf(Downed, self), KeyOf(Readers, self));
     }
 
     /// <summary>The key that exists once this instance is downed.</summary>
     public string OwnKey { get; }
+
+    /// <summary>The key that says that this instance reads the records.</summary>
+    public string OwnReaderKey { get; }
 
     public static bool IsLackOfSpace(Exception? failure)
         => failure is EtcdException { Error: EtcdError.NoSpace or EtcdError.PrefixQuotaExceeded };
@@ -64,6 +73,9 @@ internal sealed class DownedInstances : IExtension, INoSerializationVerification
     public async Task<bool> ContainsSelfAsync(CancellationToken cancellationToken)
         => (await _etcd.RetryingStore.RangeAsync(new RangeRequest { Key = OwnKey }, cancellationToken)
             .ConfigureAwait(false)).Count > 0;
+
+    /// <summary>The registration lasts a day, so it outlives a pause.</summary>
+    public Task RegisterAsReaderAsync() => _etcd.PutExpiringAsync(OwnReaderKey, Bytes.Empty, Retention);
 
     public Task PauseForSpaceAsync(Exception refusal)
     {
@@ -77,7 +89,9 @@ internal sealed class DownedInstances : IExtension, INoSerializationVerification
 
     /// <summary>Whether this is the resolver's lease, and it is too early to release it.</summary>
     public bool StillNeeds(EtcdLease lease) => IsOfResolver(lease)
-        && (Volatile.Read(ref _unrecorded) > 0 || _time.GetElapsedTime(Volatile.Read(ref _downedAt)) < _holdFor);
+        && (Volatile.Read(ref _unrecorded) > 0
+            || IsWithin(_holdFor, Volatile.Read(ref _downedAt))
+            || IsWithin(AkkaReleaseAfter, Volatile.Read(ref _nonReaderDownedAt)));
 
     /// <summary>Does nothing without the resolver's lease: a side that has lost may be wrong about the others.</summary>
     public async Task RecordAsync(UniqueAddress instance)
@@ -88,7 +102,12 @@ internal sealed class DownedInstances : IExtension, INoSerializationVerification
         {
             try
             {
-                await _etcd.PutExpiringAsync(KeyOf(instance), Bytes.Empty, Retention).ConfigureAwait(false);
+                if (await _etcd.GetAsync(KeyOf(Readers, instance)).ConfigureAwait(false) is null)
+                {
+                    Volatile.Write(ref _nonReaderDownedAt, _time.GetTimestamp());
+                }
+
+                await _etcd.PutExpiringAsync(KeyOf(Downed, instance), Bytes.Empty, Retention).ConfigureAwait(false);
                 break;
             }
             catch (Exception failure) when (BackendStore.IsTransient(failure))
@@ -110,6 +129,8 @@ internal sealed class DownedInstances : IExtension, INoSerializationVerification
         Interlocked.Decrement(ref _unrecorded);
     }
 
-    private string KeyOf(UniqueAddress instance)
-        => string.Create(CultureInfo.InvariantCulture, $"{_prefix}{instance.Address.HostPort()}#{instance.Uid}");
+    private bool IsWithin(TimeSpan span, long since) => since != 0 && _time.GetElapsedTime(since) < span;
+
+    private string KeyOf(string list, UniqueAddress instance)
+        => string.Create(CultureInfo.InvariantCulture, $"{_prefix}{list}/{instance.Address.HostPort()}#{instance.Uid}");
 }

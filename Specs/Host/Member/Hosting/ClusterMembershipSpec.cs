@@ -1,4 +1,5 @@
 using ActorEtcd.Client;
+using ActorEtcd.Host.Member.Hosting;
 using ActorEtcd.Specs.Support;
 using ActorEtcd.TestKit;
 using Akka.Actor;
@@ -7,6 +8,7 @@ using Akka.Cluster.Hosting;
 using Akka.Coordination;
 using Akka.Hosting;
 using Akka.Remote.Hosting;
+using Microsoft.Extensions.Time.Testing;
 using Xunit;
 using AkkaCluster = Akka.Cluster.Cluster;
 
@@ -57,6 +59,31 @@ public sealed class ClusterMembershipSpec
         var outcome = await Poll.UntilAsync<object>(
             "a decision", EtcdCluster.OperationTimeout, async () => await LeaseOf(loser, "free").Acquire());
         Assert.False((bool)outcome);
+    }
+
+    [Fact]
+    public async Task Resolver_keeps_its_lease_longer_after_downing_an_instance_that_ignores_the_records()
+    {
+        await using var cluster = await EtcdCluster.StartAsync(members: 1, configure: akka => akka
+            .WithRemoting("127.0.0.1", _ports[0])
+            .WithClustering()
+            .WithEtcdClustering(static options =>
+                (options.Lease.HeartbeatTimeout, options.Discovery.RegisterSelf) = (TimeSpan.FromHours(1), false)));
+        var (instance, time) = (cluster.Members[0], new FakeTimeProvider());
+        var downed = new DownedInstances(instance.System, time);
+        var lease = (EtcdLease)LeaseOf(instance, ResolverLease);
+        var reader = AkkaCluster.Get(instance.System).SelfUniqueAddress;
+        await Poll.UntilAsync("the lease", EtcdCluster.OperationTimeout, () => lease.Acquire());
+        await Poll.UntilAsync(
+            "the registration", EtcdCluster.OperationTimeout, () => instance.Etcd.GetAsync(downed.OwnReaderKey));
+
+        await downed.RecordAsync(new UniqueAddress(reader.Address, reader.Uid ^ 1));
+        time.Advance(TimeSpan.FromSeconds(39));
+        Assert.True(downed.StillNeeds(lease));
+
+        await downed.RecordAsync(reader);
+        time.Advance(TimeSpan.FromSeconds(10));
+        Assert.False(downed.StillNeeds(lease));
     }
 
     [Fact]
