@@ -47,6 +47,12 @@ public sealed class RangePermissionsSpec
         Assert.False(permissions.CanWrite(Bytes.FromUtf8("a"), new byte[1]));
     }
 
+    [Theory]
+    [InlineData("b", "b")]
+    [InlineData("c", "a")]
+    public void Empty_range_that_ends_before_the_permission_is_refused(string key, string end)
+        => Assert.False(RangePermissions.Of([new Permission(PermissionType.Read, "b", "d")]).CanRead(key, end));
+
     [Fact]
     public void Permissions_that_touch_cover_a_range_together()
     {

@@ -68,6 +68,16 @@ public sealed class CommitNoticesSpec
     }
 
     [Fact]
+    public void Follower_that_knows_the_awaited_commit_is_not_notified_early()
+    {
+        Stream();
+
+        _leader.Do(static (s, fx) => CommitNotices.Await(s, Third, s.Log.CommitIndex - 1, fx));
+
+        Assert.Empty(Notified);
+    }
+
+    [Fact]
     public void Client_that_awaits_each_event_at_a_follower_is_held_up_once_in_a_hundred_writes()
     {
         var late = 0;

@@ -79,6 +79,15 @@ public sealed class FailoverSpec
     }
 
     [Fact]
+    public void Second_follower_when_the_leader_is_down_lets_the_first_go_ahead()
+    {
+        var member = new CoreMember(adjust: static settings => settings with { Id = Third });
+        member.Receive(new PeerMessage.Heartbeat(Second, Third, 1, 0, 0, 0)).Flush();
+        Assert.Empty(Down(member).Sent<PeerMessage.RequestPreVote>());
+        Assert.NotEmpty(member.After(10).Do(RaftCore.ElectionTimeout).Sent<PeerMessage.RequestPreVote>());
+    }
+
+    [Fact]
     public void Overloaded_leader_appends_reserved_proposals_up_to_twice_its_limit()
     {
         var leader = new CoreMember(adjust: static settings => settings with { UncommittedBytesMax = 1000 }).LeadOpenly().Propose(new string('x', 1100));

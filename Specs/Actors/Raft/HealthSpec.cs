@@ -94,6 +94,59 @@ public sealed class HealthSpec
         Assert.NotEmpty(member.Flush().TimeOut().Sent<PeerMessage.RequestPreVote>());
     }
 
+    [Theory]
+    [InlineData(1, 3UL)]
+    [InlineData(3, 2UL)]
+    public void Leader_with_two_better_followers_moves_to_the_best(int priorityOfSecond, ulong successor)
+    {
+        var member = new CoreMember().LeadOpenly().Accept(Third, 1);
+        void Report(MemberId from, int priority) => member.Receive(new PeerMessage.HeartbeatReply(
+            from, Me, member.State.Term, 0, 0, member.State.Now.Ticks, Preferred with { Priority = priority }));
+        for (var beat = 0; beat < 100 && member.State.Transfer is null; beat++)
+        {
+            Report(Second, priorityOfSecond);
+            Report(Third, 2);
+            member.After(100).Do(RaftCore.HeartbeatTimeout);
+        }
+
+        Assert.Equal(new MemberId(successor), member.SentOne<PeerMessage.TimeoutNow>().To);
+    }
+
+    [Fact]
+    public void Leader_whose_disk_is_behind_but_completes_writes_refuses_no_proposal()
+    {
+        var member = new CoreMember(adjust: static s => s with { UncommittedBytesMax = 1000 }).LeadOpenly();
+        for (var round = 0; round < 20; round++)
+        {
+            member.After(500).Propose("a").Propose("b");
+            Assert.Empty(member.Effects.OfType<RaftEffect.RefuseProposals>());
+            member.Accept(Second, member.State.Log.LastIndex).Accept(Third, member.State.Log.LastIndex);
+            member.Do(static (s, fx) => RaftCore.Persisted(s, s.Persist.Acknowledged + 1, fx));
+        }
+    }
+
+    [Fact]
+    public void Follower_whose_disk_is_busy_postpones_the_write_of_its_commit_index()
+    {
+        var member = new CoreMember().Receive(CoreMember.Append(1, 0, 0, 0, CoreMember.Entry(1, 1))).Flush();
+        member.Receive(CoreMember.Append(1, 1, 1, 0, CoreMember.Entry(2, 1)));
+        var heartbeat = new PeerMessage.Heartbeat(Second, Me, 1, CommitIndex: 1, 0, 0);
+        Assert.Empty(member.Receive(heartbeat).Receive(heartbeat).Effects.OfType<RaftEffect.WriteCommit>());
+        Assert.Single(member.Flush().Receive(heartbeat).Effects.OfType<RaftEffect.WriteCommit>());
+    }
+
+    [Fact]
+    public void Follower_that_a_new_leader_does_not_hear_counts_the_silence_from_the_change()
+    {
+        var member = new CoreMember().Receive(new PeerMessage.Heartbeat(Second, Me, 1, 0, 0, 0)).Flush().After(1000);
+        var unheard = new PeerMessage.Heartbeat(Third, Me, 2, 0, 0, 0, IsUnheard: true);
+        for (var beat = 0; beat <= 5; beat++)
+        {
+            RaftCore.CheckHealth(member.After(500).Receive(unheard).Flush().State);
+            Assert.Equal(beat == 5 ? Outage.Isolated : Outage.None, member.State.Health.Outage.Current);
+        }
+    }
+
     [Fact]
     public void Follower_after_a_pause_has_an_outage_only_if_the_silence_goes_on()
     {

@@ -191,6 +191,18 @@ public sealed class IncarnationSpec
     }
 
     [Fact]
+    public void Started_member_waits_only_ten_election_timeouts_for_a_voter_with_a_longer_log()
+    {
+        var member = Start(WithData).Receive(Probe(Second, Peer, Own));
+        bool GrantsAfter(int milliseconds) => member.After(milliseconds)
+            .Receive(Probe(Third, Peer, Own) with { LastIndex = 3 })
+            .Receive(new PeerMessage.RequestPreVote(Second, Me, 3, 2, 2))
+            .SentOne<PeerMessage.PreVoteReply>().Granted;
+        Assert.False(GrantsAfter(9999));
+        Assert.True(GrantsAfter(1));
+    }
+
+    [Fact]
     public void Started_member_refuses_a_candidate_behind_a_reachable_voter_until_that_voter_is_silent()
     {
         var member = Start(WithData).Receive(Probe(Second, Peer, Own));

@@ -169,6 +169,22 @@ public sealed class MembershipSpec
     }
 
     [Fact]
+    public void Promotion_of_a_lagging_voter_is_not_refused_as_that_of_a_learner()
+    {
+        var member = new CoreMember().LeadOpenly();
+        Applied(member);
+        Change(member, ConfigurationChangeKind.AddVoter, Third);
+        Assert.Empty(member.Effects.OfType<RaftEffect.RefuseProposals>());
+    }
+
+    [Fact]
+    public void Follower_with_an_unapplied_change_reports_no_recovery_status()
+    {
+        var member = WithCommittedChange().Receive(new PeerMessage.RequestRecoveryStatus(Third, Me, 9));
+        Assert.IsType<RaftEffect.Ignore>(Assert.Single(member.Effects));
+    }
+
+    [Fact]
     public void Sole_member_leads_as_soon_as_the_entries_of_its_bootstrap_are_applied()
     {
         var entries = InitialLog.EntriesOf([new Member(Me, string.Empty, ["http://127.0.0.1:1"], [])]);

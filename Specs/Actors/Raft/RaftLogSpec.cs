@@ -70,6 +70,15 @@ public sealed class RaftLogSpec
     }
 
     [Fact]
+    public void Truncation_releases_the_bytes_of_its_entries()
+    {
+        var log = Filled(5);
+        log.CommitTo(2);
+        log.TruncateFrom(4);
+        Assert.Equal((3 * log[1].SizeBytes, log[3].SizeBytes), (log.SizeBytes, log.UncommittedBytes));
+    }
+
+    [Fact]
     public void Entries_survive_growth_after_compaction()
     {
         var log = new RaftLog(0, 0);

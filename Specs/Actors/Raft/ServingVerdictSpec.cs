@@ -84,6 +84,17 @@ public sealed class ServingVerdictSpec
         Assert.Equal(isSuspect, wasSuspect);
     }
 
+    [Fact]
+    public async Task Waiting_request_when_the_suspicion_ends_is_served_before_its_timeout()
+    {
+        var member = ServingTrackers.Serving();
+        member.SetOutage(Outage.None, suspected: Outage.NoLeader);
+        var verdict = member.SettleAsync(RequestClass.Write, Timeout.InfiniteTimeSpan, CancellationToken.None);
+        Assert.False(verdict.IsCompleted);
+        member.SetOutage(Outage.None);
+        Assert.True((await verdict.WaitAsync(TimeSpan.FromMinutes(1))).Serves);
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

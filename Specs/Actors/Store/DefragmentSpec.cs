@@ -66,6 +66,19 @@ public sealed class DefragmentSpec
     }
 
     [Fact]
+    public void Defragmentation_of_many_segments_makes_none_beyond_the_capacity()
+    {
+        for (var i = 0; i < 200; i++)
+        {
+            Put($"key/{i:d3}", "value");
+        }
+
+        Defragment();
+
+        Assert.All(_store.Capture().Segments, static segment => Assert.InRange(segment.Length, 1, 1000));
+    }
+
+    [Fact]
     public void Defragmentation_ends_while_writes_make_garbage_all_the_time()
     {
         Put("a", "0");

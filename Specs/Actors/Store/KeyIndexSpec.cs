@@ -107,6 +107,19 @@ public class KeyIndexSpec
     }
 
     [Fact]
+    public void Leaf_whose_keys_come_and_go_drops_their_changes()
+    {
+        var leaf = new LeafNode(epoch: 1, new RevisionList());
+        for (var main = 1; main <= 1000; main++)
+        {
+            leaf.Insert(0, [1], new RevisionEntry(new Revision(main, 0), tombstone: false, default, place: 0));
+            leaf.RemoveAt(0);
+        }
+
+        Assert.InRange(leaf.Revisions.Count, 0, RevisionList.ChunkLength);
+    }
+
+    [Fact]
     public async Task Readers_see_whole_batches_while_the_writer_continues()
     {
         // Every batch is a transaction that writes the same number to all keys; a compaction and a rewrite run along.

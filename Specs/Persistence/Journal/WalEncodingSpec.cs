@@ -1,0 +1,70 @@
+using ActorEtcd.Persistence.Journal;
+using ActorEtcd.Specs.Support;
+using Akka.Persistence;
+using Xunit;
+
+namespace ActorEtcd.Specs.Persistence.Journal;
+
+public sealed class WalEncodingSpec : LongTimeoutTestKit
+{
+    [Fact]
+    public void Events_with_and_without_each_optional_field_are_read_as_written()
+    {
+        string[] writers = ["", "0f8fad5b-d9cb-469f-a165-70867728950e", $"{Guid.Empty}", "no guid"];
+        var written =
+            from writer in writers
+            from manifest in new[] { "", "v1", "v2", "vü" }
+            from time in new[] { 0, long.MaxValue }
+            select new Persistent(new byte[1], 7, "id", manifest, writerGuid: writer, timestamp: time);
+        var codec = new WalEventCodec(Sys.Serialization);
+        using var wal = WalHarness.Open(WalHarness.Options(new MemoryFileSystem()));
+        WalHarness.Finish(Task.WhenAll(written.Select(one => Append(wal, codec, one))), "the events to be durable");
+
+        var read = new List<IPersistentRepresentation>();
+        wal.Read(0, (in record) =>
+        {
+            var events = new WalEventReader(record);
+            while (events.Read(out var one))
+            {
+                read.Add(codec.Decode(one));
+            }
+        });
+
+        Assert.Equal(written.Select(FieldsOf), read.Select(FieldsOf));
+    }
+
+    [Fact]
+    public void Segment_header_is_read_only_if_it_is_whole_and_unchanged()
+    {
+        var header = new WalSegmentHeader(1, 2, 3, 4, 5, 6);
+        var bytes = new byte[WalSegmentHeader.Size];
+        header.Write(bytes);
+        Assert.Equal(header, WalSegmentHeader.TryRead(bytes));
+        for (var at = 0; at < bytes.Length; at++)
+        {
+            Assert.Null(WalSegmentHeader.TryRead(bytes.AsSpan(0, at)));
+            bytes[at] ^= 1;
+            Assert.Null(WalSegmentHeader.TryRead(bytes));
+            bytes[at] ^= 1;
+        }
+    }
+
+    private static string FieldsOf(IPersistentRepresentation one)
+        => $"{one.PersistenceId}|{one.SequenceNr}|{one.Manifest}|{one.WriterGuid}|{one.Timestamp}";
+
+    private static Task Append(WalWriter wal, WalEventCodec codec, IPersistentRepresentation one)
+    {
+        var pending = new PendingFlush();
+        var append = wal.BeginAppend();
+        try
+        {
+            codec.Write(ref append, new AtomicWrite(one));
+            append.Commit(pending);
+            return pending.Task;
+        }
+        finally
+        {
+            append.Dispose();
+        }
+    }
+}
