@@ -6,6 +6,7 @@
 #   specs        thousands of seeds, longer chaos runs, and coverage-guided fuzzing
 #   contract     the application API's contract, with a compaction and a restart before each spec
 #   model        the model of recovery and membership, within larger bounds
+#   mutation     a new sample of mutants of Raft, the WAL, the store and the permission checks
 #   deployment   the alert rules, the image's commands and the Helm chart
 #   guest        the packages, the image and the runbooks under systemd and a kubelet, in qemu; needs root
 #   tenants      two Kubernetes API servers under prefix quotas
@@ -25,6 +26,7 @@ publish() { dotnet publish "$root/Host" -c Release --nologo -v quiet -p:RunAnaly
 part_specs() { "$root/test.sh" --filter Speed=Slow "$@"; }
 part_contract() { "$root/test.sh" --filter FullyQualifiedName~EtcdContractOf "$@"; }
 part_model() { "$root/Specs/Model/run.sh" long; }
+part_mutation() { "$root/Specs/Mutation/run.sh"; }
 part_deployment() { "$root/Specs/Deployment/run.sh"; }
 part_guest() { "$root/Specs/Deployment/guest/run.sh"; }
 part_tenants() { "$root/Specs/Benchmarks/tenants.py" --ours "${ACTOR_ETCD_BINARY:-$root/Host/bin/Release/net10.0/actor-etcd}"; }
@@ -50,7 +52,7 @@ part_disk-errors() (
   "$root/test.sh" --filter FullyQualifiedName~DiskErrorSpec "$@"
 )
 
-all=(specs contract model deployment guest tenants isolation matrix arm64 portable disk-errors)
+all=(specs contract model mutation deployment guest tenants isolation matrix arm64 portable disk-errors)
 parts=()
 while [ $# -gt 0 ] && [[ $1 != -* ]]; do
   if ! declare -F "part_$1" >/dev/null; then
