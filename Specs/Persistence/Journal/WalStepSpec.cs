@@ -79,7 +79,7 @@ public sealed class WalStepSpec
         var append = wal.Append("a");
         FailFsyncs(IoError);
         wal.Dispose();
-        Assert.IsType<WalFailedException>(append.Exception?.InnerException);
+        Assert.Throws<WalFailedException>(() => WalHarness.Finish(append, "the append to fail"));
         Assert.Equal(1, ((RecordingFatalHandler)_options.FatalHandler).Count);
     }
 
