@@ -148,6 +148,36 @@ public sealed class HealthSpec
     }
 
     [Fact]
+    public void Leader_that_was_starved_judges_no_follower_until_its_grace_is_over()
+    {
+        var member = new CoreMember(voters: 2).LeadOpenly();
+        for (var beat = 0; beat < 30; beat++)
+        {
+            RaftCore.HeartbeatLate(member.State);
+            Assert.False(BeatMoves(member));
+        }
+
+        Assert.Contains(Enumerable.Range(0, 30), _ => BeatMoves(member));
+    }
+
+    [Fact]
+    public void Report_of_nothing_received_does_not_end_the_probing()
+    {
+        var member = new CoreMember().LeadOpenly();
+        member.Receive(new PeerMessage.HeartbeatReply(Third, Me, member.State.Term, 0, 0, 0, Preferred));
+        Assert.Equal(ProgressState.Probe, member.State.Leading!.Find(Third)!.State);
+    }
+
+    [Fact]
+    public void Leader_with_a_hung_disk_takes_one_more_proposal_at_its_bound()
+    {
+        var bound = new CoreMember().LeadOpenly().Propose("a").State.Persist.Bytes;
+        var member = new CoreMember(adjust: s => s with { UncommittedBytesMax = bound }).LeadOpenly().Propose("a");
+        Assert.Empty(member.After(1000).Propose("b").Effects.OfType<RaftEffect.RefuseProposals>());
+        Assert.Single(member.Propose("c").Effects.OfType<RaftEffect.RefuseProposals>());
+    }
+
+    [Fact]
     public void Follower_after_a_pause_has_an_outage_only_if_the_silence_goes_on()
     {
         var heartbeat = new PeerMessage.Heartbeat(Second, Me, 1, 0, 0, 0);

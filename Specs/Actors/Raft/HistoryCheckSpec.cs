@@ -125,6 +125,16 @@ public sealed class HistoryCheckSpec
         Assert.Equal([Shared, Latest], log.Terms.Starts.ToArray());
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Probe_of_another_history_gets_a_response_unless_it_is_one(bool isResponse)
+    {
+        var stamp = Stamp(90, Latest with { Nonce = 31 });
+        var member = Start().Receive(new PeerMessage.Probe(Second, Me, 90, 3, isResponse) { Stamp = stamp });
+        Assert.Equal(!isResponse, member.Sent<PeerMessage.Probe>().Any());
+    }
+
     [Fact]
     public void Term_history_keeps_only_the_latest_terms()
     {

@@ -203,6 +203,14 @@ public sealed class IncarnationSpec
     }
 
     [Fact]
+    public void Earlier_incarnation_is_reported_although_the_current_one_keeps_probing()
+    {
+        var current = Probe(Second, Peer with { Starts = 8 }, Own);
+        var member = Start(WithData).Receive(Probe(Second, Peer, Own)).Receive(current).After(2000).Receive(current);
+        Assert.Single(member.Receive(Probe(Second, Peer, Own)).Effects.OfType<RaftEffect.PeerRejected>());
+    }
+
+    [Fact]
     public void Started_member_refuses_a_candidate_behind_a_reachable_voter_until_that_voter_is_silent()
     {
         var member = Start(WithData).Receive(Probe(Second, Peer, Own));

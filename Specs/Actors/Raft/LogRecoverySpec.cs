@@ -116,6 +116,15 @@ public sealed class LogRecoverySpec
     }
 
     [Fact]
+    public void Member_that_awaits_a_report_keeps_the_lease_of_a_new_leader_and_goes_on_recovering()
+    {
+        var member = Recovering(3).After(5000).Receive(new PeerMessage.Heartbeat(Second, Me, 2, 0, 0, 0));
+        Assert.Equal(2, member.Receive(new PeerMessage.RequestVote(Third, Me, 3, 4, 2, Transfer: false)).State.Term);
+        Report(member, Second, static reply => reply with { Status = RecoveryStatus.Leading, LastIndex = 0 });
+        Assert.NotNull(member.Flush().State.Recovery);
+    }
+
+    [Fact]
     public void Emptied_member_waits_again_when_a_voter_that_one_history_removed_reports_another()
     {
         var member = Report(Recovering(3), Second, static reply => reply with { Stamp = Led(20), AppliedIndex = 4, Configuration = RaftConfiguration.OfVoters(Me, Second) });

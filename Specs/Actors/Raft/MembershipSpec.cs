@@ -185,6 +185,23 @@ public sealed class MembershipSpec
     }
 
     [Fact]
+    public void Sole_voter_whose_log_adds_a_learner_campaigns_at_once()
+    {
+        var add = new LogEntry(1, 5, EntryKind.ConfigurationChange, Encode(ConfigurationChangeKind.AddLearner, Second));
+        var member = new CoreMember(voters: 1, new LogRecovered(5, MemberId.None, null, [add], CommitIndex: 0));
+        Assert.Equal(RaftRole.Candidate, member.State.Role);
+    }
+
+    [Fact]
+    public void Member_that_recovers_its_log_reports_no_pending_voters()
+    {
+        var member = WithCommittedChange();
+        Assert.Equal(4, RecoveryDetails.Of(member.State).NextVoters.Length);
+        member.Do(static (s, fx) => LogRecovery.Begin(s, "rolled back", fx));
+        Assert.True(RecoveryDetails.Of(member.State).NextVoters.IsEmpty);
+    }
+
+    [Fact]
     public void Sole_member_leads_as_soon_as_the_entries_of_its_bootstrap_are_applied()
     {
         var entries = InitialLog.EntriesOf([new Member(Me, string.Empty, ["http://127.0.0.1:1"], [])]);

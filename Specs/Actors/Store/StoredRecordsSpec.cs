@@ -7,9 +7,11 @@ namespace ActorEtcd.Specs.Actors.Store;
 /// <summary>What repairs, checkpoints and standbys ask of a store. It has three records of one length.</summary>
 public sealed class StoredRecordsSpec
 {
+    private static readonly StoreSettings Settings = new() { SegmentCapacity = 1000 };
+
     private readonly MemorySegmentStorage _storage = new();
     private readonly MvccStore _store;
-    private readonly Segment _segment;
+    private readonly byte[] _bytes;
     private readonly SegmentInfo _info;
 
     public StoredRecordsSpec()
@@ -17,8 +19,9 @@ public sealed class StoredRecordsSpec
         _store = NewStore(_storage);
         Array.ForEach(["a", "b", "c"], key => _store.Put(new PutRequest(key, "value", LeaseId.None)));
         _store.Publish(1, 1);
-        _segment = SealFirst(_storage, _store);
+        var segment = SealFirst(_storage, _store);
         _info = _storage.Flush(_store.Capture()).Segments[0];
+        _bytes = segment.GetSpan()[.._info.Length].ToArray();
     }
 
     private int FrameLength => (_info.Length - Segment.HeaderSize) / 3;
@@ -36,10 +39,9 @@ public sealed class StoredRecordsSpec
     [Fact]
     public void Repair_of_one_record_asks_only_for_what_lies_between_its_neighbours()
     {
-        var bytes = _segment.GetSpan()[.._info.Length].ToArray();
         var second = Segment.HeaderSize + FrameLength;
-        bytes[second + RecordFrame.HeaderSize] ^= 1;
-        var gap = Assert.Single(new SegmentRepair(_info, bytes).Gaps);
+        _bytes[second + RecordFrame.HeaderSize] ^= 1;
+        var gap = Assert.Single(new SegmentRepair(_info, _bytes).Gaps);
         Assert.Equal(new SegmentGap(second, FrameLength, new Revision(2, 0), new Revision(4, 0)), gap);
     }
 
@@ -83,14 +85,30 @@ public sealed class StoredRecordsSpec
     }
 
     [Fact]
+    public void Overwritten_record_is_measured_until_a_compaction_also_after_a_restart()
+    {
+        _store.Put(new PutRequest("a", "again", LeaseId.None));
+        var manifest = _storage.Flush(_store.Capture());
+        var store = MvccStore.Recover(_storage.Crash(), new AllLeases(), Settings, manifest, 2, 1);
+        static (long Records, long IndexBytes) SizeOf(StoreView view)
+            => (view.MeasureKeys(new KeyBounds("a", "z"), static (_, _) => { }), view.IndexBytes);
+        var keyBytes = 3 * MemoryCost.OfNewKey(1);
+        Assert.Equal((4, keyBytes + MemoryCost.Change), SizeOf(store.View));
+
+        store.Compact(store.Revision);
+        Assert.Equal(store.Revision, store.Publish(3, 1).View.NewCompactions.Single().Revision);
+        store.CompactSlice(100);
+        Assert.Equal((3, keyBytes), SizeOf(store.Publish(3, 1).View));
+    }
+
+    [Fact]
     public void Staged_commit_at_the_current_revision_reports_no_change()
     {
         _store.CommitStaged(_store.Revision, _store.Revision, static (_, _, _) => { });
         Assert.Empty(_store.Changes);
     }
 
-    private static MvccStore NewStore(ISegmentStorage storage)
-        => new(storage, new AllLeases(), new StoreSettings { SegmentCapacity = 1000 });
+    private static MvccStore NewStore(ISegmentStorage storage) => new(storage, new AllLeases(), Settings);
 
     private static Segment SealFirst(ISegmentStorage storage, MvccStore store)
     {

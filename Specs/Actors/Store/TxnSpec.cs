@@ -140,6 +140,25 @@ public class TxnSpec
         AssertStored("w", 0);
     }
 
+    [Theory]
+    [InlineData("a", false)]
+    [InlineData("c", false)]
+    [InlineData("d", true)]
+    public void Compare_of_a_range_fails_if_any_key_in_it_differs(string differing, bool holds)
+    {
+        Array.ForEach(["a", "b", "c", "d"], key => Put(key, key == differing ? "other" : "same"));
+        var compare = new Compare(CompareResult.Equal, CompareTarget.Value, "a", Value: "same", RangeEnd: "d");
+        Assert.Equal(holds, _store.Txn(new TxnRequest([compare], [], [])).Succeeded);
+    }
+
+    [Fact]
+    public void Txn_with_a_write_in_any_branch_is_not_read_only()
+    {
+        static TxnRequest Nesting(RequestOp inner) => new([], [Range("a")], [new TxnRequest([], [inner], [])]);
+        Assert.True(TxnReads.IsReadOnly(Nesting(Range("b"))));
+        Assert.False(TxnReads.IsReadOnly(Nesting(Put("b", "1", apply: false))));
+    }
+
     [Fact]
     public void Keys_of_a_lease_go_in_one_revision_in_order()
     {

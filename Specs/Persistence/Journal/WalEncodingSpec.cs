@@ -34,6 +34,29 @@ public sealed class WalEncodingSpec : LongTimeoutTestKit
     }
 
     [Fact]
+    public void Record_larger_than_the_read_buffer_is_read_whole()
+    {
+        string[] records = ["before", new('x', 1 << 20), "after"];
+        var options = WalHarness.Options(new MemoryFileSystem(), segmentBytes: 2 << 20);
+        using (var wal = WalHarness.Open(options))
+        {
+            wal.AppendBatch(records);
+        }
+
+        Assert.Equal(records, WalHarness.ReadAll(options).Records);
+    }
+
+    [Fact]
+    public void Last_record_whose_end_mark_changed_in_several_bits_is_corrupt_and_not_torn()
+    {
+        var frame = new byte[WalFrame.MinimumSize];
+        WalFrame.Begin(frame, WalHarness.Text, length: 0);
+        WalFrame.Seal(frame, previous: 0, batch: 1, batchStart: true);
+        frame[^WalFrame.MarkSize] ^= 0xFF;
+        Assert.False(WalTail.Judge(frame, WalSegmentHeader.Size, lastBatch: 0).IsTorn);
+    }
+
+    [Fact]
     public void Segment_header_is_read_only_if_it_is_whole_and_unchanged()
     {
         var header = new WalSegmentHeader(1, 2, 3, 4, 5, 6);

@@ -91,6 +91,24 @@ public sealed class WalStepSpec
     }
 
     [Fact]
+    public void Small_file_without_space_for_a_successor_grows_by_half_a_segment()
+    {
+        var available = 256L;
+        using var wal = WalHarness.Open(_options with { AvailableBytes = () => available });
+        available = 600;
+        _writer.Turn();
+        Assert.Equal(WalSegmentHeader.Size + 512, _files.Files[wal.Segments[0].Path].Bytes.Length);
+    }
+
+    [Fact]
+    public void Log_that_is_opened_raises_the_high_water_mark()
+    {
+        var mark = new RecordingMark();
+        using var wal = WalHarness.Open(_options with { HighWaterMark = mark });
+        Assert.Equal((1, _options.SegmentBytes), (mark.Reached.Files, mark.Reached.ReservedBytes));
+    }
+
+    [Fact]
     public void Log_that_is_closed_again_leaves_its_successor_the_lock()
     {
         var closed = WalHarness.Open(_options);
@@ -120,6 +138,19 @@ public sealed class WalStepSpec
         _files.Before = null;
         Assert.Empty(RecordsOf(_files.DurableCopy()));
         return wal;
+    }
+
+    private sealed class RecordingMark : IHighWaterMark
+    {
+        public WalPosition Reached { get; private set; }
+
+        public bool Covers(string directory) => true;
+
+        public void WalReached(WalPosition position) => Reached = position;
+
+        public void BeforeTruncate() => throw new NotSupportedException();
+
+        public void CheckpointSaved(string path, ReadOnlySpan<byte> content) => throw new NotSupportedException();
     }
 
     private sealed class SchedulingAppend : PendingAppend
