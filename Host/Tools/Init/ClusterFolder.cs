@@ -48,7 +48,22 @@ internal sealed partial class ClusterFolder(string root, DateTimeOffset now, int
     {
         PlannedMember[] cluster = [.. Members(), member];
         CheckDistinct(cluster);
-        WriteMember(member, member.Settings(cluster, Setting(cluster[0].Name, "INITIAL_CLUSTER_TOKEN"), "existing"));
+        var model = cluster[0];
+        var folder = Path.Combine(root, model.Name);
+        var generated = member.Settings(cluster, Setting(model.Name, "INITIAL_CLUSTER_TOKEN"), "existing");
+        var lines = File.ReadAllLines(Path.Combine(folder, SettingsFile));
+
+        // Read first, so that an unreadable file leaves no partial folder.
+        var copies = Directory.GetFiles(folder, "*", SearchOption.AllDirectories)
+            .Where(Inheritance.IsSharedFile)
+            .ToDictionary(file => Path.GetRelativePath(folder, file), File.ReadAllBytes);
+        WriteMember(member, Inheritance.Settings(member, generated, model, lines));
+        foreach (var (name, content) in copies)
+        {
+            var path = Path.Combine(root, member.Name, name);
+            DurableFiles.CreateDirectory(Path.GetDirectoryName(path)!);
+            DurableFiles.Replace(path, content);
+        }
     }
 
     public void AddClient(string user)

@@ -69,6 +69,43 @@ public sealed class InitSpec : IDisposable
     }
 
     [Fact]
+    public void Further_member_gets_later_settings_and_their_files()
+    {
+        Init(Three);
+        File.AppendAllText(Path.Combine(Root, "m1/etcd.conf"), "ETCD_CLIENT_CRL_FILE=/etc/etcd/crl.pem\n");
+        File.WriteAllText(Path.Combine(Root, "m1/crl.pem"), "revoked");
+        File.Move(Path.Combine(Root, "m1/peer-key.pem"), Path.Combine(Root, "m1/peer-key.pem.bak"));
+        Directory.CreateDirectory(Path.Combine(Root, "m1/source"));
+        File.WriteAllText(Path.Combine(Root, "m1/source/ca.pem"), "of a standby");
+
+        Init("member m4=10.0.0.4");
+
+        Assert.Contains("\nETCD_CLIENT_CRL_FILE=/etc/etcd/crl.pem\n", Read("m4/etcd.conf"), StringComparison.Ordinal);
+        Assert.DoesNotContain("10.0.0.1:2379", Read("m4/etcd.conf"), StringComparison.Ordinal);
+        Assert.Equal("revoked", Read("m4/crl.pem"));
+        Assert.Equal("of a standby", Read("m4/source/ca.pem"));
+        Assert.Distinct(Files().Values.Where(static text => text.Contains("PRIVATE KEY", StringComparison.Ordinal)));
+    }
+
+    [Theory]
+    [InlineData("ETCD_LISTEN_METRICS_URLS=", "http://10.0.0.1:2381", "http://[fd00::4]:2381")]
+    [InlineData("ETCD_LISTEN_METRICS_URLS=", "http://127.0.0.1:2381", "http://127.0.0.1:2381")]
+    [InlineData("ETCD_STANDBY_OF=", "https://10.0.0.1:4001", "https://10.0.0.1:4001")]
+    [InlineData("ETCD_FEATURE_GATES=", "InitialCorruptCheck=true", "InitialCorruptCheck=true")]
+    [InlineData("ETCD_FORCE_NEW_CLUSTER=", "true", null)]
+    public void Further_member_gets_no_value_that_fits_only_the_first(string prefix, string first, string? expected)
+    {
+        Init(Three);
+        File.AppendAllText(Path.Combine(Root, "m1/etcd.conf"), prefix + first);
+
+        Init("member m4=[fd00::4]");
+
+        string? effective = File.ReadLines(Path.Combine(Root, "m4/etcd.conf"))
+            .LastOrDefault(line => line.StartsWith(prefix, StringComparison.Ordinal));
+        Assert.Equal(expected, effective?[prefix.Length..]);
+    }
+
+    [Fact]
     public void Renewal_of_expired_certificates_changes_nothing_else()
     {
         Init(Three, daysAgo: 400);
