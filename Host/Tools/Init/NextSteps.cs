@@ -27,7 +27,8 @@ internal sealed class NextSteps(string root)
         2. Enable users. Until then, every client certificate has full access. The password is for the dashboard:
             {AsRoot}
             etcdctl endpoint health --dial-timeout 60s --command-timeout 60s
-            etcdctl user add root && etcdctl user grant-role root root && etcdctl auth enable
+            head -c 24 /dev/urandom | base64 | etcdctl user add root --interactive=false
+            etcdctl user grant-role root root && etcdctl auth enable && etcdctl user passwd root
 
         3. Let a member that loses its disk recover from its peers:
             etcdctl endpoint health && {MarkFormed} {Quoted()}/*/etcd.conf &&

@@ -45,7 +45,7 @@ printed() {
 # Starts the program $1 on three hosts, with two keys and auth.
 deploy() {
   actor-etcd init --member "m1=127.10.0.1:$port" --member "m2=127.10.0.2:$port" --member "m3=127.10.0.3:$port" \
-    --out cluster > /dev/null
+    --out cluster > next-steps
   for number in 1 2 3; do
     ssh root@127.10.0.$number "cp '$PWD'/cluster/m$number/* etc && touch has-$1"
     ssh root@127.10.0.$number systemctl enable --now --no-block "$1"
@@ -54,9 +54,10 @@ deploy() {
   retry etcdctl endpoint health
   retry etcdctl put /app/colour blue
   retry etcdctl put /app/size 42
-  etcdctl user add root:secret
-  etcdctl user grant-role root root
-  etcdctl auth enable
+
+  # A mistyped password must not leave the cluster open.
+  eval "$(sed -n '/^2\. /,/^3\. /s/^    //p' next-steps)" <<< $'secret\nsecert' > output 2>&1 || true
+  grep 'Authentication Enabled' output
 }
 
 backup() {
