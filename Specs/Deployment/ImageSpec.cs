@@ -131,6 +131,13 @@ public sealed partial class ImageSpec : IDisposable
     public async Task Tool_gets_its_name_and_arguments(string command, string expected)
         => Assert.Equal(expected, string.Join('|', (await StartAsync(command)).Words));
 
+    [Theory]
+    [InlineData("IMAGE ctl snapshot save backup.db")]
+    [InlineData("IMAGE utl snapshot restore backup.db")]
+    [InlineData("IMAGE etcdctl snapshot save backup.db")]
+    public async Task Tool_writes_relative_paths_into_the_volume(string command)
+        => Assert.Equal(Volume, (await StartAsync(command)).Directory);
+
     [Fact]
     public void Image_holds_the_published_program_and_declares_its_ports_and_volume()
     {
