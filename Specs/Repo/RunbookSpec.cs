@@ -11,6 +11,7 @@ public sealed class RunbookSpec
     [InlineData("backup")]
     [InlineData("migration")]
     [LongInlineData("disaster")]
+    [LongInlineData("quorum")]
     [Trait("Speed", "Slow")]
     public async Task Runbook_on_three_hosts_prints_what_its_page_expects(string runbook)
     {

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Runs the commands of a runbook on stand-ins for its hosts, with mutual TLS and auth.
-# Usage, in a directory that has only the programs in bin: run.sh backup|migration|disaster PORT
+# Usage, in a directory that has only the programs in bin: run.sh backup|migration|disaster|quorum PORT
 # The host 10.0.A.B becomes 127.10.A.B. Its clients use PORT, and its peers the next one.
 set -Eeuo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
@@ -15,7 +15,7 @@ exec 3>&2
 ssh() { "$here/host/ssh" "$@"; }
 crash() { for host; do ssh "root@${host##*/}" systemctl kill --signal=KILL any; done; }
 trap 'echo "failed: $BASH_COMMAND" >&3' ERR
-trap '(($? == 0)) || tail -n 30 output hosts/*/log >&3 || true; crash hosts/*' EXIT
+trap '(($? == 0)) || tail -n 30 output "$HOSTS"/*/log >&3 || true; crash "$HOSTS"/*' EXIT
 
 etcdctl() { command etcdctl --dial-timeout 60s --command-timeout 60s "$@"; }
 etcdutl() { ETCDCTL_DIAL_TIMEOUT=60s ETCDCTL_COMMAND_TIMEOUT=60s command etcdutl "$@"; }
@@ -94,6 +94,29 @@ backup() {
   step 'Restore a snapshot' 4; printed 'is healthy' 3; printed 'Authentication Status: true'
   has /app/size 42
   test -d hosts/127.10.0.3/data/before-restore.*/member
+}
+
+quorum() {
+  deploy actor-etcd
+  # Of the two survivors, only the first has the last write.
+  crash 127.10.0.2
+  ETCDCTL_ENDPOINTS=https://127.10.0.1:$port retry etcdctl put /app/colour green
+  crash 127.10.0.3
+  rm -r hosts/127.10.0.3
+  page=backup
+  for number in 1 2 3 4; do step 'Recover from a lost quorum' $number; done
+  source=$PWD/$source
+  cd ..
+
+  step 'Restore a snapshot' 2
+  for setting in ETCD_FORCE_NEW_CLUSTER=true ETCD_CONFIG_FILE=/etcd.yml; do
+    echo $setting >> hosts/127.10.0.1/etc/etcd.conf
+    step 'Restore a snapshot' 3; printed 'Remove that setting'
+    sed -i "/${setting%=*}/d" hosts/127.10.0.1/etc/etcd.conf
+  done
+  step 'Restore a snapshot' 3; printed 'is restored' 3
+  step 'Restore a snapshot' 4; printed 'Authentication Status: true'
+  has /app/colour green
 }
 
 follow() {
