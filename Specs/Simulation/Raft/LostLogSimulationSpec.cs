@@ -31,20 +31,5 @@ public sealed class LostLogSimulationSpec(ITestOutputHelper output)
 
     [Fact]
     public void Member_that_votes_without_its_log_is_found_out()
-    {
-        for (var seed = 1; seed <= 400; seed++)
-        {
-            try
-            {
-                new RaftSimWorld(RaftSimSettings.RandomWithLosses(seed) with { Bug = RaftSimBug.LostLogIgnored }).Run();
-            }
-            catch (Exception found) when (found is RaftSimFailedException or InvariantViolatedException)
-            {
-                output.WriteLine($"seed {seed}: {found.Message.Split('\n')[0]}");
-                return;
-            }
-        }
-
-        Assert.Fail("400 seeds did not find it");
-    }
+        => RaftSimFindings.AssertFound(RaftSimBug.LostLogIgnored, RaftSimSettings.RandomWithLosses, output);
 }

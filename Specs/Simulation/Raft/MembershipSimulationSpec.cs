@@ -10,8 +10,6 @@ namespace ActorEtcd.Specs.Simulation.Raft;
 [Trait("Speed", "Slow")]
 public sealed class MembershipSimulationSpec(ITestOutputHelper output)
 {
-    private const int SeedsToFindBug = 600;
-
     [Fact]
     public void Cluster_whose_members_change_under_faults_keeps_every_invariant_and_recovers()
     {
@@ -29,22 +27,7 @@ public sealed class MembershipSimulationSpec(ITestOutputHelper output)
     [InlineData(RaftSimBug.OverlappingChanges)]
     [InlineData(RaftSimBug.CommitForgotten)]
     public void Planted_bug_is_found(RaftSimBug bug)
-    {
-        for (var seed = 1; seed <= SeedsToFindBug; seed++)
-        {
-            try
-            {
-                Run(RaftSimSettings.RandomWithChanges(seed) with { Bug = bug });
-            }
-            catch (RaftSimFailedException found)
-            {
-                output.WriteLine($"{bug} was found with seed {seed}: {found.Message.Split('\n')[0]}");
-                return;
-            }
-        }
-
-        Assert.Fail($"{bug} was not found with {SeedsToFindBug} seeds");
-    }
+        => RaftSimFindings.AssertFound(bug, RaftSimSettings.RandomWithChanges, output);
 
     private static RaftSimWorld Run(RaftSimSettings settings)
     {

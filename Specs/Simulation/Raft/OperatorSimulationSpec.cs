@@ -42,20 +42,5 @@ public sealed class OperatorSimulationSpec(ITestOutputHelper output)
     [InlineData(RaftSimBug.MatchedTermIgnored)]
     [LongInlineData(RaftSimBug.PendingChangeIgnored)]
     public void Simulation_without_one_defence_finds_a_violation(RaftSimBug bug)
-    {
-        for (var seed = 1; seed <= 1000; seed++)
-        {
-            try
-            {
-                new RaftSimWorld(RaftSimSettings.RandomWithMistakes(seed) with { Bug = bug }).Run();
-            }
-            catch (RaftSimFailedException found)
-            {
-                output.WriteLine($"seed {seed}: {found.Message.Split('\n')[0]}");
-                return;
-            }
-        }
-
-        Assert.Fail("1000 seeds did not find it");
-    }
+        => RaftSimFindings.AssertFound(bug, RaftSimSettings.RandomWithMistakes, output);
 }
