@@ -15,7 +15,7 @@ internal static class ReplicatedStateCodec
     /// <summary>A v2 store of more bytes is deflated, since it travels between members in one message.</summary>
     private const int DeflatedFrom = 64 * 1024;
 
-    /// <summary>The maximum encoded size of a lease.</summary>
+    /// <summary>The maximum encoded size of a lease, without its user.</summary>
     private const long LeaseBytes = 36;
 
     /// <summary>The whole state in one message.</summary>
@@ -72,7 +72,7 @@ internal static class ReplicatedStateCodec
 
     /// <summary>Estimates the encoded size of leases and v2 keys.</summary>
     public static long EstimatePartBytes(ReplicatedState state) =>
-        (state.Leases.Length * LeaseBytes) + state.V2.Sum.Bytes + state.V2.History.Bytes;
+        state.Leases.Sum(static lease => LeaseBytes + lease.User.Length) + state.V2.Sum.Bytes + state.V2.History.Bytes;
 
     /// <exception cref="MalformedMessageException">The bytes are not a replicated state.</exception>
     public static ReplicatedState Decode(ReadOnlyMemory<byte> bytes) => Decode(bytes, []);
@@ -90,6 +90,7 @@ internal static class ReplicatedStateCodec
         ulong clusterId = 0;
         var members = new List<Member>();
         var leases = ImmutableArray.CreateBuilder<LeaseRecord>();
+        var users = new Dictionary<string, string>(StringComparer.Ordinal);
         var alarms = ImmutableSortedSet.CreateBuilder<AlarmMember>();
         var auth = AuthState.Initial;
         var versions = ClusterVersions.Unknown;
@@ -107,7 +108,7 @@ internal static class ReplicatedStateCodec
                     case 1 when reader.Type == WireType.Bytes: quotas = QuotaCodec.Decode(reader.Bytes()); break;
                     case 1: clusterId = reader.UInt64(); break;
                     case 2: members.Add(MemberCodec.Read(reader.Bytes())); break;
-                    case 3: leases.Add(DecodeLease(reader.Bytes())); break;
+                    case 3: leases.Add(DecodeLease(reader.Bytes(), users)); break;
                     case 4: alarms.Add(DecodeAlarm(reader.Bytes())); break;
                     case 5: auth = AuthStateCodec.Decode(reader.Bytes()); break;
                     case 6: versions = ClusterVersionsCodec.Decode(reader.Bytes()); break;
@@ -137,11 +138,13 @@ internal static class ReplicatedStateCodec
     }
 
     /// <summary>Decodes a lease without validating it. The format is etcd's <c>leasepb.Lease</c>.</summary>
+    /// <param name="users">The names so far, so that a user's leases share one string. Null for etcd's leases.</param>
     /// <exception cref="MalformedMessageException">The bytes are malformed.</exception>
-    public static LeaseRecord DecodeLease(ReadOnlyMemory<byte> bytes)
+    public static LeaseRecord DecodeLease(ReadOnlyMemory<byte> bytes, Dictionary<string, string>? users = null)
     {
         var reader = new ProtoReader(bytes);
         long id = 0, ttl = 0, remaining = 0;
+        var user = string.Empty;
         while (reader.Next())
         {
             switch (reader.Field)
@@ -149,11 +152,15 @@ internal static class ReplicatedStateCodec
                 case 1: id = reader.Int64(); break;
                 case 2: ttl = reader.Int64(); break;
                 case 3: remaining = reader.Int64(); break;
+                case 4 when users is not null:
+                    user = reader.String();
+                    user = users.TryAdd(user, user) ? user : users[user];
+                    break;
                 default: reader.Skip(); break;
             }
         }
 
-        return new LeaseRecord(new LeaseId(id), ttl, remaining);
+        return new LeaseRecord(new LeaseId(id), ttl, remaining) { User = user };
     }
 
     /// <summary>Decodes an alarm without validating it. The format is etcd's <c>AlarmMember</c>.</summary>
@@ -223,6 +230,7 @@ internal static class ReplicatedStateCodec
         writer.Int64(1, lease.Id.Value);
         writer.Int64(2, lease.TtlSeconds);
         writer.Int64(3, lease.RemainingTtlSeconds);
+        writer.String(4, lease.User);
     }
 
     private static void Write(ref ProtoWriter writer, AlarmMember alarm)
@@ -266,7 +274,8 @@ internal static class ReplicatedStateCodec
     private static int Size(LeaseRecord lease)
         => ProtoSize.Int64(1, lease.Id.Value)
             + ProtoSize.Int64(2, lease.TtlSeconds)
-            + ProtoSize.Int64(3, lease.RemainingTtlSeconds);
+            + ProtoSize.Int64(3, lease.RemainingTtlSeconds)
+            + ProtoSize.String(4, lease.User);
 
     private static int Size(AlarmMember alarm)
         => ProtoSize.UInt64(1, alarm.Member.Value) + ProtoSize.Int64(2, (long)alarm.Alarm);

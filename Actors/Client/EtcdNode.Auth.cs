@@ -125,7 +125,7 @@ public sealed partial class EtcdNode
         if (IsBehind(token))
         {
             // Another member may have just issued the token, so catch up with the commit index first.
-            await LinearizeAsync().ConfigureAwait(false);
+            await LinearizeForAsync(new Credentials(token)).ConfigureAwait(false);
         }
 
         var auth = Auth;

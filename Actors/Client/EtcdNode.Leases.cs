@@ -43,7 +43,10 @@ public sealed partial class EtcdNode
 
     /// <summary>Renews a lease on the leader; the remaining time is -1 when there is no such lease.</summary>
     public ValueTask<LeaseTtl> LeaseRenewAsync(LeaseId id, Credentials credentials = default)
-        => Auth.IsEnabled && !credentials.IsInternal ? RenewGuardedAsync(id, credentials) : RenewAsync(id, credentials.Caller);
+        => IsGuarded(credentials) ? RenewInWindowAsync(id, credentials) : RenewAsync(id, credentials.Caller);
+
+    private ValueTask<LeaseTtl> RenewInWindowAsync(LeaseId id, Credentials credentials)
+        => InWindowAsync(_leaseWindows, credentials, () => RenewGuardedAsync(id, credentials));
 
     private ValueTask<LeaseTtl> RenewAsync(LeaseId id, Caller? caller)
     {
@@ -86,7 +89,7 @@ public sealed partial class EtcdNode
     {
         await RequireUserAsync(credentials).ConfigureAwait(false);
         var revision = Auth.Revision;
-        var ttl = await LeaseTimeToLiveAsync(id).ConfigureAwait(false);
+        var ttl = await InWindowAsync(_leaseWindows, credentials, () => LeaseTimeToLiveAsync(id)).ConfigureAwait(false);
         if (!withKeys || ttl.RemainingSeconds < 0)
         {
             return (ttl, []);

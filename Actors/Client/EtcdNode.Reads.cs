@@ -48,7 +48,7 @@ public sealed partial class EtcdNode
     {
         if (!isSerializable)
         {
-            await LinearizeAsync().ConfigureAwait(false);
+            await LinearizeForAsync(credentials).ConfigureAwait(false);
         }
 
         if (IsGuarded(credentials) && request is RangeRequest { RangeEnd.IsEmpty: false })

@@ -13,6 +13,10 @@ public sealed partial class EtcdNode
     private const long UnlimitedBytes = long.MaxValue / 4;
 
     private readonly ConditionalWeakTable<AuthUser, SemaphoreSlim> _userTurns = [];
+    private readonly UserWindows _readWindows = new();
+
+    /// <summary>Separate, so that a user's reads do not delay its own renewals.</summary>
+    private readonly UserWindows _leaseWindows = new();
 
     /// <inheritdoc cref="RequestCounters.QuotaRefusals"/>
     internal long QuotaRefusals => _running.Counters.QuotaRefusals;
@@ -35,6 +39,27 @@ public sealed partial class EtcdNode
         }
 
         return await slots.RunInTurnAsync(caller, work).ConfigureAwait(false);
+    }
+
+    /// <summary>Waits for the read index on behalf of a client.</summary>
+    internal ValueTask<bool> LinearizeForAsync(Credentials credentials)
+        => IsTenant(credentials) ? InWindowAsync(_readWindows, credentials, LinearizeAsync) : LinearizeAsync();
+
+    private bool IsTenant(Credentials credentials) => IsGuarded(credentials) && !View.Quotas.IsEmpty;
+
+    // The name only chooses the window. A full identification may need a read index itself.
+    private ValueTask<T> InWindowAsync<T>(UserWindows windows, Credentials credentials, Func<ValueTask<T>> request)
+    {
+        if (!IsTenant(credentials))
+        {
+            return request();
+        }
+
+        var auth = Auth;
+        var name = credentials.Token is { } token
+            ? Settings.AuthTokens.Find(token, auth.Revision)?.User
+            : credentials.CommonName;
+        return windows.RunAsync(name is null ? null : auth.FindUser(name), Settings.Requests.RequestTimeout, request);
     }
 
     private sealed record UserCaller(SemaphoreSlim? Turns, CancellationToken CancellationToken) : IRemoteCaller;

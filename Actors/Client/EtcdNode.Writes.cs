@@ -82,7 +82,7 @@ public sealed partial class EtcdNode
             // This member may not have applied the grant yet.
             if (!TxnReads.IsReadOnly(request) || !TxnReads.IsSerializable(request))
             {
-                await LinearizeAsync().ConfigureAwait(false);
+                await LinearizeForAsync(credentials).ConfigureAwait(false);
             }
 
             Refuse(await CheckBeforeCountingAsync(request, credentials).ConfigureAwait(false));

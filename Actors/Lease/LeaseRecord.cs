@@ -13,4 +13,10 @@ public sealed record LeaseRecord(LeaseId Id, long TtlSeconds, long RemainingTtlS
 {
     /// <summary>The lease does not expire, because the cluster is a standby. It is derived from the standby's state and not stored.</summary>
     internal bool IsFrozen { get; init; }
+
+    /// <summary>
+    /// The user whose share the lease counts towards; empty if unknown. Earlier releases drop it, so members may
+    /// differ, and it must decide no log entry and enter no hash.
+    /// </summary>
+    internal string User { get; init; } = string.Empty;
 }

@@ -55,14 +55,14 @@ internal sealed class LeaseTable
             return EtcdError.LeaseTTLTooLarge;
         }
 
-        var record = new LeaseRecord(id, ttlSeconds);
-        if (!_leases.TryAdd(id, new Held(record) { User = user }))
+        var record = new LeaseRecord(id, ttlSeconds) { User = user ?? string.Empty };
+        if (!_leases.TryAdd(id, new Held(record)))
         {
             return EtcdError.LeaseExist;
         }
 
         Digest += DigestOf(record);
-        Use.AddLeases(user, 1);
+        Use.AddLeases(record.User, 1);
         return EtcdError.None;
     }
 
@@ -72,7 +72,7 @@ internal sealed class LeaseTable
         Remove(record.Id);
         _leases.Add(record.Id, new Held(record));
         Digest += DigestOf(record);
-        Use.AddLeases(user: null, 1);
+        Use.AddLeases(record.User, 1);
     }
 
     /// <summary>Adds a lease, or replaces its record and keeps its keys.</summary>
@@ -81,7 +81,7 @@ internal sealed class LeaseTable
         if (_leases.TryGetValue(record.Id, out var held))
         {
             Digest += DigestOf(record) - DigestOf(held.Record);
-            held.Record = record;
+            held.Record = record with { User = held.Record.User };
         }
         else
         {
@@ -102,7 +102,7 @@ internal sealed class LeaseTable
         if (_leases.Remove(id, out var held))
         {
             Digest -= DigestOf(held.Record);
-            Use.AddLeases(held.User, -1);
+            Use.AddLeases(held.Record.User, -1);
             foreach (var key in held.Keys ?? [])
             {
                 Use.RemoveKey(key);
@@ -143,7 +143,5 @@ internal sealed class LeaseTable
         public LeaseRecord Record { get; set; } = record;
 
         public SortedSet<Bytes>? Keys { get; set; }
-
-        public string? User { get; init; }
     }
 }

@@ -13,13 +13,12 @@ internal sealed class LeaseUse
 
     public long MemoryBytes => (Count * MemoryCost.Lease) + Volatile.Read(ref _keyBytes);
 
-    /// <summary>Without the leases that came from a checkpoint, which does not store their users.</summary>
     public int CountOf(string user) => _byUser.GetValueOrDefault(user);
 
-    public void AddLeases(string? user, int count)
+    public void AddLeases(string user, int count)
     {
         _count += count;
-        if (user is not null && (_byUser[user] = CountOf(user) + count) == 0)
+        if (user.Length > 0 && (_byUser[user] = CountOf(user) + count) == 0)
         {
             _byUser.TryRemove(user, out _);
         }

@@ -1,6 +1,7 @@
 using ActorEtcd.Apply;
 using ActorEtcd.Auth;
 using ActorEtcd.Client;
+using ActorEtcd.Lease;
 using ActorEtcd.Messages;
 using ActorEtcd.Specs.Actors.Apply;
 using ActorEtcd.Specs.Support;
@@ -40,6 +41,59 @@ public sealed class SharedCostsSpec : LongTimeoutTestKit
         var renewal = edge.Node.LeaseRenewAsync(new LeaseId(1), new Credentials(null, "u")).AsTask();
         (await ExpectMsgAsync<CheckLeaseKeys>()).Reply.TryComplete(EtcdError.PermissionDenied);
         Assert.Equal(EtcdError.PermissionDenied, (await Assert.ThrowsAsync<EtcdException>(() => renewal)).Error);
+    }
+
+    [Theory]
+    [InlineData("reads")]
+    [InlineData("renewals")]
+    public async Task Flood_of_one_user_waits_outside_the_shared_queue_and_is_not_refused(string kind)
+    {
+        var edge = new EdgeNode(TestActor, static settings => settings with
+        {
+            Requests = settings.Requests with { RequestTimeout = TimeSpan.FromMinutes(5) },
+        });
+        edge.Store.Apply(
+            new QuotaRequest.SetQuota(new PrefixQuota("a/", KeysMax: 1)),
+            new AuthRequest.UserAdd("a", "", HasNoPassword: true),
+            new AuthRequest.UserAdd("b", "", HasNoPassword: true),
+            new AuthRequest.UserAdd("root", "", HasNoPassword: true),
+            new AuthRequest.UserGrantRole("root", "root"),
+            new AuthRequest.Enable());
+        edge.CatchUp();
+
+        Task[] flood = [.. Enumerable.Range(0, UserWindows.Size + 1).Select(_ => AskAsync("a"))];
+        var neighbour = AskAsync("b");
+        var queued = ReceiveN(UserWindows.Size + 1).ToArray();
+        Stop(queued[^1]);
+        Assert.Same(neighbour, await Task.WhenAny(neighbour, flood[^1]));
+
+        Array.ForEach(queued, Stop);
+        Stop(await ExpectMsgAsync<object>());
+        Assert.Equal(EtcdError.Stopped, (await Assert.ThrowsAsync<EtcdException>(() => flood[^1])).Error);
+
+        Task AskAsync(string user) => kind == "reads"
+            ? edge.Node.RangeAsync(new RangeRequest { Key = "k" }, new Credentials(null, user)).AsTask()
+            : edge.Node.LeaseRenewAsync(new LeaseId(1), new Credentials(null, user)).AsTask();
+
+        static void Stop(object message)
+        {
+            (message as AwaitRead)?.Read.TryFail(EtcdError.Stopped);
+            (message as CheckLeaseKeys)?.Reply.TryFail(EtcdError.Stopped);
+        }
+    }
+
+    [Fact]
+    public void Lease_from_a_checkpoint_counts_towards_its_user_who_enters_no_hash()
+    {
+        var (owned, unowned, loaded) = (new AppliedStore(), new LeaseTable(), new LeaseTable());
+        owned.Applier.Leases.Grant(new LeaseId(1), 60, "zoë");
+        unowned.Grant(new LeaseId(1), 60);
+
+        loaded.Restore(Assert.Single(ReplicatedStateCodec.Decode(owned.StateBytes).Leases));
+        Assert.Equal((1, unowned.Digest), (loaded.Use.CountOf("zoë"), loaded.Digest));
+        Assert.Equal("zoë", ReplicatedStateCodec.DecodeLease(Convert.FromHexString("0801103C22047A6FC3AB"), []).User);
+        loaded.Remove(new LeaseId(1));
+        Assert.Equal(0, loaded.Use.CountOf("zoë"));
     }
 
     [Fact]

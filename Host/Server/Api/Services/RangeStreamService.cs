@@ -39,7 +39,7 @@ internal sealed class RangeStreamService(EtcdNode node, ResponseHeaders headers)
         Check(request);
         if (!request.Serializable)
         {
-            await node.LinearizeAsync();
+            await node.LinearizeForAsync(CallCredentials.Of(call));
         }
 
         var view = await node.ViewForAsync(request, CallCredentials.Of(call));
