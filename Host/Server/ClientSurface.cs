@@ -53,6 +53,10 @@ internal sealed class ClientSurface : IClientSurface
         _system = system;
         _options = options;
         _log = log;
+        (options.AuthTokens as JwtTokens)?.Keys.OnRejected = reason => log.Write(
+            LogSeverity.Warn,
+            "auth",
+            $"failed to reload the changed key of --auth-token, keeping the previous one: {reason}");
         _peers = new PeerMetrics(_registry);
         _peerStats = new V2PeerStats(_peers);
         _commits = new CommitMetrics(_registry);

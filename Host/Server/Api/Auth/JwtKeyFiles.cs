@@ -23,6 +23,9 @@ internal sealed class JwtKeyFiles
         _key = JwtKey.Load(method, _loaded.Public ?? [], _loaded.Private ?? []);
     }
 
+    /// <summary>Gets the reason, once for each change of the files that gives no usable key.</summary>
+    public Action<string>? OnRejected { get; set; }
+
     public JwtKey Current()
     {
         var readAt = Volatile.Read(ref _readAt);
@@ -45,9 +48,9 @@ internal sealed class JwtKeyFiles
                 _key = JwtKey.Load(_key.Method, files.Public ?? [], files.Private ?? []);
             }
         }
-        catch (ConfigException)
+        catch (ConfigException invalid)
         {
-            // The two files of a pair are replaced one after the other.
+            OnRejected?.Invoke(invalid.Message);
         }
     }
 }

@@ -18,6 +18,8 @@ internal sealed class JwtTokens(JwtKeyFiles keys, TimeSpan ttl, TimeProvider clo
 
     private readonly ConcurrentDictionary<string, Claims> _known = new(StringComparer.Ordinal);
 
+    public JwtKeyFiles Keys => keys;
+
     public string NewPrefix() => string.Empty;
 
     public string Sign(string user, ulong authRevision)

@@ -184,6 +184,8 @@ public sealed class JwtTokensSpec : IDisposable
         var ((publicKey, privateKey), (nextPublic, nextPrivate)) = (KeysOf("ES256"), KeysOf("ES256"));
         var tokens = Tokens($"jwt,sign-method=ES256,pub-key={publicKey},priv-key={privateKey}");
         var old = tokens.Sign("u", 1);
+        List<string> rejections = [];
+        ((JwtTokens)tokens).Keys.OnRejected = rejections.Add;
         File.Delete(publicKey);
         File.Copy(nextPrivate, privateKey, overwrite: true);
         _clock.Advance(TimeSpan.FromSeconds(1));
@@ -192,6 +194,7 @@ public sealed class JwtTokensSpec : IDisposable
         File.Copy(nextPublic, publicKey);
         _clock.Advance(TimeSpan.FromSeconds(1));
         Assert.Null(tokens.Find(old, 1));
+        Assert.Single(rejections);
         Assert.NotNull(Tokens($"jwt,sign-method=ES256,pub-key={nextPublic}").Find(tokens.Sign("u", 1), 1));
     }
 
