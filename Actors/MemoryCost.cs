@@ -25,5 +25,8 @@ internal static class MemoryCost
     /// <summary>The v2 store keeps UTF-16 strings, and counts UTF-8.</summary>
     public const int V2Factor = 2;
 
+    public const string OutOfMemory
+        = "the keys do not fit in memory; raise the memory limit, to about 1 GiB for each 900,000 keys, and try again";
+
     public static long OfNewKey(int length) => length + Key + Change;
 }

@@ -1,4 +1,6 @@
 using ActorEtcd.Apply;
+using ActorEtcd.Auth;
+using ActorEtcd.Lease;
 using ActorEtcd.Store;
 using ActorEtcd.V2;
 
@@ -13,8 +15,11 @@ internal static class SpaceUse
     public static long LiveBytes(StoreView view, V2State v2) => view.Size.LiveBytes + v2.Sum.Bytes;
 
     /// <summary>The <see cref="MemoryCost"/> of the replicated state.</summary>
-    public static long MemoryBytes(StoreView view, ReplicatedSource state) => view.IndexBytes + state.Leases.MemoryBytes
-        + state.Auth.MemoryBytes + (MemoryCost.V2Factor * state.V2.State.Sum.Bytes);
+    public static long MemoryBytes(StoreView view, ReplicatedSource state)
+        => MemoryBytes(view, state.Leases, state.Auth, state.V2.State);
+
+    public static long MemoryBytes(StoreView view, LeaseUse leases, AuthState auth, V2State v2)
+        => view.IndexBytes + leases.MemoryBytes + auth.MemoryBytes + (MemoryCost.V2Factor * v2.Sum.Bytes);
 
     /// <summary>
     /// The use of the fuller quota, in bytes of the storage quota. The alarm, compaction near the quota and the limits
@@ -28,4 +33,7 @@ internal static class SpaceUse
 
     /// <summary>How far the writes in progress may exceed the memory quota.</summary>
     public static long WithOvershoot(long memoryQuotaBytes) => memoryQuotaBytes + (memoryQuotaBytes / 8);
+
+    /// <summary>How far deletes can take a full store. A standby must follow a source with the same memory.</summary>
+    public static long WithTombstones(long memoryQuotaBytes) => WithOvershoot(memoryQuotaBytes) / 2 * 3;
 }

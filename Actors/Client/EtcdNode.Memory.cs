@@ -16,7 +16,7 @@ public sealed partial class EtcdNode
 
     private readonly ConcurrentDictionary<string, int> _pendingGrants = new(StringComparer.Ordinal);
 
-    /// <inheritdoc cref="SpaceUse.MemoryBytes"/>
+    /// <inheritdoc cref="SpaceUse.MemoryBytes(StoreView, Apply.ReplicatedSource)"/>
     internal long MemoryBytes => SpaceUse.MemoryBytes(View, _running.Replicated);
 
     /// <inheritdoc cref="SpaceUse.UsedBytes"/>

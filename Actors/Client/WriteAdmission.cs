@@ -100,9 +100,7 @@ internal sealed class WriteAdmission(EtcdNode node, NodeActors actors)
 
     private ValueTask<OpResult> SendWithinMemoryAsync(RaftCommand command, PendingCommand pending)
     {
-        // Tombstones can take a full store this far, so a standby can follow a source with the same memory.
-        if (GrowsUnderAlarm(command)
-            && node.MemoryBytes > SpaceUse.WithOvershoot(node.Settings.MemoryQuotaBytes) / 2 * 3)
+        if (GrowsUnderAlarm(command) && node.MemoryBytes > SpaceUse.WithTombstones(node.Settings.MemoryQuotaBytes))
         {
             throw EtcdException.WithReason(EtcdError.NoSpace, "the memory quota is exhausted; raise the memory limit");
         }

@@ -65,5 +65,9 @@ internal sealed class StateOpenerActor(EtcdSettings settings) : UntypedActor
         {
             return new StateCorrupted(corruption.Message, (corruption as SegmentCorruptedException)?.Info);
         }
+        catch (OutOfMemoryException)
+        {
+            throw new InsufficientMemoryException(MemoryCost.OutOfMemory);
+        }
     }
 }

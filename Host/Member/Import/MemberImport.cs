@@ -1,7 +1,9 @@
+using ActorEtcd.Alarms;
 using ActorEtcd.Apply;
 using ActorEtcd.Log;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
+using ActorEtcd.Persistence;
 using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Persistence.EtcdData;
 using ActorEtcd.Persistence.Files;
@@ -13,6 +15,9 @@ namespace ActorEtcd.Host.Member.Import;
 /// <summary>Writes a data directory from a <see cref="MemberSeed"/>, inside an <see cref="ImportTransaction"/>.</summary>
 internal static class MemberImport
 {
+    /// <summary>From here on the needed heap is reported, because the member may have less than this process.</summary>
+    private const long NotableHeapBytes = 256L << 20;
+
     /// <summary>Creates a member in directories that hold none, or only an interrupted restore.</summary>
     /// <exception cref="EtcdDataException">They hold a member's data.</exception>
     public static ImportResult Create(ImportPaths paths, Func<StateImport, MemberSeed> build, Action<string> progress, Action? beforeStep = null)
@@ -56,7 +61,7 @@ internal static class MemberImport
     {
         var paths = transaction.Paths;
         var storage = new FileSegmentStorage(paths.Segments);
-        var seed = build(new StateImport(storage, progress));
+        var seed = Build(build, new StateImport(storage, progress), progress);
         var manifest = Checkpoint(seed, storage);
         var clusterId = seed.Members.ClusterId;
         var log = new SeedLog(clusterId, seed.Self, new LogSnapshot(manifest, seed.CurrentTerm, seed.Vote, seed.Index), seed.Uncommitted);
@@ -78,6 +83,30 @@ internal static class MemberImport
         transaction.Step(() => MetadataFile.Write(DiskFileSystem.Instance, paths.Member, metadata));
         var keys = seed.Applier.Store.View.KeyCount;
         return new ImportResult(paths.Data, clusterId, seed.Self, seed.Name, manifest.Store.Revision, manifest.Store.CompactRevision, keys, seed.Index);
+    }
+
+    // A state beyond the memory quota is not refused: the member serves reads and deletes, and may get more memory.
+    private static MemberSeed Build(Func<StateImport, MemberSeed> build, StateImport import, Action<string> progress)
+    {
+        try
+        {
+            var seed = build(import);
+            var state = seed.Applier;
+            var used = SpaceUse.MemoryBytes(state.Store.View, state.Leases.Use, state.Auth, state.V2.State);
+            var heap = used * 100 / import.Settings.MemoryQuotaPercent;
+            if (heap >= Math.Min(NotableHeapBytes, HeapLimit.Bytes))
+            {
+                progress($"to accept writes with this data, each member needs a heap limit above {heap >> 20} MiB, "
+                    + $"or a container above {(heap / 3 * 4) >> 20} MiB; "
+                    + $"the heap limit here is {HeapLimit.Bytes >> 20} MiB");
+            }
+
+            return seed;
+        }
+        catch (OutOfMemoryException)
+        {
+            throw new EtcdDataException(MemoryCost.OutOfMemory);
+        }
     }
 
     private static CheckpointManifest Checkpoint(MemberSeed seed, FileSegmentStorage storage)

@@ -20,6 +20,8 @@ internal interface IStandbyNode
 
     bool IsLeader { get; }
 
+    long MemoryQuotaBytes { get; }
+
     /// <summary>Why this node could not accept writes once promoted: alarms, the quota and the disk.</summary>
     IEnumerable<string> Obstacles();
 

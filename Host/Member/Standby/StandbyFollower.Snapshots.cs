@@ -1,4 +1,7 @@
+using ActorEtcd.Alarms;
 using ActorEtcd.Messages;
+using ActorEtcd.Persistence.EtcdData;
+using ActorEtcd.Store;
 using Akka.Event;
 using static ActorEtcd.Host.Member.Standby.SnapshotFetcher;
 
@@ -8,6 +11,23 @@ namespace ActorEtcd.Host.Member.Standby;
 internal sealed partial class StandbyFollower
 {
     private const long ProgressBytes = 256L << 20;
+
+    // Staged records enter the index in one log entry. If that exhausted the heap, it would do so at each start again.
+    private bool FitsInMemory(EtcdDatabase database)
+    {
+        var free = SpaceUse.WithTombstones(_node.MemoryQuotaBytes) - ((long)database.Leases.Length * MemoryCost.Lease);
+        HashSet<ulong> keys = [];
+        using var records = database.Records().GetEnumerator();
+        while (free >= 0 && records.MoveNext())
+        {
+            var kv = KeyValue.Parse(records.Current.Record.Span);
+            var isNew = keys.Add(StateHash.Mix(0, kv.Key));
+            free -= isNew ? MemoryCost.OfNewKey(kv.Key.Length) : MemoryCost.Change;
+            free -= isNew && !kv.Lease.IsNone ? kv.Key.Length + MemoryCost.LeasedKey : 0;
+        }
+
+        return free >= 0;
+    }
 
     private Task<bool> CopyAsync(CancellationToken cancellationToken) => _fetcher.WithSnapshotAsync(
         async snapshot =>
@@ -30,6 +50,13 @@ internal sealed partial class StandbyFollower
                 && await Users.FencedRevisionAsync(cancellationToken).ConfigureAwait(false) < database.Revision)
             {
                 throw new StandbyException("keys wait for the source's users, which are not copied during a promotion");
+            }
+
+            if (!await _node.RunLongAsync(() => FitsInMemory(database), cancellationToken).ConfigureAwait(false))
+            {
+                throw new StandbyException(
+                    $"the source's keys and history far exceed the memory quota of {_node.MemoryQuotaBytes} bytes; "
+                    + "raise the memory limit of every member, or compact the source");
             }
 
             await Leases.SetLeasesAsync(database.Leases, cancellationToken).ConfigureAwait(false);

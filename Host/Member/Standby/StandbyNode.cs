@@ -20,6 +20,8 @@ internal sealed class StandbyNode(EtcdNode node) : IStandbyNode
 
     public bool IsLeader => node.Status.Leader == node.Settings.Raft.Id;
 
+    public long MemoryQuotaBytes => node.Settings.MemoryQuotaBytes;
+
     public IEnumerable<string> Obstacles()
     {
         foreach (var alarm in node.Alarms)

@@ -93,6 +93,10 @@ internal static class UtlTool
         {
             return Refuse(FileFailure.Of(failure), CtlExit.Error);
         }
+        catch (OutOfMemoryException)
+        {
+            return Refuse(MemoryCost.OutOfMemory, CtlExit.Error);
+        }
         catch (Exception unexpected)
         {
             return Refuse($"unexpected failure: {unexpected.Message}", CtlExit.Error);

@@ -1,6 +1,7 @@
 using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Specs.Host.Member.Standby;
 using ActorEtcd.Specs.Support;
 using Xunit;
 using static ActorEtcd.Specs.Host.Cluster.Abuse.SmallHeapCluster;
@@ -37,5 +38,32 @@ public sealed class FullHeapSpec
         var compaction = new CompactionRequest { Revision = revision };
         await again.OnceAsync(EtcdMethods.Compact, compaction, EtcdErrors.Compacted.Message);
         await member.AssertServesAsync();
+    }
+
+    [Fact]
+    public async Task Standby_with_too_little_memory_copies_no_key_until_it_has_more()
+    {
+        using var dir = new TempDir();
+        await using var source = await SmallHeapMember.StartAsync("--max-txn-ops=2000");
+        foreach (var keys in Enumerable.Range(0, 10_000).Chunk(2000))
+        {
+            var puts = keys.Select(static key => new RequestOp { RequestPut = Put($"{key}".PadRight(400), 1) });
+            await source.Process.CallAsync(EtcdMethods.Txn, new TxnRequest { Success = { puts } });
+        }
+
+        var hocon = Path.Combine(dir.Path, "memory.conf");
+        await File.WriteAllTextAsync(hocon, "akka.etcd.store.memory-quota-percent = 1");
+        await using var standby = new ActorEtcdProcess(MemberSettings.Alone(dir.Path, "standby") with
+        {
+            Environment = SmallHeapCluster.Environment,
+            ExtraArguments = ["--standby-of", source.Process.Endpoint, "--hocon-file", hocon],
+        });
+        standby.Start();
+        await standby.UntilLoggedAsync("far exceed the memory quota");
+        await standby.KillAsync();
+        Assert.DoesNotContain("standby: copied the source's snapshot", standby.Log, StringComparison.Ordinal);
+
+        await File.WriteAllTextAsync(hocon, "akka.etcd.store.memory-quota-percent = 2");
+        await standby.StartAndWaitAsync();
     }
 }

@@ -63,6 +63,8 @@ internal sealed class SimMember
 
         public bool IsLeader => member.Cluster.Leader == member;
 
+        public long MemoryQuotaBytes => int.MaxValue;
+
         public IEnumerable<string> Obstacles() => member.Cluster.Data.Applier.Alarms.Select(static _ => "the standby has an alarm");
 
         public Task LinearizeAsync(CancellationToken cancellationToken) => ReplicateAsync().WaitAsync(cancellationToken);
