@@ -88,6 +88,14 @@
 #define MAY_LEARN 0  /* a member gets the log before it is a voter */
 #endif
 
+/* How often the search may use each exemption. */
+#ifndef STRANDED_MAX
+#define STRANDED_MAX 0  /* no liveness, because only a learner has the newest entries */
+#endif
+#ifndef CONTRADICTED_MAX
+#define CONTRADICTED_MAX 0  /* a leader contradicts a learner whose given-up entries were not yet committed */
+#endif
+
 /* Planted bugs: each takes one rule out of the protocol. Together they are release 0.2.0, whose recovery needed no rules beyond its quorum. */
 #ifdef RELEASE_0_2
 #define ANY_PROCESS_ADMITTED

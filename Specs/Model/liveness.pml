@@ -91,7 +91,8 @@ inline lead() {
 
 /*
  * The promise holds if the running members are a quorum of each member list that may be in force. A member that has lost data needs
- * all voters of those lists, and another voter that has everything. No learner may wait to hear that its promotion is committed.
+ * all voters of those lists, and another voter that has everything.
+ * A learner is stranded if it waits to hear that its promotion is committed, and is ahead of every intact voter.
  */
 inline judge_promise() {
     sound = 0;
@@ -102,8 +103,14 @@ inline judge_promise() {
             || (IS_QUORUM(running, GROUP(a)) && IS_QUORUM(running, NEXT_GROUP(a))
                 && (stale == 0 || COPIES > 1 || (!IS_QUORUM(stale, GROUP(a)) && !IS_QUORUM(stale, NEXT_GROUP(a))))))
     }
-    for (a : 0 .. IDS - 1) { sound = sound && !(MAY_LEARN && stale != 0 && HAS(NEXT_GROUP(a) & ~GROUP(a), a)) }
-    is_promised = sound && IS_QUORUM(running, TRUE_GROUP) && (stale % BIT(CLONE) == 0 || running == listed)
+    is_promised = sound && IS_QUORUM(running, TRUE_GROUP) && (stale % BIT(CLONE) == 0 || running == listed);
+#if MAY_LEARN
+    top = 0; sound = 1;
+    for (a : 0 .. IDS - 1) { top = (HAS(running & ~stale & GROUP(a), a) && END(a) > top -> END(a) : top) }
+    for (a : 0 .. IDS - 1) { sound = sound && !(stale != 0 && HAS(NEXT_GROUP(a) & ~GROUP(a), a) && END(a) > top) }
+    count_exemption(is_promised && !sound, stranded_learners, STRANDED_MAX);
+    is_promised = is_promised && sound
+#endif
 }
 
 inline settle() {

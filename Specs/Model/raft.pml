@@ -110,6 +110,7 @@ inline request_vote(p, q) {
 inline contradict(p, q) {
     acknowledged_writes_kept = is_split || HAS(later, q) || given_up != 0;
     assert(acknowledged_writes_kept);
+    count_exemption(HAS(later & ~ahead, q), contradicted_learners, CONTRADICTED_MAX);
     if
     :: !disk[q].recovering && HAS(GROUP(q), ID(q)) && !LISTS(q, p) -> dismiss(q, p)
     :: else ->

@@ -2,6 +2,15 @@
 
 hidden int one_leader_per_term, acknowledged_writes_kept, bystanders_left_alone, forks_detected, change_leaves_quorum, cluster_serves, recoveries_end;
 
+/* The search does not undo hidden variables, so these count over all paths. A scenario's bounds give the ceilings. */
+hidden int stranded_learners, contradicted_learners, exemptions_within_ceiling;
+
+inline count_exemption(applies, count, ceiling) {
+    count = count + (applies -> 1 : 0);
+    exemptions_within_ceiling = count <= ceiling;
+    assert(exemptions_within_ceiling)
+}
+
 inline record_leader(p) {
     one_leader_per_term = is_split || !HAS(led_terms, disk[p].term);
     assert(one_leader_per_term);
