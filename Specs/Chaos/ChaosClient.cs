@@ -29,6 +29,13 @@ internal sealed class ChaosClient : IAsyncDisposable
 
     public int Number { get; }
 
+    public bool IsRoot { get; init; }
+
+    public static Task<EtcdChannel> ConnectAsTenantAsync(MemberProcess member, TimeSpan within)
+        => member.Settings.TenantTls is { } tls
+            ? EtcdChannel.ConnectAsync("127.0.0.1", member.Settings.ClientPort, within, tls, CancellationToken.None)
+            : member.ConnectAsync(within);
+
     public string NameOf(int member) => _members[member].Settings.Name;
 
     public int Any(Random random) => random.Next(_members.Count);
@@ -215,7 +222,9 @@ internal sealed class ChaosClient : IAsyncDisposable
         catch (GrpcCallException failure)
         {
             await FailedAsync(member, failure);
-            return new CallResult<TResponse>(IsRefusal(failure.Code) ? Outcome.Failed : Outcome.Unknown, null);
+            bool isOverQuota = failure.Detail.Contains(" is limited to ", StringComparison.Ordinal);
+            bool isRefused = isOverQuota || IsRefusal(failure.Code);
+            return new CallResult<TResponse>(isRefused ? Outcome.Failed : Outcome.Unknown, null);
         }
     }
 
@@ -242,7 +251,7 @@ internal sealed class ChaosClient : IAsyncDisposable
         }
 
         await CloseAsync(member);
-        EtcdChannel channel = await now.ConnectAsync(ConnectWithin);
+        EtcdChannel channel = await (IsRoot ? now.ConnectAsync(ConnectWithin) : ConnectAsTenantAsync(now, ConnectWithin));
         _channels[member] = (now, channel);
         return channel;
     }

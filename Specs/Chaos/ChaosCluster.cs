@@ -54,6 +54,11 @@ internal sealed class ChaosCluster : IAsyncDisposable
 
     public ChaosTls? ClientTls => _settings.ClientTls ? _tls : null;
 
+    public string Urls => string.Join(',', _members.Select(static member => member.Settings.ClientUrl));
+
+    /// <summary>The flags with which a tool reaches the cluster as root.</summary>
+    public string[] ToolFlags => [$"--endpoints={Urls}", .. ClientTls?.EtcdctlArguments ?? []];
+
     public PeerLinks Links { get; } = new();
 
     public string Logs => string.Join(
@@ -319,6 +324,7 @@ internal sealed class ChaosCluster : IAsyncDisposable
             PeerScheme = _settings.PeerTls ? "https" : "http",
             InitialCluster = "",
             ClientTls = _settings.ClientTls ? _tls!.Options : null,
+            TenantTls = ClientTls?.TenantOptions,
             ExtraArguments = [.. Arguments(), .. _settings.PeerTls ? _tls!.PeerArguments : [], .. _settings.ClientTls ? _tls!.ClientArguments : []],
         };
         Links.Listen(name, peerPort, settings.ListenPeerPort);
@@ -351,6 +357,7 @@ internal sealed class ChaosCluster : IAsyncDisposable
             [
                 .. common, "--snapshot-catchup-entries", "50", "--watch-progress-notify-interval", "500ms",
                 .. _settings.LogFileBytes is { } bytes ? LogArguments(bytes) : [],
+                .. _settings.HasPriorities ? [$"--leader-priority={_made % _settings.Members}"] : Array.Empty<string>(),
             ];
     }
 

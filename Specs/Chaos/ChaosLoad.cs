@@ -116,7 +116,7 @@ internal sealed class ChaosLoad : IAsyncDisposable
 
     private async Task CompactAsync(Func<long> oldestNeeded, Random random)
     {
-        await using var client = new ChaosClient(_members, _log);
+        await using var client = new ChaosClient(_members, _log) { IsRoot = true };
         while (!_stop.IsCancellationRequested)
         {
             await PauseAsync(CompactEvery);

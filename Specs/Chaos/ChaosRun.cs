@@ -3,6 +3,7 @@ using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Specs.Chaos.Faults;
 using ActorEtcd.Specs.Support;
+using Xunit;
 
 namespace ActorEtcd.Specs.Chaos;
 
@@ -43,6 +44,12 @@ internal sealed class ChaosRun(ChaosSettings settings)
     /// <summary>Called when the load has stopped and the healed cluster has converged. It is still running.</summary>
     public Func<ChaosCluster, Task>? AtRest { get; init; }
 
+    /// <summary>A further workload, which runs for as long as the faults.</summary>
+    public Func<ChaosCluster, ChaosLog, CancellationToken, Task>? BesideFaults { get; init; }
+
+    /// <summary>Gets the history if it has passed the checks. The cluster still runs, and may be written to.</summary>
+    public Func<ChaosCluster, HistoryEvent[], Task>? AfterChecks { get; init; }
+
     public async Task<ChaosReport> RunAsync()
     {
         Report = new ChaosReport(settings, _log);
@@ -73,6 +80,12 @@ internal sealed class ChaosRun(ChaosSettings settings)
 
         Check(watches);
         Report.Resumptions = watches.Sum(watch => watch.Resumptions);
+        if (Report.Violations.Count == 0 && AfterChecks is not null
+            && await Record.ExceptionAsync(() => AfterChecks(cluster, watches[0].Events)) is { } wrong)
+        {
+            Report.Violations.Add(wrong.ToString());
+        }
+
         if (Report.Violations.Count > 0)
         {
             Report.Keep(Folder, [.. watches.Select(watch => watch.Events)], cluster.Logs);
@@ -91,7 +104,9 @@ internal sealed class ChaosRun(ChaosSettings settings)
             await load.GoesOnForAsync(50);
             AtStart?.Invoke(cluster);
             using var over = new CancellationTokenSource(settings.Length);
-            await new Nemesis(cluster, _log, settings).RunAsync(over.Token);
+            await Task.WhenAll(
+                new Nemesis(cluster, _log, settings).RunAsync(over.Token),
+                BesideFaults?.Invoke(cluster, _log, over.Token) ?? Task.CompletedTask);
             await Pauses.OrStopAsync(settings.Length, over.Token);
             await (BeforeHealing?.Invoke(cluster) ?? Task.CompletedTask);
             cluster.HealAll();

@@ -41,6 +41,9 @@ internal sealed record ChaosSettings
     /// <summary>A successor listens on its predecessor's client port, for clients with fixed endpoints.</summary>
     public bool KeepsClientPorts { get; init; }
 
+    /// <summary>Members have different leader priorities.</summary>
+    public bool HasPriorities { get; init; }
+
     /// <summary>Further flags of every member.</summary>
     public ImmutableArray<string> MemberArguments { get; init; } = [];
 

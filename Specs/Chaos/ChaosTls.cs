@@ -8,17 +8,23 @@ namespace ActorEtcd.Specs.Chaos;
 /// <summary>Certificates for mutual TLS between members and with clients.</summary>
 internal sealed class ChaosTls : IDisposable
 {
+    /// <summary>The common name of the workloads. All other clients are root.</summary>
+    public const string Tenant = "tenant";
+
     private readonly TestAuthority _authority;
     private readonly IssuedCertificate _member;
     private readonly X509Certificate2 _client;
+    private readonly X509Certificate2 _tenant;
 
     public ChaosTls(string directory)
     {
         _authority = new TestAuthority(directory, "authority");
         _member = _authority.Issue("member");
-        IssuedCertificate client = _authority.Issue("client");
+        IssuedCertificate client = _authority.Issue("root");
+        IssuedCertificate tenant = _authority.Issue(Tenant);
+        _tenant = X509Certificate2.CreateFromPemFile(tenant.CertificatePath, tenant.KeyPath);
         _client = X509Certificate2.CreateFromPemFile(client.CertificatePath, client.KeyPath);
-        ForOwnClient = ClientTls.Load(client.CertificatePath, client.KeyPath, _authority.Path, "localhost", skipsVerification: false, isDefault: true);
+        ForOwnClient = ClientTls.Load(tenant.CertificatePath, tenant.KeyPath, _authority.Path, "localhost", skipsVerification: false, isDefault: true);
         EtcdctlArguments = ["--cert", client.CertificatePath, "--key", client.KeyPath, "--cacert", _authority.Path];
     }
 
@@ -38,12 +44,16 @@ internal sealed class ChaosTls : IDisposable
         "--client-cert-auth", "--trusted-ca-file", _authority.Path,
     ];
 
+    public SslClientAuthenticationOptions Options => OptionsOf(_client);
+
+    public SslClientAuthenticationOptions TenantOptions => OptionsOf(_tenant);
+
     /// <summary>Client TLS options: present a certificate and verify the member's.</summary>
-    public SslClientAuthenticationOptions Options => new()
+    private SslClientAuthenticationOptions OptionsOf(X509Certificate2 certificate) => new()
     {
         TargetHost = "localhost",
         ApplicationProtocols = [SslApplicationProtocol.Http2],
-        ClientCertificates = [_client],
+        ClientCertificates = [certificate],
         CertificateChainPolicy = new X509ChainPolicy
         {
             TrustMode = X509ChainTrustMode.CustomRootTrust,
@@ -55,6 +65,7 @@ internal sealed class ChaosTls : IDisposable
     public void Dispose()
     {
         _client.Dispose();
+        _tenant.Dispose();
         _authority.Dispose();
     }
 }

@@ -24,6 +24,9 @@ internal sealed record MemberSettings
     /// <summary>How clients reach it by TLS; null: in clear text.</summary>
     public SslClientAuthenticationOptions? ClientTls { get; init; }
 
+    /// <summary>Replaces <see cref="ClientTls"/> for clients that need no root role.</summary>
+    public SslClientAuthenticationOptions? TenantTls { get; init; }
+
     /// <summary>Variables that its process gets besides those of the specs.</summary>
     public IReadOnlyDictionary<string, string> Environment { get; init; } = new Dictionary<string, string>();
 

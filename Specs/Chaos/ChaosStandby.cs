@@ -1,0 +1,96 @@
+using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Specs.Chaos.Faults;
+using ActorEtcd.Specs.Host.Member.Standby.Promotion;
+using ActorEtcd.Specs.Support;
+using Google.Protobuf;
+using Xunit;
+using Xunit.Abstractions;
+
+namespace ActorEtcd.Specs.Chaos;
+
+/// <summary>A second cluster with faults of its own, which follows that of a run and is promoted.</summary>
+internal sealed class ChaosStandby(ChaosSettings settings, ITestOutputHelper output) : IAsyncDisposable
+{
+    private readonly CancellationTokenSource _calm = new();
+    private ChaosSettings? _own;
+    private ChaosCluster? _cluster;
+    private HistoryWatch[] _watches = [];
+    private Task _faults = Task.CompletedTask;
+
+    public ChaosLog Log { get; } = new();
+
+    public ChaosCluster Cluster => _cluster!;
+
+    public bool IsPromoted { get; private set; }
+
+    public long NextRevision => _watches.Min(static watch => watch.NextRevision);
+
+    public async Task StartAsync(ChaosCluster source)
+    {
+        var tls = (source.ClientTls?.EtcdctlArguments ?? [])
+            .Select(static word => word.StartsWith('-') ? $"--standby-{word[2..]}" : word);
+        _own = settings with
+        {
+            Seed = ~settings.Seed,
+            MemberArguments = ["--standby-of", source.Urls, "--standby-check-interval", "2s", .. tls],
+            MemberFaults = [.. settings.MemberFaults, FaultKind.PowerLossOfAll, FaultKind.KillMajority],
+        };
+        _cluster = await ChaosCluster.StartAsync(_own);
+        _watches = [new HistoryWatch(source.Members, 0, Log), new HistoryWatch(_cluster.Members, 0, Log)];
+    }
+
+    public void StartFaults()
+    {
+        _calm.CancelAfter(settings.Length);
+        _faults = new Nemesis(_cluster!, Log, _own!).RunAsync(_calm.Token);
+    }
+
+    public async Task PromoteAsync(ChaosCluster source)
+    {
+        await _faults;
+        _cluster!.HealAll();
+        await _cluster.StartAllAsync();
+
+        // The members' client ports are proxies, which accept connections even for a stopped member.
+        var ctl = new StandbyCtl(_cluster.Urls, [.. _cluster.ClientTls?.EtcdctlArguments ?? []]);
+        output.WriteLine(await ctl.UntilPromotedAsync("--clients-cut-off", "--verify-limit=1m"));
+        HashKVResponse expected = await HashAsync(source.Members[0]);
+        foreach (MemberProcess member in _cluster.Members)
+        {
+            await member.WaitUntilReadyAsync();
+            HashKVResponse hash = await HashAsync(member);
+            Assert.Equal((expected.Header.Revision, expected.CompactRevision, expected.Hash), (hash.Header.Revision, hash.CompactRevision, hash.Hash));
+        }
+
+        await Poll.UntilAsync("both watches to reach the end", StandbyCtl.Within, () => Task.FromResult(NextRevision > expected.Header.Revision));
+        Assert.Equal(_watches[0].Events, _watches[1].Events);
+        await using EtcdChannel channel = await _cluster.Members[0].ConnectAsync();
+        await channel.UntilDoneAsync(EtcdMethods.Put, new PutRequest { Key = ByteString.CopyFromUtf8("promoted") });
+        IsPromoted = true;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _calm.CancelAsync();
+        await _faults.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        foreach (HistoryWatch watch in _watches)
+        {
+            await watch.DisposeAsync();
+        }
+
+        if (_cluster is not null)
+        {
+            output.WriteLine(IsPromoted ? "" : _cluster.Logs);
+            await _cluster.DisposeAsync();
+        }
+
+        _calm.Dispose();
+    }
+
+    private static async Task<HashKVResponse> HashAsync(MemberProcess member)
+    {
+        await using EtcdChannel channel = await member.ConnectAsync();
+        return await channel.UntilDoneAsync(EtcdMethods.HashKV, new HashKVRequest());
+    }
+}

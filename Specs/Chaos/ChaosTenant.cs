@@ -1,0 +1,135 @@
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Host.Protos.Actoretcdpb;
+using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Specs.Chaos.Faults;
+using ActorEtcd.Specs.Host.Tools.Ctl;
+using ActorEtcd.Specs.Support;
+using Google.Protobuf;
+using Xunit;
+
+namespace ActorEtcd.Specs.Chaos;
+
+/// <summary>A user who keeps running into its quota and its permissions, and the operator who sets them.</summary>
+internal sealed class ChaosTenant(ChaosFeatures features, int seed)
+{
+    public const string Limited = "limited/";
+
+    private const string Forbidden = "~forbidden";
+    private const string User = ChaosTls.Tenant;
+    private const int KeysMax = 4;
+
+    /// <summary>Larger than a user's windows of writes and of reads.</summary>
+    private const int BurstRequests = 1200;
+
+    private bool HasAuth => features.HasFlag(ChaosFeatures.Auth);
+
+    private bool HasQuotas => features.HasFlag(ChaosFeatures.Quotas);
+
+    public async Task SetUpAsync(ChaosCluster cluster)
+    {
+        string[] quotas =
+        [
+            $"quota set {Limited} --keys={KeysMax} --rate=10", $"quota set burst/ --keys={BurstRequests}",
+            "quota set queue/ --bytes=1MiB", "quota set leased/ --bytes=1MiB",
+        ];
+        string[] users =
+        [
+            "user add root --no-password", "user grant-role root root", $"user add {User} --no-password",
+            $"role add {User}", $"role grant-permission {User} readwrite a z", $"user grant-role {User} {User}",
+            "auth enable",
+        ];
+        foreach (string command in (HasQuotas ? quotas : []).Concat(HasAuth ? users : []))
+        {
+            await Poll.UntilAsync<string>(command, ChaosCluster.ReadyWithin, async () =>
+            {
+                var result = await CtlRun.RunAsync([.. cluster.ToolFlags, .. command.Split(' ')]);
+                return result.Errors.Contains("already exists", StringComparison.Ordinal) ? "" : result.Succeeded();
+            });
+        }
+    }
+
+    public Task RunAsync(ChaosCluster cluster, ChaosLog log, CancellationToken stop)
+        => Task.WhenAll(WriteAsync(cluster, log, stop), OperateAsync(cluster, log, stop));
+
+    public void Check(HistoryEvent[] history)
+    {
+        HashSet<string> keys = [];
+        foreach (var change in history.Where(static each => each.Key.StartsWith(Limited, StringComparison.Ordinal)))
+        {
+            _ = change.Value is null ? keys.Remove(change.Key) : keys.Add(change.Key);
+            Assert.False(HasQuotas && keys.Count > KeysMax, $"{change} exceeds the quota");
+        }
+
+        Assert.DoesNotContain(history, change => HasAuth && change.Key == Forbidden);
+    }
+
+    /// <summary>A healthy member refuses what exceeds the limits, and nothing of a burst within them.</summary>
+    public async Task CheckLimitsAsync(MemberProcess member)
+    {
+        await using var channel = await ChaosClient.ConnectAsTenantAsync(member, ChaosCluster.ReadyWithin);
+        if (HasAuth)
+        {
+            var denial = await Assert.ThrowsAsync<GrpcCallException>(
+                () => channel.UntilDoneAsync(EtcdMethods.Put, PutOf(Forbidden)));
+            Assert.Equal(StatusCode.PermissionDenied, denial.Code);
+        }
+
+        if (HasQuotas)
+        {
+            var puts = Enumerable.Range(0, KeysMax + 1)
+                .Select(static key => new RequestOp { RequestPut = PutOf($"{Limited}{key}") });
+            var refusal = await Assert.ThrowsAsync<GrpcCallException>(
+                () => channel.UntilDoneAsync(EtcdMethods.Txn, new TxnRequest { Success = { puts } }));
+            Assert.Contains($"\"{Limited}\" is limited to", refusal.Detail, StringComparison.Ordinal);
+        }
+
+        PutRequest[] burst = [.. Enumerable.Range(0, BurstRequests).Select(static key => PutOf($"burst/{key}"))];
+        await Task.WhenAll(burst.Select(put => channel.UntilDoneAsync(EtcdMethods.Put, put)));
+        var reads = burst.Select(put => channel.UntilDoneAsync(EtcdMethods.Range, new RangeRequest { Key = put.Key }));
+        Assert.All(await Task.WhenAll(reads), static read => Assert.Single(read.Kvs));
+    }
+
+    private static PutRequest PutOf(string key) => new() { Key = ByteString.CopyFromUtf8(key) };
+
+    private async Task WriteAsync(ChaosCluster cluster, ChaosLog log, CancellationToken stop)
+    {
+        var random = new Random(seed + 1000);
+        await using var client = new ChaosClient(cluster.Members, log, number: 100);
+        for (int i = 0; !stop.IsCancellationRequested; i++)
+        {
+            string key = random.Next(8) == 0 ? Forbidden : $"{Limited}{random.Next(2 * KeysMax)}";
+            int member = client.Any(random);
+            await (random.Next(4) == 0 ? (Task)client.DeleteAsync(member, key) : client.PutAsync(member, key, $"t{i}"));
+            await Pauses.OrStopAsync(TimeSpan.FromMilliseconds(10), stop);
+        }
+    }
+
+    private async Task OperateAsync(ChaosCluster cluster, ChaosLog log, CancellationToken stop)
+    {
+        var random = new Random(seed + 1100);
+        await using var root = new ChaosClient(cluster.Members, log) { IsRoot = true };
+        for (int i = 0; !stop.IsCancellationRequested; i++)
+        {
+            if (features.HasFlag(ChaosFeatures.Defragmentation))
+            {
+                await root.AskAsync("defragment", root.Any(random), EtcdMethods.Defragment, new DefragmentRequest());
+            }
+
+            if (HasQuotas)
+            {
+                var quota = new QuotaSetRequest { Prefix = ByteString.CopyFromUtf8("own/"), MaxKeys = 100 + i };
+                await root.AskAsync("quota set", root.Any(random), QuotaMethods.Set, quota);
+            }
+
+            if (HasAuth)
+            {
+                var role = new AuthRoleAddRequest { Name = $"role{i}" };
+                await root.AskAsync("role add", root.Any(random), AuthMethods.RoleAdd, role);
+            }
+
+            await Pauses.OrStopAsync(TimeSpan.FromMilliseconds(random.Next(4000)), stop);
+        }
+    }
+}
