@@ -36,6 +36,9 @@ namespace ActorEtcd.Apply;
 /// </summary>
 internal sealed partial class ApplyActor : UntypedActor, IWithTimers
 {
+    /// <summary>A batch is published in parts of about this many changes, to bound their memory.</summary>
+    private const int PartChanges = 4096;
+
     private readonly ApplyListeners _listeners;
     private readonly ViewSource _views;
     private readonly ReplicatedSource _replicated;
@@ -229,6 +232,12 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
                 continue;
             }
 
+            if (_applier.Store.Changes.Count >= PartChanges)
+            {
+                PublishPart();
+                begun = clock.HighResMonotonicClock;
+            }
+
             Invariant.Check(entry.Index == _index + 1, $"entry {entry.Index} does not follow applied entry {_index}");
             var (revision, alarms) = (_applier.Store.Revision, _applier.Alarms);
             try
@@ -266,6 +275,28 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
         }
 
         return null;
+    }
+
+    // A replay passes no admission, so a compaction must free the index faster than the following entries fill it.
+    private void PublishPart()
+    {
+        var store = _applier.Store;
+        var goal = store.CompactedChanges + (4L * store.Changes.Count);
+        Announce(_applier.Publish(_index, _term));
+        try
+        {
+            while (store.IsCompacting && store.CompactedChanges < goal)
+            {
+                CompactSlice(store);
+                Announce(_applier.Publish(_index, _term));
+            }
+
+            EndCompaction();
+        }
+        catch (SegmentCorruptedException)
+        {
+            // The scheduled maintenance meets the same record, and has it repaired.
+        }
     }
 
     private void Announce(AppliedBatch batch, bool skipsEntries = false)

@@ -62,6 +62,7 @@ internal sealed partial class MvccStore
         {
             var collector = new LiveKeyCollector { Keys = [] };
             _index.Tree.Visit(new KeyBounds(request.Key, request.RangeEnd), ref collector, skipsDeleted: true);
+            ReserveChanges(collector.Keys.Count);
             foreach (var key in collector.Keys)
             {
                 deleted += ApplyDelete(key, prevKvs) ? 1 : 0;

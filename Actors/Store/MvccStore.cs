@@ -17,7 +17,7 @@ internal sealed partial class MvccStore
     private readonly ILeaseSet _leases;
     private readonly StoreSettings _settings;
     private readonly KeyIndex _index = new();
-    private readonly List<StoreChange> _changes = [];
+    private readonly ImmutableArray<StoreChange>.Builder _changes = ImmutableArray.CreateBuilder<StoreChange>();
 
     // In order of revision; the last one is appended to unless it is sealed.
     private ImmutableArray<Segment> _segments = [];
@@ -100,6 +100,7 @@ internal sealed partial class MvccStore
     /// <summary>Deletes keys in one main revision, in key order, for a lease revocation.</summary>
     public DeleteRangeResult DeleteKeys(IEnumerable<Bytes> keys)
     {
+        ReserveChanges(keys.TryGetNonEnumeratedCount(out var count) ? count : 0);
         var deleted = Whole(keys, static (store, keys) => keys.Order().Count(key => store.ApplyDelete(key, prevKvs: null)));
         var result = new DeleteRangeResult(VisibleRevision, deleted, []);
         EndRequest();
@@ -137,9 +138,8 @@ internal sealed partial class MvccStore
         Invariant.Check(_sub == 0, $"published in the middle of a request, after {_sub} changes");
         var view = NewView(appliedIndex, term);
         _newCompactions = [];
-        ImmutableArray<StoreChange> changes = [.. _changes];
+        var changes = _changes.Capacity > SpareItemsMax ? _changes.DrainToImmutable() : _changes.ToImmutable();
         _changes.Clear();
-        _changes.Capacity = Math.Min(_changes.Capacity, SpareItemsMax);
         Volatile.Write(ref _view, view);
         return new PublishedBatch(view, changes);
     }
@@ -204,6 +204,15 @@ internal sealed partial class MvccStore
         {
             TakeBack();
             throw;
+        }
+    }
+
+    // A list of the exact size is published without a copy. Doubling and copying would take three times the memory.
+    private void ReserveChanges(int count)
+    {
+        if (count > SpareItemsMax)
+        {
+            _changes.Capacity = _changes.Count + count;
         }
     }
 

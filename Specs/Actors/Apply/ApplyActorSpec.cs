@@ -59,6 +59,20 @@ public sealed class ApplyActorSpec : LongTimeoutTestKit
     }
 
     [Fact]
+    public void Batch_of_many_changes_is_published_in_parts_between_which_compaction_keeps_up()
+    {
+        const int Keys = 5000;
+        var puts = Enumerable.Range(0, Keys).Select(static key => AppliedStore.Put($"{key}", ""));
+        var fill = new TxnRequest([], [.. puts], []);
+        Commit(fill, fill, new CompactionRequest(3), fill, fill);
+
+        EventsApplied[] parts = [.. Enumerable.Range(0, 4).Select(
+            _ => (EventsApplied)_listener.FishForMessage(static message => message is EventsApplied))];
+        Assert.All(parts, static part => Assert.Equal(Keys, part.Events.Length));
+        Assert.Equal(parts[2].View.IndexBytes, parts[3].View.IndexBytes);
+    }
+
+    [Fact]
     public void Entries_that_were_applied_are_skipped()
     {
         Commit(AppliedStore.Put("a", "1"));
