@@ -6,12 +6,19 @@ namespace ActorEtcd.Requests;
 /// <summary>
 /// Limits the history under a quota to its share of the store, and to twice the free space. Shares add up to half of the store at most,
 /// so the second limit applies only if more than a quarter holds something else.
+/// History has the same share of the memory quota, which small records fill first.
 /// </summary>
-internal sealed class HistoryLimits(long storeBytes, Func<long> usedBytes)
+internal sealed class HistoryLimits(long storeBytes, long memoryBytes, Func<long> usedBytes)
 {
     private const int FreeSpaceFactor = 2;
 
-    public long Of(QuotaAccount account) => Math.Max(1, Math.Min(ShareOf(account), FreeSpaceFactor * (storeBytes - usedBytes())));
+    /// <summary>In stored bytes. The memory's share is converted once a tenth of it shows the records' size.</summary>
+    public long Of(QuotaAccount account)
+    {
+        var limit = Math.Min(ShareOf(account), FreeSpaceFactor * (storeBytes - usedBytes()));
+        var memoryRatio = (double)account.OwnHistoryMemory / Math.Max(1, MemoryShareOf(account));
+        return Math.Max(1, memoryRatio < 0.1 ? limit : Math.Min(limit, (long)(account.OwnHistoryBytes / memoryRatio)));
+    }
 
     /// <param name="members">Each of them may admit as much at the same time.</param>
     public EtcdException? RefusalOf(QuotaCharge charge, int members)
@@ -25,6 +32,13 @@ internal sealed class HistoryLimits(long storeBytes, Func<long> usedBytes)
             return account.Quota.Refusal(EtcdError.PrefixQuotaExceeded, $"{ShareOf(account)} bytes for its history and pending writes; {remedy}");
         }
 
+        if (account.OwnHistoryMemory > MemoryShareOf(account))
+        {
+            return account.Quota.Refusal(
+                EtcdError.PrefixQuotaExceeded,
+                $"{MemoryShareOf(account)} bytes of memory for its history; compaction frees history");
+        }
+
         // As much as one member admits stays free.
         var pending = meter.PendingBytes + meter.PendingKeptBytes + charge.Bytes + charge.KeptBytes;
         return (history / FreeSpaceFactor) + ((members + 1) * pending) > storeBytes - usedBytes()
@@ -33,4 +47,6 @@ internal sealed class HistoryLimits(long storeBytes, Func<long> usedBytes)
     }
 
     private long ShareOf(QuotaAccount account) => (long)(account.HistoryShare * storeBytes);
+
+    private long MemoryShareOf(QuotaAccount account) => (long)(account.HistoryShare * memoryBytes);
 }

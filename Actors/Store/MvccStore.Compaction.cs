@@ -131,7 +131,7 @@ internal sealed partial class MvccStore
         var length = segment.UncheckedFrameAt(offset).Length;
         segment.CountDead(length);
         segment.DeadTombstoneBytes += node.IsTombstone ? length : 0;
-        account?.Add(new QuotaUse(0, 0, -length));
+        account?.Add(-QuotaUse.OfHistory(length, node.IsTombstone));
     }
 
     private readonly record struct Garbage(long Main, byte[] Key);

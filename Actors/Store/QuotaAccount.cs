@@ -14,14 +14,17 @@ internal sealed class QuotaAccount
     private long _keys;
     private long _historyBytes;
     private long _ownHistoryBytes;
+    private long _historyMemory;
+    private long _ownHistoryMemory;
 
     public QuotaAccount(PrefixQuota quota, QuotaAccount? parent, QuotaUse use, QuotaMeter meter)
     {
         (Quota, Parent, Meter) = (quota, parent, meter);
         (_prefix, _bytesMax, _keysMax, RateMax) = (quota.Prefix.ToArray(), quota.BytesMax, quota.KeysMax, quota.RateMax);
-        (_bytes, _keys, _historyBytes) = use;
-        _ownHistoryBytes = use.HistoryBytes;
+        (_bytes, _keys, _historyBytes, _historyMemory) = use;
+        (_ownHistoryBytes, _ownHistoryMemory) = (use.HistoryBytes, use.HistoryMemory);
         parent?._ownHistoryBytes -= use.HistoryBytes;
+        parent?._ownHistoryMemory -= use.HistoryMemory;
     }
 
     public PrefixQuota Quota { get; }
@@ -39,20 +42,28 @@ internal sealed class QuotaAccount
     public required double HistoryShare { get; init; }
 
     /// <summary>Of all keys under the prefix.</summary>
-    public QuotaUse Use => new(Volatile.Read(ref _bytes), Volatile.Read(ref _keys), Volatile.Read(ref _historyBytes));
+    public QuotaUse Use => new(
+        Volatile.Read(ref _bytes),
+        Volatile.Read(ref _keys),
+        Volatile.Read(ref _historyBytes),
+        Volatile.Read(ref _historyMemory));
 
     /// <summary>Without the history under nested quotas, so that one of them cannot use up the share of its neighbours.</summary>
     public long OwnHistoryBytes => Volatile.Read(ref _ownHistoryBytes);
+
+    public long OwnHistoryMemory => Volatile.Read(ref _ownHistoryMemory);
 
     /// <summary>Counts a change of keys whose innermost quota this is.</summary>
     public void Add(QuotaUse change)
     {
         _ownHistoryBytes += change.HistoryBytes;
+        _ownHistoryMemory += change.HistoryMemory;
         for (var account = this; account is not null; account = account.Parent)
         {
             account._bytes += change.Bytes;
             account._keys += change.Keys;
             account._historyBytes += change.HistoryBytes;
+            account._historyMemory += change.HistoryMemory;
         }
     }
 

@@ -124,16 +124,15 @@ internal sealed class QuotaTable
                 return false;
             }
 
-            var history = 0L;
             for (var older = head.IsTombstone ? head : head.Prev; older is { } node; older = node.Prev)
             {
                 var (segment, offset) = node.Place();
                 segment.CheckFrameLength(offset);
-                history += segment.UncheckedFrameAt(offset).Length;
+                Use += QuotaUse.OfHistory(segment.UncheckedFrameAt(offset).Length, node.IsTombstone);
             }
 
             var freed = QuotaUse.OfSuperseding(head);
-            Use += new QuotaUse(-freed.Bytes, -freed.Keys, history);
+            Use += new QuotaUse(-freed.Bytes, -freed.Keys);
             return true;
         }
     }

@@ -25,7 +25,9 @@ internal sealed class QuotaModel
                 own += view.Quotas.Limits.Last(quota => Covers(quota, key)) == account.Quota ? history : 0;
             }
 
-            if ((use, own) != (account.Use, account.OwnHistoryBytes))
+            // The memory is an estimate, which must come and go with the history.
+            if ((use, own) != (account.Use with { HistoryMemory = 0 }, account.OwnHistoryBytes)
+                || Math.Sign(own) != Math.Sign(account.OwnHistoryMemory))
             {
                 return $"{account.Quota} has {account.Use} and {account.OwnHistoryBytes} instead of {use} and {own}";
             }

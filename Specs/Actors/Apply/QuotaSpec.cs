@@ -33,7 +33,8 @@ public sealed class QuotaSpec
     public void Key_that_is_created_and_changed_again_in_one_transaction_counts_as_it_ends()
     {
         Assert.Null(RefusalOf(Txn(Put("/cp-a/2", "first"), Put("/cp-a/2", "x"), Txn(Put("/cp-a/3", "")), Txn(Delete("/cp-a/3")))));
-        Assert.Equal(new QuotaUse(76 + 72, 2), _store.Store.Quotas.Accounts[0].Use with { HistoryBytes = 0 });
+        Assert.Equal(
+            new QuotaUse(76 + 72, 2), _store.Store.Quotas.Accounts[0].Use with { HistoryBytes = 0, HistoryMemory = 0 });
     }
 
     [Fact]

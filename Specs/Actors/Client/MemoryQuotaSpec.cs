@@ -102,6 +102,22 @@ public sealed class MemoryQuotaSpec : NodeSpecBase
         await node.LeaseGrantAsync(Grant, As("root"));
     }
 
+    [Fact]
+    public async Task History_of_small_records_is_limited_to_its_share_of_the_memory_until_it_is_compacted()
+    {
+        Settings = Settings with
+        {
+            QuotaBytes = 1 << 30,
+            Bootstrap = Settings.Bootstrap with { Quotas = [new PrefixQuota("a/")] },
+        };
+        var node = await StartAsync();
+        Assert.Equal(EtcdError.PrefixQuotaExceeded, await FillAsync(_ => node.PutAsync(PutOf("a/k", "")).AsTask()));
+        Assert.InRange(node.MemoryBytes, Quota / 4, (Quota / 4) + 1000);
+
+        await node.CompactAsync(new CompactionRequest(node.View.Revision, Physical: true));
+        await node.PutAsync(PutOf("a/k", ""));
+    }
+
     private static Credentials As(string user) => new(null, user);
 
     private static Task UntilAsync(Func<bool> holds)
