@@ -35,7 +35,7 @@ internal sealed class JwtKey
     {
         try
         {
-            return method switch
+            var key = method switch
             {
                 "HS256" or "HS384" or "HS512" => Hmac(method, privateKey),
                 "RS256" or "RS384" or "RS512" => Rsa(method, publicKey, privateKey, RSASignaturePadding.Pkcs1),
@@ -44,6 +44,10 @@ internal sealed class JwtKey
                 "EdDSA" => EdDsa(method, publicKey, privateKey),
                 _ => throw new ConfigException($"unknown signature method \"{method}\""),
             };
+
+            // A public key can be imported in place of the private one, and fails only here.
+            key._sign?.Invoke([0]);
+            return key;
         }
         catch (Exception error) when (error is CryptographicException or ArgumentException or PlatformNotSupportedException)
         {

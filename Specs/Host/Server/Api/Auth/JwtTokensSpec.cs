@@ -198,6 +198,10 @@ public sealed class JwtTokensSpec : IDisposable
         Assert.NotNull(Tokens($"jwt,sign-method=ES256,pub-key={nextPublic}").Find(tokens.Sign("u", 1), 1));
     }
 
+    [Fact]
+    public void Public_key_in_place_of_the_private_one_is_refused()
+        => Assert.Throws<ConfigException>(() => Tokens($"jwt,sign-method=ES256,priv-key={KeysOf("ES256").Public}"));
+
     private IAuthTokens Tokens(string text) => TokenOptions.Parse(text, TimeSpan.FromMinutes(5), _clock);
 
     private (string Public, string Private) KeysOf(string method)
