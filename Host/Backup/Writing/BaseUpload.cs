@@ -38,6 +38,13 @@ internal sealed class BaseUpload(BackupContext context, string directory, Captur
     {
         try
         {
+            // A target may take uploads and refuse downloads. A later base reads the previous one.
+            if (run.Base is null)
+            {
+                var header = ObjectNames.OfRun(directory, run.Run, ObjectNames.HeaderSuffix);
+                await context.Archive.ReadAsync(header, cancellation).ConfigureAwait(false);
+            }
+
             await FindStoredAsync(run, cancellation).ConfigureAwait(false);
             var infos = _checkpoint.Store.Segments.ToArray();
             var pieces = new ImmutableArray<string>[infos.Length];
@@ -58,11 +65,7 @@ internal sealed class BaseUpload(BackupContext context, string directory, Captur
             var manifest = new BaseManifest(run.Start, context.Source.FeatureLevel, checkpoint, [.. pieces], NamesOf(state));
             var name = ObjectNames.OfRun(directory, run.Run, ObjectNames.BaseSuffix);
             await context.Archive.WriteAsync(name, manifest, ArchiveJson.Default.BaseManifest, cancellation).ConfigureAwait(false);
-
-            // A target may take uploads and refuse downloads. A later base has read the previous one.
-            return run.Base is null
-                ? await context.Archive.ReadBaseAsync(directory, run.Run, cancellation).ConfigureAwait(false)
-                : manifest;
+            return manifest;
         }
         finally
         {
