@@ -17,6 +17,18 @@ internal static class UndoQuotaCheck
             Check("keys", quota.Keys, quota.MaxKeys, static change => change.AddedKeys);
             Check("bytes", quota.Bytes, quota.MaxBytes, static change => change.AddedBytes);
 
+            // Only puts are refused, by the history of the transactions before theirs.
+            var history = covered.Where(static change => change.ModRevision != 0)
+                .Sum(static change => (long)change.Key.Length + change.LiveBytes);
+            var mayStop = covered.Length > UndoWriter.OpsMax && covered.Any(static change => change.Value is not null);
+            if (mayStop && history < quota.MaxHistoryBytes && quota.HistoryBytes + history > quota.MaxHistoryBytes)
+            {
+                throw new CtlException(
+                    CtlExit.Error,
+                    $"prefix {GoText.Quote(quota.Prefix.Span)} would exceed its limit of history. Nothing was changed; "
+                    + "run 'etcdctl compact' with the current revision, and then this command again");
+            }
+
             void Check(string unit, long used, long limit, Func<KeyChange, long> added)
             {
                 var needed = used + covered.Sum(added);

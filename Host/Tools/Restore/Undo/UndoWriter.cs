@@ -14,13 +14,15 @@ namespace ActorEtcd.Host.Tools.Restore.Undo;
 /// </summary>
 internal sealed class UndoWriter(ClusterClient client, TimeSpan timeout, RestoreProgress progress)
 {
+    public const int OpsMax = 128;
+
     /// <summary>What a compare and an operation need beside the key and the value.</summary>
     private const int OverheadBytes = 40;
 
     private static readonly TimeSpan RatePause = TimeSpan.FromMilliseconds(200);
 
     // Within the defaults of --max-txn-ops and --max-request-bytes, and lowered when the server has others.
-    private int _opsMax = 128;
+    private int _opsMax = OpsMax;
     private long _bytesMax = 1 << 20;
 
     public int Written { get; private set; }

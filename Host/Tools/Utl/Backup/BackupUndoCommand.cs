@@ -1,5 +1,6 @@
 using ActorEtcd.Host.Backup.Reading;
 using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Client.Text;
 using ActorEtcd.Host.Protos.Etcdserverpb;
@@ -110,7 +111,10 @@ internal static class BackupUndoCommand
         }
         catch (ClientRpcException failure)
         {
-            throw new CtlException(CtlExit.Error, $"{failure.Message}, after {writer.Written} of {total} keys; continue with: {again}");
+            var remedy = failure.Is(EtcdErrors.NoSpace) ? "free space with 'etcdctl compact', and then " : "";
+            throw new CtlException(
+                CtlExit.Error,
+                $"{failure.Message}, after {writer.Written} of {total} keys; {remedy}continue with: {again}");
         }
 
         invocation.Console.Out.WriteLine($"Put back {writer.Written} of {total} keys.");
