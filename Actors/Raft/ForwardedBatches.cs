@@ -9,6 +9,8 @@ internal sealed class ForwardedBatches
     /// <summary>The number of runs remembered per member.</summary>
     public const int RunsKept = 8;
 
+    private const int GapsKept = 8;
+
     /// <summary>Most recently seen run last.</summary>
     private readonly Dictionary<MemberId, List<Run>> _runs = [];
 
@@ -22,8 +24,8 @@ internal sealed class ForwardedBatches
         }
 
         var at = runs.FindLastIndex(known => known.Origin == origin);
-        var run = at < 0 ? default : runs[at];
-        wasOvertaken = run.Gap.After < sequence && sequence < run.Gap.Before;
+        var run = at < 0 ? new Run(origin, 0, []) : runs[at];
+        wasOvertaken = sequence < run.Latest && run.Gaps.Any(gap => gap.After < sequence && sequence < gap.Before);
         if (at >= 0 && run.Latest >= sequence)
         {
             return false;
@@ -34,10 +36,11 @@ internal sealed class ForwardedBatches
             runs.RemoveAt(Math.Max(at, 0));
         }
 
-        runs.Add(new Run(origin, sequence, sequence == run.Latest + 1 ? run.Gap : (run.Latest, sequence)));
+        var gaps = sequence == run.Latest + 1 ? run.Gaps : [.. run.Gaps.TakeLast(GapsKept - 1), (run.Latest, sequence)];
+        runs.Add(new Run(origin, sequence, gaps));
         return true;
     }
 
-    /// <param name="Gap">The batches skipped last, as when the sender changed to another connection.</param>
-    private readonly record struct Run(long Origin, long Latest, (long After, long Before) Gap);
+    /// <param name="Gaps">The batches skipped last, as when the sender changed to another connection.</param>
+    private readonly record struct Run(long Origin, long Latest, (long After, long Before)[] Gaps);
 }

@@ -15,10 +15,11 @@ public sealed class ForwardedBatchesSpec
         Assert.True(batches.TryTake(Second, origin: 10, sequence: 1, out _));
         Assert.True(batches.TryTake(Second, origin: 10, sequence: 3, out _));
         Assert.True(batches.TryTake(Second, origin: 10, sequence: 4, out _));
-        for (var sequence = 1; sequence <= 4; sequence++)
+        Assert.True(batches.TryTake(Second, origin: 10, sequence: 6, out _));
+        for (var sequence = 1; sequence <= 6; sequence++)
         {
             Assert.False(batches.TryTake(Second, origin: 10, sequence, out var wasOvertaken));
-            Assert.Equal(sequence == 2, wasOvertaken);
+            Assert.Equal(sequence is 2 or 5, wasOvertaken);
         }
     }
 
