@@ -126,7 +126,7 @@ internal sealed class ServingTracker
         }
     }
 
-    /// <summary>The verdict once it is to serve, or at the timeout.</summary>
+    /// <summary>The verdict once it is to serve or will not soon change, or at the timeout.</summary>
     /// <exception cref="EtcdException">The node is stopping and does not serve.</exception>
     public async Task<ServingVerdict> SettleAsync(
         RequestClass request, TimeSpan timeout, CancellationToken cancellationToken)
@@ -141,7 +141,8 @@ internal sealed class ServingTracker
         cancellationToken.ThrowIfCancellationRequested();
         return Verdict(request);
 
-        bool IsSettled(ServingState state) => Verdict(request).Serves;
+        bool IsSettled(ServingState state)
+            => Verdict(request) is { Serves: true } or { Reason: Outage.FullDisk or Outage.Removed };
     }
 
     private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -34,6 +34,7 @@ public sealed class ServingVerdictSpec
         member.Space.IsReserveShort = true;
         Assert.Equal(new ServingVerdict(ServingAction.GoElsewhere, Outage.FullDisk), member.Verdict());
         Assert.True(member.Verdict(RequestClass.Write).Serves);
+        Assert.True(member.SettleAsync(RequestClass.Growth, TimeSpan.FromDays(1), CancellationToken.None).IsCompleted);
         member.Space.IsQuorumFull = true;
         Assert.True(member.Verdict().Serves);
     }
