@@ -62,10 +62,6 @@ internal sealed class DataDirectory : IDisposable
     /// <summary>Bytes that may still be written to the device of the data.</summary>
     public long FreeBytes => new DriveInfo(MemberPath).AvailableFreeSpace;
 
-    /// <summary>Bytes that may still be written to the device of the log.</summary>
-    public long FreeWalBytes =>
-        new DriveInfo(Directory.Exists(WalPath) ? WalPath : MemberPath).AvailableFreeSpace;
-
     /// <summary>Log recovery is pending, so the member must not vote.</summary>
     public bool HasLostLog => Metadata?.HasLostLog == true || LostLogFile.Exists(this);
 

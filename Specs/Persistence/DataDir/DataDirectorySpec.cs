@@ -22,7 +22,6 @@ public sealed class DataDirectorySpec : IDisposable
         Assert.True(Directory.Exists(Path.Combine(Root, "member")));
         Assert.Equal(Path.Combine(Root, "member", "wal"), directory.WalPath);
         Assert.True(directory.FreeBytes > 0);
-        Assert.True(directory.FreeWalBytes > 0);
         if (!OperatingSystem.IsWindows())
         {
             const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;

@@ -11,6 +11,5 @@ namespace ActorEtcd.Host.Server.Observability.Telemetry;
 internal sealed record TracingOptions(string Address, string ServiceName, string InstanceId, int SamplesPerMillion)
 {
     public const string DefaultAddress = "localhost:4317";
-    public const string DefaultServiceName = "etcd";
     public const int SamplesPerMillionMax = 1_000_000;
 }
