@@ -83,7 +83,7 @@ internal sealed class RangePermissions
             return interval.IsOpen;
         }
 
-        // etcd refuses an empty range that lies at the edge of a permission or outside.
+        // Unlike etcd, this allows some inverted ranges. They hold no key, and all releases must apply entries alike.
         return interval.Begin < rangeEnd && (interval.IsOpen || rangeEnd <= interval.End);
     }
 

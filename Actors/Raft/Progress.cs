@@ -77,7 +77,6 @@ internal sealed class Progress(MemberId id)
         State = ProgressState.Replicate;
         Next = Match + 1;
         ProbeSent = false;
-        ClearInFlight();
     }
 
     public void BecomeCheckpoint(long index, TimeSpan now)
