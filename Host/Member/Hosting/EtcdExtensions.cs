@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using ActorEtcd.Host.Member.Hosting;
 using Akka;
 using Akka.Actor;
@@ -55,7 +56,7 @@ public static class EtcdExtensions
     /// <param name="update">
     /// Takes the current value, or the type's default for a missing key. Called again if another writer came first.
     /// </param>
-    /// <param name="options">By default, a stored property that the type lacks or spells otherwise is an error.</param>
+    /// <param name="options">By default, a stored property that the type would drop or change is an error.</param>
     /// <returns>The value that was written.</returns>
     /// <exception cref="JsonException">The value is not JSON of this type. Nothing was written.</exception>
     /// <exception cref="EtcdException">As for a put: after a timeout, the update may have been applied once.</exception>
@@ -72,6 +73,13 @@ public static class EtcdExtensions
         var entry = await etcd.GetAsync(key, cancellationToken).ConfigureAwait(false);
         while (true)
         {
+            if (entry is not null && options == JsonDefaults.Lossless)
+            {
+                JsonRoundTrip.RequireLossless(
+                    Parse<JsonNode>(entry, options),
+                    json => JsonSerializer.SerializeToNode(json.Deserialize<T>(options), options));
+            }
+
             var value = update(Parse<T>(entry, options));
             var result = await etcd.Transaction()
                 .IfUnchanged(key, entry?.ModRevision ?? 0)

@@ -89,6 +89,18 @@ public abstract partial class EtcdContract
     }
 
     [Fact]
+    public async Task Json_value_that_its_type_would_alter_is_not_updated()
+    {
+        await Etcd.PutAsync("log", """{"Lines":["a"]}""");
+        await Etcd.PutAsync("numbers", "[2,1]");
+
+        await Assert.ThrowsAsync<JsonException>(() => Etcd.UpdateAsync<Lossy>("log", static old => old ?? new()));
+        await Assert.ThrowsAsync<JsonException>(() => Etcd.UpdateAsync<Stack<int>>("numbers", static old => old!));
+        await Etcd.UpdateAsync<SortedSet<int>>("numbers", static old => old!);
+        Assert.Equal("[1,2]", await Etcd.GetAsync("numbers"));
+    }
+
+    [Fact]
     public async Task Keys_leases_locks_and_observers_outlast_a_compaction_and_a_restart()
     {
         var lease = await Etcd.PutExpiringAsync("a", "1", Hour);
@@ -116,6 +128,13 @@ public abstract partial class EtcdContract
         await store.CompactAsync(await Etcd.PutAsync("compacted", "1"));
         await Etcd.DeleteAsync("compacted");
         await store.RestartAsync();
+    }
+
+    private sealed class Lossy
+    {
+        private readonly List<string> _lines = [];
+
+        public IReadOnlyList<string> Lines => _lines;
     }
 
     private sealed class Cart

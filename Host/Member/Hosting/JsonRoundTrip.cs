@@ -1,0 +1,34 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+
+namespace ActorEtcd.Host.Member.Hosting;
+
+/// <summary>Finds what a type loses between reading and writing, whatever the cause.</summary>
+internal static class JsonRoundTrip
+{
+    /// <exception cref="JsonException">An update that changes nothing would still change a stored value.</exception>
+    public static void RequireLossless(JsonNode? stored, Func<JsonNode?, JsonNode?> readAndWrite)
+    {
+        // A set's order may differ between processes. A stack's order flips at every trip.
+        var once = readAndWrite(stored);
+        if (!Keeps(stored, once) || !JsonNode.DeepEquals(once, readAndWrite(once)))
+        {
+            throw new JsonException(
+                "The type does not read back the stored JSON, so an update would lose data. Give each property a "
+                + "setter, or [JsonIgnore] if it is computed. To accept the change, pass JsonSerializerOptions.");
+        }
+    }
+
+    // The type may have gained properties. One that it lacks is refused when it is read, unless the type ignores it.
+    private static bool Keeps(JsonNode? stored, JsonNode? written) => (stored, written) switch
+    {
+        (JsonObject before, JsonObject after) => before.All(property
+            => after.TryGetPropertyValue(property.Key, out var kept) ? Keeps(property.Value, kept) : after.Count > 0),
+        (JsonArray before, JsonArray after) => before.Count == after.Count
+            && (before.Zip(after, Keeps).All(static isKept => isKept) || Sorted(before).SequenceEqual(Sorted(after))),
+        _ => JsonNode.DeepEquals(stored, written),
+    };
+
+    private static IOrderedEnumerable<string?> Sorted(JsonArray items)
+        => items.Select(static item => item?.ToJsonString()).Order(StringComparer.Ordinal);
+}
