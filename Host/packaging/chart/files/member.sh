@@ -181,7 +181,8 @@ start() {
   if [ -e "$volume/force-new-cluster" ]; then
     rm "$volume/force-new-cluster"
     sync "$volume"
-    serve "$@" "$alone" --force-new-cluster
+    if has_data; then serve "$@" "$alone" --force-new-cluster; fi
+    log "ignored force-new-cluster: this pod has no data, and would create an empty cluster. Force a pod that has data"
   fi
 
   while :; do
