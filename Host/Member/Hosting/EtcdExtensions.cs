@@ -14,6 +14,9 @@ public static class EtcdExtensions
 {
     private const string UsesReflection = "JSON serialization uses reflection.";
 
+    private static readonly JsonDocumentOptions AnySyntax
+        = new() { AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip };
+
     /// <summary>Starts building a transaction, which is sent through <see cref="IEtcd.CommitAsync"/>.</summary>
     public static EtcdTransaction Transaction(this IEtcd etcd) => new(etcd, [], [], []);
 
@@ -56,9 +59,8 @@ public static class EtcdExtensions
     /// <param name="update">
     /// Takes the current value, or the type's default for a missing key. Called again if another writer came first.
     /// </param>
-    /// <param name="options">By default, a stored property that the type would drop or change is an error.</param>
     /// <returns>The value that was written.</returns>
-    /// <exception cref="JsonException">The value is not JSON of this type. Nothing was written.</exception>
+    /// <exception cref="JsonException">The type would drop or alter a stored value. Nothing was written.</exception>
     /// <exception cref="EtcdException">As for a put: after a timeout, the update may have been applied once.</exception>
     [RequiresDynamicCode(UsesReflection)]
     [RequiresUnreferencedCode(UsesReflection)]
@@ -73,11 +75,11 @@ public static class EtcdExtensions
         var entry = await etcd.GetAsync(key, cancellationToken).ConfigureAwait(false);
         while (true)
         {
-            if (entry is not null && options == JsonDefaults.Lossless)
+            if (entry is not null)
             {
                 JsonRoundTrip.RequireLossless(
-                    Parse<JsonNode>(entry, options),
-                    json => JsonSerializer.SerializeToNode(json.Deserialize<T>(options), options));
+                    JsonNode.Parse(JsonOf(entry), documentOptions: AnySyntax),
+                    json => JsonNode.Parse(JsonSerializer.Serialize(json.Deserialize<T>(options), options)));
             }
 
             var value = update(Parse<T>(entry, options));
@@ -96,11 +98,12 @@ public static class EtcdExtensions
     }
 
     // A value that was put from a file may begin with a byte order mark.
+    private static ReadOnlySpan<byte> JsonOf(EtcdEntry entry)
+        => entry.Value.Span is [0xEF, 0xBB, 0xBF, .. var rest] ? rest : entry.Value.Span;
+
     [RequiresDynamicCode(UsesReflection)]
     [RequiresUnreferencedCode(UsesReflection)]
     private static T? Parse<T>(EtcdEntry? entry, JsonSerializerOptions? options) => entry is null
         ? default
-        : JsonSerializer.Deserialize<T>(
-            entry.Value.Span is [0xEF, 0xBB, 0xBF, .. var rest] ? rest : entry.Value.Span,
-            options ?? JsonDefaults.Lenient);
+        : JsonSerializer.Deserialize<T>(JsonOf(entry), options ?? JsonDefaults.Lenient);
 }

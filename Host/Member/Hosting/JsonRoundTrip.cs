@@ -15,19 +15,21 @@ internal static class JsonRoundTrip
         {
             throw new JsonException(
                 "The type does not read back the stored JSON, so an update would lose data. Give each property a "
-                + "setter, or [JsonIgnore] if it is computed. To accept the change, pass JsonSerializerOptions.");
+                + "setter, or [JsonIgnore] if it is computed. To accept the change, use PutJsonAsync once.");
         }
     }
 
-    // The type may have gained properties. One that it lacks is refused when it is read, unless the type ignores it.
+    // The type may have gained properties, leave out nulls, and spell times in its own way.
     private static bool Keeps(JsonNode? stored, JsonNode? written) => (stored, written) switch
     {
-        (JsonObject before, JsonObject after) => before.All(property
-            => after.TryGetPropertyValue(property.Key, out var kept) ? Keeps(property.Value, kept) : after.Count > 0),
+        (JsonObject before, JsonObject after) => before.All(property => Keeps(property.Value, after[property.Key])),
         (JsonArray before, JsonArray after) => before.Count == after.Count
             && (before.Zip(after, Keeps).All(static isKept => isKept) || Sorted(before).SequenceEqual(Sorted(after))),
-        _ => JsonNode.DeepEquals(stored, written),
+        _ => JsonNode.DeepEquals(stored, written) || (TimeOf(stored) is { } time && time == TimeOf(written)),
     };
+
+    private static DateTimeOffset? TimeOf(JsonNode? node)
+        => node is JsonValue value && value.TryGetValue(out DateTimeOffset time) ? time : null;
 
     private static IOrderedEnumerable<string?> Sorted(JsonArray items)
         => items.Select(static item => item?.ToJsonString()).Order(StringComparer.Ordinal);

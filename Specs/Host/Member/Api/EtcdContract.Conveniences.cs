@@ -101,6 +101,19 @@ public abstract partial class EtcdContract
     }
 
     [Fact]
+    public async Task Json_update_with_own_options_is_checked_too_and_may_respell_a_time()
+    {
+        await Etcd.PutAsync("cart", """{"items":["a"]}""");
+        await Etcd.PutAsync("limits", """{"Limits":{"all":1,"ann":2}}""");
+        await Etcd.PutAsync("time", "\"2020-01-01T00:00:00.000Z\"");
+
+        await Assert.ThrowsAsync<JsonException>(
+            () => Etcd.UpdateAsync<Cart>("cart", static old => old!, JsonSerializerOptions.Web));
+        await Assert.ThrowsAsync<JsonException>(() => Etcd.UpdateAsync<Lossy>("limits", static old => old!));
+        Assert.Equal(2021, (await Etcd.UpdateAsync<DateTime>("time", static old => old.AddYears(1))).Year);
+    }
+
+    [Fact]
     public async Task Keys_leases_locks_and_observers_outlast_a_compaction_and_a_restart()
     {
         var lease = await Etcd.PutExpiringAsync("a", "1", Hour);
@@ -133,6 +146,9 @@ public abstract partial class EtcdContract
     private sealed class Lossy
     {
         private readonly List<string> _lines = [];
+        private readonly Dictionary<string, int> _limits = new() { ["all"] = 1 };
+
+        public IReadOnlyDictionary<string, int> Limits => _limits;
 
         public IReadOnlyList<string> Lines => _lines;
     }
