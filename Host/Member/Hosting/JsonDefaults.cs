@@ -36,9 +36,13 @@ internal static class JsonDefaults
     {
         foreach (var member in type.Properties.Where(static member => member is { Get: not null, Set: null }))
         {
-            member.Set = SetterOf(member.AttributeProvider);
+            member.Set = MayBeView(member.PropertyType) ? null : SetterOf(member.AttributeProvider);
         }
     }
+
+    // Replacing a view of a private collection would hide later changes to that collection.
+    private static bool MayBeView(Type type)
+        => type.Name.Contains("ReadOnly", StringComparison.Ordinal) || type.Name == typeof(IEnumerable<>).Name;
 
     private static Action<object, object?>? SetterOf(ICustomAttributeProvider? member) => member switch
     {

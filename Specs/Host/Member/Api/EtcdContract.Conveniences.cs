@@ -148,9 +148,11 @@ public abstract partial class EtcdContract
         private readonly List<string> _lines = [];
         private readonly Dictionary<string, int> _limits = new() { ["all"] = 1 };
 
+        public Lossy() => Lines = _lines.AsReadOnly();
+
         public IReadOnlyDictionary<string, int> Limits => _limits;
 
-        public IReadOnlyList<string> Lines => _lines;
+        public IReadOnlyList<string> Lines { get; }
     }
 
     private sealed class Cart
