@@ -15,7 +15,7 @@ internal static class JsonRoundTrip
         {
             throw new JsonException(
                 "The type does not read back the stored JSON, so an update would lose data. Give each property a "
-                + "setter, or [JsonIgnore] if it is computed. To accept the change, use PutJsonAsync once.");
+                + "public setter, or [JsonIgnore] if it is computed. To accept the change, use PutJsonAsync once.");
         }
     }
 
