@@ -9,7 +9,9 @@ internal static class Elections
     /// <summary>Restarts the election timeout.</summary>
     public static void ResetDeadline(RaftState s, List<RaftEffect> fx)
     {
-        var awaitsOutcome = s.Leader.IsNone && s.Role != RaftRole.PreCandidate;
+        // Without pre-votes, a candidate that cannot win restarts this wait with each term, and must not outrun it.
+        var mayBeOutrun = !s.Settings.PreVote && s.Vote.IsNone;
+        var awaitsOutcome = s.Leader.IsNone && s.Role != RaftRole.PreCandidate && !mayBeOutrun;
         var wait = Failover.Wait(s) ?? (awaitsOutcome ? s.Backoff.Factor * s.RandomizedTimeout : s.RandomizedTimeout);
         s.ElectionDeadline = s.Now + wait;
         if (s.ElectionTimerAt is null || s.ElectionTimerAt > s.ElectionDeadline)

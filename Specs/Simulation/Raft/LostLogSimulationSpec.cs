@@ -30,6 +30,14 @@ public sealed class LostLogSimulationSpec(ITestOutputHelper output)
     }
 
     [Fact]
+    public void Voter_with_the_only_good_log_is_elected_without_pre_votes_although_it_has_backed_off()
+    {
+        var world = new RaftSimWorld(RaftSimSettings.RandomWithLosses(526));
+        world.Run();
+        Assert.True(world.HasProvedProgress);
+    }
+
+    [Fact]
     public void Member_that_votes_without_its_log_is_found_out()
         => RaftSimFindings.AssertFound(RaftSimBug.LostLogIgnored, RaftSimSettings.RandomWithLosses, output);
 }
