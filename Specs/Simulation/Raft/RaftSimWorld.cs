@@ -216,7 +216,9 @@ internal sealed class RaftSimWorld
 
         if (_pausedUntil[next.Member] > Now)
         {
-            _events.Enqueue(next, (_pausedUntil[next.Member], ++_number));
+            // If the pause is extended, the event keeps its place, as it would in a mailbox.
+            var place = next.Place ?? ++_number;
+            _events.Enqueue(next with { Place = place }, (_pausedUntil[next.Member], place));
             return;
         }
 
@@ -437,5 +439,5 @@ internal sealed class RaftSimWorld
           + $"install {s.Install?.Manifest.Index}/{s.Install?.IsInstalling} " + string.Join(' ', (s.Leading?.Members ?? [])
               .Select(p => $"[{p.Id} {p.State} match {p.Match} next {p.Next} out {p.InFlightAppends}]"))));
 
-    private sealed record SimEvent(int Member, int RunNumber, Action Action);
+    private sealed record SimEvent(int Member, int RunNumber, Action Action, long? Place = null);
 }
