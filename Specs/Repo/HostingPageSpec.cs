@@ -240,6 +240,9 @@ public sealed class HostingPageSpec : IDisposable
         using var issuer = new TestAuthority(_data.Path, "authority");
         var issued = issuer.Issue("node");
         var (certificate, key, authority) = (issued.CertificatePath, issued.KeyPath, issuer.Path);
+        using var peerIssuer = new TestAuthority(_data.Path, "peer-authority");
+        var peer = peerIssuer.Issue("peer");
+        var (peerCertificate, peerKey, peerAuthority) = (peer.CertificatePath, peer.KeyPath, peerIssuer.Path);
         var members = $"one=https://127.0.0.1:{FreePorts.Next()},two=https://127.0.0.1:{FreePorts.Next()}";
         string[] urls = [$"https://127.0.0.1:{FreePorts.Next()}", $"https://127.0.0.1:{FreePorts.Next()}"];
         using var one = Member("one", urls[0]);
@@ -259,7 +262,7 @@ public sealed class HostingPageSpec : IDisposable
             {
                 (etcd.Name, etcd.DataDirectory, etcd.InitialCluster, etcd.ClientUrls) = (name, Path.Combine(_data.Path, name), members, url);
 
-                etcd.PeerTls = new() { CertFile = certificate, KeyFile = key, TrustedCaFile = authority };
+                etcd.PeerTls = new() { CertFile = peerCertificate, KeyFile = peerKey, TrustedCaFile = peerAuthority };
                 etcd.ClientListenerTls = new() { CertFile = certificate, KeyFile = key, TrustedCaFile = authority };
             }));
             return builder.Build();
