@@ -5,7 +5,7 @@ using Xunit;
 
 namespace ActorEtcd.Specs.Repo;
 
-/// <summary>Generates the tables of the flags page, with one row for each flag of the server.</summary>
+/// <summary>Generates the tables of the flags page, which name every flag of the server.</summary>
 public sealed partial class FlagTableSpec
 {
     private const string Page = "docs/reference/flags.md";
@@ -30,10 +30,24 @@ public sealed partial class FlagTableSpec
             .Where(static flag => flag.SpellingOf is null && flag.IsHonoured)
             .GroupBy(static flag => flag.Section)
             .Select(static section => Table(section.Key, section));
-        return string.Concat(sections)
-            + Table("Aliases", ServerFlags.All.Where(static flag => flag.SpellingOf is not null))
-            + Table("Ignored flags", ServerFlags.All.Where(static flag => flag.SpellingOf is null && !flag.IsHonoured));
+        return string.Concat(sections) + Aliases() + Ignored();
     }
+
+    private static string Aliases() =>
+        "\n### Aliases\n\nThese deprecated spellings still work, and `--help` names their replacements:\n\n"
+        + $"{Names(ServerFlags.All.Where(static flag => flag.SpellingOf is not null))}.\n";
+
+    private static string Ignored()
+    {
+        IEnumerable<string> rows = ServerFlags.All
+            .Where(static flag => flag.SpellingOf is null && !flag.IsHonoured)
+            .GroupBy(static flag => flag.Notice!)
+            .Select(static reason => $"| {Names(reason)} | {Markdown(reason.Key)} |\n");
+        return $"\n### Ignored flags\n\n| Flags | Ignored because |\n|---|---|\n{string.Concat(rows)}";
+    }
+
+    private static string Names(IEnumerable<FlagDefinition> flags) =>
+        string.Join(", ", flags.Select(static flag => $"`--{flag.Name}`"));
 
     private static string Table(string title, IEnumerable<FlagDefinition> flags) =>
         $"\n### {title}\n\n| Flag | Default | Description |\n|---|---|---|\n{string.Concat(flags.Select(Row))}";
@@ -44,7 +58,6 @@ public sealed partial class FlagTableSpec
         {
             // Its help repeats the page's table of gates.
             { Name: "feature-gates" } => "[Feature gates](#feature-gates), as `name=true,name=false`.",
-            { Notice: { } reason } => Markdown($"{flag.Help} Ignored: {reason}"),
             _ => Markdown(flag.Help),
         };
         string[] cells = [$"`--{flag.Name}`", flag.Default.Length == 0 ? string.Empty : $"`{flag.Default}`", description];

@@ -33,6 +33,6 @@ internal enum Requirement
     /// <summary>Access to a peer port, which peer certificates or the network restrict.</summary>
     Peer,
 
-    /// <summary>Nothing. The security page must list the route.</summary>
+    /// <summary>Nothing. The page of access rules must list the route.</summary>
     Nothing,
 }

@@ -18,7 +18,7 @@ namespace ActorEtcd.Specs.Host.Server.Api.Access;
 
 /// <summary>
 /// Calls everything that a member has registered as an anonymous client, a narrow user, users whose tokens were revoked, and root. What is
-/// expected does not come from the route table: a route is for root alone, unless the security page lists it as open or this spec
+/// expected does not come from the route table: a route is for root alone, unless the access page lists it as open or this spec
 /// names it.
 /// </summary>
 public sealed partial class RouteAccessSpec(GuardedMember member, JwtMember jwtMember) : IClassFixture<GuardedMember>, IClassFixture<JwtMember>
@@ -38,7 +38,7 @@ public sealed partial class RouteAccessSpec(GuardedMember member, JwtMember jwtM
 
     private static readonly string[] Open =
     [
-        .. Repository.Read("docs/operating/security.md").Split("## Open to anonymous clients")[1].Split("\n## ")[0].Split('\n')
+        .. Repository.Read("docs/reference/access.md").Split("## Open to anonymous clients")[1].Split("\n## ")[0].Split('\n')
             .Where(static line => line.StartsWith('|'))
             .SelectMany(static line => Quoted().Matches(line.Split('|')[1]).Select(static path => path.Groups[1].Value)),
     ];
@@ -178,9 +178,9 @@ public sealed partial class RouteAccessSpec(GuardedMember member, JwtMember jwtM
     }
 
     [Fact]
-    public void Every_peer_route_is_on_the_security_page()
+    public void Every_peer_route_is_on_the_access_page()
     {
-        var page = Repository.Read("docs/operating/security.md").Split('\n').Single(static line => line.StartsWith("| Peer URLs", StringComparison.Ordinal));
+        var page = Repository.Read("docs/reference/access.md").Split('\n').Single(static line => line.StartsWith("| Peer URLs", StringComparison.Ordinal));
         Assert.All(new PeerHttp(1, null!, null!, null!, null!).Paths, path => Assert.Contains($"`{path}`", page, StringComparison.Ordinal));
     }
 
