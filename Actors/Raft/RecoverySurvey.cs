@@ -64,6 +64,9 @@ internal sealed class RecoverySurvey(MemberId self, RaftConfiguration group)
         if (isNewLoss)
         {
             _reports.Keys.Where(peer => !HasLostData(peer)).ToList().ForEach(peer => _reports.Remove(peer));
+
+            // A removal that it reported excuses nobody any more: the removed voter may hold the last copy of it.
+            _groupIndex = 0;
         }
 
         _reports[reply.From] = reply;

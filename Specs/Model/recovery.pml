@@ -42,6 +42,7 @@ inline ask_status(p, q) {
 #ifndef REPORTS_OUTLIVE_LOSS
         /* The peer may have won an election after the earlier reports were made, and has forgotten it. */
         mem[p].reported = (REPORTS_LOSS(q) && !HAS(mem[p].lost, ID(q)) -> mem[p].lost : mem[p].reported);
+        mem[p].group_index = (REPORTS_LOSS(q) && !HAS(mem[p].lost, ID(q)) -> 0 : mem[p].group_index);
 #endif
         if
         :: REPORTS_LOSS(q) && !HAS(mem[p].lost, ID(q)) && mem[p].informed && IS_QUORUM(mem[p].lost | BIT(ID(p)) | BIT(ID(q)), mem[p].group) ->

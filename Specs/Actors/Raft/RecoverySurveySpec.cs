@@ -43,4 +43,30 @@ public sealed class RecoverySurveySpec
         Assert.Empty(member.Receive(request).Sent<PeerMessage.RecoveryStatusReply>());
         Assert.Single(member.Flush().Receive(request).Sent<PeerMessage.RecoveryStatusReply>());
     }
+
+    [Fact]
+    public void Removal_reported_by_a_voter_that_then_loses_its_data_excuses_nobody()
+    {
+        var (removed, fifth) = (new MemberId(4), new MemberId(5));
+        var before = RaftConfiguration.OfVoters(Me, Second, Third, removed, fifth);
+        var after = RaftConfiguration.OfVoters(Me, Second, Third, fifth);
+        var details = new RecoveryDetails(LastTerm: 2, NextVoters: [], InformedPeers: []);
+        var survey = new RecoverySurvey(Me, before);
+        Report(fifth, 7, after);
+        Report(fifth, 0, group: null);
+        Report(Second, 6, before);
+        Report(Third, 6, before);
+        Assert.Null(survey.Floor(details));
+
+        Report(removed, 7, after);
+        Assert.Equal(new LogEnd(2, 7), survey.Floor(details));
+
+        void Report(MemberId from, long index, RaftConfiguration? group) => survey.Record(
+            new(from, Me, 1, 2, index, group is null ? RecoveryStatus.LogLost : RecoveryStatus.Following)
+            {
+                Configuration = group,
+                AppliedIndex = index,
+                Details = details,
+            });
+    }
 }
