@@ -3,13 +3,22 @@ namespace ActorEtcd.Specs.Support;
 /// <summary>A fresh directory that goes away with its owner.</summary>
 public sealed class TempDir : IDisposable
 {
+    private const int AttemptsMax = 20;
+
     public string Path { get; } = Directory.CreateTempSubdirectory("actor-etcd-specs-").FullName;
 
     public void Dispose()
     {
-        if (Directory.Exists(Path))
+        for (var attempt = 1; Directory.Exists(Path); attempt++)
         {
-            Directory.Delete(Path, recursive: true);
+            try
+            {
+                Directory.Delete(Path, recursive: true);
+            }
+            catch (IOException) when (attempt < AttemptsMax)
+            {
+                // Akka does not wait for a system whose start has failed, so its node may have added a file.
+            }
         }
     }
 }

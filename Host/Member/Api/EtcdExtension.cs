@@ -1,6 +1,7 @@
 using ActorEtcd.Host.Member.Api;
 using ActorEtcd.Host.Member.Compatibility;
 using ActorEtcd.Host.Member.Embedding;
+using ActorEtcd.Host.Member.Hosting;
 using ActorEtcd.Nodes;
 using ActorEtcd.Persistence.Embedding;
 using Akka.Actor;
@@ -19,6 +20,7 @@ public sealed class EtcdExtension : ExtensionIdProvider<Etcd>
 
     public override Etcd CreateExtension(ExtendedActorSystem system)
     {
+        ClusteringExtension.Check(system);
         var config = EmbeddedSettings.SectionOf(system.Settings.Config);
         var remote = RemoteSettings.Read(config);
         var etcd = new Etcd(system);

@@ -35,7 +35,6 @@ internal sealed class ClusteringExtension : ExtensionIdProvider<DownedInstances>
 
     public override DownedInstances CreateExtension(ExtendedActorSystem system)
     {
-        Check(system);
         var etcd = Etcd.Get(system);
         EtcdStartup.Check(system);
         var setup = system.Settings.Setup.Get<MembershipSetup>().Value;
@@ -53,9 +52,15 @@ internal sealed class ClusteringExtension : ExtensionIdProvider<DownedInstances>
         return downed;
     }
 
-    private static void Check(ExtendedActorSystem system)
+    /// <summary>Runs before the node starts, which would otherwise outlive the failed start.</summary>
+    public static void Check(ExtendedActorSystem system)
     {
         const string Strategy = $"{DowningReport.Resolver}.active-strategy";
+        if (!system.Settings.Setup.Get<MembershipSetup>().HasValue)
+        {
+            return;
+        }
+
         if (!system.Settings.HasCluster)
         {
             throw new ConfigurationException("WithEtcdClustering needs an Akka cluster; call WithClustering before it");

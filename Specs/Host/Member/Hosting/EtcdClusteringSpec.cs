@@ -36,6 +36,7 @@ public sealed class EtcdClusteringSpec
         });
 
         Assert.Contains(reason, (await Assert.ThrowsAsync<ConfigurationException>(() => builder.RunAsync())).Message, StringComparison.Ordinal);
+        Assert.Empty(Directory.GetFileSystemEntries(data.Path));
     }
 
     [Fact]
