@@ -45,6 +45,9 @@
 #ifndef DEAD_LEARNER
 #define DEAD_LEARNER 0  /* a learner is listed that never starts */
 #endif
+#ifndef MAY_ANNOUNCE
+#define MAY_ANNOUNCE 0
+#endif
 #ifndef MAY_RESTART
 #define MAY_RESTART 0
 #endif

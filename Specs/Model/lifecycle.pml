@@ -10,6 +10,7 @@ hidden int is_promised;
 #include "incarnations.pml"
 #include "recovery.pml"
 #include "raft.pml"
+#include "announcements.pml"
 #include "operator.pml"
 #include "liveness.pml"
 
@@ -60,6 +61,11 @@ active proctype cluster() {
         STEP(p == q && LEADS(p) && disk[p].commit < disk[p].length, count_replicas(p))
         STEP(p == q && LEADS(p) && HAS_ROOM(p) && writes < WRITES_MAX, writes++; append(p, NEXT_GROUP(p)))
         STEP(p != q && mem[p].up && disk[p].recovering && mem[q].up && MAY_TAKE_PART(q), ask_status(p, q))
+#if MAY_ANNOUNCE
+        STEP(MAY_TELL(p, q), announce(p, q))
+        STEP(p == q && mem[q].letter != 0, commit_early(q))
+        STEP(CONFIRMS(q, p), read_at_follower(p, q))
+#endif
 
         STEP(p == q && IS_MEMBER && changes < CHANGES_MAX && checked[p] == 0 && (HAS(TRUE_GROUP, p) -> MAY_REMOVE : p >= VOTERS && !HAS(gone, p)),
             check_change(p))

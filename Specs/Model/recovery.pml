@@ -39,6 +39,9 @@ inline ask_status(p, q) {
     if
     :: ok && disk[p].recovering ->
         adopt_term(p, disk[q].term);
+#ifndef ANNOUNCEMENT_OUTLIVES_REPORT
+        change_ticket(q);
+#endif
 #ifndef REPORTS_OUTLIVE_LOSS
         /* The peer may have won an election after the earlier reports were made, and has forgotten it. */
         mem[p].reported = (REPORTS_LOSS(q) && !HAS(mem[p].lost, ID(q)) -> mem[p].lost : mem[p].reported);

@@ -66,6 +66,11 @@ typedef Memory {
     byte votes;
     byte match[IDS];
     byte holders;           /* the ids for which this process is connected to the clone */
+#if MAY_ANNOUNCE
+    byte announced;
+    short letter;           /* the announced entry that is on its way here */
+    byte letter_after;
+#endif
 
     /* Recovery: the peers' reports, and what follows from them. */
     byte reported;
@@ -125,7 +130,17 @@ inline copy_disk(to, from) {
     skip
 }
 
+inline change_ticket(member) {
+#if MAY_ANNOUNCE
+    mem[member].letter = 0; mem[member].letter_after = 0;
+#endif
+    skip
+}
+
 inline become_follower(p) {
+#if MAY_ANNOUNCE
+    mem[p].announced = 0;
+#endif
     mem[p].role = FOLLOWER; mem[p].votes = 0;
     for (i : 0 .. IDS - 1) { mem[p].match[i] = 0 }
     skip
@@ -140,6 +155,7 @@ inline forget_reports(p) {
 
 inline stop(p) {
     mem[p].up = 0; mem[p].renewed = 0; mem[p].holders = 0; mem[p].current = 0;
+    change_ticket(p);
     become_follower(p);
     forget_reports(p)
 }
