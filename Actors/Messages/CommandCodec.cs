@@ -12,8 +12,11 @@ internal static class CommandCodec
 {
     private const int HeaderField = 100;
     private const int PutField = 4;
+    private const int LeaseRevokeField = 9;
     private const int FenceTermField = 100;
     private const int ServerVersionField = 100;
+
+    private static ReadOnlySpan<byte> HeaderTag => [0xa2, 0x06];
 
     /// <param name="requestId">Matches the result to the waiting request.</param>
     /// <param name="requester">The user, if auth is enabled.</param>
@@ -79,7 +82,7 @@ internal static class CommandCodec
                 case 6: command = KvCodec.ReadTxn(reader.Bytes()); break;
                 case 7: command = ReadCompaction(reader.Bytes()); break;
                 case 8: command = ReadLeaseGrant(reader.Bytes()); break;
-                case 9: command = ReadLeaseRevoke(reader.Bytes()); break;
+                case LeaseRevokeField: command = ReadLeaseRevoke(reader.Bytes()); break;
                 case 10: command = ReadAlarm(reader.Bytes()); break;
                 case 11: command = ReadLeaseCheckpoint(reader.Bytes()); break;
                 case 1301: command = ReadMemberAttributes(reader.Bytes()); break;
@@ -109,6 +112,27 @@ internal static class CommandCodec
         try
         {
             return Decode(payload).Command is PutRequest;
+        }
+        catch (MalformedMessageException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Cheap enough for every proposal: all releases write the header, and then the command.</summary>
+    public static bool IsLeaseRevoke(ReadOnlyMemory<byte> payload)
+    {
+        if (!payload.Span.StartsWith(HeaderTag))
+        {
+            return false;
+        }
+
+        try
+        {
+            var reader = new ProtoReader(payload);
+            _ = reader.Next();
+            reader.Skip();
+            return reader.Next() && reader.Field == LeaseRevokeField;
         }
         catch (MalformedMessageException)
         {

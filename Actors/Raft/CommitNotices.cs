@@ -3,17 +3,19 @@ namespace ActorEtcd.Raft;
 /// <summary>
 /// Sends the commit index to followers when no append carries it. Under back-to-back writes these notices would be a third of all
 /// messages and delay the next append, which carries the index anyway. So they are held while <see cref="CommitPace"/> expects that
-/// append, unless a request is waiting at the follower.
+/// append, unless a request is waiting at the follower. One that has stored an announced entry needs no notice.
 /// </summary>
 internal static class CommitNotices
 {
     public static void Flush(RaftState s, Leadership leading, List<RaftEffect> fx)
     {
-        var mayWait = leading.Pace.ExpectsEntries(s.Now);
+        var mayWait = leading.Pace.IsRecent(s.Now);
         var isWaiting = false;
         foreach (var progress in leading.Members)
         {
-            if (!mayWait || progress.AwaitedIndex > progress.SentCommit)
+            var expectsAppend = leading.Pace.IsStreaming && progress.AwaitedIndex <= progress.KnownCommit;
+            var expectsAcknowledgement = progress.Announced >= s.Log.CommitIndex;
+            if (!mayWait || !(expectsAppend || expectsAcknowledgement))
             {
                 Tell(s, progress, fx);
             }
@@ -49,7 +51,7 @@ internal static class CommitNotices
     }
 
     private static bool IsUntold(RaftState s, Progress progress) =>
-        progress.Id != s.Id && progress.State == ProgressState.Replicate && progress.SentCommit < s.Log.CommitIndex;
+        progress.Id != s.Id && progress.State == ProgressState.Replicate && progress.KnownCommit < s.Log.CommitIndex;
 
     private static void Tell(RaftState s, Progress progress, List<RaftEffect> fx)
     {

@@ -18,8 +18,11 @@ internal sealed class CommitPace
     private TimeSpan? _committedAt;
     private int _credit;
 
-    /// <summary>Whether an append is still expected after the last commit.</summary>
-    public bool ExpectsEntries(TimeSpan now) => _credit >= MissCost && now - _committedAt < NoticeDelay;
+    /// <summary>Whether appends have lately followed each commit.</summary>
+    public bool IsStreaming => _credit >= MissCost;
+
+    /// <summary>Whether the notice of the last commit may still wait.</summary>
+    public bool IsRecent(TimeSpan now) => now - _committedAt < NoticeDelay;
 
     public void Committed(TimeSpan now) => _committedAt ??= now;
 

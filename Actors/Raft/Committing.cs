@@ -35,12 +35,11 @@ internal static class Committing
             return;
         }
 
-        var wasOpen = s.Log.CommitIndex >= leading.TermStartIndex;
         CommitTo(s, index, fx);
         leading.Pace.Committed(s.Now);
-        if (!wasOpen && index >= leading.TermStartIndex)
+        if (leading.Reads.IsRoundOut || leading.Reads.Waiting.Count > 0)
         {
-            Reads.TermOpened(s, leading, fx);
+            Reads.Complete(s, leading, fx);
         }
     }
 
@@ -49,6 +48,7 @@ internal static class Committing
         s.Log.CommitTo(index);
         s.Backoff.Reset();
         ApplyReady(s, fx);
+        Reads.CompleteForwarded(s, fx);
     }
 
     /// <summary>Hands committed entries to the apply actor in bounded batches, bounded in flight.</summary>

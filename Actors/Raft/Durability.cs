@@ -32,9 +32,14 @@ internal static class Durability
             Elections.OnVoteDurable(s, fx);
         }
 
-        if (s.Leading is not null && s.Leading.Find(s.Id)!.Accepted(s.Log.DurableIndex))
+        if (s.Leading is null)
+        {
+            EarlyCommit.Commit(s, fx);
+        }
+        else if (s.Leading.Find(s.Id)!.Accepted(s.Log.DurableIndex))
         {
             Committing.Count(s, s.Leading, fx);
+            EarlyCommit.OnLeaderDurable(s, s.Leading, fx);
         }
     }
 

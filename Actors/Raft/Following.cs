@@ -18,13 +18,17 @@ internal static class Following
         Committing.WriteCommitWhenIdle(s, fx);
         LogRetention.Release(s, m.ReplicatedIndex);
         fx.Add(new RaftEffect.Send(new PeerMessage.HeartbeatReply(
-            s.Id, m.From, s.Term, s.Log.CommitIndex, m.ReadRound, m.SentAtTicks, s.Health.NextReport(s))));
+            s.Id, m.From, s.Term, s.Log.CommitIndex, m.ReadRound, m.SentAtTicks, s.Health.NextReport(s))
+        {
+            Ticket = s.Recovery is null ? s.Ticket : 0,
+        }));
     }
 
     public static void OnCommitNotice(RaftState s, PeerMessage.CommitNotice m, List<RaftEffect> fx)
     {
         Heard(s, m.From, fx);
         CommitVerified(s, m.CommitIndex, fx);
+        EarlyCommit.OnNotice(s, m, fx);
     }
 
     /// <summary>If this log has the entry, log matching makes it committed here too. A leader uses only its own count.</summary>

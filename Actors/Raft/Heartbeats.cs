@@ -71,6 +71,7 @@ internal static class Heartbeats
         }
 
         progress.RoundTrip = new TimeSpan(s.Now.Ticks - m.SentAtTicks);
+        EarlyCommit.OnHeartbeatReply(progress, m);
         if (m.ReadRound > progress.AcknowledgedRound)
         {
             progress.AcknowledgedRound = m.ReadRound;

@@ -26,6 +26,12 @@ internal sealed class Leadership
     /// </summary>
     public long CommitLimit { get; set; }
 
+    /// <summary>The highest durable index announced to any follower; see <see cref="EarlyCommit"/>.</summary>
+    public long Announced { get; set; }
+
+    /// <summary>Never announced: the leader renews leases from memory, so it must learn of their end first.</summary>
+    public long LastRevokeIndex { get; set; }
+
     /// <summary>See <see cref="LogRetention.Request"/>.</summary>
     public TimeSpan NextLogReadAt { get; set; }
 

@@ -69,6 +69,7 @@ internal static class LogRecovery
             return;
         }
 
+        EarlyCommit.ChangeTicket(s);
         var reply = new PeerMessage.RecoveryStatusReply(s.Id, m.From, m.Context, s.Term, s.Log.LastIndex, status) { Details = RecoveryDetails.Of(s) };
         fx.Add(new RaftEffect.Send(s.Recovery is null && s.Configuration.Contains(m.From)
             ? reply with { Configuration = RaftConfiguration.OfVoters(s.Configuration.Voters), AppliedIndex = s.Log.AppliedIndex }

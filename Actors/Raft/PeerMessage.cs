@@ -63,10 +63,18 @@ internal abstract record PeerMessage(MemberId From, MemberId To, long Term) : IN
 
     public sealed record HeartbeatReply(
         MemberId From, MemberId To, long Term, long CommitIndex, long ReadRound, long SentAtTicks, FollowerReport? Report = null)
-        : PeerMessage(From, To, Term);
+        : PeerMessage(From, To, Term)
+    {
+        /// <summary>See <see cref="EarlyCommit"/>; 0 in a recovery, and from release 0.3.0.</summary>
+        public long Ticket { get; init; }
+    }
 
-    /// <summary>Carries a new commit index when no append does. It has no response.</summary>
-    public sealed record CommitNotice(MemberId From, MemberId To, long Term, long CommitIndex)
+    /// <summary>
+    /// Carries a new commit index when no append does. It has no response. With the receiver's ticket, it announces
+    /// how much of the leader's log is durable; see <see cref="EarlyCommit"/>.
+    /// </summary>
+    public sealed record CommitNotice(
+        MemberId From, MemberId To, long Term, long CommitIndex, long DurableIndex = 0, long Ticket = 0)
         : PeerMessage(From, To, Term);
 
     /// <summary>
@@ -115,10 +123,16 @@ internal abstract record PeerMessage(MemberId From, MemberId To, long Term) : IN
         ImmutableArray<ReadOnlyMemory<byte>> Payloads)
         : PeerMessage(From, To, 0);
 
-    /// <summary><paramref name="Context"/> is never used twice by a member, not even after a restart.</summary>
-    public sealed record RequestReadIndex(MemberId From, MemberId To, long Context) : PeerMessage(From, To, 0);
+    /// <summary>
+    /// <paramref name="Context"/> is never used twice by a member, not even after a restart. The sender was in
+    /// <paramref name="ConfirmedTerm"/> after its reads arrived; 0 in a recovery, and from release 0.3.0.
+    /// </summary>
+    public sealed record RequestReadIndex(MemberId From, MemberId To, long Context, long ConfirmedTerm = 0)
+        : PeerMessage(From, To, 0);
 
-    public sealed record ReadIndexReply(MemberId From, MemberId To, long Context, long Index)
+    /// <summary><paramref name="IsUncommitted"/>: the entry is only announced, and may yet be replaced.</summary>
+    public sealed record ReadIndexReply(
+        MemberId From, MemberId To, long Context, long Index, bool IsUncommitted = false)
         : PeerMessage(From, To, 0);
 
     /// <summary>

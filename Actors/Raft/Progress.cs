@@ -39,6 +39,17 @@ internal sealed class Progress(MemberId id)
     /// <summary>The commit index last sent to the member.</summary>
     public long SentCommit { get; set; }
 
+    /// <summary>The durable index last announced to the member; see <see cref="EarlyCommit"/>.</summary>
+    public long Announced { get; set; }
+
+    /// <summary>How much of that it may have committed, as of its last heartbeat response.</summary>
+    public long CommittedEarly { get; set; }
+
+    public long Ticket { get; set; }
+
+    /// <summary>The commit index that the member was sent, or can work out.</summary>
+    public long KnownCommit => Math.Max(SentCommit, Math.Min(Announced, Match));
+
     /// <summary>The newest entry that clients of the member are known to wait for.</summary>
     public long AwaitedIndex { get; set; }
 

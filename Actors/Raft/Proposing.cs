@@ -248,6 +248,10 @@ internal static class Proposing
         for (var i = 0; i < entries.Length; i++)
         {
             entries[i] = new LogEntry(s.Log.LastIndex + 1 + i, s.Term, kind, payloads[i]);
+            if (kind == EntryKind.Command && CommandCodec.IsLeaseRevoke(payloads[i]))
+            {
+                leading.LastRevokeIndex = entries[i].Index;
+            }
         }
 
         Committing.AppendAndWrite(

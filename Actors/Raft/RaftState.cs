@@ -29,7 +29,7 @@ internal sealed class RaftState
         StartedEmpty = Log.IsEmpty;
         _random = new Random(settings.RandomSeed);
         RunId = _random.NextInt64(1, long.MaxValue / 4);
-        NextContext = RunId;
+        NextContext = Ticket = RunId;
         Incarnations = settings.Incarnations is { } store ? new IncarnationState(store.Initial, store.Nonce) : null;
         Recovery = settings.LostLogGroup is { } group ? new LogRecoveryState(Id, group, TakeContext()) : null;
         Invariant.Check(
@@ -76,6 +76,12 @@ internal sealed class RaftState
     /// term.
     /// </summary>
     public long VerifiedIndex { get; internal set; }
+
+    /// <summary>What the leader of the term has announced under the present <see cref="Ticket"/>.</summary>
+    public long LeaderDurableIndex { get; internal set; }
+
+    /// <summary>See <see cref="EarlyCommit"/>.</summary>
+    public long Ticket { get; internal set; }
 
     /// <summary>When the leader of the term was last heard.</summary>
     public TimeSpan LeaderHeardAt { get; internal set; }
@@ -142,8 +148,8 @@ internal sealed class RaftState
     /// <summary>The newest write sequence at the last heartbeat, used to detect an idle log.</summary>
     public long WriteAtHeartbeat { get; internal set; }
 
-    /// <summary>Read index requests that were forwarded to the leader, with their send times.</summary>
-    public Dictionary<long, TimeSpan> ForwardedReads { get; } = [];
+    /// <summary>Read index requests that were forwarded to the leader, and their indexes while uncommitted.</summary>
+    public Dictionary<long, (TimeSpan AskedAt, long? Index)> ForwardedReads { get; } = [];
 
     /// <summary>The highest term in which an earlier run of this member can have led or voted.</summary>
     public long EarlierRunsTerm { get; internal set; }

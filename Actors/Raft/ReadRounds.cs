@@ -2,12 +2,12 @@ namespace ActorEtcd.Raft;
 
 /// <summary>
 /// Batches linearizable reads at the leader. Every heartbeat carries a round number. Once a quorum acknowledges a round, this member
-/// was still the leader after the round began, so the round's reads may use the commit index from its start. Reads that arrive
+/// was still the leader after the round began, so the round's reads need only what was committed at its start. Reads that arrive
 /// meanwhile share the next round.
 /// </summary>
 internal sealed class ReadRounds
 {
-    private readonly Queue<(long Round, long Index, List<UnconfirmedRead> Reads)> _out = new();
+    private readonly Queue<Round> _out = new();
 
     /// <summary>The newest round begun in this term.</summary>
     public long Current { get; private set; }
@@ -23,23 +23,17 @@ internal sealed class ReadRounds
     public int Count => Waiting.Count + _out.Sum(round => round.Reads.Count);
 
     /// <summary>All waiting reads join a new round whose heartbeats go out now.</summary>
-    public void Begin(long commitIndex, TimeSpan now)
+    public void Begin(long index, TimeSpan now)
     {
         Current++;
         BegunAt = now;
-        _out.Enqueue((Current, commitIndex, Waiting));
+        _out.Enqueue(new Round(Current, index, Waiting));
         Waiting = [];
     }
 
-    /// <summary>Removes and returns the rounds that a quorum has acknowledged.</summary>
-    public IEnumerable<(long Index, List<UnconfirmedRead> Reads)> Complete(long acknowledgedRound)
-    {
-        while (_out.TryPeek(out var oldest) && oldest.Round <= acknowledgedRound)
-        {
-            _out.Dequeue();
-            yield return (oldest.Index, oldest.Reads);
-        }
-    }
+    public bool TryPeek(out Round oldest) => _out.TryPeek(out oldest);
+
+    public void EndOldest() => _out.Dequeue();
 
     /// <summary>Removes and returns every read, because the leadership has ended.</summary>
     public IEnumerable<UnconfirmedRead> Abandon()
@@ -59,6 +53,9 @@ internal sealed class ReadRounds
 
         Waiting = [];
     }
+
+    /// <param name="Index">The last entry that was committed or announced when the round began.</param>
+    public readonly record struct Round(long Number, long Index, List<UnconfirmedRead> Reads);
 }
 
 /// <summary>

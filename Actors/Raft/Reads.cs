@@ -19,8 +19,9 @@ internal static class Reads
         }
         else
         {
-            s.ForwardedReads.Add(context, s.Now);
-            fx.Add(new RaftEffect.Send(new PeerMessage.RequestReadIndex(s.Id, s.Leader, context)));
+            s.ForwardedReads.Add(context, (s.Now, null));
+            var confirmedTerm = s.Recovery is null ? s.Term : 0;
+            fx.Add(new RaftEffect.Send(new PeerMessage.RequestReadIndex(s.Id, s.Leader, context, confirmedTerm)));
         }
     }
 
@@ -30,36 +31,52 @@ internal static class Reads
         {
             Refuse(s, new UnconfirmedRead(m.From, m.Context), ReadRefusal.NoLeader, fx);
         }
-        else
+        else if (!IsConfirmedBySender(s, s.Leading, m) || !TryRespondAtOnce(s, s.Leading, m, fx))
         {
             Add(s, s.Leading, new UnconfirmedRead(m.From, m.Context), fx);
         }
     }
 
     /// <summary>A response is accepted only for a request that is still pending.</summary>
-    public static void OnReply(RaftState s, PeerMessage.ReadIndexReply m, List<RaftEffect> fx) =>
-        fx.Add(s.ForwardedReads.Remove(m.Context)
-            ? new RaftEffect.CompleteRead(m.Context, m.Index)
-            : new RaftEffect.Ignore(m, "the read is no longer pending"));
+    public static void OnReply(RaftState s, PeerMessage.ReadIndexReply m, List<RaftEffect> fx)
+    {
+        if (!s.ForwardedReads.Remove(m.Context, out var read))
+        {
+            fx.Add(new RaftEffect.Ignore(m, "the read is no longer pending"));
+        }
+        else if (m.IsUncommitted && m.Index > s.Log.CommitIndex)
+        {
+            // The next leader's log may never reach that index, so the read must still be repeatable.
+            s.ForwardedReads[m.Context] = (read.AskedAt, m.Index);
+        }
+        else
+        {
+            fx.Add(new RaftEffect.CompleteRead(m.Context, m.Index));
+        }
+    }
+
+    /// <summary>The commit index has advanced.</summary>
+    public static void CompleteForwarded(RaftState s, List<RaftEffect> fx)
+    {
+        foreach (var (context, read) in s.ForwardedReads)
+        {
+            if (read.Index is { } index && index <= s.Log.CommitIndex)
+            {
+                s.ForwardedReads.Remove(context);
+                fx.Add(new RaftEffect.CompleteRead(context, index));
+            }
+        }
+    }
 
     public static void OnDenied(RaftState s, PeerMessage.ReadIndexDenied m, List<RaftEffect> fx) =>
         fx.Add(s.ForwardedReads.Remove(m.Context)
             ? new RaftEffect.RefuseRead(m.Context, m.Reason)
             : new RaftEffect.Ignore(m, "the read is no longer pending"));
 
-    /// <summary>The leader has committed in its term, so its commit index is that of the group.</summary>
-    public static void TermOpened(RaftState s, Leadership leading, List<RaftEffect> fx)
-    {
-        if (leading.Reads.Waiting.Count > 0)
-        {
-            StartRound(s, leading, fx);
-        }
-    }
-
     public static void BeginRound(RaftState s, Leadership leading)
     {
         Invariant.Check(IsOpen(s, leading), $"a read began before term {s.Term} had committed an entry");
-        leading.Reads.Begin(s.Log.CommitIndex, s.Now);
+        leading.Reads.Begin(Math.Max(s.Log.CommitIndex, leading.Announced), s.Now);
         leading.Find(s.Id)!.AcknowledgedRound = leading.Reads.Current;
     }
 
@@ -67,9 +84,11 @@ internal static class Reads
     {
         var acknowledged = Quorum.Reached(
             s.Configuration, leading, static (l, id) => l.Find(id)?.AcknowledgedRound ?? 0);
-        foreach (var (index, reads) in leading.Reads.Complete(acknowledged))
+        while (leading.Reads.TryPeek(out var round) && round.Number <= acknowledged && IsCovered(s, leading, round))
         {
-            foreach (var read in reads)
+            leading.Reads.EndOldest();
+            var index = Math.Min(round.Index, s.Log.CommitIndex);
+            foreach (var read in round.Reads)
             {
                 Respond(s, read, index, fx);
                 CommitNotices.Await(s, read.Origin, index, fx);
@@ -103,7 +122,7 @@ internal static class Reads
     /// <summary>The request or its response may have been lost.</summary>
     public static void RefuseOverdue(RaftState s, List<RaftEffect> fx)
     {
-        foreach (var (context, askedAt) in s.ForwardedReads)
+        foreach (var (context, (askedAt, _)) in s.ForwardedReads)
         {
             if (s.Now - askedAt >= s.Settings.ElectionTimeout)
             {
@@ -111,6 +130,48 @@ internal static class Reads
                 fx.Add(new RaftEffect.RefuseRead(context, ReadRefusal.TimedOut));
             }
         }
+    }
+
+    /// <summary>The sender and this leader are a quorum, and both were in this term after the reads began.</summary>
+    private static bool IsConfirmedBySender(RaftState s, Leadership leading, PeerMessage.RequestReadIndex m) =>
+        m.ConfirmedTerm == s.Term && IsOpen(s, leading)
+        && s.Configuration.Voters.Length <= 3 && s.Configuration.IsVoter(s.Id) && s.Configuration.IsVoter(m.From);
+
+    private static bool TryRespondAtOnce(
+        RaftState s, Leadership leading, PeerMessage.RequestReadIndex m, List<RaftEffect> fx)
+    {
+        var (follower, index) = (leading.Find(m.From)!, Math.Max(s.Log.CommitIndex, leading.Announced));
+        var isUncommitted = index > s.Log.CommitIndex;
+        if (isUncommitted)
+        {
+            // The follower would wait for its disk, which a round does not.
+            if (!EarlyCommit.MayAnnounce(s, leading) || follower.RoundTrip < follower.Report!.FlushTime)
+            {
+                return false;
+            }
+
+            EarlyCommit.Announce(s, leading, follower, fx);
+        }
+
+        fx.Add(new RaftEffect.Send(new PeerMessage.ReadIndexReply(s.Id, m.From, m.Context, index, isUncommitted)));
+        CommitNotices.Await(s, m.From, index, fx);
+        return true;
+    }
+
+    /// <summary>Whether the commit index has reached all that a follower may have committed before the round.</summary>
+    private static bool IsCovered(RaftState s, Leadership leading, ReadRounds.Round round)
+    {
+        for (var i = 0; round.Index > s.Log.CommitIndex && i < leading.Members.Count; i++)
+        {
+            var member = leading.Members[i];
+            var served = member.AcknowledgedRound >= round.Number ? member.CommittedEarly : member.Announced;
+            if (served > s.Log.CommitIndex)
+            {
+                return false;
+            }
+        }
+
+        return true;
     }
 
     private static void Add(RaftState s, Leadership leading, UnconfirmedRead read, List<RaftEffect> fx)
@@ -137,6 +198,11 @@ internal static class Reads
         if (s.Configuration.IsSoleVoter(s.Id))
         {
             Complete(s, leading, fx);
+        }
+        else if (leading.Announced > s.Log.CommitIndex)
+        {
+            // With both followers' responses, the round need not wait for a disk.
+            Heartbeats.Send(s, leading, fx);
         }
         else
         {

@@ -28,7 +28,7 @@ internal static class Terms
         Invariant.Check(term > s.Term, $"term {s.Term} cannot become {term}");
         Proposing.EndTerm(s, fx);
         (s.Term, s.Vote) = (term, MemberId.None);
-        s.VerifiedIndex = 0;
+        s.VerifiedIndex = s.LeaderDurableIndex = 0;
         s.CampaignIsDeferred = false;
         s.Leader = MemberId.None;
         SetVote(s, vote, fx);

@@ -95,6 +95,11 @@ public sealed class ClusterSimulationSpec(ITestOutputHelper output)
         => Assert.Empty(RunSeeds(SeedsOf(SpecEnvironment.Length(16, 630)), SimSettings.Combined, FeatureFaults));
 
     [Fact]
+    [Trait("Category", "Extended")]
+    public void Cluster_across_zones_keeps_every_invariant()
+        => Assert.Empty(RunSeeds(SeedsOf(SpecEnvironment.Length(6, 200)), SimSettings.Zones, [SimFault.Crash]));
+
+    [Fact]
     public void Entry_of_an_older_term_on_a_quorum_is_overwritten_without_a_violation()
         => Assert.Null(SimRun.Of(SimSettings.ToFind(SimBug.OlderTermCommitted, 1) with { Bug = SimBug.None }).Violation);
 

@@ -24,19 +24,19 @@ internal static class RandomPeerMessage
             4 or 5 => Append(random, from, to, term, Number(), Number(), Number()),
             6 => new PeerMessage.AppendReply(from, to, term, Coin(), Number(), Number(), Number()),
             7 => new PeerMessage.Heartbeat(from, to, term, Number(), Number(), Number()),
-            8 => new PeerMessage.HeartbeatReply(from, to, term, Number(), Number(), Number()),
-            9 => new PeerMessage.CommitNotice(from, to, term, Number()),
+            8 => new PeerMessage.HeartbeatReply(from, to, term, Number(), Number(), Number()) { Ticket = Number() },
+            9 => new PeerMessage.CommitNotice(from, to, term, Number(), Number(), Number()),
             10 => new PeerMessage.InstallSnapshot(from, to, term, CoreMember.Manifest(Number(), Number())),
             11 => new PeerMessage.InstallSnapshotReply(from, to, term, Coin(), Number()),
             12 => new PeerMessage.TimeoutNow(from, to, term),
             13 => new PeerMessage.ForwardProposals(from, to, Number(), Number(), Number(), payloads, Number() % 2 == 0),
             14 => new PeerMessage.ForwardedProposalsRefused(from, to, ProposalRefusal.Overloaded, Number(), Number(), payloads),
-            15 => new PeerMessage.RequestReadIndex(from, to, Number()),
+            15 => new PeerMessage.RequestReadIndex(from, to, Number(), term),
             16 => new PeerMessage.RequestRecoveryStatus(from, to, Number()),
             17 => new PeerMessage.RecoveryStatusReply(from, to, Number(), Number(), Number(), (RecoveryStatus)random.Next(3)),
             18 => new PeerMessage.Probe(from, to, Number(), Number(), Coin()),
             _ => Coin()
-                ? new PeerMessage.ReadIndexReply(from, to, Number(), Number())
+                ? new PeerMessage.ReadIndexReply(from, to, Number(), Number(), Coin())
                 : new PeerMessage.ReadIndexDenied(from, to, Number(), ReadRefusal.NoLeader),
         };
     }

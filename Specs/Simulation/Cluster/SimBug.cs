@@ -73,4 +73,13 @@ internal enum SimBug
 
     /// <summary>A change that passed the strict check is made although the voters have changed since.</summary>
     CheckOutlivesList,
+
+    /// <summary>The leader announces entries that it has only in memory.</summary>
+    UnstoredAnnounced,
+
+    /// <summary>A read index does not cover what the leader has announced.</summary>
+    ReadIgnoresAnnouncements,
+
+    /// <summary>A follower ends a lease that the leader still renews.</summary>
+    RevokeAnnounced,
 }

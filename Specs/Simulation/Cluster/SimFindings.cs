@@ -13,8 +13,11 @@ internal static class SimFindings
         SimBug.OlderTermCommitted => "without the committed entry",
         SimBug.AckBeforeFlush => "before it was durable|but the disk has|not on a majority of disks",
         SimBug.TruncationBelowCommit => "is beyond the last entry|not on a majority of disks",
-        SimBug.StaleReadIndex or SimBug.ReadWithoutRound => "(linearizable read|v2 get).* was due",
+        SimBug.StaleReadIndex or SimBug.ReadWithoutRound or SimBug.ReadIgnoresAnnouncements
+            => "(linearizable read|v2 get).* was due",
         SimBug.LeaseExpiredByDeposed => "leader that was deposed",
+        SimBug.UnstoredAnnounced => "not on a majority of disks",
+        SimBug.RevokeAnnounced => "ended at .* and was renewed",
         SimBug.WatchBatchSplit => "events of revision",
         SimBug.AppliedTwice => "another member",
         SimBug.WatchEventLost => "but not that revision",

@@ -25,6 +25,8 @@ internal static class SimPlant
                 [new Submit(new PendingCommand(command.RequestId, command.Payload))],
             SimBug.CheckOutlivesList when message is ProposeConfigurationChange m =>
                 [m with { Change = ConfigurationChangeCodec.Encode(ConfigurationChangeCodec.Decode(m.Change) with { CheckedVoters = 0 }) }],
+            SimBug.UnstoredAnnounced when message is PeerMessage.CommitNotice m =>
+                [m with { DurableIndex = long.MaxValue }],
             SimBug.WatchBatchSplit => Split(message),
             SimBug.WatchEventLost => message is EventsApplied && member.World.Random.Next(20) == 0 ? [] : null,
             SimBug.AppliedTwice when message is TakeCheckpoint m => NameOlderIndex(member, m),
@@ -55,6 +57,12 @@ internal static class SimPlant
                 when s.Term == termBefore && s.Role == RaftRole.Follower && before is RaftRole.Candidate or RaftRole.Leader:
                 s.Vote = MemberId.None;
                 s.Leader = MemberId.None;
+                break;
+            case SimBug.ReadIgnoresAnnouncements when s.Leading is not null:
+                s.Leading.Announced = 0;
+                break;
+            case SimBug.RevokeAnnounced when s.Leading is not null:
+                s.Leading.LastRevokeIndex = 0;
                 break;
             case SimBug.OlderTermCommitted when s.Leading is { } leading:
                 long reached = Quorum.Reached(s.Configuration, leading, static (l, id) => l.Find(id)?.Match ?? 0);

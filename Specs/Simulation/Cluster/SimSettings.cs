@@ -92,9 +92,22 @@ internal sealed record SimSettings
         SimBug.OlderTermCommitted => new SimSettings { Seed = seed, IsFifo = true, AppendBytesMax = 40, Script = SimFigure8.Run },
         SimBug.VoteForgotten => SplitVotes(seed),
         SimBug.CheckOutlivesList => new SimSettings { Seed = seed, Members = 2, Spares = 3, FaultInterval = TimeSpan.FromSeconds(3) },
+        SimBug.UnstoredAnnounced or SimBug.ReadIgnoresAnnouncements or SimBug.RevokeAnnounced => Zones(seed),
         _ => Random(seed),
     } with
     { Bug = bug };
+
+    /// <summary>Three distant members that are mostly healthy, so that followers commit before the leader.</summary>
+    public static SimSettings Zones(int seed) => new()
+    {
+        Seed = seed,
+        Members = 3,
+        Clients = 8,
+        DelayMax = TimeSpan.FromMilliseconds(120),
+        ThinkMax = TimeSpan.FromMilliseconds(100),
+        FaultInterval = TimeSpan.FromSeconds(4),
+        FaultTime = TimeSpan.FromSeconds(20),
+    };
 
     /// <summary>Many candidates at once, whose requests arrive late and twice.</summary>
     public static SimSettings SplitVotes(int seed) => Storm(seed) with

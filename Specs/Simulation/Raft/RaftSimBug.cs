@@ -49,4 +49,10 @@ public enum RaftSimBug
 
     /// <summary>A member claims its priority as soon as it is back.</summary>
     PriorityClaimedAtOnce,
+
+    /// <summary>The leader announces entries that it has only in memory.</summary>
+    UnstoredAnnounced,
+
+    /// <summary>A read index does not cover what the leader has announced.</summary>
+    ReadIgnoresAnnouncements,
 }

@@ -36,6 +36,8 @@ internal static class RaftSimFindings
         RaftSimBug.OverlappingChanges or RaftSimBug.LostLogIgnored or RaftSimBug.IncarnationsIgnored
             or RaftSimBug.MatchIndexIgnored or RaftSimBug.NoStartupGuard or RaftSimBug.FloorIgnored
             or RaftSimBug.PendingChangeIgnored => @"leads term \d+ without entry",
+        RaftSimBug.UnstoredAnnounced => "a majority of",
+        RaftSimBug.ReadIgnoresAnnouncements => "a read got index",
         RaftSimBug.CommitForgotten => "^0 leaders .* after healing",
         RaftSimBug.GrowthUnmarked => "contradicts this log",
         RaftSimBug.HistoriesUncompared => "has a history that was given up",

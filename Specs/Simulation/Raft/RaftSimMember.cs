@@ -166,6 +166,7 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
             (RaftSimBug.PendingChangeIgnored, PeerMessage.RecoveryStatusReply reply) => reply with { Details = reply.Details! with { NextVoters = [] } },
             (RaftSimBug.HistoriesUncompared, _) => message with { Stamp = message.Stamp! with { Log = null } },
             (RaftSimBug.MatchedTermIgnored, _) => message with { Stamp = message.Stamp! with { Matched = null } },
+            (RaftSimBug.UnstoredAnnounced, PeerMessage.CommitNotice m) => m with { DurableIndex = long.MaxValue },
             _ => RaftSimGrayBugs.Distort(world, message),
         };
         Step((s, fx) => RaftCore.Receive(s, seen, fx));
@@ -259,6 +260,11 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
         if (world.Settings.Bug == RaftSimBug.FloorIgnored && state.Recovery is { Floor: not null } recovery)
         {
             recovery.Floor = default(LogEnd);
+        }
+
+        if (world.Settings.Bug == RaftSimBug.ReadIgnoresAnnouncements && state.Leading is { } leading)
+        {
+            leading.Announced = 0;
         }
 
         var effects = _effects.ToArray();

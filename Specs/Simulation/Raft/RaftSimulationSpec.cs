@@ -37,4 +37,10 @@ public sealed class RaftSimulationSpec(ITestOutputHelper output)
 
         output.WriteLine($"{steps} steps, {elections} elections, {commits} entries committed in {watch.Elapsed}");
     }
+
+    [Theory]
+    [InlineData(RaftSimBug.UnstoredAnnounced)]
+    [InlineData(RaftSimBug.ReadIgnoresAnnouncements)]
+    public void Planted_bug_is_found(RaftSimBug bug)
+        => RaftSimFindings.AssertFound(bug, RaftSimSettings.Random, output);
 }
