@@ -14,11 +14,7 @@ internal static class Elections
         var awaitsOutcome = s.Leader.IsNone && s.Role != RaftRole.PreCandidate && !mayBeOutrun;
         var wait = Failover.Wait(s) ?? (awaitsOutcome ? s.Backoff.Factor * s.RandomizedTimeout : s.RandomizedTimeout);
         s.ElectionDeadline = s.Now + wait;
-        if (s.ElectionTimerAt is null || s.ElectionTimerAt > s.ElectionDeadline)
-        {
-            s.ElectionTimerAt = s.ElectionDeadline;
-            fx.Add(new RaftEffect.ArmElectionTimer(wait));
-        }
+        ArmTimer(s, fx);
     }
 
     /// <summary>A member that follows in memory while its disk hangs would win pre-votes, and then never ask for votes.</summary>
@@ -35,8 +31,7 @@ internal static class Elections
     {
         if (s.Now < s.ElectionDeadline)
         {
-            s.ElectionTimerAt = s.ElectionDeadline;
-            fx.Add(new RaftEffect.ArmElectionTimer(s.ElectionDeadline - s.Now));
+            ArmTimer(s, fx);
             return;
         }
 
@@ -282,6 +277,16 @@ internal static class Elections
     /// <summary>Whether a candidate whose log ends like this may have this member's vote.</summary>
     private static bool IsEligible(RaftState s, long lastIndex, long lastTerm) =>
         s.Log.IsUpToDate(lastIndex, lastTerm) && s.StartupGuard?.Allows(s, lastIndex, lastTerm) != false;
+
+    private static void ArmTimer(RaftState s, List<RaftEffect> fx)
+    {
+        var at = s.Health.Silence.DueAt(s) is { } due && due < s.ElectionDeadline ? due : s.ElectionDeadline;
+        if (s.ElectionTimerAt is null || s.ElectionTimerAt > at)
+        {
+            s.ElectionTimerAt = at > s.Now ? at : s.Now;
+            fx.Add(new RaftEffect.ArmElectionTimer(s.ElectionTimerAt.Value - s.Now));
+        }
+    }
 
     private static void NewWait(RaftState s, List<RaftEffect> fx)
     {

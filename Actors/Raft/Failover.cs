@@ -1,8 +1,9 @@
 namespace ActorEtcd.Raft;
 
 /// <summary>
-/// Elects a successor without waiting for the election timeout once the transport reports that the leader's process is gone. For one
-/// election timeout the member then uses short waits, staggered by member id so that one candidate goes first.
+/// Elects a successor without waiting for the election timeout, once the transport reports that the leader's process is
+/// gone or the <see cref="SilenceWatch"/> suspects it. For one election timeout the member then uses short waits,
+/// staggered by member id so that one candidate goes first.
 /// <para>
 /// The report can be false, because a firewall can reset connections to a running leader. It only starts a pre-vote, which members
 /// that still hear the leader ignore, so the leader is replaced only if a quorum has lost it. Safety never depends on these timers.
@@ -13,10 +14,12 @@ internal static class Failover
     /// <summary>The stagger between pre-candidates, as a fraction of the heartbeat interval.</summary>
     private const int StaggersPerHeartbeat = 10;
 
+    /// <summary>Without both, one member's false report would depose a healthy leader.</summary>
+    public static bool IsEnabled(RaftSettings settings) => settings.PreVote && settings.CheckQuorum;
+
     public static void Begin(RaftState s, List<RaftEffect> fx)
     {
-        // Without both, one member's false report would depose a healthy leader.
-        if (!s.Settings.PreVote || !s.Settings.CheckQuorum)
+        if (!IsEnabled(s.Settings))
         {
             return;
         }

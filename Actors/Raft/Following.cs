@@ -87,6 +87,7 @@ internal static class Following
     {
         s.Leader = leader;
         s.LeaderHeardAt = s.Now;
+        s.Health.Silence.LeaderHeard(s.Term, s.Now);
         Elections.ResetDeadline(s, fx);
     }
 

@@ -9,6 +9,8 @@ internal sealed class HealthState(RaftSettings settings, PersistPipeline writes)
 
     public LinkWatch Links { get; } = new(settings);
 
+    public SilenceWatch Silence { get; } = new(settings);
+
     public PriorityClaim Priority { get; } = new(settings);
 
     public OutageWatch Outage { get; } = new();

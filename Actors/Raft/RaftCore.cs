@@ -49,12 +49,21 @@ internal static class RaftCore
     /// <summary>The election timer fired; it may be early, because hearing a leader does not re-arm it.</summary>
     public static void ElectionTimeout(RaftState s, List<RaftEffect> fx)
     {
+        var lateness = s.Now - (s.ElectionTimerAt ?? s.Now);
         s.ElectionTimerAt = null;
         if (s.Role != RaftRole.Leader)
         {
             Reads.RefuseOverdue(s, fx);
             Transferring.FailIfOverdue(s, fx);
-            Elections.OnTimeout(s, fx);
+            if (s.Health.Silence.Suspects(s, lateness))
+            {
+                Failover.Begin(s, fx);
+            }
+            else
+            {
+                Elections.OnTimeout(s, fx);
+            }
+
             LogRecovery.Ask(s, fx);
         }
 
@@ -86,6 +95,7 @@ internal static class RaftCore
     /// <summary>A peer has responded to a probe of the members actor.</summary>
     public static void PeerResponded(RaftState s, MemberId peer)
     {
+        s.Health.Silence.PeerHeard(peer, s.Now);
         if (s.Health.Links.Responded(peer, s.Now))
         {
             s.Health.Priority.Restart(s.Now);
@@ -139,6 +149,7 @@ internal static class RaftCore
     /// <summary>A message of another member. Bad ones and late ones are ignored with a reason.</summary>
     public static void Receive(RaftState s, PeerMessage message, List<RaftEffect> fx)
     {
+        s.Health.Silence.PeerHeard(message.From, s.Now);
         var fault = PeerMessageCheck.FaultOf(s.Id, message);
         if (fault is not null)
         {

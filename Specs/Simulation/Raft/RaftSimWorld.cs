@@ -163,6 +163,12 @@ internal sealed class RaftSimWorld
         _cut.Clear();
     }
 
+    public void Pause(int member, TimeSpan pause)
+    {
+        Trace($"pause {member + 1} for {pause}");
+        _pausedUntil[member] = Now + pause > _pausedUntil[member] ? Now + pause : _pausedUntil[member];
+    }
+
     public TimeSpan DiskLatency() =>
         !_isHealed && Random.NextDouble() < Settings.DiskStallRate
             ? TimeSpan.FromMilliseconds(Random.Next(1000, 8000))
@@ -308,9 +314,7 @@ internal sealed class RaftSimWorld
                 CutOneWay(member);
                 break;
             case 6:
-                var pause = TimeSpan.FromMilliseconds(Random.Next(50, 4000));
-                Trace($"pause {member + 1} for {pause}");
-                _pausedUntil[member] = Now + pause > _pausedUntil[member] ? Now + pause : _pausedUntil[member];
+                Pause(member, TimeSpan.FromMilliseconds(Random.Next(50, 4000)));
                 break;
             case 7:
                 Trace($"transfer from {member + 1}");

@@ -1,0 +1,85 @@
+using ActorEtcd.Raft;
+using Xunit;
+using static ActorEtcd.Specs.Actors.Raft.CoreMember;
+
+namespace ActorEtcd.Specs.Actors.Raft;
+
+/// <summary>How many milliseconds of silence a follower tolerates.</summary>
+public sealed class SilenceWatchSpec
+{
+    private static readonly PeerMessage.Heartbeat Beat = new(Second, Me, 1, 0, 0, 0);
+
+    [Theory]
+    [InlineData(500, 300)]
+    [InlineData(1000, 300)]
+    [InlineData(5000, 1500)]
+    public void Margin_for_a_punctual_leader_grows_with_the_election_timeout(int timeout, int margin)
+    {
+        var member = new CoreMember(adjust: s => s with { ElectionTimeout = TimeSpan.FromMilliseconds(timeout) });
+        Assert.InRange(Patience(Hear(member, seconds: 30)), margin, margin + 5);
+    }
+
+    [Fact]
+    public void Margin_after_a_late_heartbeat_is_wider()
+        => Assert.InRange(Patience(Wait(Hear(new CoreMember()), 150).Receive(Beat)), 495, 505);
+
+    [Theory]
+    [InlineData(1, 3, true)]
+    [InlineData(10, 2, true)]
+    [InlineData(10, 3, false)]
+    public void Leader_that_is_new_or_not_safely_replaced_gets_the_whole_timeout(int seconds, int voters, bool preVote)
+    {
+        var member = new CoreMember(voters, adjust: s => s with { PreVote = preVote });
+        Assert.InRange(Patience(Hear(member, seconds)), 1000, 2000);
+    }
+
+    [Theory]
+    [InlineData(1, 60, 1000, 2000)]
+    [InlineData(2, 60, 1000, 2000)]
+    [InlineData(1, 3600, 300, 350)]
+    public void False_suspicion_restores_the_election_timeout_for_a_while(int term, int seconds, int low, int high)
+    {
+        var member = Wait(Hear(new CoreMember()), 350).Receive(Beat with { From = LeaderOf(term), Term = term });
+        Assert.InRange(Patience(Hear(member.Receive(Beat), seconds, term)), low, high);
+    }
+
+    [Fact]
+    public void Member_that_was_paused_suspects_nobody()
+    {
+        for (var pause = 200; pause < 900; pause += 10)
+        {
+            var member = Hear(new CoreMember()).After(pause);
+            Assert.Equal(Second, Wait(member, 40).State.Leader);
+        }
+    }
+
+    private static MemberId LeaderOf(int term) => term == 1 ? Second : Third;
+
+    private static CoreMember Hear(CoreMember member, int seconds = 10, int term = 1)
+    {
+        var beat = Beat with { From = LeaderOf(term), Term = term };
+        member.Receive(beat).Flush();
+        for (var count = 0; count < seconds * 10; count++)
+        {
+            Wait(member, 100).Receive(beat);
+        }
+
+        return member;
+    }
+
+    private static CoreMember Wait(CoreMember member, int milliseconds)
+    {
+        for (var passed = 0; passed < milliseconds; passed++)
+        {
+            if (member.After(1).State.Now >= member.State.ElectionTimerAt)
+            {
+                member.Do(RaftCore.ElectionTimeout);
+            }
+        }
+
+        return member;
+    }
+
+    private static int Patience(CoreMember member)
+        => Enumerable.Range(1, 10_000).First(_ => Wait(member, 1).State.Leader.IsNone);
+}

@@ -1,0 +1,33 @@
+using ActorEtcd.Specs.Support;
+using Xunit;
+
+namespace ActorEtcd.Specs.Simulation.Raft;
+
+/// <summary>Faults that close no connection, in virtual time. Odd seeds have three members, even ones five.</summary>
+[Trait("Speed", "Slow")]
+public sealed class SilenceSimulationSpec
+{
+    private static IEnumerable<RaftSimGrayCluster> Clusters => RaftSimSeeds.All
+        .Take(SpecEnvironment.Length(brief: 10, full: 200)).Select(static seed => new RaftSimGrayCluster(seed));
+
+    [Fact]
+    public void Leader_that_goes_silent_is_replaced_within_half_a_second() => Assert.All(Clusters, static cluster =>
+    {
+        cluster[cluster.Leader].Crash();
+        cluster.Run(seconds: 0.5);
+        cluster.World.Check(cluster.Leader >= 0, "no successor leads");
+    });
+
+    [Fact]
+    public void Leaders_that_stall_again_and_again_cost_one_election() => Assert.All(Clusters, static cluster =>
+    {
+        var elections = cluster.Elections;
+        for (var stall = 0; stall < 8; stall++)
+        {
+            cluster.World.Pause(cluster.Leader, TimeSpan.FromMilliseconds(cluster.World.Random.Next(350, 700)));
+            cluster.Run(seconds: 8);
+        }
+
+        cluster.World.Check(cluster.Elections <= elections + 1, $"{cluster.Elections - elections} elections");
+    });
+}
