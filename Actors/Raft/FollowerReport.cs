@@ -13,6 +13,9 @@ internal sealed record FollowerReport(bool CanLead, int Unreached, TimeSpan Flus
     /// <summary>Which voters are unreached, as a sum of <see cref="BitOf"/>. Release 0.3.0 names none.</summary>
     public long UnreachedSet { get; init; }
 
+    /// <summary>See <see cref="Detour"/>.</summary>
+    public bool ReachesLeaderless { get; init; }
+
     /// <summary>The number of unreached voters that the set does not name.</summary>
     public int Unnamed => Math.Max(0, Unreached - (int)long.PopCount(UnreachedSet));
 

@@ -11,6 +11,8 @@ internal sealed class HealthState(RaftSettings settings, PersistPipeline writes)
 
     public SilenceWatch Silence { get; } = new(settings);
 
+    public Detour Detour { get; } = new(settings);
+
     public PriorityClaim Priority { get; } = new(settings);
 
     public OutageWatch Outage { get; } = new();
@@ -42,6 +44,7 @@ internal sealed class HealthState(RaftSettings settings, PersistPipeline writes)
         return new FollowerReport(canLead, unreached.Length, Disk.Worst(s.Now), Priority.At(s.Now), received)
         {
             UnreachedSet = unreached.Sum(id => FollowerReport.BitOf(s.Configuration, id)),
+            ReachesLeaderless = Detour.ReachesLeaderless(s),
         };
     }
 }

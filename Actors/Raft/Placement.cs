@@ -38,18 +38,20 @@ internal sealed class Placement
             _committed = (_committed.Newer, s.Log.CommitIndex, s.Now);
         }
 
-        var own = OwnReport(s, leading);
+        var relay = Detour.Find(s, leading);
+        var own = relay is null ? OwnReport(s, leading) : OwnReport(s, leading) with { Unreached = 1 };
         Progress? best = null;
         foreach (var progress in leading.Members)
         {
-            progress.BetterSince = ReasonFor(s, own, progress) is null ? null : progress.BetterSince ?? s.Now;
+            var isBetter = (relay is null || progress == relay) && ReasonFor(s, own, progress) is not null;
+            progress.BetterSince = isBetter ? progress.BetterSince ?? s.Now : null;
             if (progress.BetterSince is not null && (best is null || (RankOf(s, progress), progress.BetterSince).CompareTo((RankOf(s, best), best.BetterSince)) < 0))
             {
                 best = progress;
             }
         }
 
-        if (best is not null && s.Transfer is null && s.Now >= _nextAttemptAt && IsDue(s, own, best))
+        if (best is not null && s.Transfer is null && s.Now >= _nextAttemptAt && IsDue(s, own, best, relay))
         {
             // An attempt that fails has paused proposals for an election timeout.
             _attempts = Math.Min(_attempts + 1, BackoffDoublingsMax);
@@ -112,12 +114,13 @@ internal sealed class Placement
     }
 
     /// <summary>Within the period, reports show simultaneous faults. Only a stall is worth a slow election.</summary>
-    private bool IsDue(RaftState s, FollowerReport own, Progress successor)
+    private bool IsDue(RaftState s, FollowerReport own, Progress successor, Progress? relay)
     {
         var flush = SuccessorFlush(s, successor);
         var isUrgent = s.Health.Disk.IsStalled(s.Now) && own.FlushTime >= DiskFactor * flush;
         var isQuick = IsQuick(s, successor.RoundTrip) && IsQuick(s, successor.RoundTrip + flush);
-        return (isUrgent || isQuick) && s.Now - successor.BetterSince >= s.Settings.HealthPeriod;
+        var isCertain = successor == relay || s.Now - successor.BetterSince >= s.Settings.HealthPeriod;
+        return (isUrgent || isQuick) && isCertain;
     }
 
     /// <summary>Only a leader without a quick quorum of its own relies on voters that it cannot see.</summary>

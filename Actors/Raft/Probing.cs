@@ -31,7 +31,11 @@ internal static class Probing
             known.ReportedLastIndex[probe.From] = probe.LastIndex;
         }
 
-        if (!probe.IsResponse)
+        if (probe.IsResponse)
+        {
+            s.Health.Detour.OnResponse(s, probe.From);
+        }
+        else
         {
             Respond(s, probe.From, fx);
         }

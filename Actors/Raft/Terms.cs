@@ -54,6 +54,7 @@ internal static class Terms
         if ((isPreVote || message is PeerMessage.RequestVote { Transfer: false }) && HoldsLease(s))
         {
             fx.Add(new RaftEffect.Ignore(message, $"leader {s.Leader} was heard within an election timeout"));
+            s.Health.Detour.OnLeaderless(s, message.From, fx);
             return false;
         }
 

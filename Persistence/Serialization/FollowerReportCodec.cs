@@ -11,7 +11,8 @@ internal static class FollowerReportCodec
         + ProtoSize.Int64(3, (int)report.FlushTime.TotalMilliseconds)
         + ProtoSize.Int64(4, report.Priority)
         + ProtoSize.Int64(5, report.Received)
-        + ProtoSize.Int64(6, report.UnreachedSet);
+        + ProtoSize.Int64(6, report.UnreachedSet)
+        + ProtoSize.Bool(7, report.ReachesLeaderless);
 
     public static void Write(ref ProtoWriter writer, FollowerReport report)
     {
@@ -21,12 +22,14 @@ internal static class FollowerReportCodec
         writer.Int64(4, report.Priority);
         writer.Int64(5, report.Received);
         writer.Int64(6, report.UnreachedSet);
+        writer.Bool(7, report.ReachesLeaderless);
     }
 
     /// <exception cref="MalformedMessageException">The bytes are malformed.</exception>
     public static FollowerReport Decode(ReadOnlyMemory<byte> bytes)
     {
         var (canLead, unreached, milliseconds, priority, received, unreachedSet) = (false, 0, 0, 0, 0L, 0L);
+        var reachesLeaderless = false;
         var reader = new ProtoReader(bytes);
         while (reader.Next())
         {
@@ -38,6 +41,7 @@ internal static class FollowerReportCodec
                 case 4: priority = Count(reader.Int64()); break;
                 case 5: received = reader.Int64(); break;
                 case 6: unreachedSet = reader.Int64(); break;
+                case 7: reachesLeaderless = reader.Bool(); break;
                 default: reader.Skip(); break;
             }
         }
@@ -45,6 +49,7 @@ internal static class FollowerReportCodec
         return new FollowerReport(canLead, unreached, TimeSpan.FromMilliseconds(milliseconds), priority, received)
         {
             UnreachedSet = unreachedSet,
+            ReachesLeaderless = reachesLeaderless,
         };
     }
 

@@ -30,4 +30,23 @@ public sealed class SilenceSimulationSpec
 
         cluster.World.Check(cluster.Elections <= elections + 1, $"{cluster.Elections - elections} elections");
     });
+
+    [Fact]
+    public void Follower_of_three_cut_off_from_the_leader_has_another_within_a_second()
+        => Assert.All(Clusters.Where(static cluster => cluster.All.Length == 3), static cluster =>
+        {
+            var (leader, followers) = (cluster.Leader, cluster.Followers);
+            cluster.World.Cuts.UnionWith([(leader, followers[0]), (followers[0], leader)]);
+            cluster.Run(seconds: 0.8);
+            cluster.World.Check(cluster[followers[0]].State!.Leader == cluster[followers[1]].Id, "it has no leader");
+            cluster.CheckLeaderStays(seconds: 10);
+        });
+
+    [Fact]
+    public void Follower_that_sends_but_receives_nothing_moves_no_leader() => Assert.All(Clusters, static cluster =>
+    {
+        var deaf = cluster.Followers[0];
+        cluster.World.Cuts.UnionWith(cluster.All.Select(member => (member, deaf)));
+        cluster.CheckLeaderStays(seconds: 10);
+    });
 }
