@@ -35,22 +35,22 @@ public sealed class ClusterSimulationSpec(ITestOutputHelper output)
     /// <summary>The seeds that found the bugs come first; those that are not named were found with the first of all.</summary>
     private static readonly Dictionary<SimBug, int> SeedsThatFound = new()
     {
-        [SimBug.VoteForgotten] = 2,
+        [SimBug.VoteForgotten] = 3,
         [SimBug.TruncationBelowCommit] = 2,
-        [SimBug.StaleReadIndex] = 3,
-        [SimBug.LeaseExpiredByDeposed] = 23,
+        [SimBug.StaleReadIndex] = 2,
+        [SimBug.LeaseExpiredByDeposed] = 27,
         [SimBug.VoteNotFlushed] = 2,
-        [SimBug.ReadWithoutRound] = 3,
-        [SimBug.RenewalForgotten] = 3,
+        [SimBug.ReadWithoutRound] = 6,
+        [SimBug.RenewalForgotten] = 5,
         [SimBug.AlarmForgotten] = 15,
         [SimBug.AuthRevisionIgnored] = 28,
         [SimBug.V2ClockOfMember] = 3,
         [SimBug.RetriedEarly] = 3,
         [SimBug.CallerForgotten] = 5,
         [SimBug.ServedAfterTimer] = 5,
-        [SimBug.ServedDuringRecovery] = 2,
+        [SimBug.ServedDuringRecovery] = 10,
         [SimBug.AnyProcessAdmitted] = 16,
-        [SimBug.CheckOutlivesList] = 8,
+        [SimBug.CheckOutlivesList] = 11,
     };
 
     /// <summary>A sample for the default tier, from seeds that the next spec rarely reaches.</summary>

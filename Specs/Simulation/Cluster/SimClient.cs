@@ -197,14 +197,11 @@ internal sealed class SimClient(SimWorld world, int number)
         }
     }
 
-    private async Task KeepAliveAsync(SimMember member)
-    {
-        if (_kept.IsNone)
-        {
-            return;
-        }
+    private Task KeepAliveAsync(SimMember member) => _kept.IsNone ? Task.CompletedTask : RenewAsync(member, _kept);
 
-        (TimeSpan askedAt, LeaseId id) = (world.Now, _kept);
+    private async Task RenewAsync(SimMember member, LeaseId id)
+    {
+        TimeSpan askedAt = world.Now;
         SimOutcome<LeaseTtl> outcome = await world.Load.Call(member, node => node.LeaseRenewAsync(id, SimUsers.Root));
         Trace(member, $"renew {id}", outcome);
         if (!outcome.IsSuccess)
@@ -216,7 +213,7 @@ internal sealed class SimClient(SimWorld world, int number)
         {
             world.Leases.Renewed(id, askedAt, isGrant: false);
         }
-        else
+        else if (id == _kept)
         {
             _kept = LeaseId.None;
         }
@@ -233,6 +230,12 @@ internal sealed class SimClient(SimWorld world, int number)
         _leases.Remove(id);
         world.Leases.RevokeAsked(id);
         Trace(member, $"revoke {id}", await world.Load.Call(member, node => node.LeaseRevokeAsync(id, SimUsers.Root)));
+        if (world.Members.FirstOrDefault(IsItsLeader) is { } leader)
+        {
+            await RenewAsync(leader, id);
+        }
+
+        bool IsItsLeader(SimMember other) => other.IsServing && other.Id == member.Raft?.Leader;
     }
 
     private async Task CompactAsync(SimMember member)
