@@ -22,7 +22,7 @@ namespace ActorEtcd.Lease;
 /// </code>
 /// The leader reports a lease as missing only after a read barrier, because it may have been granted through a member that applies
 /// faster. Invariant: a revoke for expiry carries the proposer's term and has no effect in another term. Invariant: no leader expires a
-/// lease within its TTL of the sending of an acknowledged renewal. A leader acknowledges only for half an election timeout after it
+/// lease within its TTL of the sending of an acknowledged renewal. A leader acknowledges for a quarter election timeout after it
 /// started a read barrier that succeeded. Its successor is elected after that start, and adds a whole election timeout to every lease.
 /// This does not depend on when a deposed leader notices.
 /// </summary>
@@ -311,7 +311,8 @@ internal sealed partial class LeaseActor : UntypedActor, IWithTimers
         // A barrier also succeeds through a new leader, and can overtake LeadershipChanged.
         if (caughtUp.Term == _term && _raftTerm() <= _term)
         {
-            _confirmedUntil = caughtUp.SentAt + (_settings.ElectionTimeout / 2);
+            // Shorter than any silence that elects a successor, which could revoke the lease.
+            _confirmedUntil = caughtUp.SentAt + (_settings.ElectionTimeout / 4);
             Resume(caughtUp.Call);
         }
         else if (_awaitingBarrier.Remove(caughtUp.Call))

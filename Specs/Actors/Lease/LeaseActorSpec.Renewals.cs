@@ -12,7 +12,7 @@ public sealed partial class LeaseActorSpec
     {
         Promote(ttl: 10);
         Confirmed(Renew());
-        Pass(ElectionTimeout / 2);
+        Pass(ElectionTimeout / 4);
 
         var renewal = Renew();
         Pass(RequestTimeout);
