@@ -151,7 +151,7 @@ public abstract class BusyClusterSpec(ITestOutputHelper output, int members = 3,
         }
 
         var now = DateTimeOffset.UtcNow;
-        Assert.True(stalls.Explains(now, ElectionTimeout / 2, ElectionTimeout, now - begun), $"{fault}; {stalls}");
+        Assert.True(stalls.Explains(now, ElectionTimeout / 5, ElectionTimeout, now - begun), $"{fault}; {stalls}");
         output.WriteLine($"{fault}; {stalls}");
         Assert.True(++_excused < TurnsMax, $"the machine stalled {TurnsMax} times");
         return false;

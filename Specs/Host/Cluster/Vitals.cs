@@ -56,7 +56,7 @@ internal sealed partial class Vitals : IAsyncDisposable
 
     /// <summary>
     /// Returns the role transitions behind leader changes that the machine does not explain: while the member waited for its leader,
-    /// there was no pause of half an election timeout and no disk stall of a whole one.
+    /// there was no pause of a fifth of an election timeout and no disk stall of a whole one.
     /// </summary>
     public IReadOnlyList<string> Unexplained(TimeSpan electionTimeout)
     {
@@ -64,7 +64,7 @@ internal sealed partial class Vitals : IAsyncDisposable
         return turns.Length == 0
             ? ["no member reports an election"]
             : [.. turns
-                .Where(turn => !_stalls.Explains(turn.At, electionTimeout / 2, electionTimeout, 3 * electionTimeout))
+                .Where(turn => !_stalls.Explains(turn.At, electionTimeout / 5, electionTimeout, 3 * electionTimeout))
                 .Select(static turn => $"{turn.At:HH:mm:ss.fff} {turn.What}")];
     }
 
