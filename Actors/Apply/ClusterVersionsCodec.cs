@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using ActorEtcd.Members;
 using ActorEtcd.Wire;
 
@@ -12,23 +11,15 @@ internal static class ClusterVersionsCodec
 {
     public static byte[] Encode(ClusterVersions versions)
     {
-        var settled = TextOf(versions.Settled);
-        var target = TextOf(versions.DowngradeTarget);
-        var size = ProtoSize.String(1, settled)
-            + versions.OfMembers.Sum(static reported => ProtoSize.Message(2, Size(reported.Key, reported.Value)))
-            + ProtoSize.String(3, target);
-        var bytes = new byte[size];
-        var writer = new ProtoWriter(bytes);
-        writer.String(1, settled);
-        foreach (var (member, version) in versions.OfMembers)
+        var writer = new ProtoBuffer();
+        writer.String(1, TextOf(versions.Settled));
+        writer.Messages(2, versions.OfMembers, static (nested, reported) =>
         {
-            writer.MessageHeader(2, Size(member, version));
-            writer.UInt64(1, member.Value);
-            writer.String(2, TextOf(version));
-        }
-
-        writer.String(3, target);
-        return bytes;
+            nested.UInt64(1, reported.Key.Value);
+            nested.String(2, TextOf(reported.Value));
+        });
+        writer.String(3, TextOf(versions.DowngradeTarget));
+        return writer.Take();
     }
 
     public static ClusterVersions Decode(ReadOnlyMemory<byte> bytes)
@@ -65,24 +56,9 @@ internal static class ClusterVersionsCodec
 
     private static string TextOf(Version? version) => version?.ToString(2) ?? string.Empty;
 
-    private static int Size(MemberId member, Version version)
-        => ProtoSize.UInt64(1, member.Value) + ProtoSize.String(2, TextOf(version));
-
-    private static ClusterVersions WithMember(ClusterVersions versions, ReadOnlyMemory<byte> bytes)
+    private static ClusterVersions WithMember(ClusterVersions versions, ProtoFields fields)
     {
-        var reader = new ProtoReader(bytes);
-        ulong member = 0;
-        Version? version = null;
-        while (reader.Next())
-        {
-            switch (reader.Field)
-            {
-                case 1: member = reader.UInt64(); break;
-                case 2: version = VersionOf(reader.String()); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return version is null ? versions : versions.Told(new MemberId(member), version);
+        var member = new MemberId(fields.UInt64(1));
+        return VersionOf(fields.String(2)) is { } version ? versions.Told(member, version) : versions;
     }
 }

@@ -26,11 +26,11 @@ internal static class ReplicatedStateCodec
         AddRest(buffer, state, state.Leases);
         if (v2.Length >= DeflatedFrom)
         {
-            Add(buffer, 9, Deflated(v2));
+            buffer.Message(9, Deflated(v2));
         }
         else if (v2.Length > 0)
         {
-            Add(buffer, 8, v2);
+            buffer.Message(8, v2);
         }
 
         return buffer.Take();
@@ -44,7 +44,7 @@ internal static class ReplicatedStateCodec
     {
         var buffer = new ProtoBuffer();
         AddRest(buffer, state, []);
-        Add(buffer, 8, V2StateCodec.EncodeHead(state.V2));
+        buffer.Message(8, V2StateCodec.EncodeHead(state.V2));
         return buffer.Take();
     }
 
@@ -56,7 +56,7 @@ internal static class ReplicatedStateCodec
         var buffer = new ProtoBuffer();
         foreach (var lease in state.Leases)
         {
-            buffer.AddMessage(3, Size(lease), lease, Write);
+            buffer.Message(3, lease, Write);
             if (buffer.Length >= bytesMax)
             {
                 yield return buffer.Take();
@@ -65,7 +65,7 @@ internal static class ReplicatedStateCodec
 
         foreach (var part in V2StateCodec.Parts(state.V2, bytesMax))
         {
-            Add(buffer, 8, part);
+            buffer.Message(8, part);
             yield return buffer.Take();
         }
     }
@@ -107,7 +107,7 @@ internal static class ReplicatedStateCodec
                 {
                     case 1 when reader.Type == WireType.Bytes: quotas = QuotaCodec.Decode(reader.Bytes()); break;
                     case 1: clusterId = reader.UInt64(); break;
-                    case 2: members.Add(MemberCodec.Read(reader.Bytes())); break;
+                    case 2: members.Add(DecodeMember(reader.Bytes())); break;
                     case 3: leases.Add(DecodeLease(reader.Bytes(), users)); break;
                     case 4: alarms.Add(DecodeAlarm(reader.Bytes())); break;
                     case 5: auth = AuthStateCodec.Decode(reader.Bytes()); break;
@@ -140,92 +140,59 @@ internal static class ReplicatedStateCodec
     /// <summary>Decodes a lease without validating it. The format is etcd's <c>leasepb.Lease</c>.</summary>
     /// <param name="users">The names so far, so that a user's leases share one string. Null for etcd's leases.</param>
     /// <exception cref="MalformedMessageException">The bytes are malformed.</exception>
-    public static LeaseRecord DecodeLease(ReadOnlyMemory<byte> bytes, Dictionary<string, string>? users = null)
+    public static LeaseRecord DecodeLease(ProtoFields fields, Dictionary<string, string>? users = null)
     {
-        var reader = new ProtoReader(bytes);
-        long id = 0, ttl = 0, remaining = 0;
         var user = string.Empty;
-        while (reader.Next())
+        if (users is not null)
         {
-            switch (reader.Field)
-            {
-                case 1: id = reader.Int64(); break;
-                case 2: ttl = reader.Int64(); break;
-                case 3: remaining = reader.Int64(); break;
-                case 4 when users is not null:
-                    user = reader.String();
-                    user = users.TryAdd(user, user) ? user : users[user];
-                    break;
-                default: reader.Skip(); break;
-            }
+            user = fields.String(4);
+            user = users.TryAdd(user, user) ? user : users[user];
         }
 
-        return new LeaseRecord(new LeaseId(id), ttl, remaining) { User = user };
+        return new LeaseRecord(new LeaseId(fields.Int64(1)), fields.Int64(2), fields.Int64(3)) { User = user };
     }
 
     /// <summary>Decodes an alarm without validating it. The format is etcd's <c>AlarmMember</c>.</summary>
     /// <exception cref="MalformedMessageException">The bytes are malformed.</exception>
-    public static AlarmMember DecodeAlarm(ReadOnlyMemory<byte> bytes)
-    {
-        var reader = new ProtoReader(bytes);
-        ulong member = 0;
-        var type = 0;
-        while (reader.Next())
-        {
-            switch (reader.Field)
-            {
-                case 1: member = reader.UInt64(); break;
-                case 2: type = reader.Int32(); break;
-                default: reader.Skip(); break;
-            }
-        }
+    public static AlarmMember DecodeAlarm(ProtoFields fields)
+        => new(new MemberId(fields.UInt64(1)), (AlarmType)fields.Int32(2));
 
-        return new AlarmMember(new MemberId(member), (AlarmType)type);
-    }
+    /// <summary>As etcd's <c>leasepb.Lease</c>, which has no user.</summary>
+    public static byte[] EncodeLease(LeaseRecord lease) => ProtoBuffer.Encode(lease with { User = "" }, Write);
+
+    public static byte[] EncodeAlarm(AlarmMember alarm) => ProtoBuffer.Encode(alarm, Write);
+
+    private static Member DecodeMember(ProtoFields fields)
+        => new(new MemberId(fields.UInt64(1)), fields.String(2), fields.Strings(3), fields.Strings(4), fields.Bool(5));
 
     private static void AddRest(ProtoBuffer buffer, ReplicatedState state, ImmutableArray<LeaseRecord> leases)
     {
         // The initial auth state is omitted, as in older checkpoints.
         var auth = ReferenceEquals(state.Auth, AuthState.Initial) ? [] : AuthStateCodec.Encode(state.Auth);
-        var clusterId = state.Members.ClusterId;
-        buffer.Add(ProtoSize.UInt64(1, clusterId), clusterId, static (ref writer, id) => writer.UInt64(1, id));
-        foreach (var member in state.Members.Members.Values)
-        {
-            buffer.AddMessage(2, MemberCodec.Size(member), member, MemberCodec.Write);
-        }
-
-        foreach (var lease in leases)
-        {
-            buffer.AddMessage(3, Size(lease), lease, Write);
-        }
-
-        foreach (var alarm in state.Alarms)
-        {
-            buffer.AddMessage(4, Size(alarm), alarm, Write);
-        }
-
-        AddUnlessEmpty(buffer, 5, auth);
-        AddUnlessEmpty(buffer, 6, ClusterVersionsCodec.Encode(state.Versions));
-        AddUnlessEmpty(buffer, 10, state.Standby is { } standby ? StandbyCodec.EncodeState(standby) : []);
-        AddUnlessEmpty(buffer, 1, QuotaCodec.Encode(state.Quotas));
+        buffer.UInt64(1, state.Members.ClusterId);
+        buffer.Messages(2, state.Members.Members.Values, Write);
+        buffer.Messages(3, leases, Write);
+        buffer.Messages(4, state.Alarms, Write);
+        buffer.Bytes(5, auth);
+        buffer.Bytes(6, ClusterVersionsCodec.Encode(state.Versions));
+        buffer.Bytes(10, state.Standby is { } standby ? StandbyCodec.EncodeState(standby) : []);
+        buffer.Bytes(1, QuotaCodec.Encode(state.Quotas));
         foreach (var id in state.Members.Removed)
         {
-            buffer.Add(ProtoSize.UInt64(7, id.Value), id.Value, static (ref writer, removed) => writer.UInt64(7, removed));
+            buffer.UInt64(7, id.Value);
         }
     }
 
-    private static void AddUnlessEmpty(ProtoBuffer buffer, int field, byte[] bytes)
+    private static void Write(ProtoBuffer writer, Member member)
     {
-        if (bytes.Length > 0)
-        {
-            Add(buffer, field, bytes);
-        }
+        writer.UInt64(1, member.Id.Value);
+        writer.String(2, member.Name);
+        writer.Strings(3, member.PeerUrls);
+        writer.Strings(4, member.ClientUrls);
+        writer.Bool(5, member.IsLearner);
     }
 
-    private static void Add(ProtoBuffer buffer, int field, byte[] bytes)
-        => buffer.AddMessage(field, bytes.Length, bytes, static (ref writer, content) => writer.Raw(content));
-
-    private static void Write(ref ProtoWriter writer, LeaseRecord lease)
+    private static void Write(ProtoBuffer writer, LeaseRecord lease)
     {
         writer.Int64(1, lease.Id.Value);
         writer.Int64(2, lease.TtlSeconds);
@@ -233,7 +200,7 @@ internal static class ReplicatedStateCodec
         writer.String(4, lease.User);
     }
 
-    private static void Write(ref ProtoWriter writer, AlarmMember alarm)
+    private static void Write(ProtoBuffer writer, AlarmMember alarm)
     {
         writer.UInt64(1, alarm.Member.Value);
         writer.Int64(2, (long)alarm.Alarm);
@@ -270,13 +237,4 @@ internal static class ReplicatedStateCodec
             throw new MalformedMessageException($"cannot decompress the v2 store: {corruption.Message}");
         }
     }
-
-    private static int Size(LeaseRecord lease)
-        => ProtoSize.Int64(1, lease.Id.Value)
-            + ProtoSize.Int64(2, lease.TtlSeconds)
-            + ProtoSize.Int64(3, lease.RemainingTtlSeconds)
-            + ProtoSize.String(4, lease.User);
-
-    private static int Size(AlarmMember alarm)
-        => ProtoSize.UInt64(1, alarm.Member.Value) + ProtoSize.Int64(2, (long)alarm.Alarm);
 }

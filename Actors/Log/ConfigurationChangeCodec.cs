@@ -14,24 +14,20 @@ internal static class ConfigurationChangeCodec
 
     public static byte[] Encode(ConfigurationChange change)
     {
-        var size = ProtoSize.Message(2, StepSize(change))
-            + ProtoSize.Bytes(3, change.Context.Span)
-            + HeaderSize(change.RequestId)
-            + ProtoSize.UInt64(CheckedVotersField, change.CheckedVoters);
-        var bytes = new byte[size];
-        var writer = new ProtoWriter(bytes);
-        writer.MessageHeader(2, StepSize(change));
-        writer.UInt64(1, (ulong)change.Kind);
-        writer.UInt64(2, change.Member.Value);
+        var writer = new ProtoBuffer();
+        writer.Message(2, change, static (nested, step) =>
+        {
+            nested.UInt64(1, (ulong)step.Kind);
+            nested.UInt64(2, step.Member.Value);
+        });
         writer.Bytes(3, change.Context.Span);
         if (change.RequestId != 0)
         {
-            writer.MessageHeader(HeaderField, ProtoSize.UInt64(1, change.RequestId));
-            writer.UInt64(1, change.RequestId);
+            writer.Message(HeaderField, change.RequestId, static (header, id) => header.UInt64(1, id));
         }
 
         writer.UInt64(CheckedVotersField, change.CheckedVoters);
-        return bytes;
+        return writer.Take();
     }
 
     /// <exception cref="MalformedMessageException">The bytes are not a valid single-member change.</exception>
@@ -67,33 +63,10 @@ internal static class ConfigurationChangeCodec
             : throw new MalformedMessageException("a configuration change names no member");
     }
 
-    private static int HeaderSize(ulong requestId) =>
-        requestId == 0 ? 0 : ProtoSize.Message(HeaderField, ProtoSize.UInt64(1, requestId));
-
-    private static int StepSize(ConfigurationChange change) =>
-        ProtoSize.UInt64(1, (ulong)change.Kind) + ProtoSize.UInt64(2, change.Member.Value);
-
-    private static (ConfigurationChangeKind Kind, MemberId Member) DecodeStep(ReadOnlyMemory<byte> bytes)
+    private static (ConfigurationChangeKind Kind, MemberId Member) DecodeStep(ProtoFields fields)
     {
-        var kind = 0UL;
-        var member = 0UL;
-        var reader = new ProtoReader(bytes);
-        while (reader.Next())
-        {
-            switch (reader.Field)
-            {
-                case 1:
-                    kind = reader.UInt64();
-                    break;
-                case 2:
-                    member = reader.UInt64();
-                    break;
-                default:
-                    reader.Skip();
-                    break;
-            }
-        }
-
+        var kind = fields.UInt64(1);
+        var member = fields.UInt64(2);
         return kind > (ulong)ConfigurationChangeKind.AddLearner || member == 0
             ? throw new MalformedMessageException($"invalid configuration change step: kind {kind}, member {member}") { IsUnknownCommand = member != 0 }
             : ((ConfigurationChangeKind)kind, new MemberId(member));

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using ActorEtcd.Wire;
 
 namespace ActorEtcd.Members;
@@ -21,53 +20,31 @@ internal static class MemberChangeCodec
             MemberChange.Update update => (UpdateKind, update.PeerUrls, false, 0),
             _ => throw new InvalidOperationException($"no wire form for {change.GetType()}"),
         };
-        var bytes = new byte[
-            ProtoSize.Int64(1, kind)
-            + ProtoSize.UInt64(2, change.Id.Value)
-            + peerUrls.Sum(static url => ProtoSize.String(3, url))
-            + ProtoSize.Bool(4, isLearner)
-            + ProtoSize.Int64(5, learnersMax)];
-        var writer = new ProtoWriter(bytes);
+        var writer = new ProtoBuffer();
         writer.Int64(1, kind);
         writer.UInt64(2, change.Id.Value);
-        foreach (var url in peerUrls)
-        {
-            writer.String(3, url);
-        }
-
+        writer.Strings(3, peerUrls);
         writer.Bool(4, isLearner);
         writer.Int64(5, learnersMax);
-        return bytes;
+        return writer.Take();
     }
 
     /// <exception cref="MalformedMessageException">The bytes are no change of the member list.</exception>
     public static MemberChange Decode(ReadOnlyMemory<byte> bytes)
     {
-        int kind = 0, learnersMax = 0;
-        var id = MemberId.None;
-        var isLearner = false;
-        var peerUrls = ImmutableArray.CreateBuilder<string>();
-        var reader = new ProtoReader(bytes);
-        while (reader.Next())
-        {
-            switch (reader.Field)
-            {
-                case 1: kind = reader.Int32(); break;
-                case 2: id = new MemberId(reader.UInt64()); break;
-                case 3: peerUrls.Add(reader.String()); break;
-                case 4: isLearner = reader.Bool(); break;
-                case 5: learnersMax = reader.Int32(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
+        ProtoFields fields = bytes;
+        var kind = fields.Int32(1);
+        var id = new MemberId(fields.UInt64(2));
+        var peerUrls = fields.Strings(3);
+        var isLearner = fields.Bool(4);
+        var learnersMax = fields.Int32(5);
         return kind switch
         {
             AddKind => new MemberChange.Add(
-                new Member(id, string.Empty, peerUrls.DrainToImmutable(), ClientUrls: [], isLearner), learnersMax),
+                new Member(id, string.Empty, peerUrls, ClientUrls: [], isLearner), learnersMax),
             PromoteKind => new MemberChange.Promote(id),
             RemoveKind => new MemberChange.Remove(id),
-            UpdateKind => new MemberChange.Update(id, peerUrls.DrainToImmutable()),
+            UpdateKind => new MemberChange.Update(id, peerUrls),
             _ => throw new MalformedMessageException($"membership change kind {kind} is unknown") { IsUnknownCommand = kind > 0 },
         };
     }

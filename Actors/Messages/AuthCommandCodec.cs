@@ -40,14 +40,7 @@ internal static class AuthCommandCodec
     public static byte[] Encode(AuthRequest request)
     {
         var parts = PartsOf(request);
-        var size = 0;
-        for (var i = 0; i < parts.Length; i++)
-        {
-            size += parts[i] is { } part ? ProtoSize.Message(i + 1, part.Length) : 0;
-        }
-
-        var bytes = new byte[size];
-        var writer = new ProtoWriter(bytes);
+        var writer = new ProtoBuffer();
         for (var i = 0; i < parts.Length; i++)
         {
             if (parts[i] is { } part)
@@ -56,7 +49,7 @@ internal static class AuthCommandCodec
             }
         }
 
-        return bytes;
+        return writer.Take();
     }
 
     /// <summary>The request in a field of a command; null when the field holds something else.</summary>
@@ -118,17 +111,7 @@ internal static class AuthCommandCodec
     private static bool HasNoPassword(byte[]? options)
     {
         var reader = new ProtoReader(options);
-        while (reader.Next())
-        {
-            if (reader.Field == 1)
-            {
-                return reader.Bool();
-            }
-
-            reader.Skip();
-        }
-
-        return false;
+        return reader.Seek(1) && reader.Bool();
     }
 
     private static byte[]?[] ReadParts(ReadOnlyMemory<byte> bytes)

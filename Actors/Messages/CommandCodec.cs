@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using ActorEtcd.Auth;
 using ActorEtcd.Wire;
 
@@ -22,32 +21,23 @@ internal static class CommandCodec
     /// <param name="requester">The user, if auth is enabled.</param>
     public static byte[] Encode(ulong requestId, RaftCommand command, AuthInfo? requester = null)
     {
-        if (command is AuthRequest auth)
+        if (command is not RequestOp op)
         {
-            return Encode(requestId, requester, AuthCommandCodec.FieldOf(auth), AuthCommandCodec.Encode(auth));
-        }
-
-        if (command is V2Request v2)
-        {
-            return Encode(requestId, requester, V2RequestCodec.Field, V2RequestCodec.Encode(requestId, v2));
-        }
-
-        if (command is StandbyRequest standby)
-        {
-            var (field, body) = StandbyCodec.Encode(standby);
+            var (field, body) = command switch
+            {
+                AuthRequest auth => (AuthCommandCodec.FieldOf(auth), AuthCommandCodec.Encode(auth)),
+                V2Request v2 => (V2RequestCodec.Field, V2RequestCodec.Encode(requestId, v2)),
+                StandbyRequest standby => StandbyCodec.Encode(standby),
+                QuotaRequest quota => QuotaCodec.Encode(quota),
+                _ => (FieldOf(command), ProtoBuffer.Encode(command, WriteBody)),
+            };
             return Encode(requestId, requester, field, body);
         }
 
-        if (command is QuotaRequest quota)
-        {
-            var (field, body) = QuotaCodec.Encode(quota);
-            return Encode(requestId, requester, field, body);
-        }
-
-        var bodySize = BodySize(command);
+        var bodySize = KvCodec.Size(op);
         var payload = NewPayload(requestId, requester, FieldOf(command), bodySize, out var position);
         var writer = new ProtoWriter(payload.AsSpan(position));
-        WriteBody(ref writer, command);
+        KvCodec.Write(ref writer, op);
         Invariant.Check(writer.Position == bodySize, $"wrote {writer.Position} bytes of a {command.GetType()}, expected {bodySize}");
         return payload;
     }
@@ -152,15 +142,10 @@ internal static class CommandCodec
         try
         {
             var reader = new ProtoReader(payload);
-            while (reader.Next())
+            if (reader.Seek(PutField))
             {
-                if (reader.Field == PutField)
-                {
-                    var put = new ProtoReader(reader.Bytes());
-                    return put.Next() && put.Field == 1 ? put.Bytes() : default;
-                }
-
-                reader.Skip();
+                var put = new ProtoReader(reader.Bytes());
+                return put.Next() && put.Field == 1 ? put.Bytes() : default;
             }
         }
         catch (MalformedMessageException)
@@ -215,17 +200,7 @@ internal static class CommandCodec
     private static Header HeaderOf(ReadOnlyMemory<byte> payload)
     {
         var reader = new ProtoReader(payload);
-        while (reader.Next())
-        {
-            if (reader.Field == HeaderField)
-            {
-                return ReadHeader(reader.Bytes());
-            }
-
-            reader.Skip();
-        }
-
-        return default;
+        return reader.Seek(HeaderField) ? ReadHeader(reader.Bytes()) : default;
     }
 
     private static Header ReadHeader(ReadOnlyMemory<byte> bytes)
@@ -263,27 +238,10 @@ internal static class CommandCodec
         _ => throw new InvalidOperationException($"cannot encode {command.GetType()}"),
     };
 
-    private static int BodySize(RaftCommand command) => command switch
-    {
-        RequestOp op => KvCodec.Size(op),
-        CompactionRequest c => ProtoSize.Int64(1, c.Revision) + ProtoSize.Bool(2, c.Physical),
-        LeaseGrantRequest g => ProtoSize.Int64(1, g.TtlSeconds) + ProtoSize.Int64(2, g.Id.Value),
-        LeaseRevokeRequest r => ProtoSize.Int64(1, r.Id.Value) + ProtoSize.Int64(FenceTermField, r.FenceTerm),
-        AlarmRequest a => ProtoSize.Int64(1, (long)a.Action) + ProtoSize.UInt64(2, a.Member.Value) + ProtoSize.Int64(3, (long)a.Alarm),
-        LeaseCheckpointRequest c => c.Checkpoints.Sum(static x => ProtoSize.Message(1, Size(x))) + ProtoSize.Int64(FenceTermField, c.FenceTerm),
-        MemberAttributesRequest m => ProtoSize.UInt64(1, m.Member.Value) + ProtoSize.Message(2, AttributesSize(m))
-            + ProtoSize.String(ServerVersionField, TextOf(m.ServerVersion)),
-        DowngradeRequest d => ProtoSize.Bool(1, d.Target is not null) + ProtoSize.String(2, TextOf(d.Target)),
-        _ => throw new InvalidOperationException($"cannot encode {command.GetType()}"),
-    };
-
-    private static void WriteBody(ref ProtoWriter writer, RaftCommand command)
+    private static void WriteBody(ProtoBuffer writer, RaftCommand command)
     {
         switch (command)
         {
-            case RequestOp op:
-                KvCodec.Write(ref writer, op);
-                break;
             case CompactionRequest c:
                 writer.Int64(1, c.Revision);
                 writer.Bool(2, c.Physical);
@@ -302,24 +260,20 @@ internal static class CommandCodec
                 writer.Int64(3, (long)a.Alarm);
                 break;
             case LeaseCheckpointRequest c:
-                foreach (var checkpoint in c.Checkpoints)
+                writer.Messages(1, c.Checkpoints, static (nested, checkpoint) =>
                 {
-                    writer.MessageHeader(1, Size(checkpoint));
-                    writer.Int64(1, checkpoint.Id.Value);
-                    writer.Int64(2, checkpoint.RemainingTtlSeconds);
-                }
-
+                    nested.Int64(1, checkpoint.Id.Value);
+                    nested.Int64(2, checkpoint.RemainingTtlSeconds);
+                });
                 writer.Int64(FenceTermField, c.FenceTerm);
                 break;
             case MemberAttributesRequest m:
                 writer.UInt64(1, m.Member.Value);
-                writer.MessageHeader(2, AttributesSize(m));
-                writer.String(1, m.Name);
-                foreach (var url in m.ClientUrls)
+                writer.Message(2, m, static (nested, attributes) =>
                 {
-                    writer.String(2, url);
-                }
-
+                    nested.String(1, attributes.Name);
+                    nested.Strings(2, attributes.ClientUrls);
+                });
                 writer.String(ServerVersionField, TextOf(m.ServerVersion));
                 break;
             case DowngradeRequest d:
@@ -338,167 +292,36 @@ internal static class CommandCodec
             ? new Version(version.Major, version.Minor)
             : throw new MalformedMessageException($"invalid version \"{text}\"");
 
-    private static int Size(LeaseCheckpoint checkpoint)
-        => ProtoSize.Int64(1, checkpoint.Id.Value) + ProtoSize.Int64(2, checkpoint.RemainingTtlSeconds);
+    private static CompactionRequest ReadCompaction(ProtoFields fields) => new(fields.Int64(1), fields.Bool(2));
 
-    private static int AttributesSize(MemberAttributesRequest request)
-        => ProtoSize.String(1, request.Name) + request.ClientUrls.Sum(static url => ProtoSize.String(2, url));
+    private static LeaseGrantRequest ReadLeaseGrant(ProtoFields fields)
+        => new(new LeaseId(fields.Int64(2)), fields.Int64(1));
 
-    private static CompactionRequest ReadCompaction(ReadOnlyMemory<byte> bytes)
+    private static LeaseRevokeRequest ReadLeaseRevoke(ProtoFields fields)
+        => new(new LeaseId(fields.Int64(1)), fields.Int64(FenceTermField));
+
+    private static AlarmRequest ReadAlarm(ProtoFields fields)
+        => new((AlarmAction)fields.Int32(1), new MemberId(fields.UInt64(2)), (AlarmType)fields.Int32(3));
+
+    private static LeaseCheckpointRequest ReadLeaseCheckpoint(ProtoFields fields)
+        => new(fields.Messages(1, ReadCheckpoint)) { FenceTerm = fields.Int64(FenceTermField) };
+
+    private static LeaseCheckpoint ReadCheckpoint(ProtoFields fields)
+        => new(new LeaseId(fields.Int64(1)), fields.Int64(2));
+
+    private static MemberAttributesRequest ReadMemberAttributes(ProtoFields fields)
     {
-        var reader = new ProtoReader(bytes);
-        long revision = 0;
-        var physical = false;
-        while (reader.Next())
+        ProtoFields attributes = fields.Bytes(2);
+        return new(new MemberId(fields.UInt64(1)), attributes.String(1), attributes.Strings(2))
         {
-            switch (reader.Field)
-            {
-                case 1: revision = reader.Int64(); break;
-                case 2: physical = reader.Bool(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return new CompactionRequest(revision, physical);
+            ServerVersion = fields.Has(ServerVersionField) ? VersionOf(fields.String(ServerVersionField)) : null,
+        };
     }
 
-    private static LeaseGrantRequest ReadLeaseGrant(ReadOnlyMemory<byte> bytes)
+    private static DowngradeRequest ReadDowngrade(ProtoFields fields)
     {
-        var reader = new ProtoReader(bytes);
-        long ttl = 0, id = 0;
-        while (reader.Next())
-        {
-            switch (reader.Field)
-            {
-                case 1: ttl = reader.Int64(); break;
-                case 2: id = reader.Int64(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return new LeaseGrantRequest(new LeaseId(id), ttl);
-    }
-
-    private static LeaseRevokeRequest ReadLeaseRevoke(ReadOnlyMemory<byte> bytes)
-    {
-        var reader = new ProtoReader(bytes);
-        long id = 0, fenceTerm = 0;
-        while (reader.Next())
-        {
-            switch (reader.Field)
-            {
-                case 1: id = reader.Int64(); break;
-                case FenceTermField: fenceTerm = reader.Int64(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return new LeaseRevokeRequest(new LeaseId(id), fenceTerm);
-    }
-
-    private static AlarmRequest ReadAlarm(ReadOnlyMemory<byte> bytes)
-    {
-        var reader = new ProtoReader(bytes);
-        int action = 0, alarm = 0;
-        ulong member = 0;
-        while (reader.Next())
-        {
-            switch (reader.Field)
-            {
-                case 1: action = reader.Int32(); break;
-                case 2: member = reader.UInt64(); break;
-                case 3: alarm = reader.Int32(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return new AlarmRequest((AlarmAction)action, new MemberId(member), (AlarmType)alarm);
-    }
-
-    private static LeaseCheckpointRequest ReadLeaseCheckpoint(ReadOnlyMemory<byte> bytes)
-    {
-        var reader = new ProtoReader(bytes);
-        var checkpoints = ImmutableArray.CreateBuilder<LeaseCheckpoint>();
-        long fenceTerm = 0;
-        while (reader.Next())
-        {
-            switch (reader.Field)
-            {
-                case 1: checkpoints.Add(ReadCheckpoint(reader.Bytes())); break;
-                case FenceTermField: fenceTerm = reader.Int64(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return new LeaseCheckpointRequest(checkpoints.DrainToImmutable()) { FenceTerm = fenceTerm };
-    }
-
-    private static LeaseCheckpoint ReadCheckpoint(ReadOnlyMemory<byte> bytes)
-    {
-        var reader = new ProtoReader(bytes);
-        long id = 0, remaining = 0;
-        while (reader.Next())
-        {
-            switch (reader.Field)
-            {
-                case 1: id = reader.Int64(); break;
-                case 2: remaining = reader.Int64(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return new LeaseCheckpoint(new LeaseId(id), remaining);
-    }
-
-    private static MemberAttributesRequest ReadMemberAttributes(ReadOnlyMemory<byte> bytes)
-    {
-        var reader = new ProtoReader(bytes);
-        ulong member = 0;
-        var name = string.Empty;
-        var urls = ImmutableArray.CreateBuilder<string>();
-        Version? version = null;
-        while (reader.Next())
-        {
-            switch (reader.Field)
-            {
-                case 1: member = reader.UInt64(); break;
-                case 2:
-                    var attributes = new ProtoReader(reader.Bytes());
-                    while (attributes.Next())
-                    {
-                        switch (attributes.Field)
-                        {
-                            case 1: name = attributes.String(); break;
-                            case 2: urls.Add(attributes.String()); break;
-                            default: attributes.Skip(); break;
-                        }
-                    }
-
-                    break;
-                case ServerVersionField: version = VersionOf(reader.String()); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return new MemberAttributesRequest(new MemberId(member), name, urls.DrainToImmutable()) { ServerVersion = version };
-    }
-
-    private static DowngradeRequest ReadDowngrade(ReadOnlyMemory<byte> bytes)
-    {
-        var reader = new ProtoReader(bytes);
-        var enabled = false;
-        var target = string.Empty;
-        while (reader.Next())
-        {
-            switch (reader.Field)
-            {
-                case 1: enabled = reader.Bool(); break;
-                case 2: target = reader.String(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return new DowngradeRequest(enabled ? VersionOf(target) : null);
+        var target = fields.String(2);
+        return new DowngradeRequest(fields.Bool(1) ? VersionOf(target) : null);
     }
 
     private readonly record struct Header(ulong RequestId, AuthInfo? Requester);

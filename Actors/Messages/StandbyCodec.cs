@@ -67,59 +67,41 @@ internal static class StandbyCodec
     /// <summary>Schema: <c>Specs/Schema/Protos/state.proto</c>.</summary>
     public static byte[] EncodeState(StandbyState state)
     {
-        ulong[] numbers =
-        [
-            (ulong)state.Phase, state.SourceClusterId, (ulong)state.SourceTerm, (ulong)state.TermOffset, state.Attempt,
-            state.Copy, (ulong)state.LastStaged.Main, (ulong)state.LastStaged.Sub,
-        ];
-        var bytes = new byte[numbers.Select(static (number, at) => ProtoSize.UInt64(at + 1, number)).Sum()
-            + ProtoSize.String(9, state.Note)
-            + ProtoSize.String(10, state.Divergence)
-            + ProtoSize.UInt64(11, (ulong)state.Nonce)];
-        var writer = new ProtoWriter(bytes);
-        for (var at = 0; at < numbers.Length; at++)
-        {
-            writer.UInt64(at + 1, numbers[at]);
-        }
-
+        var writer = new ProtoBuffer();
+        writer.Int64(1, (long)state.Phase);
+        writer.UInt64(2, state.SourceClusterId);
+        writer.Int64(3, state.SourceTerm);
+        writer.Int64(4, state.TermOffset);
+        writer.UInt64(5, state.Attempt);
+        writer.UInt64(6, state.Copy);
+        writer.Int64(7, state.LastStaged.Main);
+        writer.Int64(8, state.LastStaged.Sub);
         writer.String(9, state.Note);
         writer.String(10, state.Divergence);
-        writer.UInt64(11, (ulong)state.Nonce);
-        return bytes;
+        writer.Int64(11, state.Nonce);
+        return writer.Take();
     }
 
     /// <exception cref="MalformedMessageException">The bytes are not a standby's state.</exception>
     public static StandbyState DecodeState(ReadOnlyMemory<byte> bytes)
     {
-        var numbers = new ulong[12];
-        string note = string.Empty, divergence = string.Empty;
-        var reader = new ProtoReader(bytes);
-        while (reader.Next())
+        ProtoFields fields = bytes;
+        var phase = fields.UInt64(1);
+        if (phase is < (ulong)StandbyPhase.Loading or > (ulong)StandbyPhase.Promoted)
         {
-            switch (reader.Field)
-            {
-                case ((>= 1 and <= 8) or 11) and var field: numbers[field] = reader.UInt64(); break;
-                case 9: note = reader.String(); break;
-                case 10: divergence = reader.String(); break;
-                default: reader.Skip(); break;
-            }
+            throw new MalformedMessageException($"unknown standby phase {phase}");
         }
 
-        if (numbers[1] is < (ulong)StandbyPhase.Loading or > (ulong)StandbyPhase.Promoted)
+        return new StandbyState((StandbyPhase)phase, fields.UInt64(2))
         {
-            throw new MalformedMessageException($"unknown standby phase {numbers[1]}");
-        }
-
-        return new StandbyState((StandbyPhase)numbers[1], numbers[2])
-        {
-            SourceTerm = (long)numbers[3],
-            TermOffset = (long)numbers[4],
-            Attempt = numbers[5],
-            Nonce = (long)numbers[11],
-            Copy = numbers[6],
-            LastStaged = new Revision((long)numbers[7], (long)numbers[8]),
-            Note = note,
-            Divergence = divergence,
+            SourceTerm = fields.Int64(3),
+            TermOffset = fields.Int64(4),
+            Attempt = fields.UInt64(5),
+            Nonce = fields.Int64(11),
+            Copy = fields.UInt64(6),
+            LastStaged = new Revision(fields.Int64(7), fields.Int64(8)),
+            Note = fields.String(9),
+            Divergence = fields.String(10),
         };
     }
 
@@ -171,77 +153,20 @@ internal static class StandbyCodec
 
     private static int Size(SourceLease lease) => ProtoSize.Int64(1, lease.Id.Value) + ProtoSize.Int64(2, lease.TtlSeconds);
 
-    private static Body ReadBody(ReadOnlyMemory<byte> bytes)
-    {
-        ulong id = 0;
-        long first = 0, second = 0, third = 0;
-        Bytes data = default;
-        var records = ImmutableArray.CreateBuilder<SourceRecord>();
-        var granted = ImmutableArray.CreateBuilder<SourceLease>();
-        var ended = ImmutableArray.CreateBuilder<LeaseId>();
-        var reader = new ProtoReader(bytes);
-        while (reader.Next())
+    private static Body ReadBody(ProtoFields fields)
+        => new(fields.UInt64(1), fields.Int64(2), fields.Int64(3), fields.Int64(4))
         {
-            switch (reader.Field)
-            {
-                case 1: id = reader.UInt64(); break;
-                case 2: first = reader.Int64(); break;
-                case 3: second = reader.Int64(); break;
-                case 4: third = reader.Int64(); break;
-                case 5: data = reader.Bytes(); break;
-                case 6: records.Add(ReadRecord(reader.Bytes())); break;
-                case 7: granted.Add(ReadLease(reader.Bytes())); break;
-                case 8: ended.Add(ReadLease(reader.Bytes()).Id); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return new Body(id, first, second, third)
-        {
-            Data = data,
-            Records = records.DrainToImmutable(),
-            Granted = granted.DrainToImmutable(),
-            Ended = ended.DrainToImmutable(),
+            Data = fields.Bytes(5),
+            Records = fields.Messages(6, ReadRecord),
+            Granted = fields.Messages(7, ReadLease),
+            Ended = fields.Messages(8, static lease => ReadLease(lease).Id),
         };
-    }
 
-    private static SourceRecord ReadRecord(ReadOnlyMemory<byte> bytes)
-    {
-        long main = 0, sub = 0;
-        var isTombstone = false;
-        Bytes record = default;
-        var reader = new ProtoReader(bytes);
-        while (reader.Next())
-        {
-            switch (reader.Field)
-            {
-                case 1: main = reader.Int64(); break;
-                case 2: sub = reader.Int64(); break;
-                case 3: isTombstone = reader.Bool(); break;
-                case 4: record = reader.Bytes(); break;
-                default: reader.Skip(); break;
-            }
-        }
+    private static SourceRecord ReadRecord(ProtoFields fields)
+        => new(new Revision(fields.Int64(1), fields.Int64(2)), fields.Bool(3), fields.Bytes(4));
 
-        return new SourceRecord(new Revision(main, sub), isTombstone, record);
-    }
-
-    private static SourceLease ReadLease(ReadOnlyMemory<byte> bytes)
-    {
-        long id = 0, ttl = 0;
-        var reader = new ProtoReader(bytes);
-        while (reader.Next())
-        {
-            switch (reader.Field)
-            {
-                case 1: id = reader.Int64(); break;
-                case 2: ttl = reader.Int64(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return new SourceLease(new LeaseId(id), ttl);
-    }
+    private static SourceLease ReadLease(ProtoFields fields)
+        => new(new LeaseId(fields.Int64(1)), fields.Int64(2));
 
     private sealed record Body(ulong Id = 0, long First = 0, long Second = 0, long Third = 0)
     {

@@ -15,8 +15,7 @@ internal static class V2RequestCodec
 
     public static byte[] Encode(ulong requestId, V2Request request)
     {
-        var bytes = new byte[Size(requestId, request)];
-        var writer = new ProtoWriter(bytes);
+        var writer = new ProtoBuffer();
         writer.UInt64(1, requestId);
         writer.String(2, request.Method);
         writer.String(3, request.Path);
@@ -24,14 +23,13 @@ internal static class V2RequestCodec
         writer.Bool(5, request.IsDirectory);
         writer.String(6, request.PrevValue);
         writer.UInt64(7, request.PrevIndex);
-        Write(ref writer, PrevExistField, request.PrevExist);
+        writer.OptionalBool(PrevExistField, request.PrevExist);
         writer.Int64(9, request.ExpiresAt);
         writer.Bool(12, request.IsRecursive);
         writer.Bool(13, request.IsSorted);
         writer.Int64(15, request.Time);
-        Write(ref writer, RefreshField, request.Refresh);
-        Invariant.Check(writer.Position == bytes.Length, $"wrote {writer.Position} bytes of a v2 request, expected {bytes.Length}");
-        return bytes;
+        writer.OptionalBool(RefreshField, request.Refresh);
+        return writer.Take();
     }
 
     /// <exception cref="MalformedMessageException">The bytes are not a valid request.</exception>
@@ -60,31 +58,5 @@ internal static class V2RequestCodec
         }
 
         return request.Method.Length > 0 ? request : throw new MalformedMessageException("the v2 request has no method");
-    }
-
-    private static int Size(ulong requestId, V2Request request)
-        => ProtoSize.UInt64(1, requestId)
-            + ProtoSize.String(2, request.Method)
-            + ProtoSize.String(3, request.Path)
-            + ProtoSize.String(4, request.Value)
-            + ProtoSize.Bool(5, request.IsDirectory)
-            + ProtoSize.String(6, request.PrevValue)
-            + ProtoSize.UInt64(7, request.PrevIndex)
-            + Size(PrevExistField, request.PrevExist)
-            + ProtoSize.Int64(9, request.ExpiresAt)
-            + ProtoSize.Bool(12, request.IsRecursive)
-            + ProtoSize.Bool(13, request.IsSorted)
-            + ProtoSize.Int64(15, request.Time)
-            + Size(RefreshField, request.Refresh);
-
-    private static int Size(int field, bool? value) => value is null ? 0 : ProtoSize.Tag(field) + 1;
-
-    private static void Write(ref ProtoWriter writer, int field, bool? value)
-    {
-        if (value is { } known)
-        {
-            writer.Tag(field, WireType.Varint);
-            writer.RawVarint(known ? 1UL : 0UL);
-        }
     }
 }

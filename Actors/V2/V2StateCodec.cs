@@ -14,11 +14,7 @@ internal static class V2StateCodec
     /// Encodes the header that precedes the parts where a single message is expected. It has no root, so it is not a valid state alone.
     /// </summary>
     public static byte[] EncodeHead(V2State state)
-    {
-        var bytes = new byte[ProtoSize.UInt64(1, state.Index)];
-        new ProtoWriter(bytes).UInt64(1, state.Index);
-        return bytes;
-    }
+        => ProtoBuffer.Encode(state.Index, static (writer, index) => writer.UInt64(1, index));
 
     /// <summary>
     /// Splits the state into ordered messages of about <paramref name="bytesMax"/> bytes. A node or event is never split.
@@ -26,10 +22,10 @@ internal static class V2StateCodec
     public static IEnumerable<byte[]> Parts(V2State state, int bytesMax)
     {
         var part = new ProtoBuffer();
-        part.Add(ProtoSize.UInt64(1, state.Index), state.Index, static (ref writer, index) => writer.UInt64(1, index));
+        part.UInt64(1, state.Index);
         foreach (var node in state.Root.ParentsFirst())
         {
-            part.AddMessage(2, Size(node), node, Write);
+            part.Message(2, node, Write);
             if (part.Length >= bytesMax)
             {
                 yield return part.Take();
@@ -38,18 +34,14 @@ internal static class V2StateCodec
 
         foreach (var storeEvent in state.History.Events)
         {
-            part.AddMessage(3, Size(storeEvent), storeEvent, Write);
+            part.Message(3, storeEvent, Write);
             if (part.Length >= bytesMax)
             {
                 yield return part.Take();
             }
         }
 
-        foreach (var count in state.Counts)
-        {
-            part.AddMessage(4, ProtoSize.Int64(1, count), count, static (ref writer, count) => writer.Int64(1, count));
-        }
-
+        part.Messages(4, state.Counts, static (writer, count) => writer.Int64(1, count));
         yield return part.Take();
     }
 
@@ -61,15 +53,7 @@ internal static class V2StateCodec
         return reader.Complete();
     }
 
-    private static int Size(V2Node node)
-        => ProtoSize.String(1, node.Path)
-            + ProtoSize.UInt64(2, node.CreatedIndex)
-            + ProtoSize.UInt64(3, node.ModifiedIndex)
-            + ProtoSize.Int64(4, node.ExpiresAt)
-            + ProtoSize.String(5, node.Value)
-            + ProtoSize.Bool(6, node.IsDirectory);
-
-    private static void Write(ref ProtoWriter writer, V2Node node)
+    private static void Write(ProtoBuffer writer, V2Node node)
     {
         writer.String(1, node.Path);
         writer.UInt64(2, node.CreatedIndex);
@@ -79,37 +63,20 @@ internal static class V2StateCodec
         writer.Bool(6, node.IsDirectory);
     }
 
-    private static int Size(V2Event storeEvent)
-        => ProtoSize.Int64(1, (long)storeEvent.Action)
-            + ProtoSize.Message(2, Size(storeEvent.Node))
-            + (storeEvent.PrevNode is { } before ? ProtoSize.Message(3, Size(before)) : 0)
-            + ProtoSize.Bool(4, storeEvent.IsRefresh);
-
-    private static void Write(ref ProtoWriter writer, V2Event storeEvent)
+    private static void Write(ProtoBuffer writer, V2Event storeEvent)
     {
         writer.Int64(1, (long)storeEvent.Action);
-        writer.MessageHeader(2, Size(storeEvent.Node));
-        Write(ref writer, storeEvent.Node);
+        writer.Message(2, storeEvent.Node, Write);
         if (storeEvent.PrevNode is { } before)
         {
-            writer.MessageHeader(3, Size(before));
-            Write(ref writer, before);
+            writer.Message(3, before, Write);
         }
 
         writer.Bool(4, storeEvent.IsRefresh);
     }
 
     // An event's node has no children. An absent value does not imply a directory: a deleted key has none either.
-    private static int Size(V2NodeView node)
-        => ProtoSize.String(1, node.Key)
-            + ProtoSize.UInt64(2, node.CreatedIndex)
-            + ProtoSize.UInt64(3, node.ModifiedIndex)
-            + ProtoSize.Int64(4, node.ExpiresAt)
-            + (node.Value is { } value ? ProtoSize.Message(5, System.Text.Encoding.UTF8.GetByteCount(value)) : 0)
-            + ProtoSize.Bool(6, node.IsDirectory)
-            + ProtoSize.Int64(7, node.TtlSeconds);
-
-    private static void Write(ref ProtoWriter writer, V2NodeView node)
+    private static void Write(ProtoBuffer writer, V2NodeView node)
     {
         writer.String(1, node.Key);
         writer.UInt64(2, node.CreatedIndex);

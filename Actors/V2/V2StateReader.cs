@@ -27,7 +27,7 @@ internal sealed class V2StateReader
                 case 1: _index = reader.UInt64(); break;
                 case 2: Place(ReadNode(reader.Bytes())); break;
                 case 3: _events.Add(ReadEvent(reader.Bytes())); break;
-                case 4: _counts.Add(ReadCount(reader.Bytes())); break;
+                case 4: _counts.Add(new ProtoFields(reader.Bytes()).Int64(1)); break;
                 default: reader.Skip(); break;
             }
         }
@@ -121,28 +121,13 @@ internal sealed class V2StateReader
         return node with { ModifiedIndex = view.ModifiedIndex };
     }
 
-    private static V2Event ReadEvent(ReadOnlyMemory<byte> bytes)
+    private static V2Event ReadEvent(ProtoFields fields)
     {
-        var reader = new ProtoReader(bytes);
-        var action = V2Action.Get;
-        var isRefresh = false;
-        V2NodeView? node = null;
-        V2NodeView? before = null;
-        while (reader.Next())
-        {
-            switch (reader.Field)
-            {
-                case 1: action = (V2Action)reader.Int32(); break;
-                case 2: node = ReadView(reader.Bytes()); break;
-                case 3: before = ReadView(reader.Bytes()); break;
-                case 4: isRefresh = reader.Bool(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return node is null
-            ? throw new MalformedMessageException("a v2 event has no node")
-            : new V2Event(action, node, before, node.ModifiedIndex) { IsRefresh = isRefresh };
+        var node = fields.Has(2)
+            ? ReadView(fields.Bytes(2))
+            : throw new MalformedMessageException("a v2 event has no node");
+        var before = fields.Has(3) ? ReadView(fields.Bytes(3)) : null;
+        return new V2Event((V2Action)fields.Int32(1), node, before, node.ModifiedIndex) { IsRefresh = fields.Bool(4) };
     }
 
     private static V2NodeView ReadView(ReadOnlyMemory<byte> bytes)
@@ -165,24 +150,5 @@ internal sealed class V2StateReader
         }
 
         return view;
-    }
-
-    private static long ReadCount(ReadOnlyMemory<byte> bytes)
-    {
-        var reader = new ProtoReader(bytes);
-        long count = 0;
-        while (reader.Next())
-        {
-            if (reader.Field == 1)
-            {
-                count = reader.Int64();
-            }
-            else
-            {
-                reader.Skip();
-            }
-        }
-
-        return count;
     }
 }

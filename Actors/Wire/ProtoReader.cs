@@ -45,6 +45,22 @@ internal ref struct ProtoReader
         return true;
     }
 
+    /// <summary>Moves to the next field with this number; false if there is none.</summary>
+    public bool Seek(int field)
+    {
+        while (Next())
+        {
+            if (Field == field)
+            {
+                return true;
+            }
+
+            Skip();
+        }
+
+        return false;
+    }
+
     public ulong UInt64()
     {
         Expect(WireType.Varint);

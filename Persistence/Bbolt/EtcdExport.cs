@@ -4,7 +4,6 @@ using ActorEtcd.Auth;
 using ActorEtcd.Lease;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
-using ActorEtcd.Wire;
 
 namespace ActorEtcd.Persistence.Bbolt;
 
@@ -83,26 +82,10 @@ internal static class EtcdExport
 
     // etcd: leasepb.Lease {1 id, 2 ttl, 3 remaining ttl} below the id in big endian.
     private static BboltItem LeaseItem(LeaseRecord lease)
-    {
-        var value = new byte[ProtoSize.Int64(1, lease.Id.Value)
-            + ProtoSize.Int64(2, lease.TtlSeconds)
-            + ProtoSize.Int64(3, lease.RemainingTtlSeconds)];
-        var writer = new ProtoWriter(value);
-        writer.Int64(1, lease.Id.Value);
-        writer.Int64(2, lease.TtlSeconds);
-        writer.Int64(3, lease.RemainingTtlSeconds);
-        return new BboltItem(EtcdSchema.BigEndian((ulong)lease.Id.Value), value);
-    }
+        => new(EtcdSchema.BigEndian((ulong)lease.Id.Value), ReplicatedStateCodec.EncodeLease(lease));
 
     // etcd: etcdserverpb.AlarmMember {1 member, 2 alarm} as a key without a value.
-    private static BboltItem AlarmItem(AlarmMember alarm)
-    {
-        var key = new byte[ProtoSize.UInt64(1, alarm.Member.Value) + ProtoSize.Int64(2, (long)alarm.Alarm)];
-        var writer = new ProtoWriter(key);
-        writer.UInt64(1, alarm.Member.Value);
-        writer.Int64(2, (long)alarm.Alarm);
-        return new BboltItem(key, default);
-    }
+    private static BboltItem AlarmItem(AlarmMember alarm) => new(ReplicatedStateCodec.EncodeAlarm(alarm), default);
 
     // "authEnabled" sorts before "authRevision". etcd writes it when auth is first enabled.
     private static BboltItem[] Auth(AuthState auth) =>

@@ -2,13 +2,15 @@ using System.Buffers.Binary;
 using ActorEtcd.Apply;
 using ActorEtcd.Members;
 using ActorEtcd.Persistence.Files;
+using ActorEtcd.Persistence.Serialization;
 using ActorEtcd.Wire;
+using Google.Protobuf;
 
 namespace ActorEtcd.Persistence.DataDir;
 
 /// <summary>
-/// What a member must know of its cluster before it has read its log: how its log begins, and where the others are. In
-/// protobuf wire form: 1 joined; 2 the members that it began with; 3 the members as last applied; 4 the checksum of all before.
+/// What a member must know of its cluster before it has read its log: how its log begins, and where the others are.
+/// Schema: <c>Persistence/Serialization/Protos/members.proto</c>.
 /// </summary>
 /// <param name="HasJoined">The cluster, or its data, was there before this member: the log does not begin with its members.</param>
 /// <param name="First">The members at the first start; of an initial member the entries that its log begins with.</param>
@@ -24,18 +26,11 @@ internal sealed record MembersFile(bool HasJoined, MemberTable First, MemberTabl
 
     public byte[] Encode()
     {
-        var first = Encode(First);
-        var known = Encode(Known);
-        var length = ProtoSize.Bool(1, HasJoined) + ProtoSize.Message(2, first.Length) + ProtoSize.Message(3, known.Length);
-        var bytes = new byte[length + ChecksumSize];
-        var writer = new ProtoWriter(bytes);
-        writer.Bool(1, HasJoined);
-        writer.Message(2, first);
-        writer.Message(3, known);
+        var stored = new Protos.StoredMembers { HasJoined = HasJoined, First = Encode(First), Known = Encode(Known) };
         var checksum = new byte[sizeof(uint)];
-        BinaryPrimitives.WriteUInt32LittleEndian(checksum, Crc32C.Compute(bytes.AsSpan(0, length)));
-        writer.Bytes(4, checksum);
-        return bytes;
+        BinaryPrimitives.WriteUInt32LittleEndian(checksum, Crc32C.Compute(stored.ToByteArray()));
+        stored.Checksum = ByteString.CopyFrom(checksum);
+        return stored.ToByteArray();
     }
 
     /// <exception cref="DataDirCorruptedException">The file is missing or unreadable.</exception>
@@ -61,27 +56,16 @@ internal sealed record MembersFile(bool HasJoined, MemberTable First, MemberTabl
             throw new MalformedMessageException($"its {bytes.Length} bytes do not match their checksum");
         }
 
-        var hasJoined = false;
-        MemberTable? first = null;
-        MemberTable? known = null;
-        var reader = new ProtoReader(bytes);
-        while (reader.Next())
-        {
-            switch (reader.Field)
-            {
-                case 1: hasJoined = reader.Bool(); break;
-                case 2: first = ReplicatedStateCodec.Decode(reader.Bytes()).Members; break;
-                case 3: known = ReplicatedStateCodec.Decode(reader.Bytes()).Members; break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return first is null || known is null
-            ? throw new MalformedMessageException("no members")
-            : new MembersFile(hasJoined, first, known);
+        var stored = StrictParser.Parse<Protos.StoredMembers>(bytes);
+        return stored.HasFirst && stored.HasKnown
+            ? new MembersFile(stored.HasJoined, MembersOf(stored.First), MembersOf(stored.Known))
+            : throw new MalformedMessageException("no members");
     }
 
-    private static byte[] Encode(MemberTable members) => ReplicatedStateCodec.Encode(new ReplicatedState(members, [], []));
+    private static MemberTable MembersOf(ByteString state) => ReplicatedStateCodec.Decode(state.Memory).Members;
+
+    private static ByteString Encode(MemberTable members)
+        => ByteString.CopyFrom(ReplicatedStateCodec.Encode(new ReplicatedState(members, [], [])));
 
     private static string PathIn(DataDirectory directory) => Path.Combine(directory.MemberPath, FileName);
 }

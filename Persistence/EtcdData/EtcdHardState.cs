@@ -1,3 +1,4 @@
+using ActorEtcd.Persistence.Serialization;
 using ActorEtcd.Wire;
 
 namespace ActorEtcd.Persistence.EtcdData;
@@ -10,20 +11,7 @@ internal sealed record EtcdHardState(long Term, MemberId Vote, long Commit)
     /// <exception cref="MalformedMessageException">The bytes are not a valid hard state.</exception>
     internal static EtcdHardState Parse(ReadOnlyMemory<byte> bytes)
     {
-        var reader = new ProtoReader(bytes);
-        long term = 0, commit = 0;
-        ulong vote = 0;
-        while (reader.Next())
-        {
-            switch (reader.Field)
-            {
-                case 1: term = reader.Int64(); break;
-                case 2: vote = reader.UInt64(); break;
-                case 3: commit = reader.Int64(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return new EtcdHardState(term, new MemberId(vote), commit);
+        var state = StrictParser.Parse<Protos.WalHardState>(bytes);
+        return new EtcdHardState(state.Term, new MemberId(state.Vote), state.Commit);
     }
 }

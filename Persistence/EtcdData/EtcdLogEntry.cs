@@ -1,3 +1,4 @@
+using ActorEtcd.Persistence.Serialization;
 using ActorEtcd.Wire;
 
 namespace ActorEtcd.Persistence.EtcdData;
@@ -8,24 +9,10 @@ internal sealed record EtcdLogEntry(EtcdEntryType Type, long Term, long Index, R
     /// <exception cref="MalformedMessageException">The bytes are not a valid entry.</exception>
     internal static EtcdLogEntry Parse(ReadOnlyMemory<byte> bytes)
     {
-        var reader = new ProtoReader(bytes);
-        var type = 0;
-        long term = 0, index = 0;
-        ReadOnlyMemory<byte> data = default;
-        while (reader.Next())
-        {
-            switch (reader.Field)
-            {
-                case 1: type = reader.Int32(); break;
-                case 2: term = reader.Int64(); break;
-                case 3: index = reader.Int64(); break;
-                case 4: data = reader.Bytes(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return index > 0 && term > 0 && type is >= 0 and <= (int)EtcdEntryType.ConfChangeV2
-            ? new EtcdLogEntry((EtcdEntryType)type, term, index, data)
-            : throw new MalformedMessageException($"invalid entry: type {type}, index {index}, term {term}");
+        var read = StrictParser.Parse<Protos.WalEntry>(bytes);
+        return read is { Index: > 0, Term: > 0, Type: >= 0 and <= (int)EtcdEntryType.ConfChangeV2 }
+            ? new EtcdLogEntry((EtcdEntryType)read.Type, read.Term, read.Index, read.Data.Memory)
+            : throw new MalformedMessageException(
+                $"invalid entry: type {read.Type}, index {read.Index}, term {read.Term}");
     }
 }

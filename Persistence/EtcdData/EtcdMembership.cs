@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Text.Json;
 using ActorEtcd.Log;
 using ActorEtcd.Members;
+using ActorEtcd.Persistence.Serialization;
 using ActorEtcd.Wire;
 
 namespace ActorEtcd.Persistence.EtcdData;
@@ -109,26 +110,11 @@ internal sealed record EtcdMembership(RaftConfiguration Configuration, Immutable
         Configuration = ConfigurationTransition.Apply(Configuration, new ConfigurationChange(kind, id, Bytes.Empty)),
     };
 
-    // raftpb.ConfChange {1 id, 2 type, 3 member, 4 context}.
     private static (int Type, MemberId Id, ReadOnlyMemory<byte> Context) Parse(ReadOnlyMemory<byte> bytes)
     {
-        var reader = new ProtoReader(bytes);
-        var type = 0;
-        ulong member = 0;
-        ReadOnlyMemory<byte> context = default;
-        while (reader.Next())
-        {
-            switch (reader.Field)
-            {
-                case 2: type = reader.Int32(); break;
-                case 3: member = reader.UInt64(); break;
-                case 4: context = reader.Bytes(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return type is >= AddVoter and <= AddLearner
-            ? (type, new MemberId(member), context)
-            : throw new MalformedMessageException($"unknown change type {type}");
+        var change = StrictParser.Parse<Protos.WalConfChange>(bytes);
+        return change.Type is >= AddVoter and <= AddLearner
+            ? (change.Type, new MemberId(change.Member), change.Context.Memory)
+            : throw new MalformedMessageException($"unknown change type {change.Type}");
     }
 }

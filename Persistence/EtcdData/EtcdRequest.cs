@@ -1,4 +1,5 @@
 using System.Text.Json;
+using ActorEtcd.Persistence.Serialization;
 using ActorEtcd.Wire;
 
 namespace ActorEtcd.Persistence.EtcdData;
@@ -63,12 +64,7 @@ internal sealed record EtcdRequest(EtcdRequestKind Kind, EtcdMemberAttributes? A
 
     /// <summary>The request as a command of ours, which is etcd's own wrapping of later versions.</summary>
     public static byte[] Wrapped(ReadOnlyMemory<byte> request)
-    {
-        var command = new byte[ProtoSize.Message(V2Field, request.Length)];
-        var writer = new ProtoWriter(command);
-        writer.Message(V2Field, request.Span);
-        return command;
-    }
+        => ProtoBuffer.Encode(request, static (writer, content) => writer.Message(V2Field, content.Span));
 
     /// <summary>
     /// Authentication (tokens are not replicated state), queries of the auth store, the cluster's version and
@@ -80,24 +76,10 @@ internal sealed record EtcdRequest(EtcdRequestKind Kind, EtcdMemberAttributes? A
         => text.SequenceEqual("PUT"u8) || text.SequenceEqual("POST"u8) || text.SequenceEqual("DELETE"u8)
             || text.SequenceEqual("GET"u8) || text.SequenceEqual("QGET"u8) || text.SequenceEqual("SYNC"u8);
 
-    // etcdserverpb.Request {2 method, 3 path, 4 value, ...}.
     private static EtcdRequest ClassifyV2(ReadOnlyMemory<byte> request)
     {
-        var reader = new ProtoReader(request);
-        var method = string.Empty;
-        var path = string.Empty;
-        ReadOnlyMemory<byte> value = default;
-        while (reader.Next())
-        {
-            switch (reader.Field)
-            {
-                case 2: method = reader.String(); break;
-                case 3: path = reader.String(); break;
-                case 4: value = reader.Bytes(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
+        var read = StrictParser.Parse<Protos.WalV2Request>(request);
+        var (method, path, value) = (read.Method.ToStringUtf8(), read.Path.ToStringUtf8(), read.Value.Memory);
         if (method == "PUT"
             && path.StartsWith(MembersPath, StringComparison.Ordinal)
             && path.EndsWith(AttributesName, StringComparison.Ordinal))

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text.Json;
 using ActorEtcd.Log;
 using ActorEtcd.Members;
+using ActorEtcd.Persistence.Serialization;
 using ActorEtcd.V2;
 using ActorEtcd.Wire;
 
@@ -55,80 +56,25 @@ internal sealed record EtcdSnapshotFile(
         }
     }
 
-    // snappb.snapshot {1 checksum, 2 raftpb.Snapshot {1 data, 2 metadata {1 configuration, 2 index, 3 term}}}.
     private static EtcdSnapshotFile Parse(string path, byte[] content)
     {
-        var outer = new ProtoReader(content);
-        ulong crc = 0;
-        ReadOnlyMemory<byte> snapshot = default;
-        while (outer.Next())
-        {
-            switch (outer.Field)
-            {
-                case 1: crc = outer.UInt64(); break;
-                case 2: snapshot = outer.Bytes(); break;
-                default: outer.Skip(); break;
-            }
-        }
-
-        if (snapshot.IsEmpty || crc != Crc32C.Compute(snapshot.Span))
+        var outer = StrictParser.Parse<Protos.SnapFile>(content);
+        if (outer.Content.IsEmpty || outer.Crc != Crc32C.Compute(outer.Content.Span))
         {
             throw new EtcdFileCorruptedException(path, 0, "its checksum does not match");
         }
 
-        ReadOnlyMemory<byte> data = default, metadata = default;
-        var inner = new ProtoReader(snapshot);
-        while (inner.Next())
-        {
-            switch (inner.Field)
-            {
-                case 1: data = inner.Bytes(); break;
-                case 2: metadata = inner.Bytes(); break;
-                default: inner.Skip(); break;
-            }
-        }
-
+        var snapshot = StrictParser.Parse<Protos.SnapContent>(outer.Content.Memory);
+        var metadata = snapshot.Metadata ?? new();
+        var configuration = metadata.Configuration is { } ids
+            ? new RaftConfiguration(Sorted(ids.Voters), Sorted(ids.Learners))
+            : RaftConfiguration.Empty;
+        var data = snapshot.V2Store.Memory;
         var members = data.IsEmpty ? [] : EtcdMemberJson.ParseStore(data);
-        var file = new EtcdSnapshotFile(path, 0, 0, RaftConfiguration.Empty, members);
-        return ParseMetadata(data.IsEmpty ? file : file with { V2 = EtcdV2Json.Parse(data) }, metadata);
+        var file = new EtcdSnapshotFile(path, metadata.Index, metadata.Term, configuration, members);
+        return data.IsEmpty ? file : file with { V2 = EtcdV2Json.Parse(data) };
     }
 
-    private static EtcdSnapshotFile ParseMetadata(EtcdSnapshotFile file, ReadOnlyMemory<byte> metadata)
-    {
-        var reader = new ProtoReader(metadata);
-        while (reader.Next())
-        {
-            switch (reader.Field)
-            {
-                case 1: file = file with { Configuration = ParseConfiguration(reader.Bytes()) }; break;
-                case 2: file = file with { Index = reader.Int64() }; break;
-                case 3: file = file with { Term = reader.Int64() }; break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return file;
-    }
-
-    // raftpb.ConfState {1 voters, 2 learners}; the rest is for joint configurations, which etcd's server never makes.
-    private static RaftConfiguration ParseConfiguration(ReadOnlyMemory<byte> bytes)
-    {
-        var lists = Enumerable.Range(0, 2).Select(static _ => ImmutableArray.CreateBuilder<MemberId>()).ToArray();
-        var reader = new ProtoReader(bytes);
-        while (reader.Next())
-        {
-            if (reader.Field <= lists.Length && reader.Type == WireType.Varint)
-            {
-                lists[reader.Field - 1].Add(new MemberId(reader.UInt64()));
-            }
-            else
-            {
-                reader.Skip();
-            }
-        }
-
-        return new RaftConfiguration(Sorted(lists[0]), Sorted(lists[1]));
-
-        static ImmutableArray<MemberId> Sorted(ImmutableArray<MemberId>.Builder ids) => [.. ids.Order()];
-    }
+    private static ImmutableArray<MemberId> Sorted(IEnumerable<ulong> ids)
+        => [.. ids.Select(static id => new MemberId(id)).Order()];
 }

@@ -1,3 +1,4 @@
+using ActorEtcd.Persistence.Serialization;
 using ActorEtcd.Wire;
 
 namespace ActorEtcd.Persistence.EtcdData;
@@ -23,13 +24,15 @@ internal sealed record EtcdWalSummary(
             switch (record.Type)
             {
                 case EtcdWalRecordTypes.Metadata:
-                    identity = SameIdentity(identity, Parse(record, ParseMetadata), record);
+                    var metadata = Parse(record, StrictParser.Parse<Protos.WalMetadata>);
+                    identity = SameIdentity(identity, (metadata.Cluster, metadata.Member), record);
                     break;
                 case EtcdWalRecordTypes.State:
                     state = Parse(record, EtcdHardState.Parse);
                     break;
                 case EtcdWalRecordTypes.Snapshot:
-                    snapshots.Add(Parse(record, ParseSnapshot));
+                    var snapshot = Parse(record, StrictParser.Parse<Protos.WalSnapshot>);
+                    snapshots.Add((snapshot.Index, snapshot.Term));
                     break;
                 case EtcdWalRecordTypes.Entry:
                     Parse(record, EtcdLogEntry.Parse);
@@ -61,35 +64,4 @@ internal sealed record EtcdWalSummary(
         => known is null || known == found
             ? found
             : throw new EtcdFileCorruptedException(record.File, record.Offset, "the file belongs to a different member than the preceding files");
-
-    // etcdserverpb.Metadata {1 member, 2 cluster}.
-    private static (ulong Cluster, ulong Member) ParseMetadata(ReadOnlyMemory<byte> bytes)
-    {
-        var (member, cluster) = ParseTwo(bytes);
-        return (cluster, member);
-    }
-
-    // walpb.Snapshot {1 index, 2 term}.
-    private static (long Index, long Term) ParseSnapshot(ReadOnlyMemory<byte> bytes)
-    {
-        var (index, term) = ParseTwo(bytes);
-        return ((long)index, (long)term);
-    }
-
-    private static (ulong First, ulong Second) ParseTwo(ReadOnlyMemory<byte> bytes)
-    {
-        var reader = new ProtoReader(bytes);
-        ulong first = 0, second = 0;
-        while (reader.Next())
-        {
-            switch (reader.Field)
-            {
-                case 1: first = reader.UInt64(); break;
-                case 2: second = reader.UInt64(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return (first, second);
-    }
 }

@@ -6,7 +6,7 @@ namespace ActorEtcd.Persistence.Serialization;
 
 /// <summary>
 /// Parses generated messages. Google.Protobuf alone skips a known field of the wrong wire type, and would thus read
-/// a malformed checkpoint as one with fewer voters or segments. The schemas may not use fixed-width numbers.
+/// a malformed checkpoint as one with fewer voters or segments. Its schemas may not use fixed-width numbers.
 /// </summary>
 internal static class StrictParser
 {

@@ -56,17 +56,7 @@ internal static class EtcdPasswords
     private static ReadOnlyMemory<byte> FieldOf(ReadOnlyMemory<byte> message, int field)
     {
         var reader = new ProtoReader(message);
-        while (reader.Next())
-        {
-            if (reader.Field == field)
-            {
-                return reader.Bytes();
-            }
-
-            reader.Skip();
-        }
-
-        return default;
+        return reader.Seek(field) ? reader.Bytes() : default;
     }
 
     private static string Hash(ReadOnlyMemory<byte> password)

@@ -1,13 +1,12 @@
-using System.Buffers.Binary;
-using ActorEtcd.Wire;
+using ActorEtcd.Persistence.Protos;
 using Akka.Actor;
+using Google.Protobuf;
 
 namespace ActorEtcd.Host.Member.Transport;
 
-/// <summary>The control messages of Akka.Remote's association protocol. Field numbers are from its <c>WireFormats.proto</c>.</summary>
+/// <summary>The control messages of Akka.Remote's association protocol.</summary>
 internal static class AssociationFrames
 {
-    private const int InstructionField = 2;
     private const int AssociateCommand = 1;
 
     /// <summary>An instruction with the command HEARTBEAT.</summary>
@@ -18,36 +17,15 @@ internal static class AssociationFrames
     /// <param name="uid">Identifies the sender's actor system.</param>
     public static byte[] Associate(Address origin, long uid)
     {
-        var address = Encode((ref writer) =>
+        var address = new AssociationAddress
         {
-            writer.String(1, origin.System);
-            writer.String(2, origin.Host!);
-            writer.Int64(3, origin.Port!.Value);
-            writer.String(4, origin.Protocol);
-        });
-        var handshake = Encode((ref writer) =>
-        {
-            Span<byte> fixed64 = stackalloc byte[sizeof(long)];
-            BinaryPrimitives.WriteInt64LittleEndian(fixed64, uid);
-            writer.Message(1, address);
-            writer.Tag(2, WireType.Fixed64);
-            writer.Raw(fixed64);
-        });
-        var instruction = Encode((ref writer) =>
-        {
-            writer.Int64(1, AssociateCommand);
-            writer.Message(2, handshake);
-        });
-        return Encode((ref writer) => writer.Message(InstructionField, instruction));
+            System = origin.System,
+            Host = origin.Host!,
+            Port = origin.Port!.Value,
+            Protocol = origin.Protocol,
+        };
+        var handshake = new AssociationHandshake { Origin = address, Uid = uid };
+        var instruction = new AssociationInstruction { Command = AssociateCommand, Handshake = handshake };
+        return new AssociationFrame { Instruction = instruction }.ToByteArray();
     }
-
-    private static byte[] Encode(Fields write)
-    {
-        var bytes = new byte[512];
-        var writer = new ProtoWriter(bytes);
-        write(ref writer);
-        return bytes[..writer.Position];
-    }
-
-    private delegate void Fields(ref ProtoWriter writer);
 }
