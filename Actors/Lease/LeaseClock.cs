@@ -12,8 +12,6 @@ internal sealed class LeaseClock
     private readonly Dictionary<LeaseId, Timing> _timings = [];
     private readonly PriorityQueue<LeaseId, TimeSpan> _expiries = new();
 
-    public int Count => _timings.Count;
-
     public void Clear()
     {
         _timings.Clear();

@@ -1,5 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
-
 namespace ActorEtcd.Lease;
 
 /// <summary>
@@ -35,12 +33,6 @@ internal sealed class LeaseTable
     public IEnumerable<LeaseRecord> Records => _leases.Values.Select(static held => held.Record);
 
     public bool Exists(LeaseId id) => _leases.ContainsKey(id);
-
-    public bool TryGet(LeaseId id, [NotNullWhen(true)] out LeaseRecord? record)
-    {
-        record = _leases.TryGetValue(id, out var held) ? held.Record : null;
-        return record is not null;
-    }
 
     /// <returns><see cref="EtcdError.None"/>, or why the lease is refused.</returns>
     public EtcdError Grant(LeaseId id, long ttlSeconds, string? user = null)

@@ -11,9 +11,6 @@ internal sealed class StoreImport(ISegmentStorage storage, StoreSettings setting
     private Revision _last;
     private ulong _historyHash;
 
-    /// <summary>The main revision of the newest record; 0 before the first.</summary>
-    public long LastRevision => _last.Main;
-
     /// <summary>Adds a record, which must be newer than the previous one.</summary>
     public void Add(StoreRecord record)
     {

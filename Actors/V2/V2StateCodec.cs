@@ -45,14 +45,6 @@ internal static class V2StateCodec
         yield return part.Take();
     }
 
-    /// <exception cref="MalformedMessageException">The bytes are not a valid v2 state.</exception>
-    public static V2State Decode(ReadOnlyMemory<byte> bytes)
-    {
-        var reader = new V2StateReader();
-        reader.Read(bytes);
-        return reader.Complete();
-    }
-
     private static void Write(ProtoBuffer writer, V2Node node)
     {
         writer.String(1, node.Path);

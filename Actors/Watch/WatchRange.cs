@@ -7,8 +7,6 @@ internal readonly record struct WatchRange(Bytes Start, Bytes End)
 {
     public bool IsSingleKey => Keys.IsSingle;
 
-    public bool IsOpenEnded => Keys.IsUnbounded;
-
     public bool IsEmpty => Keys.IsEmpty;
 
     // Not public: a record's generated ToString prints every public property, and cannot print a ref struct.

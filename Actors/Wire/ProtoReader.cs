@@ -1,5 +1,3 @@
-using System.Buffers.Binary;
-
 namespace ActorEtcd.Wire;
 
 /// <summary>
@@ -88,18 +86,6 @@ internal ref struct ProtoReader
     }
 
     public string String() => System.Text.Encoding.UTF8.GetString(Bytes().Span);
-
-    public uint Fixed32()
-    {
-        Expect(WireType.Fixed32);
-        return BinaryPrimitives.ReadUInt32LittleEndian(Raw(4));
-    }
-
-    public ulong Fixed64()
-    {
-        Expect(WireType.Fixed64);
-        return BinaryPrimitives.ReadUInt64LittleEndian(Raw(8));
-    }
 
     /// <summary>Skips the current field.</summary>
     public void Skip()

@@ -231,7 +231,7 @@ public sealed class EtcdMember
     public void SlowDisk(TimeSpan flush)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(flush, TimeSpan.Zero);
-        Disk.FlushDelay = flush;
+        Disk.DelayFlushes(flush);
     }
 
     /// <summary>The member's name.</summary>
@@ -245,7 +245,11 @@ public sealed class EtcdMember
         return KillAsync();
     }
 
-    internal void HealDisk() => (_disk.IsFull, _disk.FlushDelay) = (false, TimeSpan.Zero);
+    internal void HealDisk()
+    {
+        _disk.IsFull = false;
+        _disk.DelayFlushes(TimeSpan.Zero);
+    }
 
     private static async Task ReachAsync(Etcd etcd, CancellationToken cancellationToken)
     {

@@ -38,23 +38,12 @@ internal sealed class MemberDisk : IWalFileSystem
         }
     }
 
-    public TimeSpan FlushDelay
+    public void DelayFlushes(TimeSpan delay)
     {
-        get
+        lock (_gate)
         {
-            lock (_gate)
-            {
-                return _flushDelay;
-            }
-        }
-
-        set
-        {
-            lock (_gate)
-            {
-                _flushDelay = value;
-                Monitor.PulseAll(_gate);
-            }
+            _flushDelay = delay;
+            Monitor.PulseAll(_gate);
         }
     }
 

@@ -60,15 +60,6 @@ internal sealed class BboltWriter
         yield return _root;
     }
 
-    /// <summary>Writes the whole file to a stream.</summary>
-    public void WriteTo(Stream target)
-    {
-        foreach (var block in Blocks())
-        {
-            target.Write(block.Span);
-        }
-    }
-
     private static byte[] FreeList()
     {
         var page = new byte[BboltFormat.PageSize];

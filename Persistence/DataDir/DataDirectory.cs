@@ -59,9 +59,6 @@ internal sealed class DataDirectory : IDisposable
     /// <summary>Null until <see cref="ReadMetadata"/> finds some or <see cref="Initialize"/> writes it.</summary>
     public DataDirMetadata? Metadata { get; private set; }
 
-    /// <summary>Bytes that may still be written to the device of the data.</summary>
-    public long FreeBytes => new DriveInfo(MemberPath).AvailableFreeSpace;
-
     /// <summary>Log recovery is pending, so the member must not vote.</summary>
     public bool HasLostLog => Metadata?.HasLostLog == true || LostLogFile.Exists(this);
 
@@ -74,30 +71,6 @@ internal sealed class DataDirectory : IDisposable
         return files.Exists(System.IO.Path.Combine(full, "member", "snap", "db")) && !HoldsOwnData(files, full)
             ? throw new DataDirForeignException(full, "it was created by etcd (member/snap/db) and must be converted first")
             : new DataDirectory(files, full, walPath is null ? null : DurableFiles.FullPath(walPath));
-    }
-
-    /// <summary>For tools: locks the directory, reads its metadata and creates what is missing. It does not verify the data.</summary>
-    /// <exception cref="DirectoryLockedException">Another process uses it.</exception>
-    /// <exception cref="DataDirForeignException">etcd or a newer release made it.</exception>
-    /// <exception cref="DataDirCorruptedException">Its metadata is corrupt, or missing beside data.</exception>
-    public static DataDirectory Open(string path, string? walPath = null)
-    {
-        var directory = Lock(DiskFileSystem.Instance, path, walPath);
-        try
-        {
-            if (directory.ReadMetadata() is null && DataFiles.Any(directory))
-            {
-                throw new DataDirCorruptedException(directory.Path, $"it holds data, but {MetadataFile.FileName} is missing");
-            }
-
-            directory.CreateDirectories();
-            return directory;
-        }
-        catch
-        {
-            directory.Dispose();
-            throw;
-        }
     }
 
     /// <summary>Whether any file in the data directory is ours. If so, it is not etcd's, even with a <c>member/snap/db</c>.</summary>

@@ -5,8 +5,4 @@ internal sealed class EtcdFileCorruptedException(string file, long offset, strin
     : EtcdDataException($"{file} is corrupt at offset {offset}: {reason}")
 {
     public string File { get; } = file;
-
-    public long Offset { get; } = offset;
-
-    public string Reason { get; } = reason;
 }

@@ -5,11 +5,6 @@ internal sealed class PendingFlush(IWalThreads threads) : PendingAppend
 {
     private readonly TaskCompletionSource _done = new();
 
-    public PendingFlush()
-        : this(WalThreads.Instance)
-    {
-    }
-
     public Task Task => _done.Task;
 
     protected internal override void Completed(long firstSegment, long lastSegment) => threads.Run(_done.SetResult);

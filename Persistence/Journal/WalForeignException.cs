@@ -4,7 +4,5 @@ namespace ActorEtcd.Persistence.Journal;
 internal sealed class WalForeignException(string file, string reason)
     : Exception($"write-ahead log {file} cannot be used: {reason}")
 {
-    public string File { get; } = file;
-
     public string Reason { get; } = reason;
 }

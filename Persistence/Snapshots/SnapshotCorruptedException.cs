@@ -2,12 +2,4 @@ namespace ActorEtcd.Persistence.Snapshots;
 
 /// <summary>A snapshot file is corrupt.</summary>
 internal sealed class SnapshotCorruptedException(string file, long offset, string reason, Exception? cause = null)
-    : CorruptedDataException($"snapshot {file} is corrupt at offset {offset}: {reason}", cause)
-{
-    public string File { get; } = file;
-
-    /// <summary>The offset of the corrupt part.</summary>
-    public long Offset { get; } = offset;
-
-    public string Reason { get; } = reason;
-}
+    : CorruptedDataException($"snapshot {file} is corrupt at offset {offset}: {reason}", cause);

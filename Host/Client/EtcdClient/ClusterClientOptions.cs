@@ -34,8 +34,6 @@ internal sealed record ClusterClientOptions
 
     public int ResponseBytesMax { get; init; } = int.MaxValue;
 
-    public bool IsDebug { get; init; }
-
     /// <summary>Calls are sequential and block the calling thread.</summary>
     public bool IsBlocking { get; init; }
 

@@ -19,8 +19,6 @@ internal static class EtcdErrors
         Make(StatusCode.InvalidArgument, "too many operations in txn request");
     public static readonly GrpcStatus DuplicateKey =
         Make(StatusCode.InvalidArgument, "duplicate key given in txn request");
-    public static readonly GrpcStatus InvalidClientAPIVersion =
-        Make(StatusCode.InvalidArgument, "invalid client api version");
     public static readonly GrpcStatus InvalidSortOption = Make(StatusCode.InvalidArgument, "invalid sort option");
     public static readonly GrpcStatus Compacted =
         Make(StatusCode.OutOfRange, "mvcc: required revision has been compacted");

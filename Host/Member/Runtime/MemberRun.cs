@@ -29,7 +29,7 @@ internal sealed partial class MemberRun(MemberRuntime member, ActorSystem system
 
     private readonly CancellationTokenSource _stopping = new();
     private readonly MemberBackup _backup = new(member.Settings.Backup, system, (level, message) => member.Log(level, message));
-    private readonly MemberStandby _standby = new(member.Settings.Standby, system, (level, message) => member.Log(level, message));
+    private readonly MemberStandby _standby = new(member.Settings.Standby, (level, message) => member.Log(level, message));
     private IActorRef? _root;
     private LogPlugins? _plugins;
     private MemberStorage? _storage;

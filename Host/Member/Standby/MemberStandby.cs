@@ -5,14 +5,13 @@ using ActorEtcd.Host.Member.Lifecycle;
 using ActorEtcd.Messages;
 using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Persistence.EtcdData;
-using Akka.Actor;
 using Akka.Event;
 
 namespace ActorEtcd.Host.Member.Standby;
 
 /// <summary>One member's part in following another cluster, for one run of its node.</summary>
 [SuppressMessage("Reliability", "CA1001", Justification = "A token source without a timer holds no resources.")]
-internal sealed class MemberStandby(StandbySettings? settings, ActorSystem system, Action<LogLevel, string> log)
+internal sealed class MemberStandby(StandbySettings? settings, Action<LogLevel, string> log)
 {
     private static readonly TimeSpan FlagCheckInterval = TimeSpan.FromSeconds(1);
 
@@ -22,8 +21,6 @@ internal sealed class MemberStandby(StandbySettings? settings, ActorSystem syste
     private Task _running = Task.CompletedTask;
 
     public StandbySettings? Settings => settings;
-
-    public ActorSystem System => system;
 
     public Action<LogLevel, string> Log => log;
 

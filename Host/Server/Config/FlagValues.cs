@@ -50,8 +50,6 @@ public sealed class FlagValues
             ? duration
             : throw Invalid(name, "a duration such as 10s, not below zero");
 
-    internal IReadOnlyList<EtcdUrl> UrlsOrNone(string name) => Text(name).Length == 0 ? [] : Urls(name);
-
     internal IReadOnlyList<EtcdUrl> Urls(string name)
     {
         try

@@ -37,7 +37,6 @@ internal static class ClientFlags
             Token = token.Length > 0 ? token : null,
             RequestBytesMax = (int)flags.Number("max-request-bytes"),
             ResponseBytesMax = flags.Number("max-recv-bytes") is > 0 and var limit ? (int)limit : int.MaxValue,
-            IsDebug = flags.Switch("debug"),
             Tls = TlsOf(
                 flags.Text("cert"),
                 flags.Text("key"),

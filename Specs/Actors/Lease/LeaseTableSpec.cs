@@ -12,8 +12,7 @@ public sealed class LeaseTableSpec
     {
         Assert.Equal(EtcdError.None, _table.Grant(new LeaseId(1), 10));
         Assert.Equal(EtcdError.LeaseExist, _table.Grant(new LeaseId(1), 20));
-        Assert.True(_table.TryGet(new LeaseId(1), out var record));
-        Assert.Equal(10, record.TtlSeconds);
+        Assert.Equal(10, Assert.Single(_table.Records).TtlSeconds);
     }
 
     [Fact]

@@ -163,7 +163,7 @@ public sealed class V2StoreSpec
             Assert.Equal(happened?.Node.ModifiedIndex, again?.Node.ModifiedIndex);
             if (random.Next(20) == 0)
             {
-                other = new V2Store(V2StateCodec.Decode(V2StateCodec.Encode(other.Capture())));
+                other = new V2Store(Decode(V2StateCodec.Encode(other.Capture())));
             }
         }
 
@@ -191,7 +191,7 @@ public sealed class V2StoreSpec
         Assert.Equal(V2ErrorCode.EventIndexCleared, history.Find("/1/k", isRecursive: false, history.First - 1, _store.State.Index).Error!.Code);
         Assert.NotNull(history.Find("/1/k", isRecursive: false, history.First, _store.State.Index).Event);
 
-        var other = new V2Store(V2StateCodec.Decode(V2StateCodec.Encode(_store.Capture())));
+        var other = new V2Store(Decode(V2StateCodec.Encode(_store.Capture())));
         Assert.Equal((history.First, history.Last, history.Bytes), (other.State.History.First, other.State.History.Last, other.State.History.Bytes));
         Assert.Null(other.Apply(Put("/1/k", "small")).Error);
     }
@@ -218,7 +218,7 @@ public sealed class V2StoreSpec
             Root = V2Node.Directory(path, (ulong)at, V2Node.Never),
         }))];
 
-        Assert.Throws<MalformedMessageException>(() => V2StateCodec.Decode(bytes));
+        Assert.Throws<MalformedMessageException>(() => Decode(bytes));
     }
 
     private static V2Request Next(Random random, long now)
@@ -257,5 +257,12 @@ public sealed class V2StoreSpec
         (V2Event? happened, V2Error? error) = _store.Apply(request);
         Assert.Null(happened);
         return error!;
+    }
+
+    private static V2State Decode(ReadOnlyMemory<byte> bytes)
+    {
+        var reader = new V2StateReader();
+        reader.Read(bytes);
+        return reader.Complete();
     }
 }

@@ -20,7 +20,6 @@ public sealed class WatchRangeSpec
     public void Kinds_of_ranges_are_distinguished()
     {
         Assert.True(Of("b", string.Empty).IsSingleKey);
-        Assert.True(Of("b", "\0").IsOpenEnded);
         Assert.True(Of("b", "b").IsEmpty);
         Assert.True(Of("b", "a").IsEmpty);
         Assert.False(Of("b", "c").IsEmpty);

@@ -44,7 +44,7 @@ internal static class ChangedValue
 
         // A retried request appears more than once.
         Assert.NotEqual(0, records.Sum(record => Change(record.Payload, before, after)));
-        var written = new PendingFlush();
+        var written = new PendingFlush(WalThreads.Instance);
         using (var writer = WalWriter.Open(options with { Directory = copy }, static (in _) => { }))
         {
             Append(writer, records, written);
@@ -94,7 +94,7 @@ internal static class ChangedValue
     // The mark holds checksums of the files as they were.
     private static void DropHighWaterMark(MemberProcess member)
     {
-        using var data = DataDirectory.Open(member.Settings.DataDir);
+        using var data = StoredFiles.OpenDirectory(member.Settings.DataDir);
         data.UpdateMetadata(static metadata => metadata with { Mark = null });
     }
 

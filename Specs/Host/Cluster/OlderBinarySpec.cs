@@ -33,7 +33,7 @@ public sealed class OlderBinarySpec
         await AssertRefusedByPeerAsync(server);
         await server.TerminateAsync();
 
-        using (var data = DataDirectory.Open(server.Settings.DataDir))
+        using (var data = StoredFiles.OpenDirectory(server.Settings.DataDir))
         {
             data.RaiseFeatureLevel(Next);
         }

@@ -36,7 +36,7 @@ public sealed class UnsafeNoFsyncSpec : IDisposable
 
         await Poll.UntilAsync("the killed member to release its directory", TimeSpan.FromMinutes(1), () =>
         {
-            DataDirectory.Open(_node.DataDir).Dispose();
+            StoredFiles.OpenDirectory(_node.DataDir).Dispose();
             return Task.FromResult(true);
         });
         string[] written = [.. Directory.GetFiles(_node.MemberDir, "*", SearchOption.AllDirectories).Where(static path => DataFiles.IsSegment(path) || DataFiles.IsCheckpoint(path))];
@@ -53,8 +53,8 @@ public sealed class UnsafeNoFsyncSpec : IDisposable
     [Fact]
     public void Skipping_affects_neither_another_member_in_the_process_nor_the_directory_after_the_run()
     {
-        using var skipping = DataDirectory.Open(Path.Combine(_node.Directory, "skipping"));
-        using var normal = DataDirectory.Open(Path.Combine(_node.Directory, "normal"));
+        using var skipping = StoredFiles.OpenDirectory(Path.Combine(_node.Directory, "skipping"));
+        using var normal = StoredFiles.OpenDirectory(Path.Combine(_node.Directory, "normal"));
         using (new MemberStorage(skipping, static _ => { }, skipsFsync: true))
         using (new MemberStorage(normal, static _ => { }))
         {

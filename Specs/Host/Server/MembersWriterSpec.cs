@@ -19,7 +19,7 @@ public sealed class MembersWriterSpec : IDisposable
     [Fact]
     public async Task List_that_could_not_be_written_is_tried_again_and_the_newest_is_the_last()
     {
-        using var directory = DataDirectory.Open(_dir.Path);
+        using var directory = StoredFiles.OpenDirectory(_dir.Path);
         Directory.CreateDirectory(directory.MemberPath);
         var members = Enumerable.Range(1, 3).Select(static last => MemberTable.Of(
             7, Enumerable.Range(1, last).Select(static id => new ActorEtcd.Members.Member(new MemberId((ulong)id), $"m{id}", [$"http://127.0.0.1:{id}"], [])))).ToArray();

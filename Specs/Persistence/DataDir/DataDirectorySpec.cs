@@ -1,5 +1,6 @@
 using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Persistence.Files;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
 namespace ActorEtcd.Specs.Persistence.DataDir;
@@ -17,11 +18,10 @@ public sealed class DataDirectorySpec : IDisposable
     [Fact]
     public void New_directory_is_made_for_the_owner_alone_with_member_inside()
     {
-        using var directory = DataDirectory.Open(Root);
+        using var directory = StoredFiles.OpenDirectory(Root);
         Assert.Null(directory.Metadata);
         Assert.True(Directory.Exists(Path.Combine(Root, "member")));
         Assert.Equal(Path.Combine(Root, "member", "wal"), directory.WalPath);
-        Assert.True(directory.FreeBytes > 0);
         if (!OperatingSystem.IsWindows())
         {
             const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
@@ -34,26 +34,26 @@ public sealed class DataDirectorySpec : IDisposable
     public void Metadata_survives_a_restart()
     {
         Initialize();
-        using var directory = DataDirectory.Open(Root);
+        using var directory = StoredFiles.OpenDirectory(Root);
         Assert.Equal(Metadata, directory.Metadata);
     }
 
     [Fact]
     public void Second_owner_is_refused_until_the_first_is_gone()
     {
-        using (DataDirectory.Open(Root))
+        using (StoredFiles.OpenDirectory(Root))
         {
-            Assert.Throws<DirectoryLockedException>(() => DataDirectory.Open(Root));
+            Assert.Throws<DirectoryLockedException>(() => StoredFiles.OpenDirectory(Root));
         }
 
-        DataDirectory.Open(Root).Dispose();
+        StoredFiles.OpenDirectory(Root).Dispose();
     }
 
     [Fact]
     public void Log_directory_elsewhere_is_respected()
     {
         var wal = Path.Combine(_temporary.Path, "wal");
-        using var directory = DataDirectory.Open(Root, wal);
+        using var directory = StoredFiles.OpenDirectory(Root, wal);
         Assert.Equal(wal, directory.WalPath);
     }
 
@@ -62,7 +62,7 @@ public sealed class DataDirectorySpec : IDisposable
     {
         Directory.CreateDirectory(Path.Combine(Root, "member", "snap"));
         File.WriteAllText(Path.Combine(Root, "member", "snap", "db"), "bbolt");
-        var e = Assert.Throws<DataDirForeignException>(() => DataDirectory.Open(Root));
+        var e = Assert.Throws<DataDirForeignException>(() => StoredFiles.OpenDirectory(Root));
         Assert.Contains("created by etcd", e.Message, StringComparison.Ordinal);
         Assert.Single(Directory.GetFileSystemEntries(Path.Combine(Root, "member")));
     }
@@ -72,7 +72,7 @@ public sealed class DataDirectorySpec : IDisposable
     {
         Directory.CreateDirectory(Path.Combine(Root, "member", "wal"));
         File.WriteAllText(Path.Combine(Root, "member", "wal", "0000000000000000-0000000000000000.wal"), "");
-        Assert.Throws<DataDirCorruptedException>(() => DataDirectory.Open(Root));
+        Assert.Throws<DataDirCorruptedException>(() => StoredFiles.OpenDirectory(Root));
     }
 
     [Fact]
@@ -86,18 +86,18 @@ public sealed class DataDirectorySpec : IDisposable
             var bad = (byte[])good.Clone();
             bad[at] ^= 1;
             File.WriteAllBytes(path, bad);
-            Assert.Throws<DataDirCorruptedException>(() => DataDirectory.Open(Root));
+            Assert.Throws<DataDirCorruptedException>(() => StoredFiles.OpenDirectory(Root));
             File.WriteAllBytes(path, good[..at]);
-            Assert.Throws<DataDirCorruptedException>(() => DataDirectory.Open(Root));
+            Assert.Throws<DataDirCorruptedException>(() => StoredFiles.OpenDirectory(Root));
         }
 
         File.WriteAllBytes(path, good);
-        DataDirectory.Open(Root).Dispose();
+        StoredFiles.OpenDirectory(Root).Dispose();
     }
 
     private void Initialize()
     {
-        using var directory = DataDirectory.Open(Root);
+        using var directory = StoredFiles.OpenDirectory(Root);
         directory.Initialize(Metadata);
     }
 }

@@ -1,5 +1,6 @@
 using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Persistence.Platform;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
 namespace ActorEtcd.Specs.Persistence.DataDir;
@@ -36,7 +37,7 @@ public sealed class DataPermissionsSpec : IDisposable
     [Fact]
     public void Files_of_another_owner_give_one_warning_and_the_rest_is_still_tried()
     {
-        using var data = DataDirectory.Open(At("data"));
+        using var data = StoredFiles.OpenDirectory(At("data"));
         var warning = DataPermissions.Restrict(data, static _ => throw new UnauthorizedAccessException());
         Assert.StartsWith($"cannot make 5 of this member's files and directories private, such as {data.MemberPath}: ", warning, StringComparison.Ordinal);
     }

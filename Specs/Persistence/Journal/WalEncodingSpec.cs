@@ -77,7 +77,7 @@ public sealed class WalEncodingSpec : LongTimeoutTestKit
 
     private static Task Append(WalWriter wal, WalEventCodec codec, IPersistentRepresentation one)
     {
-        var pending = new PendingFlush();
+        var pending = new PendingFlush(WalThreads.Instance);
         var append = wal.BeginAppend();
         try
         {

@@ -38,7 +38,7 @@ internal static class WalHarness
     /// <summary>Appends the records as one append, which completes when they are durable.</summary>
     public static Task Append(this WalWriter wal, params string[] records)
     {
-        var pending = new PendingFlush();
+        var pending = new PendingFlush(WalThreads.Instance);
         using var append = wal.BeginAppend();
         foreach (var record in records)
         {

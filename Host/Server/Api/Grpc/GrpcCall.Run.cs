@@ -139,7 +139,8 @@ internal sealed partial class GrpcCall
             return Refuse(StatusCodes.Status200OK, new GrpcStatus(StatusCode.Unimplemented, text));
         }
 
-        _deflate = gzip && options.CompressResponses;
+        // As grpc-go does, respond in gzip to a request in gzip.
+        _deflate = gzip;
         _reader.Begin(_requestBody.Reader, options.MaxReceiveBytes, gzip, _deadlineAt);
         return true;
     }

@@ -59,9 +59,6 @@ internal sealed partial class GrpcCall : IRemoteCaller
 
     public ServerMethod Method => _method;
 
-    /// <summary>The requested path. It differs from the method's own only for the catch-all handler.</summary>
-    internal string Path => _request.Path;
-
     /// <summary>
     /// The encoded request: a view of the connection's buffers, valid until the handler's task ends, or until the next
     /// read of a stream.
@@ -69,9 +66,6 @@ internal sealed partial class GrpcCall : IRemoteCaller
     public ReadOnlySequence<byte> Request => _reader.Payload;
 
     public IHeaderDictionary RequestHeaders => _request.Headers;
-
-    /// <summary>Metadata sent before the first message. Can be set until then.</summary>
-    public IHeaderDictionary ResponseHeaders => _response.Headers;
 
     /// <summary>Metadata sent with the status.</summary>
     public IHeaderDictionary Trailers => _features.GetRequiredFeature<IHttpResponseTrailersFeature>().Trailers;
@@ -104,9 +98,6 @@ internal sealed partial class GrpcCall : IRemoteCaller
     /// <summary>Set while a member's guard records the call.</summary>
     public AuditRecord? Audit { get; set; }
 
-    /// <summary>The client's certificate, on a TLS connection that asked for one.</summary>
-    public ITlsConnectionFeature? Tls => _features.Get<ITlsConnectionFeature>();
-
     /// <summary>The common name of a client that was verified by its certificate; null otherwise.</summary>
     public string? VerifiedClientName => _features.Get<IVerifiedClient>()?.CommonName;
 
@@ -119,19 +110,6 @@ internal sealed partial class GrpcCall : IRemoteCaller
     /// <summary>The metadata value of a name, or null. Several values are joined by commas, as gRPC says.</summary>
     public string? Metadata(string name) =>
         _request.Headers.TryGetValue(name, out Microsoft.Extensions.Primitives.StringValues value) ? value.ToString() : null;
-
-    /// <summary>The bytes of a metadata value whose name ends in "-bin"; null when absent or not base64.</summary>
-    public byte[]? BinaryMetadata(string name)
-    {
-        if (Metadata(name) is not { } text)
-        {
-            return null;
-        }
-
-        byte[] bytes = new byte[(text.Length / 4 * 3) + 3];
-        string padded = text.PadRight((text.Length + 3) / 4 * 4, '=');
-        return Convert.TryFromBase64String(padded, bytes, out int length) ? bytes[..length] : null;
-    }
 
     /// <summary>Parses the call's single request and releases its buffers.</summary>
     public TRequest ParseRequest<TRequest>(MessageParser<TRequest> parser)

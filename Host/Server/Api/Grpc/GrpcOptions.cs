@@ -9,9 +9,6 @@ internal sealed record GrpcOptions
     /// <summary>etcd: <c>--max-request-bytes</c>.</summary>
     public int MaxRequestBytes { get; init; } = 1536 * 1024;
 
-    /// <summary>Respond in gzip when the client sent its request in gzip, as grpc-go does.</summary>
-    public bool CompressResponses { get; init; } = true;
-
     /// <summary>Serves the <c>hasleader</c> metadata; null when there is no cluster behind the calls.</summary>
     public LeaderRequirement? Leader { get; init; }
 

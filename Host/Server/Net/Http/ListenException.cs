@@ -7,8 +7,6 @@ namespace ActorEtcd.Host.Server.Net.Http;
 internal sealed class ListenException(EndPoint endPoint, Exception inner)
     : Exception($"listen {(endPoint is UnixDomainSocketEndPoint ? "unix" : "tcp")} {endPoint}: {Reason(inner)}", inner)
 {
-    public EndPoint EndPoint { get; } = endPoint;
-
     private static string Reason(Exception error) => error switch
     {
         Microsoft.AspNetCore.Connections.AddressInUseException => "bind: address already in use",

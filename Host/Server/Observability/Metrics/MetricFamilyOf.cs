@@ -24,6 +24,4 @@ internal sealed class MetricFamily<TMetric> : MetricFamily
 
     /// <summary>Puts a series in place that is made elsewhere.</summary>
     internal void Add(TMetric metric, params string[] labelValues) => Series[MetricText.Labels(LabelNames, labelValues)] = metric;
-
-    public void Remove(params string[] labelValues) => Series.TryRemove(MetricText.Labels(LabelNames, labelValues), out _);
 }

@@ -46,7 +46,7 @@ internal static class MemoryMember
             BinaryPrimitives.WriteInt32LittleEndian(payload, payload.Length - sizeof(int));
             LogEventCodec.Write(payload.AsSpan(sizeof(int)), appended);
 
-            var flushed = new PendingFlush();
+            var flushed = new PendingFlush(WalThreads.Instance);
             using (var append = wal.BeginAppend())
             {
                 // One event without flags; no reader here needs its serializer id.

@@ -82,7 +82,7 @@ public sealed class SoleMemberMistakesSpec(SoleMemberHistory history, ITestOutpu
         foreach (DirectoryImage own in new[] { history.Young, history.Killed })
         {
             own.Write(DataDir);
-            using (var data = DataDirectory.Open(DataDir))
+            using (var data = StoredFiles.OpenDirectory(DataDir))
             {
                 data.UpdateMetadata(metadata => isOfFirstRelease ? metadata with { Mark = null } : metadata);
             }

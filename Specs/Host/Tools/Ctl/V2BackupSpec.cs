@@ -92,7 +92,7 @@ public sealed class V2BackupSpec : IDisposable
             Assert.True(done.ExitCode == 0, done.Errors);
         }
 
-        using (var data = DataDirectory.Open(copy))
+        using (var data = StoredFiles.OpenDirectory(copy))
         {
             Assert.True(DirectoryInspector.Inspect(data) is { Condition: DirectoryCondition.Intact, HasLostLog: true });
         }

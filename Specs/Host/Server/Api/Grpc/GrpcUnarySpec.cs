@@ -235,16 +235,15 @@ public sealed class GrpcUnarySpec
         await using GrpcTestServer server = await GrpcTestServer.StartAsync(table => table.Unary(
             Service, "Put", PutRequest.Parser, (_, call) =>
             {
-                call.ResponseHeaders["seen-token"] = call.Metadata("token");
-                call.Trailers["seen-bin"] = Convert.ToHexString(call.BinaryMetadata("trace-bin")!);
+                call.Trailers["seen-token"] = call.Metadata("token");
                 return ValueTask.FromResult(new PutResponse());
             }));
         using var client = new GrpcTestClient(server.EndPoint);
 
         GrpcReply reply = await client.CallAsync(
-            PutPath, Hello, headers: [("token", "abc"), ("trace-bin", "AQID/w")]);
+            PutPath, Hello, headers: [("token", "abc")]);
 
-        Assert.Equal(("abc", "010203FF"), (reply.Headers["seen-token"], reply.Headers["seen-bin"]));
+        Assert.Equal("abc", reply.Headers["seen-token"]);
     }
 
     [Fact]
