@@ -7,7 +7,7 @@ namespace ActorEtcd.Wire;
 /// process-wide switch is set, which a library must not do. This stream therefore counts how often they read past the input.
 /// Use the decompressor's <c>Read</c>: its <c>CopyTo</c> always reads to the end.
 /// </summary>
-internal sealed class CompressedInput(ReadOnlySequence<byte> input) : Stream
+internal sealed class CompressedInput(ReadOnlySequence<byte> input) : SequentialStream(FileAccess.Read)
 {
     // Cannot begin a gzip member. Cannot end one either, because the last byte is the top of a length below 2 GiB.
     private const byte Sentinel = 0xFF;
@@ -24,16 +24,6 @@ internal sealed class CompressedInput(ReadOnlySequence<byte> input) : Stream
     /// </summary>
     public bool IsCompleteGzip => _readsPastEnd == 1;
 
-    public override bool CanRead => true;
-
-    public override bool CanSeek => false;
-
-    public override bool CanWrite => false;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
-
     public override int Read(byte[] buffer, int offset, int count)
     {
         if (_rest.IsEmpty)
@@ -47,12 +37,4 @@ internal sealed class CompressedInput(ReadOnlySequence<byte> input) : Stream
         _rest = _rest.Slice(taken);
         return taken;
     }
-
-    public override void Flush() => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
-
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
 }

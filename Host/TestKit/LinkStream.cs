@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using ActorEtcd.Wire;
 
 namespace ActorEtcd.TestKit;
 
@@ -6,7 +7,7 @@ namespace ActorEtcd.TestKit;
 /// Throttles or blocks reads from a peer. It sits below the peer transport, so the sender sees a full socket, as on a slow network, and
 /// prioritizes urgent frames.
 /// </summary>
-internal sealed class LinkStream : Stream
+internal sealed class LinkStream : SequentialStream
 {
     /// <summary>A small send buffer, because urgent frames cannot overtake bytes that the kernel already holds.</summary>
     private const int SendBufferBytes = 32 * 1024;
@@ -26,23 +27,10 @@ internal sealed class LinkStream : Stream
     private TimeSpan _busyUntil;
 
     public LinkStream(NetworkStream connection, MemberLinks links, MemberId from, MemberId to)
+        : base(FileAccess.ReadWrite)
     {
         (_connection, _links, _from, _to) = (connection, links, from, to);
         connection.Socket.SendBufferSize = SendBufferBytes;
-    }
-
-    public override bool CanRead => true;
-
-    public override bool CanSeek => false;
-
-    public override bool CanWrite => true;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
     }
 
     private static TimeSpan Now => TimeProvider.System.GetElapsedTime(0);
@@ -69,12 +57,6 @@ internal sealed class LinkStream : Stream
     public override void Write(ReadOnlySpan<byte> buffer) => _connection.Write(buffer);
 
     public override void Write(byte[] buffer, int offset, int count) => _connection.Write(buffer, offset, count);
-
-    public override void Flush() => _connection.Flush();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     protected override void Dispose(bool disposing)
     {

@@ -1,9 +1,9 @@
-using System.Buffers;
 using System.Collections.Immutable;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using ActorEtcd.Log;
 using ActorEtcd.Members;
+using ActorEtcd.Wire;
 
 namespace ActorEtcd.Persistence.Bbolt;
 
@@ -38,23 +38,11 @@ internal static class EtcdJson
     {
         WriteIds(json, "voters", configuration.Voters);
         WriteIds(json, "learners", configuration.Learners);
-        WriteIds(json, "voters_outgoing", []);
-        WriteIds(json, "learners_next", []);
         json.WriteBoolean("auto_leave", false);
     });
 
     private static byte[] Write(Action<Utf8JsonWriter> writeFields)
-    {
-        var buffer = new ArrayBufferWriter<byte>();
-        using (var json = new Utf8JsonWriter(buffer, Options))
-        {
-            json.WriteStartObject();
-            writeFields(json);
-            json.WriteEndObject();
-        }
-
-        return buffer.WrittenSpan.ToArray();
-    }
+        => JsonObjects.Encode(writeFields, Options).ToArray();
 
     private static void WriteAll(Utf8JsonWriter json, string name, ImmutableArray<string> values)
     {

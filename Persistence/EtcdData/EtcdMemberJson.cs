@@ -77,7 +77,8 @@ internal static class EtcdMemberJson
             ? [.. list.EnumerateArray().Select(static item => new MemberId(item.GetUInt64())).Order()]
             : [];
 
-    private static T Parse<T>(ReadOnlyMemory<byte> json, Func<JsonElement, T> read)
+    /// <summary>Reports a missing or mistyped property as a <see cref="JsonException"/>.</summary>
+    public static T Parse<T>(ReadOnlyMemory<byte> json, Func<JsonElement, T> read)
     {
         try
         {

@@ -24,27 +24,18 @@ internal static class EtcdV2Json
         (V2Action.CompareAndDelete, "compareAndDelete"),
     ];
 
-    public static V2State Parse(ReadOnlyMemory<byte> json)
+    public static V2State Parse(ReadOnlyMemory<byte> json) => EtcdMemberJson.Parse(json, static store =>
     {
-        try
+        var root = NodeOf(store.GetProperty("Root"));
+        var expiries = root.ChildrenFirst()
+            .Where(static node => node.ExpiresAt != V2Node.Never)
+            .Select(static node => new V2Expiry(node.ExpiresAt, node.Path));
+        return new V2State(
+            root, store.GetProperty("CurrentIndex").GetUInt64(), new V2History(EventsOf(store)), [.. expiries])
         {
-            using var document = JsonDocument.Parse(json);
-            var store = document.RootElement;
-            var root = NodeOf(store.GetProperty("Root"));
-            var expiries = root.ChildrenFirst()
-                .Where(static node => node.ExpiresAt != V2Node.Never)
-                .Select(static node => new V2Expiry(node.ExpiresAt, node.Path));
-            return new V2State(
-                root, store.GetProperty("CurrentIndex").GetUInt64(), new V2History(EventsOf(store)), [.. expiries])
-            {
-                Counts = CountsOf(store),
-            };
-        }
-        catch (Exception wrong) when (wrong is KeyNotFoundException or InvalidOperationException or FormatException)
-        {
-            throw new JsonException(wrong.Message, wrong);
-        }
-    }
+            Counts = CountsOf(store),
+        };
+    });
 
     /// <summary>Unix nanoseconds of a time as Go writes it, 0 for its zero.</summary>
     internal static long TimeOf(string text)

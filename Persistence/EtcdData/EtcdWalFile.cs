@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using ActorEtcd.Persistence.Journal;
 using ActorEtcd.Wire;
 
 namespace ActorEtcd.Persistence.EtcdData;
@@ -16,7 +17,6 @@ internal sealed class EtcdWalFile : IDisposable
     private const ulong LengthMask = (1UL << LengthBits) - 1;
     private const ulong PaddedMark = 0x80;
     private const ulong Alignment = 8;
-    private const int SectorSize = 512;
     private const int ChunkSize = 128 * 1024;
 
     private readonly string _path;
@@ -136,7 +136,7 @@ internal sealed class EtcdWalFile : IDisposable
     // A torn write leaves zeroed sectors and nothing after them. A valid record inside a longer frame means that the length is corrupt.
     private bool IsTorn(ReadOnlyMemory<byte> frame, long frameOffset, uint crc)
     {
-        if (!_isLast || !HasBlankSector(frame.Span, frameOffset) || !IsBlankToTheEnd())
+        if (!_isLast || !WalTail.HasBlankSector(frame.Span, frameOffset) || !IsBlankToTheEnd())
         {
             return false;
         }
@@ -150,23 +150,6 @@ internal sealed class EtcdWalFile : IDisposable
         {
             return true;
         }
-    }
-
-    private static bool HasBlankSector(ReadOnlySpan<byte> frame, long offset)
-    {
-        while (!frame.IsEmpty)
-        {
-            var length = (int)Math.Min(frame.Length, SectorSize - (offset % SectorSize));
-            if (!frame[..length].ContainsAnyExcept((byte)0))
-            {
-                return true;
-            }
-
-            offset += length;
-            frame = frame[length..];
-        }
-
-        return false;
     }
 
     private void CheckBlank(ReadOnlySpan<byte> rest, long offset)

@@ -104,7 +104,7 @@ internal static class WalTail
     private static bool IsCutShort(uint mark, uint crc) =>
         (mark == (crc & 0xFF) || mark == (crc & 0xFFFF) || mark == (crc & 0xFFFFFF)) && BitOperations.PopCount(mark ^ crc) > 1;
 
-    private static bool HasBlankSector(ReadOnlySpan<byte> frame, long offset)
+    public static bool HasBlankSector(ReadOnlySpan<byte> frame, long offset)
     {
         while (!frame.IsEmpty)
         {

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Net;
 using System.Text;
 using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Client.Http2;
@@ -183,29 +184,9 @@ internal abstract class ClientCall : IHeaderReceiver
 
     private static string Unescape(ReadOnlySpan<byte> value)
     {
-        if (!value.Contains((byte)'%'))
-        {
-            return Encoding.UTF8.GetString(value);
-        }
-
-        var bytes = new byte[value.Length];
-        int count = 0;
-        for (int i = 0; i < value.Length; i++)
-        {
-            bool escaped = value[i] == '%' && i + 2 < value.Length
-                && char.IsAsciiHexDigit((char)value[i + 1]) && char.IsAsciiHexDigit((char)value[i + 2]);
-            if (escaped)
-            {
-                bytes[count++] = Convert.FromHexString(Encoding.ASCII.GetString(value.Slice(i + 1, 2)))[0];
-                i += 2;
-            }
-            else
-            {
-                bytes[count++] = value[i];
-            }
-        }
-
-        return Encoding.UTF8.GetString(bytes, 0, count);
+        // A plus is a blank only in forms. Latin-1 keeps every byte.
+        string form = Encoding.Latin1.GetString(value).Replace("+", "%2B", StringComparison.Ordinal);
+        return Encoding.UTF8.GetString(WebUtility.UrlDecodeToBytes(Encoding.Latin1.GetBytes(form), 0, form.Length));
     }
 
     private ReadOnlySpan<byte> TakeMessages(ReadOnlySpan<byte> bytes)

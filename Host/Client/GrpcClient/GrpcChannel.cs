@@ -155,7 +155,7 @@ internal sealed class GrpcChannel : IAsyncDisposable
         return ValueTask.CompletedTask;
     }
 
-    private static Socket SocketFor(EndPoint address) => address is UnixDomainSocketEndPoint
+    public static Socket SocketFor(EndPoint address) => address is UnixDomainSocketEndPoint
         ? new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified)
         : new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
 }

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
+using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Members;
 
 namespace ActorEtcd.Host.Member.Transport;
@@ -155,22 +156,14 @@ internal sealed class RunningCluster(IPeerTls? tls, IPAddress? source = null)
 
     private HttpClient ClientFor(PeerUrl peer, TimeSpan within)
     {
-        var handler = new SocketsHttpHandler { ConnectTimeout = within, UseProxy = false, AllowAutoRedirect = false };
+        var socketFile = peer.SocketPath is { } path ? new UnixDomainSocketEndPoint(path) : null;
+        var handler = MemberHttp.HandlerOf(tls: null, socketFile, within);
         if (peer.IsTls && tls is not null)
         {
             handler.SslOptions = tls.CallOptions(peer.Host);
         }
 
-        if (peer.SocketPath is { } path)
-        {
-            handler.ConnectCallback = async (_, cancellation) =>
-            {
-                var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-                await socket.ConnectAsync(new UnixDomainSocketEndPoint(path), cancellation);
-                return new NetworkStream(socket, ownsSocket: true);
-            };
-        }
-        else if (source is not null)
+        if (socketFile is null && source is not null)
         {
             handler.ConnectCallback = (context, cancellation) => ConnectFromSourceAsync(context.DnsEndPoint, cancellation);
         }

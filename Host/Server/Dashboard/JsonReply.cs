@@ -1,8 +1,8 @@
-using System.Buffers;
 using System.Text.Json;
 using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Server.Api.Gateway;
 using ActorEtcd.Host.Server.Net.Http;
+using ActorEtcd.Wire;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 
@@ -14,18 +14,8 @@ internal static class JsonReply
     private const int BodyBytesMax = 4 * 1024 * 1024;
     internal static readonly GatewayErrors Errors = new(new Version(3, 6));
 
-    public static ValueTask RespondAsync(HttpCall http, Action<Utf8JsonWriter> write)
-    {
-        var buffer = new ArrayBufferWriter<byte>(4096);
-        using (var json = new Utf8JsonWriter(buffer, GatewayJson.Options))
-        {
-            json.WriteStartObject();
-            write(json);
-            json.WriteEndObject();
-        }
-
-        return http.RespondAsync(StatusCodes.Status200OK, JsonGateway.JsonType, buffer.WrittenMemory);
-    }
+    public static ValueTask RespondAsync(HttpCall http, Action<Utf8JsonWriter> write) => http.RespondAsync(
+        StatusCodes.Status200OK, JsonGateway.JsonType, JsonObjects.Encode(write, GatewayJson.Options));
 
     public static ValueTask ErrorAsync(HttpCall http, GrpcStatus status)
         => http.RespondAsync(Errors.HttpStatusOf(status.Code), JsonGateway.JsonType, Errors.Body(status));

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
-using System.Text.Json;
 using ActorEtcd.Host.Tools.Platform;
+using ActorEtcd.Wire;
 
 namespace ActorEtcd.Host.Tools.Bench;
 
@@ -81,10 +81,8 @@ internal sealed class BenchResult
 
     private string ToJson()
     {
-        using var bytes = new MemoryStream();
-        using (var json = new Utf8JsonWriter(bytes))
+        var encoded = JsonObjects.Encode(json =>
         {
-            json.WriteStartObject();
             foreach ((string name, object value) in _values)
             {
                 switch (value)
@@ -100,10 +98,7 @@ internal sealed class BenchResult
                         break;
                 }
             }
-
-            json.WriteEndObject();
-        }
-
-        return Encoding.UTF8.GetString(bytes.ToArray());
+        });
+        return Encoding.UTF8.GetString(encoded.Span);
     }
 }

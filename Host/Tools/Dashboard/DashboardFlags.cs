@@ -1,5 +1,5 @@
-using System.Text;
 using ActorEtcd.Host.Config;
+using ActorEtcd.Host.Server.Config;
 
 namespace ActorEtcd.Host.Tools.Dashboard;
 
@@ -29,20 +29,8 @@ internal static class DashboardFlags
         new("h", FlagKind.Switch, "false", Other, "Show this text."),
     ];
 
-    public static string HelpText()
-    {
-        var text = new StringBuilder();
-        text.AppendLine("Usage: actor-etcd dashboard [flags]").AppendLine();
-        text.AppendLine("Serves a web dashboard for any cluster of etcd 3.4 or later. Viewers sign in as etcd users.");
-        foreach (var section in All.GroupBy(static flag => flag.Section))
-        {
-            text.AppendLine().Append(section.Key).AppendLine(":").AppendLine();
-            foreach (var flag in section.Where(static flag => flag.Name.Length > 1))
-            {
-                text.Append("  --").Append(flag.Name).Append(" '").Append(flag.Default).AppendLine("'").Append("      ").AppendLine(flag.Help);
-            }
-        }
-
-        return text.ToString();
-    }
+    public static string HelpText() => FlagHelp.Of(
+        "dashboard",
+        "Serves a web dashboard for any cluster of etcd 3.4 or later. Viewers sign in as etcd users.",
+        FlagHelp.Sections(All));
 }

@@ -1,5 +1,5 @@
-using System.Text;
 using ActorEtcd.Host.Config;
+using ActorEtcd.Host.Server.Config;
 
 namespace ActorEtcd.Host.Tools.GrpcProxy;
 
@@ -57,20 +57,8 @@ internal static class GrpcProxyFlags
         new("h", FlagKind.Switch, "false", Other, "Show this text."),
     ];
 
-    public static string HelpText()
-    {
-        var text = new StringBuilder();
-        text.AppendLine("Usage: actor-etcd grpc-proxy start [flags]").AppendLine();
-        text.AppendLine("Reduces cluster load by coalescing watches and lease keep-alives and by caching reads.");
-        foreach (var section in All.GroupBy(static flag => flag.Section))
-        {
-            text.AppendLine().Append(section.Key).AppendLine(":").AppendLine();
-            foreach (var flag in section.Where(static flag => flag.Name.Length > 1))
-            {
-                text.Append("  --").Append(flag.Name).Append(" '").Append(flag.Default).AppendLine("'").Append("      ").AppendLine(flag.Help);
-            }
-        }
-
-        return text.ToString();
-    }
+    public static string HelpText() => FlagHelp.Of(
+        "grpc-proxy start",
+        "Reduces cluster load by coalescing watches and lease keep-alives and by caching reads.",
+        FlagHelp.Sections(All));
 }

@@ -161,12 +161,7 @@ internal sealed class ProxyHttp : IDisposable
         var endpoints = _upstream.Endpoints;
         var endpoint = endpoints[Random.Shared.Next(endpoints.Count)];
         var isSecure = endpoint.IsSecure ?? _options.Tls is not null;
-        using var handler = new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false };
-        if (isSecure && _options.Tls is { } tls)
-        {
-            tls.ConnectFor(handler);
-        }
-
+        using var handler = MemberHttp.HandlerOf(isSecure ? _options.Tls : null);
         using var http = new HttpClient(handler);
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(call.Aborted);
         timeout.CancelAfter(MetricsTimeout);

@@ -104,20 +104,11 @@ internal static class AdminJson
         MoveLeaderResponse moved => moved.Header,
         DowngradeResponse downgrade => downgrade.Header,
         AuthStatusResponse status => status.Header,
-        AuthUserAddResponse added => added.Header,
         AuthUserGetResponse user => user.Header,
         AuthUserListResponse users => users.Header,
-        AuthUserDeleteResponse deleted => deleted.Header,
-        AuthUserChangePasswordResponse changed => changed.Header,
-        AuthUserGrantRoleResponse granted => granted.Header,
-        AuthUserRevokeRoleResponse revoked => revoked.Header,
-        AuthRoleAddResponse added => added.Header,
         AuthRoleGetResponse role => role.Header,
         AuthRoleListResponse roles => roles.Header,
-        AuthRoleDeleteResponse deleted => deleted.Header,
-        AuthRoleGrantPermissionResponse granted => granted.Header,
-        AuthRoleRevokePermissionResponse revoked => revoked.Header,
-        _ => null,
+        _ => FieldsPrinter.HeaderOfAuthChange(response),
     };
 
     private static void Header(JsonText json, ResponseHeader header, bool isHex)

@@ -69,7 +69,7 @@ internal sealed class FieldsPrinter(PrinterOptions options) : CtlPrinter("fields
                 Out.WriteLine($"\"Roles\" :{string.Concat(roles.Roles.Select(static role => " " + GoText.Quote(role)))}");
                 break;
             default:
-                Header(HeaderOf(reply) ?? throw Unsupported());
+                Header(HeaderOfAuthChange(reply) ?? throw Unsupported());
                 break;
         }
     }
@@ -132,7 +132,7 @@ internal sealed class FieldsPrinter(PrinterOptions options) : CtlPrinter("fields
         _ => "READWRITE",
     };
 
-    private static ResponseHeader? HeaderOf(object reply) => reply switch
+    public static ResponseHeader? HeaderOfAuthChange(object reply) => reply switch
     {
         AuthRoleAddResponse added => added.Header,
         AuthRoleDeleteResponse deleted => deleted.Header,

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using ActorEtcd.Host.Server.Api.V2;
 using Google.Protobuf;
 
 namespace ActorEtcd.Host.Tools.Output;
@@ -104,34 +105,5 @@ internal sealed class JsonText
 
     private static string Number(ulong value) => value.ToString(CultureInfo.InvariantCulture);
 
-    public static string Quoted(string value)
-    {
-        var text = new StringBuilder(value.Length + 2).Append('"');
-        foreach (char sign in value)
-        {
-            switch (sign)
-            {
-                case '"' or '\\':
-                    text.Append('\\').Append(sign);
-                    break;
-                case '\n':
-                    text.Append("\\n");
-                    break;
-                case '\r':
-                    text.Append("\\r");
-                    break;
-                case '\t':
-                    text.Append("\\t");
-                    break;
-                case < ' ' or '<' or '>' or '&' or '\u2028' or '\u2029':
-                    text.Append(CultureInfo.InvariantCulture, $"\\u{(int)sign:x4}");
-                    break;
-                default:
-                    text.Append(sign);
-                    break;
-            }
-        }
-
-        return text.Append('"').ToString();
-    }
+    public static string Quoted(string value) => V2Json.Text(value);
 }

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
-using System.Text.Json;
 using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Wire;
 
 namespace ActorEtcd.Host.Tools.Output;
 
@@ -48,10 +48,8 @@ internal static class UtlOutput
 
     private static string Json(IReadOnlyList<UtlField> fields)
     {
-        using var buffer = new MemoryStream();
-        using (var json = new Utf8JsonWriter(buffer))
+        var encoded = JsonObjects.Encode(json =>
         {
-            json.WriteStartObject();
             foreach (var field in fields)
             {
                 json.WritePropertyName(field.Json);
@@ -64,10 +62,7 @@ internal static class UtlOutput
                     json.WriteRawValue(field.Plain);
                 }
             }
-
-            json.WriteEndObject();
-        }
-
-        return Encoding.UTF8.GetString(buffer.ToArray());
+        });
+        return Encoding.UTF8.GetString(encoded.Span);
     }
 }

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Text;
 using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Wire;
 
 namespace ActorEtcd.Host.Tools.Platform;
 
@@ -8,7 +9,7 @@ namespace ActorEtcd.Host.Tools.Platform;
 /// Standard output or standard error of a Unix tool. .NET's console stream ignores a closed pipe, so <c>watch | head</c> would never
 /// end. A failure on standard output ends the process here, because commands also print from callbacks that cannot report one.
 /// </summary>
-internal sealed partial class StandardOutput : Stream
+internal sealed partial class StandardOutput : SequentialStream
 {
     private const int Output = 1;
     private const int Errors = 2;
@@ -19,17 +20,8 @@ internal sealed partial class StandardOutput : Stream
 
     private readonly int _descriptor;
 
-    private StandardOutput(int descriptor) => _descriptor = descriptor;
-
-    public override bool CanRead => false;
-
-    public override bool CanSeek => false;
-
-    public override bool CanWrite => true;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
+    private StandardOutput(int descriptor)
+        : base(FileAccess.Write) => _descriptor = descriptor;
 
     public static Stream Open() => OperatingSystem.IsLinux() ? new StandardOutput(Output) : Console.OpenStandardOutput();
 
@@ -54,16 +46,6 @@ internal sealed partial class StandardOutput : Stream
         _ = WriteAll(Errors, Encoding.UTF8.GetBytes($"Error: cannot write to standard output: {Marshal.GetPInvokeErrorMessage(error)}\n"));
         Environment.Exit(CtlExit.Error);
     }
-
-    public override void Flush()
-    {
-    }
-
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     /// <summary>Returns the error number, or 0.</summary>
     private static int WriteAll(int descriptor, ReadOnlySpan<byte> bytes)

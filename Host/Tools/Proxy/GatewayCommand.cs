@@ -5,6 +5,7 @@ using ActorEtcd.Host.Client.SrvRecords;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Logging;
 using ActorEtcd.Host.Server;
+using ActorEtcd.Host.Server.Config;
 using ActorEtcd.Host.Server.Startup;
 using ActorEtcd.Persistence;
 
@@ -138,16 +139,8 @@ internal static class GatewayCommand
         }
     }
 
-    private static string Help()
-    {
-        var text = new System.Text.StringBuilder();
-        text.AppendLine("Usage: actor-etcd gateway start [flags]").AppendLine();
-        text.AppendLine("Forwards TCP connections to the members of a cluster.").AppendLine();
-        foreach (var flag in Flags.Where(static flag => flag.Name.Length > 1))
-        {
-            text.Append("  --").Append(flag.Name).Append(" '").Append(flag.Default).AppendLine("'").Append("      ").AppendLine(flag.Help);
-        }
-
-        return text.ToString();
-    }
+    private static string Help() => FlagHelp.Of(
+        "gateway start",
+        "Forwards TCP connections to the members of a cluster.",
+        FlagHelp.List(Flags));
 }

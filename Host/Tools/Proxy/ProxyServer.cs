@@ -1,5 +1,5 @@
-using System.Net.Sockets;
 using System.Text.Json;
+using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Logging;
@@ -139,34 +139,15 @@ internal sealed class ProxyServer : IAsyncDisposable
 
     private SocketsHttpHandler NewHandler()
     {
-        var handler = new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false };
-        if (_proxy.DialTimeout > TimeSpan.Zero)
-        {
-            handler.ConnectTimeout = _proxy.DialTimeout;
-        }
-
-        handler.ConnectCallback = DialAsync;
+        var handler = MemberHttp.HandlerOf(tls: null, dialTimeout: _proxy.DialTimeout);
+        handler.ConnectCallback = async (context, cancellation) => new TimeLimitedStream(
+            await MemberHttp.ConnectAsync(context.DnsEndPoint, cancellation), _proxy.ReadTimeout, _proxy.WriteTimeout);
         if (_tls is { } tls)
         {
             HttpTls.Use(handler, host => tls.OptionsFor(host));
         }
 
         return handler;
-    }
-
-    private async ValueTask<Stream> DialAsync(SocketsHttpConnectionContext context, CancellationToken cancellation)
-    {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        try
-        {
-            await socket.ConnectAsync(context.DnsEndPoint, cancellation);
-            return new TimeLimitedStream(new NetworkStream(socket, ownsSocket: true), _proxy.ReadTimeout, _proxy.WriteTimeout);
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
-        }
     }
 
     private async Task RefreshAsync()

@@ -1,3 +1,5 @@
+using ActorEtcd.Wire;
+
 namespace ActorEtcd.Host.Tools.Proxy;
 
 /// <summary>
@@ -7,22 +9,9 @@ namespace ActorEtcd.Host.Tools.Proxy;
 /// <param name="inner">The underlying connection, disposed with this stream.</param>
 /// <param name="readTimeout">The read timeout; zero for none.</param>
 /// <param name="writeTimeout">The write timeout; zero for none.</param>
-internal sealed class TimeLimitedStream(Stream inner, TimeSpan readTimeout, TimeSpan writeTimeout) : Stream
+internal sealed class TimeLimitedStream(Stream inner, TimeSpan readTimeout, TimeSpan writeTimeout)
+    : SequentialStream(FileAccess.ReadWrite)
 {
-    public override bool CanRead => true;
-
-    public override bool CanSeek => false;
-
-    public override bool CanWrite => true;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
-
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
         if (readTimeout == TimeSpan.Zero)
@@ -73,10 +62,6 @@ internal sealed class TimeLimitedStream(Stream inner, TimeSpan readTimeout, Time
     public override void Flush() => inner.Flush();
 
     public override Task FlushAsync(CancellationToken cancellationToken) => inner.FlushAsync(cancellationToken);
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     protected override void Dispose(bool disposing)
     {

@@ -3,6 +3,7 @@ using System.Collections.Concurrent;
 using System.Text;
 using System.Text.Json;
 using ActorEtcd.Auth;
+using ActorEtcd.Wire;
 
 namespace ActorEtcd.Host.Server.Api.Auth;
 
@@ -91,17 +92,7 @@ internal sealed class JwtTokens(JwtKeyFiles keys, TimeSpan ttl, TimeProvider clo
     }
 
     private static string Write(Action<Utf8JsonWriter> fields)
-    {
-        using var stream = new MemoryStream();
-        using (var writer = new Utf8JsonWriter(stream))
-        {
-            writer.WriteStartObject();
-            fields(writer);
-            writer.WriteEndObject();
-        }
-
-        return Base64Url.EncodeToString(stream.GetBuffer().AsSpan(0, (int)stream.Length));
-    }
+        => Base64Url.EncodeToString(JsonObjects.Encode(fields).Span);
 
     private static Claims? Verify(JwtKey key, string token)
     {

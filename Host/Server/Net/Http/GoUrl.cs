@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using System.Text;
 
 namespace ActorEtcd.Host.Server.Net.Http;
@@ -52,22 +53,9 @@ internal static class GoUrl
             return escaped;
         }
 
-        byte[] bytes = Encoding.UTF8.GetBytes(escaped);
-        int length = 0;
-        for (int i = 0; i < bytes.Length; i++)
-        {
-            if (bytes[i] == '%' && i + 2 < bytes.Length && char.IsAsciiHexDigit((char)bytes[i + 1]) && char.IsAsciiHexDigit((char)bytes[i + 2]))
-            {
-                bytes[length++] = Convert.FromHexString([(char)bytes[i + 1], (char)bytes[i + 2]])[0];
-                i += 2;
-            }
-            else
-            {
-                bytes[length++] = bytes[i] == '+' && plusIsBlank ? (byte)' ' : bytes[i];
-            }
-        }
-
-        return Encoding.UTF8.GetString(bytes, 0, length);
+        string form = plusIsBlank ? escaped : escaped.Replace("+", "%2B", StringComparison.Ordinal);
+        byte[] bytes = Encoding.UTF8.GetBytes(form);
+        return Encoding.UTF8.GetString(WebUtility.UrlDecodeToBytes(bytes, 0, bytes.Length));
     }
 
     /// <summary>A path with escapes.</summary>

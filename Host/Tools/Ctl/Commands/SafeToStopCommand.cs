@@ -1,9 +1,7 @@
 using System.Diagnostics;
 using System.Net;
-using System.Net.Sockets;
 using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Client.Tls;
-using ActorEtcd.Host.Server.Dashboard;
 using ActorEtcd.Host.Tools.CommandLine;
 using ActorEtcd.Host.Tools.Output;
 
@@ -88,14 +86,7 @@ internal static class SafeToStopCommand
     private static async Task<(SafeToStopReport? Report, string Failure)> AskAsync(
         ClusterClientOptions options, ClientEndpoint endpoint, string query, TimeSpan timeout)
     {
-        using var handler = new SocketsHttpHandler
-        {
-            UseProxy = false,
-            AllowAutoRedirect = false,
-            ConnectTimeout = options.DialTimeout > TimeSpan.Zero ? options.DialTimeout : Timeout.InfiniteTimeSpan,
-            ConnectCallback = (_, cancellation) => ConnectAsync(endpoint.Address, cancellation),
-        };
-        options.Tls?.ConnectFor(handler);
+        using var handler = MemberHttp.HandlerOf(options.Tls, endpoint.Address, options.DialTimeout);
         using var http = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan, MaxResponseContentBufferSize = ResponseBytesMax };
         using var limit = new CancellationTokenSource(options.DialTimeout + timeout);
         try
@@ -116,23 +107,6 @@ internal static class SafeToStopCommand
         catch (Exception failure) when (failure is HttpRequestException or UriFormatException)
         {
             return (null, TlsFailure.KnownTextOf(failure) ?? failure.GetBaseException().Message);
-        }
-    }
-
-    private static async ValueTask<Stream> ConnectAsync(EndPoint address, CancellationToken cancellation)
-    {
-        var socket = address is UnixDomainSocketEndPoint
-            ? new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified)
-            : new Socket(SocketType.Stream, ProtocolType.Tcp);
-        try
-        {
-            await socket.ConnectAsync(address, cancellation).ConfigureAwait(false);
-            return new NetworkStream(socket, ownsSocket: true);
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
         }
     }
 

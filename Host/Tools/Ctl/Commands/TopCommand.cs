@@ -1,11 +1,10 @@
-using System.Buffers;
-using System.Text.Json;
 using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Client.Text;
 using ActorEtcd.Host.Protos.Actoretcdpb;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Tools.CommandLine;
+using ActorEtcd.Wire;
 using Google.Protobuf;
 
 namespace ActorEtcd.Host.Tools.Ctl.Commands;
@@ -162,15 +161,7 @@ internal sealed class TopCommand(CtlContext context, ClusterClientOptions option
             return;
         }
 
-        var buffer = new ArrayBufferWriter<byte>();
-        using (var json = new Utf8JsonWriter(buffer))
-        {
-            json.WriteStartObject();
-            report.WriteJson(json, Order, Limit);
-            json.WriteEndObject();
-        }
-
-        context.Out.Write(buffer.WrittenSpan);
+        context.Out.Write(JsonObjects.Encode(json => report.WriteJson(json, Order, Limit)).Span);
         context.Out.Write("\n");
     }
 

@@ -102,20 +102,8 @@ internal static class V2Keys
 
     private static string PathOf(string key)
     {
-        var parts = new List<string>();
-        foreach (string part in key.Split('/', StringSplitOptions.RemoveEmptyEntries))
-        {
-            if (part == "..")
-            {
-                parts.RemoveRange(Math.Max(0, parts.Count - 1), Math.Min(1, parts.Count));
-            }
-            else if (part != ".")
-            {
-                parts.Add(Escaped(part));
-            }
-        }
-
-        return "/v2/keys" + string.Concat(parts.Select(static part => "/" + part));
+        string[] names = Messages.V2Path.Clean(key).Split('/', StringSplitOptions.RemoveEmptyEntries);
+        return "/v2/keys" + string.Concat(names.Select(static name => "/" + Escaped(name)));
     }
 
     // Uri.EscapeDataString would replace bytes that are not UTF-8.
