@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Google.Protobuf.Reflection;
 
 namespace ActorEtcd.Host.Server.Api.Gateway;
@@ -8,18 +9,9 @@ namespace ActorEtcd.Host.Server.Api.Gateway;
 /// Writes the Swagger 2.0 description of gateway paths from the descriptors of their methods, with the names of etcd's
 /// own documents.
 /// </summary>
-internal sealed class SwaggerDocument
+internal sealed class SwaggerDocument(SwaggerErrors errors)
 {
-    private readonly Utf8JsonWriter _json;
-    private readonly SwaggerErrors _errors;
-    private readonly SwaggerSchemas _schemas;
-
-    private SwaggerDocument(Utf8JsonWriter json, SwaggerErrors errors)
-    {
-        _json = json;
-        _errors = errors;
-        _schemas = new SwaggerSchemas(_json);
-    }
+    private readonly SwaggerSchemas _schemas = new();
 
     /// <param name="title">The document title. etcd uses the path of the .proto file.</param>
     /// <param name="services">The services to describe; those without a path are left out.</param>
@@ -27,136 +19,79 @@ internal sealed class SwaggerDocument
     {
         var buffer = new ArrayBufferWriter<byte>(64 * 1024);
         using var json = new Utf8JsonWriter(buffer, new JsonWriterOptions { Indented = true });
-        new SwaggerDocument(json, errors).Write(title, services);
+        new SwaggerDocument(errors).Root(title, services).WriteTo(json);
+        json.Flush();
         return buffer.WrittenMemory;
     }
 
-    private void Write(string title, IReadOnlyList<ServiceDescriptor> services)
+    private JsonObject Root(string title, IReadOnlyList<ServiceDescriptor> services) => new()
     {
-        _json.WriteStartObject();
-        _json.WriteString("swagger", "2.0");
-        _json.WriteStartObject("info");
-        _json.WriteString("title", title);
-        _json.WriteString("version", "version not set");
-        _json.WriteEndObject();
-        WriteTags(services);
-        WriteTypes("consumes");
-        WriteTypes("produces");
-        WritePaths(services);
-        _schemas.WriteDefinitions(_errors);
-        WriteSecurity();
-        _json.WriteEndObject();
-        _json.Flush();
-    }
-
-    private void WriteTags(IEnumerable<ServiceDescriptor> services)
-    {
-        _json.WriteStartArray("tags");
-        foreach (var service in services)
+        ["swagger"] = "2.0",
+        ["info"] = new JsonObject { ["title"] = title, ["version"] = "version not set" },
+        ["tags"] = new JsonArray([.. services.Select(static service => new JsonObject { ["name"] = service.Name })]),
+        ["consumes"] = new JsonArray(JsonGateway.JsonType),
+        ["produces"] = new JsonArray(JsonGateway.JsonType),
+        ["paths"] = Paths(services),
+        ["definitions"] = _schemas.Definitions(errors),
+        ["securityDefinitions"] = new JsonObject
         {
-            _json.WriteStartObject();
-            _json.WriteString("name", service.Name);
-            _json.WriteEndObject();
-        }
+            ["ApiKey"] = new JsonObject { ["type"] = "apiKey", ["name"] = "Authorization", ["in"] = "header" },
+        },
+        ["security"] = new JsonArray(new JsonObject { ["ApiKey"] = new JsonArray() }),
+    };
 
-        _json.WriteEndArray();
-    }
-
-    private void WriteTypes(string name)
-    {
-        _json.WriteStartArray(name);
-        _json.WriteStringValue(JsonGateway.JsonType);
-        _json.WriteEndArray();
-    }
-
-    private void WritePaths(IReadOnlyList<ServiceDescriptor> services)
+    private JsonObject Paths(IReadOnlyList<ServiceDescriptor> services)
     {
         var bindings = new Dictionary<MethodDescriptor, int>();
-        _json.WriteStartObject("paths");
+        var paths = new JsonObject();
         foreach (var (path, method) in GatewayRoutes.InOrder.Where(row => services.Contains(row.Method.Service)))
         {
             var binding = bindings[method] = bindings.GetValueOrDefault(method) + 1;
-            _json.WriteStartObject(JsonGateway.Prefix + path);
-            _json.WriteStartObject("post");
-            WriteOperation(method, binding);
-            _json.WriteEndObject();
-            _json.WriteEndObject();
+            paths[JsonGateway.Prefix + path] = new JsonObject { ["post"] = Operation(method, binding) };
         }
 
-        _json.WriteEndObject();
+        return paths;
     }
 
-    private void WriteOperation(MethodDescriptor method, int binding)
+    private JsonObject Operation(MethodDescriptor method, int binding) => new()
     {
-        _json.WriteString("operationId", $"{method.Service.Name}_{method.Name}{(binding == 1 ? string.Empty : binding)}");
-        _json.WriteStartObject("responses");
-        _json.WriteStartObject("200");
-        _json.WriteString("description", method.IsServerStreaming ? "A successful response.(streaming responses)" : "A successful response.");
-        _json.WriteStartObject("schema");
-        WriteResponse(method);
-        _json.WriteEndObject();
-        _json.WriteEndObject();
-        _json.WriteStartObject("default");
-        _json.WriteString("description", "An unexpected error response.");
-        _json.WriteStartObject("schema");
-        _schemas.WriteReference(_errors.Unary);
-        _json.WriteEndObject();
-        _json.WriteEndObject();
-        _json.WriteEndObject();
-        _json.WriteStartArray("parameters");
-        _json.WriteStartObject();
-        _json.WriteString("name", "body");
+        ["operationId"] = $"{method.Service.Name}_{method.Name}{(binding == 1 ? string.Empty : binding)}",
+        ["responses"] = new JsonObject
+        {
+            ["200"] = method.IsServerStreaming
+                ? Response("A successful response.(streaming responses)", StreamOf(method.OutputType))
+                : Response("A successful response.", _schemas.Reference(method.OutputType)),
+            ["default"] = Response("An unexpected error response.", SwaggerSchemas.Reference(errors.Unary)),
+        },
+        ["parameters"] = new JsonArray(Body(method)),
+        ["tags"] = new JsonArray(method.Service.Name),
+    };
+
+    private static JsonObject Response(string description, JsonObject schema)
+        => new() { ["description"] = description, ["schema"] = schema };
+
+    private JsonObject Body(MethodDescriptor method)
+    {
+        var body = new JsonObject { ["name"] = "body" };
         if (method.IsClientStreaming)
         {
-            _json.WriteString("description", " (streaming inputs)");
+            body["description"] = " (streaming inputs)";
         }
 
-        _json.WriteString("in", "body");
-        _json.WriteBoolean("required", true);
-        _json.WriteStartObject("schema");
-        _schemas.WriteReference(method.InputType);
-        _json.WriteEndObject();
-        _json.WriteEndObject();
-        _json.WriteEndArray();
-        _json.WriteStartArray("tags");
-        _json.WriteStringValue(method.Service.Name);
-        _json.WriteEndArray();
+        body["in"] = "body";
+        body["required"] = true;
+        body["schema"] = _schemas.Reference(method.InputType);
+        return body;
     }
 
-    private void WriteResponse(MethodDescriptor method)
+    private JsonObject StreamOf(MessageDescriptor result) => new()
     {
-        if (!method.IsServerStreaming)
+        ["type"] = "object",
+        ["properties"] = new JsonObject
         {
-            _schemas.WriteReference(method.OutputType);
-            return;
-        }
-
-        _json.WriteString("type", "object");
-        _json.WriteStartObject("properties");
-        _json.WriteStartObject("result");
-        _schemas.WriteReference(method.OutputType);
-        _json.WriteEndObject();
-        _json.WriteStartObject("error");
-        _schemas.WriteReference(_errors.Stream);
-        _json.WriteEndObject();
-        _json.WriteEndObject();
-        _json.WriteString("title", $"Stream result of {SwaggerSchemas.NameOf(method.OutputType)}");
-    }
-
-    private void WriteSecurity()
-    {
-        _json.WriteStartObject("securityDefinitions");
-        _json.WriteStartObject("ApiKey");
-        _json.WriteString("type", "apiKey");
-        _json.WriteString("name", "Authorization");
-        _json.WriteString("in", "header");
-        _json.WriteEndObject();
-        _json.WriteEndObject();
-        _json.WriteStartArray("security");
-        _json.WriteStartObject();
-        _json.WriteStartArray("ApiKey");
-        _json.WriteEndArray();
-        _json.WriteEndObject();
-        _json.WriteEndArray();
-    }
+            ["result"] = _schemas.Reference(result),
+            ["error"] = SwaggerSchemas.Reference(errors.Stream),
+        },
+        ["title"] = $"Stream result of {SwaggerSchemas.NameOf(result)}",
+    };
 }

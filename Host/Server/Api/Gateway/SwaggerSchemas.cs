@@ -1,185 +1,87 @@
-using System.Text.Json;
+using System.Text.Json.Nodes;
 using Google.Protobuf.Reflection;
 
 namespace ActorEtcd.Host.Server.Api.Gateway;
 
-/// <summary>Collects and writes the Swagger definitions of all transitively referenced messages and enums.</summary>
-internal sealed class SwaggerSchemas(Utf8JsonWriter json)
+/// <summary>Collects the Swagger definitions of all transitively referenced messages and enums.</summary>
+internal sealed class SwaggerSchemas
 {
     private const string Any = "protobufAny";
 
     // Alphabetical, as in etcd's documents.
-    private readonly SortedDictionary<string, IDescriptor> _referred = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, JsonNode?> _referred = new(StringComparer.Ordinal);
 
     /// <summary>The last two parts of the full name: <c>etcdserverpbRangeRequest</c>, <c>RangeRequestSortOrder</c>.</summary>
     public static string NameOf(IDescriptor type) => string.Concat(type.FullName.Split('.').TakeLast(2));
 
-    public void WriteReference(IDescriptor type)
+    public JsonObject Reference(IDescriptor type)
     {
-        Refer(type);
-        WriteReference(NameOf(type));
-    }
-
-    public void WriteReference(string name) => json.WriteString("$ref", $"#/definitions/{name}");
-
-    /// <summary>Writes all collected definitions. Call it after the last reference.</summary>
-    public void WriteDefinitions(SwaggerErrors errors)
-    {
-        json.WriteStartObject("definitions");
-        foreach (var (name, type) in _referred)
+        // The name is taken first, because a transaction refers to itself.
+        var name = NameOf(type);
+        if (_referred.TryAdd(name, null))
         {
-            json.WriteStartObject(name);
-            if (type is MessageDescriptor message)
-            {
-                WriteMessage(message);
-            }
-            else
-            {
-                WriteEnum((EnumDescriptor)type);
-            }
-
-            json.WriteEndObject();
+            _referred[name] = type is MessageDescriptor message
+                ? ObjectOf(message.Fields.InDeclarationOrder().Select(field => (field.Name, FieldOf(field))))
+                : EnumOf((EnumDescriptor)type);
         }
 
+        return Reference(name);
+    }
+
+    public static JsonObject Reference(string name) => new() { ["$ref"] = $"#/definitions/{name}" };
+
+    /// <summary>All collected definitions. Call it once, after the last reference.</summary>
+    public JsonObject Definitions(SwaggerErrors errors)
+    {
+        var definitions = new JsonObject(_referred);
         foreach (var schema in errors.Schemas)
         {
-            WriteError(schema);
+            definitions[schema.Name] = ObjectOf(schema.Fields.Select(static field =>
+                (field.Name, field.Type == "array" ? ArrayOf(Reference(Any)) : Scalar(field.Type, field.Format))));
         }
 
-        json.WriteStartObject(Any);
-        json.WriteString("type", "object");
-        json.WriteStartObject("properties");
-        WriteProperty("@type", "string", format: null);
-        json.WriteEndObject();
-        json.WriteStartObject("additionalProperties");
-        json.WriteEndObject();
-        json.WriteEndObject();
-        json.WriteEndObject();
+        var any = definitions[Any] = ObjectOf([("@type", Scalar("string"))]);
+        any["additionalProperties"] = new JsonObject();
+        return definitions;
     }
 
-    private void Refer(IDescriptor type)
-    {
-        if (!_referred.TryAdd(NameOf(type), type) || type is not MessageDescriptor message)
-        {
-            return;
-        }
+    private JsonObject FieldOf(FieldDescriptor field) => field.IsRepeated ? ArrayOf(TypeOf(field)) : TypeOf(field);
 
-        foreach (var field in message.Fields.InDeclarationOrder())
-        {
-            if (TypeOf(field) is { } named)
-            {
-                Refer(named);
-            }
-        }
-    }
-
-    private static IDescriptor? TypeOf(FieldDescriptor field) => field.FieldType switch
+    private JsonObject TypeOf(FieldDescriptor field) => field.FieldType switch
     {
-        FieldType.Message => field.MessageType,
-        FieldType.Enum => field.EnumType,
-        _ => null,
+        FieldType.Message => Reference(field.MessageType),
+        FieldType.Enum => Reference(field.EnumType),
+        FieldType.Bytes => Scalar("string", "byte"),
+        FieldType.String => Scalar("string"),
+        FieldType.Bool => Scalar("boolean"),
+        FieldType.Int64 => Scalar("string", "int64"),
+        FieldType.UInt64 => Scalar("string", "uint64"),
+        FieldType.Int32 => Scalar("integer", "int32"),
+        FieldType.UInt32 => Scalar("integer", "int64"),
+        _ => throw new InvalidOperationException($"{field.FullName} has unsupported type {field.FieldType}."),
     };
 
-    private void WriteMessage(MessageDescriptor message)
+    private static JsonObject ObjectOf(IEnumerable<(string Name, JsonObject Schema)> fields)
     {
-        json.WriteString("type", "object");
-        var fields = message.Fields.InDeclarationOrder();
-        if (fields.Count == 0)
-        {
-            return;
-        }
-
-        json.WriteStartObject("properties");
+        var schema = new JsonObject { ["type"] = "object" };
         foreach (var field in fields)
         {
-            json.WriteStartObject(field.Name);
-            if (field.IsRepeated)
-            {
-                json.WriteString("type", "array");
-                json.WriteStartObject("items");
-                WriteType(field);
-                json.WriteEndObject();
-            }
-            else
-            {
-                WriteType(field);
-            }
-
-            json.WriteEndObject();
+            var properties = schema["properties"] ??= new JsonObject();
+            properties[field.Name] = field.Schema;
         }
 
-        json.WriteEndObject();
+        return schema;
     }
 
-    private void WriteEnum(EnumDescriptor type)
+    private static JsonObject EnumOf(EnumDescriptor type) => new()
     {
-        json.WriteString("type", "string");
-        json.WriteStartArray("enum");
-        foreach (var value in type.Values)
-        {
-            json.WriteStringValue(value.Name);
-        }
+        ["type"] = "string",
+        ["enum"] = new JsonArray([.. type.Values.Select(static value => value.Name)]),
+        ["default"] = type.Values[0].Name,
+    };
 
-        json.WriteEndArray();
-        json.WriteString("default", type.Values[0].Name);
-    }
+    private static JsonObject ArrayOf(JsonObject items) => new() { ["type"] = "array", ["items"] = items };
 
-    private void WriteType(FieldDescriptor field)
-    {
-        if (TypeOf(field) is { } named)
-        {
-            WriteReference(NameOf(named));
-            return;
-        }
-
-        var (type, format) = field.FieldType switch
-        {
-            FieldType.Bytes => ("string", "byte"),
-            FieldType.String => ("string", null),
-            FieldType.Bool => ("boolean", null),
-            FieldType.Int64 => ("string", "int64"),
-            FieldType.UInt64 => ("string", "uint64"),
-            FieldType.Int32 => ("integer", "int32"),
-            FieldType.UInt32 => ("integer", "int64"),
-            _ => throw new InvalidOperationException($"{field.FullName} has unsupported type {field.FieldType}."),
-        };
-        WriteTypeAndFormat(type, format);
-    }
-
-    private void WriteError(SwaggerErrors.Schema schema)
-    {
-        json.WriteStartObject(schema.Name);
-        json.WriteString("type", "object");
-        json.WriteStartObject("properties");
-        foreach (var field in schema.Fields)
-        {
-            WriteProperty(field.Name, field.Type, field.Format);
-        }
-
-        json.WriteEndObject();
-        json.WriteEndObject();
-    }
-
-    private void WriteProperty(string name, string type, string? format)
-    {
-        json.WriteStartObject(name);
-        WriteTypeAndFormat(type, format);
-        if (type == "array")
-        {
-            json.WriteStartObject("items");
-            WriteReference(Any);
-            json.WriteEndObject();
-        }
-
-        json.WriteEndObject();
-    }
-
-    private void WriteTypeAndFormat(string type, string? format)
-    {
-        json.WriteString("type", type);
-        if (format is not null)
-        {
-            json.WriteString("format", format);
-        }
-    }
+    private static JsonObject Scalar(string type, string? format = null)
+        => format is null ? new() { ["type"] = type } : new() { ["type"] = type, ["format"] = format };
 }
