@@ -301,6 +301,7 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
 
     private void Announce(AppliedBatch batch, bool skipsEntries = false)
     {
+        Invariant.Check(_replicated.Auth == _applier.Auth, $"view {batch.Index} would precede its users and roles");
         _views.Current = batch.View;
         var wereMembers = _replicated.Members;
         _replicated.Members = _applier.Members;

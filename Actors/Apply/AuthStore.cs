@@ -33,7 +33,13 @@ internal sealed class AuthStore(AuthState state, IAuthTokens tokens)
             case AuthRequest.RoleList:
                 return new AuthResult.Names(revision, [.. State.Roles.Keys]);
             default:
-                State = AuthTransitions.Apply(State, request);
+                // Only a new revision refuses the commands that were authenticated before the change.
+                var next = AuthTransitions.Apply(State, request);
+                var isUnchanged = next.Users == State.Users && next.Roles == State.Roles;
+                Invariant.Check(
+                    isUnchanged || next.Revision == State.Revision + 1,
+                    $"entry {index} changed users or roles from auth revision {State.Revision} to {next.Revision}");
+                State = next;
                 UpdateTokens(request);
                 return new AppliedResult(revision);
         }

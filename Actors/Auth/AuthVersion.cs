@@ -17,5 +17,9 @@ internal sealed class AuthVersion(AuthState state, bool skipsChanges = false)
     public AuthVersion? Next => _next;
 
     /// <summary>For the only writer, on the newest version.</summary>
-    public AuthVersion Append(AuthState next, bool skipsChanges) => _next = new AuthVersion(next, skipsChanges);
+    public AuthVersion Append(AuthState next, bool skipsChanges)
+    {
+        Invariant.Check(_next is null, $"grants would miss the changes after auth revision {State.Revision}");
+        return _next = new AuthVersion(next, skipsChanges);
+    }
 }

@@ -352,6 +352,8 @@ internal sealed partial class LeaseActor : UntypedActor, IWithTimers
 
     private void Complete(LeaseCall call)
     {
+        var isConfirmedLeader = IsLeader && _isPrimary && _confirmedUntil != TimeSpan.Zero;
+        Invariant.Check(isConfirmedLeader, $"lease {call.Id} would be served without a quorum in term {_term}");
         var hasCheckpoint = false;
         var ttl = call.IsRenewal ? _clock.Renew(call.Id, Now, out hasCheckpoint) : _clock.Query(call.Id, Now);
         if (hasCheckpoint)
@@ -421,6 +423,8 @@ internal sealed partial class LeaseActor : UntypedActor, IWithTimers
 
     private void RevokeExpired(int atLeast)
     {
+        // A fence term of 0 would let the revoke take effect in any term.
+        Invariant.Check(IsLeader && _isPrimary && _term > 0, $"leases would expire without leading term {_term}");
         var capacity = Math.Max(atLeast, LeaseSettings.RevokesInFlightMax - _revoking.Count);
         _clock.TakeExpired(Now, capacity, LeaseSettings.RevokeRetryInterval, _expired);
         _moreExpired = _expired.Count == capacity;

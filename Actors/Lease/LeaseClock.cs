@@ -63,7 +63,7 @@ internal sealed class LeaseClock
         // A new leader's grace period is never cut short: it covers the last renewals of its predecessor.
         var expiry = now + TimeSpan.FromSeconds(timing.Record.TtlSeconds);
         timing.Expiry = expiry > timing.Expiry ? expiry : timing.Expiry;
-        timing.IsRenewed = true;
+        timing.RenewedAt = now;
         forget = timing.Record is { RemainingTtlSeconds: > 0, IsFrozen: false };
         return new LeaseTtl(timing.Record.TtlSeconds, timing.Record.TtlSeconds);
     }
@@ -90,6 +90,9 @@ internal sealed class LeaseClock
                 continue;
             }
 
+            Invariant.Check(
+                timing.RenewedAt is not { } renewed || now - renewed >= TimeSpan.FromSeconds(timing.Record.TtlSeconds),
+                $"lease {id} would expire at {now}, within its TTL of the renewal at {timing.RenewedAt}");
             expired.Add(id);
             Enqueue(id, timing, now + retryInterval);
         }
@@ -115,7 +118,7 @@ internal sealed class LeaseClock
             var remaining = timing.Expiry - now;
 
             // Clients renew after a third of the TTL, and each renewal would have to clear the checkpoint again.
-            var isKeptAlive = timing.IsRenewed && remaining > granted / 2;
+            var isKeptAlive = timing.RenewedAt is not null && remaining > granted / 2;
             if (!isKeptAlive && remaining > TimeSpan.FromSeconds(1) && recorded - remaining >= step)
             {
                 yield return (id, (long)Math.Ceiling(remaining.TotalSeconds));
@@ -129,7 +132,7 @@ internal sealed class LeaseClock
 
         public TimeSpan Expiry { get; set; } = expiry;
 
-        public bool IsRenewed { get; set; }
+        public TimeSpan? RenewedAt { get; set; }
 
         /// <summary>The time of the valid queue entry. Other entries belong to an earlier lease with this id.</summary>
         public TimeSpan QueuedFor { get; set; }
