@@ -3,6 +3,7 @@ using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Specs.Support;
 using Google.Protobuf;
+using Xunit;
 
 namespace ActorEtcd.Specs.Chaos.Matrix;
 
@@ -10,9 +11,6 @@ namespace ActorEtcd.Specs.Chaos.Matrix;
 internal static class MatrixCell
 {
     private const string Password = "secret";
-
-    /// <summary>With the workload's start, this outlasts the time for which a new link does not count.</summary>
-    private static readonly TimeSpan Settling = TimeSpan.FromSeconds(5);
 
     /// <summary>How long the load runs before the fault, and after every member serves again.</summary>
     private static readonly TimeSpan Margin = TimeSpan.FromSeconds(2);
@@ -26,7 +24,7 @@ internal static class MatrixCell
         Directory.CreateDirectory(folder);
         await using ChaosCluster cluster = await ChaosCluster.StartAsync(SettingsOf(setup));
         string[] credentials = await EnableAuthAsync(cluster);
-        await Task.Delay(Settling);
+        await Task.WhenAll(cluster.Members.Select(LinksCountAsync));
 
         var log = new ChaosLog();
         await using var faults = new MatrixFaults(cluster, log, fault);
@@ -73,6 +71,22 @@ internal static class MatrixCell
     /// <summary>These bypass the client proxies, so that a dead member refuses connections.</summary>
     private static string Urls(IEnumerable<MemberProcess> members) =>
         string.Join(',', members.Select(member => member.Settings.ListenClientUrl));
+
+    /// <summary>
+    /// A new link counts as healthy only after some seconds. Until then, both systems refuse to add a member as
+    /// unhealthy. Afterwards they find that its URL is taken, so this changes nothing.
+    /// </summary>
+    private static async Task LinksCountAsync(MemberProcess member)
+    {
+        await using EtcdChannel channel = await member.ConnectAsync();
+        var add = new MemberAddRequest { PeerURLs = { member.Settings.PeerUrl } };
+        await Poll.UntilAsync("healthy links", ChaosCluster.ReadyWithin, async () =>
+        {
+            var refusal = await Assert.ThrowsAsync<GrpcCallException>(
+                () => MemberChanges.AskAsync(channel, MemberChanges.Add, add));
+            return refusal.Detail == "etcdserver: Peer URLs already exists";
+        });
+    }
 
     private static async Task<long> RevisionAsync(MemberProcess member)
     {
