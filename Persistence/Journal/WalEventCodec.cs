@@ -26,8 +26,8 @@ internal sealed class WalEventCodec(AkkaSerialization serialization)
     private string _persistenceId = "";
     private string _serializerManifest = "";
     private string _adapterManifest = "";
-    private string _writer = "";
-    private readonly byte[] _writerGuid = new byte[GuidBytes];
+    private string _writerText = "";
+    private (Guid Value, string Text) _writerGuid = (Guid.Empty, Guid.Empty.ToString("D"));
 
     /// <summary>Encodes the write as the record that was begun.</summary>
     public void Write(ref WalAppend append, AtomicWrite write)
@@ -141,43 +141,25 @@ internal sealed class WalEventCodec(AkkaSerialization serialization)
     {
         if (read.WriterIsText || read.Writer.IsEmpty)
         {
-            return Text(read.Writer, ref _writer);
+            return Text(read.Writer, ref _writerText);
         }
 
-        if (!read.Writer.SequenceEqual(_writerGuid) || _writer.Length == 0)
+        var guid = new Guid(read.Writer);
+        if (guid != _writerGuid.Value)
         {
-            read.Writer.CopyTo(_writerGuid);
-            _writer = new Guid(read.Writer).ToString("D");
+            _writerGuid = (guid, guid.ToString("D"));
         }
 
-        return _writer;
+        return _writerGuid.Text;
     }
 
     private static string Text(ReadOnlySpan<byte> utf8, ref string last)
     {
-        if (!IsSame(utf8, last))
+        if (!Ascii.Equals(utf8, last))
         {
             last = Encoding.UTF8.GetString(utf8);
         }
 
         return last;
-    }
-
-    private static bool IsSame(ReadOnlySpan<byte> utf8, string text)
-    {
-        if (utf8.Length != text.Length)
-        {
-            return false;
-        }
-
-        for (var i = 0; i < utf8.Length; i++)
-        {
-            if (utf8[i] != text[i] || utf8[i] > sbyte.MaxValue)
-            {
-                return false;
-            }
-        }
-
-        return true;
     }
 }

@@ -10,7 +10,9 @@ public sealed class WalEncodingSpec : LongTimeoutTestKit
     [Fact]
     public void Events_with_and_without_each_optional_field_are_read_as_written()
     {
-        string[] writers = ["", "0f8fad5b-d9cb-469f-a165-70867728950e", $"{Guid.Empty}", "no guid"];
+        // A GUID comes back after a text, and the empty GUID follows a text before any other was read.
+        const string Id = "0f8fad5b-d9cb-469f-a165-70867728950e";
+        string[] writers = ["no guid", $"{Guid.Empty}", "", Id, "no guid", Id, $"{Guid.Empty}"];
         var written =
             from writer in writers
             from manifest in new[] { "", "v1", "v2", "vü" }
