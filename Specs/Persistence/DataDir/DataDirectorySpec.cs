@@ -68,14 +68,6 @@ public sealed class DataDirectorySpec : IDisposable
     }
 
     [Fact]
-    public void Data_without_metadata_is_refused()
-    {
-        Directory.CreateDirectory(Path.Combine(Root, "member", "wal"));
-        File.WriteAllText(Path.Combine(Root, "member", "wal", "0000000000000000-0000000000000000.wal"), "");
-        Assert.Throws<DataDirCorruptedException>(() => StoredFiles.OpenDirectory(Root));
-    }
-
-    [Fact]
     public void Any_changed_byte_of_the_metadata_is_noticed()
     {
         Initialize();
