@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using ActorEtcd.Store;
-using ActorEtcd.Wire;
 
 namespace ActorEtcd.Watch;
 
@@ -63,14 +62,5 @@ internal static class WatchEvents
         isDelete || KeyValue.Parse(kv.Span).CreateRevision != revision;
 
     // As in etcd, a delete event carries only the key and the revision of the deletion.
-    private static byte[] DeletedKv(Bytes key, long revision)
-    {
-        const int KeyField = 1;
-        const int ModRevisionField = 3;
-        var bytes = new byte[ProtoSize.Bytes(KeyField, key.Span) + ProtoSize.Int64(ModRevisionField, revision)];
-        var writer = new ProtoWriter(bytes);
-        writer.Bytes(KeyField, key.Span);
-        writer.Int64(ModRevisionField, revision);
-        return bytes;
-    }
+    private static byte[] DeletedKv(Bytes key, long revision) => KeyValueEncoding.EncodeDeletion(key.Span, revision);
 }

@@ -92,20 +92,8 @@ internal sealed partial class ClientConnection
     {
         try
         {
-            while (true)
+            while (TakeOutput())
             {
-                lock (_gate)
-                {
-                    if (_filling.Count == 0 || _closedBecause != null)
-                    {
-                        _flushing = false;
-                        return;
-                    }
-
-                    (_filling, _sending) = (_sending, _filling);
-                    _filling.Clear();
-                }
-
                 if (_tls != null)
                 {
                     _tls.Write(_sending.Written.Span);

@@ -274,25 +274,30 @@ internal sealed partial class ClientConnection
         _ = FlushAsync();
     }
 
+    /// <summary>Moves the buffered output to <c>_sending</c>, or ends the flush if there is none.</summary>
+    private bool TakeOutput()
+    {
+        lock (_gate)
+        {
+            if (_filling.Count == 0 || _closedBecause != null)
+            {
+                _flushing = false;
+                return false;
+            }
+
+            (_filling, _sending) = (_sending, _filling);
+            _filling.Clear();
+            return true;
+        }
+    }
+
     /// <summary>Sends until nothing is left. Invariant: at most one runs, the one that set _flushing.</summary>
     private async Task FlushAsync()
     {
         try
         {
-            while (true)
+            while (TakeOutput())
             {
-                lock (_gate)
-                {
-                    if (_filling.Count == 0 || _closedBecause != null)
-                    {
-                        _flushing = false;
-                        return;
-                    }
-
-                    (_filling, _sending) = (_sending, _filling);
-                    _filling.Clear();
-                }
-
                 ReadOnlyMemory<byte> rest = _sending.Written;
                 if (_tls != null)
                 {

@@ -1,41 +1,26 @@
-using Google.Protobuf;
+using ActorEtcd.Wire;
 
 namespace ActorEtcd.Host.Tools.GrpcProxy;
 
 /// <summary>Reads the header revision of an encoded response without decoding the rest.</summary>
 internal static class HeaderRevision
 {
-    private const uint HeaderTag = 10;
-    private const uint RevisionTag = 24;
+    private const int HeaderField = 1;
+    private const int RevisionField = 3;
 
     /// <summary>The revision; 0 when there is none.</summary>
     public static long Of(byte[] response)
     {
         try
         {
-            var input = new CodedInputStream(response);
-            if (input.ReadTag() != HeaderTag)
-            {
-                return 0;
-            }
-
-            var length = input.ReadLength();
-            var header = new CodedInputStream(response, (int)input.Position, length);
-            while (header.ReadTag() is var tag and not 0)
-            {
-                if (tag == RevisionTag)
-                {
-                    return header.ReadInt64();
-                }
-
-                header.SkipLastField();
-            }
+            var reader = new ProtoReader(response);
+            var hasHeader = reader.Next() && reader.Field == HeaderField;
+            return hasHeader ? new ProtoFields(reader.Bytes()).Int64(RevisionField) : 0;
         }
-        catch (Exception malformed) when (malformed is InvalidProtocolBufferException or ArgumentException)
+        catch (MalformedMessageException)
         {
             // Forward a malformed response unchanged; the client will report it.
+            return 0;
         }
-
-        return 0;
     }
 }
