@@ -11,7 +11,9 @@ internal static class CommandCodec
 {
     private const int HeaderField = 100;
     private const int PutField = 4;
-    private const int LeaseRevokeField = 9;
+    private const int DeleteField = 5;
+    private const int TxnField = 6;
+    private const int LeaseGrantField = 8;
     private const int FenceTermField = 100;
     private const int ServerVersionField = 100;
 
@@ -68,11 +70,11 @@ internal static class CommandCodec
                 case V2RequestCodec.Field: command = V2RequestCodec.Read(reader.Bytes()); break;
                 case 3: command = KvCodec.ReadRange(reader.Bytes()); break;
                 case PutField: command = KvCodec.ReadPut(reader.Bytes()); break;
-                case 5: command = KvCodec.ReadDeleteRange(reader.Bytes()); break;
-                case 6: command = KvCodec.ReadTxn(reader.Bytes()); break;
+                case DeleteField: command = KvCodec.ReadDeleteRange(reader.Bytes()); break;
+                case TxnField: command = KvCodec.ReadTxn(reader.Bytes()); break;
                 case 7: command = ReadCompaction(reader.Bytes()); break;
-                case 8: command = ReadLeaseGrant(reader.Bytes()); break;
-                case LeaseRevokeField: command = ReadLeaseRevoke(reader.Bytes()); break;
+                case LeaseGrantField: command = ReadLeaseGrant(reader.Bytes()); break;
+                case 9: command = ReadLeaseRevoke(reader.Bytes()); break;
                 case 10: command = ReadAlarm(reader.Bytes()); break;
                 case 11: command = ReadLeaseCheckpoint(reader.Bytes()); break;
                 case 1301: command = ReadMemberAttributes(reader.Bytes()); break;
@@ -109,8 +111,11 @@ internal static class CommandCodec
         }
     }
 
-    /// <summary>Cheap enough for every proposal: all releases write the header, and then the command.</summary>
-    public static bool IsLeaseRevoke(ReadOnlyMemory<byte> payload)
+    /// <summary>
+    /// Whether it is any command but a write of v3 keys or a lease grant. Cheap enough for every proposal: all releases
+    /// write the header, and then the command.
+    /// </summary>
+    public static bool IsControl(ReadOnlyMemory<byte> payload)
     {
         if (!payload.Span.StartsWith(HeaderTag))
         {
@@ -122,7 +127,7 @@ internal static class CommandCodec
             var reader = new ProtoReader(payload);
             _ = reader.Next();
             reader.Skip();
-            return reader.Next() && reader.Field == LeaseRevokeField;
+            return reader.Next() && reader.Field is not (PutField or DeleteField or TxnField or LeaseGrantField);
         }
         catch (MalformedMessageException)
         {

@@ -39,7 +39,7 @@ internal static class EarlyCommit
     /// <summary>Both followers must be healthy: if one fails, reads wait for the other's disk.</summary>
     public static bool MayAnnounce(RaftState s, Leadership leading)
     {
-        var isSettled = s.Log.CommitIndex >= Math.Max(leading.TermStartIndex, leading.LastRevokeIndex)
+        var isSettled = s.Log.CommitIndex >= Math.Max(leading.TermStartIndex, leading.LastControlIndex)
             && leading.CommitLimit == 0
             && s.Recovery is null;
         return isSettled && s.Configuration.Voters is [var first, var second, var third]

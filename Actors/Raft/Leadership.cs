@@ -29,8 +29,11 @@ internal sealed class Leadership
     /// <summary>The highest durable index announced to any follower; see <see cref="EarlyCommit"/>.</summary>
     public long Announced { get; set; }
 
-    /// <summary>Never announced: the leader renews leases from memory, so it must learn of their end first.</summary>
-    public long LastRevokeIndex { get; set; }
+    /// <summary>
+    /// The last command that is not announced. The leader renews leases and checks permissions without a barrier, so it
+    /// must be the first to learn that a lease or a permission has ended.
+    /// </summary>
+    public long LastControlIndex { get; set; }
 
     /// <summary>See <see cref="LogRetention.Request"/>.</summary>
     public TimeSpan NextLogReadAt { get; set; }

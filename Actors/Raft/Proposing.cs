@@ -248,9 +248,9 @@ internal static class Proposing
         for (var i = 0; i < entries.Length; i++)
         {
             entries[i] = new LogEntry(s.Log.LastIndex + 1 + i, s.Term, kind, payloads[i]);
-            if (kind == EntryKind.Command && CommandCodec.IsLeaseRevoke(payloads[i]))
+            if (kind == EntryKind.Command && CommandCodec.IsControl(payloads[i]))
             {
-                leading.LastRevokeIndex = entries[i].Index;
+                leading.LastControlIndex = entries[i].Index;
             }
         }
 

@@ -16,7 +16,8 @@ public sealed class EarlyCommitSpec
     [Fact]
     public void Leader_with_a_durable_entry_announces_it_in_place_of_a_commit_notice()
     {
-        var leader = Leading().Propose("a");
+        var grant = CommandCodec.Encode(1, new LeaseGrantRequest(new LeaseId(5), 10));
+        var leader = Leading().Do((s, fx) => RaftCore.Propose(s, [grant], fx));
         Assert.Empty(Announced(leader));
         Assert.Equal([2, 2], Announced(leader.Flush()));
         Assert.Empty(leader.Accept(Second, 2).Do(RaftCore.Flush).Sent<PeerMessage>());
@@ -36,12 +37,14 @@ public sealed class EarlyCommitSpec
     [InlineData("silence")]
     [InlineData("membership change")]
     [InlineData("revoke")]
+    [InlineData("auth change")]
     [InlineData("fourth voter")]
     public void Leader_with_an_obstacle_announces_nothing(string obstacle)
     {
         var (leader, fourth) = (Leading(), new MemberId(4));
         var change = ConfigurationChangeCodec.Encode(new(ConfigurationChangeKind.AddVoter, fourth, Bytes.Empty));
         var revoke = CommandCodec.Encode(1, new LeaseRevokeRequest(new LeaseId(5)));
+        var auth = CommandCodec.Encode(1, new AuthRequest.Enable());
         var four = RaftConfiguration.OfVoters(Me, Second, Third, fourth);
         var slow = Healthy with { FlushTime = TimeSpan.FromMilliseconds(100) };
         _ = obstacle switch
@@ -51,6 +54,7 @@ public sealed class EarlyCommitSpec
             "silence" => leader.After(300).Receive(Reply(Second)),
             "membership change" => leader.Do((s, fx) => RaftCore.ProposeConfigurationChange(s, change, fx)),
             "revoke" => leader.Do((s, fx) => RaftCore.Propose(s, [revoke], fx)),
+            "auth change" => leader.Do((s, fx) => RaftCore.Propose(s, [auth], fx)),
             _ => leader.Do((s, fx) => RaftCore.ConfigurationApplied(s, four, fx)),
         };
         Assert.Empty(Announced(leader.Propose("a").Flush()));

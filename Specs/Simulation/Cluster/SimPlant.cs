@@ -62,7 +62,7 @@ internal static class SimPlant
                 s.Leading.Announced = 0;
                 break;
             case SimBug.RevokeAnnounced when s.Leading is not null:
-                s.Leading.LastRevokeIndex = 0;
+                s.Leading.LastControlIndex = 0;
                 break;
             case SimBug.OlderTermCommitted when s.Leading is { } leading:
                 long reached = Quorum.Reached(s.Configuration, leading, static (l, id) => l.Find(id)?.Match ?? 0);
