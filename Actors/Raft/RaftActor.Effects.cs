@@ -84,7 +84,9 @@ internal sealed partial class RaftActor
                 AwaitRound();
                 break;
             case RaftEffect.AnnounceLeadership e:
-                _leaderChanges += e.Leader.IsNone || e.Leader == _status.Current.Leader ? 0 : 1;
+                // A leader that returns after a false suspicion is no change.
+                _leaderChanges += e.Leader.IsNone || e.Term == _ledTerm ? 0 : 1;
+                _ledTerm = e.Leader.IsNone ? _ledTerm : e.Term;
                 Context.Parent.Tell(new LeadershipChanged(e.Leader, e.Term));
                 break;
             case RaftEffect.EndTerm e:

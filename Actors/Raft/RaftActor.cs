@@ -60,6 +60,7 @@ internal sealed partial class RaftActor : FSM<RaftRole, RaftState>, IWithTimers
     private bool _isRoundAwaited;
     private bool _areEntriesAwaited;
     private long _leaderChanges;
+    private long _ledTerm;
     private TimeSpan _heartbeatAt;
     private long _proposalsRefused;
 

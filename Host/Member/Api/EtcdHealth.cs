@@ -15,7 +15,7 @@ public readonly record struct EtcdHealth(bool IsHealthy, string Reason)
     internal static EtcdHealth Of(EtcdNode node)
     {
         var problem = node.Serving.Verdict().Problem
-            ?? (node.Status.HasLeader ? AlarmOf(node) : "this member knows no leader");
+            ?? (node.Status.HasLeader || node.ExpectsLeader ? AlarmOf(node) : "this member knows no leader");
         return new EtcdHealth(problem is null, problem ?? string.Empty);
     }
 

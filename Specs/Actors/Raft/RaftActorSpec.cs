@@ -59,6 +59,17 @@ public sealed class RaftActorSpec : LongTimeoutTestKit
     }
 
     [Fact]
+    public void Leader_that_returns_after_a_false_suspicion_counts_as_no_change()
+    {
+        var raft = Start();
+        raft.Tell(new PeerMessage.Heartbeat(Second, Me, 1, 0, 0, 0));
+        raft.Tell(new PeerDown(Second));
+        raft.Tell(new PeerMessage.Heartbeat(Second, Me, 1, 0, 0, 0));
+        Settle(raft);
+        Assert.Equal(1, _status.Current.LeaderChanges);
+    }
+
+    [Fact]
     public void Follower_that_was_starved_listens_before_it_starts_a_pre_vote()
     {
         var raft = Start();

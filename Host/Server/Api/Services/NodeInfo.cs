@@ -21,7 +21,7 @@ internal sealed class NodeInfo(EtcdNode node, string version) : IServerInfo
 
     public string? StorageVersion => VersionTexts.StorageOf(node);
 
-    public bool HasLeader => !node.Status.Leader.IsNone;
+    public bool HasLeader => node.Status.HasLeader || node.ExpectsLeader;
 
     public bool IsLearner => node.Members.Find(node.Settings.Raft.Id)?.IsLearner ?? false;
 
