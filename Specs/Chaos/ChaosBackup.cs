@@ -7,6 +7,7 @@ using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 using Xunit.Abstractions;
+using static ActorEtcd.Specs.Chaos.FeatureInvariant;
 
 namespace ActorEtcd.Specs.Chaos;
 
@@ -18,6 +19,8 @@ internal sealed class ChaosBackup(ChaosTenant tenant, int seed, ITestOutputHelpe
 
     private readonly TempDir _dir = new();
     private readonly Random _random = new(seed + 1200);
+
+    public FeatureInvariant? Planted { get; init; }
 
     public string Url => $"file://{_dir.Path}/backup";
 
@@ -33,7 +36,8 @@ internal sealed class ChaosBackup(ChaosTenant tenant, int seed, ITestOutputHelpe
             await RestoreAsync(cluster, history, timeline);
         }
 
-        await UndoAsync(cluster, history, _random.GetItems(RevisionsOf(timelines[0]), 1)[0]);
+        long[] revisions = RevisionsOf(timelines[0]);
+        await UndoAsync(cluster, history, Planted == UndoIsTrue ? revisions[0] : _random.GetItems(revisions, 1)[0]);
     }
 
     public void Dispose() => _dir.Dispose();
@@ -78,7 +82,8 @@ internal sealed class ChaosBackup(ChaosTenant tenant, int seed, ITestOutputHelpe
         await using var restored = new ActorEtcdProcess(settings);
         await restored.StartAndWaitAsync();
         var expected = StateAfter(history.Where(change => change.Revision <= revision));
-        Assert.Equal(expected, await StateOfAsync(restored, revision));
+        var actual = await StateOfAsync(restored, Planted == RestoreIsTrue ? revision - 1 : revision);
+        RestoreIsTrue.Check(() => Assert.Equal(expected, actual));
         await tenant.CheckLimitsAsync(restored);
     }
 
@@ -87,14 +92,16 @@ internal sealed class ChaosBackup(ChaosTenant tenant, int seed, ITestOutputHelpe
         foreach (string prefix in UndonePrefixes)
         {
             string[] undo = ["undo", Url, $"--prefix={prefix}", $"--to-revision={revision}", "--yes"];
-            var result = await BackupTool.RunAsync([.. undo, .. cluster.ToolFlags]);
+            string[] bug = Planted == UndoIsTrue ? ["--keep-new"] : [];
+            var result = await BackupTool.RunAsync([.. undo, .. bug, .. cluster.ToolFlags]);
             output.WriteLine(result.Succeeded().TrimEnd().Split('\n')[^1]);
         }
 
         var expected = StateAfter(history.Where(change => change.Revision <= revision
             || !UndonePrefixes.Any(prefix => change.Key.StartsWith(prefix, StringComparison.Ordinal))));
-        Assert.Equal(
+        var actual = await StateOfAsync(cluster.Members[0]);
+        UndoIsTrue.Check(() => Assert.Equal(
             expected.Select(static change => (change.Key, change.Value)),
-            (await StateOfAsync(cluster.Members[0])).Select(static change => (change.Key, change.Value)));
+            actual.Select(static change => (change.Key, change.Value))));
     }
 }

@@ -1,11 +1,13 @@
 using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Specs.Chaos.Faults;
+using ActorEtcd.Specs.Host.Member.Standby;
 using ActorEtcd.Specs.Host.Member.Standby.Promotion;
 using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 using Xunit.Abstractions;
+using static ActorEtcd.Specs.Chaos.FeatureInvariant;
 
 namespace ActorEtcd.Specs.Chaos;
 
@@ -46,7 +48,7 @@ internal sealed class ChaosStandby(ChaosSettings settings, ITestOutputHelper out
         _faults = new Nemesis(_cluster!, Log, _own!).RunAsync(_calm.Token);
     }
 
-    public async Task PromoteAsync(ChaosCluster source)
+    public async Task PromoteAsync(ChaosCluster source, FeatureInvariant? planted = null)
     {
         await _faults;
         _cluster!.HealAll();
@@ -55,16 +57,24 @@ internal sealed class ChaosStandby(ChaosSettings settings, ITestOutputHelper out
         // The members' client ports are proxies, which accept connections even for a stopped member.
         var ctl = new StandbyCtl(_cluster.Urls, [.. _cluster.ClientTls?.EtcdctlArguments ?? []]);
         output.WriteLine(await ctl.UntilPromotedAsync("--clients-cut-off", "--verify-limit=1m"));
+        if (planted == PromotionIsTrue)
+        {
+            var lost = new DeleteRangeRequest { Key = ByteString.CopyFromUtf8("o"), RangeEnd = ByteString.CopyFrom(0) };
+            await _cluster.Members[0].CallAsync(EtcdMethods.DeleteRange, lost);
+        }
+
         HashKVResponse expected = await HashAsync(source.Members[0]);
         foreach (MemberProcess member in _cluster.Members)
         {
             await member.WaitUntilReadyAsync();
             HashKVResponse hash = await HashAsync(member);
-            Assert.Equal((expected.Header.Revision, expected.CompactRevision, expected.Hash), (hash.Header.Revision, hash.CompactRevision, hash.Hash));
+            PromotionIsTrue.Check(() => Assert.Equal(
+                (expected.Header.Revision, expected.CompactRevision, expected.Hash),
+                (hash.Header.Revision, hash.CompactRevision, hash.Hash)));
         }
 
         await Poll.UntilAsync("both watches to reach the end", StandbyCtl.Within, () => Task.FromResult(NextRevision > expected.Header.Revision));
-        Assert.Equal(_watches[0].Events, _watches[1].Events);
+        PromotionIsTrue.Check(() => Assert.Equal(_watches[0].Events, _watches[1].Events));
         await using EtcdChannel channel = await _cluster.Members[0].ConnectAsync();
         await channel.UntilDoneAsync(EtcdMethods.Put, new PutRequest { Key = ByteString.CopyFromUtf8("promoted") });
         IsPromoted = true;

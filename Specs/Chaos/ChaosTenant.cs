@@ -8,11 +8,12 @@ using ActorEtcd.Specs.Host.Tools.Ctl;
 using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
+using static ActorEtcd.Specs.Chaos.FeatureInvariant;
 
 namespace ActorEtcd.Specs.Chaos;
 
 /// <summary>A user who keeps running into its quota and its permissions, and the operator who sets them.</summary>
-internal sealed class ChaosTenant(ChaosFeatures features, int seed)
+internal sealed class ChaosTenant(ChaosFeatures features, int seed, FeatureInvariant? planted)
 {
     public const string Limited = "limited/";
 
@@ -20,7 +21,7 @@ internal sealed class ChaosTenant(ChaosFeatures features, int seed)
     private const string User = ChaosTls.Tenant;
     private const int KeysMax = 4;
 
-    /// <summary>Larger than a user's windows of writes and of reads.</summary>
+    /// <summary>Larger than the window of writes in a cluster with quotas.</summary>
     private const int BurstRequests = 1200;
 
     private bool HasAuth => features.HasFlag(ChaosFeatures.Auth);
@@ -40,7 +41,14 @@ internal sealed class ChaosTenant(ChaosFeatures features, int seed)
             $"role add {User}", $"role grant-permission {User} readwrite a z", $"user grant-role {User} {User}",
             "auth enable",
         ];
-        foreach (string command in (HasQuotas ? quotas : []).Concat(HasAuth ? users : []))
+        string[] bug = planted switch
+        {
+            QuotaHolds => [$"quota set {Limited} --keys={KeysMax + 1}"],
+            PermissionHolds => [$"role grant-permission {User} write {Forbidden}"],
+            BurstIsServed => ["quota set burst/ --rate=100"],
+            _ => [],
+        };
+        foreach (string command in (HasQuotas ? quotas : []).Concat(HasAuth ? users : []).Concat(bug))
         {
             await Poll.UntilAsync<string>(command, ChaosCluster.ReadyWithin, async () =>
             {
@@ -59,10 +67,10 @@ internal sealed class ChaosTenant(ChaosFeatures features, int seed)
         foreach (var change in history.Where(static each => each.Key.StartsWith(Limited, StringComparison.Ordinal)))
         {
             _ = change.Value is null ? keys.Remove(change.Key) : keys.Add(change.Key);
-            Assert.False(HasQuotas && keys.Count > KeysMax, $"{change} exceeds the quota");
+            QuotaHolds.Check(() => Assert.False(HasQuotas && keys.Count > KeysMax, $"{change} exceeds the quota"));
         }
 
-        Assert.DoesNotContain(history, change => HasAuth && change.Key == Forbidden);
+        PermissionHolds.Check(() => Assert.DoesNotContain(history, change => HasAuth && change.Key == Forbidden));
     }
 
     /// <summary>A healthy member refuses what exceeds the limits, and nothing of a burst within them.</summary>
@@ -71,24 +79,28 @@ internal sealed class ChaosTenant(ChaosFeatures features, int seed)
         await using var channel = await ChaosClient.ConnectAsTenantAsync(member, ChaosCluster.ReadyWithin);
         if (HasAuth)
         {
-            var denial = await Assert.ThrowsAsync<GrpcCallException>(
-                () => channel.UntilDoneAsync(EtcdMethods.Put, PutOf(Forbidden)));
-            Assert.Equal(StatusCode.PermissionDenied, denial.Code);
+            var denial = await Record.ExceptionAsync(() => channel.UntilDoneAsync(EtcdMethods.Put, PutOf(Forbidden)));
+            PermissionHolds.Check(() => Assert.Equal(StatusCode.PermissionDenied, (denial as GrpcCallException)?.Code));
         }
 
         if (HasQuotas)
         {
             var puts = Enumerable.Range(0, KeysMax + 1)
                 .Select(static key => new RequestOp { RequestPut = PutOf($"{Limited}{key}") });
-            var refusal = await Assert.ThrowsAsync<GrpcCallException>(
+            var refusal = await Record.ExceptionAsync(
                 () => channel.UntilDoneAsync(EtcdMethods.Txn, new TxnRequest { Success = { puts } }));
-            Assert.Contains($"\"{Limited}\" is limited to", refusal.Detail, StringComparison.Ordinal);
+            string? detail = (refusal as GrpcCallException)?.Detail;
+            QuotaHolds.Check(() => Assert.Contains($"\"{Limited}\" is limited to", detail, StringComparison.Ordinal));
         }
 
         PutRequest[] burst = [.. Enumerable.Range(0, BurstRequests).Select(static key => PutOf($"burst/{key}"))];
-        await Task.WhenAll(burst.Select(put => channel.UntilDoneAsync(EtcdMethods.Put, put)));
-        var reads = burst.Select(put => channel.UntilDoneAsync(EtcdMethods.Range, new RangeRequest { Key = put.Key }));
-        Assert.All(await Task.WhenAll(reads), static read => Assert.Single(read.Kvs));
+        var failure = await Record.ExceptionAsync(async () =>
+        {
+            await Task.WhenAll(burst.Select(put => channel.UntilDoneAsync(EtcdMethods.Put, put)));
+            var reads = burst.Select(put => channel.UntilDoneAsync(EtcdMethods.Range, new() { Key = put.Key }));
+            Assert.All(await Task.WhenAll(reads), static read => Assert.Single(read.Kvs));
+        });
+        BurstIsServed.Check(() => Assert.Null(failure));
     }
 
     private static PutRequest PutOf(string key) => new() { Key = ByteString.CopyFromUtf8(key) };

@@ -40,18 +40,44 @@ public sealed class FeatureChaosSpec(ITestOutputHelper output)
         }
     }
 
-    private async Task RunAsync(int seed, ChaosFeatures features)
+    [LongFact]
+    public Task Quota_that_admits_one_more_key_violates_its_invariant()
+        => RunAsync(1, ChaosFeatures.Quotas, FeatureInvariant.QuotaHolds);
+
+    [LongFact]
+    public Task Permission_for_one_more_key_violates_its_invariant()
+        => RunAsync(2, ChaosFeatures.Auth, FeatureInvariant.PermissionHolds);
+
+    [LongFact]
+    public Task Throttled_burst_violates_its_invariant()
+        => RunAsync(3, ChaosFeatures.Quotas, FeatureInvariant.BurstIsServed);
+
+    [LongFact]
+    public Task Restored_state_that_lacks_a_revision_violates_its_invariant()
+        => RunAsync(4, ChaosFeatures.Backup, FeatureInvariant.RestoreIsTrue);
+
+    [LongFact]
+    public Task Undo_that_keeps_new_keys_violates_its_invariant()
+        => RunAsync(5, ChaosFeatures.Backup, FeatureInvariant.UndoIsTrue);
+
+    [LongFact]
+    public Task Promotion_that_loses_keys_violates_its_invariant()
+        => RunAsync(6, ChaosFeatures.Standby, FeatureInvariant.PromotionIsTrue);
+
+    private async Task RunAsync(int seed, ChaosFeatures features, FeatureInvariant? planted = null)
     {
-        var tenant = new ChaosTenant(features, seed);
-        using var backup = features.HasFlag(ChaosFeatures.Backup) ? new ChaosBackup(tenant, seed, output) : null;
+        var tenant = new ChaosTenant(features, seed, planted);
+        using var backup = features.HasFlag(ChaosFeatures.Backup)
+            ? new ChaosBackup(tenant, seed, output) { Planted = planted }
+            : null;
         var settings = new ChaosSettings
         {
             Seed = seed,
-            Length = TimeSpan.FromSeconds(SpecEnvironment.Length(brief: 5, full: 25)),
+            Length = TimeSpan.FromSeconds(planted is null ? SpecEnvironment.Length(brief: 5, full: 25) : 2),
             ClientTls = features.HasFlag(ChaosFeatures.Auth),
             HasPriorities = features.HasFlag(ChaosFeatures.Priorities),
             MemberArguments = backup is null ? [] : ["--backup-url", backup.Url],
-            MemberFaults = SpecEnvironment.IsLong ? [.. BriefFaults, .. LongFaults] : [.. BriefFaults],
+            MemberFaults = [.. BriefFaults, .. SpecEnvironment.IsLong && planted is null ? LongFaults : []],
             LinkFaults =
             [
                 FaultKind.DropClients, FaultKind.SilentClients, FaultKind.IsolateLeader, FaultKind.IsolateFollower,
@@ -77,7 +103,7 @@ public sealed class FeatureChaosSpec(ITestOutputHelper output)
                 await tenant.CheckLimitsAsync(cluster.Members[0]);
                 if (standby is not null)
                 {
-                    await standby.PromoteAsync(cluster);
+                    await standby.PromoteAsync(cluster, planted);
                     await tenant.CheckLimitsAsync(standby.Cluster.Members[0]);
                     Assert.Empty(standby.Log.Violations);
                 }
@@ -88,6 +114,13 @@ public sealed class FeatureChaosSpec(ITestOutputHelper output)
 
         output.WriteLine($"{report.Summary()}\n{report.Errors()}\n{report.Faults()}");
         output.WriteLine(standby is null ? "" : $"at the standby:\n{string.Join('\n', standby.Log.Faults)}");
+        if (planted is { } invariant)
+        {
+            Assert.Contains(invariant.Violation(), Assert.Single(report.Violations), StringComparison.Ordinal);
+            Directory.Delete(run.Folder, recursive: true);
+            return;
+        }
+
         Assert.True(report.Violations.Count == 0, $"{report.Summary()}\nkept in {run.Folder}; features: {features}");
     }
 }

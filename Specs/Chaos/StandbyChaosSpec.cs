@@ -30,7 +30,7 @@ public sealed class StandbyChaosSpec(ITestOutputHelper output)
             BeforeLoad = standby.StartAsync,
             KeepsHistoryFrom = () => standby.NextRevision,
             AtStart = _ => standby.StartFaults(),
-            AtRest = standby.PromoteAsync,
+            AtRest = cluster => standby.PromoteAsync(cluster),
         };
 
         ChaosReport report = await run.RunAsync();
