@@ -1,7 +1,9 @@
 using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Member.Routes;
+using ActorEtcd.Host.Server.Api.Auth;
 using ActorEtcd.Host.Server.Api.Grpc;
 using ActorEtcd.Host.Server.Api.Services;
+using ActorEtcd.Messages;
 using ActorEtcd.Raft;
 using ActorEtcd.Specs.Actors.Client;
 using ActorEtcd.Specs.Actors.Raft;
@@ -21,12 +23,17 @@ public sealed class ServingGuardSpec
     private static readonly (string, string)[][] GoOwnAndOtherClient =
         [[("client-api-version", "3.7"), ("user-agent", "grpc-go/1.70")], [("fails-over", "true")], []];
 
+    private readonly EdgeNode _edge = new(ActorRefs.Nobody, static settings => settings with
+    {
+        AuthTokens = new SimpleTokens(TimeSpan.FromMinutes(5), TimeProvider.System),
+    });
+
     private readonly ServingTracker _member;
     private readonly ServingGuard _guard;
 
     public ServingGuardSpec()
     {
-        var node = new EdgeNode(ActorRefs.Nobody).Node;
+        var node = _edge.Node;
         _member = node.Serving.CatchingUp();
         _member.Published();
         _guard = new ServingGuard(node, new NoGuard());
@@ -79,15 +86,31 @@ public sealed class ServingGuardSpec
         Assert.Equal([Elsewhere, NoLeader, NoLeader], messages);
     }
 
-    private async Task<List<string?>> CallAsync(Route route, GrpcHandler? handler = null)
+    [Fact]
+    public async Task Local_call_goes_elsewhere_only_if_its_token_is_newer_than_a_lagging_member()
+    {
+        _edge.Store.Apply(
+            new AuthRequest.UserAdd("root", "", HasNoPassword: true),
+            new AuthRequest.UserGrantRole("root", "root"),
+            new AuthRequest.Enable());
+        _edge.CatchUp();
+        _member.SetOutage(Outage.Lagging);
+
+        var applied = _edge.Node.AppliedIndex;
+        Assert.Equal([Handled, Handled, Handled], await CallAsync(Rpcs.Snapshot, token: $"t.{applied}"));
+        Assert.Equal([Elsewhere, NoLeader, Handled], await CallAsync(Rpcs.Snapshot, token: $"t.{applied + 1}"));
+    }
+
+    private async Task<List<string?>> CallAsync(Route route, GrpcHandler? handler = null, string? token = null)
     {
         handler ??= static _ => throw new GrpcStatusException(StatusCode.Aborted, Handled);
         await using var server = await GrpcTestServer.StartAsync(
             table => table.Add(route, GrpcMethodType.Unary, _guard.Wrap(route, handler)));
         using var client = new GrpcTestClient(server.EndPoint);
         var messages = new List<string?>();
-        foreach (var headers in GoOwnAndOtherClient)
+        foreach (var own in GoOwnAndOtherClient)
         {
+            var headers = token is null ? own : [.. own, ("token", token)];
             messages.Add((await client.CallAsync(route.Path, GrpcTestClient.Frame([]), headers: headers)).Message);
         }
 
