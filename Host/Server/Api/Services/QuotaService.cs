@@ -1,3 +1,4 @@
+using ActorEtcd.Alarms;
 using ActorEtcd.Client;
 using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Member.Routes;
@@ -65,6 +66,11 @@ internal sealed class QuotaService(EtcdNode node, ResponseHeaders headers)
         await node.LinearizeAsync();
         node.RefuseWhileLoading();
         var response = new QuotaListResponse { Header = headers.Message(), Quotas = { StatusOf(node) } };
+        if (!node.Settings.AutoCompaction.CompactsNearQuota)
+        {
+            response.FreeBytes = Math.Max(0, node.Settings.QuotaBytes - SpaceUse.LiveBytes(node.View, node.V2.State));
+            response.FreeMemoryBytes = Math.Max(0, node.Settings.MemoryQuotaBytes - node.MemoryBytes);
+        }
 
         // Catching up may have enabled auth or revoked the role.
         await node.RequireAdminAsync(CallCredentials.IdentityOf(call));

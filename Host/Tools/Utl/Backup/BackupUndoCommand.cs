@@ -60,7 +60,7 @@ internal static class BackupUndoCommand
     {
         var output = invocation.Console.Out;
         output.WriteLine($"{GoText.Quote(prefix.Span)} back to {RestoreTarget.Describe(state.Point)}: {Summary(difference)}");
-        await UndoQuotaCheck.RunAsync(client, invocation.CommandTimeout, difference.Changes);
+        await UndoQuotaCheck.RunAsync(client, invocation.CommandTimeout, difference.Changes, state.Point.Revision);
         if (difference.Changes.Count == 0 || invocation.Flags.Switch("dry-run"))
         {
             output.WriteLine("Nothing was changed.");

@@ -91,6 +91,25 @@ public sealed class UndoSpec(UndoSpec.Member member) : IClassFixture<UndoSpec.Me
     }
 
     [Fact]
+    public async Task Undo_that_would_raise_the_space_alarm_writes_nothing_until_a_compaction()
+    {
+        using var dir = new TempDir();
+        var url = $"file://{dir.Path}";
+        await using var small = await SingleServer.StartAsync(
+            ServerKind.ActorEtcd, $"--backup-url={url}", "--quota-backend-bytes=1000000");
+        await BackupTool.UntilArchivedAsync(small.Process, 1);
+        var put = new PutRequest { Key = Key("k"), Value = ByteString.CopyFrom(new byte[600_000]) };
+        await small.Channel.UnaryAsync(EtcdMethods.Put, put);
+        await small.Channel.UnaryAsync(EtcdMethods.DeleteRange, new DeleteRangeRequest { Key = put.Key });
+        await BackupTool.UntilArchivedAsync(small.Process, 3);
+        string[] undo = ["undo", url, "--endpoints", small.Process.Endpoint, "--prefix=/", "--to-revision=2", "--yes"];
+
+        (await BackupTool.RunAsync(undo)).Failed("are free. Nothing was changed");
+        await small.Channel.UnaryAsync(EtcdMethods.Compact, new CompactionRequest { Revision = 3, Physical = true });
+        (await BackupTool.RunAsync(undo)).Succeeded();
+    }
+
+    [Fact]
     public async Task Lock_is_neither_revived_nor_broken()
     {
         var (released, held) = (await GrantAsync(), await GrantAsync());
