@@ -22,11 +22,18 @@ internal sealed class BackupFeed(TimeProvider clock, long bytesMax)
     private readonly ulong[] _fingerprints = GC.AllocateUninitializedArray<ulong>(Fingerprints);
     private long _origin = long.MaxValue;
     private long _bytes;
+    private long _bytesSinceBurst;
     private BackupPoint _last;
     private BackupPoint _lastWrite;
     private long? _caughtUpTo;
 
     public TimeProvider Clock => clock;
+
+    /// <summary>This much is uploaded at once, because a burst can fill the feed within the usual interval.</summary>
+    public long BurstBytes => bytesMax / 8;
+
+    /// <summary>Called by the apply actor after each <see cref="BurstBytes"/>. It must not block.</summary>
+    public Action? OnBurst { get; set; }
 
     /// <summary>The source of the entries' times.</summary>
     public ClockWatch Times { get; } = new(clock);
@@ -101,6 +108,12 @@ internal sealed class BackupFeed(TimeProvider clock, long bytesMax)
             }
 
             _fingerprints[entry.Index % Fingerprints] = FingerprintOf(point.Position);
+        }
+
+        if ((_bytesSinceBurst += length) >= BurstBytes)
+        {
+            _bytesSinceBurst = 0;
+            OnBurst?.Invoke();
         }
     }
 

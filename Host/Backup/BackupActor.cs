@@ -9,6 +9,7 @@ namespace ActorEtcd.Host.Backup;
 /// child of the node's root, whose children stop the node when they fail.
 /// <code>
 /// Tick      starts a step unless one is running
+/// Burst     the same, or as soon as the running step has ended
 /// Stepped   the step has ended
 /// </code>
 /// </summary>
@@ -17,6 +18,7 @@ internal sealed class BackupActor(BackupUploader uploader) : UntypedActor, IWith
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(250);
 
     private bool _isStepping;
+    private bool _hasBurst;
 
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -29,8 +31,14 @@ internal sealed class BackupActor(BackupUploader uploader) : UntypedActor, IWith
         switch (message)
         {
             case Tick: Step(); break;
+            case Burst: _hasBurst = true; break;
             case Stepped: _isStepping = false; break;
             default: Unhandled(message); break;
+        }
+
+        if (_hasBurst)
+        {
+            Step();
         }
     }
 
@@ -38,10 +46,12 @@ internal sealed class BackupActor(BackupUploader uploader) : UntypedActor, IWith
     {
         if (!_isStepping)
         {
-            _isStepping = true;
+            (_isStepping, _hasBurst) = (true, false);
             _ = Task.Run(uploader.StepAsync).PipeTo(Self, success: static () => Stepped.Instance, failure: static _ => Stepped.Instance);
         }
     }
+
+    internal sealed class Burst : INodeMessage;
 
     private sealed class Tick : INodeMessage
     {

@@ -70,6 +70,7 @@ internal sealed class BackupPlugin : IBackupPlugin
         _stopTimeout = TimeSpan.FromSeconds(node.Settings.HasClusterOfMembers ? 4 : 2);
         var uploader = new BackupUploader(new BackupContext(_archive, new NodeSource(node, feed, _system), _status, _settings.Retention, _log) { Host = Environment.MachineName });
         _running = (uploader, ((ExtendedActorSystem)_system).SystemActorOf(BackupActor.Props(uploader), $"etcd-backup-{ObjectNames.NewId()}"));
+        feed.OnBurst = () => _running.Value.Actor.Tell(new BackupActor.Burst(), ActorRefs.NoSender);
     }
 
     public async Task StopAsync(bool isGraceful)

@@ -22,7 +22,10 @@ internal sealed class BackupArchive(IBackupTarget target, BackupKey? key) : IDis
 
     public bool IsLocal => target.IsLocal;
 
-    public bool IsEncrypted => key is not null;
+    /// <summary>Change it only while nothing uses the archive.</summary>
+    public BackupKey? Key { get; set; } = key;
+
+    public bool IsEncrypted => Key is not null;
 
     public TimeProvider Clock { get; init; } = TimeProvider.System;
 
@@ -42,9 +45,9 @@ internal sealed class BackupArchive(IBackupTarget target, BackupKey? key) : IDis
             ? new FileTarget(url.Path)
             : new RetryingTarget(new S3Target(url, Environment.GetEnvironmentVariable), TimeProvider.System, Random.Shared.NextDouble);
 
-    public string HashOf(ReadOnlySpan<byte> content) => Convert.ToHexStringLower(key?.Hash(content) ?? SHA256.HashData(content), 0, 20);
+    public string HashOf(ReadOnlySpan<byte> content) => Convert.ToHexStringLower(Key?.Hash(content) ?? SHA256.HashData(content), 0, 20);
 
-    public byte[] Encode(string name, ReadOnlySpan<byte> content) => ObjectCodec.Encode(name, content, key);
+    public byte[] Encode(string name, ReadOnlySpan<byte> content) => ObjectCodec.Encode(name, content, Key);
 
     public byte[] Encode<T>(string name, T content, JsonTypeInfo<T> type) => Encode(name, JsonSerializer.SerializeToUtf8Bytes(content, type));
 
@@ -66,7 +69,7 @@ internal sealed class BackupArchive(IBackupTarget target, BackupKey? key) : IDis
             try
             {
                 var stored = await RequestAsync(token => target.GetAsync(name, token), ReadTimeout, cancellation).ConfigureAwait(false);
-                return ObjectCodec.Decode(name, stored ?? throw new BackupBrokenException(BackupProblem.Missing(name)), key);
+                return ObjectCodec.Decode(name, stored ?? throw new BackupBrokenException(BackupProblem.Missing(name)), Key);
             }
             catch (ColdObjectException)
             {

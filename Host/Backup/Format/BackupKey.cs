@@ -25,18 +25,22 @@ internal sealed class BackupKey
     /// <summary>Tells a wrong key from a corrupt object, and reveals nothing about the secret.</summary>
     public ulong Id { get; }
 
+    /// <summary>Where to read the key again; null for a pipe.</summary>
+    public string? FilePath { get; private init; }
+
     /// <summary>Reads a key file. White space around a text is ignored, because editors and secret stores change it.</summary>
     /// <exception cref="BackupException">The file is unreadable or no key.</exception>
     public static BackupKey Load(string path)
     {
-        var content = new byte[SecretBytesMax + 1];
+        Span<byte> content = stackalloc byte[SecretBytesMax + 1];
         try
         {
-            using var file = File.OpenRead(path);
-            var secret = content.AsSpan(0, file.ReadAtLeast(content, content.Length, throwOnEndOfStream: false));
+            // Whoever replaces the key must not find the file locked.
+            using var file = File.Open(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+            var secret = content[..file.ReadAtLeast(content, content.Length, throwOnEndOfStream: false)];
             secret = Ascii.IsValid(secret) ? secret[Ascii.Trim(secret)] : secret;
             return secret.Length is >= SecretBytesMin and <= SecretBytesMax
-                ? new BackupKey(secret)
+                ? new BackupKey(secret) { FilePath = file.CanSeek ? file.Name : null }
                 : throw new BackupException(
                     $"the backup key file {path} must have {SecretBytesMin} to {SecretBytesMax} bytes; create one with 'openssl rand -hex 32'");
         }

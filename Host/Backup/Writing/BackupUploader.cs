@@ -1,4 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
+using ActorEtcd.Host.Backup.Format;
+using ActorEtcd.Host.Backup.Targets;
 using Akka.Event;
 
 namespace ActorEtcd.Host.Backup.Writing;
@@ -15,14 +17,20 @@ internal sealed class BackupUploader(BackupContext context)
 
     private static readonly TimeSpan FollowerHistory = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan FirstCheckDelay = TimeSpan.FromMilliseconds(750);
+    private static readonly TimeSpan KeyInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RankDelay = TimeSpan.FromSeconds(3);
 
     private readonly SemaphoreSlim _turn = new(1);
     private readonly CancellationTokenSource _stopped = new();
     private readonly IBackupSource _source = context.Source;
-    private readonly Takeover _takeover = new(context);
     private readonly FailureLog _failures = new(context, $"the backup to {context.Archive.Location}", TimeSpan.FromSeconds(5));
+    private readonly FailureLog _keyFailures = new(context, "reading the backup key", TimeSpan.Zero);
+    private Takeover _takeover = new(context);
     private TimelineWriter? _writer;
+    private TimeSpan _readsKeyAt = TimeSpan.MinValue;
+
+    /// <summary>Uploads go on with the last key, but do not count as restorable: it may exist nowhere else.</summary>
+    private bool _isKeyLost;
 
     /// <summary>The writer of an earlier term, whose base may still be uploading.</summary>
     private TimelineWriter? _closed;
@@ -54,6 +62,7 @@ internal sealed class BackupUploader(BackupContext context)
         {
             if (!_isStopping)
             {
+                await FollowKeyFileAsync().ConfigureAwait(false);
                 await WorkAsync(_stopped.Token).ConfigureAwait(false);
             }
         }
@@ -96,11 +105,46 @@ internal sealed class BackupUploader(BackupContext context)
         }
         finally
         {
-            await ReplaceClosedAsync(_writer).ConfigureAwait(false);
-            await ReplaceClosedAsync(null).ConfigureAwait(false);
-            _writer = null;
+            await DropWritersAsync().ConfigureAwait(false);
             _turn.Release();
         }
+    }
+
+    // Another key is treated as a restart with it: nothing is uploaded until AttachAsync finds that it fits.
+    private async Task FollowKeyFileAsync()
+    {
+        if (context.Archive.Key is not { FilePath: { } path } used || context.Now < _readsKeyAt)
+        {
+            return;
+        }
+
+        _readsKeyAt = context.Now + KeyInterval;
+        var key = used;
+        try
+        {
+            (key, _isKeyLost) = (BackupKey.Load(path), false);
+            _keyFailures.Succeeded();
+        }
+        catch (BackupException unusable)
+        {
+            _isKeyLost = true;
+            var reason = unusable.InnerException?.Message ?? "it has no key";
+            _keyFailures.Failed(new BackupException($"put the archive's key back into {path}: {reason}"));
+        }
+
+        if (key.Id != used.Id)
+        {
+            await DropWritersAsync().ConfigureAwait(false);
+            (context.Archive.Key, _takeover) = (key, new Takeover(context));
+            context.Log(LogLevel.WarningLevel, $"backup: {path} has a new key; keep the former one for its archive");
+        }
+    }
+
+    private async Task DropWritersAsync()
+    {
+        await ReplaceClosedAsync(_writer).ConfigureAwait(false);
+        await ReplaceClosedAsync(null).ConfigureAwait(false);
+        _writer = null;
     }
 
     private async Task WorkAsync(CancellationToken cancellation)
@@ -301,7 +345,7 @@ internal sealed class BackupUploader(BackupContext context)
 
     private void Publish()
     {
-        var restorable = _writer?.Restorable;
+        var restorable = _isKeyLost ? null : _writer?.Restorable;
         var (index, clock) = (restorable?.Index ?? -1, context.Archive.Clock);
         var now = clock.GetTimestamp();
         if (!Uploads)

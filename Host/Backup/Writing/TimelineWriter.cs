@@ -64,6 +64,8 @@ internal sealed class TimelineWriter(BackupContext context, RunWriter runs) : IA
 
     private bool NeedsBase => _isBaseDue || _isCutOff || !runs.IsCovered;
 
+    private bool IsBurst => context.Feed.BytesAfter(runs.End.Index) >= context.Feed.BurstBytes;
+
     private bool HasUpload => runs.HasPending || (runs.Head is not null && !_isCutOff
         && (context.Feed.LastWrite.Index > runs.End.Index || context.Feed.BytesAfter(runs.End.Index) >= context.QuietBytes));
 
@@ -71,7 +73,7 @@ internal sealed class TimelineWriter(BackupContext context, RunWriter runs) : IA
     public async Task StepAsync(CancellationToken cancellation)
     {
         CollectBackground();
-        var uploads = context.Now >= _uploadAt && HasUpload;
+        var uploads = HasUpload && (context.Now >= _uploadAt || IsBurst);
         await ProbeAsync(uploads, cancellation).ConfigureAwait(false);
         if (IsAbandoned)
         {

@@ -31,6 +31,23 @@ public sealed class UploaderSpec
     }
 
     [Fact]
+    public async Task Burst_of_several_feeds_within_one_interval_leaves_no_gap()
+    {
+        var (rig, isWoken) = (new BackupRig { FeedBytes = 16 << 10 }.Start(), false);
+        await rig.RunAsync();
+        rig.Leader.Feed.OnBurst = () => isWoken = true;
+        for (var put = 0; put < 500; put++, isWoken = false)
+        {
+            rig.Put();
+            await rig.RunAsync(isWoken ? 1 : 0, TimeSpan.Zero);
+        }
+
+        await rig.RunAsync();
+        Assert.Equal(0, rig.Leader.Status.Gaps);
+        await rig.AssertRestorableAsync();
+    }
+
+    [Fact]
     public async Task Idle_cluster_only_audits_once_an_hour_despite_lease_checkpoints_and_health_checks()
     {
         var rig = new BackupRig { Retention = Hour }.Start(3);
