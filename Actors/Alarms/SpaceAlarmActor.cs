@@ -14,7 +14,8 @@ namespace ActorEtcd.Alarms;
 /// QuotaExceeded          proposes the alarm unless it is active or already proposed
 /// Check               below the low-water mark, clears this member's alarm; the leader clears every member's.
 ///                     Above the memory quota, raises it: the writes may come through members with more memory
-/// LeaseRefused        logged, at a limited rate
+/// CaughtUp            confirms that first, because a replay passes through states that are long compacted
+/// ShareExceeded       logged, at a limited rate for each limit
 /// LeadershipChanged   recorded
 /// </code>
 /// An alarm that an operator raised while there was space is never cleared automatically. Others are cleared only after some space was
@@ -27,8 +28,9 @@ internal sealed class SpaceAlarmActor : UntypedActor, IWithTimers
     private readonly ViewSource _views;
     private readonly ReplicatedSource _replicated;
     private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly IActorRef _requests;
+    private readonly Dictionary<string, TimeSpan> _logsShareAt = [];
     private TimeSpan _quietUntil;
-    private TimeSpan _logsRefusalAt;
     private bool _clears;
     private long _mostUsedBytes;
     private bool _wasActive;
@@ -39,6 +41,7 @@ internal sealed class SpaceAlarmActor : UntypedActor, IWithTimers
     {
         _settings = settings;
         _proposer = new Proposer(requests, requestIds);
+        _requests = requests;
         _views = views;
         _replicated = replicated;
     }
@@ -56,7 +59,7 @@ internal sealed class SpaceAlarmActor : UntypedActor, IWithTimers
 
     // The alarm does not stop a standby's copying.
     private bool NeedsMemoryAlarm => MemoryBytes > SpaceUse.WithOvershoot(_settings.MemoryQuotaBytes)
-        && _views.Current.Standby is not { IsActive: true }
+        && _views.Current is { IsCompacting: false, Standby: not { IsActive: true } }
         && !_replicated.Alarms.Any(static alarm => alarm.Alarm == AlarmType.NoSpace);
 
     private AlarmMember Own => new(_settings.Member, AlarmType.NoSpace);
@@ -73,26 +76,30 @@ internal sealed class SpaceAlarmActor : UntypedActor, IWithTimers
         switch (message)
         {
             case QuotaExceeded: Raise(SpaceAlarmSettings.CheckInterval); break;
-            case LeaseRefused refused: Log(refused); break;
-            case Check when NeedsMemoryAlarm: Raise(SpaceAlarmSettings.RetryInterval); break;
+            case ShareExceeded exceeded: Log(exceeded); break;
+            case Check when NeedsMemoryAlarm: CatchUp(); break;
+            case CaughtUp when NeedsMemoryAlarm: Raise(SpaceAlarmSettings.RetryInterval); break;
+            case CaughtUp: break;
             case Check: ClearIfThereIsSpace(); break;
             case LeadershipChanged changed: _isLeader = changed.Leader == _settings.Member; break;
             default: Unhandled(message); break;
         }
     }
 
-    private void Log(LeaseRefused refused)
+    private void CatchUp() => _requests.Tell(new AwaitRead(new ReadBarrier(Self, new CaughtUp())));
+
+    private void Log(ShareExceeded share)
     {
-        if (Now >= _logsRefusalAt)
+        if (Now >= _logsShareAt.GetValueOrDefault(share.What))
         {
-            _logsRefusalAt = Now + SpaceAlarmSettings.RefusalLogInterval;
+            _logsShareAt[share.What] = Now + SpaceAlarmSettings.RefusalLogInterval;
             _log.Warning(
-                "refusing leases: user \"{0}\" has {1} of the {2} leases, and this member has memory for {3}; "
-                + "revoke the leaked ones, or raise the memory limit",
-                refused.User,
-                _replicated.Leases.CountOf(refused.User),
-                _replicated.Leases.Count,
-                refused.Limit);
+                "user \"{0}\" has {1} {2}, and all users share {3}, so its requests wait or are refused; "
+                + "check its clients for a leak or a flood, or give the member more resources",
+                share.User,
+                share.Held,
+                share.What,
+                share.Limit);
         }
     }
 
@@ -163,6 +170,8 @@ internal sealed class SpaceAlarmActor : UntypedActor, IWithTimers
         _quietUntil = Now + retryAfter;
         _proposer.Propose(new AlarmRequest(action, member, AlarmType.NoSpace));
     }
+
+    private sealed record CaughtUp : INodeMessage;
 
     private sealed record Check : INodeMessage
     {

@@ -4,6 +4,7 @@ using ActorEtcd.Auth;
 using ActorEtcd.Dispatch;
 using ActorEtcd.Lease;
 using ActorEtcd.Messages;
+using ActorEtcd.Requests;
 using Akka.Actor;
 
 namespace ActorEtcd.Client;
@@ -14,7 +15,7 @@ public sealed partial class EtcdNode
     private const int LeasesPerCheck = 1024;
 
     /// <summary>Limits listings of leases and of their keys, which the apply actor has to copy.</summary>
-    private readonly SemaphoreSlim _leaseListings = new(4);
+    private readonly UserShares _leaseListings = new("lease listings in progress", 4);
 
     /// <summary>Grants a lease; an id of 0 lets the node choose.</summary>
     public async ValueTask<OpResult> LeaseGrantAsync(LeaseGrantRequest request, Credentials credentials = default)
@@ -46,7 +47,7 @@ public sealed partial class EtcdNode
         => IsGuarded(credentials) ? RenewInWindowAsync(id, credentials) : RenewAsync(id, credentials.Caller);
 
     private ValueTask<LeaseTtl> RenewInWindowAsync(LeaseId id, Credentials credentials)
-        => InWindowAsync(_leaseWindows, credentials, () => RenewGuardedAsync(id, credentials));
+        => InWindowAsync(_renewals, credentials, () => RenewGuardedAsync(id, credentials));
 
     private ValueTask<LeaseTtl> RenewAsync(LeaseId id, Caller? caller)
     {
@@ -89,7 +90,7 @@ public sealed partial class EtcdNode
     {
         await RequireUserAsync(credentials).ConfigureAwait(false);
         var revision = Auth.Revision;
-        var ttl = await InWindowAsync(_leaseWindows, credentials, () => LeaseTimeToLiveAsync(id)).ConfigureAwait(false);
+        var ttl = await InWindowAsync(_renewals, credentials, () => LeaseTimeToLiveAsync(id)).ConfigureAwait(false);
         if (!withKeys || ttl.RemainingSeconds < 0)
         {
             return (ttl, []);
@@ -158,7 +159,7 @@ public sealed partial class EtcdNode
 
     /// <summary>Runs a remote client's listing of leases, or of a lease's keys, when it is its turn.</summary>
     internal ValueTask<T> ListInTurnAsync<T>(Credentials credentials, IRemoteCaller caller, Func<ValueTask<T>> list)
-        => RunInTurnAsync(_leaseListings, credentials, caller, list);
+        => _leaseListings.RunInTurnAsync(TenantOf(credentials), caller, list);
 
     private EtcdError CheckReadable(ImmutableArray<Bytes> keys, AuthInfo? requester)
     {

@@ -1,7 +1,7 @@
-using System.Diagnostics.CodeAnalysis;
 using ActorEtcd.Apply;
 using ActorEtcd.Auth;
 using ActorEtcd.Messages;
+using ActorEtcd.Requests;
 using ActorEtcd.Store;
 using Akka.Actor;
 
@@ -15,7 +15,6 @@ namespace ActorEtcd.Client;
 /// ReadAllowedAsync       checks permissions, reads the newest view, and checks that the permissions have not changed
 /// </code>
 /// </summary>
-[SuppressMessage("Reliability", "CA1001", Justification = "A SemaphoreSlim whose wait handle is not used holds no resources.")]
 public sealed partial class EtcdNode
 {
     /// <summary>A read of this many keys needs a slot. Smaller reads take a few milliseconds at most.</summary>
@@ -25,7 +24,7 @@ public sealed partial class EtcdNode
     /// Limits concurrent large reads and leaves one CPU free. The actors share the thread pool, so unlimited large reads would starve
     /// them and delay heartbeats.
     /// </summary>
-    private readonly SemaphoreSlim _turns = new(LargeReadsMax);
+    private readonly UserShares _turns = new("large reads in progress", LargeReadsMax);
 
     internal static int LargeReadsMax => Math.Max(1, Environment.ProcessorCount - 1);
 
@@ -68,13 +67,13 @@ public sealed partial class EtcdNode
     private ValueTask<TResult> ReadInTurnAsync<TRequest, TResult>(
         TRequest request, Func<EtcdNode, TRequest, TResult> read, Credentials credentials, IRemoteCaller? caller)
         where TRequest : RequestOp
-        => RunInTurnAsync(_turns, credentials, caller, () => ReadAllowedAsync(request, read, credentials));
+        => _turns.RunInTurnAsync(TenantOf(credentials), caller, () => ReadAllowedAsync(request, read, credentials));
 
     /// <summary>
     /// Waits until this member has applied everything that was committed before the call, using Raft's ReadIndex. Throws
     /// <see cref="EtcdException"/> if no quorum confirms it in time.
     /// </summary>
-    public ValueTask<bool> LinearizeAsync() => LinearizeAsync(isReserved: false);
+    public ValueTask<bool> LinearizeAsync() => LinearizeForAsync(default);
 
     /// <param name="isReserved">For health checks, which may use the <see cref="ReservedCapacity"/>.</param>
     internal ValueTask<bool> LinearizeAsync(bool isReserved)

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using ActorEtcd.Apply;
 using ActorEtcd.Auth;
 using ActorEtcd.Messages;
@@ -10,13 +9,14 @@ namespace ActorEtcd.Client;
 /// <summary>Prefix quotas: their commands, and whose turn a request waits for.</summary>
 public sealed partial class EtcdNode
 {
+    internal const int RenewalWindow = 4096;
+
     private const long UnlimitedBytes = long.MaxValue / 4;
 
-    private readonly ConditionalWeakTable<AuthUser, SemaphoreSlim> _userTurns = [];
-    private readonly UserWindows _readWindows = new();
+    private readonly UserShares _reads;
 
     /// <summary>Separate, so that a user's reads do not delay its own renewals.</summary>
-    private readonly UserWindows _leaseWindows = new();
+    private readonly UserShares _renewals = new("renewals in progress", RenewalWindow);
 
     /// <inheritdoc cref="RequestCounters.QuotaRefusals"/>
     internal long QuotaRefusals => _running.Counters.QuotaRefusals;
@@ -29,38 +29,24 @@ public sealed partial class EtcdNode
     /// <summary>The caller must have validated the quota and checked for root, because even a refused command ends the rollback window.</summary>
     internal ValueTask<OpResult> ChangeQuotaAsync(QuotaRequest request, Credentials credentials) => SubmitAsync(request, credentials);
 
-    /// <summary>Queues expensive work by user in a cluster with quotas, and otherwise by connection.</summary>
-    private async ValueTask<T> RunInTurnAsync<T>(SemaphoreSlim slots, Credentials credentials, IRemoteCaller? caller, Func<ValueTask<T>> work)
-    {
-        if (caller is not null && !View.Quotas.IsEmpty
-            && await IdentifyAsync(credentials).ConfigureAwait(false) is { } requester && Auth.FindUser(requester.User) is { } user)
-        {
-            caller = new UserCaller(_userTurns.GetValue(user, static _ => new SemaphoreSlim(LargeReadsMax)), caller.CancellationToken);
-        }
+    /// <summary>The name only chooses the share. A full identification may need a read index itself.</summary>
+    internal Tenant TenantOf(Credentials credentials) => TenantOf(
+        !Auth.IsEnabled ? null
+        : credentials.IsInternal ? AuthUser.Root
+        : credentials.Token is { } token ? Settings.AuthTokens.Find(token, Auth.Revision)?.User
+        : credentials.CommonName);
 
-        return await slots.RunInTurnAsync(caller, work).ConfigureAwait(false);
-    }
+    internal Tenant TenantOf(string? name) => name is not null && Auth.FindUser(name) is { } user
+        ? new(name, user.Roles.Contains(AuthUser.Root), ReportShare)
+        : new(string.Empty, IsRoot: !Auth.IsEnabled, ReportShare);
 
     /// <summary>Waits for the read index on behalf of a client.</summary>
-    internal ValueTask<bool> LinearizeForAsync(Credentials credentials)
-        => IsTenant(credentials) ? InWindowAsync(_readWindows, credentials, LinearizeAsync) : LinearizeAsync();
+    internal ValueTask<bool> LinearizeForAsync(Credentials credentials) => Auth.IsEnabled
+        ? InWindowAsync(_reads, credentials, () => LinearizeAsync(isReserved: false))
+        : LinearizeAsync(isReserved: false);
 
-    private bool IsTenant(Credentials credentials) => IsGuarded(credentials) && !View.Quotas.IsEmpty;
-
-    // The name only chooses the window. A full identification may need a read index itself.
-    private ValueTask<T> InWindowAsync<T>(UserWindows windows, Credentials credentials, Func<ValueTask<T>> request)
-    {
-        if (!IsTenant(credentials))
-        {
-            return request();
-        }
-
-        var auth = Auth;
-        var name = credentials.Token is { } token
-            ? Settings.AuthTokens.Find(token, auth.Revision)?.User
-            : credentials.CommonName;
-        return windows.RunAsync(name is null ? null : auth.FindUser(name), Settings.Requests.RequestTimeout, request);
-    }
-
-    private sealed record UserCaller(SemaphoreSlim? Turns, CancellationToken CancellationToken) : IRemoteCaller;
+    private ValueTask<T> InWindowAsync<T>(UserShares shares, Credentials credentials, Func<ValueTask<T>> request)
+        => IsGuarded(credentials)
+            ? shares.RunAsync(TenantOf(credentials), Settings.Requests.RequestTimeout, request, CancellationToken.None)
+            : request();
 }

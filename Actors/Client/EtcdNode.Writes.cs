@@ -1,6 +1,7 @@
 using System.Buffers;
 using ActorEtcd.Auth;
 using ActorEtcd.Messages;
+using ActorEtcd.Requests;
 using ActorEtcd.Store;
 
 namespace ActorEtcd.Client;
@@ -14,7 +15,7 @@ public sealed partial class EtcdNode
     private const long LargeResultKeys = 1000;
 
     /// <summary>Limits writes that also read many keys, because all results of a batch of entries exist at once.</summary>
-    private readonly SemaphoreSlim _largeWrites = new(2);
+    private readonly UserShares _largeWrites = new("large transactions in progress", 2);
 
     public ValueTask<OpResult> PutAsync(PutRequest request, Credentials credentials = default)
     {
@@ -122,7 +123,7 @@ public sealed partial class EtcdNode
     }
 
     private ValueTask<OpResult> SubmitInTurnAsync(TxnRequest request, Credentials credentials, IRemoteCaller caller)
-        => RunInTurnAsync(_largeWrites, credentials, caller, () =>
+        => _largeWrites.RunInTurnAsync(TenantOf(credentials), caller, () =>
         {
             caller.ExpectKeys(KeysOf(request));
             return SubmitAsync(request, credentials);

@@ -24,6 +24,7 @@ public sealed partial class EtcdNode
     internal EtcdNode(RunningNode running)
     {
         _running = running;
+        _reads = new("linearizable reads in progress", Math.Max(1, Settings.Requests.PendingMax / 2));
         _admission = new WriteAdmission(this, running.Actors);
         Compactor = new QuotaCompactor(this, running.Actors);
     }

@@ -1,32 +1,60 @@
+using ActorEtcd.Requests;
+
 namespace ActorEtcd.Client;
 
-/// <summary>Queues expensive work fairly among clients, and drops it if its client leaves first.</summary>
+/// <summary>Awaits a turn of <see cref="UserShares"/>. The client budgets bound what waits.</summary>
 internal static class FairQueue
 {
-    /// <summary>Runs the work in one of the slots.</summary>
+    /// <summary>Runs expensive work. Within a user's share, its connections take turns.</summary>
     /// <exception cref="OperationCanceledException">The caller left before the work started.</exception>
-    public static async ValueTask<T> RunInTurnAsync<T>(this SemaphoreSlim slots, IRemoteCaller? caller, Func<ValueTask<T>> work)
+    public static async ValueTask<T> RunInTurnAsync<T>(
+        this UserShares shares, Tenant user, IRemoteCaller? caller, Func<ValueTask<T>> work)
     {
         var (own, cancellation) = (caller?.Turns, caller?.CancellationToken ?? default);
+        cancellation.ThrowIfCancellationRequested();
         await (own?.WaitAsync(cancellation) ?? Task.CompletedTask).ConfigureAwait(false);
         try
         {
-            await slots.WaitAsync(cancellation).ConfigureAwait(false);
-            try
-            {
-                // Returns control to the caller before the long work.
-                await Task.Yield();
-                cancellation.ThrowIfCancellationRequested();
-                return await work().ConfigureAwait(false);
-            }
-            finally
-            {
-                slots.Release();
-            }
+            return await shares.RunAsync(user, Timeout.InfiniteTimeSpan, WorkAsync, cancellation).ConfigureAwait(false);
         }
         finally
         {
             own?.Release();
+        }
+
+        async ValueTask<T> WorkAsync()
+        {
+            // Returns control to the caller before the long work.
+            await Task.Yield();
+            cancellation.ThrowIfCancellationRequested();
+            return await work().ConfigureAwait(false);
+        }
+    }
+
+    /// <exception cref="EtcdException">The turn did not come within the timeout.</exception>
+    public static async ValueTask<T> RunAsync<T>(
+        this UserShares shares, Tenant user, TimeSpan timeout, Func<ValueTask<T>> work, CancellationToken left)
+    {
+        var due = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var turn = new UserShares.Turn(user, Waiter: due);
+        try
+        {
+            if (!shares.Enter(turn))
+            {
+                await due.Task.WaitAsync(timeout, left).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                left.ThrowIfCancellationRequested();
+                EtcdNode.Refuse(due.Task.IsCompleted ? EtcdError.None : EtcdError.Timeout);
+            }
+
+            return await work().ConfigureAwait(false);
+        }
+        finally
+        {
+            shares.Leave(turn);
+            while (shares.Next()?.Waiter is TaskCompletionSource next)
+            {
+                next.SetResult();
+            }
         }
     }
 }

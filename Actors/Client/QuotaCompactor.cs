@@ -52,7 +52,13 @@ internal sealed class QuotaCompactor(EtcdNode node, NodeActors actors)
     /// <exception cref="EtcdException">It exceeds the quota, and no compaction will help.</exception>
     public bool Fits(int size)
     {
-        if (!node.Settings.AutoCompaction.CompactsNearQuota || size + QuotaOverheadBytes > node.Settings.QuotaBytes)
+        // A restart repeats the last compaction, whose space was free before.
+        if (node.View is { IsCompacting: true } view && ExceedsQuota(size, view))
+        {
+            return false;
+        }
+
+        if (!CompactsFor(size))
         {
             CheckQuota(size);
             return true;
@@ -61,6 +67,9 @@ internal sealed class QuotaCompactor(EtcdNode node, NodeActors actors)
         CompactIfNearQuota();
         return !ExceedsQuota(size, node.View);
     }
+
+    private bool CompactsFor(int size)
+        => node.Settings.AutoCompaction.CompactsNearQuota && size + QuotaOverheadBytes <= node.Settings.QuotaBytes;
 
     // etcd: quotaAlarmer. The request is refused here; the alarm then refuses writes on all members.
     private void CheckQuota(int size)
@@ -83,6 +92,13 @@ internal sealed class QuotaCompactor(EtcdNode node, NodeActors actors)
             for (var round = 0; node.View is var view && ExceedsQuota(size, view); round++)
             {
                 Refuse(round == CompactionRoundsMax || waiting > node.Settings.Requests.PendingBytesMax ? EtcdError.TooManyRequests : EtcdError.None);
+                if (!CompactsFor(size))
+                {
+                    await AwaitCompactionAsync().ConfigureAwait(false);
+                    CheckQuota(size);
+                    return;
+                }
+
                 var error = await CompactOnceAsync(view).ConfigureAwait(false);
                 if (error != EtcdError.NoSpace)
                 {

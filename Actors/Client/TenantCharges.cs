@@ -8,24 +8,36 @@ namespace ActorEtcd.Client;
 /// <summary>What a write is charged under prefix quotas, and whose turn it waits for.</summary>
 internal sealed class TenantCharges(EtcdNode node)
 {
+    /// <summary>Bounds the delay that a flood causes to a neighbour, at the price of some throughput.</summary>
+    public const int WindowWithQuotas = 512;
+
     public PendingCommand PendingOf(EncodedWrite write, bool isReserved)
     {
         var (requestId, command, payload, caller) = write;
-        var view = node.View;
+        var (view, auth, members) = (node.View, node.Auth, node.Members.Members.Count);
+        var hasQuotas = !view.Quotas.IsEmpty;
 
         // Every user may list the alarms and revoke leases, so a client waits for its turn with those.
-        if (view.Quotas.IsEmpty || (isReserved && (caller is null || command is not (AlarmRequest { Action: AlarmAction.Get } or LeaseRevokeRequest))))
+        var isOpenToAll = command is AlarmRequest { Action: AlarmAction.Get }
+            || (hasQuotas && command is LeaseRevokeRequest);
+        if (!(hasQuotas || auth.IsEnabled) || (isReserved && (caller is null || !isOpenToAll)))
         {
             return new PendingCommand(requestId, payload) { IsReserved = isReserved, Caller = caller };
         }
 
         // Apply will refuse a write without permission. It must neither use up another tenant's rate nor learn of its quota.
-        var auth = node.Auth;
         var requester = auth.IsEnabled ? CommandCodec.RequesterOf(payload) : null;
-        var charges = command is RequestOp op && AuthGuard.CheckRead(auth, requester, op) == EtcdError.None ? ChargesOf(view, op) : [];
-        return new TenantCommand(requestId, payload, charges, node.HistoryLimits, node.Members.Members.Count)
+        var charges = hasQuotas && command is RequestOp op && AuthGuard.CheckRead(auth, requester, op) == EtcdError.None
+            ? ChargesOf(view, op)
+            : [];
+
+        // The windows of all members stay below the limit of unapplied entries, at which everybody is refused.
+        var widest = node.Settings.UnappliedEntriesMax / 10 * 9 / Math.Max(1, members);
+        var name = requester?.User ?? (command as AuthRequest.Authenticate)?.Name;
+        return new TenantCommand(requestId, payload, charges, node.HistoryLimits, members)
         {
-            User = auth.IsEnabled ? requester?.User ?? (command as AuthRequest.Authenticate)?.Name ?? string.Empty : null,
+            User = auth.IsEnabled ? node.TenantOf(name) : null,
+            Window = hasQuotas ? WindowWithQuotas : Math.Max(WindowWithQuotas, widest),
             Caller = caller,
         };
     }

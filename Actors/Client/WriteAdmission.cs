@@ -2,6 +2,7 @@ using ActorEtcd.Alarms;
 using ActorEtcd.Apply;
 using ActorEtcd.Messages;
 using ActorEtcd.Nodes;
+using ActorEtcd.Requests;
 using ActorEtcd.V2;
 using Akka.Actor;
 using static ActorEtcd.Client.EtcdNode;
@@ -20,7 +21,11 @@ internal sealed class WriteAdmission(EtcdNode node, NodeActors actors)
     /// <summary>The limits on pending requests bound smaller writes well enough.</summary>
     private const int ReservedGrowthMin = 512;
 
+    /// <summary>This fraction of the memory quota lets others write while one user's burst fills the rest.</summary>
+    private const int GrowthReserveDivisor = 32;
+
     private readonly TenantCharges _tenants = new(node);
+    private readonly UserShares _growth = new("transactions");
     private long _pendingGrowth;
 
     public ValueTask<OpResult> SubmitAsync(EncodedWrite write)
@@ -121,13 +126,20 @@ internal sealed class WriteAdmission(EtcdNode node, NodeActors actors)
         var free = SpaceUse.WithOvershoot(node.Settings.MemoryQuotaBytes) - node.MemoryBytes - growth;
         Refuse(free < 0 ? EtcdError.NoSpace : EtcdError.None);
         var others = Interlocked.Add(ref _pendingGrowth, growth) - growth;
+        var (user, members) = ((pending as TenantCommand)?.User ?? Tenant.Anonymous, node.Members.Members.Count);
+        var turn = new UserShares.Turn(user, growth);
+        _growth.Enter(turn);
         try
         {
-            Refuse(others * node.Members.Members.Count > free ? EtcdError.TooManyRequests : EtcdError.None);
+            var (held, used) = ((_growth.HeldBy(user).Bytes - growth) * members, others * members);
+            var reserve = node.Auth.IsEnabled ? node.Settings.MemoryQuotaBytes / GrowthReserveDivisor : 0;
+            var fits = user.IsAdmitted("bytes of memory for pending transactions", held, used, free + 1, reserve);
+            Refuse(fits ? EtcdError.None : EtcdError.TooManyRequests);
             return await SendAsync(pending).ConfigureAwait(false);
         }
         finally
         {
+            _growth.Leave(turn);
             Interlocked.Add(ref _pendingGrowth, -growth);
         }
     }

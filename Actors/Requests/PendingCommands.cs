@@ -25,7 +25,10 @@ internal sealed class PendingCommands
 
     public IEnumerable<Entry> All => _entries.Values;
 
-    public UserTurns Turns { get; } = new();
+    public UserShares Shares { get; } = new("writes in progress");
+
+    /// <summary>Spares the batcher a lock for each message.</summary>
+    public bool HasFreedTurns { get; set; }
 
     public Entry Add(PendingCommand command, TimeSpan now, TimeSpan timeout)
     {
@@ -44,13 +47,11 @@ internal sealed class PendingCommands
         }
 
         Bytes -= entry.Command.Payload.Length;
-        if (entry.Command is TenantCommand tenant)
+        (entry.Command as TenantCommand)?.Release();
+        if (entry.Turn is { } turn)
         {
-            tenant.Release();
-            if (tenant.User is { } user)
-            {
-                Turns.Leave(user, entry);
-            }
+            Shares.Leave(turn);
+            HasFreedTurns = true;
         }
 
         return true;
@@ -108,7 +109,7 @@ internal sealed class PendingCommands
         /// <summary>The number of the proposal that carries the command; 0 while it waits to be proposed.</summary>
         public long Proposal { get; set; }
 
-        /// <summary>Its place in its user's backlog; null unless it waits for a turn.</summary>
-        public LinkedListNode<Entry>? Waiting { get; set; }
+        /// <summary>Null unless the command takes a user's share.</summary>
+        public UserShares.Turn? Turn { get; set; }
     }
 }

@@ -1,18 +1,29 @@
+using ActorEtcd.Messages;
+
 namespace ActorEtcd.Requests;
 
-/// <content>Admission in a cluster with prefix quotas. A command that is proposed again is not charged again, and keeps its turn.</content>
+/// <content>Admission. A command that is proposed again is not charged again, and keeps its turn.</content>
 internal sealed partial class RequestBatcherActor
 {
+    private bool HasRoomFor(PendingCommand command)
+    {
+        var countMax = ReservedCapacity.Limit(_settings.PendingMax, command.IsReserved);
+        var bytesMax = ReservedCapacity.Limit(_settings.PendingBytesMax, command.IsReserved);
+        var hasRoom = _commands.Count < countMax && _commands.Bytes < bytesMax;
+        if (hasRoom || command is not TenantCommand { User: { } user })
+        {
+            return hasRoom;
+        }
+
+        // The other half of the reserved capacity stays for the member's own commands.
+        var (count, bytes) = _commands.Shares.HeldBy(user);
+        return user.IsAdmitted("pending writes", count, _commands.Count, countMax, countMax / 2)
+            && user.IsAdmitted("bytes of pending writes", bytes, _commands.Bytes, bytesMax, bytesMax / 2);
+    }
+
     private void TakeInTurn(TenantCommand command)
     {
         var (user, now) = (command.User, Now);
-        if (user is not null && !_commands.Turns.HasRoom(user, _settings.PendingMax - _commands.Count, _settings.PendingBytesMax - _commands.Bytes))
-        {
-            _counters.Failed++;
-            command.TryFail(EtcdError.TooManyRequests);
-            return;
-        }
-
         if (command.Admit(now) is { } refusal)
         {
             _counters.QuotaRefusals++;
@@ -21,7 +32,8 @@ internal sealed partial class RequestBatcherActor
         }
 
         var entry = _commands.Add(command, now, _settings.RequestTimeout);
-        if (user is null || _commands.Turns.Enter(user, entry))
+        _commands.Shares.Window = command.Window;
+        if (user is null || _commands.Shares.Enter(entry.Turn = new(user, command.Payload.Length, entry)))
         {
             Add(entry);
         }
@@ -32,10 +44,12 @@ internal sealed partial class RequestBatcherActor
 
     private void GiveTurns()
     {
-        while (_commands.Turns.Next() is { } entry)
+        while (_commands.HasFreedTurns && _commands.Shares.Next()?.Waiter is PendingCommands.Entry entry)
         {
             Add(entry);
             ScheduleFlush();
         }
+
+        _commands.HasFreedTurns = false;
     }
 }

@@ -110,8 +110,7 @@ internal sealed partial class RequestBatcherActor : UntypedActor, IWithTimers
 
     private void Take(PendingCommand command)
     {
-        if (_commands.Count >= ReservedCapacity.Limit(_settings.PendingMax, command.IsReserved)
-            || _commands.Bytes >= ReservedCapacity.Limit(_settings.PendingBytesMax, command.IsReserved))
+        if (!HasRoomFor(command))
         {
             _counters.Failed++;
             command.TryFail(EtcdError.TooManyRequests);

@@ -2,7 +2,7 @@ using ActorEtcd.Messages;
 
 namespace ActorEtcd.Requests;
 
-/// <summary>A client's command in a cluster with prefix quotas. The request batcher admits it against their rates and their history.</summary>
+/// <summary>A client's command under auth or prefix quotas, for the request batcher to admit.</summary>
 /// <param name="charges">One for each quota that covers a put of any branch.</param>
 /// <param name="history">Null if history is not limited.</param>
 /// <param name="members">The size of the cluster.</param>
@@ -10,7 +10,10 @@ internal sealed class TenantCommand(ulong requestId, ReadOnlyMemory<byte> payloa
     : PendingCommand(requestId, payload)
 {
     /// <summary>Whose turn it waits for; null while auth is disabled.</summary>
-    public string? User { get; init; }
+    public Tenant? User { get; init; }
+
+    /// <summary>How many commands of all users the member may have in Raft.</summary>
+    public long Window { get; init; }
 
     /// <summary>Charges all quotas, or none.</summary>
     /// <returns>The refusal, or null.</returns>

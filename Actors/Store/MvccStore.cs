@@ -174,6 +174,7 @@ internal sealed partial class MvccStore
         _index.Freeze(), _revision, _compactRevision, _historyHash, appliedIndex, term, Size)
     {
         IndexBytes = IndexBytes,
+        IsCompacting = IsCompacting,
         Standby = Standby,
         Quotas = Quotas,
         NewCompactions = _newCompactions,

@@ -56,6 +56,9 @@ public sealed class StoreView
     /// <inheritdoc cref="KeyIndex.MemoryBytes"/>
     internal long IndexBytes { get; init; }
 
+    /// <summary>Whether the sizes still include compacted history.</summary>
+    internal bool IsCompacting { get; init; }
+
     /// <summary>Null unless the cluster is or was a standby.</summary>
     internal StandbyState? Standby { get; init; }
 

@@ -31,8 +31,9 @@ public sealed class SpaceAlarmActorSpec : LongTimeoutTestKit
         _views = new ViewSource(_applied.Store.View);
         _replicated = new ReplicatedSource(_applied.Applier.Members, _applied.Applier.Alarms, 0);
         _gateway = CreateTestProbe();
+        var settings = new SpaceAlarmSettings(Self, QuotaBytes) { MemoryQuotaBytes = 100_000 };
         _space = Sys.ActorOf(SpaceAlarmActor.Props(
-            new SpaceAlarmSettings(Self, QuotaBytes), _gateway, new RequestIds(Self, DateTimeOffset.UnixEpoch), _views, _replicated));
+            settings, _gateway, new RequestIds(Self, DateTimeOffset.UnixEpoch), _views, _replicated));
         Settle();
     }
 
@@ -116,6 +117,21 @@ public sealed class SpaceAlarmActorSpec : LongTimeoutTestKit
         ChangeV2(new V2Request(V2Request.Delete, "/1/a"));
         Pass(SpaceAlarmSettings.CheckInterval);
         Assert.Equal(new AlarmRequest(AlarmAction.Deactivate, Self, AlarmType.NoSpace), ExpectAlarm());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Full_memory_raises_the_alarm_unless_the_rest_of_the_log_compacts_it(bool compacts)
+    {
+        _views.Current = _applied.Apply([.. Enumerable.Repeat(AppliedStore.Put("a", ""), 2000)]).View;
+        Pass(SpaceAlarmSettings.CheckInterval);
+        var barrier = _gateway.ExpectMsg<AwaitRead>();
+
+        _views.Current = _applied.Apply(compacts ? new CompactionRequest(2000) : AppliedStore.Put("a", "")).View;
+        barrier.Read.TryComplete(true);
+        Settle();
+        Assert.Equal(!compacts, _gateway.HasMessages);
     }
 
     private void ChangeV2(V2Request request)

@@ -1,3 +1,4 @@
+using ActorEtcd.Apply;
 using ActorEtcd.Auth;
 using ActorEtcd.Client;
 using ActorEtcd.Messages;
@@ -83,6 +84,38 @@ public sealed class MemoryQuotaSpec : NodeSpecBase
 
         Assert.Equal([false, false, true], calls.Select(static call => call.IsCompleted));
         Assert.Equal(EtcdError.TooManyRequests, (await Assert.ThrowsAsync<EtcdException>(() => calls[2])).Error);
+    }
+
+    [Fact]
+    public void Burst_of_one_user_leaves_memory_for_the_transactions_of_another()
+    {
+        var edge = new EdgeNode(TestActor, static settings => settings with { MemoryQuotaBytes = Quota });
+        edge.Store.Apply(
+            new AuthRequest.UserAdd("a", "", HasNoPassword: true),
+            new AuthRequest.UserAdd("root", "", HasNoPassword: true),
+            new AuthRequest.UserGrantRole("root", "root"),
+            new AuthRequest.Enable());
+        edge.CatchUp();
+        var txn = new TxnRequest([], [.. Enumerable.Range(0, 4).Select(static key => PutOf($"{key}", ""))], []);
+        Task[] burst = [.. Enumerable.Range(0, 100).Select(_ => edge.Node.TxnAsync(txn, As("a")).AsTask())];
+
+        Assert.True(burst[^1].IsFaulted);
+        Assert.False(edge.Node.TxnAsync(txn, As("root")).AsTask().IsCompleted);
+    }
+
+    [Fact]
+    public async Task Put_that_an_unfinished_compaction_makes_room_for_waits_and_passes()
+    {
+        var edge = new EdgeNode(TestActor, static settings => settings with { MemoryQuotaBytes = Quota });
+        edge.Store.Apply([.. Enumerable.Repeat(PutOf("k", ""), 1000), new CompactionRequest(1000)]);
+        edge.CatchUp();
+
+        _ = edge.Node.PutAsync(PutOf("k", "")).AsTask();
+        (await ExpectMsgAsync<AwaitCompaction>()).Deconstruct(out var done);
+        edge.Store.Store.CompactSlice(int.MaxValue);
+        edge.CatchUp();
+        done.TryComplete(true);
+        await ExpectMsgAsync<Submit>();
     }
 
     [Theory]

@@ -48,12 +48,12 @@ public sealed class SharedCostsSpec : LongTimeoutTestKit
     [InlineData("renewals")]
     public async Task Flood_of_one_user_waits_outside_the_shared_queue_and_is_not_refused(string kind)
     {
+        const int Window = EtcdNode.RenewalWindow;
         var edge = new EdgeNode(TestActor, static settings => settings with
         {
-            Requests = settings.Requests with { RequestTimeout = TimeSpan.FromMinutes(5) },
+            Requests = settings.Requests with { RequestTimeout = TimeSpan.FromMinutes(5), PendingMax = 2 * Window },
         });
         edge.Store.Apply(
-            new QuotaRequest.SetQuota(new PrefixQuota("a/", KeysMax: 1)),
             new AuthRequest.UserAdd("a", "", HasNoPassword: true),
             new AuthRequest.UserAdd("b", "", HasNoPassword: true),
             new AuthRequest.UserAdd("root", "", HasNoPassword: true),
@@ -61,10 +61,14 @@ public sealed class SharedCostsSpec : LongTimeoutTestKit
             new AuthRequest.Enable());
         edge.CatchUp();
 
-        Task[] flood = [.. Enumerable.Range(0, UserWindows.Size + 1).Select(_ => AskAsync("a"))];
+        Task[] flood = [.. Enumerable.Range(0, Window + 2).Select(_ => AskAsync("a"))];
         var neighbour = AskAsync("b");
-        var queued = ReceiveN(UserWindows.Size + 1).ToArray();
-        Stop(queued[^1]);
+        var queued = ReceiveN(Window).ToArray();
+
+        // One free place goes to each user in turn.
+        Stop(queued[0]);
+        Stop(await ExpectMsgAsync<object>());
+        Stop(await ExpectMsgAsync<object>());
         Assert.Same(neighbour, await Task.WhenAny(neighbour, flood[^1]));
 
         Array.ForEach(queued, Stop);

@@ -158,8 +158,20 @@ public sealed class TenantAdmissionSpec : LongTimeoutTestKit
         var flood = Puts("a", 2 * Settings.PendingMax);
         var modest = Puts("b", 10);
 
-        Assert.Equal(10, await PassedAsync(modest, entriesMax: UserTurns.WindowCommands + 20));
-        Assert.Equal((Settings.PendingMax + UserTurns.WindowCommands) / 2, await PassedAsync(flood));
+        Assert.Equal(10, await PassedAsync(modest, entriesMax: TenantCharges.WindowWithQuotas + 20));
+        Assert.Equal(Settings.PendingMax, await PassedAsync(flood));
+    }
+
+    [Fact]
+    public async Task Sole_user_without_quotas_has_the_whole_queue_in_flight_and_leaves_room_for_the_others()
+    {
+        Limit();
+        var flood = Puts("a", 2 * Settings.PendingMax);
+        await PassedAsync([], entriesMax: 0);
+        Assert.Equal(Settings.PendingMax, _proposed.Count);
+
+        Assert.Equal(20, await PassedAsync([.. Puts("b", 10), .. Puts("root", 10)]));
+        Assert.Equal(Settings.PendingMax, await PassedAsync(flood));
     }
 
     [Fact]
@@ -168,7 +180,7 @@ public sealed class TenantAdmissionSpec : LongTimeoutTestKit
         var lost = Puts("a", 1000);
         Advance(Settings.RequestTimeout);
         Assert.Equal(0, await PassedAsync(lost, entriesMax: 0));
-        Assert.Equal(UserTurns.WindowCommands, _proposed.Count);
+        Assert.Equal(TenantCharges.WindowWithQuotas, _proposed.Count);
         _proposed.Clear();
         Task[] abandoned = [.. Enumerable.Range(0, 1000).Select(_ => _edge.Node.PutAsync(new PutRequest("a/k", ""), As("a").Until(new CancellationToken(canceled: true))).AsTask())];
 
@@ -195,7 +207,7 @@ public sealed class TenantAdmissionSpec : LongTimeoutTestKit
         // Two run at once. Waiting for both keeps a slow thread from changing the order.
         for (var turn = 0; !_proposed.Any(static payload => CommandCodec.RequesterOf(payload)!.User == "b"); turn++)
         {
-            Assert.InRange(turn, 0, EtcdNode.LargeReadsMax);
+            Assert.InRange(turn, 0, 2);
             if (_proposed.TryDequeue(out var next))
             {
                 Commit(next);

@@ -16,8 +16,19 @@ namespace ActorEtcd.Host.Server.Api.Access;
 /// <summary>Enforces what each RPC of a member requires, and records it. With auth and the audit log off, that is a few field reads.</summary>
 internal sealed class RpcGuard(EtcdNode node, MemberGate gate, AuditTrail trail) : IGrpcGuard
 {
-    public GrpcHandler Wrap(Route route, GrpcHandler handler)
-        => Record(route, call => gate.IsOpen(route) && NeedsNoCheck(route.Requires, call) ? handler(call) : CheckAndServeAsync(route, handler, call));
+    public GrpcHandler Wrap(Route route, GrpcHandler handler) => Record(route, call =>
+    {
+        if (node.Auth.IsEnabled && call.Account is { User: null } account
+            && node.TenantOf(CallCredentials.IdentityOf(call)) is var user
+            && node.Auth.FindUser(user.Name) is { } known)
+        {
+            account.Assign(known, user);
+        }
+
+        return gate.IsOpen(route) && NeedsNoCheck(route.Requires, call)
+            ? handler(call)
+            : CheckAndServeAsync(route, handler, call);
+    });
 
     /// <summary>Wraps a handler so that its calls are recorded. It checks nothing.</summary>
     public GrpcHandler Record(Route route, GrpcHandler handler)

@@ -1,9 +1,9 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.RegularExpressions;
 using ActorEtcd.Client;
 using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Requests;
 using BCryptNet = BCrypt.Net.BCrypt;
 
 namespace ActorEtcd.Host.Server.Api.Auth;
@@ -12,7 +12,6 @@ namespace ActorEtcd.Host.Server.Api.Auth;
 /// Password hashing as in etcd: bcrypt with the prefix <c>$2a$</c>. A hash takes a large fraction of a CPU second, so at most half
 /// of the CPUs hash, and clients take turns.
 /// </summary>
-[SuppressMessage("Reliability", "CA1001", Justification = "A SemaphoreSlim whose wait handle is not used holds no resources.")]
 internal sealed partial class Bcrypt(int cost)
 {
     public const int CostMin = 4;
@@ -22,22 +21,22 @@ internal sealed partial class Bcrypt(int cost)
     /// <summary>bcrypt's maximum password length. Go refuses to hash longer ones.</summary>
     private const int PasswordBytesMax = 72;
 
-    private readonly SemaphoreSlim _slots = new(Math.Max(1, Environment.ProcessorCount / 2));
+    private readonly UserShares _slots = new("logins in progress", Math.Max(1, Environment.ProcessorCount / 2));
 
     /// <exception cref="GrpcStatusException">The password is too long to be hashed.</exception>
     public Task<byte[]> HashAsync(string password)
     {
         var bytes = Encoding.UTF8.GetBytes(password);
         return bytes.Length <= PasswordBytesMax
-            ? RunAsync(null, () => Hash(bytes, cost))
+            ? RunAsync(null, null, () => Hash(bytes, cost))
             : throw new GrpcStatusException(StatusCode.Unknown, "bcrypt: password length exceeds 72 bytes");
     }
 
     /// <summary>Whether the hash is that of the password.</summary>
-    public Task<bool> IsOfAsync(Bytes hash, string password, IRemoteCaller? caller = null)
+    public Task<bool> IsOfAsync(Bytes hash, string password, IRemoteCaller? caller = null, Tenant? user = null)
     {
         var bytes = Encoding.UTF8.GetBytes(password);
-        return RunAsync(caller, () => IsOf(hash, bytes));
+        return RunAsync(user, caller, () => IsOf(hash, bytes));
     }
 
     /// <summary>The hash of the password's first 72 bytes.</summary>
@@ -63,5 +62,6 @@ internal sealed partial class Bcrypt(int cost)
     [GeneratedRegex(@"^\$2.?\$(?<setting>(0[4-9]|[12][0-9]|3[01])\$[./0-9A-Za-z]{22})(?<digest>[./0-9A-Za-z]{31})", RegexOptions.ExplicitCapture)]
     private static partial Regex HashParts();
 
-    private Task<T> RunAsync<T>(IRemoteCaller? caller, Func<T> work) => _slots.RunInTurnAsync(caller, () => new ValueTask<T>(work())).AsTask();
+    private Task<T> RunAsync<T>(Tenant? user, IRemoteCaller? caller, Func<T> work)
+        => _slots.RunInTurnAsync(user ?? Tenant.Anonymous, caller, () => new ValueTask<T>(work())).AsTask();
 }

@@ -106,7 +106,7 @@ internal sealed class AuthService(EtcdNode node, ResponseHeaders headers, Bcrypt
             throw new EtcdException(EtcdError.NoPasswordUser);
         }
 
-        if (!await bcrypt.IsOfAsync(user.PasswordHash, request.Password, call))
+        if (!await bcrypt.IsOfAsync(user.PasswordHash, request.Password, call, node.TenantOf(request.Name)))
         {
             throw new EtcdException(EtcdError.AuthFailed);
         }

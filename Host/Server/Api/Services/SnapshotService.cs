@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 using ActorEtcd.Client;
 using ActorEtcd.Host.Member.Routes;
@@ -6,6 +5,7 @@ using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Server.Api.Auth;
 using ActorEtcd.Host.Server.Api.Grpc;
 using ActorEtcd.Persistence.Bbolt;
+using ActorEtcd.Requests;
 using Google.Protobuf;
 
 namespace ActorEtcd.Host.Server.Api.Services;
@@ -14,7 +14,6 @@ namespace ActorEtcd.Host.Server.Api.Services;
 /// <c>Maintenance.Snapshot</c>: streams the state as an etcd database, followed by its SHA-256. It reads an immutable view, so it
 /// blocks no writer, and is paced by the client. It buffers one chunk and the branch pages, under 1% of the file.
 /// </summary>
-[SuppressMessage("Reliability", "CA1001", Justification = "A SemaphoreSlim whose wait handle is not used holds no resources.")]
 internal sealed class SnapshotService(EtcdNode node, StorageMetrics storage, string version)
 {
     /// <summary>Bytes of the database in one message (etcd: <c>snapshotSendBufferSize</c>).</summary>
@@ -29,7 +28,7 @@ internal sealed class SnapshotService(EtcdNode node, StorageMetrics storage, str
     /// <summary>Covers the branch pages, and limits the snapshots in progress to a few for each 256 MiB of heap.</summary>
     private const long ReservedBytes = 4 * 1024 * 1024;
 
-    private readonly SemaphoreSlim _planning = new(1);
+    private readonly UserShares _planning = new("snapshots in progress", 1);
     private readonly Version _version = Version.Parse(version);
 
     public void Register(GrpcMethodTable table)
@@ -43,7 +42,7 @@ internal sealed class SnapshotService(EtcdNode node, StorageMetrics storage, str
         var cancellation = call.CancellationToken;
         var grant = await node.GrantAdminAsync(CallCredentials.Of(call));
         call.Reserve(ReservedBytes);
-        var database = await _planning.RunInTurnAsync(call, async () =>
+        var database = await _planning.RunInTurnAsync(node.TenantOf(CallCredentials.Of(call)), call, async () =>
         {
             var state = await node.CaptureStateAsync();
 

@@ -52,7 +52,7 @@ internal sealed class BudgetReport
         _endings = [.. Endings.Select(ending => endings.With(ending.Name))];
     }
 
-    public void Refused(ClientResource resource, EndPoint? client)
+    public void Refused(ClientResource resource, EndPoint? client, string? user = null)
     {
         _refusals[(int)resource].Increment();
         if (IsDue((int)resource))
@@ -60,7 +60,7 @@ internal sealed class BudgetReport
             (_, string flag, string what) = Resources[(int)resource];
             _logger.LogWarning(
                 "refused client {Client}, which exceeds its share of the {What} ({Used} of {Limit} in use); reduce its load, or raise {Flag}",
-                NameOf(client),
+                user is null ? NameOf(client) : $"{NameOf(client)} of user \"{user}\"",
                 what,
                 _used[resource],
                 _limits.Of(resource),

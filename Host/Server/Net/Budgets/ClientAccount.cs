@@ -1,5 +1,7 @@
 using System.Net;
+using ActorEtcd.Auth;
 using ActorEtcd.Client;
+using ActorEtcd.Requests;
 
 namespace ActorEtcd.Host.Server.Net.Budgets;
 
@@ -9,12 +11,16 @@ internal sealed class ClientAccount(ClientBudgets budgets, EndPoint? remote, Tal
     private readonly Lock _gate = new();
     private readonly Tally _own = new();
     private SemaphoreSlim? _turns;
+    private volatile Tally? _ofUser;
     private volatile bool _isEvicted;
     private bool _isClosed;
     private int _idleSeconds;
 
     /// <summary>The client's address and port, for the log.</summary>
     public EndPoint? Remote => remote;
+
+    /// <summary>The first user who was identified on the connection.</summary>
+    public Tenant? User { get; private set; }
 
     /// <summary>Closes the connection immediately.</summary>
     public Action? Abort { get; set; }
@@ -35,7 +41,22 @@ internal sealed class ClientAccount(ClientBudgets budgets, EndPoint? remote, Tal
 
     /// <summary>Whether the connection's share has room for this much more.</summary>
     public bool HasRoom(ClientResource resource, long amount) => FairShare.Allows(
-        resource, budgets.Limits.Of(resource), _own[resource] + amount, address[resource] + amount, budgets.Used[resource] + amount);
+        resource, budgets.Limits.Of(resource), _own[resource] + amount, address[resource] + amount, budgets.Used[resource] + amount)
+        || (_ofUser is { } held && FairShare.AllowsUser(
+            resource, budgets.Limits.Of(resource), User!, held[resource] + amount, budgets.Used[resource] + amount));
+
+    /// <summary>From now on, the connection also counts for the user.</summary>
+    public void Assign(AuthUser identity, Tenant user)
+    {
+        lock (_gate)
+        {
+            if (User is null)
+            {
+                (User, _ofUser) = (user, budgets.Users.GetOrAdd(identity, static _ => new Tally()));
+                Array.ForEach(Enum.GetValues<ClientResource>(), resource => _ofUser.Add(resource, _own[resource]));
+            }
+        }
+    }
 
     public bool TryAdd(ClientResource resource, long amount)
     {
@@ -81,7 +102,7 @@ internal sealed class ClientAccount(ClientBudgets budgets, EndPoint? remote, Tal
         }
     }
 
-    public void Refused(ClientResource resource) => budgets.Report.Refused(resource, remote);
+    public void Refused(ClientResource resource) => budgets.Report.Refused(resource, remote, User?.Name);
 
     /// <summary>Records that a stream or the connection was ended because the client missed a deadline.</summary>
     public void TimedOut() => budgets.Report.Ended(ClientEnding.Timeout, remote);
@@ -124,6 +145,7 @@ internal sealed class ClientAccount(ClientBudgets budgets, EndPoint? remote, Tal
     {
         _own.Add(resource, amount);
         address.Add(resource, amount);
+        _ofUser?.Add(resource, amount);
         return budgets.Used.Add(resource, amount);
     }
 }

@@ -1,4 +1,6 @@
 using System.Net;
+using System.Runtime.CompilerServices;
+using ActorEtcd.Auth;
 using ActorEtcd.Host.Server.Observability.Metrics;
 using Microsoft.Extensions.Logging;
 
@@ -32,6 +34,8 @@ internal sealed class ClientBudgets
     public ClientLimits Limits { get; }
 
     public Tally Used { get; } = new();
+
+    public ConditionalWeakTable<AuthUser, Tally> Users { get; } = [];
 
     public BudgetReport Report { get; }
 

@@ -1,3 +1,5 @@
+using ActorEtcd.Requests;
+
 namespace ActorEtcd.Host.Server.Net.Budgets;
 
 /// <summary>
@@ -12,8 +14,7 @@ internal static class FairShare
     /// <summary>Whether a connection may grow to the given amounts, which include what it asks for.</summary>
     public static bool Allows(ClientResource resource, long limit, long connection, long address, long total)
     {
-        // Responses cannot be refused once a write is applied, so a quarter of the buffers is kept for them.
-        long free = (resource == ClientResource.BufferedBytes ? limit / 4 * 3 : limit) - total;
+        long free = Usable(resource, limit) - total;
         if (connection <= free && address / AddressFactor <= free)
         {
             return true;
@@ -22,6 +23,14 @@ internal static class FairShare
         // Clients behind a proxy share their address with the heavy one.
         return connection <= SmallAmount(resource) && free >= limit / 32;
     }
+
+    /// <summary>Whether a user may draw on the reserve, after its connection or address was refused.</summary>
+    public static bool AllowsUser(ClientResource resource, long limit, Tenant user, long held, long total)
+        => user.HasRoom(held, total, Math.Min(total, Usable(resource, limit)), reserve: limit / 8);
+
+    // Responses cannot be refused once a write is applied, so a quarter of the buffers is kept for them.
+    private static long Usable(ClientResource resource, long limit)
+        => resource == ClientResource.BufferedBytes ? limit / 4 * 3 : limit;
 
     private static long SmallAmount(ClientResource resource) => resource switch
     {

@@ -64,7 +64,7 @@ internal sealed class HttpLogin(EtcdNode node, Bcrypt bcrypt)
     {
         if (PasswordOf(call) is var (name, password))
         {
-            bool isValid = node.Auth.FindUser(name) is { HasNoPassword: false } user && await IsPasswordAsync(user.PasswordHash, password, call);
+            bool isValid = node.Auth.FindUser(name) is { HasNoPassword: false } user && await IsPasswordAsync(user, password, call);
             call.Audit?.LoggedIn(name, isValid);
 
             // A verified name is all that a certificate conveys too.
@@ -81,9 +81,11 @@ internal sealed class HttpLogin(EtcdNode node, Bcrypt bcrypt)
     }
 
     // A request can be checked several times, and a watch at every change of the users.
-    private async ValueTask<bool> IsPasswordAsync(Bytes hash, string password, HttpCall call)
+    private async ValueTask<bool> IsPasswordAsync(AuthUser user, string password, HttpCall call)
     {
-        if ((call.VerifiedHash is { } known && known == hash) || await bcrypt.IsOfAsync(hash, password, call))
+        Bytes hash = user.PasswordHash;
+        if ((call.VerifiedHash is { } known && known == hash)
+            || await bcrypt.IsOfAsync(hash, password, call, node.TenantOf(user.Name)))
         {
             call.VerifiedHash = hash;
             return true;

@@ -1,4 +1,5 @@
 using System.Net;
+using ActorEtcd.Auth;
 using ActorEtcd.Host.Server.Net.Budgets;
 using ActorEtcd.Host.Server.Observability.Metrics;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -98,6 +99,21 @@ public sealed class ClientBudgetsSpec
     [InlineData(8192 * MiB, 1000, 686)]
     public void Default_connection_limit_follows_memory_and_file_descriptors(long heapBytes, long descriptors, long connections)
         => Assert.Equal(connections, ClientLimits.For(heapBytes, descriptors).Connections);
+
+    [Fact]
+    public void User_with_many_addresses_leaves_capacity_for_other_users()
+    {
+        var heavy = new AuthUser("a", default, true, []);
+        Assert.InRange(Enumerable.Range(1, 40).Sum(host => WatchersOf(heavy, (byte)host)), 890, 900);
+        Assert.InRange(WatchersOf(heavy with { Name = "b" }, 1), 40, 60);
+
+        int WatchersOf(AuthUser user, byte host)
+        {
+            ClientAccount account = Open(host);
+            account.Assign(user, new(user.Name));
+            return Exhaust(account, ClientResource.Watchers);
+        }
+    }
 
     private static IPEndPoint From(byte host) => new(new IPAddress([127, 0, 0, host]), 1);
 
