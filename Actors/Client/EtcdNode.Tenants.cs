@@ -41,7 +41,7 @@ public sealed partial class EtcdNode
         : new(string.Empty, IsRoot: !Auth.IsEnabled, ReportShare);
 
     /// <summary>Waits for the read index on behalf of a client.</summary>
-    internal ValueTask<bool> LinearizeForAsync(Credentials credentials) => Auth.IsEnabled
+    internal ValueTask<bool> LinearizeForAsync(Credentials credentials) => _running.Counters.HasReadBacklog
         ? InWindowAsync(_reads, credentials, () => LinearizeAsync(isReserved: false))
         : LinearizeAsync(isReserved: false);
 

@@ -100,6 +100,7 @@ internal sealed partial class RequestBatcherActor : UntypedActor, IWithTimers
         }
 
         GiveTurns();
+        _counters.HasReadBacklog = _waitingReads > _settings.PendingMax / 8;
     }
 
     private void Begin(IActorRef raft)

@@ -9,6 +9,9 @@ internal sealed class RequestCounters
     private long _failedReads;
     private long _slowReads;
 
+    /// <summary>Whether so many reads wait that users must take turns. Below that, turns only cost time.</summary>
+    public bool HasReadBacklog { get; set; }
+
     /// <summary>Commands whose outcome is awaited.</summary>
     public long Pending
     {

@@ -28,12 +28,14 @@ internal sealed class EdgeNode
             _views,
             _replicated,
             _status,
-            new RequestCounters(),
+            Counters,
             new NodeActors(actors, actors, actors, actors, actors)));
     }
 
     /// <summary>What the cluster has applied; the node knows of it after <see cref="CatchUp"/>.</summary>
     public AppliedStore Store { get; } = new();
+
+    public RequestCounters Counters { get; } = new();
 
     public EtcdNode Node { get; }
 

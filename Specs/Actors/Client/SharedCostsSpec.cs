@@ -61,6 +61,7 @@ public sealed class SharedCostsSpec : LongTimeoutTestKit
             new AuthRequest.Enable());
         edge.CatchUp();
 
+        edge.Counters.HasReadBacklog = true;
         Task[] flood = [.. Enumerable.Range(0, Window + 2).Select(_ => AskAsync("a"))];
         var neighbour = AskAsync("b");
         var queued = ReceiveN(Window).ToArray();

@@ -222,6 +222,20 @@ public sealed class TenantAdmissionSpec : LongTimeoutTestKit
         Assert.Equal(1, await PassedAsync([calls[^1]]));
     }
 
+    [Fact]
+    public void Reads_take_turns_only_while_many_wait()
+    {
+        var counters = new RequestCounters();
+        var batcher = ActorOfAsTestActorRef<RequestBatcherActor>(RequestBatcherActor.Props(Settings, counters, 0));
+        for (var read = 0; read <= Settings.PendingMax / 8; read++)
+        {
+            Assert.False(counters.HasReadBacklog);
+            batcher.Tell(new AwaitRead(new PendingRead()));
+        }
+
+        Assert.True(counters.HasReadBacklog);
+    }
+
     private static Credentials As(string user) => new(Token: null, user);
 
     private void Advance(TimeSpan time) => ((TestScheduler)Sys.Scheduler).Advance(time);
