@@ -5,39 +5,20 @@ It fails if a write fails once the member has reported its outage, or if a watch
 It needs root, ip and nft, and runs in a network namespace of its own.
 """
 import contextlib
-import ctypes
 import http.client
 import itertools
 import json
-import os
 import subprocess
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
 from local_cluster import LocalCluster
+from network import FIRST_GROUP, enter_private_network, start_members
 from tenants import MAPS, Tenant, read_options, require
 
-CLONE_NEWNET = 0x40000000
-FIRST_GROUP = 61000
 WRITERS = 5
 ISOLATED_SECONDS = 8
-
-
-def enter_private_network():
-    if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNET):
-        raise SystemExit(f"cannot create a network namespace: {os.strerror(ctypes.get_errno())}")
-    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-
-
-def start_members(cluster):
-    """Each runs in a group of its own, by which the packet filter knows its outgoing connections."""
-    own = os.getgid()
-    for member in range(3):
-        os.setgid(FIRST_GROUP + member)
-        cluster.start(member)
-    os.setgid(own)
-    cluster.await_ready()
 
 
 @contextlib.contextmanager

@@ -38,10 +38,10 @@ class LocalCluster:
         self.server, self.tools, self.flags = server, tools, list(flags)
         self.home = tempfile.mkdtemp(prefix="actor-etcd-benchmark-")
         self.running = {}
-        ports = free_ports(6)
-        self.ports = ports[:3]
+        ports = free_ports(9)
+        self.ports, self.spare_ports = ports[:3], ports[6:]
         self.urls = [f"{'https' if client_tls else 'http'}://127.0.0.1:{port}" for port in self.ports]
-        self.peer_urls = [f"https://127.0.0.1:{port}" for port in ports[3:]]
+        self.peer_urls = self.listen_peer_urls = [f"https://127.0.0.1:{port}" for port in ports[3:6]]
         self.client_flags = ["--cacert=ca.crt", "--cert=member.crt", "--key=member.key"] if client_tls else []
         for prefix in ("peer-", "") if client_tls else ("peer-",):
             self.flags += [f"--{prefix}{flag}" for flag in (
@@ -65,7 +65,7 @@ class LocalCluster:
             self.running[member] = subprocess.Popen(
                 [self.server, f"--name=m{member}", f"--data-dir=m{member}", f"--initial-cluster={cluster}",
                  f"--initial-cluster-state={state}", f"--listen-client-urls={self.urls[member]}",
-                 f"--advertise-client-urls={self.urls[member]}", f"--listen-peer-urls={self.peer_urls[member]}",
+                 f"--advertise-client-urls={self.urls[member]}", f"--listen-peer-urls={self.listen_peer_urls[member]}",
                  f"--initial-advertise-peer-urls={self.peer_urls[member]}", *self.flags],
                 cwd=self.home, stdout=log, stderr=log)
 

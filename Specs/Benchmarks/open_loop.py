@@ -23,10 +23,13 @@ class OpenLoop:
         return self
 
     def __exit__(self, *_):
-        self._ended.set()
+        self.stop()
         with self._pool:
             for call in self._scheduler.result():
                 call.result()
+
+    def stop(self):
+        self._ended.set()
 
     def failures(self):
         return sum(not request.succeeded for request in self.requests)

@@ -8,11 +8,12 @@ import statistics
 import sys
 import time
 
-from cases import failover, kubernetes, loads, scale, stalls
+from cases import failover, kubernetes, loads, onset, scale, stability, stalls, zones
 from contender import Contender
 
 CASES = {case.__name__: case for case in (
     loads.requests, loads.lists, loads.watch, loads.light, loads.memory, kubernetes.kubernetes, failover.failover,
+    zones.zones, onset.onset, stability.saturated, stability.throttled, stability.distant,
     scale.start, scale.keys, scale.burst, scale.watchers, scale.leases, stalls.join, stalls.checkpoint, stalls.maintenance)}
 
 
@@ -36,11 +37,16 @@ def parse_options():
     parser.add_argument("--rounds", type=int, default=1, help="runs of each case and server (%(default)s)")
     parser.add_argument("--members", type=int, choices=(1, 3), default=3, help="unless the case has its own number (%(default)s)")
     parser.add_argument("--scale", type=float, default=1, help="multiplies counts and durations; 0.01 is a smoke test (%(default)s)")
+    parser.add_argument("--without-ours", action="store_true", help="measure only --etcd or --baseline")
+    parser.add_argument("--fault", dest="faults", action="append", choices=onset.FAULTS, help="of onset; repeatable (all)")
+    parser.add_argument("--seconds", type=int, default=600, help="of saturated, throttled and distant (%(default)s)")
     options = parser.parse_intermixed_args()
     if "kubernetes" in options.cases and not options.kube_apiserver:
         parser.error("the case kubernetes needs --kube-apiserver")
-    if options.rounds < 1 or options.scale <= 0:
-        parser.error("--rounds and --scale must be positive")
+    if options.without_ours and not (options.etcd or options.baseline):
+        parser.error("--without-ours needs --etcd or --baseline")
+    if min(options.rounds, options.seconds, options.scale) <= 0:
+        parser.error("--rounds, --seconds and --scale must be positive")
     return options
 
 
@@ -76,6 +82,8 @@ def main():
     options = parse_options()
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     servers = {name: path for name, path in (("ActorEtcd", options.ours), ("etcd", options.etcd), ("Baseline", options.baseline)) if path}
+    if options.without_ours:
+        del servers["ActorEtcd"]
     columns = [*servers, "Ratio"] if len(servers) > 1 else [*servers]
     print(f"| Case | Measure | {' | '.join(columns)} |\n|---|---|{'---:|' * len(columns)}")
     previous = None

@@ -56,6 +56,7 @@ def watch(contender):
 def shake_hands(cluster, count):
     context = cluster.tls_context()
     context.set_alpn_protocols(["h2"])
+    context.set_ecdh_curve("X25519")  # What most clients offer. A machine's OpenSSL may prefer a much slower curve.
     for _ in range(count):
         with socket.create_connection(("127.0.0.1", cluster.ports[0])) as plain:
             plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
