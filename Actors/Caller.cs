@@ -8,4 +8,7 @@ internal class Caller(CancellationToken cancellation)
 {
     /// <summary>Once true, it stays true.</summary>
     public virtual bool HasLeft => cancellation.IsCancellationRequested;
+
+    /// <summary>Set if the caller's permission was checked against users that may be outdated.</summary>
+    public UsersCheck? UsersCheck { get; init; }
 }

@@ -16,5 +16,7 @@ public readonly record struct Credentials(string? Token, string? CommonName = nu
 
     /// <summary>The same client, for a request that ends with the token. A token that cannot be cancelled changes nothing.</summary>
     internal Credentials Until(CancellationToken cancellationToken)
-        => cancellationToken.CanBeCanceled ? this with { Caller = new Caller(cancellationToken) } : this;
+        => cancellationToken.CanBeCanceled
+            ? this with { Caller = new Caller(cancellationToken) { UsersCheck = Caller?.UsersCheck } }
+            : this;
 }

@@ -79,9 +79,19 @@ internal sealed class WriteAdmission(EtcdNode node, NodeActors actors)
         }
 
         var level = node.Levels.Table.LevelOf(command);
-        return level > node.Levels.InUse
-            ? AfterAsync(node.UseLevelAsync(level), SubmitAsync, write)
-            : SendWithinMemoryAsync(command, _tenants.PendingOf(write, IsReserved(command)));
+        return level > node.Levels.InUse ? AfterAsync(node.UseLevelAsync(level), SubmitAsync, write)
+            : write.Caller?.UsersCheck is { IsConfirmed: false } check ? SendConditionallyAsync(write, check)
+            : SendWithinMemoryAsync(write);
+    }
+
+    // Whoever began the check catches these refusals, and starts again with current users.
+    private async ValueTask<OpResult> SendConditionallyAsync(EncodedWrite write, UsersCheck check)
+    {
+        Refuse(check.TryPropose() ? EtcdError.None : EtcdError.PermissionDenied);
+        var conditional = write with { Payload = ConditionalCommand.Wrap(write.Payload, check.Index) };
+        var result = await SendWithinMemoryAsync(conditional).ConfigureAwait(false);
+        check.Settle(isConfirmed: result is not AuthResult.Status);
+        return check.IsConfirmed ? result : throw new EtcdException(EtcdError.PermissionDenied);
     }
 
     /// <summary>The most memory that applying the command can add.</summary>
@@ -103,8 +113,10 @@ internal sealed class WriteAdmission(EtcdNode node, NodeActors actors)
         is AuthRequest.UserAdd or AuthRequest.RoleAdd or AuthRequest.UserGrantRole or AuthRequest.RoleGrantPermission
         or StandbyRequest.Append or StandbyRequest.Stage;
 
-    private ValueTask<OpResult> SendWithinMemoryAsync(RaftCommand command, PendingCommand pending)
+    private ValueTask<OpResult> SendWithinMemoryAsync(EncodedWrite write)
     {
+        var command = write.Command;
+        var pending = _tenants.PendingOf(write, IsReserved(command));
         if (GrowsUnderAlarm(command) && node.MemoryBytes > SpaceUse.WithTombstones(node.Settings.MemoryQuotaBytes))
         {
             throw EtcdException.WithReason(EtcdError.NoSpace, "the memory quota is exhausted; raise the memory limit");

@@ -10,6 +10,9 @@ internal sealed class Leadership
     /// <summary>The index of the empty entry that opened the term. Reads wait until it is committed.</summary>
     public required long TermStartIndex { get; init; }
 
+    /// <summary>The newest entry that may change users or roles. The term's first stands for all before it.</summary>
+    public long UsersChangedAt { get; set; }
+
     public ReadRounds Reads { get; } = new();
 
     public CommitPace Pace { get; } = new();

@@ -245,15 +245,19 @@ internal static class Proposing
         List<RaftEffect> fx)
     {
         var entries = new LogEntry[payloads.Length];
+        var usersChangedAt = Math.Max(leading.UsersChangedAt, leading.TermStartIndex);
         for (var i = 0; i < entries.Length; i++)
         {
-            entries[i] = new LogEntry(s.Log.LastIndex + 1 + i, s.Term, kind, payloads[i]);
-            if (kind == EntryKind.Command && CommandCodec.IsControl(payloads[i]))
+            var (index, data) = (s.Log.LastIndex + 1 + i, payloads[i]);
+            data = kind == EntryKind.Command ? ConditionalCommand.Resolve(data, index, ref usersChangedAt) : data;
+            entries[i] = new LogEntry(index, s.Term, kind, data);
+            if (kind == EntryKind.Command && CommandCodec.IsControl(data))
             {
                 leading.LastControlIndex = entries[i].Index;
             }
         }
 
+        leading.UsersChangedAt = usersChangedAt;
         Committing.AppendAndWrite(
             s, ImmutableCollectionsMarshal.AsImmutableArray(entries), s.Log.CommitIndex, fx);
         Replication.SendToAll(s, leading, fx);

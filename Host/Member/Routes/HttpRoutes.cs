@@ -22,7 +22,7 @@ internal static class HttpRoutes
     public static readonly Route Swagger = new("/swagger/", Nothing);
 
     // The v2 API. Its clients list the members before they know whether they need credentials.
-    public static readonly Route V2Keys = new("/v2/keys", V2Permission, Writes) { NeedsCurrentUsers = true };
+    public static readonly Route V2Keys = new("/v2/keys", V2Permission, Writes) { WritesConditionally = true };
     public static readonly Route V2Members = new("/v2/members", V2Membership, Administration) { ReadRequires = Nothing, NeedsCurrentUsers = true };
     public static readonly Route V2Machines = new("/v2/machines", Nothing);
     public static readonly Route V2Stats = new("/v2/stats/", Nothing);

@@ -11,10 +11,16 @@ internal sealed record Route(string Path, Requirement Requires, Auditing Auditin
     public bool RespondsEarly { get; init; }
 
     /// <summary>
-    /// Whether the member catches up with the leader before it checks a change. That is needed for commands that are not fully checked
+    /// Whether a change must be checked against the current users. That is needed for commands that are not fully checked
     /// when they are applied, because a lagging member may not know that auth was enabled, a role revoked or a password changed.
     /// </summary>
-    public bool NeedsCurrentUsers { get; init; }
+    public bool NeedsCurrentUsers { get => field || WritesConditionally; init; }
+
+    /// <summary>
+    /// Meets <see cref="NeedsCurrentUsers"/> with a <see cref="UsersCheck"/> instead of a read barrier. The handler
+    /// must change and reveal nothing before its first write, and make that write with the call's <see cref="Caller"/>.
+    /// </summary>
+    public bool WritesConditionally { get; init; }
 
     /// <summary>The full name of an RPC's service.</summary>
     public string Service => Path[1..Path.LastIndexOf('/')];

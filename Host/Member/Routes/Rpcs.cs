@@ -18,8 +18,8 @@ internal static class Rpcs
 
     public static readonly Route Watch = Declare(new("/etcdserverpb.Watch/Watch", WatchPermission));
 
-    public static readonly Route LeaseGrant = Declare(new("/etcdserverpb.Lease/LeaseGrant", User, Writes) { NeedsCurrentUsers = true });
-    public static readonly Route LeaseRevoke = Declare(new("/etcdserverpb.Lease/LeaseRevoke", Permission, Writes) { NeedsCurrentUsers = true });
+    public static readonly Route LeaseGrant = Declare(new("/etcdserverpb.Lease/LeaseGrant", User, Writes) { WritesConditionally = true });
+    public static readonly Route LeaseRevoke = Declare(new("/etcdserverpb.Lease/LeaseRevoke", Permission, Writes) { WritesConditionally = true });
     public static readonly Route LeaseKeepAlive = Declare(new("/etcdserverpb.Lease/LeaseKeepAlive", Permission));
     public static readonly Route LeaseTimeToLive = Declare(new("/etcdserverpb.Lease/LeaseTimeToLive", Permission));
     public static readonly Route LeaseLeases = Declare(new("/etcdserverpb.Lease/LeaseLeases", Permission));
@@ -45,23 +45,23 @@ internal static class Rpcs
     public static readonly Route RoleGet = Declare(new("/etcdserverpb.Auth/RoleGet", Permission));
     public static readonly Route UserList = Declare(new("/etcdserverpb.Auth/UserList", Root));
     public static readonly Route RoleList = Declare(new("/etcdserverpb.Auth/RoleList", Root));
-    public static readonly Route AuthEnable = Declare(new("/etcdserverpb.Auth/AuthEnable", Root, Administration) { NeedsCurrentUsers = true });
-    public static readonly Route AuthDisable = Declare(new("/etcdserverpb.Auth/AuthDisable", Root, Administration) { NeedsCurrentUsers = true });
-    public static readonly Route UserAdd = Declare(new("/etcdserverpb.Auth/UserAdd", Root, Administration) { NeedsCurrentUsers = true });
-    public static readonly Route UserDelete = Declare(new("/etcdserverpb.Auth/UserDelete", Root, Administration) { NeedsCurrentUsers = true });
-    public static readonly Route UserChangePassword = Declare(new("/etcdserverpb.Auth/UserChangePassword", Root, Administration) { NeedsCurrentUsers = true });
-    public static readonly Route UserGrantRole = Declare(new("/etcdserverpb.Auth/UserGrantRole", Root, Administration) { NeedsCurrentUsers = true });
-    public static readonly Route UserRevokeRole = Declare(new("/etcdserverpb.Auth/UserRevokeRole", Root, Administration) { NeedsCurrentUsers = true });
-    public static readonly Route RoleAdd = Declare(new("/etcdserverpb.Auth/RoleAdd", Root, Administration) { NeedsCurrentUsers = true });
-    public static readonly Route RoleDelete = Declare(new("/etcdserverpb.Auth/RoleDelete", Root, Administration) { NeedsCurrentUsers = true });
-    public static readonly Route RoleGrantPermission = Declare(new("/etcdserverpb.Auth/RoleGrantPermission", Root, Administration) { NeedsCurrentUsers = true });
-    public static readonly Route RoleRevokePermission = Declare(new("/etcdserverpb.Auth/RoleRevokePermission", Root, Administration) { NeedsCurrentUsers = true });
+    public static readonly Route AuthEnable = Declare(new("/etcdserverpb.Auth/AuthEnable", Root, Administration) { WritesConditionally = true });
+    public static readonly Route AuthDisable = Declare(new("/etcdserverpb.Auth/AuthDisable", Root, Administration) { WritesConditionally = true });
+    public static readonly Route UserAdd = Declare(new("/etcdserverpb.Auth/UserAdd", Root, Administration) { WritesConditionally = true });
+    public static readonly Route UserDelete = Declare(new("/etcdserverpb.Auth/UserDelete", Root, Administration) { WritesConditionally = true });
+    public static readonly Route UserChangePassword = Declare(new("/etcdserverpb.Auth/UserChangePassword", Root, Administration) { WritesConditionally = true });
+    public static readonly Route UserGrantRole = Declare(new("/etcdserverpb.Auth/UserGrantRole", Root, Administration) { WritesConditionally = true });
+    public static readonly Route UserRevokeRole = Declare(new("/etcdserverpb.Auth/UserRevokeRole", Root, Administration) { WritesConditionally = true });
+    public static readonly Route RoleAdd = Declare(new("/etcdserverpb.Auth/RoleAdd", Root, Administration) { WritesConditionally = true });
+    public static readonly Route RoleDelete = Declare(new("/etcdserverpb.Auth/RoleDelete", Root, Administration) { WritesConditionally = true });
+    public static readonly Route RoleGrantPermission = Declare(new("/etcdserverpb.Auth/RoleGrantPermission", Root, Administration) { WritesConditionally = true });
+    public static readonly Route RoleRevokePermission = Declare(new("/etcdserverpb.Auth/RoleRevokePermission", Root, Administration) { WritesConditionally = true });
 
-    public static readonly Route Lock = Declare(new("/v3lockpb.Lock/Lock", Permission, Writes) { NeedsCurrentUsers = true });
+    public static readonly Route Lock = Declare(new("/v3lockpb.Lock/Lock", Permission, Writes) { WritesConditionally = true });
     public static readonly Route Unlock = Declare(new("/v3lockpb.Lock/Unlock", Permission, Writes));
 
-    public static readonly Route Campaign = Declare(new("/v3electionpb.Election/Campaign", Permission, Writes) { NeedsCurrentUsers = true });
-    public static readonly Route Proclaim = Declare(new("/v3electionpb.Election/Proclaim", Permission, Writes) { NeedsCurrentUsers = true });
+    public static readonly Route Campaign = Declare(new("/v3electionpb.Election/Campaign", Permission, Writes) { WritesConditionally = true });
+    public static readonly Route Proclaim = Declare(new("/v3electionpb.Election/Proclaim", Permission, Writes) { WritesConditionally = true });
     public static readonly Route Resign = Declare(new("/v3electionpb.Election/Resign", Permission, Writes));
     public static readonly Route Leader = Declare(new("/v3electionpb.Election/Leader", Permission));
     public static readonly Route Observe = Declare(new("/v3electionpb.Election/Observe", Permission));

@@ -42,10 +42,26 @@ internal sealed class HttpGuard(MemberGate gate, HttpLogin login, V2Access v2, A
 
     private async ValueTask CheckAndServeAsync(Route route, HttpHandler handler, HttpCall call)
     {
+        var check = call.UsersCheck = IsRead(call) ? null : gate.BeginCheck(route);
+        try
+        {
+            await CheckAndServeAsync(route, handler, call, skipsBarrier: check is not null);
+        }
+        catch (EtcdException) when (check?.TryWithdraw() == true)
+        {
+            call.UsersCheck = null;
+            call.Audit?.Outcome = AuditOutcome.Failed;
+            await CheckAndServeAsync(route, handler, call, skipsBarrier: check.IsUnconfirmed);
+        }
+    }
+
+    private async ValueTask CheckAndServeAsync(Route route, HttpHandler handler, HttpCall call, bool skipsBarrier)
+    {
         var requirement = IsRead(call) ? route.ReadRequires ?? route.Requires : route.Requires;
         try
         {
-            if (!await AdmitsAsync(route, requirement, call) || !await AdmitsAfterBodyAsync(route, requirement, call))
+            if (!await TakesBodyAsync(route, requirement, call)
+                || !await AdmitsAsync(route, requirement, call, skipsBarrier))
             {
                 await RefuseAsync(requirement, call);
                 return;
@@ -61,22 +77,30 @@ internal sealed class HttpGuard(MemberGate gate, HttpLogin login, V2Access v2, A
         await handler(call);
     }
 
-    private async ValueTask<bool> AdmitsAsync(Route route, Requirement requirement, HttpCall call)
+    private async ValueTask<bool> AdmitsAsync(Route route, Requirement requirement, HttpCall call, bool skipsBarrier)
     {
-        await gate.EnterAsync(route, IsRead(call), call);
+        await gate.EnterAsync(route, IsRead(call), call, skipsBarrier);
         return await IsAllowedAsync(requirement, call);
     }
 
-    // A client can hold back the end of its body until it has lost the permission. These changes are not checked when they are applied.
-    private async ValueTask<bool> AdmitsAfterBodyAsync(Route route, Requirement requirement, HttpCall call)
+    // A client can hold back the end of its body until it has lost the permission, so the check that counts follows
+    // the body. This one only keeps strangers' bodies out of memory, and needs current users only to refuse.
+    private async ValueTask<bool> TakesBodyAsync(Route route, Requirement requirement, HttpCall call)
     {
-        if (IsRead(call) || requirement is not (Requirement.V2Root or Requirement.V2Membership or Requirement.V2Permission))
+        if (IsRead(call) || !route.NeedsCurrentUsers)
         {
             return true;
         }
 
-        await call.ReadBodyAsync(requirement == Requirement.V2Permission ? V2Form.BodyBytesMax : AdministrationBytesMax);
-        return await AdmitsAsync(route, requirement, call);
+        var isKnown = gate.MayCheckEarly && await AdmitsAsync(route, requirement, call, skipsBarrier: true);
+        if (!isKnown && !await AdmitsAsync(route, requirement, call, skipsBarrier: false))
+        {
+            return false;
+        }
+
+        var isOfKeys = requirement == Requirement.V2Permission;
+        await call.ReadBodyAsync(isOfKeys ? V2Form.BodyBytesMax : AdministrationBytesMax);
+        return true;
     }
 
     private ValueTask<bool> IsAllowedAsync(Requirement requirement, HttpCall call) => requirement switch

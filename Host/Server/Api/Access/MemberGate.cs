@@ -10,8 +10,15 @@ internal sealed class MemberGate(EtcdNode node)
     /// <summary>Whether a call of the route needs no wait. This is on the hot path.</summary>
     public bool IsOpen(Route route) => !route.NeedsCurrentUsers && (route.RespondsEarly || (node.IsServing && route.Requires != Requirement.Root));
 
+    /// <summary>Whether a change may be checked before the member has caught up.</summary>
+    public bool MayCheckEarly => node.IsServing && !node.IsActiveStandby;
+
+    /// <summary>Null if the call must take the read barrier.</summary>
+    public UsersCheck? BeginCheck(Route route)
+        => route.WritesConditionally && MayCheckEarly ? new UsersCheck(node.AppliedIndex) : null;
+
     /// <exception cref="EtcdException">The member did not get there in time.</exception>
-    public async ValueTask EnterAsync(Route route, bool isRead, IRemoteCaller caller)
+    public async ValueTask EnterAsync(Route route, bool isRead, IRemoteCaller caller, bool skipsBarrier)
     {
         if (!route.RespondsEarly)
         {
@@ -19,7 +26,7 @@ internal sealed class MemberGate(EtcdNode node)
             await node.WaitUntilServingAsync(caller.CancellationToken);
         }
 
-        if (route.NeedsCurrentUsers && !isRead)
+        if (route.NeedsCurrentUsers && !isRead && !skipsBarrier)
         {
             await node.LinearizeAsync(isReserved: route.Requires == Requirement.Root).AsTask().Observed().WaitAsync(caller.CancellationToken);
         }

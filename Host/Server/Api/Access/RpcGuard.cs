@@ -27,7 +27,7 @@ internal sealed class RpcGuard(EtcdNode node, MemberGate gate, AuditTrail trail)
 
         return gate.IsOpen(route) && NeedsNoCheck(route.Requires, call)
             ? handler(call)
-            : CheckAndServeAsync(route, handler, call);
+            : ServeAsync(route, handler, call);
     });
 
     /// <summary>Wraps a handler so that its calls are recorded. It checks nothing.</summary>
@@ -71,7 +71,25 @@ internal sealed class RpcGuard(EtcdNode node, MemberGate gate, AuditTrail trail)
             || requirement is Requirement.Nothing or Requirement.WatchPermission
             || (requirement == Requirement.Permission && CallCredentials.IdentityOf(call) is not (null, null));
 
-    private async ValueTask CheckAndServeAsync(Route route, GrpcHandler handler, GrpcCall call)
+    private async ValueTask ServeAsync(Route route, GrpcHandler handler, GrpcCall call)
+    {
+        var check = call.UsersCheck = gate.BeginCheck(route);
+        try
+        {
+            await CheckAndServeAsync(route, handler, call, skipsBarrier: check is not null);
+        }
+        catch (Exception failure) when (failure is EtcdException or GrpcStatusException && check?.TryWithdraw() == true)
+        {
+            call.UsersCheck = null;
+            await CheckAndServeAsync(route, handler, call, skipsBarrier: check.IsUnconfirmed);
+        }
+        finally
+        {
+            (call.UsersCheck, call.ParsedRequest) = (null, null);
+        }
+    }
+
+    private async ValueTask CheckAndServeAsync(Route route, GrpcHandler handler, GrpcCall call, bool skipsBarrier)
     {
         var isRead = OnlyListsAlarms(route, call);
         var requirement = isRead ? route.ReadRequires!.Value : route.Requires;
@@ -80,10 +98,11 @@ internal sealed class RpcGuard(EtcdNode node, MemberGate gate, AuditTrail trail)
         call.Audit?.Outcome = AuditOutcome.Failed;
         try
         {
-            await gate.EnterAsync(route, isRead, call);
+            await gate.EnterAsync(route, isRead, call, skipsBarrier);
             if (!NeedsNoCheck(requirement, call))
             {
-                await CheckAsync(requirement, CallCredentials.IdentityOf(call));
+                var client = CallCredentials.IdentityOf(call);
+                await (route.WritesConditionally ? RequireAsync(requirement, client) : CheckAsync(requirement, client));
 
                 // The check may have waited for a token of another member, and the call itself can revoke that token.
                 if (call.Audit is { User.Length: 0 } record)

@@ -77,7 +77,14 @@ internal sealed partial class GrpcCall : IRemoteCaller
     public CancellationToken CancellationToken => _token ??= _deadlineAt == 0 ? _lifetime.RequestAborted : MakeToken(CreateSource());
 
     /// <summary>The client of this call, also once the object serves the next. Cheaper than <see cref="CancellationToken"/>: it has no timer.</summary>
-    public Caller Caller => new CallerWithDeadline(_deadlineAt, _token ?? _lifetime.RequestAborted);
+    public Caller Caller
+        => new CallerWithDeadline(_deadlineAt, _token ?? _lifetime.RequestAborted) { UsersCheck = UsersCheck };
+
+    /// <summary>Set while a member's guard runs the handler without a read barrier.</summary>
+    public UsersCheck? UsersCheck { get; set; }
+
+    /// <summary>Kept under a <see cref="UsersCheck"/>, because the handler may run again.</summary>
+    public IMessage? ParsedRequest { get; set; }
 
     /// <summary>The time left until the client's deadline; null when it set none.</summary>
     public TimeSpan? Remaining => _deadlineAt == 0
@@ -115,7 +122,13 @@ internal sealed partial class GrpcCall : IRemoteCaller
     public TRequest ParseRequest<TRequest>(MessageParser<TRequest> parser)
         where TRequest : IMessage<TRequest>
     {
+        if (ParsedRequest is TRequest parsed)
+        {
+            return parsed;
+        }
+
         TRequest request = Parse(parser, Request);
+        ParsedRequest = UsersCheck is null ? null : request;
         _reader.Release();
         return request;
     }

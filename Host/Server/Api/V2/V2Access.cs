@@ -54,6 +54,10 @@ internal sealed class V2Access(EtcdNode node, V2AuthStore users, HttpLogin login
     public bool ReachesSubtree(V2Request request)
         => request.IsRecursive || (request.Method == V2Request.Put && ((request.IsDirectory && request.ExpiresAt != 0) || IsDirectory(request.Path)));
 
+    /// <summary>Whether the permission depends on the key being a directory: no other put changes one.</summary>
+    public bool DependsOnKey(V2Request request)
+        => IsV2AuthEnabled && request is { Method: V2Request.Put, PrevExist: true, Value.Length: 0 };
+
     /// <summary>Whether the caller may manage v2's users. v3's root always may, so that it can take over from a stranger who enabled v2 auth.</summary>
     public async ValueTask<bool> IsRootAsync(HttpCall call)
         => await users.IsEnabledAsync()

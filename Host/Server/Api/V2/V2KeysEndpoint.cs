@@ -51,6 +51,12 @@ internal sealed class V2KeysEndpoint(
         }
 
         var grant = new V2Grant(access, call, request);
+        if (call.UsersCheck is not null && (access.DependsOnKey(request.Request) || !await grant.HoldsAsync()))
+        {
+            // The guard catches up with the leader, and calls again.
+            throw new EtcdException(EtcdError.PermissionDenied);
+        }
+
         if (!await grant.HoldsAsync())
         {
             await V2Responses.NoKeyAccessAsync(call);
@@ -106,7 +112,7 @@ internal sealed class V2KeysEndpoint(
             V2Result result = await node.V2Async(operation, call.Caller);
             return (result.Event, result.Error);
         }
-        catch (EtcdException rejection)
+        catch (EtcdException rejection) when (call.UsersCheck?.TryWithdraw() != true)
         {
             return (null, new V2Error(V2ErrorCode.RaftInternal, EtcdErrors.Of(rejection.Error).Message, 0));
         }

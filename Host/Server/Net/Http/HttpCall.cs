@@ -54,7 +54,10 @@ internal sealed class HttpCall : IRemoteCaller
     /// <summary>Cancelled when the client disconnects.</summary>
     public CancellationToken Aborted => _features.GetRequiredFeature<IHttpRequestLifetimeFeature>().RequestAborted;
 
-    public Caller Caller => new(Aborted);
+    public Caller Caller => new(Aborted) { UsersCheck = UsersCheck };
+
+    /// <summary>Set while a member's guard runs the handler without a read barrier.</summary>
+    public UsersCheck? UsersCheck { get; set; }
 
     public PipeReader RequestBody => _features.GetRequiredFeature<IRequestBodyPipeFeature>().Reader;
 

@@ -1,0 +1,191 @@
+using System.Diagnostics;
+using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Specs.Chaos.Faults;
+using ActorEtcd.Specs.Support;
+using Xunit;
+
+namespace ActorEtcd.Specs.Host.Cluster;
+
+/// <summary>Writes at a follower that reaches the leader but hears nothing, so it can pass no read barrier.</summary>
+[Trait("Category", "Processes")]
+public sealed class OutdatedUsersSpec : IDisposable
+{
+    private const string AllKeys = """{"key":"AA==","range_end":"AA=="}""";
+
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(90);
+
+    /// <summary>By then the follower has given up its leader, and forwards nothing.</summary>
+    private static readonly TimeSpan DeafMax = TimeSpan.FromSeconds(3);
+
+    private readonly PeerLinks _links = new();
+    private readonly HttpClient _http = new();
+    private int _round = 1000;
+    private long _lease;
+
+    // Four digits are also valid base64.
+    private (string Write, string Body, string List, string Query)[] Requests =>
+    [
+        ("v3/lease/grant", $$"""{"ID":{{_round}},"TTL":600}""", "v3/lease/leases", "{}"),
+        ("v3/lock/lock", $$"""{"name":"{{_round}}","lease":"{{_lease}}"}""", "v3/kv/range", AllKeys),
+        ($"v2/keys/queue?value={_round}", string.Empty, "v2/keys/?recursive=true&quorum=true", string.Empty),
+        ("v3/auth/role/add", $$"""{"name":"{{_round}}"}""", "v3/auth/role/list", "{}"),
+    ];
+
+    public void Dispose()
+    {
+        _http.Dispose();
+        _links.Dispose();
+    }
+
+    [Fact]
+    public async Task Write_needs_no_barrier_unless_users_have_changed_and_then_succeeds_once()
+    {
+        await using var cluster = await StartAsync();
+        await cluster.GuardAsync(async () =>
+        {
+            // A round that a stall or an election disturbs is repeated.
+            foreach (var kind in Enumerable.Range(0, Requests.Length))
+            {
+                await Poll.UntilAsync($"{Requests[kind].Write} without a barrier", WaitTimeout, async () =>
+                {
+                    var (leader, deaf) = await DeafenAsync(cluster);
+                    var write = SendAsync(deaf, Requests[kind].Write, Requests[kind].Body);
+                    var tookEffect = await HealAfterAsync(async () => await EffectsAsync(leader, kind) == 1);
+                    return await write is not null && tookEffect;
+                });
+            }
+
+            await Poll.UntilAsync("writes behind a change of roles", WaitTimeout, async () =>
+            {
+                var (leader, deaf) = await DeafenAsync(cluster);
+                await SendAsync(leader, "v3/auth/role/add", $$"""{"name":"other{{_round}}"}""");
+                return !(await WriteAllAsync(leader, deaf)).Contains(null);
+            });
+            await AssertEffectsAsync(cluster.Members[0], 1);
+        });
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Write_at_a_member_that_missed_auth_enable_or_a_new_password_has_no_effect(bool wasEnabled)
+    {
+        await using var cluster = await StartAsync();
+        await cluster.GuardAsync(async () =>
+        {
+            var leader = await cluster.LeaderAsync();
+            var deaf = cluster.Members.First(member => member != leader);
+            await using var root = await leader.ConnectAsync();
+            await GuardedServer.AddUserAsync(root, "root", "root");
+            await GuardedServer.AddUserAsync(root, "admin", "old", role: "root");
+            if (wasEnabled)
+            {
+                await EnableAsync(root);
+                deaf.Credentials = await GuardedServer.LoginAsync(root, "admin", "old");
+            }
+
+            await DeafenAsync(cluster, deaf);
+            var change = new AuthUserChangePasswordRequest { Name = "admin", Password = "new" };
+            await (wasEnabled ? root.UntilDoneAsync(AuthMethods.UserChangePassword, change) : EnableAsync(root));
+            leader.Credentials = root.DefaultMetadata;
+
+            Assert.All(await WriteAllAsync(leader, deaf), Assert.Null);
+            await AssertEffectsAsync(leader, 0);
+        });
+    }
+
+    private static async Task EnableAsync(EtcdChannel channel)
+    {
+        await channel.OnceAsync(AuthMethods.Enable, new AuthEnableRequest(), "etcdserver: user name is empty");
+        channel.DefaultMetadata = await GuardedServer.LoginAsync(channel, "root", "root");
+    }
+
+    private Task<ThreeNodeCluster> StartAsync()
+        => ThreeNodeCluster.StartAsync(
+            ServerKind.ActorEtcd,
+            settings =>
+            {
+                var port = FreePorts.Next();
+                _links.Listen(settings.Name, settings.PeerPort, port);
+                return settings with { ListenPeerPort = port };
+            },
+            created => _links.Members = () => created.Members,
+            GuardedServer.CheapHashes,
+            "--election-timeout=2000");
+
+    private async Task<(MemberProcess Leader, MemberProcess Deaf)> DeafenAsync(ThreeNodeCluster cluster)
+    {
+        _links.HealAll();
+        var leader = await cluster.LeaderAsync();
+        var deaf = cluster.Members.First(member => member != leader);
+        await DeafenAsync(cluster, deaf);
+        return (leader, deaf);
+    }
+
+    private async Task DeafenAsync(ThreeNodeCluster cluster, MemberProcess deaf)
+    {
+        // This also makes the member catch up.
+        await using var channel = await deaf.ConnectAsync();
+        _lease = (await channel.UntilDoneAsync(EtcdMethods.LeaseGrant, new LeaseGrantRequest { TTL = 600 })).ID;
+        _round++;
+        foreach (var other in cluster.Members)
+        {
+            _links.Between(other.Settings.Name, deaf.Settings.Name).Block();
+        }
+    }
+
+    private async Task<bool> HealAfterAsync(Func<Task<bool>> condition)
+    {
+        var (holds, clock) = (false, Stopwatch.StartNew());
+        await Poll.UntilAsync(
+            "the writes", WaitTimeout, async () => (holds = await condition()) || clock.Elapsed > DeafMax);
+        _links.HealAll();
+        return holds;
+    }
+
+    private async Task<string?[]> WriteAllAsync(MemberProcess leader, MemberProcess deaf)
+    {
+        await using var channel = await leader.ConnectAsync();
+        var expected = await IndexAsync() + (ulong)Requests.Length;
+        var writes = Task.WhenAll(Requests.Select(request => SendAsync(deaf, request.Write, request.Body)));
+        await HealAfterAsync(async () => await IndexAsync() >= expected);
+        return await writes;
+
+        async Task<ulong> IndexAsync()
+            => (await channel.UntilDoneAsync(EtcdMethods.Status, new StatusRequest())).RaftIndex;
+    }
+
+    private async Task AssertEffectsAsync(MemberProcess member, int expected)
+    {
+        // Backwards, because the list of leases is local, and the others make the member catch up.
+        for (var kind = Requests.Length - 1; kind >= 0; kind--)
+        {
+            Assert.Equal((Requests[kind].Write, expected), (Requests[kind].Write, await EffectsAsync(member, kind)));
+        }
+    }
+
+    private async Task<int> EffectsAsync(MemberProcess member, int kind)
+    {
+        var (_, _, list, query) = Requests[kind];
+        var method = query.Length == 0 ? HttpMethod.Get : HttpMethod.Post;
+        var text = await Poll.UntilAsync<string>(list, WaitTimeout, () => SendAsync(member, list, query, method));
+
+        // In the lock's key a slash follows, which begins with L in base64.
+        return text.Split([$"\"{_round}\"", $"\"{_round}L"], StringSplitOptions.None).Length - 1;
+    }
+
+    /// <returns>Null for an error.</returns>
+    private async Task<string?> SendAsync(MemberProcess member, string path, string body, HttpMethod? method = null)
+    {
+        using var request = new HttpRequestMessage(method ?? HttpMethod.Post, $"{member.Settings.ClientUrl}/{path}");
+        request.Content = new StringContent(body);
+        if (member.Credentials is [var token])
+        {
+            request.Headers.TryAddWithoutValidation("Authorization", token.Value);
+        }
+
+        using var response = await _http.SendAsync(request);
+        return response.IsSuccessStatusCode ? await response.Content.ReadAsStringAsync() : null;
+    }
+}
