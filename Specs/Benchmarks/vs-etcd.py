@@ -38,7 +38,7 @@ def parse_options():
     parser.add_argument("--members", type=int, choices=(1, 3), default=3, help="unless the case has its own number (%(default)s)")
     parser.add_argument("--scale", type=float, default=1, help="multiplies counts and durations; 0.01 is a smoke test (%(default)s)")
     parser.add_argument("--without-ours", action="store_true", help="measure only --etcd or --baseline")
-    parser.add_argument("--fault", dest="faults", action="append", choices=onset.FAULTS, help="of onset; repeatable (all)")
+    parser.add_argument("--fault", dest="faults", action="append", choices=onset.FAULTS, help="of onset (all)")
     parser.add_argument("--seconds", type=int, default=600, help="of saturated, throttled and distant (%(default)s)")
     options = parser.parse_intermixed_args()
     if "kubernetes" in options.cases and not options.kube_apiserver:

@@ -10,7 +10,8 @@ from local_cluster import encode
 
 ROUND_TRIP = 0.04
 KEY = {"key": encode("k")}
-REQUESTS = (("Put", "kv/put", KEY), ("Linearizable read", "kv/range", KEY), ("Lease grant", "lease/grant", {"TTL": 600}))
+REQUESTS = (
+    ("Put", "kv/put", KEY), ("Linearizable read", "kv/range", KEY), ("Lease grant", "lease/grant", {"TTL": 600}))
 
 
 def round_trips(count, action):
@@ -48,6 +49,7 @@ def zones(contender):
             title = f"Round trips at {role}"
             for name, path, body in REQUESTS:
                 yield title, name, round_trips(count, lambda: cluster.post(member, path, body))
-            yield title, "Put, until another member's event", round_trips_to_event(count, cluster, member, (leader + 2) % 3)
+            watcher = (leader + 2) % 3
+            yield title, "Put, until another member's event", round_trips_to_event(count, cluster, member, watcher)
         if cluster.leader() != leader:
             raise SystemExit(f"{contender.server}: the leader changed; repeat this on a quieter machine")
