@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text;
 using ActorEtcd.Client;
 using ActorEtcd.Host.Client.Grpc;
@@ -74,8 +75,11 @@ internal sealed class V2KeysEndpoint(
     private async ValueTask DoAsync(HttpCall call, V2KeyRequest request, V2Grant grant)
     {
         string method = call.Method == "GET" && request.IsQuorum ? V2Request.QuorumGet : call.Method;
-        using V2Metrics.Timing timing = metrics.Received(method);
+        long start = Stopwatch.GetTimestamp();
         var (storeEvent, error) = await ExecuteAsync(call, request);
+
+        // Counted only now, because the guard repeats an attempt that was withdrawn.
+        using V2Metrics.Timing timing = metrics.Received(method, start);
 
         // A quorum read may have applied a change of the users, and data that came after it.
         if (request.Request.Method is "GET" or "HEAD" && !await grant.HoldsAsync())

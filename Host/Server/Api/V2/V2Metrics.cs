@@ -34,10 +34,10 @@ internal sealed class V2Metrics
         registry.GaugeOf("etcd_debugging_store_watchers", "Active watchers of the v2 store.", () => node.V2.Watchers);
     }
 
-    public Timing Received(string method)
+    public Timing Received(string method, long start)
     {
         _received.With(method).Increment();
-        return new Timing(this, method);
+        return new Timing(this, method, start);
     }
 
     private static void Store(MetricRegistry registry, string name, string help, EtcdNode node, V2Action action)
@@ -54,9 +54,8 @@ internal sealed class V2Metrics
     }
 
     /// <summary>Times one request, which counts as successful unless <see cref="Fail"/> is called.</summary>
-    public sealed class Timing(V2Metrics metrics, string method) : IDisposable
+    public sealed class Timing(V2Metrics metrics, string method, long start) : IDisposable
     {
-        private readonly long _start = Stopwatch.GetTimestamp();
         private bool _hasFailed;
 
         public void Fail(int status)
@@ -69,7 +68,7 @@ internal sealed class V2Metrics
         {
             if (!_hasFailed)
             {
-                metrics._duration.With(method).Observe(Stopwatch.GetElapsedTime(_start).TotalSeconds);
+                metrics._duration.With(method).Observe(Stopwatch.GetElapsedTime(start).TotalSeconds);
             }
         }
     }
