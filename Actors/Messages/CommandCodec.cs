@@ -17,7 +17,8 @@ internal static class CommandCodec
     private const int FenceTermField = 100;
     private const int ServerVersionField = 100;
 
-    private static ReadOnlySpan<byte> HeaderTag => [0xa2, 0x06];
+    /// <summary>The first bytes of every command.</summary>
+    public static ReadOnlySpan<byte> HeaderTag => [0xa2, 0x06];
 
     /// <param name="requestId">Matches the result to the waiting request.</param>
     /// <param name="requester">The user, if auth is enabled.</param>

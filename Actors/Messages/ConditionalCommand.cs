@@ -15,8 +15,6 @@ internal static class ConditionalCommand
     /// <summary>The tag of <see cref="IndexField"/>. Any other command begins with its header.</summary>
     private static ReadOnlySpan<byte> IndexTag => [0x90, 0x06];
 
-    private static ReadOnlySpan<byte> HeaderTag => [0xA2, 0x06];
-
     public static byte[] Wrap(ReadOnlyMemory<byte> command, long index)
     {
         var status = CommandCodec.Encode(
@@ -62,7 +60,7 @@ internal static class ConditionalCommand
     private static bool KeepsUsers(ReadOnlyMemory<byte> payload)
     {
         var reader = new ProtoReader(payload);
-        if (!payload.Span.StartsWith(HeaderTag) || !reader.Next())
+        if (!payload.Span.StartsWith(CommandCodec.HeaderTag) || !reader.Next())
         {
             return false;
         }
@@ -72,8 +70,8 @@ internal static class ConditionalCommand
         {
             V2RequestCodec.Field => KeepsUsers(V2RequestCodec.Read(reader.Bytes())),
 
-            // Keys, leases, compaction and alarms; a login.
-            (>= 3 and <= 11) or 1012 => true,
+            // Keys, leases and compaction; a login. An alarm (10) changes what the member may admit.
+            (>= 3 and <= 9) or 11 or 1012 => true,
             _ => false,
         };
     }

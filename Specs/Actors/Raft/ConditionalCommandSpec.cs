@@ -33,6 +33,7 @@ public sealed class ConditionalCommandSpec
         [
             new AuthRequest.Enable(), new AuthRequest.UserChangePassword("u", "h"), new AuthRequest.RoleDelete("r"),
             new V2Request(V2Request.Put, "/2/enabled"), new V2Request(V2Request.Delete, "/1/../2/users/u"),
+            new AlarmRequest(AlarmAction.Activate, CoreMember.Me, AlarmType.NoSpace),
         ];
         Assert.All(changes, change =>
         {
