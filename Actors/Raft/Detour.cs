@@ -7,6 +7,9 @@ namespace ActorEtcd.Raft;
 /// </summary>
 internal sealed class Detour(RaftSettings settings)
 {
+    /// <summary>Outlasts two retransmissions of TCP, so that a brief cut moves no leader.</summary>
+    private const double SilentPeriods = 0.75;
+
     private (MemberId Peer, TimeSpan At) _asked;
     private (long Term, TimeSpan At) _reached;
 
@@ -20,7 +23,7 @@ internal sealed class Detour(RaftSettings settings)
         return isUsable && s.Configuration.Voters.Any(IsSilent) ? relay : null;
 
         bool IsSilent(MemberId voter) => voter != s.Id && voter != relay!.Id
-            && s.Now - leading.Find(voter)!.HeardAt >= s.Settings.HealthPeriod / 2;
+            && s.Now - leading.Find(voter)!.HeardAt >= SilentPeriods * s.Settings.HealthPeriod;
     }
 
     /// <summary>The peer has asked for a pre-vote, while this member hears the leader.</summary>

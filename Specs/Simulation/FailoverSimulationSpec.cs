@@ -49,7 +49,7 @@ public sealed class FailoverSimulationSpec
         long term = leader.Raft!.Term;
         SimMember follower = world.Members[(leader.Number + 1 + world.Random.Next(world.Members.Count - 1)) % world.Members.Count];
         TimeSpan earliestTransfer = world.Now
-            + (world.Members.Count == 3 ? 4 * SimMember.Heartbeat : 2 * SimMember.ElectionTimeout);
+            + (world.Members.Count == 3 ? 6 * SimMember.Heartbeat : 2 * SimMember.ElectionTimeout);
         for (int flap = 0; flap < 10; flap++)
         {
             world.Network.Cut(leader.Number, follower.Number);

@@ -46,7 +46,8 @@ public sealed class SilenceSimulationSpec
         {
             var (leader, followers) = (cluster.Leader, cluster.Followers);
             cluster.World.Cuts.UnionWith([(leader, followers[0]), (followers[0], leader)]);
-            cluster.Run(seconds: 0.8);
+            cluster.CheckLeaderStays(seconds: 0.6);
+            cluster.Run(seconds: 0.35);
             cluster.World.Check(cluster[followers[0]].State!.Leader == cluster[followers[1]].Id, "it has no leader");
             cluster.CheckLeaderStays(seconds: 10);
         });
