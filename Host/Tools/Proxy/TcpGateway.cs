@@ -220,7 +220,8 @@ internal sealed class TcpGateway : IAsyncDisposable
 
     private static async Task CopyAsync(Socket from, Socket to, CancellationToken closing)
     {
-        var buffer = new byte[64 * 1024];
+        // Small enough that all connections within the limit fit into the heap.
+        var buffer = new byte[16 * 1024];
         try
         {
             int count;
