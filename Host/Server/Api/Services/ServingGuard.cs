@@ -51,7 +51,7 @@ internal sealed class ServingGuard(EtcdNode node, IGrpcGuard next) : IGrpcGuard
             await wait.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             call.CancellationToken.ThrowIfCancellationRequested();
             var verdict = node.Serving.Verdict(RequestClass.Read);
-            var isStuck = verdict.Reason is Outage.Isolated or Outage.NoLeader
+            var isStuck = verdict.Reason is Outage.Isolated or Outage.NoLeader or Outage.Removed
                 || waited >= node.Settings.Raft.HealthPeriod;
             if (!renewal.IsCompleted && isStuck && RefusalOf(verdict, call) is { } refusal)
             {
