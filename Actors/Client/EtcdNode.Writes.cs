@@ -1,4 +1,5 @@
 using System.Buffers;
+using ActorEtcd.Apply;
 using ActorEtcd.Auth;
 using ActorEtcd.Messages;
 using ActorEtcd.Requests;
@@ -73,7 +74,10 @@ public sealed partial class EtcdNode
     {
         RequestValidation.Check(request, Settings.TxnOpsMax);
         var ranges = RangesOf(request);
-        return ranges > 0 && IsGuarded(credentials) ? TxnGuardedAsync(request, ranges, credentials, caller) : TxnAsync(request, ranges, credentials, caller);
+        var countsKeys = ranges > 0 || (caller is not null && MayBeRefusedAfterDeletes(request));
+        return countsKeys && IsGuarded(credentials)
+            ? TxnGuardedAsync(request, ranges, credentials, caller)
+            : TxnAsync(request, ranges, credentials, caller);
     }
 
     private async ValueTask<OpResult> TxnGuardedAsync(TxnRequest request, int ranges, Credentials credentials, IRemoteCaller? caller)
@@ -101,10 +105,26 @@ public sealed partial class EtcdNode
             return ReadAsync(request, TxnReads.IsSerializable(request), ReadTxn, credentials, caller);
         }
 
-        return caller is not null && keys >= LargeResultKeys
-            ? SubmitInTurnAsync(request, credentials, caller)
+        var mayScan = ranges > 0 || MayBeRefusedAfterDeletes(request);
+        return caller is not null && mayScan && AddScannedKeys(keys, request) >= LargeResultKeys
+            ? SubmitInTurnAsync(request, hasLargeResult: keys >= LargeResultKeys, credentials, caller)
             : SubmitAsync(request, credentials);
     }
+
+    // A delete that succeeds visits each key once. One that a refused put takes back can be repeated without end.
+    private static bool MayBeRefusedAfterDeletes(TxnRequest txn) => DeletesRange(txn) && AlarmGuard.TakesSpace(txn);
+
+    private static bool DeletesRange(RequestOp request) => request is DeleteRangeRequest { RangeEnd.IsEmpty: false }
+        || (request is TxnRequest txn && (txn.Success.Any(DeletesRange) || txn.Failure.Any(DeletesRange)));
+
+    /// <summary>Adds the keys that the request may visit without returning them. Check the permission first.</summary>
+    private long AddScannedKeys(long sum, RequestOp request) => sum >= LargeResultKeys ? sum : request switch
+    {
+        DeleteRangeRequest delete => sum + KeysOf(new RangeRequest { Key = delete.Key, RangeEnd = delete.RangeEnd }),
+        RangeRequest { Revision: > 0 } past => sum + View.CountIndexed(new(past.Key, past.RangeEnd), LargeResultKeys),
+        TxnRequest txn => txn.Failure.Aggregate(txn.Success.Aggregate(sum, AddScannedKeys), AddScannedKeys),
+        _ => sum,
+    };
 
     /// <summary>
     /// Compacts the history. A physical compaction waits, without a timeout, until this member's index has dropped the revisions.
@@ -122,10 +142,15 @@ public sealed partial class EtcdNode
         return result;
     }
 
-    private ValueTask<OpResult> SubmitInTurnAsync(TxnRequest request, Credentials credentials, IRemoteCaller caller)
+    private ValueTask<OpResult> SubmitInTurnAsync(
+        TxnRequest request, bool hasLargeResult, Credentials credentials, IRemoteCaller caller)
         => _largeWrites.RunInTurnAsync(TenantOf(credentials), caller, () =>
         {
-            caller.ExpectKeys(KeysOf(request));
+            if (hasLargeResult)
+            {
+                caller.ExpectKeys(KeysOf(request));
+            }
+
             return SubmitAsync(request, credentials);
         });
 

@@ -165,6 +165,14 @@ public sealed class StoreView
         return visitor.Records;
     }
 
+    /// <summary>Counts up to a limit the keys, live or deleted, that a read of an old revision visits.</summary>
+    internal long CountIndexed(KeyBounds range, long limit)
+    {
+        var counter = new Countdown { Left = limit };
+        _keys.Visit(range, ref counter);
+        return limit - counter.Left;
+    }
+
     /// <summary>Reads only the length, without verifying the record; 0 if the key has none.</summary>
     internal int NewestRecordBytesOf(Bytes key) => _keys.Find(key.Span)?.At(Revision) is { } node ? KeySizeVisitor.LengthOf(node) : 0;
 
@@ -258,6 +266,13 @@ public sealed class StoreView
         {
             throw new EtcdException(EtcdError.Compacted);
         }
+    }
+
+    private struct Countdown : IKeyVisitor
+    {
+        public long Left;
+
+        public bool Visit(Bytes key, RevisionNode head) => --Left > 0;
     }
 }
 

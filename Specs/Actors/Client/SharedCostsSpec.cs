@@ -12,14 +12,25 @@ namespace ActorEtcd.Specs.Actors.Client;
 /// <summary>Small requests whose work in the apply actor would grow with the store.</summary>
 public sealed class SharedCostsSpec : LongTimeoutTestKit
 {
-    [Fact]
-    public async Task Write_that_compares_many_keys_waits_for_its_turn()
+    [Theory]
+    [InlineData("compare")]
+    [InlineData("delete")]
+    [InlineData("old revision")]
+    [InlineData("deleted keys")]
+    public async Task Write_that_visits_many_keys_waits_for_its_turn(string kind)
     {
         var edge = new EdgeNode(TestActor);
         edge.Store.Apply([.. Enumerable.Range(0, 1000).Select(static key => AppliedStore.Put($"a{key}", ""))]);
+        edge.Store.Apply(new DeleteRangeRequest(kind == "deleted keys" ? "a" : "aa", "b"));
         edge.CatchUp();
         var compare = new Compare(CompareResult.Greater, CompareTarget.Mod, "a", 0) with { RangeEnd = "b" };
-        var txn = new TxnRequest([], [new TxnRequest([compare], [AppliedStore.Put("k", "")], [])], []);
+        RequestOp costly = kind switch
+        {
+            "compare" => new TxnRequest([compare], [], []),
+            "delete" => new TxnRequest([], [], [new DeleteRangeRequest("a", "b")]),
+            _ => new RangeRequest { Key = "a", RangeEnd = "b", Revision = 2, Limit = kind == "old revision" ? 1 : 0 },
+        };
+        var txn = new TxnRequest([], [costly, AppliedStore.Put("k", "")], []);
 
         // Only the queue notices that this caller has left.
         var caller = new Departed(null, new CancellationToken(canceled: true));
