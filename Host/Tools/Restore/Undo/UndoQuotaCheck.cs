@@ -4,18 +4,30 @@ using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Client.Text;
 using ActorEtcd.Host.Protos.Actoretcdpb;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using Google.Protobuf;
 
 namespace ActorEtcd.Host.Tools.Restore.Undo;
 
-/// <summary>Refuses an undo that a quota would stop halfway, or that would raise NOSPACE.</summary>
+/// <summary>Refuses an undo that a quota or an alarm would stop halfway, or that would raise NOSPACE.</summary>
 internal static class UndoQuotaCheck
 {
     /// <exception cref="CtlException">The result would exceed a quota.</exception>
     public static async Task RunAsync(
         ClusterClient client, TimeSpan timeout, IReadOnlyList<KeyChange> changes, long revision)
     {
-        var listed = await ListAsync(client, timeout);
-        if (listed.HasFreeBytes && changes.Any(static change => change.Value is not null))
+        var hasPuts = changes.Any(static change => change.Value is not null);
+        var raised = hasPuts ? await ListAsync(client, timeout, EtcdMethods.Alarm) : new AlarmResponse();
+        if (raised.Alarms.Any(static alarm => alarm.Alarm == AlarmType.Nospace))
+        {
+            throw new CtlException(
+                CtlExit.Error,
+                "the alarm NOSPACE is active, so no key can be put back. Nothing was changed; delete keys that you "
+                + "do not need and run 'etcdctl compact --physical' with the current revision. Repeat this command "
+                + "once 'etcdctl alarm list' is empty. If the alarm stays, see Alarms in the recovery manual");
+        }
+
+        var listed = await ListAsync(client, timeout, QuotaMethods.List);
+        if (listed.HasFreeBytes && hasPuts)
         {
             var bytes = changes.Sum(
                 static each => Messages.PrefixQuota.SizeOf(each.Key.Length, each.Value?.Length ?? 0));
@@ -88,15 +100,18 @@ internal static class UndoQuotaCheck
     }
 
     // Only root may list quotas, and etcd has none.
-    private static async Task<QuotaListResponse> ListAsync(ClusterClient client, TimeSpan timeout)
+    private static async Task<TResponse> ListAsync<TRequest, TResponse>(
+        ClusterClient client, TimeSpan timeout, GrpcMethod<TRequest, TResponse> method)
+        where TRequest : IMessage<TRequest>, new()
+        where TResponse : new()
     {
         try
         {
-            return await client.CallAsync(QuotaMethods.List, new QuotaListRequest(), timeout, isRead: true);
+            return await client.CallAsync(method, new TRequest(), timeout, isRead: true);
         }
         catch (ClientRpcException denial) when (denial.Code is StatusCode.PermissionDenied or StatusCode.Unimplemented)
         {
-            return new QuotaListResponse();
+            return new TResponse();
         }
     }
 }

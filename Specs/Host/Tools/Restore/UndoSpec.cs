@@ -110,6 +110,30 @@ public sealed class UndoSpec(UndoSpec.Member member) : IClassFixture<UndoSpec.Me
     }
 
     [Fact]
+    public async Task Undo_under_the_space_alarm_writes_nothing_unless_it_only_deletes()
+    {
+        var withDeleted = $"--to-revision={await PutAsync("deleted=old", "kept=old")}";
+        await DeleteAsync("deleted");
+        var withoutCreated = $"--to-revision={await PutAsync("created=new") - 1}";
+        var alarm = new AlarmRequest { Action = AlarmRequest.Types.AlarmAction.Activate, Alarm = AlarmType.Nospace };
+        alarm.MemberID = (await Channel.UntilDoneAsync(EtcdMethods.Alarm, new AlarmRequest())).Header.MemberId;
+        await Channel.UntilDoneAsync(EtcdMethods.Alarm, alarm);
+        try
+        {
+            (await UndoAsync("", withDeleted, "--dry-run")).Failed("NOSPACE is active");
+            (await UndoAsync("", withDeleted, "--yes")).Failed("NOSPACE is active");
+            Assert.Equal(["created=new", "kept=old"], await KeysAsync());
+            (await UndoAsync("", withoutCreated, "--yes")).Succeeded();
+            Assert.Equal(["kept=old"], await KeysAsync());
+        }
+        finally
+        {
+            alarm.Action = AlarmRequest.Types.AlarmAction.Deactivate;
+            await Channel.UntilDoneAsync(EtcdMethods.Alarm, alarm);
+        }
+    }
+
+    [Fact]
     public async Task Lock_is_neither_revived_nor_broken()
     {
         var (released, held) = (await GrantAsync(), await GrantAsync());
