@@ -76,7 +76,7 @@ internal sealed class ChaosStandby(ChaosSettings settings, ITestOutputHelper out
         await Poll.UntilAsync("both watches to reach the end", StandbyCtl.Within, () => Task.FromResult(NextRevision > expected.Header.Revision));
         PromotionIsTrue.Check(() => Assert.Equal(_watches[0].Events, _watches[1].Events));
         await using EtcdChannel channel = await _cluster.Members[0].ConnectAsync();
-        await channel.UntilDoneAsync(EtcdMethods.Put, new PutRequest { Key = ByteString.CopyFromUtf8("promoted") });
+        await RetryExemption.ProbeAsync(channel, EtcdMethods.Put, new() { Key = ByteString.CopyFromUtf8("promoted") });
         IsPromoted = true;
     }
 
@@ -101,6 +101,6 @@ internal sealed class ChaosStandby(ChaosSettings settings, ITestOutputHelper out
     private static async Task<HashKVResponse> HashAsync(MemberProcess member)
     {
         await using EtcdChannel channel = await member.ConnectAsync();
-        return await channel.UntilDoneAsync(EtcdMethods.HashKV, new HashKVRequest());
+        return await RetryExemption.ProbeAsync(channel, EtcdMethods.HashKV, new HashKVRequest());
     }
 }

@@ -9,6 +9,7 @@ using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 using static ActorEtcd.Specs.Chaos.FeatureInvariant;
+using static ActorEtcd.Specs.Chaos.RetryExemption;
 
 namespace ActorEtcd.Specs.Chaos;
 
@@ -21,8 +22,8 @@ internal sealed class ChaosTenant(ChaosFeatures features, int seed, FeatureInvar
     private const string User = ChaosTls.Tenant;
     private const int KeysMax = 4;
 
-    /// <summary>Larger than the window of writes in a cluster with quotas.</summary>
-    private const int BurstRequests = 1200;
+    /// <summary>Larger than the users' window of writes: 512 with quotas, else 1,500 with three members.</summary>
+    private int BurstRequests => HasQuotas ? 1200 : 2000;
 
     private bool HasAuth => features.HasFlag(ChaosFeatures.Auth);
 
@@ -79,7 +80,7 @@ internal sealed class ChaosTenant(ChaosFeatures features, int seed, FeatureInvar
         await using var channel = await ChaosClient.ConnectAsTenantAsync(member, ChaosCluster.ReadyWithin);
         if (HasAuth)
         {
-            var denial = await Record.ExceptionAsync(() => channel.UntilDoneAsync(EtcdMethods.Put, PutOf(Forbidden)));
+            var denial = await Record.ExceptionAsync(() => ProbeAsync(channel, EtcdMethods.Put, PutOf(Forbidden)));
             PermissionHolds.Check(() => Assert.Equal(StatusCode.PermissionDenied, (denial as GrpcCallException)?.Code));
         }
 
@@ -88,19 +89,25 @@ internal sealed class ChaosTenant(ChaosFeatures features, int seed, FeatureInvar
             var puts = Enumerable.Range(0, KeysMax + 1)
                 .Select(static key => new RequestOp { RequestPut = PutOf($"{Limited}{key}") });
             var refusal = await Record.ExceptionAsync(
-                () => channel.UntilDoneAsync(EtcdMethods.Txn, new TxnRequest { Success = { puts } }));
+                () => ProbeAsync(channel, EtcdMethods.Txn, new TxnRequest { Success = { puts } }));
             string? detail = (refusal as GrpcCallException)?.Detail;
             QuotaHolds.Check(() => Assert.Contains($"\"{Limited}\" is limited to", detail, StringComparison.Ordinal));
         }
 
-        PutRequest[] burst = [.. Enumerable.Range(0, BurstRequests).Select(static key => PutOf($"burst/{key}"))];
-        var failure = await Record.ExceptionAsync(async () =>
-        {
-            await Task.WhenAll(burst.Select(put => channel.UntilDoneAsync(EtcdMethods.Put, put)));
-            var reads = burst.Select(put => channel.UntilDoneAsync(EtcdMethods.Range, new() { Key = put.Key }));
-            Assert.All(await Task.WhenAll(reads), static read => Assert.Single(read.Kvs));
-        });
+        var failure = await Record.ExceptionAsync(() => LostLeaders().RunAsync(() => BurstAsync(channel)));
         BurstIsServed.Check(() => Assert.Null(failure));
+    }
+
+    private async Task<RangeResponse[]> BurstAsync(EtcdChannel channel)
+    {
+        PutRequest[] puts = [.. Enumerable.Range(0, BurstRequests).Select(static key => PutOf($"burst/{key}"))];
+        var timeouts = Timeouts(2 * puts.Length);
+        await ProbeAsync(channel, EtcdMethods.Put, puts[0]);
+        await Task.WhenAll(puts.Select(put => timeouts.RunAsync(() => channel.UnaryAsync(EtcdMethods.Put, put))));
+        var reads = await Task.WhenAll(puts.Select(
+            put => timeouts.RunAsync(() => channel.UnaryAsync(EtcdMethods.Range, new() { Key = put.Key }))));
+        Assert.All(reads, static read => Assert.Single(read.Kvs));
+        return reads;
     }
 
     private static PutRequest PutOf(string key) => new() { Key = ByteString.CopyFromUtf8(key) };

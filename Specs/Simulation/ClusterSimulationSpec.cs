@@ -32,6 +32,8 @@ public sealed class ClusterSimulationSpec(ITestOutputHelper output)
         SimFault.BurstServed,
     ];
 
+    private static readonly SimFault[] Exemptions = [SimFault.BurstTimedOut, SimFault.BurstSkippedForSpace];
+
     /// <summary>The seeds that found the bugs come first; those that are not named were found with the first of all.</summary>
     private static readonly Dictionary<SimBug, int> SeedsThatFound = new()
     {
@@ -62,7 +64,7 @@ public sealed class ClusterSimulationSpec(ITestOutputHelper output)
     [Trait("Category", "Extended")]
     public void Cluster_under_random_faults_keeps_every_invariant_and_recovers()
     {
-        var wanted = Enum.GetValues<SimFault>().Except([.. ForceFaults, .. FeatureFaults, SimFault.BurstTimedOut]);
+        var wanted = Enum.GetValues<SimFault>().Except([.. ForceFaults, .. FeatureFaults, .. Exemptions]);
         SimFault[] missing = RunSeeds(SeedsOf(Seeds).Append(SeedWithRareFault), SimSettings.Random, [.. wanted]);
 
         // Any change to the product gives the seeds other runs, and a rare fault may move to one that comes later.
@@ -179,6 +181,9 @@ public sealed class ClusterSimulationSpec(ITestOutputHelper output)
         }
 
         Assert.InRange(CountOf(SimFault.BurstTimedOut), 0, CountOf(SimFault.BurstServed) / 5);
+
+        // About five in eight seeds with features draw a small quota.
+        Assert.InRange(CountOf(SimFault.BurstSkippedForSpace), 0, 1 + (soak.Runs.Count * 3 / 4));
         return [.. wanted.Where(fault => CountOf(fault) == 0)];
 
         long CountOf(SimFault fault) => soak.Runs.Sum(run => run.Faults[(int)fault]);

@@ -65,4 +65,5 @@ internal enum SimFault
     BackupReplayed,
     BurstServed,
     BurstTimedOut,
+    BurstSkippedForSpace,
 }

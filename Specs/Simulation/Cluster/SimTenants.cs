@@ -34,7 +34,12 @@ internal sealed class SimTenants(SimWorld world)
     {
         SimSettings run = world.Settings;
         bool mayBeFull = run.Has(SimFeatures.MemoryQuota) || run.QuotaBytes < int.MaxValue;
-        if (run.Features != SimFeatures.None && !mayBeFull && !world.IsOver)
+        bool isDue = run.Features != SimFeatures.None && !world.IsOver;
+        if (isDue && mayBeFull)
+        {
+            world.Count(SimFault.BurstSkippedForSpace);
+        }
+        else if (isDue)
         {
             Task burst = BurstAsync(members);
             world.RunUntil(world.Now + BurstTime, () => burst.IsCompleted);
