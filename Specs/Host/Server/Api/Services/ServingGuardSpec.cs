@@ -26,6 +26,7 @@ public sealed class ServingGuardSpec
     private readonly EdgeNode _edge = new(ActorRefs.Nobody, static settings => settings with
     {
         AuthTokens = new SimpleTokens(TimeSpan.FromMinutes(5), TimeProvider.System),
+        Raft = settings.Raft with { ElectionTimeout = TimeSpan.FromMinutes(10) },
     });
 
     private readonly ServingTracker _member;
@@ -84,6 +85,20 @@ public sealed class ServingGuardSpec
             await waiting;
         });
         Assert.Equal([Elsewhere, NoLeader, NoLeader], messages);
+    }
+
+    [Fact]
+    public async Task Renewal_at_a_removed_member_ends_without_an_election_timeout()
+    {
+        var calls = 0;
+        var messages = await CallAsync(Rpcs.LeaseKeepAlive, async call =>
+        {
+            _member.Removed();
+            var renewal = ++calls == 1 ? new TaskCompletionSource<bool>().Task : Task.FromResult(true);
+            await _guard.AwaitRenewalAsync(renewal, call).WaitAsync(TimeSpan.FromSeconds(20));
+            throw new GrpcStatusException(StatusCode.Aborted, Handled);
+        });
+        Assert.Equal(Elsewhere, messages[0]);
     }
 
     [Fact]
