@@ -1,3 +1,4 @@
+using ActorEtcd.Dispatch;
 using Akka.Actor;
 using Akka.Dispatch;
 using Akka.Event;
@@ -43,11 +44,11 @@ internal sealed class DueTimeScheduler : SchedulerBase, IDateTimeOffsetNowTimePr
 
     protected override void InternalScheduleTellOnce(
         TimeSpan delay, ICanTell receiver, object message, IActorRef sender, ICancelable cancelable) =>
-        Schedule(delay, Timeout.InfiniteTimeSpan, () => receiver.Tell(message, sender), cancelable);
+        Schedule(delay, Timeout.InfiniteTimeSpan, () => Deliver(receiver, message, sender), cancelable);
 
     protected override void InternalScheduleTellRepeatedly(
         TimeSpan initialDelay, TimeSpan interval, ICanTell receiver, object message, IActorRef sender, ICancelable cancelable) =>
-        Schedule(initialDelay, interval, () => receiver.Tell(message, sender), cancelable);
+        Schedule(initialDelay, interval, () => Deliver(receiver, message, sender), cancelable);
 
     protected override void InternalScheduleOnce(TimeSpan delay, Action action, ICancelable cancelable) =>
         Schedule(delay, Timeout.InfiniteTimeSpan, action, cancelable);
@@ -74,6 +75,20 @@ internal sealed class DueTimeScheduler : SchedulerBase, IDateTimeOffsetNowTimePr
         }
 
         new Entry(this, action, interval).Start(delay, cancelable?.Token ?? CancellationToken.None);
+    }
+
+    /// <summary>The receiver runs on the timer's pool thread: waking another costs more than most ticks.</summary>
+    private static void Deliver(ICanTell receiver, object message, IActorRef sender)
+    {
+        InlineExecutor.Open(isBrief: true);
+        try
+        {
+            receiver.Tell(message, sender);
+        }
+        finally
+        {
+            InlineExecutor.Run();
+        }
     }
 
     /// <summary>Round up: timers truncate to milliseconds, and nothing may run before it is due.</summary>
