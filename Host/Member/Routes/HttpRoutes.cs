@@ -26,8 +26,8 @@ internal static class HttpRoutes
     public static readonly Route V2Members = new("/v2/members", V2Membership, Administration) { ReadRequires = Nothing, NeedsCurrentUsers = true };
     public static readonly Route V2Machines = new("/v2/machines", Nothing);
     public static readonly Route V2Stats = new("/v2/stats/", Nothing);
-    public static readonly Route V2Auth = new("/v2/auth/", V2Root, Administration) { NeedsCurrentUsers = true };
-    public static readonly Route V2AuthSwitch = new("/v2/auth/enable", V2Root, Administration) { ReadRequires = Nothing, NeedsCurrentUsers = true };
+    public static readonly Route V2Auth = new("/v2/auth/", V2Root, Administration) { WritesConditionally = true };
+    public static readonly Route V2AuthSwitch = new("/v2/auth/enable", V2Root, Administration) { ReadRequires = Nothing, WritesConditionally = true };
 
     // The dashboard, built in and standalone. A download is delegated with the credentials that its single-use ticket was issued for.
     public static readonly Route DashboardFiles = new("/dashboard/", Nothing);

@@ -14,7 +14,7 @@ internal static class Rpcs
     public static readonly Route Put = Declare(new("/etcdserverpb.KV/Put", Permission, Writes));
     public static readonly Route DeleteRange = Declare(new("/etcdserverpb.KV/DeleteRange", Permission, Writes));
     public static readonly Route Txn = Declare(new("/etcdserverpb.KV/Txn", Permission, Writes));
-    public static readonly Route Compact = Declare(new("/etcdserverpb.KV/Compact", Root, Writes) { NeedsCurrentUsers = true });
+    public static readonly Route Compact = Declare(new("/etcdserverpb.KV/Compact", Root, Writes) { WritesConditionally = true });
 
     public static readonly Route Watch = Declare(new("/etcdserverpb.Watch/Watch", WatchPermission));
 
@@ -31,13 +31,13 @@ internal static class Rpcs
     public static readonly Route MemberPromote = Declare(new("/etcdserverpb.Cluster/MemberPromote", Root, Administration));
 
     public static readonly Route Status = Declare(new("/etcdserverpb.Maintenance/Status", User) { RespondsEarly = true });
-    public static readonly Route Alarm = Declare(new("/etcdserverpb.Maintenance/Alarm", Root, Writes) { ReadRequires = User, NeedsCurrentUsers = true });
+    public static readonly Route Alarm = Declare(new("/etcdserverpb.Maintenance/Alarm", Root, Writes) { ReadRequires = User, WritesConditionally = true });
     public static readonly Route Hash = Declare(new("/etcdserverpb.Maintenance/Hash", Root));
     public static readonly Route HashKv = Declare(new("/etcdserverpb.Maintenance/HashKV", Root));
     public static readonly Route Defragment = Declare(new("/etcdserverpb.Maintenance/Defragment", Root, Writes));
     public static readonly Route Snapshot = Declare(new("/etcdserverpb.Maintenance/Snapshot", Root, Writes));
     public static readonly Route MoveLeader = Declare(new("/etcdserverpb.Maintenance/MoveLeader", Root, Writes));
-    public static readonly Route Downgrade = Declare(new("/etcdserverpb.Maintenance/Downgrade", Root, Writes) { NeedsCurrentUsers = true });
+    public static readonly Route Downgrade = Declare(new("/etcdserverpb.Maintenance/Downgrade", Root, Writes) { WritesConditionally = true });
 
     public static readonly Route Authenticate = Declare(new("/etcdserverpb.Auth/Authenticate", Nothing, Login));
     public static readonly Route AuthStatus = Declare(new("/etcdserverpb.Auth/AuthStatus", Nothing));

@@ -3,6 +3,7 @@ using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Specs.Chaos.Faults;
 using ActorEtcd.Specs.Support;
+using Google.Protobuf;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Cluster;
@@ -12,6 +13,7 @@ namespace ActorEtcd.Specs.Host.Cluster;
 public sealed class OutdatedUsersSpec : IDisposable
 {
     private const string AllKeys = """{"key":"AA==","range_end":"AA=="}""";
+    private const string Validation = """{"action":"VALIDATE","version":"3.6"}""";
 
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(90);
 
@@ -22,6 +24,7 @@ public sealed class OutdatedUsersSpec : IDisposable
     private readonly HttpClient _http = new();
     private int _round = 1000;
     private long _lease;
+    private long _revision;
 
     // Four digits are also valid base64.
     private (string Write, string Body, string List, string Query)[] Requests =>
@@ -30,6 +33,15 @@ public sealed class OutdatedUsersSpec : IDisposable
         ("v3/lock/lock", $$"""{"name":"{{_round}}","lease":"{{_lease}}"}""", "v3/kv/range", AllKeys),
         ($"v2/keys/queue?value={_round}", string.Empty, "v2/keys/?recursive=true&quorum=true", string.Empty),
         ("v3/auth/role/add", $$"""{"name":"{{_round}}"}""", "v3/auth/role/list", "{}"),
+    ];
+
+    // None of them disturbs the other requests, and all can be repeated.
+    private (string Path, string Body, HttpMethod Method)[] Administration =>
+    [
+        ("v3/kv/compaction", $$"""{"revision":{{_revision}}}""", HttpMethod.Post),
+        ("v3/maintenance/alarm", """{"action":"DEACTIVATE","memberID":1,"alarm":"NOSPACE"}""", HttpMethod.Post),
+        ("v3/maintenance/downgrade", """{"action":"CANCEL"}""", HttpMethod.Post),
+        ($"v2/auth/roles/r{_round}", $$"""{"role":"r{{_round}}"}""", HttpMethod.Put),
     ];
 
     public void Dispose()
@@ -66,6 +78,29 @@ public sealed class OutdatedUsersSpec : IDisposable
         });
     }
 
+    [Fact]
+    public async Task Administration_reaches_the_log_without_a_barrier_and_succeeds_behind_a_change_of_roles()
+    {
+        await using var cluster = await StartAsync();
+        await cluster.GuardAsync(async () =>
+        {
+            foreach (var kind in Enumerable.Range(0, Administration.Length))
+            {
+                await Poll.UntilAsync($"{Administration[kind].Path} without a barrier", WaitTimeout, async () =>
+                {
+                    var (leader, deaf) = await DeafenAsync(cluster);
+                    await SendAsync(leader, "v3/auth/role/add", $$"""{"name":"other{{_round}}"}""");
+                    await using var channel = await leader.ConnectAsync();
+                    var before = await IndexAsync(channel);
+                    var (path, body, method) = Administration[kind];
+                    var write = SendAsync(deaf, path, body, method);
+                    var isLogged = await HealAfterAsync(async () => await IndexAsync(channel) > before);
+                    return await write is not null && isLogged;
+                });
+            }
+        });
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -90,8 +125,17 @@ public sealed class OutdatedUsersSpec : IDisposable
             await (wasEnabled ? root.UntilDoneAsync(AuthMethods.UserChangePassword, change) : EnableAsync(root));
             leader.Credentials = root.DefaultMetadata;
 
-            Assert.All(await WriteAllAsync(leader, deaf), Assert.Null);
+            var administration = Task.WhenAll(
+                Administration.Select(request => SendAsync(deaf, request.Path, request.Body, request.Method)));
+            var validation = SendAsync(deaf, "v3/maintenance/downgrade", Validation);
+            Assert.All(await WriteAllAsync(leader, deaf, alsoSent: Administration.Length), Assert.Null);
+            Assert.All([.. await administration, await validation], Assert.Null);
             await AssertEffectsAsync(leader, 0);
+            Assert.Null(await SendAsync(leader, $"v2/auth/roles/r{_round}", string.Empty, HttpMethod.Get));
+
+            // Root may do both, and a revision can be compacted only once.
+            Assert.NotNull(await SendAsync(leader, "v3/maintenance/downgrade", Validation));
+            Assert.NotNull(await SendAsync(leader, Administration[0].Path, Administration[0].Body));
         });
     }
 
@@ -100,6 +144,9 @@ public sealed class OutdatedUsersSpec : IDisposable
         await channel.OnceAsync(AuthMethods.Enable, new AuthEnableRequest(), "etcdserver: user name is empty");
         channel.DefaultMetadata = await GuardedServer.LoginAsync(channel, "root", "root");
     }
+
+    private static async Task<ulong> IndexAsync(EtcdChannel channel)
+        => (await channel.UntilDoneAsync(EtcdMethods.Status, new StatusRequest())).RaftIndex;
 
     private Task<ThreeNodeCluster> StartAsync()
         => ThreeNodeCluster.StartAsync(
@@ -128,6 +175,8 @@ public sealed class OutdatedUsersSpec : IDisposable
         // This also makes the member catch up.
         await using var channel = await deaf.ConnectAsync();
         _lease = (await channel.UntilDoneAsync(EtcdMethods.LeaseGrant, new LeaseGrantRequest { TTL = 600 })).ID;
+        var put = new PutRequest { Key = ByteString.CopyFromUtf8("key") };
+        _revision = (await channel.UntilDoneAsync(EtcdMethods.Put, put)).Header.Revision;
         _round++;
         foreach (var other in cluster.Members)
         {
@@ -144,16 +193,13 @@ public sealed class OutdatedUsersSpec : IDisposable
         return holds;
     }
 
-    private async Task<string?[]> WriteAllAsync(MemberProcess leader, MemberProcess deaf)
+    private async Task<string?[]> WriteAllAsync(MemberProcess leader, MemberProcess deaf, int alsoSent = 0)
     {
         await using var channel = await leader.ConnectAsync();
-        var expected = await IndexAsync() + (ulong)Requests.Length;
+        var expected = await IndexAsync(channel) + (ulong)(Requests.Length + alsoSent);
         var writes = Task.WhenAll(Requests.Select(request => SendAsync(deaf, request.Write, request.Body)));
-        await HealAfterAsync(async () => await IndexAsync() >= expected);
+        await HealAfterAsync(async () => await IndexAsync(channel) >= expected);
         return await writes;
-
-        async Task<ulong> IndexAsync()
-            => (await channel.UntilDoneAsync(EtcdMethods.Status, new StatusRequest())).RaftIndex;
     }
 
     private async Task AssertEffectsAsync(MemberProcess member, int expected)

@@ -73,15 +73,17 @@ internal sealed class RpcGuard(EtcdNode node, MemberGate gate, AuditTrail trail)
 
     private async ValueTask ServeAsync(Route route, GrpcHandler handler, GrpcCall call)
     {
-        var check = call.UsersCheck = gate.BeginCheck(route);
+        // Decided once, because the first attempt releases the request's bytes.
+        var isRead = OnlyListsAlarms(route, call);
+        var check = call.UsersCheck = isRead ? null : gate.BeginCheck(route);
         try
         {
-            await CheckAndServeAsync(route, handler, call, skipsBarrier: check is not null);
+            await CheckAndServeAsync(route, handler, call, isRead, skipsBarrier: check is not null);
         }
         catch (Exception failure) when (failure is EtcdException or GrpcStatusException && check?.TryWithdraw() == true)
         {
             call.UsersCheck = null;
-            await CheckAndServeAsync(route, handler, call, skipsBarrier: check.IsUnconfirmed);
+            await CheckAndServeAsync(route, handler, call, isRead, skipsBarrier: check.IsUnconfirmed);
         }
         finally
         {
@@ -89,9 +91,9 @@ internal sealed class RpcGuard(EtcdNode node, MemberGate gate, AuditTrail trail)
         }
     }
 
-    private async ValueTask CheckAndServeAsync(Route route, GrpcHandler handler, GrpcCall call, bool skipsBarrier)
+    private async ValueTask CheckAndServeAsync(
+        Route route, GrpcHandler handler, GrpcCall call, bool isRead, bool skipsBarrier)
     {
-        var isRead = OnlyListsAlarms(route, call);
         var requirement = isRead ? route.ReadRequires!.Value : route.Requires;
 
         // Until the handler runs, nothing can have been applied.
@@ -102,7 +104,8 @@ internal sealed class RpcGuard(EtcdNode node, MemberGate gate, AuditTrail trail)
             if (!NeedsNoCheck(requirement, call))
             {
                 var client = CallCredentials.IdentityOf(call);
-                await (route.WritesConditionally ? RequireAsync(requirement, client) : CheckAsync(requirement, client));
+                var isConditional = route.WritesConditionally && !isRead;
+                await (isConditional ? RequireAsync(requirement, client) : CheckAsync(requirement, client));
 
                 // The check may have waited for a token of another member, and the call itself can revoke that token.
                 if (call.Audit is { User.Length: 0 } record)

@@ -2,6 +2,7 @@ using ActorEtcd.Client;
 using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Member.Routes;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Host.Server.Api.Auth;
 using ActorEtcd.Host.Server.Api.Grpc;
 using ActorEtcd.Messages;
 
@@ -128,6 +129,9 @@ internal sealed class MaintenanceService(EtcdNode node, ResponseHeaders headers,
             case Protos.Etcdserverpb.DowngradeRequest.Types.DowngradeAction.Validate:
                 var wanted = VersionTexts.ParseTarget(request.Version);
                 await call.WithinDeadline(node.LinearizeAsync());
+
+                // No write follows that would confirm the guard's check.
+                await node.RequireAdminAsync(CallCredentials.IdentityOf(call));
                 if (node.Versions.Check(wanted) is var error and not EtcdError.None)
                 {
                     throw new EtcdException(error);

@@ -51,7 +51,7 @@ internal sealed class QuotaService(EtcdNode node, ResponseHeaders headers)
 
     private async ValueTask<QuotaDeleteResponse> DeleteAsync(QuotaDeleteRequest request, GrpcCall call)
     {
-        await node.LinearizeAsync();
+        // The guard has caught up with the leader.
         if (node.View.Quotas.Find(request.Prefix.Memory) is null)
         {
             throw new GrpcStatusException(StatusCode.NotFound, "this prefix has no quota");

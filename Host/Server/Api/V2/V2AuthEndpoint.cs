@@ -28,6 +28,12 @@ internal sealed class V2AuthEndpoint(EtcdNode node, V2AuthStore store)
         {
             await serve();
         }
+        catch (Exception failure) when (failure is V2AuthException or V2StoreException or EtcdException
+            && call.UsersCheck?.TryWithdraw() == true)
+        {
+            // The error may rest on outdated users, or reveal them. The route's guard catches up, and calls again.
+            throw new EtcdException(EtcdError.PermissionDenied);
+        }
         catch (V2AuthException rejection)
         {
             await V2Responses.MessageAsync(call, rejection.Status, rejection.Message);
