@@ -14,6 +14,7 @@ using EtcdMember = ActorEtcd.Members.Member;
 namespace ActorEtcd.Specs.Host.Member.Transport;
 
 /// <summary>Two members' systems in this process, over real sockets.</summary>
+[Trait("Speed", "Slow")]
 public sealed class PeerTransportSpec : IAsyncLifetime
 {
     private const string Loopback = "127.0.0.1";

@@ -9,6 +9,7 @@ namespace ActorEtcd.Specs.Host.Tools.Cli;
 
 /// <summary>Smoke test of the benchmark against etcd.</summary>
 [Trait("Category", "Processes")]
+[Trait("Speed", "Slow")]
 public sealed class VsEtcdSpec
 {
     [Theory]
