@@ -5,6 +5,7 @@ using ActorEtcd.Specs.Chaos.Faults;
 using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
+using Rpc = Grpc.Core;
 
 namespace ActorEtcd.Specs.Host.Cluster;
 
@@ -137,6 +138,44 @@ public sealed class OutdatedUsersSpec : IDisposable
             Assert.NotNull(await SendAsync(leader, "v3/maintenance/downgrade", Validation));
             Assert.NotNull(await SendAsync(leader, Administration[0].Path, Administration[0].Body));
         });
+    }
+
+    // A compressed request reads as empty once it is parsed, and an empty one would only list the alarms.
+    [Fact]
+    public async Task Compressed_alarm_at_a_member_that_missed_the_loss_of_the_root_role_raises_none()
+    {
+        await using var cluster = await StartAsync();
+        await cluster.GuardAsync(async () =>
+        {
+            var leader = await cluster.LeaderAsync();
+            var deaf = cluster.Members.First(member => member != leader);
+            await using var root = await leader.ConnectAsync();
+            await GuardedServer.AddUserAsync(root, "root", "root");
+            await GuardedServer.AddUserAsync(root, "admin", "old", role: "root");
+            await EnableAsync(root);
+            deaf.Credentials = await GuardedServer.LoginAsync(root, "admin", "old");
+            await DeafenAsync(cluster, deaf);
+            var revoke = new AuthUserRevokeRoleRequest { Name = "admin", Role = "root" };
+            await root.OnceAsync(AuthMethods.UserRevokeRole, revoke, "etcdserver: role is not granted to the user");
+
+            var before = await IndexAsync(root);
+            var raised = RaiseCompressedAsync(deaf);
+            await HealAfterAsync(async () => await IndexAsync(root) > before);
+
+            await Assert.ThrowsAsync<Rpc.RpcException>(() => raised);
+            Assert.Empty((await root.UntilDoneAsync(EtcdMethods.Alarm, new AlarmRequest())).Alarms);
+        });
+    }
+
+    private static async Task RaiseCompressedAsync(MemberProcess member)
+    {
+        var raw = Rpc.Marshallers.Create(static bytes => bytes, static (byte[] bytes) => bytes);
+        var alarm = new Rpc.Method<byte[], byte[]>(Rpc.MethodType.Unary, "etcdserverpb.Maintenance", "Alarm", raw, raw);
+        Rpc.Metadata headers =
+            [new("grpc-internal-encoding-request", "gzip"), new("token", member.Credentials![0].Value)];
+        var request = new AlarmRequest { Action = AlarmRequest.Types.AlarmAction.Activate, Alarm = AlarmType.Nospace };
+        using var channel = Grpc.Net.Client.GrpcChannel.ForAddress(member.Settings.ClientUrl);
+        await channel.CreateCallInvoker().AsyncUnaryCall(alarm, null, new(headers), request.ToByteArray());
     }
 
     private static async Task EnableAsync(EtcdChannel channel)
