@@ -6,5 +6,11 @@ if (args is ["embedded", .. var folder])
     return 0;
 }
 
-Console.Error.WriteLine("usage: dotnet run --project Specs/Benchmarks -c Release -- embedded [folder]");
+if (args is ["failover"])
+{
+    await EmbeddedFailover.Run();
+    return 0;
+}
+
+Console.Error.WriteLine("usage: dotnet run --project Specs/Benchmarks -c Release -- embedded [folder] | failover");
 return 1;
