@@ -92,10 +92,15 @@ public sealed class OutdatedUsersSpec : IDisposable
                     var (leader, deaf) = await DeafenAsync(cluster);
                     await SendAsync(leader, "v3/auth/role/add", $$"""{"name":"other{{_round}}"}""");
                     await using var channel = await leader.ConnectAsync();
-                    var before = await IndexAsync(channel);
+                    var before = await StatusAsync(channel);
                     var (path, body, method) = Administration[kind];
                     var write = SendAsync(deaf, path, body, method);
-                    var isLogged = await HealAfterAsync(async () => await IndexAsync(channel) > before);
+                    var isLogged = await HealAfterAsync(async () =>
+                    {
+                        // An election also appends an entry.
+                        var now = await StatusAsync(channel);
+                        return now.RaftIndex > before.RaftIndex && now.RaftTerm == before.RaftTerm;
+                    });
                     return await write is not null && isLogged;
                 });
             }
@@ -184,8 +189,10 @@ public sealed class OutdatedUsersSpec : IDisposable
         channel.DefaultMetadata = await GuardedServer.LoginAsync(channel, "root", "root");
     }
 
-    private static async Task<ulong> IndexAsync(EtcdChannel channel)
-        => (await channel.UntilDoneAsync(EtcdMethods.Status, new StatusRequest())).RaftIndex;
+    private static async Task<ulong> IndexAsync(EtcdChannel channel) => (await StatusAsync(channel)).RaftIndex;
+
+    private static Task<StatusResponse> StatusAsync(EtcdChannel channel)
+        => channel.UntilDoneAsync(EtcdMethods.Status, new StatusRequest());
 
     private Task<ThreeNodeCluster> StartAsync()
         => ThreeNodeCluster.StartAsync(
