@@ -25,10 +25,10 @@ internal static class StartWarnings
             && !state.HasLostLog;
         return wasAlwaysAlone && settings.InitialCluster.Count > 1
             ? $"--initial-cluster has no effect: it lists {settings.InitialCluster.Count} members, but "
-                + $"{settings.DataDirectory} holds a cluster of one, which stays separate from them. To form one "
-                + $"cluster, stop this member, move {Path.Combine(settings.DataDirectory, "member")} and any WAL "
-                + "directory away, and start it again. To keep its keys instead, empty the others and add them with "
-                + "`etcdctl member add`"
+                + $"{settings.DataDirectory} holds a cluster of one, which stays separate from them. To keep its "
+                + "keys, empty the others and add them with `etcdctl member add`. To discard its keys instead, stop "
+                + $"this member, move {Path.Combine(settings.DataDirectory, "member")} and any WAL directory away, "
+                + "and start it again"
             : null;
     }
 
