@@ -142,7 +142,9 @@ internal sealed partial class V2Store(V2State state)
             return Refused(V2Action.CompareAndSwap, new V2Error(V2ErrorCode.TestFailed, cause, _state.Index));
         }
 
-        Counters.Count(V2Action.CompareAndSwap, isSuccess: true);
+        // The statistics follow etcd, where a change of a user or role is a plain update.
+        var isOfAuth = request.Path.StartsWith(V2Path.Auth + "/", StringComparison.Ordinal);
+        Counters.Count(isOfAuth ? V2Action.Update : V2Action.CompareAndSwap, isSuccess: true);
         return Write(V2Action.CompareAndSwap, node, request);
     }
 

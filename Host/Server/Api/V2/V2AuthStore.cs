@@ -71,10 +71,12 @@ internal sealed class V2AuthStore(EtcdNode node, Bcrypt bcrypt, TimeProvider tim
         => await FindRoleAsync(name, isQuorum: false) ?? throw new V2AuthException(404, $"Role {name} does not exist.");
 
     public async ValueTask<V2User?> FindUserAsync(string name, bool isQuorum = false)
-        => (await ReadAsync(UsersPath, name, V2AuthJson.Default.V2User, isQuorum))?.WithRootRole();
+        => (await ReadAsync(UsersPath, name, V2AuthJson.Default.V2User, isQuorum)).Record?.WithRootRole();
 
     public async ValueTask<V2Role?> FindRoleAsync(string name, bool isQuorum = false)
-        => name == V2Role.Root ? V2Role.RootRole : await ReadAsync(RolesPath, name, V2AuthJson.Default.V2Role, isQuorum);
+        => name == V2Role.Root
+            ? V2Role.RootRole
+            : (await ReadAsync(RolesPath, name, V2AuthJson.Default.V2Role, isQuorum)).Record;
 
     public async ValueTask<bool> IsPasswordAsync(V2User user, string password, HttpCall call)
         => user.Password is { Length: > 0 } hash && await bcrypt.IsOfAsync(Encoding.UTF8.GetBytes(hash), password, call);
@@ -98,13 +100,22 @@ internal sealed class V2AuthStore(EtcdNode node, Bcrypt bcrypt, TimeProvider tim
     /// <exception cref="V2AuthException">The user does not exist, a grant or revoke conflicts, or nothing changes.</exception>
     public async ValueTask<V2User> UpdateUserAsync(V2User change)
     {
-        V2User old = await FindUserAsync(change.Name, isQuorum: true)
-            ?? throw new V2AuthException(404, $"User {change.Name} does not exist.");
-        V2User user = await MergedAsync(old, change);
-        Require(
-            user.ToJson() != old.ToJson(), 400, "User not updated. Use grant/revoke/password to update the user.");
-        await SetAsync($"{UsersPath}/{user.Name}", user.ToJson(), exists: true);
-        return user;
+        string? hash = string.IsNullOrEmpty(change.Password)
+            ? null
+            : Encoding.ASCII.GetString(await bcrypt.HashAsync(change.Password));
+        while (true)
+        {
+            var (stored, index) = await ReadAsync(UsersPath, change.Name, V2AuthJson.Default.V2User, isQuorum: true);
+            V2User old = stored?.WithRootRole()
+                ?? throw new V2AuthException(404, $"User {change.Name} does not exist.");
+            V2User user = Merged(old, change, hash ?? old.Password);
+            Require(
+                user.ToJson() != old.ToJson(), 400, "User not updated. Use grant/revoke/password to update the user.");
+            if (await TryReplaceAsync($"{UsersPath}/{change.Name}", index, user.ToJson()))
+            {
+                return user;
+            }
+        }
     }
 
     /// <exception cref="V2AuthException">The user does not exist, or is root while auth is enabled.</exception>
@@ -126,13 +137,18 @@ internal sealed class V2AuthStore(EtcdNode node, Bcrypt bcrypt, TimeProvider tim
     public async ValueTask<V2Role> UpdateRoleAsync(V2Role change)
     {
         RequireNotRoot(change.Name);
-        V2Role old = await FindRoleAsync(change.Name, isQuorum: true)
-            ?? throw new V2AuthException(404, $"Role {change.Name} does not exist.");
-        V2Permissions permissions = (old.Permissions ?? V2Permissions.None).Granted(change.Grant).Revoked(change.Revoke);
-        var role = new V2Role(old.Role, permissions, null, null);
-        Require(role.ToJson() != old.ToJson(), 400, "Role not updated. Use grant/revoke to update the role.");
-        await SetAsync($"{RolesPath}/{role.Name}", role.ToJson(), exists: true);
-        return role;
+        while (true)
+        {
+            var (stored, index) = await ReadAsync(RolesPath, change.Name, V2AuthJson.Default.V2Role, isQuorum: true);
+            V2Role old = stored ?? throw new V2AuthException(404, $"Role {change.Name} does not exist.");
+            var permissions = (old.Permissions ?? V2Permissions.None).Granted(change.Grant).Revoked(change.Revoke);
+            var role = new V2Role(old.Role, permissions, null, null);
+            Require(role.ToJson() != old.ToJson(), 400, "Role not updated. Use grant/revoke to update the role.");
+            if (await TryReplaceAsync($"{RolesPath}/{change.Name}", index, role.ToJson()))
+            {
+                return role;
+            }
+        }
     }
 
     /// <exception cref="V2AuthException">The role does not exist or is root.</exception>
@@ -142,11 +158,8 @@ internal sealed class V2AuthStore(EtcdNode node, Bcrypt bcrypt, TimeProvider tim
         await DeleteAsync($"{RolesPath}/{name}", $"Role {name} doesn't exist.");
     }
 
-    private async ValueTask<V2User> MergedAsync(V2User old, V2User change)
+    private static V2User Merged(V2User old, V2User change, string? hash)
     {
-        string? hash = string.IsNullOrEmpty(change.Password)
-            ? old.Password
-            : Encoding.ASCII.GetString(await bcrypt.HashAsync(change.Password));
         var roles = new SortedSet<string>(old.Roles ?? [], StringComparer.Ordinal);
         foreach (string role in change.Grant ?? [])
         {
@@ -179,13 +192,14 @@ internal sealed class V2AuthStore(EtcdNode node, Bcrypt bcrypt, TimeProvider tim
             : found.Node.Nodes.Select(static user => V2Path.NameOf(user.Key)).Order(StringComparer.Ordinal);
     }
 
-    private async ValueTask<T?> ReadAsync<T>(string directory, string name, JsonTypeInfo<T> form, bool isQuorum)
+    private async ValueTask<(T? Record, ulong Index)> ReadAsync<T>(
+        string directory, string name, JsonTypeInfo<T> form, bool isQuorum)
         where T : class
     {
         // Clients choose the name. As a path, it could name one of their own keys as the record.
         if (name is "" or "." or ".." || name.Contains('/', StringComparison.Ordinal))
         {
-            return null;
+            return default;
         }
 
         var (found, error) = await GetAsync($"{directory}/{name}", isQuorum);
@@ -194,7 +208,9 @@ internal sealed class V2AuthStore(EtcdNode node, Bcrypt bcrypt, TimeProvider tim
             throw new V2StoreException(error);
         }
 
-        return found?.Node.Value is { } json ? JsonSerializer.Deserialize(json, form) : null;
+        return found?.Node.Value is { } json
+            ? (JsonSerializer.Deserialize(json, form), found.Node.ModifiedIndex)
+            : default;
     }
 
     private ValueTask<(V2Event? Event, V2Error? Error)> GetAsync(string path, bool isQuorum)
@@ -206,6 +222,17 @@ internal sealed class V2AuthStore(EtcdNode node, Bcrypt bcrypt, TimeProvider tim
         V2Error? error = await PutAsync(new V2Request(V2Request.Put, V2Path.Clean(path)) { Value = value, PrevExist = exists });
         Require(error?.Code != V2ErrorCode.NodeExists, conflictStatus, conflict);
         ThrowOn(error);
+    }
+
+    // etcd overwrites the record, which can undo a revocation that was acknowledged since the read.
+    private async ValueTask<bool> TryReplaceAsync(string path, ulong index, string value)
+    {
+        await MakeDirectoriesAsync();
+        var swap = new V2Request(V2Request.Put, V2Path.Clean(path)) { Value = value, PrevIndex = index };
+        V2Error? error = await PutAsync(swap);
+        bool hasChanged = error?.Code is V2ErrorCode.TestFailed or V2ErrorCode.KeyNotFound;
+        ThrowOn(hasChanged ? null : error);
+        return !hasChanged;
     }
 
     private async ValueTask DeleteAsync(string path, string missing)

@@ -110,6 +110,31 @@ public sealed class V2AccessSpec : IDisposable
         Assert.Equal("HTTP/1.1 401 Unauthorized", await reader.ReadLineAsync().WaitAsync(_http.Timeout));
     }
 
+    [Fact]
+    public async Task Concurrent_revocations_from_one_user_and_one_role_all_take_effect()
+    {
+        await using var server = await SingleServer.StartAsync(ServerKind.ActorEtcd, GuardedServer.CheapHashes);
+        var auth = $"http://{server.Process.Endpoint}/v2/auth";
+        string[] names = [.. Enumerable.Range(0, 8).Select(number => $"secret{number}")];
+        async Task PutAsync(string kind, string name, string fields) => Assert.Contains(
+            await SendAsync("PUT", $"{auth}/{kind}s/{name}", null, $$"""{"{{kind}}":"{{name}}",{{fields}} }"""),
+            (HttpStatusCode[])[HttpStatusCode.OK, HttpStatusCode.Created]);
+        Task ChangeAsync(string verb, string name) => Task.WhenAll(
+            PutAsync("user", "u", $""" "{verb}":["{name}"] """),
+            PutAsync("role", "r", $$""" "{{verb}}":{"kv":{"read":["/{{name}}"]} } """));
+        await PutAsync("user", "u", """ "password":"p" """);
+        await Task.WhenAll(names.Append("r").Select(name => PutAsync("role", name, """ "permissions":null """)));
+        foreach (var name in names)
+        {
+            await ChangeAsync("grant", name);
+        }
+
+        await Task.WhenAll(names.Select(name => ChangeAsync("revoke", name)));
+
+        await Assert.AllAsync<string>(["users/u", "roles/r"], async path => Assert.DoesNotContain(
+            "secret", await _http.GetStringAsync(new Uri($"{auth}/{path}")), StringComparison.Ordinal));
+    }
+
     private async Task<HttpStatusCode> SendAsync(string method, string url, string? credentials, string? body = null)
     {
         using var request = new HttpRequestMessage(new HttpMethod(method), url) { Content = body is null ? null : new StringContent(body) };
