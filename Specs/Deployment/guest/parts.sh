@@ -86,7 +86,7 @@ part_deb() {
   (
     ssh() { bash -c "${*:2}"; }
     hosts=(guest) members=guest=http://localhost:2380
-    page backup 'Restore a snapshot' 1 3 4
+    page restore 'Restore a snapshot' 1 3 4
   )
 
   apt purge actor-etcd
@@ -169,9 +169,9 @@ part_cluster() {
   page upgrade Upgrade 1 2 3
   expect '' "$(pids | comm -12 - pids)"
 
-  page backup 'Back up' 1
+  page backup 'Save a snapshot' 1
   etcdctl put hello mistake
-  page backup 'Restore a snapshot' 1 2 3 4
+  page restore 'Restore a snapshot' 1 2 3 4
   expect world "$(value hello)"
 
   # Of the two directories that are left, only the second has the last write.
@@ -180,10 +180,10 @@ part_cluster() {
   retry etcdctl put hello latest
   systemctl stop host-10.0.0.3
   rm -r /hosts/10.0.0.3/{data,etc}/*
-  page backup 'Recover from a lost quorum' 1 2 3 4 > ends
+  page lost-quorum 'Recover from a lost quorum' 1 2 3 4 > ends
   cat ~/ends
   grep -oP 'last-(term|index)\D+\K\d+' ~/ends | paste -d . - - | sort --version-sort --check --unique
-  page backup 'Restore a snapshot' 2 3 4
+  page restore 'Restore a snapshot' 2 3 4
   cd
   expect latest "$(value hello)"
   fails as_app get hello

@@ -73,6 +73,7 @@ backup() {
   retry etcdctl endpoint health
   retry step 'Set up' 3; printed 'is intact, and equals the cluster'
 
+  page=restore
   step 'Undo a mistake' 1
   before=$(date -u +%Y-%m-%dT%H:%M:%S.%NZ)
   retry etcdctl del --prefix /app/
@@ -82,13 +83,12 @@ backup() {
   has /app/colour blue
 
   # Two hosts lose their disks, and the restore must move the third one's data away.
-  retry step 'Set up' 3
+  page=continuous-backup retry step 'Set up' 3
   timeline=$(grep -oP 'timeline \K\w+(?=.*equals the cluster)' output)
   crash hosts/*
   rm -r hosts/127.10.0.[12]/data
   step 'Restore a cluster' 1; grep "$timeline" output
   step 'Restore a cluster' 3; printed 'restored 2 keys of timeline'
-  page=backup
   step 'Restore a snapshot' 2
   step 'Restore a snapshot' 3; printed 'is restored' 3
   step 'Restore a snapshot' 4; printed 'is healthy' 3; printed 'Authentication Status: true'
@@ -103,11 +103,12 @@ quorum() {
   ETCDCTL_ENDPOINTS=https://127.10.0.1:$port retry etcdctl put /app/colour green
   crash 127.10.0.3
   rm -r hosts/127.10.0.3
-  page=backup
+  page=lost-quorum
   for number in 1 2 3 4; do step 'Recover from a lost quorum' $number; done
   source=$PWD/$source
   cd ..
 
+  page=restore
   step 'Restore a snapshot' 2
   for setting in ETCD_FORCE_NEW_CLUSTER=true ETCD_CONFIG_FILE=/etcd.yml; do
     echo $setting >> hosts/127.10.0.1/etc/etcd.conf
