@@ -173,6 +173,7 @@ part_cluster() {
   etcdctl put hello mistake
   page restore 'Restore a snapshot' 1 2 3 4
   expect world "$(value hello)"
+  rm -r /hosts/*/data/before-restore.*
 
   # Of the two directories that are left, only the second has the last write.
   retry etcdctl member safe-to-stop m1
@@ -180,7 +181,7 @@ part_cluster() {
   retry etcdctl put hello latest
   systemctl stop host-10.0.0.3
   rm -r /hosts/10.0.0.3/{data,etc}/*
-  page lost-quorum 'Recover from a lost quorum' 1 2 3 4 > ends
+  page lost-quorum 'Recover from a lost quorum' 1 2 3 5 > ends
   cat ~/ends
   grep -oP 'last-(term|index)\D+\K\d+' ~/ends | paste -d . - - | sort --version-sort --check --unique
   page restore 'Restore a snapshot' 2 3 4

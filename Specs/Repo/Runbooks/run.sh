@@ -82,18 +82,30 @@ backup() {
   step 'Undo a mistake' 4
   has /app/colour blue
 
-  # Two hosts lose their disks, and the restore must move the third one's data away.
-  page=continuous-backup retry step 'Set up' 3
+  # Two hosts lose their disks. The survivor lacks a write that the backup has, and the restore must move its data away.
+  crash 127.10.0.1
+  revision=$(ETCDCTL_ENDPOINTS=https://127.10.0.2:$port retry etcdctl put /app/size 43 -w json | grep -oP '"revision":\K\d+')
+  ETCDCTL_ENDPOINTS=https://127.10.0.2:$port page=continuous-backup retry step 'Set up' 3
   timeline=$(grep -oP 'timeline \K\w+(?=.*equals the cluster)' output)
+  retry etcdutl backup restore "$url" --backup-key-file backup.key --to-revision "$revision" --data-dir uploaded
   crash hosts/*
-  rm -r hosts/127.10.0.[12]/data
+  rm -r hosts/127.10.0.[23]/data
+  page=lost-quorum
+  step 'Recover from a lost quorum' 1 || survivors=(127.10.0.1)
+  step 'Recover from a lost quorum' 2
+  step 'Recover from a lost quorum' 3; grep -x from-127.10.0.1 output
+  step 'Recover from a lost quorum' 4; printed 'The backup is newer'; grep "$timeline" output
+  test -z "$source"
+  cd ..
+
+  page=restore
   step 'Restore a cluster' 1; grep "$timeline" output
   step 'Restore a cluster' 3; printed 'restored 2 keys of timeline'
   step 'Restore a snapshot' 2
   step 'Restore a snapshot' 3; printed 'is restored' 3
   step 'Restore a snapshot' 4; printed 'is healthy' 3; printed 'Authentication Status: true'
-  has /app/size 42
-  test -d hosts/127.10.0.3/data/before-restore.*/member
+  has /app/size 43
+  test -d hosts/127.10.0.1/data/before-restore.*/member
 }
 
 quorum() {
@@ -104,7 +116,7 @@ quorum() {
   crash 127.10.0.3
   rm -r hosts/127.10.0.3
   page=lost-quorum
-  for number in 1 2 3 4; do step 'Recover from a lost quorum' $number; done
+  for number in 1 2 3 5; do step 'Recover from a lost quorum' $number; done
   source=$PWD/$source
   cd ..
 
@@ -115,6 +127,16 @@ quorum() {
     step 'Restore a snapshot' 3; printed 'Remove that setting'
     sed -i "/${setting%=*}/d" hosts/127.10.0.1/etc/etcd.conf
   done
+
+  # Starting over after the first host must not choose the second one's data.
+  (
+    hosts=(127.10.0.1)
+    step 'Restore a snapshot' 3
+    page=lost-quorum
+    step 'Recover from a lost quorum' 1; grep 'A restore has begun here' ../output
+    step 'Recover from a lost quorum' 2 || true
+    step 'Recover from a lost quorum' 3; printed 'Nothing is chosen'
+  )
   step 'Restore a snapshot' 3; printed 'is restored' 3
   step 'Restore a snapshot' 4; printed 'Authentication Status: true'
   has /app/colour green
