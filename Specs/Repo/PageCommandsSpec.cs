@@ -21,7 +21,7 @@ public sealed partial class PageCommandsSpec
     [Theory]
     [InlineData("README.md", "greeting\nhello\n", "\"health\":\"true\"")]
     [InlineData("docs/operating/install.md", "etcd Version: ")]
-    [InlineData("docs/operating/cluster.md", "OK\n", "ETCD_INITIAL_CLUSTER_STATE=\"existing\"")]
+    [InlineData("docs/operating/cluster.md", "OK\n", "Safe to stop")]
     [InlineData(
         "docs/tutorial.md",
         "OK\n/app/colour\nblue\n",

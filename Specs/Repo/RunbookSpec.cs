@@ -3,7 +3,7 @@ using Xunit;
 
 namespace ActorEtcd.Specs.Repo;
 
-/// <summary>The runbooks for monitoring, continuous backup and standbys; <c>Runbooks/run.sh</c> checks them.</summary>
+/// <summary>The runbooks of the operating pages; <c>Runbooks/run.sh</c> checks them.</summary>
 [Trait("Category", "Processes")]
 public sealed class RunbookSpec
 {
@@ -12,6 +12,7 @@ public sealed class RunbookSpec
     [InlineData("migration")]
     [LongInlineData("disaster")]
     [LongInlineData("quorum")]
+    [LongInlineData("growth")]
     [Trait("Speed", "Slow")]
     public async Task Runbook_on_three_hosts_prints_what_its_page_expects(string runbook)
     {

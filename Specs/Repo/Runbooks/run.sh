@@ -1,6 +1,6 @@
 #!/bin/bash
 # Runs the commands of a runbook on stand-ins for its hosts, with mutual TLS and auth.
-# Usage, in a directory that has only the programs in bin: run.sh backup|migration|disaster|quorum PORT
+# Usage, in a directory that has only the programs in bin: run.sh backup|migration|disaster|quorum|growth PORT
 # The host 10.0.A.B becomes 127.10.A.B. Its clients use PORT, and its peers the next one.
 set -Eeuo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
@@ -29,10 +29,10 @@ step() {
     /^ *```/ { inside = !inside; if (inside && found) count++; next }
     !inside && /^#/ { sub(/^#+ /, ""); found = $0 == heading }
     inside && found && count == wanted' "$here/../../../docs/operating/$page.md" |
-    sed -E "s/--member \S+/&:2379/g; s/:2379\b/:$port/g; s/:2380\b/:$((port + 1))/g" |
+    sed -E "s/(--|init )member \S+/&:2379/g; s/:2379\b/:$port/g; s/:2380\b/:$((port + 1))/g" |
     sed -E "s/\b10\.0\./127.10./g; s#/mnt/backup#$PWD/mnt#" | grep .)
   echo "== $page: $1, block $2"
-  eval "$commands" <<< yes > output 2>&1
+  eval "$commands" <<< "${answers:-yes}" > output 2>&1
 }
 
 # The page promises the text $1, and the last step printed it, on $2 lines if that is given.
@@ -42,8 +42,8 @@ printed() {
   grep -cF -- "$1" output | grep -qx "${2:-.*}"
 }
 
-# Starts the program $1 on three hosts, with two keys and auth.
-deploy() {
+# Starts the program $1 on three hosts, with two keys.
+deploy_without_auth() {
   actor-etcd init --member "m1=127.10.0.1:$port" --member "m2=127.10.0.2:$port" --member "m3=127.10.0.3:$port" \
     --out cluster > next-steps
   for number in 1 2 3; do
@@ -54,7 +54,10 @@ deploy() {
   retry etcdctl endpoint health
   retry etcdctl put /app/colour blue
   retry etcdctl put /app/size 42
+}
 
+deploy() {
+  deploy_without_auth "$1"
   # A mistyped password must not leave the cluster open.
   eval "$(sed -n '/^2\. /,/^3\. /s/^    //p' next-steps)" <<< $'secret\nsecert' > output 2>&1 || true
   grep 'Authentication Enabled' output
@@ -140,6 +143,23 @@ quorum() {
   step 'Restore a snapshot' 3; printed 'is restored' 3
   step 'Restore a snapshot' 4; printed 'Authentication Status: true'
   has /app/colour green
+}
+
+growth() {
+  deploy_without_auth actor-etcd
+  page=security
+  # Each prompt can read a whole buffer of answers.
+  answers=$(printf 'yes\n%.0s' {1..9999}) step Users 1; printed 'is granted to user' 2
+  step Users 2; printed 'Authentication Enabled'
+  step Users 3 || printed 'permission denied'
+  grep -cx -e /app/colour -e 'Error: .*permission denied' output | grep -x 6
+
+  page=cluster
+  step 'Add a member' 1
+  eval "$(sed -n 's/etcdctl member add/retry &/; /^1\. /,/^2\. /s/^    //p' output)" > output; printed 'added as learner'
+  retry step 'Add a member' 2; printed 'promoted in cluster'
+  retry step 'Add a member' 3
+  cut -d , -f 2 output | uniq -c | grep '^ *4 '
 }
 
 follow() {
