@@ -42,9 +42,9 @@ page() {
   done
 }
 
-# Runs the init command below the heading $1, and then the commands that it prints.
+# Runs the init command below the heading $1 of the page $2, and then the commands that it prints.
 follow_init() {
-  page deploy "$1" 1 > printed
+  page "${2:-deploy}" "$1" 1 > printed
   sed -n 's/actor-etcd dashboard/service dashboard &/; s/etcdctl member add/retry &/; s/^    //p' printed > steps
   . ./steps <<< $'secret\nsecret'
 }
@@ -86,7 +86,7 @@ part_deb() {
   (
     ssh() { bash -c "${*:2}"; }
     hosts=(guest) members=guest=http://localhost:2380
-    page backup 'Restore a snapshot' 1 3 4
+    page restore 'Restore a snapshot' 1 3 4
   )
 
   apt purge actor-etcd
@@ -169,10 +169,11 @@ part_cluster() {
   page upgrade Upgrade 1 2 3
   expect '' "$(pids | comm -12 - pids)"
 
-  page backup 'Back up' 1
+  page backup 'Save a snapshot' 1
   etcdctl put hello mistake
-  page backup 'Restore a snapshot' 1 2 3 4
+  page restore 'Restore a snapshot' 1 2 3 4
   expect world "$(value hello)"
+  rm -r /hosts/*/data/before-restore.*
 
   # Of the two directories that are left, only the second has the last write.
   retry etcdctl member safe-to-stop m1
@@ -180,16 +181,16 @@ part_cluster() {
   retry etcdctl put hello latest
   systemctl stop host-10.0.0.3
   rm -r /hosts/10.0.0.3/{data,etc}/*
-  page backup 'Recover from a lost quorum' 1 2 3 4 > ends
+  page lost-quorum 'Recover from a lost quorum' 1 2 3 5 > ends
   cat ~/ends
   grep -oP 'last-(term|index)\D+\K\d+' ~/ends | paste -d . - - | sort --version-sort --check --unique
-  page backup 'Restore a snapshot' 2 3 4
+  page restore 'Restore a snapshot' 2 3 4
   cd
   expect latest "$(value hello)"
   fails as_app get hello
 
   etcdctl member safe-to-stop m1 --wait 5m
-  follow_init 'Add a member'
+  follow_init 'Add a member' cluster
   retry etcdctl member promote "$(etcdctl member list | grep 10.0.0.4 | cut -d , -f 1)"
   ETCDCTL_ENDPOINTS=https://10.0.0.4:2379 retry value hello | grep -x latest
   systemctl disable --now host-10.0.0.{1..4}
