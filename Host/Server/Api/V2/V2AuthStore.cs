@@ -105,13 +105,13 @@ internal sealed class V2AuthStore(EtcdNode node, Bcrypt bcrypt, TimeProvider tim
             : Encoding.ASCII.GetString(await bcrypt.HashAsync(change.Password));
         while (true)
         {
-            var (stored, index) = await ReadAsync(UsersPath, change.Name, V2AuthJson.Default.V2User, isQuorum: true);
+            var (stored, json) = await ReadAsync(UsersPath, change.Name, V2AuthJson.Default.V2User, isQuorum: true);
             V2User old = stored?.WithRootRole()
                 ?? throw new V2AuthException(404, $"User {change.Name} does not exist.");
             V2User user = Merged(old, change, hash ?? old.Password);
             Require(
                 user.ToJson() != old.ToJson(), 400, "User not updated. Use grant/revoke/password to update the user.");
-            if (await TryReplaceAsync($"{UsersPath}/{change.Name}", index, user.ToJson()))
+            if (await TryReplaceAsync($"{UsersPath}/{change.Name}", json, user.ToJson()))
             {
                 return user;
             }
@@ -139,12 +139,12 @@ internal sealed class V2AuthStore(EtcdNode node, Bcrypt bcrypt, TimeProvider tim
         RequireNotRoot(change.Name);
         while (true)
         {
-            var (stored, index) = await ReadAsync(RolesPath, change.Name, V2AuthJson.Default.V2Role, isQuorum: true);
+            var (stored, json) = await ReadAsync(RolesPath, change.Name, V2AuthJson.Default.V2Role, isQuorum: true);
             V2Role old = stored ?? throw new V2AuthException(404, $"Role {change.Name} does not exist.");
             var permissions = (old.Permissions ?? V2Permissions.None).Granted(change.Grant).Revoked(change.Revoke);
             var role = new V2Role(old.Role, permissions, null, null);
             Require(role.ToJson() != old.ToJson(), 400, "Role not updated. Use grant/revoke to update the role.");
-            if (await TryReplaceAsync($"{RolesPath}/{change.Name}", index, role.ToJson()))
+            if (await TryReplaceAsync($"{RolesPath}/{change.Name}", json, role.ToJson()))
             {
                 return role;
             }
@@ -192,14 +192,14 @@ internal sealed class V2AuthStore(EtcdNode node, Bcrypt bcrypt, TimeProvider tim
             : found.Node.Nodes.Select(static user => V2Path.NameOf(user.Key)).Order(StringComparer.Ordinal);
     }
 
-    private async ValueTask<(T? Record, ulong Index)> ReadAsync<T>(
+    private async ValueTask<(T? Record, string Json)> ReadAsync<T>(
         string directory, string name, JsonTypeInfo<T> form, bool isQuorum)
         where T : class
     {
         // Clients choose the name. As a path, it could name one of their own keys as the record.
         if (name is "" or "." or ".." || name.Contains('/', StringComparison.Ordinal))
         {
-            return default;
+            return (null, "");
         }
 
         var (found, error) = await GetAsync($"{directory}/{name}", isQuorum);
@@ -208,9 +208,7 @@ internal sealed class V2AuthStore(EtcdNode node, Bcrypt bcrypt, TimeProvider tim
             throw new V2StoreException(error);
         }
 
-        return found?.Node.Value is { } json
-            ? (JsonSerializer.Deserialize(json, form), found.Node.ModifiedIndex)
-            : default;
+        return found?.Node.Value is { } json ? (JsonSerializer.Deserialize(json, form), json) : (null, "");
     }
 
     private ValueTask<(V2Event? Event, V2Error? Error)> GetAsync(string path, bool isQuorum)
@@ -225,10 +223,11 @@ internal sealed class V2AuthStore(EtcdNode node, Bcrypt bcrypt, TimeProvider tim
     }
 
     // etcd overwrites the record, which can undo a revocation that was acknowledged since the read.
-    private async ValueTask<bool> TryReplaceAsync(string path, ulong index, string value)
+    // The comparison is by value, because members converted from etcd can differ in their v2 indexes.
+    private async ValueTask<bool> TryReplaceAsync(string path, string old, string value)
     {
         await MakeDirectoriesAsync();
-        var swap = new V2Request(V2Request.Put, V2Path.Clean(path)) { Value = value, PrevIndex = index };
+        var swap = new V2Request(V2Request.Put, V2Path.Clean(path)) { Value = value, PrevValue = old };
         V2Error? error = await PutAsync(swap);
         bool hasChanged = error?.Code is V2ErrorCode.TestFailed or V2ErrorCode.KeyNotFound;
         ThrowOn(hasChanged ? null : error);
