@@ -6,6 +6,7 @@ using ActorEtcd.Raft;
 using ActorEtcd.Specs.Persistence.Serialization;
 using ActorEtcd.Store;
 using ActorEtcd.Wire;
+using Akka.Actor;
 using Akka.Serialization;
 using Xunit;
 
@@ -19,14 +20,15 @@ internal sealed class PeerMessageTarget : FuzzTarget
     private const string Raft = "raft";
     private const int ChecksumBytes = 5;
 
-    // These use their actor system only for messages larger than a part.
+    private static readonly ExtendedActorSystem Local = TerminatedSystem();
+
     private readonly Dictionary<string, SerializerWithStringManifest> _serializers = new()
     {
-        ["log"] = new LogEventSerializer(null!),
-        ["member"] = new MemberMessageSerializer(null!),
-        ["hash"] = new HashMessageSerializer(null!),
-        ["lease"] = new LeaseMessageSerializer(null!),
-        ["segment"] = new SegmentMessageSerializer(null!),
+        ["log"] = new LogEventSerializer(Local),
+        ["member"] = new MemberMessageSerializer(Local),
+        ["hash"] = new HashMessageSerializer(Local),
+        ["lease"] = new LeaseMessageSerializer(Local),
+        ["segment"] = new SegmentMessageSerializer(Local),
     };
 
     public override int ShortRunInputs => 8000;
@@ -37,6 +39,7 @@ internal sealed class PeerMessageTarget : FuzzTarget
         [
             new PinSegments(1, [2, 3]), new SegmentsPinned(1, [3]), new ReadSegmentChunk(1, 2, 3, 4), new SegmentChunk(1, 2, 3, new byte[4]),
             new SegmentUnavailable(1, 2), new ReadRecords(1, new(2, 1), new(5, 1), 100), new RecordsRead(1, new byte[4], IsEnd: true),
+            new SegmentChunk(1, 2, 3, new byte[1100]),
         ];
         return
         [
@@ -72,6 +75,13 @@ internal sealed class PeerMessageTarget : FuzzTarget
         (string manifest, byte[] canonical) = Encode(words[0], message);
         Assert.Equal(canonical, Encode(words[0], Decode(words[0], manifest, canonical)).Bytes);
         return true;
+    }
+
+    // For a large message, a serializer only asks its actor system whether it has the peer transport.
+    private static ExtendedActorSystem TerminatedSystem()
+    {
+        using var system = ActorSystem.Create("fuzzing");
+        return (ExtendedActorSystem)system;
     }
 
     private FuzzInput SeedOf(string serializer, object message)
