@@ -14,6 +14,8 @@ namespace ActorEtcd.Specs.Host.Cluster;
 public sealed class OutdatedUsersSpec : IDisposable
 {
     private const string AllKeys = """{"key":"AA==","range_end":"AA=="}""";
+    private const string AlarmPath = "v3/maintenance/alarm";
+    private const string Disarm = """{"action":"DEACTIVATE","memberID":1,"alarm":"NOSPACE"}""";
     private const string Validation = """{"action":"VALIDATE","version":"3.6"}""";
 
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(90);
@@ -40,7 +42,7 @@ public sealed class OutdatedUsersSpec : IDisposable
     private (string Path, string Body, HttpMethod Method)[] Administration =>
     [
         ("v3/kv/compaction", $$"""{"revision":{{_revision}}}""", HttpMethod.Post),
-        ("v3/maintenance/alarm", """{"action":"DEACTIVATE","memberID":1,"alarm":"NOSPACE"}""", HttpMethod.Post),
+        (AlarmPath, Disarm, HttpMethod.Post),
         ("v3/maintenance/downgrade", """{"action":"CANCEL"}""", HttpMethod.Post),
         ($"v2/auth/roles/r{_round}", $$"""{"role":"r{{_round}}"}""", HttpMethod.Put),
     ];
@@ -80,30 +82,46 @@ public sealed class OutdatedUsersSpec : IDisposable
     }
 
     [Fact]
-    public async Task Administration_reaches_the_log_without_a_barrier_and_succeeds_behind_a_change_of_roles()
+    public async Task Administration_takes_effect_without_a_barrier_and_succeeds_behind_a_change_of_roles()
     {
         await using var cluster = await StartAsync();
+        Task UntilEffectiveAsync(
+            Func<(string Path, string Body, HttpMethod Method)> request, Func<MemberProcess, Task<bool>> hasEffect)
+            => Poll.UntilAsync($"{request().Path} without a barrier", WaitTimeout, async () =>
+            {
+                var (leader, deaf) = await DeafenAsync(cluster);
+                var (path, body, method) = request();
+                var write = SendAsync(deaf, path, body, method);
+                var tookEffect = await HealAfterAsync(() => hasEffect(leader));
+                var succeeded = await write is not null;
+                await Poll.UntilAsync<string>("no alarm", WaitTimeout, () => SendAsync(leader, AlarmPath, Disarm));
+                return succeeded && tookEffect;
+            });
+
         await cluster.GuardAsync(async () =>
         {
-            foreach (var kind in Enumerable.Range(0, Administration.Length))
+            await Poll.UntilAsync("administration behind a change of roles", WaitTimeout, async () =>
             {
-                await Poll.UntilAsync($"{Administration[kind].Path} without a barrier", WaitTimeout, async () =>
-                {
-                    var (leader, deaf) = await DeafenAsync(cluster);
-                    await SendAsync(leader, "v3/auth/role/add", $$"""{"name":"other{{_round}}"}""");
-                    await using var channel = await leader.ConnectAsync();
-                    var before = await StatusAsync(channel);
-                    var (path, body, method) = Administration[kind];
-                    var write = SendAsync(deaf, path, body, method);
-                    var isLogged = await HealAfterAsync(async () =>
-                    {
-                        // An election also appends an entry.
-                        var now = await StatusAsync(channel);
-                        return now.RaftIndex > before.RaftIndex && now.RaftTerm == before.RaftTerm;
-                    });
-                    return await write is not null && isLogged;
-                });
-            }
+                var (leader, deaf) = await DeafenAsync(cluster);
+                await SendAsync(leader, "v3/auth/role/add", $$"""{"name":"other{{_round}}"}""");
+                await using var channel = await leader.ConnectAsync();
+                var expected = await IndexAsync(channel) + (ulong)Administration.Length;
+                var responses = AdministerAsync(deaf);
+                await HealAfterAsync(async () => await IndexAsync(channel) >= expected);
+                return !(await responses).Contains(null);
+            });
+
+            await UntilEffectiveAsync(
+                () => Administration[0],
+                async leader => await ReadAtAsync(leader, _revision - 1) is null
+                    && await ReadAtAsync(leader, _revision) is not null);
+            await UntilEffectiveAsync(
+                () => (AlarmPath, """{"action":"ACTIVATE","memberID":1,"alarm":"NOSPACE"}""", HttpMethod.Post),
+                async leader => await SendAsync(leader, "v3/maintenance/status", "{}") is { } status
+                    && status.Contains("NOSPACE", StringComparison.Ordinal));
+            await UntilEffectiveAsync(
+                () => Administration[^1],
+                async leader => await SendAsync(leader, Administration[^1].Path, "", HttpMethod.Get) is not null);
         });
     }
 
@@ -131,8 +149,7 @@ public sealed class OutdatedUsersSpec : IDisposable
             await (wasEnabled ? root.UntilDoneAsync(AuthMethods.UserChangePassword, change) : EnableAsync(root));
             leader.Credentials = root.DefaultMetadata;
 
-            var administration = Task.WhenAll(
-                Administration.Select(request => SendAsync(deaf, request.Path, request.Body, request.Method)));
+            var administration = AdministerAsync(deaf);
             var validation = SendAsync(deaf, "v3/maintenance/downgrade", Validation);
             Assert.All(await WriteAllAsync(leader, deaf, alsoSent: Administration.Length), Assert.Null);
             Assert.All([.. await administration, await validation], Assert.Null);
@@ -189,10 +206,14 @@ public sealed class OutdatedUsersSpec : IDisposable
         channel.DefaultMetadata = await GuardedServer.LoginAsync(channel, "root", "root");
     }
 
-    private static async Task<ulong> IndexAsync(EtcdChannel channel) => (await StatusAsync(channel)).RaftIndex;
+    private static async Task<ulong> IndexAsync(EtcdChannel channel)
+        => (await channel.UntilDoneAsync(EtcdMethods.Status, new StatusRequest())).RaftIndex;
 
-    private static Task<StatusResponse> StatusAsync(EtcdChannel channel)
-        => channel.UntilDoneAsync(EtcdMethods.Status, new StatusRequest());
+    private Task<string?[]> AdministerAsync(MemberProcess member)
+        => Task.WhenAll(Administration.Select(call => SendAsync(member, call.Path, call.Body, call.Method)));
+
+    private Task<string?> ReadAtAsync(MemberProcess member, long revision)
+        => SendAsync(member, "v3/kv/range", $$"""{"key":"AA==","serializable":true,"revision":{{revision}}}""");
 
     private Task<ThreeNodeCluster> StartAsync()
         => ThreeNodeCluster.StartAsync(
