@@ -13,6 +13,8 @@ public class BoxOfficeTest
 {
     private const int NewPrice = 35;
 
+    private static int LastPort = Random.Shared.Next(30_000, 32_500);
+
     [Fact]
     public Task No_acknowledged_ticket_is_lost_and_there_are_never_two_reporters() => RunAsync(seed: 42, randomFaults: 2, FreePort);
 
@@ -90,10 +92,22 @@ public class BoxOfficeTest
         Assert.All(reports.GroupBy(static report => report.Token), static term => Assert.Single(term.DistinctBy(static report => report.Instance)));
     }
 
+    // An instance binds its port seconds later, when an outgoing connection could have taken an ephemeral one.
     private static int FreePort()
     {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
+        while (true)
+        {
+            var port = Interlocked.Increment(ref LastPort);
+            using var listener = new TcpListener(IPAddress.Loopback, port);
+            try
+            {
+                listener.Start();
+                return port;
+            }
+            catch (SocketException)
+            {
+                // Another program has it.
+            }
+        }
     }
 }
