@@ -21,7 +21,9 @@ set -uo pipefail
 export ACTOR_ETCD_SPECS_LONG=1
 root=$(cd "$(dirname "$0")/.." && pwd)
 
-publish() { dotnet publish "$root/Host" -c Release --nologo -v quiet -p:RunAnalyzers=false -o "$root/.cache/program"; }
+publish() {
+  dotnet publish "$root/Host" -c Release --nologo -v quiet -p:RunAnalyzers=false -o "$root/.cache/$1" "${@:2}"
+}
 
 part_specs() { "$root/test.sh" --filter Speed=Slow "$@"; }
 part_contract() { "$root/test.sh" --filter FullyQualifiedName~EtcdContractOf "$@"; }
@@ -36,7 +38,7 @@ part_portable() { "$root/Specs/Portable/run.sh"; }
 
 # The JIT build starts too slowly for a comparison of timings.
 part_matrix() {
-  [ -n "${ACTOR_ETCD_BINARY:-}" ] || publish || return
+  [ -n "${ACTOR_ETCD_BINARY:-}" ] || publish program || return
   "$root/Specs/Chaos/Matrix/run.py" --ours "${ACTOR_ETCD_BINARY:-$root/.cache/program/actor-etcd}" \
     --etcd "${ACTOR_ETCD_SPECS_ETCD:-/usr/bin/etcd}"
 }
@@ -44,9 +46,11 @@ part_matrix() {
 # The published program and the JIT build reach libc in different ways.
 part_disk-errors() (
   if [ -n "${ACTOR_ETCD_BINARY:-}" ]; then
-    unset ACTOR_ETCD_BINARY
+    # Precompiled, because the specs start it hundreds of times.
+    publish program-jit -p:PublishAot=false || exit
+    export ACTOR_ETCD_BINARY=$root/.cache/program-jit/actor-etcd
   else
-    publish || exit
+    publish program || exit
     export ACTOR_ETCD_BINARY=$root/.cache/program/actor-etcd
   fi
   "$root/test.sh" --filter FullyQualifiedName~DiskErrorSpec "$@"
