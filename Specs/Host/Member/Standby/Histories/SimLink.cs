@@ -76,7 +76,7 @@ internal sealed class SimLink(StandbyHistory world, SimMember member) : ISourceC
             => RoundTripAsync(() => (TResponse)Serve(request!));
 
         public Task<ISourceStream<TResponse>> OpenAsync<TRequest, TResponse>(GrpcMethod<TRequest, TResponse> method, TRequest request, bool isDuplex, TimeSpan? timeout)
-            => RoundTripAsync(() => (ISourceStream<TResponse>)(request is Rpc.WatchRequest watch ? (object)new Events(this, watch.CreateRequest.StartRevision) : Download()));
+            => RoundTripAsync(() => (ISourceStream<TResponse>)(request is Rpc.WatchRequest watch ? (object)Watch(watch.CreateRequest) : Download()));
 
         private static Mvcc.Event EventOf(StoreRecord record)
         {
@@ -170,6 +170,16 @@ internal sealed class SimLink(StandbyHistory world, SimMember member) : ISourceC
             static GrpcCallException Missing() => new(StatusCode.FailedPrecondition, EtcdErrors.UserNotFound.Message);
 
             static GrpcCallException Compacted() => new(StatusCode.OutOfRange, EtcdErrors.Compacted.Message);
+        }
+
+        private Events Watch(Rpc.WatchCreateRequest request)
+        {
+            if (!request.RangeEnd.IsEmpty)
+            {
+                member.Cluster.Watching();
+            }
+
+            return new Events(this, request.StartRevision);
         }
 
         private Parts Download()

@@ -13,6 +13,7 @@ internal sealed class SimStandby(StandbyHistory world, string name, SimCluster s
     private readonly List<StandbyRequest> _log = [];
     private bool _sawAmbiguousGap;
     private bool _wasMisled;
+    private bool _isJustCopied;
 
     public SimCluster Source => source;
 
@@ -114,11 +115,30 @@ internal sealed class SimStandby(StandbyHistory world, string name, SimCluster s
         }
     }
 
+    /// <summary>
+    /// Notes whether the source was restored between a snapshot and the watch that follows it, and has repeated the
+    /// snapshot's last put. That is a stated limit: the standby must still end up equal or diverged.
+    /// </summary>
+    public void Watching()
+    {
+        var revision = View.Revision;
+        var hasRevision = source.View.CompactRevision <= revision && revision <= source.View.Revision;
+        if (_isJustCopied && world.Source.Restores > 0 && hasRevision)
+        {
+            var (ours, theirs) = (Truth.KeysOf(View), Truth.KeysOf(source.View, revision));
+            var repeatsLastPut = ours.Any(key => key.Value.Modified == revision && theirs.Contains(key));
+            _wasMisled |= repeatsLastPut && !ours.SequenceEqual(theirs);
+        }
+
+        _isJustCopied = false;
+    }
+
     public EtcdError Execute(StandbyRequest request, SimOperator? caller)
     {
         var (phase, revision) = (Phase, View.Revision);
         var keys = request is StandbyRequest.Append or StandbyRequest.Commit or StandbyRequest.ForcePromotion ? Truth.KeysOf(View) : null;
         var error = Append(request);
+        _isJustCopied |= request is StandbyRequest.Commit && error == EtcdError.None;
         world.Trace($"{Name}: {request.GetType().Name} {error} -> {Phase} @{View.Revision} [{LeasesText}] {View.Standby?.Divergence}");
         if (Phase == StandbyPhase.Promoted && phase != StandbyPhase.Promoted)
         {

@@ -16,6 +16,7 @@ public sealed class StandbyHistorySpec(ITestOutputHelper output)
     [Theory]
     [InlineData(1, 100)]
     [InlineData(1324, 1)]
+    [InlineData(2980, 1)]
     [LongInlineData(1000, 1000)]
     [LongInlineData(2000, 1000)]
     [LongInlineData(NewSeeds, 1000)]
