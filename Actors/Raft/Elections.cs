@@ -141,6 +141,7 @@ internal static class Elections
             return;
         }
 
+        s.PreVotedTerm = granted ? m.Term : s.PreVotedTerm;
         var term = granted ? m.Term : s.Term;
         if (term > 0)
         {

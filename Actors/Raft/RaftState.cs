@@ -109,6 +109,9 @@ internal sealed class RaftState
     /// <summary>The responses to the current pre-vote, including this member's.</summary>
     public Dictionary<MemberId, bool> PreVotes { get; } = [];
 
+    /// <summary>The term for which this member last granted a pre-vote.</summary>
+    public long PreVotedTerm { get; set; }
+
     /// <summary>The leader asked for the campaign.</summary>
     public bool CampaignIsTransfer { get; internal set; }
 

@@ -51,7 +51,10 @@ internal static class Terms
     private static bool AdmitNewer(RaftState s, PeerMessage message, List<RaftEffect> fx)
     {
         var isPreVote = message is PeerMessage.RequestPreVote;
-        if ((isPreVote || message is PeerMessage.RequestVote { Transfer: false }) && HoldsLease(s))
+
+        // The winner of a pre-vote deposes even a leader that has returned. Ignoring it would leave none for a timeout.
+        var isUnexpectedVote = message is PeerMessage.RequestVote { Transfer: false } && message.Term != s.PreVotedTerm;
+        if ((isPreVote || isUnexpectedVote) && HoldsLease(s))
         {
             fx.Add(new RaftEffect.Ignore(message, $"leader {s.Leader} was heard within an election timeout"));
             s.Health.Detour.OnLeaderless(s, message.From, fx);

@@ -53,6 +53,21 @@ public sealed class SilenceWatchSpec
         }
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Member_whose_suspected_leader_returns_votes_only_if_it_granted_the_pre_vote(bool isPreVoteFirst)
+    {
+        var member = Wait(Hear(new CoreMember()), 600);
+        var preVote = new PeerMessage.RequestPreVote(Third, Me, 2, 1, 1);
+        member.Receive(isPreVoteFirst ? preVote : Beat).Receive(isPreVoteFirst ? Beat : preVote);
+        Assert.Equal(Second, member.State.Leader);
+
+        member.Receive(new PeerMessage.RequestVote(Third, Me, 2, 1, 1, Transfer: false));
+
+        Assert.Equal(isPreVoteFirst ? Third : MemberId.None, member.State.Vote);
+    }
+
     private static MemberId LeaderOf(int term) => term == 1 ? Second : Third;
 
     private static CoreMember Hear(CoreMember member, int seconds = 10, int term = 1)
