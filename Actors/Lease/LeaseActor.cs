@@ -311,7 +311,7 @@ internal sealed partial class LeaseActor : UntypedActor, IWithTimers
         // A barrier also succeeds through a new leader, and can overtake LeadershipChanged.
         if (caughtUp.Term == _term && _raftTerm() <= _term)
         {
-            // Shorter than any silence that elects a successor, which could revoke the lease.
+            // Shorter than a silence that starts an election, because a successor could revoke the lease.
             _confirmedUntil = caughtUp.SentAt + (_settings.ElectionTimeout / 4);
             Resume(caughtUp.Call);
         }
