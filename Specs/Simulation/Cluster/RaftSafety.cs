@@ -23,6 +23,24 @@ internal sealed class RaftSafety(Action<bool, string> check)
         .Where(entry => entry.Index <= log.CommitIndex && entry.Kind == EntryKind.ConfigurationChange)
         .Aggregate(log.Manifest?.Configuration ?? RaftConfiguration.Empty, static (group, entry) => ConfigurationTransition.Apply(group, entry));
 
+    /// <summary>
+    /// The configuration whose quorum must hold an entry: that after all earlier changes. A follower can commit an
+    /// announced entry before it has applied them.
+    /// </summary>
+    public static RaftConfiguration ConfigurationBefore(RaftState s, long index)
+    {
+        var group = s.Configuration;
+        for (var earlier = s.Log.AppliedIndex + 1; earlier < index; earlier++)
+        {
+            if (s.Log[earlier] is { Kind: EntryKind.ConfigurationChange } change)
+            {
+                group = ConfigurationTransition.Apply(group, change);
+            }
+        }
+
+        return group;
+    }
+
     /// <summary>Whether the member is the only voter of this log, with and without its uncommitted entries.</summary>
     public static bool StartsAlone(LogRecovered log, MemberId member) =>
         ConfigurationOf(log).IsSoleVoter(member) && ConfigurationOf(log with { CommitIndex = long.MaxValue }).IsSoleVoter(member);

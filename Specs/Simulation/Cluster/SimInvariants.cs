@@ -215,11 +215,12 @@ internal sealed class SimInvariants(SimWorld world)
             return;
         }
 
-        long held = Quorum.Reached(s.Configuration, world, (w, id) =>
+        var group = RaftSafety.ConfigurationBefore(s, entry.Index);
+        long held = Quorum.Reached(group, world, (w, id) =>
             w.Members.First(each => each.Id == id).Disk.Holds(entry.Index, entry.Term) ? entry.Index : 0);
         world.Check(
             held >= entry.Index,
-            $"member {member.Id}: entry {entry.Index} of term {entry.Term} counts as committed and is not on a majority of disks of {s.Configuration}");
+            $"member {member.Id}: entry {entry.Index} of term {entry.Term} counts as committed and is not on a majority of disks of {group}");
     }
 
     /// <summary>Leader completeness: the leader has every committed entry.</summary>

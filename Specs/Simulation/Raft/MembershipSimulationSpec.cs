@@ -23,6 +23,10 @@ public sealed class MembershipSimulationSpec(ITestOutputHelper output)
         Assert.True(changes > 0, "no change was ever made");
     }
 
+    [Fact]
+    public void Follower_that_commits_early_before_it_has_applied_a_removal_keeps_every_invariant()
+        => Run(RaftSimSettings.RandomWithChanges(823749734));
+
     [Theory]
     [InlineData(RaftSimBug.OverlappingChanges)]
     [InlineData(RaftSimBug.CommitForgotten)]

@@ -155,7 +155,7 @@ internal sealed class RaftSimInvariants
             CommitMax = index;
             if (!_world.Members.Any(static other => other.HasLostLog))
             {
-                CheckQuorumHas(member, s.Configuration, index, term);
+                CheckQuorumHas(member, RaftSafety.ConfigurationBefore(s, index), index, term);
             }
         }
 
