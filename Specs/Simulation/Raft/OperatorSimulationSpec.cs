@@ -39,8 +39,12 @@ public sealed class OperatorSimulationSpec(ITestOutputHelper output)
     [InlineData(RaftSimBug.GrowthUnmarked)]
     [InlineData(RaftSimBug.FloorIgnored)]
     [InlineData(RaftSimBug.HistoriesUncompared)]
-    [InlineData(RaftSimBug.MatchedTermIgnored)]
     [LongInlineData(RaftSimBug.PendingChangeIgnored)]
     public void Simulation_without_one_defence_finds_a_violation(RaftSimBug bug)
         => RaftSimFindings.AssertFound(bug, RaftSimSettings.RandomWithMistakes, output);
+
+    [Fact]
+    [Trait("Category", "Extended")]
+    public void Simulation_that_ignores_the_matched_term_finds_a_violation_after_many_seeds()
+        => RaftSimFindings.AssertFound(RaftSimBug.MatchedTermIgnored, RaftSimSettings.RandomWithMistakes, output);
 }
