@@ -17,7 +17,11 @@ crash() { for host; do ssh "root@${host##*/}" systemctl kill --signal=KILL any; 
 trap 'echo "failed: $BASH_COMMAND" >&3' ERR
 trap '(($? == 0)) || tail -n 30 output "$HOSTS"/*/log >&3 || true; crash "$HOSTS"/*' EXIT
 
-etcdctl() { command etcdctl --dial-timeout 60s --command-timeout 60s "$@"; }
+# A flag conflicts with its variable, and a command may set either.
+etcdctl() {
+  if [ -z "${ETCDCTL_COMMAND_TIMEOUT:-}" ]; then set -- --dial-timeout 60s --command-timeout 60s "$@"; fi
+  command etcdctl "$@"
+}
 etcdutl() { ETCDCTL_DIAL_TIMEOUT=60s ETCDCTL_COMMAND_TIMEOUT=60s command etcdutl "$@"; }
 has() { [ "$(etcdctl get "$1" --print-value-only)" = "$2" ]; }
 retry() { until "$@"; do sleep 0.5; done; }
@@ -99,6 +103,14 @@ backup() {
   step 'Recover from a lost quorum' 3; grep -x from-127.10.0.1 output
   step 'Recover from a lost quorum' 4; printed 'The backup is newer'; grep "$timeline" output
   test -z "$source"
+
+  # A report of one revision more than the backup has. Only its committed entries count.
+  sed -E "/not known/d; s/(\"revision\": )[0-9]+/\1$((revision + 1))/" from-127.10.0.1.end > ahead.end
+  source=ahead
+  step 'Recover from a lost quorum' 4; printed 'The directory is up to date'
+  echo 'log entries 8 to 9 are not known to be committed' >> ahead.end
+  step 'Recover from a lost quorum' 4; printed 'Either can be newer'
+  test -z "$source"
   cd ..
 
   page=restore
@@ -136,13 +148,28 @@ quorum() {
     hosts=(127.10.0.1)
     step 'Restore a snapshot' 3
     page=lost-quorum
-    step 'Recover from a lost quorum' 1; grep 'A restore has begun here' ../output
+    step 'Recover from a lost quorum' 1; grep 'A restore ran here' ../output
     step 'Recover from a lost quorum' 2 || true
     step 'Recover from a lost quorum' 3; printed 'Nothing is chosen'
   )
   step 'Restore a snapshot' 3; printed 'is restored' 3
   step 'Restore a snapshot' 4; printed 'Authentication Status: true'
   has /app/colour green
+
+  # A later incident, in which the only survivor is restored by way of salvage.
+  ETCDCTL_ENDPOINTS=https://127.10.0.1:$port retry etcdctl put /app/colour red
+  ssh root@127.10.0.1 systemctl stop actor-etcd
+  crash hosts/*
+  rm -r hosts/127.10.0.[23]/data
+  page=lost-quorum
+  step 'Recover from a lost quorum' 1 || grep 'A restore ran here' ../output
+  for old in "$HOSTS"/*/data/before-restore.*; do mv "$old" "${old%/*}/old-${old##*/}"; done
+  step 'Recover from a lost quorum' 1 || test -d ../cluster
+  step 'Accept the losses' 1
+  page=restore
+  for number in 2 3; do step 'Restore a snapshot' $number; done
+  ETCDCTL_COMMAND_TIMEOUT=60s step 'Restore a snapshot' 4; printed 'is healthy' 3
+  has /app/colour red
 }
 
 growth() {
