@@ -12,7 +12,11 @@ logs() { journalctl -n 40 --no-pager; tail /var/log/pods/*/*/*.log 2> /dev/null 
 expect() { [ "$1" = "$2" ] || { echo "expected '$1', got '$2'"; false; }; }
 fails() { ! "$@"; }
 slow=(--dial-timeout 120s --command-timeout 120s)
-etcdctl() { command etcdctl "${slow[@]}" "$@"; }
+etcdctl() {
+  # A flag conflicts with its variable, and a command may set either.
+  if [ -z "${ETCDCTL_COMMAND_TIMEOUT:-}" ]; then set -- "${slow[@]}" "$@"; fi
+  command etcdctl "$@"
+}
 value() { etcdctl get "$1" --print-value-only; }
 service() { systemd-run --quiet --collect --service-type=notify --unit "$1" "${@:2}"; }
 apt() { apt-get -qq -y -o Dpkg::Use-Pty=0 "$@"; }
