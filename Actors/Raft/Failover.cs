@@ -25,11 +25,18 @@ internal static class Failover
         }
 
         var rank = s.Configuration.Members.Count(id => s.Configuration.IsVoter(id) && id != s.Leader && id.CompareTo(s.Id) < 0);
-        s.Failover = new FailoverWindow(s.Now + s.Settings.ElectionTimeout, rank);
+        s.Failover = new FailoverWindow(s.Now + s.Settings.ElectionTimeout, rank, s.Term);
         s.Leader = MemberId.None;
         s.ElectionDeadline = s.Now + (rank * Stagger(s));
         Elections.OnTimeout(s, fx);
     }
+
+    /// <summary>
+    /// The suspect's return does not end the short waits. The winner of a pre-vote may still depose it, and then lose
+    /// the election for lack of its newest entries.
+    /// </summary>
+    public static void EndIfReplaced(RaftState s)
+        => s.Failover = !s.Leader.IsNone && s.Term > s.Failover?.Term ? null : s.Failover;
 
     /// <summary>The wait before the next election attempt; null outside a failover.</summary>
     public static TimeSpan? Wait(RaftState s) => Active(s) switch
@@ -69,4 +76,4 @@ internal static class Failover
 }
 
 /// <summary>A failover in progress. <paramref name="Rank"/> is this member's position among the remaining voters, from 0.</summary>
-internal sealed record FailoverWindow(TimeSpan Until, int Rank);
+internal sealed record FailoverWindow(TimeSpan Until, int Rank, long Term);

@@ -360,7 +360,7 @@ internal static class RaftCore
 
         var leaderChanged = s.Announced.Leader != s.Leader || s.Announced.Term != s.Term;
         s.Announced = current;
-        s.Failover = s.Leader.IsNone ? s.Failover : null;
+        Failover.EndIfReplaced(s);
         fx.Add(new RaftEffect.AnnounceLeadership(s.Leader, s.Term, s.Role));
         if (leaderChanged)
         {

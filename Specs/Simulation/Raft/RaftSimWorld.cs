@@ -64,6 +64,9 @@ internal sealed class RaftSimWorld
     /// <summary>The directions in which no message arrives.</summary>
     public ISet<(int From, int To)> Cuts => _cut;
 
+    /// <summary>Links that hold their messages until a time, as TCP does while it retransmits.</summary>
+    public Dictionary<(int From, int To), TimeSpan> StalledUntil { get; } = [];
+
     /// <summary>Added to the delay of every message.</summary>
     public TimeSpan Latency { get; set; }
 
@@ -140,7 +143,8 @@ internal sealed class RaftSimWorld
         var epoch = _networkEpoch;
         for (var copy = 0; copy < copies; copy++)
         {
-            _events.Enqueue(new SimEvent(to, RunNumber: -1, Arrive), (Now + Latency + Delay(), ++_number));
+            var (due, resumed) = (Now + Latency + Delay(), StalledUntil.GetValueOrDefault((from, to)));
+            _events.Enqueue(new SimEvent(to, RunNumber: -1, Arrive), (due > resumed ? due : resumed, ++_number));
         }
 
         void Arrive()

@@ -41,6 +41,23 @@ public sealed class SilenceSimulationSpec
     });
 
     [Fact]
+    public void Stall_of_all_links_under_writes_costs_no_election_timeout() => Assert.All(Clusters, static cluster =>
+    {
+        var (world, leader) = (cluster.World, cluster.Leader);
+        var stall = TimeSpan.FromMilliseconds(world.Random.Next(400, 800));
+        foreach (var link in cluster.All.SelectMany(from => cluster.All.Select(to => (From: from, To: to))))
+        {
+            // The leader's entries tend to arrive between a pre-vote and its election.
+            var lateness = world.Random.NextDouble() * (link.From == leader ? 20 : 5);
+            world.StalledUntil[link] = world.Now + stall + TimeSpan.FromMilliseconds(lateness);
+        }
+
+        cluster.Run(stall.TotalSeconds + 0.7);
+        cluster.CheckLeaderStays(seconds: 2);
+        cluster.CheckServe(cluster.All);
+    });
+
+    [Fact]
     public void Follower_of_three_cut_off_from_the_leader_has_another_within_a_second()
         => Assert.All(Clusters.Where(static cluster => cluster.All.Length == 3), static cluster =>
         {
