@@ -111,6 +111,9 @@ backup() {
   echo 'log entries 8 to 9 are not known to be committed' >> ahead.end
   step 'Recover from a lost quorum' 4; printed 'Either can be newer'
   test -z "$source"
+  source=ahead
+  echo 'data loss: a record is corrupt' >> ahead.end
+  step 'Recover from a lost quorum' 4; printed 'The directory is damaged'
   cd ..
 
   page=restore
