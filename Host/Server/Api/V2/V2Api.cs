@@ -31,7 +31,7 @@ internal static class V2Api
         router.Map(HttpRoutes.V2Keys, keys.ServeAsync).Map(HttpRoutes.V2Keys.Below(string.Empty), keys.ServeAsync);
         new V2MembersEndpoint(node, time).Map(router);
         new V2StatsEndpoint(node, name, peers, time).Map(router);
-        new V2AuthEndpoint(node, users).Map(router);
+        new V2AuthEndpoint(node, users, access).Map(router);
         return router;
     }
 }

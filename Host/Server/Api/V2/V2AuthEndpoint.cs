@@ -10,7 +10,7 @@ using Microsoft.AspNetCore.Http;
 namespace ActorEtcd.Host.Server.Api.V2;
 
 /// <summary>Serves <c>/v2/auth</c>: v2 users and roles.</summary>
-internal sealed class V2AuthEndpoint(EtcdNode node, V2AuthStore store)
+internal sealed class V2AuthEndpoint(EtcdNode node, V2AuthStore store, V2Access access)
 {
     private const string Prefix = "/v2/auth";
     private const long BodyBytesMax = Access.HttpGuard.AdministrationBytesMax;
@@ -65,6 +65,8 @@ internal sealed class V2AuthEndpoint(EtcdNode node, V2AuthStore store)
         await (names.Length == 2 ? one(call, names[1]) : all(call));
     }
 
+    private V2AuthStore StoreFor(HttpCall call) => store.For(call, () => access.IsRootAsync(call));
+
     private async ValueTask<bool> BeginAsync(HttpCall call, params string[] methods)
     {
         if (!await V2Responses.AllowsAsync(call, methods))
@@ -108,7 +110,7 @@ internal sealed class V2AuthEndpoint(EtcdNode node, V2AuthStore store)
                 await PutRoleAsync(call, name);
                 break;
             default:
-                await store.For(call).DeleteRoleAsync(name);
+                await StoreFor(call).DeleteRoleAsync(name);
                 await V2Responses.JsonAsync(call, string.Empty);
                 break;
         }
@@ -121,12 +123,12 @@ internal sealed class V2AuthEndpoint(EtcdNode node, V2AuthStore store)
         bool isNew = V2Permissions.IsEmpty(role.Grant) && V2Permissions.IsEmpty(role.Revoke);
         if (isNew)
         {
-            await store.For(call).CreateRoleAsync(role);
+            await StoreFor(call).CreateRoleAsync(role);
         }
         else
         {
             RequireRequest(V2Permissions.IsEmpty(role.Permissions), "Role JSON contains both permissions and grant/revoke");
-            role = await store.For(call).UpdateRoleAsync(role);
+            role = await StoreFor(call).UpdateRoleAsync(role);
         }
 
         await V2Responses.JsonAsync(call, role.ToJson() + "\n", isNew ? StatusCodes.Status201Created : StatusCodes.Status200OK);
@@ -164,7 +166,7 @@ internal sealed class V2AuthEndpoint(EtcdNode node, V2AuthStore store)
                 await PutUserAsync(call, name);
                 break;
             default:
-                await store.For(call).DeleteUserAsync(name);
+                await StoreFor(call).DeleteUserAsync(name);
                 await V2Responses.JsonAsync(call, string.Empty);
                 break;
         }
@@ -178,12 +180,12 @@ internal sealed class V2AuthEndpoint(EtcdNode node, V2AuthStore store)
         bool hasRoles = user.Roles is { Count: > 0 };
         if (user.Grant is not { Count: > 0 } && user.Revoke is not { Count: > 0 })
         {
-            (user, isCreated) = hasRoles ? (await store.For(call).CreateUserAsync(user), false) : await store.For(call).CreateOrUpdateUserAsync(user);
+            (user, isCreated) = hasRoles ? (await StoreFor(call).CreateUserAsync(user), false) : await StoreFor(call).CreateOrUpdateUserAsync(user);
         }
         else
         {
             RequireRequest(!hasRoles, "User JSON contains both roles and grant/revoke");
-            user = await store.For(call).UpdateUserAsync(user);
+            user = await StoreFor(call).UpdateUserAsync(user);
         }
 
         string json = (user with { Password = null }).ToJson() + "\n";
@@ -220,10 +222,10 @@ internal sealed class V2AuthEndpoint(EtcdNode node, V2AuthStore store)
                 response = $"{{\"enabled\":{(await store.IsEnabledAsync() ? "true" : "false")}}}\n";
                 break;
             case "PUT":
-                await store.For(call).EnableAsync();
+                await StoreFor(call).EnableAsync();
                 break;
             default:
-                await store.For(call).DisableAsync();
+                await StoreFor(call).DisableAsync();
                 break;
         }
 

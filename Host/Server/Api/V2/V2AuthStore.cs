@@ -22,10 +22,21 @@ internal sealed class V2AuthStore(EtcdNode node, Bcrypt bcrypt, TimeProvider tim
 
     private StrongBox<bool> HasDirectories { get; init; } = new();
 
-    private Caller? Caller { get; init; }
+    private HttpCall? Call { get; init; }
 
-    /// <summary>The same store, for changes that end with the call.</summary>
-    public V2AuthStore For(HttpCall call) => new(node, bcrypt, time) { HasDirectories = HasDirectories, Caller = call.Caller };
+    private Func<ValueTask<bool>> IsPermitted { get; init; } = static () => new(false);
+
+    /// <summary>Updates take turns, or each would fail all other swaps of its record.</summary>
+    private SemaphoreSlim Turn { get; init; } = new(1);
+
+    /// <summary>The same store, for changes that end with the call or with its permission.</summary>
+    public V2AuthStore For(HttpCall call, Func<ValueTask<bool>> isPermitted) => new(node, bcrypt, time)
+    {
+        HasDirectories = HasDirectories,
+        Turn = Turn,
+        Call = call,
+        IsPermitted = isPermitted,
+    };
 
     public async ValueTask<bool> IsEnabledAsync()
     {
@@ -103,19 +114,15 @@ internal sealed class V2AuthStore(EtcdNode node, Bcrypt bcrypt, TimeProvider tim
         string? hash = string.IsNullOrEmpty(change.Password)
             ? null
             : Encoding.ASCII.GetString(await bcrypt.HashAsync(change.Password));
-        while (true)
+        return await UpdateAsync(UsersPath, change.Name, V2AuthJson.Default.V2User, stored =>
         {
-            var (stored, json) = await ReadAsync(UsersPath, change.Name, V2AuthJson.Default.V2User, isQuorum: true);
             V2User old = stored?.WithRootRole()
                 ?? throw new V2AuthException(404, $"User {change.Name} does not exist.");
             V2User user = Merged(old, change, hash ?? old.Password);
             Require(
                 user.ToJson() != old.ToJson(), 400, "User not updated. Use grant/revoke/password to update the user.");
-            if (await TryReplaceAsync($"{UsersPath}/{change.Name}", json, user.ToJson()))
-            {
-                return user;
-            }
-        }
+            return (user, user.ToJson());
+        });
     }
 
     /// <exception cref="V2AuthException">The user does not exist, or is root while auth is enabled.</exception>
@@ -137,18 +144,14 @@ internal sealed class V2AuthStore(EtcdNode node, Bcrypt bcrypt, TimeProvider tim
     public async ValueTask<V2Role> UpdateRoleAsync(V2Role change)
     {
         RequireNotRoot(change.Name);
-        while (true)
+        return await UpdateAsync(RolesPath, change.Name, V2AuthJson.Default.V2Role, stored =>
         {
-            var (stored, json) = await ReadAsync(RolesPath, change.Name, V2AuthJson.Default.V2Role, isQuorum: true);
             V2Role old = stored ?? throw new V2AuthException(404, $"Role {change.Name} does not exist.");
             var permissions = (old.Permissions ?? V2Permissions.None).Granted(change.Grant).Revoked(change.Revoke);
             var role = new V2Role(old.Role, permissions, null, null);
             Require(role.ToJson() != old.ToJson(), 400, "Role not updated. Use grant/revoke to update the role.");
-            if (await TryReplaceAsync($"{RolesPath}/{change.Name}", json, role.ToJson()))
-            {
-                return role;
-            }
-        }
+            return (role, role.ToJson());
+        });
     }
 
     /// <exception cref="V2AuthException">The role does not exist or is root.</exception>
@@ -222,6 +225,32 @@ internal sealed class V2AuthStore(EtcdNode node, Bcrypt bcrypt, TimeProvider tim
         ThrowOn(error);
     }
 
+    private async ValueTask<T> UpdateAsync<T>(
+        string directory, string name, JsonTypeInfo<T> form, Func<T?, (T Record, string Json)> update)
+        where T : class
+    {
+        await Turn.WaitAsync(Call?.Aborted ?? CancellationToken.None);
+        try
+        {
+            while (true)
+            {
+                var (stored, old) = await ReadAsync(directory, name, form, isQuorum: true);
+
+                // The caller may have lost its permission while other updates went first.
+                Require(await IsPermitted(), 401, "Insufficient credentials");
+                var (record, json) = update(stored);
+                if (await TryReplaceAsync($"{directory}/{name}", old, json))
+                {
+                    return record;
+                }
+            }
+        }
+        finally
+        {
+            Turn.Release();
+        }
+    }
+
     // etcd overwrites the record, which can undo a revocation that was acknowledged since the read.
     // The comparison is by value, because members converted from etcd can differ in their v2 indexes.
     private async ValueTask<bool> TryReplaceAsync(string path, string old, string value)
@@ -259,7 +288,7 @@ internal sealed class V2AuthStore(EtcdNode node, Bcrypt bcrypt, TimeProvider tim
         HasDirectories.Value = true;
     }
 
-    private async ValueTask<V2Error?> PutAsync(V2Request request) => (await node.V2Async(request, Caller)).Error;
+    private async ValueTask<V2Error?> PutAsync(V2Request request) => (await node.V2Async(request, Call?.Caller)).Error;
 
     private static void ThrowUnlessExists(V2Error? error) => ThrowOn(error?.Code == V2ErrorCode.NodeExists ? null : error);
 

@@ -1,6 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Specs.Support;
 using Xunit;
 
@@ -134,6 +136,45 @@ public sealed class V2AccessSpec : IDisposable
         await Assert.AllAsync<string>(["users/u", "roles/r"], async path => Assert.DoesNotContain(
             "secret", await _http.GetStringAsync(new Uri($"{auth}/{path}")), StringComparison.Ordinal));
     }
+
+    [Fact]
+    public async Task Concurrent_grants_to_one_role_take_few_log_entries_each()
+    {
+        await using var server = await SingleServer.StartAsync(ServerKind.ActorEtcd, GuardedServer.CheapHashes);
+        var role = $"http://{server.Process.Endpoint}/v2/auth/roles/r";
+        await SendAsync("PUT", role, null, """{"role":"r"}""");
+
+        var statuses = await Task.WhenAll(SendGrants(role));
+
+        Assert.All(statuses, static status => Assert.Equal(HttpStatusCode.OK, status));
+        var entries = (await server.Channel.UnaryAsync(EtcdMethods.Status, new StatusRequest())).RaftIndex;
+        Assert.InRange((int)entries, statuses.Length, 3 * statuses.Length);
+    }
+
+    [Fact]
+    public async Task Anonymous_grants_that_still_wait_when_auth_is_enabled_are_refused()
+    {
+        await using var server = await SingleServer.StartAsync(ServerKind.ActorEtcd, GuardedServer.CheapHashes);
+        var auth = $"http://{server.Process.Endpoint}/v2/auth";
+        await SendAsync("PUT", $"{auth}/users/root", null, """{"user":"root","password":"p"}""");
+        await SendAsync("PUT", $"{auth}/roles/r", null, """{"role":"r"}""");
+        var grants = SendGrants($"{auth}/roles/r");
+        await Task.WhenEach(grants).Take(grants.Length / 6).CountAsync();
+
+        Assert.Equal(HttpStatusCode.OK, await SendAsync("PUT", $"{auth}/enable", null));
+
+        // One may have been proposed already.
+        _http.DefaultRequestHeaders.Add("Authorization", GuardedMember.Basic("root:p"));
+        var before = (await _http.GetStringAsync(new Uri($"{auth}/roles/r"))).AsSpan().Count("/key");
+        var granted = (await Task.WhenAll(grants)).Count(static status => status == HttpStatusCode.OK);
+        Assert.InRange(granted, Math.Max(before, 1), before + 1);
+    }
+
+    private Task<HttpStatusCode>[] SendGrants(string role) =>
+    [
+        .. Enumerable.Range(0, 60).Select(number => SendAsync(
+            "PUT", role, null, $$"""{"role":"r","grant":{"kv":{"read":["/key{{number}}"]} } }""")),
+    ];
 
     private async Task<HttpStatusCode> SendAsync(string method, string url, string? credentials, string? body = null)
     {
