@@ -108,7 +108,7 @@ backup() {
   sed -E "/not known/d; s/(\"revision\": )[0-9]+/\1$((revision + 1))/" from-127.10.0.1.end > ahead.end
   source=ahead
   step 'Recover from a lost quorum' 4; printed 'The directory is up to date'
-  echo 'log entries 8 to 9 are not known to be committed' >> ahead.end
+  echo 'log entries 9 to 9 are not known to be committed' >> ahead.end
   step 'Recover from a lost quorum' 4; printed 'Either can be newer'
   test -z "$source"
   source=ahead
