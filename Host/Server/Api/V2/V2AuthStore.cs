@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
@@ -26,14 +27,14 @@ internal sealed class V2AuthStore(EtcdNode node, Bcrypt bcrypt, TimeProvider tim
 
     private Func<ValueTask<bool>> IsPermitted { get; init; } = static () => new(false);
 
-    /// <summary>Updates take turns, or each would fail all other swaps of its record.</summary>
-    private SemaphoreSlim Turn { get; init; } = new(1);
+    /// <summary>Updates of one record take turns, or each would fail all other swaps. Striped by name.</summary>
+    private ConcurrentDictionary<byte, SemaphoreSlim> Turns { get; init; } = new();
 
     /// <summary>The same store, for changes that end with the call or with its permission.</summary>
     public V2AuthStore For(HttpCall call, Func<ValueTask<bool>> isPermitted) => new(node, bcrypt, time)
     {
         HasDirectories = HasDirectories,
-        Turn = Turn,
+        Turns = Turns,
         Call = call,
         IsPermitted = isPermitted,
     };
@@ -90,7 +91,23 @@ internal sealed class V2AuthStore(EtcdNode node, Bcrypt bcrypt, TimeProvider tim
             : (await ReadAsync(RolesPath, name, V2AuthJson.Default.V2Role, isQuorum)).Record;
 
     public async ValueTask<bool> IsPasswordAsync(V2User user, string password, HttpCall call)
-        => user.Password is { Length: > 0 } hash && await bcrypt.IsOfAsync(Encoding.UTF8.GetBytes(hash), password, call);
+    {
+        if (string.IsNullOrEmpty(user.Password))
+        {
+            return false;
+        }
+
+        // A request is checked several times.
+        Bytes hash = Encoding.UTF8.GetBytes(user.Password);
+        bool isKnown = call.VerifiedHash is { } known && known == hash;
+        bool isValid = isKnown || await bcrypt.IsOfAsync(hash, password, call);
+        if (isValid)
+        {
+            call.VerifiedHash = hash;
+        }
+
+        return isValid;
+    }
 
     /// <exception cref="V2AuthException">The new user or the update is invalid.</exception>
     public async ValueTask<(V2User User, bool IsCreated)> CreateOrUpdateUserAsync(V2User user)
@@ -229,7 +246,13 @@ internal sealed class V2AuthStore(EtcdNode node, Bcrypt bcrypt, TimeProvider tim
         string directory, string name, JsonTypeInfo<T> form, Func<T?, (T Record, string Json)> update)
         where T : class
     {
-        await Turn.WaitAsync(Call?.Aborted ?? CancellationToken.None);
+        var stripe = (byte)(name.GetHashCode(StringComparison.Ordinal) & byte.MaxValue);
+        SemaphoreSlim turn = Turns.GetOrAdd(stripe, static _ => new SemaphoreSlim(1));
+        if (!await turn.WaitAsync(node.Settings.Requests.RequestTimeout, Call?.Aborted ?? CancellationToken.None))
+        {
+            throw new EtcdException(EtcdError.Timeout);
+        }
+
         try
         {
             while (true)
@@ -247,7 +270,7 @@ internal sealed class V2AuthStore(EtcdNode node, Bcrypt bcrypt, TimeProvider tim
         }
         finally
         {
-            Turn.Release();
+            turn.Release();
         }
     }
 
