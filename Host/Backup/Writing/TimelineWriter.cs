@@ -117,6 +117,13 @@ internal sealed class TimelineWriter(BackupContext context, RunWriter runs) : IA
     public async Task CloseAsync(long upTo, bool startsBase, CancellationToken cancellation)
     {
         CollectBackground();
+
+        // A successor's retention may have deleted the run. Readers would take anything added to it for a loss.
+        if (!startsBase && await IsHeadDeletedAsync(cancellation).ConfigureAwait(false))
+        {
+            return;
+        }
+
         await runs.FlushAsync(cancellation).ConfigureAwait(false);
         if (runs.Head is not null && !_isCutOff)
         {
@@ -152,6 +159,11 @@ internal sealed class TimelineWriter(BackupContext context, RunWriter runs) : IA
         await Settled.ConfigureAwait(false);
         _disposed.Dispose();
     }
+
+    private async Task<bool> IsHeadDeletedAsync(CancellationToken cancellation) => runs.Head is { } head
+        && !await context.Archive.ExistsAsync(NameOf(head), cancellation).ConfigureAwait(false);
+
+    private string NameOf(RunHeader head) => ObjectNames.OfRun(runs.Directory, head.Run, ObjectNames.HeaderSuffix);
 
     private bool IsBaseStale() => runs.Size.Bytes >= Math.Max(context.BaseBytes, context.Source.StoreBytes / 4)
         || runs.Size.Objects >= context.BaseObjects
@@ -308,7 +320,7 @@ internal sealed class TimelineWriter(BackupContext context, RunWriter runs) : IA
             return;
         }
 
-        var header = ObjectNames.OfRun(runs.Directory, head.Run, ObjectNames.HeaderSuffix);
+        var header = NameOf(head);
         string?[] names = runs.IsCovered
             ? [header, ObjectNames.OfRun(runs.Directory, runs.Base!.Run, ObjectNames.BaseSuffix), runs.LastObject, _basePiece is null ? null : ObjectNames.Pieces(runs.Directory) + _basePiece]
             : [header];

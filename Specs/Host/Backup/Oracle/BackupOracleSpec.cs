@@ -18,6 +18,12 @@ public sealed class BackupOracleSpec(ITestOutputHelper output)
     public Task Time_that_was_shown_twice_stays_uncertain_after_retention() => new GeneratedHistory(1021, static _ => { }, isRelease020: false).RunAsync();
 
     [Theory]
+    [InlineData(764499527)]
+    [InlineData(764499940)]
+    public Task Deposed_leader_that_returns_after_the_retention_adds_nothing_to_its_deleted_run(int seed)
+        => new GeneratedHistory(seed, static _ => { }, isRelease020: false).RunAsync();
+
+    [Theory]
     [Trait("Category", "Extended")]
     [InlineData(false)]
     [InlineData(true)]
