@@ -1,3 +1,4 @@
+using System.Text;
 using ActorEtcd.Alarms;
 using ActorEtcd.Apply;
 using ActorEtcd.Messages;
@@ -61,6 +62,11 @@ internal sealed class WriteAdmission(EtcdNode node, NodeActors actors)
         // The limit is for clients.
         MemberAttributesRequest => int.MaxValue,
         StandbyRequest => Math.Max(node.Settings.RequestBytesMax, StandbyCommandBytesMax),
+
+        // An update of a v2 user or role also carries the old record. Messages between members have room for both.
+        V2Request { PrevValue.Length: > 0 } swap when swap.Path.StartsWith(V2Path.Auth, StringComparison.Ordinal)
+            => node.Settings.RequestBytesMax
+                + Math.Min(Encoding.UTF8.GetByteCount(swap.PrevValue), node.Settings.RequestBytesMax),
         _ => node.Settings.RequestBytesMax,
     };
 

@@ -30,7 +30,7 @@ internal sealed class V2AuthStore(EtcdNode node, Bcrypt bcrypt, TimeProvider tim
     /// <summary>Updates of one record take turns, or each would fail all other swaps. Striped by name.</summary>
     private ConcurrentDictionary<byte, SemaphoreSlim> Turns { get; init; } = new();
 
-    /// <summary>The same store, for changes that end with the call or with its permission.</summary>
+    /// <summary>The same store, for changes that end with the call. Updates check its permission again.</summary>
     public V2AuthStore For(HttpCall call, Func<ValueTask<bool>> isPermitted) => new(node, bcrypt, time)
     {
         HasDirectories = HasDirectories,
@@ -91,23 +91,8 @@ internal sealed class V2AuthStore(EtcdNode node, Bcrypt bcrypt, TimeProvider tim
             : (await ReadAsync(RolesPath, name, V2AuthJson.Default.V2Role, isQuorum)).Record;
 
     public async ValueTask<bool> IsPasswordAsync(V2User user, string password, HttpCall call)
-    {
-        if (string.IsNullOrEmpty(user.Password))
-        {
-            return false;
-        }
-
-        // A request is checked several times.
-        Bytes hash = Encoding.UTF8.GetBytes(user.Password);
-        bool isKnown = call.VerifiedHash is { } known && known == hash;
-        bool isValid = isKnown || await bcrypt.IsOfAsync(hash, password, call);
-        if (isValid)
-        {
-            call.VerifiedHash = hash;
-        }
-
-        return isValid;
-    }
+        => !string.IsNullOrEmpty(user.Password)
+            && await HttpLogin.IsPasswordAsync(bcrypt, Encoding.UTF8.GetBytes(user.Password), password, call);
 
     /// <exception cref="V2AuthException">The new user or the update is invalid.</exception>
     public async ValueTask<(V2User User, bool IsCreated)> CreateOrUpdateUserAsync(V2User user)
@@ -248,14 +233,15 @@ internal sealed class V2AuthStore(EtcdNode node, Bcrypt bcrypt, TimeProvider tim
     {
         var stripe = (byte)(name.GetHashCode(StringComparison.Ordinal) & byte.MaxValue);
         SemaphoreSlim turn = Turns.GetOrAdd(stripe, static _ => new SemaphoreSlim(1));
-        if (!await turn.WaitAsync(node.Settings.Requests.RequestTimeout, Call?.Aborted ?? CancellationToken.None))
+        TimeSpan timeout = node.Settings.Requests.RequestTimeout;
+        if (!await turn.WaitAsync(timeout, Call?.Aborted ?? CancellationToken.None))
         {
             throw new EtcdException(EtcdError.Timeout);
         }
 
         try
         {
-            while (true)
+            for (long began = time.GetTimestamp(); time.GetElapsedTime(began) < timeout;)
             {
                 var (stored, old) = await ReadAsync(directory, name, form, isQuorum: true);
 
@@ -267,6 +253,8 @@ internal sealed class V2AuthStore(EtcdNode node, Bcrypt bcrypt, TimeProvider tim
                     return record;
                 }
             }
+
+            throw new EtcdException(EtcdError.Timeout);
         }
         finally
         {

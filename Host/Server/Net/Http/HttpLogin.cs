@@ -3,6 +3,7 @@ using System.Text;
 using ActorEtcd.Auth;
 using ActorEtcd.Client;
 using ActorEtcd.Host.Server.Api.Auth;
+using ActorEtcd.Requests;
 
 namespace ActorEtcd.Host.Server.Net.Http;
 
@@ -64,7 +65,8 @@ internal sealed class HttpLogin(EtcdNode node, Bcrypt bcrypt)
     {
         if (PasswordOf(call) is var (name, password))
         {
-            bool isValid = node.Auth.FindUser(name) is { HasNoPassword: false } user && await IsPasswordAsync(user, password, call);
+            bool isValid = node.Auth.FindUser(name) is { HasNoPassword: false } user
+                && await IsPasswordAsync(bcrypt, user.PasswordHash, password, call, node.TenantOf(user.Name));
             call.Audit?.LoggedIn(name, isValid);
 
             // A verified name is all that a certificate conveys too.
@@ -81,11 +83,10 @@ internal sealed class HttpLogin(EtcdNode node, Bcrypt bcrypt)
     }
 
     // A request can be checked several times, and a watch at every change of the users.
-    private async ValueTask<bool> IsPasswordAsync(AuthUser user, string password, HttpCall call)
+    public static async ValueTask<bool> IsPasswordAsync(
+        Bcrypt bcrypt, Bytes hash, string password, HttpCall call, Tenant? user = null)
     {
-        Bytes hash = user.PasswordHash;
-        if ((call.VerifiedHash is { } known && known == hash)
-            || await bcrypt.IsOfAsync(hash, password, call, node.TenantOf(user.Name)))
+        if ((call.VerifiedHash is { } known && known == hash) || await bcrypt.IsOfAsync(hash, password, call, user))
         {
             call.VerifiedHash = hash;
             return true;

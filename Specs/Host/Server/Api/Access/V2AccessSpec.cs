@@ -170,6 +170,22 @@ public sealed class V2AccessSpec : IDisposable
         Assert.InRange(granted, Math.Max(before, 1), before + 1);
     }
 
+    [Fact]
+    public async Task Role_near_the_request_limit_can_be_changed_but_not_outgrow_it()
+    {
+        await using var server = await SingleServer.StartAsync(ServerKind.ActorEtcd, "--max-request-bytes=10000");
+        var role = $"http://{server.Process.Endpoint}/v2/auth/roles/r";
+        await SendAsync("PUT", role, null, """{"role":"r"}""");
+
+        Assert.Equal(HttpStatusCode.OK, await ChangeAsync("grant", 9000));
+        Assert.Equal(HttpStatusCode.OK, await ChangeAsync("grant", 10));
+        Assert.Equal(HttpStatusCode.InternalServerError, await ChangeAsync("grant", 1100));
+        Assert.Equal(HttpStatusCode.OK, await ChangeAsync("revoke", 10));
+
+        Task<HttpStatusCode> ChangeAsync(string verb, int length) => SendAsync(
+            "PUT", role, null, $$"""{"role":"r","{{verb}}":{"kv":{"read":["/{{new string('k', length)}}"]} } }""");
+    }
+
     private Task<HttpStatusCode>[] SendGrants(string role) =>
     [
         .. Enumerable.Range(0, 60).Select(number => SendAsync(
