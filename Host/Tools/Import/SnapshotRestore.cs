@@ -84,6 +84,7 @@ internal static class SnapshotRestore
     {
         var salvage = new MemberSalvage(source, import, text => log?.Write(LogSeverity.Warn, Caller, text));
         var applier = salvage.Run();
+        var clusterId = source.ReadMetadata()?.ClusterId ?? applier.Members.ClusterId;
         log?.Write(
             LogSeverity.Info,
             Caller,
@@ -95,7 +96,8 @@ internal static class SnapshotRestore
             ("keys", applier.Store.View.KeyCount),
             ("leases", applier.Leases.Count),
             ("users", applier.Auth.Users.Count),
-            ("auth-enabled", applier.Auth.IsEnabled));
+            ("auth-enabled", applier.Auth.IsEnabled),
+            ("source-cluster-id", clusterId.ToString("x", CultureInfo.InvariantCulture)));
         if (salvage.Losses.Count > 0 && !acceptsLoss)
         {
             throw new EtcdDataException(

@@ -67,6 +67,14 @@ deploy() {
   grep 'Authentication Enabled' output
 }
 
+# Expects the message $3 from the comparison with a log that ends at term $1 and index $2. $4 edits its report further.
+verdict() {
+  source=edited
+  sed -E -e "s/(last-term\": )[0-9]+/\1$1/; s/(last-index\": )[0-9]+/\1$2/" -e "${4:-}" from-127.10.0.1.end > edited.end
+  step 'Recover from a lost quorum' 4; printed "$3"
+  if [[ $3 == *'up to date' ]]; then test -n "$source"; else test -z "$source"; fi
+}
+
 backup() {
   deploy actor-etcd
   page=monitoring
@@ -104,16 +112,14 @@ backup() {
   step 'Recover from a lost quorum' 4; printed 'The backup is newer'; grep "$timeline" output
   test -z "$source"
 
-  # A report of one revision more than the backup has. Only its committed entries count.
-  sed -E "/not known/d; s/(\"revision\": )[0-9]+/\1$((revision + 1))/" from-127.10.0.1.end > ahead.end
-  source=ahead
-  step 'Recover from a lost quorum' 4; printed 'The directory is up to date'
-  echo 'log entries 9 to 9 are not known to be committed' >> ahead.end
-  step 'Recover from a lost quorum' 4; printed 'Either can be newer'
-  test -z "$source"
-  source=ahead
-  echo 'data loss: a record is corrupt' >> ahead.end
-  step 'Recover from a lost quorum' 4; printed 'The directory is damaged'
+  # Variants of that report. Only the cluster, the term and the index decide.
+  read -r term index <<< "${backup/./ }"
+  verdict "$term" "$index" 'The directory is up to date'
+  verdict "$term" $((index - 1)) 'The backup is newer'
+  verdict $((term - 1)) "${index}0" 'The backup is newer'
+  verdict "1$term" $((index - 1)) 'The directory is up to date'
+  verdict "$term" "$index" 'The directory is damaged' '$a data loss: a record is corrupt'
+  verdict 1 1 'Nothing was compared' "s/$id/1234/"
   cd ..
 
   page=restore

@@ -82,6 +82,8 @@ internal static class BackupRestoreCommand
     {
         var replay = new BackupReplay(invocation.Archive, timeline, import, invocation.Progress) { SkipsHashCheck = invocation.Flags.Switch("skip-hash-check") };
         var state = await replay.RestoreAsync(target, invocation.Interrupted);
+        invocation.Progress.Say($"replayed the log of cluster {TimelineTable.ClusterIdOf(timeline)} "
+            + $"to term {state.Point.Position.Term}, index {state.Point.Index}");
         if (state.Applier.Alarms.Any(Fence.IsFence))
         {
             invocation.Progress.Warn("a standby had fenced the cluster for its promotion, so the restored cluster rejects writes. If that standby was promoted, "
