@@ -112,13 +112,17 @@ backup() {
   step 'Recover from a lost quorum' 4; printed 'The backup is newer'; grep "$timeline" output
   test -z "$source"
 
-  # Variants of that report. Only the cluster, the term and the index decide.
+  # Variants of that report. Its revision does not matter.
   read -r term index <<< "${backup/./ }"
   verdict "$term" "$index" 'The directory is up to date'
   verdict "$term" $((index - 1)) 'The backup is newer'
   verdict $((term - 1)) "${index}0" 'The backup is newer'
   verdict "1$term" $((index - 1)) 'The directory is up to date'
-  verdict "$term" "$index" 'The directory is damaged' '$a data loss: a record is corrupt'
+  verdict "$term" $((index + 1)) 'The directory is up to date' '$a data loss: any writes after revision 9 are lost'
+  for loss in 'missing, outdated or no longer deleted' 'v2 keys and v2 users of revision'; do
+    grep -qF "$loss" "$here/../../../Host/Tools/Import/MemberSalvage.cs"
+    verdict "$term" "$index" 'The directory has holes' "\$a data loss: $loss"
+  done
   verdict 1 1 'Nothing was compared' "s/$id/1234/"
   cd ..
 
