@@ -96,7 +96,11 @@ internal sealed class BaseUpload(BackupContext context, string directory, Captur
 
         var listed = await context.Archive.ListAsync(ObjectNames.Pieces(directory), cancellation).ConfigureAwait(false);
         var previous = await PreviousPiecesAsync(run, cancellation).ConfigureAwait(false);
-        foreach (var piece in listed.Keys.Where(piece => !listed[piece].IsCold && (previous.Contains(piece) || run.Unfinished.Contains(ObjectNames.RunOf(piece)!))))
+
+        // An interrupted upload to a file system leaves a temporary file, which only retention must see.
+        var reusable = listed.Keys.Where(piece => !Path.HasExtension(piece) && !listed[piece].IsCold)
+            .Where(piece => previous.Contains(piece) || run.Unfinished.Contains(ObjectNames.RunOf(piece)!));
+        foreach (var piece in reusable)
         {
             _stored[ObjectNames.HashOf(piece)] = piece;
         }

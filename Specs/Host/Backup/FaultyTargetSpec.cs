@@ -192,8 +192,10 @@ public sealed class FaultyTargetSpec(ITestOutputHelper output)
         await rig.AssertRestorableAsync();
     }
 
-    [Fact]
-    public async Task First_base_that_a_leader_leaves_unfinished_is_completed_from_its_pieces()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(4)]
+    public async Task First_base_that_a_leader_leaves_unfinished_is_completed_from_its_pieces(int temporaryFiles)
     {
         var rig = new BackupRig().Start(2);
         rig.Put(500);
@@ -201,6 +203,12 @@ public sealed class FaultyTargetSpec(ITestOutputHelper output)
         await rig.RunAsync(1);
         await rig.Leader.StopAsync(isGraceful: false);
         Assert.Equal(BackupProblemKind.Unfinished, Assert.Single((await rig.TimelineAsync()).Problems).Kind);
+        var piece = rig.Target.Names("/segments/")[0];
+        for (var number = 0; number < temporaryFiles; number++)
+        {
+            rig.Target.Objects[$"{piece}.{number}.tmp"] = [];
+        }
+
         rig.Target.Before = null;
         rig.Target.Requests.Clear();
 
