@@ -9,11 +9,13 @@ internal static class Elections
     /// <summary>Restarts the election timeout.</summary>
     public static void ResetDeadline(RaftState s, List<RaftEffect> fx)
     {
-        // Without pre-votes, a candidate that cannot win restarts this wait with each term, and must not outrun it.
-        var mayBeOutrun = !s.Settings.PreVote && s.Vote.IsNone;
+        // Without pre-votes, a candidate that cannot win begins term after term. That must not postpone this member's
+        // campaign: its log may be the only one that can win before a StartupGuard ends.
+        var mayBeOutrun = !s.Settings.PreVote && s.Vote.IsNone && s.Leader.IsNone;
         var awaitsOutcome = s.Leader.IsNone && s.Role != RaftRole.PreCandidate && !mayBeOutrun;
         var wait = Failover.Wait(s) ?? (awaitsOutcome ? s.Backoff.Factor * s.RandomizedTimeout : s.RandomizedTimeout);
-        s.ElectionDeadline = s.Now + wait;
+        var keepsDeadline = mayBeOutrun && s.Now < s.ElectionDeadline && s.ElectionDeadline < s.Now + wait;
+        s.ElectionDeadline = keepsDeadline ? s.ElectionDeadline : s.Now + wait;
         ArmTimer(s, fx);
     }
 

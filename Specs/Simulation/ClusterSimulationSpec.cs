@@ -105,6 +105,10 @@ public sealed class ClusterSimulationSpec(ITestOutputHelper output)
     public void Entry_of_an_older_term_on_a_quorum_is_overwritten_without_a_violation()
         => Assert.Null(SimRun.Of(SimSettings.ToFind(SimBug.OlderTermCommitted, 1) with { Bug = SimBug.None }).Violation);
 
+    [Fact]
+    public void Rollback_beside_a_lagging_candidate_without_pre_votes_loses_no_entry()
+        => Assert.Null(SimRun.Of(SimSettings.Combined(4777198)).Violation);
+
     [Theory]
     [InlineData(7)]
     [LongInlineData(28)]

@@ -64,6 +64,23 @@ public sealed class ElectionSpec
         Assert.Single(member.Effects.OfType<RaftEffect.ArmElectionTimer>());
     }
 
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(1, false)]
+    public void Candidate_without_pre_votes_postpones_a_campaign_only_if_it_gets_the_vote(long last, bool campaigns)
+    {
+        var log = new LogRecovered(1, MemberId.None, null, [CoreMember.Entry(1, 1)], 0);
+        var member = new CoreMember(recovered: log, adjust: static settings => settings with { PreVote = false });
+
+        for (var term = 2; term < 6 && member.State.Role == RaftRole.Follower; term++)
+        {
+            member.Receive(new PeerMessage.RequestVote(Second, Me, term, last, last, Transfer: false)).Flush();
+            member.After(900).Do(RaftCore.ElectionTimeout);
+        }
+
+        Assert.Equal(campaigns, member.State.Role == RaftRole.Candidate);
+    }
+
     [Fact]
     public void Candidate_asks_for_votes_only_when_its_own_vote_is_durable()
     {
