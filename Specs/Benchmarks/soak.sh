@@ -134,8 +134,11 @@ def judge(alone, beside):
     before, after = alone[early - 1]["request/s"], alone[-1]["request/s"]
     yield holds(f"requests a second in minute {early} and in the last", before, after, after * RATE_SLACK >= before)
     # Memory varies with full collections, and a single minute may have none.
-    before, after = (max(row["RSS MB"] for row in rows) for rows in (alone[:early], alone[-early:]))
-    yield holds(f"most memory in the first {early} minutes and in the last {early}", before, after, after <= before * MEMORY_SLACK)
+    # The kernel may reclaim mapped files, which would hide a leak in the resident size.
+    for column in ("RSS MB", "anon MB"):
+        before, after = (max(row[column] for row in rows) for rows in (alone[:early], alone[-early:]))
+        what = f"most {column} in the first {early} minutes and in the last {early}"
+        yield holds(what, before, after, after <= before * MEMORY_SLACK)
     for column in P99:
         old, fresh = (statistics.median(row[column] for row in rows) for rows in zip(*beside))
         yield holds(f"{column} of the fresh server and of the old one beside it", fresh, old, old <= fresh * LATENCY_SLACK)
