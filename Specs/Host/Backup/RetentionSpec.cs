@@ -1,3 +1,4 @@
+using ActorEtcd.Host.Backup.Format;
 using ActorEtcd.Host.Backup.Reading;
 using ActorEtcd.Host.Backup.Targets;
 using ActorEtcd.Host.Tools.Restore;
@@ -266,6 +267,26 @@ public sealed class RetentionSpec
         await ChurnAsync(rig, 36);
         await rig.TimelineAsync();
         Assert.Empty(rig.Target.Names(run));
+    }
+
+    [Fact]
+    public async Task Deposed_leader_whose_run_was_deleted_meanwhile_uploads_nothing_more()
+    {
+        var rig = new BackupRig { Retention = Hour }.Start(2);
+        await rig.RunAsync(puts: 1);
+        var (paused, run) = (rig.Leader, (await rig.TimelineAsync()).Slices[^1].Run.Run);
+        rig.Put();
+        rig.Members.Remove(paused);
+        rig.Elect(0);
+        await ChurnAsync(rig, 36);
+        Assert.Empty(rig.Target.Names(run + ObjectNames.HeaderSuffix));
+        var before = rig.Target.Names("/");
+
+        await paused.Uploader!.StepAsync();
+        await paused.Uploader.Settled;
+
+        Assert.Equal(before, rig.Target.Names("/"));
+        Assert.Empty((await rig.AssertRestorableAsync()).Problems);
     }
 
     // Overwrites and compacts, so that old pieces fall out of use.
