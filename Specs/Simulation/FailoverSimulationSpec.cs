@@ -11,6 +11,7 @@ namespace ActorEtcd.Specs.Simulation;
 /// them, no request is committed twice and no lease expires early.
 /// </summary>
 [Trait("Speed", "Slow")]
+[Trait("Category", "Extended")]
 public sealed class FailoverSimulationSpec
 {
     private static readonly int Seeds = SpecEnvironment.Length(brief: 4, full: 100);

@@ -13,6 +13,7 @@ using Xunit;
 namespace ActorEtcd.Specs.Actors.Apply;
 
 /// <summary>The apply actor follows its <see cref="MaintenancePace"/>.</summary>
+[Trait("Category", "Extended")]
 public sealed class ApplyPauseSpec : LongTimeoutTestKit
 {
     private const int Versions = 8 * ApplySettings.UpkeepItems;

@@ -14,6 +14,7 @@ namespace ActorEtcd.Specs.Actors.Apply;
 /// Checks invariants 1 to 4 of <c>docs/internals/quotas.md</c> after each entry of generated histories. One member restarts from its
 /// checkpoints, another reads corrupt records, and a standby copies the writes under limits that none of them fits. Each compacts at its own pace.
 /// </summary>
+[Trait("Category", "Extended")]
 public sealed class QuotaHistorySpec(ITestOutputHelper output)
 {
     [Fact]

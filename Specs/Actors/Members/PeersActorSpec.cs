@@ -10,6 +10,7 @@ using EtcdMember = ActorEtcd.Members.Member;
 namespace ActorEtcd.Specs.Actors.Members;
 
 /// <summary>Peers actors of several systems in this process, with everything of a member but its data.</summary>
+[Trait("Category", "Extended")]
 public sealed class PeersActorSpec : LongTimeoutTestKit
 {
     private const string Quick = """

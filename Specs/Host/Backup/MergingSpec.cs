@@ -9,6 +9,7 @@ using Xunit.Abstractions;
 
 namespace ActorEtcd.Specs.Host.Backup;
 
+[Trait("Category", "Extended")]
 public sealed class MergingSpec(ITestOutputHelper output)
 {
     public static TheoryData<int> Seeds => [.. Enumerable.Range(1, SpecEnvironment.IsLong ? 60 : 2)];
@@ -158,7 +159,6 @@ public sealed class MergingSpec(ITestOutputHelper output)
     }
 
     [Theory]
-    [Trait("Category", "Extended")]
     [Trait("Speed", "Slow")]
     [InlineData(3)]
     [LongInlineData(7 * 24)]

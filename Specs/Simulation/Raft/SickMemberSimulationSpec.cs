@@ -6,6 +6,7 @@ namespace ActorEtcd.Specs.Simulation.Raft;
 
 /// <summary>Members that are half alive. Raft's invariants are checked at every step, and a failure prints its seed.</summary>
 [Trait("Speed", "Slow")]
+[Trait("Category", "Extended")]
 public sealed class SickMemberSimulationSpec
 {
     private static IEnumerable<int> Seeds => RaftSimSeeds.All.Take(SpecEnvironment.Length(brief: 6, full: 200));

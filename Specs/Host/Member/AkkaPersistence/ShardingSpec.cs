@@ -13,6 +13,7 @@ using AkkaCluster = Akka.Cluster.Cluster;
 namespace ActorEtcd.Specs.Host.Member.AkkaPersistence;
 
 /// <summary>Cluster Sharding on three embedded nodes, with its coordinator, remembered entities and their events in the plug-in.</summary>
+[Trait("Category", "Extended")]
 public sealed class ShardingSpec
 {
     // The spec downs the node itself, so that a pause of the machine cannot down another.

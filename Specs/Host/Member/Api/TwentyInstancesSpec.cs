@@ -6,6 +6,7 @@ using Xunit;
 namespace ActorEtcd.Specs.Host.Member.Api;
 
 /// <summary>The shape that <c>docs/embedding/remote.md</c> describes, with the page's code.</summary>
+[Trait("Category", "Extended")]
 public sealed class TwentyInstancesSpec : IAsyncLifetime, IDisposable
 {
     private static readonly TimeSpan Timeout = 2 * Application.WaitTimeout;

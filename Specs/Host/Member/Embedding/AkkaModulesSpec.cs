@@ -13,6 +13,7 @@ using AkkaCluster = Akka.Cluster.Cluster;
 namespace ActorEtcd.Specs.Host.Member.Embedding;
 
 /// <summary>An application's Akka cluster, whose singleton and split-brain resolver hold leases of the store in its own nodes.</summary>
+[Trait("Category", "Extended")]
 public sealed class AkkaModulesSpec : IAsyncLifetime
 {
     private static readonly Config Config = ConfigurationFactory.ParseString("""

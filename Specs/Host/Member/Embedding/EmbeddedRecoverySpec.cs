@@ -9,6 +9,7 @@ using Xunit;
 namespace ActorEtcd.Specs.Host.Member.Embedding;
 
 /// <summary>An embedded node restarts and recovers its data while the application runs.</summary>
+[Trait("Category", "Extended")]
 public sealed class EmbeddedRecoverySpec
 {
     private const string SmallLog = "akka.persistence.journal.etcd-wal.segment-bytes = 1048576";

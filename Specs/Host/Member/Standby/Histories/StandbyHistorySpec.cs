@@ -9,6 +9,7 @@ namespace ActorEtcd.Specs.Host.Member.Standby.Histories;
 /// alone and prints its events.
 /// </summary>
 [Trait("Speed", "Slow")]
+[Trait("Category", "Extended")]
 public sealed class StandbyHistorySpec(ITestOutputHelper output)
 {
     private const int NewSeeds = 0;
