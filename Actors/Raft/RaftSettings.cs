@@ -102,6 +102,6 @@ public sealed record RaftSettings
 
     public ICheckpointObserver Checkpoints { get; init; } = SilentCheckpointObserver.Instance;
 
-    /// <summary>Seeds election timeouts and the numbers that make requests to peers unique.</summary>
+    /// <summary>Seeds election timeouts and the ids of requests to peers, so each run needs its own.</summary>
     public int RandomSeed { get; init; }
 }

@@ -106,7 +106,11 @@ internal sealed partial class MemberRun(MemberRuntime member, ActorSystem system
 
         _storage = new MemberStorage(start.Directory, Fail, member.Settings.UnsafeNoFsync);
         _membersWriter = new MembersWriter(start.Directory, member.Log, _time);
-        var settings = NodeSettingsBuilder.Build(member.Settings, start, member.Peers, _storage.Segments, system.Settings.Config, Fail) with
+
+        // With the seed of an earlier run, the leader would drop this run's proposals as duplicates.
+        var ofRun = member.Settings with { RandomSeed = member.Settings.RandomSeed ^ (Number - 1) };
+        var config = system.Settings.Config;
+        var settings = NodeSettingsBuilder.Build(ofRun, start, member.Peers, _storage.Segments, config, Fail) with
         {
             Log = _plugins,
             MembersChanged = _membersWriter.Changed,

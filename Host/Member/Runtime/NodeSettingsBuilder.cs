@@ -50,7 +50,7 @@ internal static class NodeSettingsBuilder
             ShortFirstElection = member.ShortFirstElection,
             PreVote = member.PreVote,
             LeaderPriority = member.LeaderPriority,
-            RandomSeed = member.RandomSeed ?? Environment.TickCount ^ (int)start.Self.Value,
+            RandomSeed = member.RandomSeed ?? RandomNumberGenerator.GetInt32(int.MaxValue),
             LostLogGroup = start.LostLogGroup,
         });
         return FitToHeap(HeapLimit.Bytes, new EtcdSettings

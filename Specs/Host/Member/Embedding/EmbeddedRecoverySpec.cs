@@ -9,7 +9,6 @@ using Xunit;
 namespace ActorEtcd.Specs.Host.Member.Embedding;
 
 /// <summary>An embedded node restarts and recovers its data while the application runs.</summary>
-[Trait("Category", "Extended")]
 public sealed class EmbeddedRecoverySpec
 {
     private const string SmallLog = "akka.persistence.journal.etcd-wal.segment-bytes = 1048576";
@@ -30,6 +29,23 @@ public sealed class EmbeddedRecoverySpec
             Assert.True(await events.MoveNextAsync());
             Assert.Equal($"k{round} = 1", events.Current.ToString());
         }
+    }
+
+    [Fact]
+    public async Task Follower_that_restarts_in_place_under_the_same_leader_writes_at_the_first_attempt()
+    {
+        await using var cluster = await StartAsync();
+        var leader = await cluster.LeaderAsync();
+        var follower = cluster.Members.First(member => member != leader);
+        for (var write = 0; write < 20; write++)
+        {
+            await CreateAsync(follower, $"k{write}");
+        }
+
+        await follower.Etcd.RestartAsync().WaitAsync(Timeout);
+        await follower.Etcd.PutAsync("after", "1");
+
+        Assert.Equal("1", await leader.Etcd.GetAsync("after"));
     }
 
     [Fact]
