@@ -4,7 +4,7 @@ namespace ActorEtcd.Messages;
 
 /// <summary>
 /// Generates request ids that are unique across members and restarts (etcd: <c>pkg/idutil</c>): two bytes of the member id, the start
-/// time in milliseconds, and a counter that overflows into the time.
+/// time in milliseconds, and a counter that overflows into the time. The rest of the member id offsets both.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RequestIds
@@ -21,7 +21,10 @@ public sealed class RequestIds
     public RequestIds(MemberId member, DateTimeOffset startedAt)
     {
         _prefix = (member.Value & 0xffff) << MemberShift;
-        _first = _suffix = (startedAt.ToUnixTimeMilliseconds() & ((1L << (MemberShift - CounterBits)) - 1)) << CounterBits;
+
+        // Members with the same prefix would otherwise count through the same ids, and take each other's results.
+        var restOfMemberId = (long)(member.Value >> (64 - MemberShift));
+        _first = _suffix = restOfMemberId + (startedAt.ToUnixTimeMilliseconds() << CounterBits);
     }
 
     public ulong Next() => _prefix | ((ulong)Interlocked.Increment(ref _suffix) & SuffixMask);

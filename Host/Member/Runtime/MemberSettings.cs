@@ -86,6 +86,6 @@ internal sealed record MemberSettings
     /// <inheritdoc cref="PeerTransportSetup.Wire"/>
     public Func<MemberId, Stream, Stream>? Wire { get; init; }
 
-    /// <summary>Seeds the election timeouts; null for a different seed at each start.</summary>
+    /// <summary>Seeds election timeouts and message ids, so no later start may reuse it. Null draws one.</summary>
     public int? RandomSeed { get; init; }
 }
