@@ -102,7 +102,8 @@ internal sealed partial class BackupOracle
         foreach (var timeline in catalog.Timelines)
         {
             var (end, directoryId) = (timeline.End.Position, ObjectNames.IdOf(timeline.Directory));
-            Assert.True(IsOneHistory([.. timeline.Slices.Select(static slice => slice.End.Position)]), $"a timeline joins two histories in the archive {how}");
+            var isOne = Histories.Exists(history => timeline.Slices.All(slice => EndsIn(history, slice)));
+            Assert.True(isOne, $"a timeline joins two histories in the archive {how}");
             Assert.True(Chosen(catalog, timeline.Id) == timeline, $"a timeline cannot be named in the archive {how}");
             if (Chosen(catalog, null) == timeline || Chosen(catalog, directoryId) == timeline)
             {
@@ -116,6 +117,21 @@ internal sealed partial class BackupOracle
                 _branchEnds[timeline.Id] = earlier.Index > end.Index ? earlier : end;
             }
         }
+    }
+
+    // Across a gap an uploader proves a state, not a log, so the entries before may differ if they changed nothing.
+    private bool EndsIn(TrueHistory history, RunSlice slice)
+    {
+        var end = slice.End.Position;
+        if (history.Has(end) || slice.Break?.Kind != BackupProblemKind.Gap)
+        {
+            return history.Has(end);
+        }
+
+        var own = Histories.First(other => other.Has(end)).States.Take((int)end.Index).ToList();
+        var shared = own.FindLastIndex(state => history.Has(state.Position));
+        return shared >= 0 && own.Skip(shared).Select(static state => state.Position)
+            .All(position => position with { Index = end.Index, Term = end.Term } == end);
     }
 
     private BackupTimeline? Chosen(BackupCatalog catalog, string? name)

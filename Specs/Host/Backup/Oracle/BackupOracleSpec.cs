@@ -17,6 +17,10 @@ public sealed class BackupOracleSpec(ITestOutputHelper output)
     [Fact]
     public Task Time_that_was_shown_twice_stays_uncertain_after_retention() => new GeneratedHistory(1021, static _ => { }, isRelease020: false).RunAsync();
 
+    [Fact]
+    public Task Cluster_that_was_rolled_back_twice_may_continue_an_equal_state_across_a_gap()
+        => new GeneratedHistory(1062229815, static _ => { }, isRelease020: false).RunAsync();
+
     [Theory]
     [InlineData(764499527)]
     [InlineData(764499940)]
