@@ -10,13 +10,8 @@ internal sealed partial class BackupOracle
     public async Task CheckLossesAsync()
     {
         var catalog = await BackupCatalog.ReadAsync(rig.Archive, default);
-
-        // A leader that was cut off for longer than the retention may still upload to a deleted run. Readers must then suspect a loss.
-        Assert.True(WasCorrupted || catalog.Problems.All(problem => rig.Target.Count("DELETE", problem.Name) > 0), $"nothing was lost, but: {string.Join("; ", catalog.Problems)}");
-        if (!WasCorrupted && !catalog.Problems.IsEmpty)
-        {
-            Exempt(LateUploadExemption);
-        }
+        var problems = catalog.Problems;
+        Assert.True(WasCorrupted || problems.IsEmpty, $"nothing was lost, but: {string.Join("; ", problems)}");
 
         foreach (var directory in catalog.Timelines.Select(static timeline => timeline.Directory).Distinct())
         {

@@ -55,7 +55,6 @@ public sealed class BackupOracleSpec(ITestOutputHelper output)
         Assert.True(failures.Count == 0, $"{failures.Count} of {runs} histories failed:\n{string.Join('\n', failures)}");
 
         var exemptionsMax = 1 + (runs / 100);
-        Assert.InRange(outcomes.GetValueOrDefault(BackupOracle.LateUploadExemption), 0, exemptionsMax);
         Assert.InRange(outcomes.GetValueOrDefault(BackupOracle.CloneExemption), 0, exemptionsMax);
 
         // A checker that owes nothing would accept a tool that always refuses.
