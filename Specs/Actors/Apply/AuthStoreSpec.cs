@@ -163,6 +163,20 @@ public sealed class AuthStoreSpec
     }
 
     [Fact]
+    public void Replaced_state_ends_only_the_tokens_of_deleted_users_and_changed_passwords()
+    {
+        EnableWithRoot();
+        Do(new AuthRequest.UserAdd("changed", Hash));
+        Do(new AuthRequest.UserAdd("deleted", Hash));
+        var change = new AuthRequest.UserChangePassword("changed", Convert.ToBase64String("$2a$04$other"u8));
+        var changed = AuthTransitions.Apply(_store.State, change);
+
+        _store.Replace(AuthTransitions.Apply(changed, new AuthRequest.UserDelete("deleted")));
+
+        Assert.Equal(["invalidate changed", "invalidate deleted"], _tokens.Calls);
+    }
+
+    [Fact]
     public void Names_are_in_the_order_of_their_bytes()
     {
         string[] names = ["", "\U0001F600", "é", "z", "Z"];

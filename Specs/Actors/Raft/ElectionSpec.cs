@@ -94,6 +94,19 @@ public sealed class ElectionSpec
     }
 
     [Fact]
+    public void Vote_from_an_earlier_campaign_does_not_count_in_the_next()
+    {
+        var member = new CoreMember(voters: 5, adjust: static settings => settings with { PreVote = false });
+        member.TimeOut().Flush().Receive(new PeerMessage.VoteReply(Second, Me, 1, Granted: true));
+
+        member.TimeOut().Flush().Receive(new PeerMessage.VoteReply(Third, Me, 2, Granted: true));
+        Assert.Equal(RaftRole.Candidate, member.State.Role);
+
+        member.Receive(new PeerMessage.VoteReply(Second, Me, 2, Granted: true));
+        Assert.Equal(RaftRole.Leader, member.State.Role);
+    }
+
+    [Fact]
     public void Vote_leaves_only_when_it_is_durable()
     {
         var member = new CoreMember();
