@@ -160,7 +160,10 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
 
     private async Task CheckPromiseAsync(BackupTimeline[] timelines)
     {
-        var kept = _promised.Where((promise, at) => at == _promised.Count - 1 || IsRetained(Present.States.FindLast(state => state.Revision == promise.Revision)!.Committed)).ToArray();
+        // Only the highest revision outlasts the retention. A former leader that is cut off still reports an old one.
+        var highest = _promised.LastIndexOf(_promised.DefaultIfEmpty().Max());
+        var kept = _promised.Where((promise, at) => at == highest
+            || IsRetained(Present.States.FindLast(state => state.Revision == promise.Revision)!.Committed)).ToArray();
         if (!WasCorrupted && kept.Length > 0)
         {
             // Without a gap, the revisions between two promises are owed too.

@@ -21,6 +21,10 @@ public sealed class BackupOracleSpec(ITestOutputHelper output)
     public Task Cluster_that_was_rolled_back_twice_may_continue_an_equal_state_across_a_gap()
         => new GeneratedHistory(1062229815, static _ => { }, isRelease020: false).RunAsync();
 
+    [Fact]
+    public Task Revision_that_a_cut_off_leader_still_reports_may_expire()
+        => new GeneratedHistory(390472517, static _ => { }, isRelease020: false).RunAsync();
+
     [Theory]
     [InlineData(764499527)]
     [InlineData(764499940)]
