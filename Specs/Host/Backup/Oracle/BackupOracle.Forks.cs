@@ -54,7 +54,13 @@ internal sealed partial class BackupOracle
         }
         else if (name.EndsWith(ObjectNames.HeaderSuffix, StringComparison.Ordinal))
         {
-            _uploads[name] = (run, JsonSerializer.Deserialize(Content(), ArchiveJson.Default.RunHeader)!.Start.Position, cluster);
+            var header = JsonSerializer.Deserialize(Content(), ArchiveJson.Default.RunHeader)!;
+            _uploads[name] = (run, header.Start.Position, cluster);
+            var uploader = cluster.Members.Find(member => member.Self.Value == header.Member);
+            if (uploader?.Belief is { } belief && belief.Leader != uploader.Self)
+            {
+                _cutOffRuns[run] = header.Start.Index;
+            }
         }
         else if (ObjectNames.RangeOf(parts[^1]) is var (first, last))
         {

@@ -17,6 +17,9 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
     /// <summary>The revisions that a metric has called restorable, each with the true time.</summary>
     private readonly List<(long Revision, DateTimeOffset At)> _promised = [];
 
+    /// <summary>The start index of each run that a follower began while cut off. It knows no commit times.</summary>
+    private readonly ConcurrentDictionary<string, long> _cutOffRuns = new();
+
     /// <summary>One for each cluster. The clones are first, and the running one is last.</summary>
     public List<TrueHistory> Histories { get; } = [new([])];
 
@@ -303,8 +306,13 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
 
         var then = Present.At(time);
         var next = Present.States.Find(state => state.Revision > then.Revision);
-        return next?.Revision <= _promised[^1].Revision && then.Applied <= time && Present.States[((int)then.Index - 1)..(int)next.Index].All(static state => state.IsTimely);
+        return next?.Revision <= _promised[^1].Revision && then.Applied <= time
+            && Present.States[((int)then.Index - 1)..(int)next.Index]
+                .All(state => state.IsTimely && !WasUploadedByCutOffFollower(state.Index));
     }
+
+    private bool WasUploadedByCutOffFollower(long index) => _uploads.Values.Any(upload =>
+        _cutOffRuns.TryGetValue(upload.Run, out var after) && after < index && index <= upload.Position.Index);
 
     [GeneratedRegex(@"the cluster was then at (a revision from (?<first>\d+) to (?<last>\d+)|revision (?<first>\d+) or a later one|revision (?<last>\d+) or an earlier one|an unknown)")]
     private static partial Regex Interval();

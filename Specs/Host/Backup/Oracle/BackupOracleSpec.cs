@@ -26,6 +26,12 @@ public sealed class BackupOracleSpec(ITestOutputHelper output)
         => new GeneratedHistory(390472517, static _ => { }, isRelease020: false).RunAsync();
 
     [Theory]
+    [InlineData(390472436)]
+    [InlineData(390473941)]
+    public Task Time_of_a_write_that_a_cut_off_follower_uploaded_may_be_uncertain(int seed)
+        => new GeneratedHistory(seed, static _ => { }, isRelease020: false).RunAsync();
+
+    [Theory]
     [InlineData(764499527)]
     [InlineData(764499940)]
     public Task Deposed_leader_that_returns_after_the_retention_adds_nothing_to_its_deleted_run(int seed)
