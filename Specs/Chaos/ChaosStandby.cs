@@ -78,15 +78,18 @@ internal sealed class ChaosStandby(ChaosSettings settings, ITestOutputHelper out
         await using EtcdChannel channel = await _cluster.Members[0].ConnectAsync();
         await RetryExemption.ProbeAsync(channel, EtcdMethods.Put, new() { Key = ByteString.CopyFromUtf8("promoted") });
         IsPromoted = true;
+
+        // The source is disposed first, and with it the certificate that its watch reconnects with.
+        await StopWatchesAsync();
     }
 
     public async ValueTask DisposeAsync()
     {
         await _calm.CancelAsync();
         await _faults.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-        foreach (HistoryWatch watch in _watches)
+        if (!IsPromoted)
         {
-            await watch.DisposeAsync();
+            await StopWatchesAsync();
         }
 
         if (_cluster is not null)
@@ -97,6 +100,8 @@ internal sealed class ChaosStandby(ChaosSettings settings, ITestOutputHelper out
 
         _calm.Dispose();
     }
+
+    private Task StopWatchesAsync() => Task.WhenAll(_watches.Select(static watch => watch.DisposeAsync().AsTask()));
 
     private static async Task<HashKVResponse> HashAsync(MemberProcess member)
     {
