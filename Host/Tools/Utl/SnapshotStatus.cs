@@ -31,8 +31,11 @@ internal sealed record SnapshotStatus(uint Hash, long Revision, long TotalKeys, 
 
         var isVersioned = asVersion is null ? database.StorageVersion is not null : asVersion >= VersionedSince;
         var keys = CountKeys(database);
+
+        // After a bump or a compaction, no record may have the store's revision.
+        var revision = Math.Max(database.LastRevision, database.CompactRevision);
         return new SnapshotStatus(
-            hash, database.LastRevision, isVersioned ? keys : items, buckets.Length, database.StorageVersion ?? string.Empty, isVersioned);
+            hash, revision, isVersioned ? keys : items, buckets.Length, database.StorageVersion ?? string.Empty, isVersioned);
     }
 
     public IReadOnlyList<UtlField> Fields()

@@ -48,6 +48,22 @@ public sealed class UtlSpec : IDisposable
     }
 
     [Fact]
+    public async Task Status_of_a_snapshot_after_a_bump_and_before_any_write_has_the_clusters_revision()
+    {
+        await using var source = await SingleServer.StartAsync(ServerKind.ActorEtcd);
+        (await Etcdctl.RunAsync(source.Process.Endpoint, "put", "k", "v")).Succeeded();
+        var own = MemberSettings.Alone(_dir.Path, "bumped");
+        await Restored.RestoreAsync(own, await Restored.SaveSnapshotAsync(source.Process, _dir.Path), bump: 1000);
+        await using var bumped = new ActorEtcdProcess(own);
+        await bumped.StartAndWaitAsync();
+
+        var file = await Restored.SaveSnapshotAsync(bumped, _dir.Path);
+
+        using var status = JsonDocument.Parse(await OutputOfAsync("snapshot", "status", file, "-w", "json"));
+        Assert.Equal(1002, status.RootElement.GetProperty("revision").GetInt64());
+    }
+
+    [Fact]
     public async Task Hash_of_a_file_is_that_of_the_server()
     {
         await using var etcd = await SingleServer.StartAsync(ServerKind.Etcd);
