@@ -22,7 +22,10 @@ internal static class ForcedStartCheck
         }
 
         // A member in log recovery neither votes nor leads, so it may keep running. A former peer's URL may lead to this member itself.
-        PeerMemberList[] peers = [.. responses.Where(peer => peer.ClusterId == state.ClusterId && !peer.IsRecovering && !IsOwn(peer, state))];
+        PeerMemberList[] peers =
+        [
+            .. responses.Where(peer => IsRelated(peer, settings, state) && !peer.IsRecovering && !IsOwn(peer, state)),
+        ];
         if (peers.Where(static peer => !peer.Forced.IsNone).MinBy(static peer => peer.Forced) is { } rival)
         {
             return AlsoForced(rival);
@@ -38,6 +41,14 @@ internal static class ForcedStartCheck
 
         var hasGrown = state.Known is { Members.Count: > 1 } members && MemberIdsOf(members) > state.MemberIdsWhenForced;
         return state.MemberIdsWhenForced > 0 && hasGrown ? LeftOn(settings) : null;
+    }
+
+    // Restored data has a new cluster id, but the cluster that lists this member's address shares its clients.
+    private static bool IsRelated(PeerMemberList peer, StartupSettings settings, DirectoryState state)
+    {
+        string[] ownUrls = [.. settings.PeerUrls, .. settings.InitialCluster.GetValueOrDefault(settings.Name, [])];
+        var listsThisMember = peer.Members.SelectMany(static member => member.PeerUrls).Intersect(ownUrls).Any();
+        return peer.ClusterId == state.ClusterId || listsThisMember;
     }
 
     private static bool IsOwn(PeerMemberList peer, DirectoryState state) => !peer.Forced.IsNone && peer.Forced == state.Self;

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Net;
 using ActorEtcd.Host.Client.Retry;
 using ActorEtcd.Host.Member.Import;
@@ -123,15 +122,20 @@ internal sealed class MemberLifecycle(StartupSettings settings)
     {
         if (settings.ForceNewCluster)
         {
-            var alone = new Dictionary<string, ImmutableArray<string>> { [settings.Name] = settings.PeerUrls };
-            return InitialCluster.MembersOf(alone, settings.Name, settings.InitialClusterToken);
+            // Only the forced start removes the others. If it is refused, this member must not be a quorum by itself.
+            var listed = settings.InitialCluster
+                .Where(member => !member.Value.Intersect(settings.PeerUrls).Any())
+                .ToDictionary();
+            listed[settings.Name] = settings.PeerUrls;
+            return InitialCluster.MembersOf(listed, settings.Name, settings.InitialClusterToken);
         }
 
         if (settings.IsJoining)
         {
             throw new StartRefusedException(
                 $"{settings.DataDirectory} holds a snapshot at member/snap/db, which can only start a new cluster; "
-                + "remove it to join the existing cluster, or start with --force-new-cluster");
+                + "remove it to join the existing cluster, "
+                + "or stop all members and run `etcdutl snapshot restore` on each");
         }
 
         settings.CheckInitialCluster?.Invoke();

@@ -1,3 +1,4 @@
+using ActorEtcd.Specs.Host.Member.Import;
 using ActorEtcd.Specs.Support;
 using Xunit;
 using Xunit.Abstractions;
@@ -86,6 +87,45 @@ public sealed class ClusterMistakesSpec(ITestOutputHelper output) : IDisposable
         await existing.StartAndWaitAsync();
         await Workload.AssertServesAsync(existing, 50, "replaced");
         Assert.Contains($"member {id} was removed", existing.Log, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Snapshot_that_is_forced_beside_its_running_cluster_starts_no_second_one(bool isRestoredByTool)
+    {
+        await using var cluster = await StartAsync();
+        var (running, own) = (cluster.Members[0], cluster.Members[2].Settings);
+        var snapshot = await Restored.SaveSnapshotAsync(running, _dir.Path);
+        await cluster.Members[2].KillAsync();
+        await Workload.PutAsync(running, 40, 41);
+        Directory.Delete(own.DataDir, recursive: true);
+        if (isRestoredByTool)
+        {
+            await Restored.RestoreAsync(own, snapshot);
+        }
+        else
+        {
+            var folder = Directory.CreateDirectory(Path.Combine(own.DataDir, "member", "snap"));
+            File.Copy(snapshot, Path.Combine(folder.FullName, "db"));
+        }
+
+        // The first refusal advises to start without the flag.
+        await AssertRefusedAsync("would split a running cluster", "--force-new-cluster");
+        await AssertRefusedAsync("its peers run another cluster");
+
+        async Task AssertRefusedAsync(string reason, params string[] flags)
+        {
+            await using var member = new ActorEtcdProcess(
+                own with { ExtraArguments = [.. own.ExtraArguments, "--initial-cluster-state=existing", .. flags] });
+            member.Start();
+            await Poll.UntilAsync("it serves or refuses", Timeout, () => Task.FromResult(HasDecided(member.Log)));
+            Assert.Contains(reason, member.Log, StringComparison.Ordinal);
+            Assert.Equal(1, await member.WaitForExitAsync());
+
+            bool HasDecided(string log) => log.Contains(reason, StringComparison.Ordinal)
+                || log.Contains("starting an etcd server", StringComparison.Ordinal);
+        }
     }
 
     private static DirectoryImage ImageOf(MemberProcess member) => DirectoryImage.Read(member.Settings.DataDir);
