@@ -140,9 +140,8 @@ internal sealed partial class ClusterClient : IAsyncDisposable
                     continue;
                 }
 
-                // A member without a leader refuses a call before it has any effect.
-                bool mayTryNext = failure.IsUnprocessed || (failure.Detail == EtcdErrors.NoLeader.Message && attempt < Endpoints.Count);
-                if (failure.Code != StatusCode.Unavailable || !(isRead || mayTryNext) || attempt >= AttemptsMax)
+                bool mayRepeat = failure.Code == StatusCode.Unavailable && (isRead || failure.IsUnprocessed);
+                if (!(mayRepeat || MayTryNext(failure, attempt)) || attempt >= AttemptsMax)
                 {
                     throw new ClientRpcException(failure.Code, failure.Detail);
                 }
@@ -179,6 +178,11 @@ internal sealed partial class ClusterClient : IAsyncDisposable
         _isDisposed = true;
         return Interlocked.Exchange(ref _channel, null)?.DisposeAsync() ?? ValueTask.CompletedTask;
     }
+
+    // A learner, or a member without a leader, refuses a call before it has any effect.
+    private bool MayTryNext(GrpcCallException failure, int attempt) => attempt < Endpoints.Count
+        && (failure.Detail == EtcdErrors.NoLeader.Message
+            || failure.Detail == EtcdErrors.NotSupportedForLearner.Message);
 
     /// <exception cref="ClientRpcException">The request is larger than allowed.</exception>
     private void CheckSize(int size)
@@ -246,7 +250,8 @@ internal sealed partial class ClusterClient : IAsyncDisposable
                 _token = null;
                 return;
             }
-            catch (GrpcCallException failure) when (failure.Code == StatusCode.Unavailable && !deadline.IsOver)
+            catch (GrpcCallException failure)
+                when ((failure.Code == StatusCode.Unavailable || MayTryNext(failure, attempt)) && !deadline.IsOver)
             {
                 await ForgetAsync(channel, failure.Detail).ConfigureAwait(false);
                 await Task.Delay(RetryPause).ConfigureAwait(false);

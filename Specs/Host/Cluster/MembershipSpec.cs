@@ -1,3 +1,4 @@
+using ActorEtcd.Specs.Host.Tools.Ctl;
 using ActorEtcd.Specs.Support;
 using Xunit;
 
@@ -201,6 +202,26 @@ public sealed class MembershipSpec
             await RefusedAsync(
                 cluster, "etcdserver: re-configuration failed due to not enough started members", "member", "remove", self);
         });
+    }
+
+    [Theory]
+    [InlineData]
+    [InlineData("--user=root:secret")]
+    public async Task Our_etcdctl_whose_first_endpoint_is_a_learner_writes_at_the_next(params string[] login)
+    {
+        await using var cluster = await GrowingCluster.StartAsync();
+        await cluster.GuardAsync(async () =>
+        {
+            var voter = cluster.Members[0];
+            var learner = await cluster.AddAsync(asLearner: true);
+            await Poll.UntilAsync("the learner to refuse a write", WaitTimeout, async () =>
+                (await PutAsync(learner.Endpoint)).Errors.Contains("for learner", StringComparison.Ordinal));
+
+            Assert.Equal("OK", (await PutAsync($"{learner.Endpoint},{voter.Endpoint}")).Succeeded());
+        });
+
+        Task<EtcdctlResult> PutAsync(string endpoints) => CtlRun.RunAsync(
+            [$"--endpoints={endpoints}", "--dial-timeout=60s", "--command-timeout=60s", .. login, "put", "k", "v"]);
     }
 
     private static async Task AddThroughLearningAsync(GrowingCluster cluster)
