@@ -1,3 +1,4 @@
+using System.Net;
 using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Log;
 using ActorEtcd.Members;
@@ -14,7 +15,11 @@ internal static class ForcedStartCheck
     public static int MemberIdsOf(MemberTable members) => members.Members.Count + members.Removed.Count;
 
     /// <returns>Null if the flag may take effect.</returns>
-    public static StartDecision.Refuse? Refusal(StartupSettings settings, DirectoryState state, IEnumerable<PeerMemberList> responses)
+    public static StartDecision.Refuse? Refusal(
+        StartupSettings settings,
+        DirectoryState state,
+        IEnumerable<PeerMemberList> responses,
+        Func<string, IPAddress[]> resolve)
     {
         if (state.Condition == DirectoryCondition.Empty)
         {
@@ -22,10 +27,7 @@ internal static class ForcedStartCheck
         }
 
         // A member in log recovery neither votes nor leads, so it may keep running. A former peer's URL may lead to this member itself.
-        PeerMemberList[] peers =
-        [
-            .. responses.Where(peer => IsRelated(peer, settings, state) && !peer.IsRecovering && !IsOwn(peer, state)),
-        ];
+        var peers = responses.Where(peer => IsRelated(peer) && !peer.IsRecovering && !IsOwn(peer, state)).ToArray();
         if (peers.Where(static peer => !peer.Forced.IsNone).MinBy(static peer => peer.Forced) is { } rival)
         {
             return AlsoForced(rival);
@@ -36,19 +38,18 @@ internal static class ForcedStartCheck
         {
             var areRemoved = state.Known is { } known && peers.All(peer => peer.Members.Any(member => known.IsRemoved(member.Id) && member.PeerUrls.Contains(peer.Url)));
             var running = string.Join(", ", urls.Order(StringComparer.Ordinal));
-            return areRemoved ? RemovedPeersRun(running) : QuorumRuns(running);
+            var isOtherCluster = peers.All(peer => peer.ClusterId != state.ClusterId);
+            return isOtherCluster ? OtherClusterRuns(running)
+                : areRemoved ? RemovedPeersRun(running)
+                : QuorumRuns(running);
         }
 
         var hasGrown = state.Known is { Members.Count: > 1 } members && MemberIdsOf(members) > state.MemberIdsWhenForced;
         return state.MemberIdsWhenForced > 0 && hasGrown ? LeftOn(settings) : null;
-    }
 
-    // Restored data has a new cluster id, but the cluster that lists this member's address shares its clients.
-    private static bool IsRelated(PeerMemberList peer, StartupSettings settings, DirectoryState state)
-    {
-        string[] ownUrls = [.. settings.PeerUrls, .. settings.InitialCluster.GetValueOrDefault(settings.Name, [])];
-        var listsThisMember = peer.Members.SelectMany(static member => member.PeerUrls).Intersect(ownUrls).Any();
-        return peer.ClusterId == state.ClusterId || listsThisMember;
+        // Restored data has a new cluster id, but the cluster that lists this member's address shares its clients.
+        bool IsRelated(PeerMemberList peer) => peer.ClusterId == state.ClusterId
+            || peer.Members.Any(member => PeerUrls.AreSame(settings.PeerUrls, member.PeerUrls, resolve));
     }
 
     private static bool IsOwn(PeerMemberList peer, DirectoryState state) => !peer.Forced.IsNone && peer.Forced == state.Self;
@@ -69,6 +70,11 @@ internal static class ForcedStartCheck
     private static StartDecision.Refuse QuorumRuns(string urls) => new(
         $"--force-new-cluster would split a running cluster: the members at {urls} have a leader or a quorum without this one. "
         + "Start without the flag; if they have removed this member, it then says how to add it again. To give up the writes that only they have, stop them first");
+
+    private static StartDecision.Refuse OtherClusterRuns(string urls) => new(
+        $"--force-new-cluster would split a running cluster: the members at {urls} list this one, but its data belongs "
+        + "to another cluster, as after a restore. To rejoin them, move the data directory away and start without the "
+        + "flag, with --initial-cluster-state=existing. To keep this data and give up theirs, stop them first");
 
     private static StartDecision.Refuse RemovedPeersRun(string urls) => new(
         $"--force-new-cluster would split a running cluster: the members at {urls} have a leader or a quorum, although this one has removed them. "

@@ -76,11 +76,13 @@ internal sealed class MemberLifecycle(StartupSettings settings)
     public async Task ConfirmForcedStartAsync(MemberStart start, CancellationToken cancellation)
     {
         var state = new DirectoryState(DirectoryCondition.Intact) { ClusterId = start.ClusterId, Self = start.Self, Known = start.Known };
-        if (settings.ForceNewCluster
-            && !start.IsNew
-            && ForcedStartCheck.Refusal(settings, state, await AskPeersAsync(state, cancellation).ConfigureAwait(false)) is { } refusal)
+        if (settings.ForceNewCluster && !start.IsNew)
         {
-            throw new StartRefusedException(refusal.Reason);
+            var responses = await AskPeersAsync(state, cancellation).ConfigureAwait(false);
+            if (ForcedStartCheck.Refusal(settings, state, responses, PeerUrls.Resolve) is { } refusal)
+            {
+                throw new StartRefusedException(refusal.Reason);
+            }
         }
 
         StartActions.Confirm(start.Directory, settings);

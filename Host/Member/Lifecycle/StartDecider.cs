@@ -51,13 +51,16 @@ internal sealed class StartDecider
         StartupSettings settings, DirectoryState state, IEnumerable<PeerMemberList> responses, Func<string, IPAddress[]>? resolve = null)
     {
         PeerMemberList[] peers = NeedsPeers(settings, state) ? [.. responses] : [];
-        if (settings.ForceNewCluster && state.Condition != DirectoryCondition.Foreign && ForcedStartCheck.Refusal(settings, state, peers) is { } refusal)
+        resolve ??= static _ => [];
+        if (settings.ForceNewCluster
+            && state.Condition != DirectoryCondition.Foreign
+            && ForcedStartCheck.Refusal(settings, state, peers, resolve) is { } refusal)
         {
             return refusal;
         }
 
         // A forced member takes neither data nor an identity from the peers that it is about to remove.
-        return new StartDecider(settings, state, settings.ForceNewCluster ? [] : peers, resolve ?? (static _ => [])).Decide();
+        return new StartDecider(settings, state, settings.ForceNewCluster ? [] : peers, resolve).Decide();
     }
 
     // A member publishes its name when it first has a quorum.

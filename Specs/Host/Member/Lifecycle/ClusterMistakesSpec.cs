@@ -110,7 +110,6 @@ public sealed class ClusterMistakesSpec(ITestOutputHelper output) : IDisposable
             File.Copy(snapshot, Path.Combine(folder.FullName, "db"));
         }
 
-        // The first refusal advises to start without the flag.
         await AssertRefusedAsync("would split a running cluster", "--force-new-cluster");
         await AssertRefusedAsync("its peers run another cluster");
 

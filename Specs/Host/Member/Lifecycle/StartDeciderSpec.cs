@@ -1,3 +1,4 @@
+using System.Net;
 using ActorEtcd.Host.Member.Lifecycle;
 using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Members;
@@ -11,6 +12,7 @@ public sealed class StartDeciderSpec
 {
     private const string Salvage = "^refuse.*bad file.*`etcdutl snapshot restore /data --data-dir NEW_DIR`";
     private const string Empties = "^refuse.*bad file. To get its data back, move the data directory away.*--initial-cluster-state=existing";
+    private const string Foreign = "^refuse.*would split.*another cluster.*move the data directory away";
     private const string Splits = "^refuse.*would split.*Start without the flag";
 
     private static readonly ActorEtcd.Members.Member Unstarted = A with { Name = string.Empty };
@@ -105,7 +107,11 @@ public sealed class StartDeciderSpec
         ["forced, one peer with a leader"] = (Forced, Intact, [From(B, A)], Splits),
         ["forced, a quorum without a leader"] = (Forced, Intact, [.. Quorum(A).Select(Leaderless)], Splits),
         ["forced, both peers recover"] = (Forced, Intact, [.. Quorum(A).Select(static peer => Leaderless(peer) with { IsRecovering = true })], "^restart$"),
-        ["forced, another cluster lists it"] = (Forced, Intact, [.. Quorum(A).Select(Restored)], Splits),
+        ["forced, another cluster lists it"] = (Forced, Intact, [.. Quorum(A).Select(Restored)], Foreign),
+        ["forced, another cluster without a leader lists it"] =
+            (Forced, Intact, [.. Quorum(A).Select(Restored).Select(Leaderless)], Foreign),
+        ["forced, a restored copy on another address"] =
+            (Forced with { PeerUrls = ["http://copy:2380"] }, Intact, [.. Quorum(A).Select(Restored)], "^restart$"),
         ["forced, an unrelated cluster"] = (Forced, Intact, [.. Quorum().Select(Restored)], "^restart$"),
         ["forced, existing, a peer lists a successor"] = (Forced with { IsJoining = true }, Intact, [Leaderless(From(B, Successor))], "^restart$"),
         ["forced, a peer is forced too"] = (Forced, Intact, [Leaderless(From(B, A)) with { Forced = B.Id }], "^refuse.*also given to member"),
@@ -128,6 +134,17 @@ public sealed class StartDeciderSpec
         var (settings, state, peers, expected) = Table[row];
         Assert.Matches(expected, Describe(StartDecider.Decide(settings, state, peers)));
         Assert.Matches(expected, Describe(StartDecider.Decide(settings, state, Enumerable.Reverse(peers))));
+    }
+
+    [Fact]
+    public void Forced_member_that_another_cluster_lists_under_another_host_name_is_refused()
+    {
+        var respelled = Forced with { PeerUrls = ["http://alias:2380"] };
+        var peers = Quorum(A with { PeerUrls = ["http://10.0.0.1:2380"] }).Select(Restored);
+
+        Assert.Matches(Foreign, Describe(StartDecider.Decide(respelled, Intact, peers, Resolve)));
+
+        static IPAddress[] Resolve(string host) => host is "alias" or "10.0.0.1" ? [IPAddress.Parse("10.0.0.1")] : [];
     }
 
     private static PeerMemberList Restored(PeerMemberList peer) => peer with { ClusterId = ClusterId + 1 };
