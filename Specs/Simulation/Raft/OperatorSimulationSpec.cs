@@ -33,6 +33,7 @@ public sealed class OperatorSimulationSpec(ITestOutputHelper output)
     }
 
     [Theory]
+    [Trait("Category", "Extended")]
     [InlineData(RaftSimBug.IncarnationsIgnored)]
     [LongInlineData(RaftSimBug.MatchIndexIgnored)]
     [InlineData(RaftSimBug.NoStartupGuard)]
