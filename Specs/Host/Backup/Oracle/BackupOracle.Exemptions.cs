@@ -4,8 +4,23 @@ namespace ActorEtcd.Specs.Host.Backup.Oracle;
 internal sealed partial class BackupOracle
 {
     public const string CloneExemption = "histories whose latest state is only offered, beside a clone";
+    public const string StepExemption = "histories with a restart between a step forward and the next archived write";
 
     private readonly HashSet<string> _exemptions = [];
+
+    /// <summary>The revision at a step forward that no entry followed at once.</summary>
+    public long? RevisionAtIdleStep { get; set; }
+
+    /// <summary>A step forward is archived with the next entry, so a member that stops earlier forgets it.</summary>
+    public void NoteStop()
+    {
+        var isUnarchived = RevisionAtIdleStep is { } revision && _promised.All(promise => promise.Revision <= revision);
+        if (KnownStep is not null && isUnarchived)
+        {
+            Exempt(StepExemption);
+            KnownStep = null;
+        }
+    }
 
     private void Exempt(string name)
     {

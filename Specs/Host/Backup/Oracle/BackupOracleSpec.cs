@@ -32,6 +32,18 @@ public sealed class BackupOracleSpec(ITestOutputHelper output)
         => new GeneratedHistory(seed, static _ => { }, isRelease020: false).RunAsync();
 
     [Theory]
+    [InlineData(973488217)]
+    [InlineData(973490545)]
+    public async Task Step_forward_before_the_restart_of_an_idle_member_may_pass_for_a_pause(int seed)
+    {
+        ConcurrentBag<string> outcomes = [];
+
+        await new GeneratedHistory(seed, outcomes.Add, isRelease020: false).RunAsync();
+
+        Assert.Contains(BackupOracle.StepExemption, outcomes);
+    }
+
+    [Theory]
     [InlineData(764499527)]
     [InlineData(764499940)]
     public Task Deposed_leader_that_returns_after_the_retention_adds_nothing_to_its_deleted_run(int seed)
@@ -66,6 +78,7 @@ public sealed class BackupOracleSpec(ITestOutputHelper output)
 
         var exemptionsMax = 1 + (runs / 100);
         Assert.InRange(outcomes.GetValueOrDefault(BackupOracle.CloneExemption), 0, exemptionsMax);
+        Assert.InRange(outcomes.GetValueOrDefault(BackupOracle.StepExemption), 0, 2 * exemptionsMax);
 
         // A checker that owes nothing would accept a tool that always refuses.
         string[] expected = runs < 20 ? [] :

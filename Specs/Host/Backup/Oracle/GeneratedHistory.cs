@@ -302,6 +302,7 @@ internal sealed partial class GeneratedHistory
     {
         // A follower that stops uploads the waiting entries too, and does not know their times.
         _pending.Clear();
+        _oracle.NoteStop();
         var uploadTime = _uploadTime;
         _uploadTime = TimeSpan.Zero;
         await member.StopAsync(isGraceful);
@@ -365,7 +366,9 @@ internal sealed partial class GeneratedHistory
         var (at, by) = (Now, Step(_rig.Members));
         if (isWatched && by.Duration() < BackupContext.ClockLeadMax)
         {
-            Write(_random.Next(2));
+            var writes = _random.Next(2);
+            Write(writes);
+            _oracle.RevisionAtIdleStep = writes == 0 && by > TimeSpan.Zero ? _rig.Leader.Position.Revision : null;
             await TickAsync(BackupRig.Tick);
             await SettleAsync();
             _oracle.KnownStep = (at, by);
