@@ -19,6 +19,9 @@ internal sealed partial class BackupOracle
     private readonly ConcurrentDictionary<string, bool> _prunedRuns = new();
     private readonly ConcurrentQueue<string> _prunedInFork = new();
 
+    /// <summary>The points that a later run has continued across a gap.</summary>
+    private readonly ConcurrentQueue<RunLink> _gaps = new();
+
     /// <summary>Where the timeline with each branch's id has ended.</summary>
     private readonly Dictionary<string, BackupPosition> _branchEnds = [];
 
@@ -56,6 +59,11 @@ internal sealed partial class BackupOracle
         {
             var header = JsonSerializer.Deserialize(Content(), ArchiveJson.Default.RunHeader)!;
             _uploads[name] = (run, header.Start.Position, cluster);
+            if (header.Parent is { } parent && parent.Point.Index < header.Start.Index)
+            {
+                _gaps.Enqueue(parent);
+            }
+
             var uploader = cluster.Members.Find(member => member.Self.Value == header.Member);
             if (uploader?.Belief is { } belief && belief.Leader != uploader.Self)
             {
@@ -126,18 +134,17 @@ internal sealed partial class BackupOracle
     }
 
     // Across a gap an uploader proves a state, not a log, so the entries before may differ if they changed nothing.
-    private bool EndsIn(TrueHistory history, RunSlice slice)
-    {
-        var end = slice.End.Position;
-        if (history.Has(end) || slice.Break?.Kind != BackupProblemKind.Gap)
-        {
-            return history.Has(end);
-        }
+    private BackupPosition FirstWithStateOf(BackupPosition end) => Histories.First(history => history.Has(end)).States
+        .Take((int)end.Index).Select(static state => state.Position).Reverse()
+        .TakeWhile(position => position with { Index = end.Index, Term = end.Term } == end).Last();
 
-        var own = Histories.First(other => other.Has(end)).States.Take((int)end.Index).ToList();
-        var shared = own.FindLastIndex(state => history.Has(state.Position));
-        return shared >= 0 && own.Skip(shared).Select(static state => state.Position)
-            .All(position => position with { Index = end.Index, Term = end.Term } == end);
+    private bool EndsIn(TrueHistory history, RunSlice slice) => history.Has(
+        slice.Break?.Kind == BackupProblemKind.Gap ? FirstWithStateOf(slice.End.Position) : slice.End.Position);
+
+    private BackupPosition EvidenceOf(string run, BackupPosition position)
+    {
+        var precedesGap = _gaps.Any(link => link.Run == run && position.Index <= link.Point.Index);
+        return precedesGap ? FirstWithStateOf(position) : position;
     }
 
     private BackupTimeline? Chosen(BackupCatalog catalog, string? name)
@@ -160,6 +167,6 @@ internal sealed partial class BackupOracle
     private BackupPosition[] PositionsIn(MemoryTarget target, string directory) =>
     [
         .. _uploads.Where(upload => upload.Key.StartsWith(directory, StringComparison.Ordinal) && target.Objects.ContainsKey(upload.Key) && !_prunedRuns.ContainsKey(upload.Value.Run))
-            .Select(static upload => upload.Value.Position),
+            .Select(upload => EvidenceOf(upload.Value.Run, upload.Value.Position)),
     ];
 }

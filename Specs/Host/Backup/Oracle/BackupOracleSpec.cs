@@ -17,9 +17,11 @@ public sealed class BackupOracleSpec(ITestOutputHelper output)
     [Fact]
     public Task Time_that_was_shown_twice_stays_uncertain_after_retention() => new GeneratedHistory(1021, static _ => { }, isRelease020: false).RunAsync();
 
-    [Fact]
-    public Task Cluster_that_was_rolled_back_twice_may_continue_an_equal_state_across_a_gap()
-        => new GeneratedHistory(1062229815, static _ => { }, isRelease020: false).RunAsync();
+    [Theory]
+    [InlineData(1062229815, false)]
+    [InlineData(461831225, true)]
+    public Task Cluster_that_was_rolled_back_twice_may_continue_an_equal_state_across_a_gap(int seed, bool isRelease020)
+        => new GeneratedHistory(seed, static _ => { }, isRelease020).RunAsync();
 
     [Fact]
     public Task Revision_that_a_cut_off_leader_still_reports_may_expire()
