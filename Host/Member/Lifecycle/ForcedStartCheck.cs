@@ -49,8 +49,15 @@ internal static class ForcedStartCheck
 
         // Restored data has a new cluster id, but the cluster that lists this member's address shares its clients.
         bool IsRelated(PeerMemberList peer) => peer.ClusterId == state.ClusterId
-            || peer.Members.Any(member => PeerUrls.AreSame(settings.PeerUrls, member.PeerUrls, resolve));
+            || peer.Members.SelectMany(static member => member.PeerUrls)
+                .Any(listed => AddressesOf(settings, state).Any(own => PeerUrls.AreSame([own], [listed], resolve)));
     }
+
+    // A member that has data needs no --initial-advertise-peer-urls.
+    private static IEnumerable<string> AddressesOf(StartupSettings settings, DirectoryState state) =>
+        settings.HasDefaultPeerUrls && state.Known?.Find(state.Self) is { } self
+            ? self.PeerUrls.Concat(settings.InitialCluster.GetValueOrDefault(settings.Name, []))
+            : settings.PeerUrls;
 
     private static bool IsOwn(PeerMemberList peer, DirectoryState state) => !peer.Forced.IsNone && peer.Forced == state.Self;
 
@@ -73,8 +80,9 @@ internal static class ForcedStartCheck
 
     private static StartDecision.Refuse OtherClusterRuns(string urls) => new(
         $"--force-new-cluster would split a running cluster: the members at {urls} list this one, but its data belongs "
-        + "to another cluster, as after a restore. To rejoin them, move the data directory away and start without the "
-        + "flag, with --initial-cluster-state=existing. To keep this data and give up theirs, stop them first");
+        + "to another cluster, as after a restore. To rejoin them, move the data directory away, and any --wal-dir, "
+        + "and start without the flag, with --initial-cluster-state=existing. "
+        + "To keep this data and give up theirs, stop them first");
 
     private static StartDecision.Refuse RemovedPeersRun(string urls) => new(
         $"--force-new-cluster would split a running cluster: the members at {urls} have a leader or a quorum, although this one has removed them. "

@@ -16,6 +16,9 @@ internal sealed record StartupSettings
     /// <summary>The peer URLs that this member advertises.</summary>
     public required ImmutableArray<string> PeerUrls { get; init; }
 
+    /// <summary>Whether <see cref="PeerUrls"/> were not given, and so need not be this member's address.</summary>
+    public bool HasDefaultPeerUrls { get; init; }
+
     /// <summary>The source address of outgoing peer connections; null to let the operating system choose.</summary>
     public IPAddress? SourceAddress { get; init; }
 

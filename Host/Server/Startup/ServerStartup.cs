@@ -14,6 +14,7 @@ internal static class ServerStartup
         WalDirectory = options.WalDirectory,
         Name = options.Name,
         PeerUrls = TextsOf(options.AdvertisePeerUrls),
+        HasDefaultPeerUrls = !options.AdvertisesPeerUrls,
         SourceAddress = options.PeerSourceAddress,
         InitialCluster = UrlsByName(options.InitialCluster),
         InitialClusterToken = options.InitialClusterToken,

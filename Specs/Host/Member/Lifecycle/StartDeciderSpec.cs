@@ -110,6 +110,16 @@ public sealed class StartDeciderSpec
         ["forced, another cluster lists it"] = (Forced, Intact, [.. Quorum(A).Select(Restored)], Foreign),
         ["forced, another cluster without a leader lists it"] =
             (Forced, Intact, [.. Quorum(A).Select(Restored).Select(Leaderless)], Foreign),
+        ["forced, another cluster lists one of its addresses"] = (
+            Forced with { PeerUrls = ["http://new:2380", .. A.PeerUrls] },
+            Intact,
+            [.. Quorum(A).Select(Restored)],
+            Foreign),
+        ["forced, another cluster lists the address in its data"] = (
+            Forced with { PeerUrls = ["http://localhost:2380"], HasDefaultPeerUrls = true },
+            Intact,
+            [.. Quorum(A).Select(Restored)],
+            Foreign),
         ["forced, a restored copy on another address"] =
             (Forced with { PeerUrls = ["http://copy:2380"] }, Intact, [.. Quorum(A).Select(Restored)], "^restart$"),
         ["forced, an unrelated cluster"] = (Forced, Intact, [.. Quorum().Select(Restored)], "^restart$"),
