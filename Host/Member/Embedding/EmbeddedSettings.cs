@@ -103,6 +103,7 @@ internal static class EmbeddedSettings
             WalDirectory = TextOrNull(etcd, "wal-directory") is { } wal ? DurableFiles.FullPath(wal) : null,
             Name = name,
             PeerUrls = cluster[name],
+            HasDefaultPeerUrls = TextOrNull(etcd, "initial-cluster") is null,
             InitialCluster = cluster,
             InitialClusterToken = etcd.GetString("initial-cluster-token"),
             IsJoining = Value("initial-cluster-state", key => etcd.GetString(key), static state => state is "new" or "existing", "new or existing") == "existing",
