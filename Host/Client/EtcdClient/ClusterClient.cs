@@ -90,8 +90,19 @@ internal sealed partial class ClusterClient : IAsyncDisposable
     }
 
     /// <summary>Returns a client for a single endpoint.</summary>
-    public Task<ClusterClient> ForAsync(ClientEndpoint endpoint)
-        => OpenAsync(_options with { Endpoints = [endpoint] });
+    public async Task<ClusterClient> ForAsync(ClientEndpoint endpoint)
+    {
+        var options = _options with { Endpoints = [endpoint] };
+        try
+        {
+            return await OpenAsync(options).ConfigureAwait(false);
+        }
+        catch (CtlException refusal) when (refusal.Message == EtcdErrors.NotSupportedForLearner.Message)
+        {
+            // A learner logs nobody in, but accepts a voter's token.
+            return new(options with { Token = _token });
+        }
+    }
 
     /// <summary>Makes a unary call.</summary>
     /// <exception cref="ClientRpcException">The server returns an error, or the deadline passes.</exception>
@@ -165,6 +176,31 @@ internal sealed partial class ClusterClient : IAsyncDisposable
         _streams = true;
         var channel = await ChannelAsync(Deadline.After(timeout)).ConfigureAwait(false);
         return channel.Duplex(method, timeout, metadata: Metadata());
+    }
+
+    /// <summary>Runs a short streaming call, at the next endpoint if one refuses it.</summary>
+    /// <exception cref="ClientRpcException">The server returns an error, or the deadline passes.</exception>
+    public async Task<T> ExchangeAsync<TRequest, TResponse, T>(
+        GrpcMethod<TRequest, TResponse> method,
+        Func<DuplexCall<TRequest, TResponse>, Task<T>> exchange,
+        TimeSpan? timeout = null)
+    {
+        for (int attempt = 1; ; attempt++)
+        {
+            await using var call = await StreamAsync(method, timeout).ConfigureAwait(false);
+            try
+            {
+                return await exchange(call).ConfigureAwait(false);
+            }
+            catch (GrpcCallException failure) when (MayTryNext(failure, attempt) && _channel is { } channel)
+            {
+                await ForgetAsync(channel, failure.Detail).ConfigureAwait(false);
+            }
+            catch (GrpcCallException failure)
+            {
+                throw new ClientRpcException(failure.Code, failure.Detail);
+            }
+        }
     }
 
     public ValueTask DisposeAsync()

@@ -224,6 +224,38 @@ public sealed class MembershipSpec
             [$"--endpoints={endpoints}", "--dial-timeout=60s", "--command-timeout=60s", .. login, "put", "k", "v"]);
     }
 
+    [Fact]
+    public async Task Our_etcdctl_whose_first_endpoint_is_a_learner_streams_and_finds_the_leader()
+    {
+        await using var cluster = await GrowingCluster.StartAsync();
+        await cluster.GuardAsync(async () =>
+        {
+            var voter = cluster.Members[0];
+            (await RunAsync(voter.Endpoint, "put", "k", "v")).Succeeded();
+            string lease = (await RunAsync(voter.Endpoint, "lease", "grant", "600")).Succeeded().Split(' ')[1];
+            string id = (await RunAsync(voter.Endpoint, "member", "list")).Succeeded().Split(',')[0];
+            var learner = await cluster.AddAsync(asLearner: true);
+            await Poll.UntilAsync("the learner to refuse a read", WaitTimeout, async () =>
+                (await RunAsync(learner.Endpoint, "get", "k")).All.Contains("for learner", StringComparison.Ordinal));
+            string both = $"{learner.Endpoint},{voter.Endpoint}";
+
+            List<EtcdctlResult> results =
+            [
+                await RunAsync(both, "get", "k", "--stream"),
+                await RunAsync(both, "lease", "keep-alive", "--once", lease),
+            ];
+            (await RunAsync(voter.Endpoint, "user", "add", "root:secret")).Succeeded();
+            (await RunAsync(voter.Endpoint, "auth", "enable")).Succeeded();
+            results.Add(await RunAsync(both, "--user=root:secret", "endpoint", "status"));
+            results.Add(await RunAsync(both, "--user=root:secret", "move-leader", id));
+
+            Assert.All(results, static result => result.Succeeded());
+        });
+
+        static Task<EtcdctlResult> RunAsync(string endpoints, params string[] command) =>
+            CtlRun.RunAsync([$"--endpoints={endpoints}", "--dial-timeout=60s", "--command-timeout=60s", .. command]);
+    }
+
     private static async Task AddThroughLearningAsync(GrowingCluster cluster)
     {
         MemberProcess learner = await cluster.AddAsync(asLearner: true);

@@ -70,25 +70,22 @@ internal static class KvCommands
         context.Out.WriteLine($"compacted revision {request.Revision}");
     }
 
-    private static async Task<RangeResponse> StreamAsync(ClusterClient client, RangeRequest request, TimeSpan timeout)
+    private static Task<RangeResponse> StreamAsync(ClusterClient client, RangeRequest request, TimeSpan timeout)
     {
-        await using var call = await client.StreamAsync(AdminMethods.RangeStream, timeout).ConfigureAwait(false);
-        var whole = new RangeResponse();
-        try
+        return client.ExchangeAsync(AdminMethods.RangeStream, ReadAsync, timeout);
+
+        async Task<RangeResponse> ReadAsync(DuplexCall<RangeRequest, RangeStreamResponse> call)
         {
             await call.WriteAsync(request).ConfigureAwait(false);
             call.CompleteRequests();
+            var whole = new RangeResponse();
             await foreach (var part in call.ReadAllAsync().ConfigureAwait(false))
             {
                 whole.MergeFrom(part.RangeResponse);
             }
-        }
-        catch (GrpcCallException failure)
-        {
-            throw new ClientRpcException(failure.Code, failure.Detail);
-        }
 
-        return whole;
+            return whole;
+        }
     }
 
     // The user may have meant two keys rather than a range. Since 3.6, etcdctl waits so that the user can interrupt.

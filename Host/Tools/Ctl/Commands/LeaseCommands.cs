@@ -121,22 +121,15 @@ internal static class LeaseCommands
     private static long Id(CtlContext context) => CtlContext.Integer(
         context.Arguments[0], 16, static reason => $"bad lease ID arg ({reason}), expecting ID in Hex");
 
-    private static async Task<LeaseKeepAliveResponse> OnceAsync(ClusterClient client, long id)
-    {
-        await using var call = await client.StreamAsync(EtcdMethods.LeaseKeepAlive).ConfigureAwait(false);
-        try
+    private static Task<LeaseKeepAliveResponse> OnceAsync(ClusterClient client, long id) =>
+        client.ExchangeAsync(EtcdMethods.LeaseKeepAlive, async call =>
         {
             await call.WriteAsync(new LeaseKeepAliveRequest { ID = id }).ConfigureAwait(false);
             var response = await call.ReadAsync().ConfigureAwait(false);
             return response.TTL > 0
                 ? response
                 : throw new ClientRpcException(StatusCode.NotFound, "etcdserver: requested lease not found");
-        }
-        catch (GrpcCallException failure)
-        {
-            throw new ClientRpcException(failure.Code, failure.Detail);
-        }
-    }
+        });
 
     private static async Task<T> Connected<T>(Task<T> call)
     {
