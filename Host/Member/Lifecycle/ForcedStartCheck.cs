@@ -1,4 +1,3 @@
-using System.Net;
 using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Log;
 using ActorEtcd.Members;
@@ -19,7 +18,7 @@ internal static class ForcedStartCheck
         StartupSettings settings,
         DirectoryState state,
         IEnumerable<PeerMemberList> responses,
-        Func<string, IPAddress[]> resolve)
+        OwnAddresses addresses)
     {
         if (state.Condition == DirectoryCondition.Empty)
         {
@@ -39,25 +38,16 @@ internal static class ForcedStartCheck
             var areRemoved = state.Known is { } known && peers.All(peer => peer.Members.Any(member => known.IsRemoved(member.Id) && member.PeerUrls.Contains(peer.Url)));
             var running = string.Join(", ", urls.Order(StringComparer.Ordinal));
             var isOtherCluster = peers.All(peer => peer.ClusterId != state.ClusterId);
-            return isOtherCluster ? OtherClusterRuns(running)
-                : areRemoved ? RemovedPeersRun(running)
+            return isOtherCluster ? OtherClusterRuns(settings, running)
+                : areRemoved ? RemovedPeersRun(settings, running)
                 : QuorumRuns(running);
         }
 
         var hasGrown = state.Known is { Members.Count: > 1 } members && MemberIdsOf(members) > state.MemberIdsWhenForced;
         return state.MemberIdsWhenForced > 0 && hasGrown ? LeftOn(settings) : null;
 
-        // Restored data has a new cluster id, but the cluster that lists this member's address shares its clients.
-        bool IsRelated(PeerMemberList peer) => peer.ClusterId == state.ClusterId
-            || peer.Members.SelectMany(static member => member.PeerUrls)
-                .Any(listed => AddressesOf(settings, state).Any(own => PeerUrls.AreSame([own], [listed], resolve)));
+        bool IsRelated(PeerMemberList peer) => peer.ClusterId == state.ClusterId || addresses.AreListedBy(peer);
     }
-
-    // A member that has data needs no --initial-advertise-peer-urls.
-    private static IEnumerable<string> AddressesOf(StartupSettings settings, DirectoryState state) =>
-        settings.HasDefaultPeerUrls && state.Known?.Find(state.Self) is { } self
-            ? self.PeerUrls.Concat(settings.InitialCluster.GetValueOrDefault(settings.Name, []))
-            : settings.PeerUrls;
 
     private static bool IsOwn(PeerMemberList peer, DirectoryState state) => !peer.Forced.IsNone && peer.Forced == state.Self;
 
@@ -78,15 +68,17 @@ internal static class ForcedStartCheck
         $"--force-new-cluster would split a running cluster: the members at {urls} have a leader or a quorum without this one. "
         + "Start without the flag; if they have removed this member, it then says how to add it again. To give up the writes that only they have, stop them first");
 
-    private static StartDecision.Refuse OtherClusterRuns(string urls) => new(
+    private static StartDecision.Refuse OtherClusterRuns(StartupSettings settings, string urls) => new(
         $"--force-new-cluster would split a running cluster: the members at {urls} list this one, but its data belongs "
-        + "to another cluster, as after a restore. To rejoin them, move the data directory away, and any --wal-dir, "
+        + $"to another cluster, as after a restore. To rejoin them, {Refusals.MoveDataAway(settings)}, "
         + "and start without the flag, with --initial-cluster-state=existing. "
-        + "To keep this data and give up theirs, stop them first");
+        + "To keep this data and give up theirs, stop them first. "
+        + "To run a copy beside them, give it other --initial-advertise-peer-urls");
 
-    private static StartDecision.Refuse RemovedPeersRun(string urls) => new(
+    private static StartDecision.Refuse RemovedPeersRun(StartupSettings settings, string urls) => new(
         $"--force-new-cluster would split a running cluster: the members at {urls} have a leader or a quorum, although this one has removed them. "
-        + "To rejoin them, move the data directory away and start without the flag, with --initial-cluster-state=existing. "
+        + $"To rejoin them, {Refusals.MoveDataAway(settings)} and start without the flag, "
+        + "with --initial-cluster-state=existing. "
         + "To give up the writes that only they have, stop them first");
 
     private static StartDecision.Refuse LeftOn(StartupSettings settings) => new(

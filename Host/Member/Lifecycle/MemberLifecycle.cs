@@ -79,7 +79,8 @@ internal sealed class MemberLifecycle(StartupSettings settings)
         if (settings.ForceNewCluster && !start.IsNew)
         {
             var responses = await AskPeersAsync(state, cancellation).ConfigureAwait(false);
-            if (ForcedStartCheck.Refusal(settings, state, responses, PeerUrls.Resolve) is { } refusal)
+            var addresses = new OwnAddresses(settings, state, PeerUrls.Resolve);
+            if (ForcedStartCheck.Refusal(settings, state, responses, addresses) is { } refusal)
             {
                 throw new StartRefusedException(refusal.Reason);
             }
@@ -126,9 +127,9 @@ internal sealed class MemberLifecycle(StartupSettings settings)
         {
             // Only the forced start removes the others. If it is refused, this member must not be a quorum by itself.
             var listed = settings.InitialCluster
-                .Where(member => !member.Value.Intersect(settings.PeerUrls).Any())
+                .Where(member => !member.Value.Intersect(settings.GivenPeerUrls()).Any())
                 .ToDictionary();
-            listed[settings.Name] = settings.PeerUrls;
+            listed[settings.Name] = settings.GivenPeerUrls();
             return InitialCluster.MembersOf(listed, settings.Name, settings.InitialClusterToken);
         }
 

@@ -7,7 +7,7 @@ namespace ActorEtcd.Host.Member.Lifecycle;
 /// Refusals for a member that another cluster lists, typically after a restore that was skipped on some members or used different
 /// snapshots. Members of different clusters reject each other, so this member could only add its vote to the wrong one, or wait.
 /// </summary>
-/// <param name="claimants">The peers, of any cluster, that list a member with this one's peer URLs.</param>
+/// <param name="claimants">The peers, of any cluster, that list an address of this member.</param>
 internal sealed class OtherClusterCheck(PeerMemberList[] claimants)
 {
     /// <summary>For a member that would found the cluster <paramref name="clusterId"/> without data.</summary>
@@ -25,11 +25,12 @@ internal sealed class OtherClusterCheck(PeerMemberList[] claimants)
         : null;
 
     /// <summary>For a member that has data of the cluster <paramref name="own"/>, but has never served it.</summary>
-    public StartDecision? BeforeFirstRun(MemberTable own) =>
+    public StartDecision? BeforeFirstRun(StartupSettings settings, MemberTable own) =>
         claimants.FirstOrDefault(peer => peer.ClusterId != own.ClusterId && peer.HasLeader) is { } other && claimants.All(peer => peer.ClusterId != own.ClusterId)
             ? Mismatch(
                 $"this data directory belongs to cluster {own.ClusterId:x}, but its peers run another cluster: {Describe(other)} has a leader and "
-                + "lists this member. To join that cluster, move the data directory away and start with --initial-cluster-state=existing. "
+                + $"lists this member. To join that cluster, {Refusals.MoveDataAway(settings)} "
+                + "and start with --initial-cluster-state=existing. "
                 + "To keep this data instead, stop all members and restore the same snapshot with the same flags on each")
             : null;
 

@@ -58,7 +58,7 @@ internal static class Refusals
         {
             _ when !awaitsQuorum => "restore a backup, or",
             1 => "restart a learner with --force-new-cluster and add this member again with `etcdctl member add`: there is no other voter to recover it from. Otherwise",
-            2 => $"move the data directory{(settings.WalDirectory is null ? "" : " and the --wal-dir")} away, and start with --initial-cluster-state=existing "
+            2 => $"{MoveDataAway(settings)}, and start with --initial-cluster-state=existing "
                 + "while the other voter runs: one of two voters recovers only into an empty directory. If the other has lost its data too,",
             _ => "start the other members and try again: there is no quorum of other members to recover from. Otherwise",
         };
@@ -81,6 +81,9 @@ internal static class Refusals
 
     public static StartDecision Foreign(StartupSettings settings, string fault) => new StartDecision.Refuse(
         $"data directory {settings.DataDirectory} cannot be used: {fault}. To salvage its data, run {Salvage(settings)}");
+
+    public static string MoveDataAway(StartupSettings settings) =>
+        $"move the data directory{(settings.WalDirectory is null ? "" : " and the --wal-dir")} away";
 
     private static string Salvage(StartupSettings settings) =>
         $"`etcdutl snapshot restore {settings.DataDirectory}{(settings.WalDirectory is { } wal ? $" --source-wal-dir {wal}" : "")} --data-dir NEW_DIR`";

@@ -32,7 +32,7 @@ internal sealed class StartDecider
     // A supervisor restarts a member with unchanged flags, which decides nothing.
     private bool IsNewlyForced => _settings.ForceNewCluster && _state.MemberIdsWhenForced == 0;
 
-    private OtherClusterCheck OtherClusters => new([.. _responses.Where(peer => peer.Members.Any(HasOwnUrls))]);
+    private OtherClusterCheck OtherClusters => new([.. _responses.Where(ListsThisMember)]);
 
     /// <summary>Whether responses can affect the decision. An ordinary restart does not wait for any.</summary>
     public static bool NeedsPeers(StartupSettings settings, DirectoryState state) => state.Condition switch
@@ -54,7 +54,7 @@ internal sealed class StartDecider
         resolve ??= static _ => [];
         if (settings.ForceNewCluster
             && state.Condition != DirectoryCondition.Foreign
-            && ForcedStartCheck.Refusal(settings, state, peers, resolve) is { } refusal)
+            && ForcedStartCheck.Refusal(settings, state, peers, new(settings, state, resolve)) is { } refusal)
         {
             return refusal;
         }
@@ -77,7 +77,8 @@ internal sealed class StartDecider
         _ when FindReplacement() is { } listing => Enter(listing, $"member {_state.Self} was removed, and its peer URLs now belong to member {listing.Member.Id}"),
         _ when KnowsItIsRemoved => new StartDecision.Removed(),
         _ when _state.IsForked && !IsNewlyForced => new StartDecision.Refuse(HistoryConflict.ForkedReason),
-        _ when HasNeverServed(_state) && OtherClusters.BeforeFirstRun(_state.Known!) is { } refusal => refusal,
+        _ when HasNeverServed(_state) && OtherClusters.BeforeFirstRun(_settings, _state.Known!) is { } refusal
+            => refusal,
         DirectoryCondition.Intact => Restart(),
         DirectoryCondition.Repairable when _peers.Length > 0 => Restart(),
         _ => RecoverFromCorruption(),
@@ -196,6 +197,9 @@ internal sealed class StartDecider
         .OrderByDescending(static listing => listing.Peer.HasLeader)
         .ThenBy(listing => RanBefore(listing.Member.Id))
         .FirstOrDefault();
+
+    private bool ListsThisMember(PeerMemberList peer) =>
+        peer.Members.Any(HasOwnUrls) || new OwnAddresses(_settings, _state, _resolve).AreListedBy(peer);
 
     private bool HasOwnUrls(ActorEtcd.Members.Member member) =>
         PeerUrls.AreSame(_settings.InitialCluster.GetValueOrDefault(_settings.Name, _settings.PeerUrls), member.PeerUrls, _resolve)

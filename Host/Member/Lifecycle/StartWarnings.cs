@@ -1,3 +1,4 @@
+using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Persistence.Files;
 
@@ -14,8 +15,23 @@ internal static class StartWarnings
         StartDecision.Refuse when state.Condition == DirectoryCondition.Empty && settings.IsJoining
             => DataNearby(settings),
         StartDecision.Restart when !settings.ForceNewCluster => IgnoredPeers(settings, state),
+        StartDecision.Restart => FormerAddress(settings, state),
         _ => null,
     };
+
+    private static string? FormerAddress(StartupSettings settings, DirectoryState state)
+    {
+        if (settings.HasDefaultPeerUrls
+            || state.Known?.Find(state.Self) is not { } self
+            || PeerUrls.AreSame(settings.PeerUrls, self.PeerUrls, PeerUrls.Resolve))
+        {
+            return null;
+        }
+
+        return $"this member keeps the peer URLs in its data, {string.Join(',', self.PeerUrls)}, and new members would "
+            + "look for it there. Before adding any, run "
+            + $"`etcdctl member update {self.Id} --peer-urls {string.Join(',', settings.PeerUrls)}`";
+    }
 
     private static string? IgnoredPeers(StartupSettings settings, DirectoryState state)
     {

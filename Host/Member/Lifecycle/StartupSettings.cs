@@ -19,6 +19,10 @@ internal sealed record StartupSettings
     /// <summary>Whether <see cref="PeerUrls"/> were not given, and so need not be this member's address.</summary>
     public bool HasDefaultPeerUrls { get; init; }
 
+    /// <summary><see cref="PeerUrls"/>, or else this member's entry in <see cref="InitialCluster"/>.</summary>
+    public ImmutableArray<string> GivenPeerUrls() =>
+        HasDefaultPeerUrls ? InitialCluster.GetValueOrDefault(Name, PeerUrls) : PeerUrls;
+
     /// <summary>The source address of outgoing peer connections; null to let the operating system choose.</summary>
     public IPAddress? SourceAddress { get; init; }
 

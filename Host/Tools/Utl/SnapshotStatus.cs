@@ -34,8 +34,8 @@ internal sealed record SnapshotStatus(uint Hash, long Revision, long TotalKeys, 
 
         // After a bump or a compaction, no record may have the store's revision.
         var revision = Math.Max(database.LastRevision, database.CompactRevision);
-        return new SnapshotStatus(
-            hash, revision, isVersioned ? keys : items, buckets.Length, database.StorageVersion ?? string.Empty, isVersioned);
+        var version = database.StorageVersion ?? string.Empty;
+        return new SnapshotStatus(hash, revision, isVersioned ? keys : items, buckets.Length, version, isVersioned);
     }
 
     public IReadOnlyList<UtlField> Fields()

@@ -89,6 +89,30 @@ public sealed class ClusterMistakesSpec(ITestOutputHelper output) : IDisposable
         Assert.Contains($"member {id} was removed", existing.Log, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Snapshot_that_is_forced_without_an_advertised_url_takes_that_of_the_initial_cluster()
+    {
+        using var node = new Server.Node();
+        string snapshot = Path.Combine(node.Directory, "db");
+        await using (await node.ServeAsync())
+        {
+            await RunAsync("snapshot", "save", snapshot);
+        }
+
+        Directory.Delete(node.DataDir, recursive: true);
+        var folder = Directory.CreateDirectory(Path.Combine(node.MemberDir, "snap"));
+        File.Move(snapshot, Path.Combine(folder.FullName, "db"));
+        List<string> flags = [.. node.Arguments("--force-new-cluster")];
+        flags.RemoveRange(flags.IndexOf("--initial-advertise-peer-urls"), 2);
+
+        await using var forced = await Server.ServerRun.ServingAsync([.. flags]);
+
+        Assert.Contains(node.PeerUrl, await RunAsync("member", "list"), StringComparison.Ordinal);
+
+        async Task<string> RunAsync(params string[] command) => (await Tools.Ctl.CtlRun.RunAsync(
+            [$"--endpoints={node.ClientUrl}", "--dial-timeout=60s", "--command-timeout=60s", .. command])).Succeeded();
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

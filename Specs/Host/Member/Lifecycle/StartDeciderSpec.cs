@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Net;
 using ActorEtcd.Host.Member.Lifecycle;
 using ActorEtcd.Host.Member.Transport;
@@ -14,10 +15,20 @@ public sealed class StartDeciderSpec
     private const string Empties = "^refuse.*bad file. To get its data back, move the data directory away.*--initial-cluster-state=existing";
     private const string Foreign = "^refuse.*would split.*another cluster.*move the data directory away";
     private const string Splits = "^refuse.*would split.*Start without the flag";
+    private const string MovesWal = "^refuse.*move the data directory and the --wal-dir away";
 
     private static readonly ActorEtcd.Members.Member Unstarted = A with { Name = string.Empty };
     private static readonly ActorEtcd.Members.Member Predecessor = Successor with { Name = "a" };
     private static readonly StartupSettings Forced = New with { ForceNewCluster = true };
+    private static readonly StartupSettings WithSecondUrl = New with
+    {
+        PeerUrls = [.. A.PeerUrls, "http://new:2380"],
+        InitialCluster = new Dictionary<string, ImmutableArray<string>>(New.InitialCluster)
+        {
+            [New.Name] = [.. A.PeerUrls, "http://new:2380"],
+        },
+    };
+
     private static readonly DirectoryState Empty = new(DirectoryCondition.Empty);
     private static readonly DirectoryState Remnants = new(DirectoryCondition.Remnants);
 
@@ -100,6 +111,15 @@ public sealed class StartDeciderSpec
         ["empty, existing, a peer was restored"] = (Existing, Empty, [Restored(From(B, Unstarted))], "^join A$"),
         ["empty, existing, peers of two clusters"] = (Existing, Empty, [Restored(From(B, A)), From(C, A)], "^refuse.*different clusters"),
         ["never served, the peers run another cluster"] = (New, NeverServed, [Restored(From(B, A))], "^refuse.*peers run another cluster"),
+        ["never served, another cluster lists one of its addresses"] = (
+            WithSecondUrl,
+            NeverServed,
+            [Restored(From(B, A))],
+            "^refuse.*peers run another cluster"),
+        ["never served, another cluster, WAL elsewhere"] =
+            (New with { WalDirectory = "/wal" }, NeverServed, [Restored(From(B, A))], MovesWal),
+        ["empty, new, a restored peer lists one of its addresses"] =
+            (WithSecondUrl, Empty, [Restored(From(B, Unstarted))], "^refuse.*empty.*restore the same snapshot"),
         ["never served, another cluster has no leader"] = (New, NeverServed, [Restored(Leaderless(From(B, A)))], "^restart$"),
         ["never served, one peer is of its cluster"] = (New, NeverServed, [Restored(From(B, A)), Leaderless(From(C, Unstarted))], "^restart$"),
         ["forced, no peer"] = (Forced, Intact, [], "^restart$"),
@@ -131,6 +151,8 @@ public sealed class StartDeciderSpec
         ["forked, flag left on"] = (Forced, Alone with { IsForked = true }, [], "^refuse.*single-member cluster.*salvage"),
         ["forced again, cluster has grown"] = (Forced, Intact with { MemberIdsWhenForced = 1 }, [], "^refuse.*left on"),
         ["forced again, the first attempt failed early"] = (Forced, Intact with { MemberIdsWhenForced = 3 }, [], "^restart$"),
+        ["forced again, the removed members are back, WAL elsewhere"] =
+            (Forced with { WalDirectory = "/wal" }, Alone, Quorum(A), MovesWal),
         ["forced again, still alone"] = (Forced, Alone, [], "^restart$"),
         ["forced again, the removed members are back"] = (Forced, Alone, Quorum(A), "^refuse.*has removed them.*move the data directory away"),
     };

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.RegularExpressions;
 using ActorEtcd.Host.Member.Lifecycle;
 using ActorEtcd.Specs.Support;
 using Xunit;
@@ -57,6 +58,23 @@ public sealed class StartWarningsSpec : IDisposable
         await using var run = await node.ServeAsync($"--initial-cluster=default={node.PeerUrl},m2={_urls["m2"][0]}");
 
         Assert.Contains("--initial-cluster has no effect", run.Log, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Forced_member_names_the_update_of_its_peer_url_only_if_it_moved(bool hasMoved)
+    {
+        using var node = new Server.Node();
+        await using (var first = await node.ServeAsync())
+        {
+            Assert.Equal(0, await first.EndAsync());
+        }
+
+        string url = hasMoved ? _urls["m2"][0] : node.PeerUrl;
+        await using var run = await node.ServeAsync("--force-new-cluster", $"--initial-advertise-peer-urls={url}");
+
+        Assert.Equal(hasMoved, Regex.IsMatch(run.Log, $"member update [0-9a-f]+ --peer-urls {Regex.Escape(url)}"));
     }
 
     private string PathOf(string directory) => Path.GetFullPath(Path.Combine(_dir.Path, directory));
