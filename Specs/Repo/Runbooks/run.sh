@@ -81,6 +81,11 @@ backup() {
   step 'Check it now' 1; printed 'is healthy' 3
   step 'Set up Prometheus' 1; printed 'etcd_server_has_leader 1'
 
+  page=space
+  step 'Free space' 1; printed HISTORY
+  step 'Free space' 2; printed 'compacted revision'; printed 'Finished defragmenting' 3
+  step 'Free space' 3; printed OK
+
   page=continuous-backup
   step 'Continuous backup' 1
   step 'Set up' 1
