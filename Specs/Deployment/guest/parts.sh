@@ -185,7 +185,7 @@ part_cluster() {
   retry etcdctl put hello latest
   systemctl stop host-10.0.0.3
   rm -r /hosts/10.0.0.3/{data,etc}/*
-  page lost-quorum 'Recover from a lost quorum' 1 2 3 5 > ends
+  page restore 'Recover from a lost quorum' 1 2 3 5 > ends
   cat ~/ends
   grep -oP 'last-(term|index)\D+\K\d+' ~/ends | paste -d . - - | sort --version-sort --check --unique
   page restore 'Restore a snapshot' 2 3 4

@@ -93,7 +93,7 @@ backup() {
   retry etcdctl endpoint health
   retry step 'Set up' 3; printed 'is intact, and equals the cluster'
 
-  page=restore
+  page=undo
   step 'Undo a mistake' 1
   before=$(date -u +%Y-%m-%dT%H:%M:%S.%NZ)
   retry etcdctl del --prefix /app/
@@ -110,7 +110,7 @@ backup() {
   retry etcdutl backup restore "$url" --backup-key-file backup.key --to-revision "$revision" --data-dir uploaded
   crash hosts/*
   rm -r hosts/127.10.0.[23]/data
-  page=lost-quorum
+  page=restore
   step 'Recover from a lost quorum' 1 || survivors=(127.10.0.1)
   step 'Recover from a lost quorum' 2
   step 'Recover from a lost quorum' 3; grep -x from-127.10.0.1 output
@@ -131,9 +131,8 @@ backup() {
   verdict 1 1 'Nothing was compared' "s/$id/1234/"
   cd ..
 
-  page=restore
-  step 'Restore a cluster' 1; grep "$timeline" output
-  step 'Restore a cluster' 3; printed 'restored 2 keys of timeline'
+  step 'Restore the continuous backup' 1; grep "$timeline" output
+  step 'Restore the continuous backup' 3; printed 'restored 2 keys of timeline'
   step 'Restore a snapshot' 2
   step 'Restore a snapshot' 3; printed 'is restored' 3
   step 'Restore a snapshot' 4; printed 'is healthy' 3; printed 'Authentication Status: true'
@@ -148,12 +147,11 @@ quorum() {
   ETCDCTL_ENDPOINTS=https://127.10.0.1:$port retry etcdctl put /app/colour green
   crash 127.10.0.3
   rm -r hosts/127.10.0.3
-  page=lost-quorum
+  page=restore
   for number in 1 2 3 5; do step 'Recover from a lost quorum' $number; done
   source=$PWD/$source
   cd ..
 
-  page=restore
   step 'Restore a snapshot' 2
   for setting in ETCD_FORCE_NEW_CLUSTER=true ETCD_CONFIG_FILE=/etcd.yml; do
     echo $setting >> hosts/127.10.0.1/etc/etcd.conf
@@ -165,7 +163,6 @@ quorum() {
   (
     hosts=(127.10.0.1)
     step 'Restore a snapshot' 3
-    page=lost-quorum
     step 'Recover from a lost quorum' 1; grep 'A restore ran here' ../output
     step 'Recover from a lost quorum' 2 || true
     step 'Recover from a lost quorum' 3; printed 'Nothing is chosen'
@@ -179,12 +176,10 @@ quorum() {
   ssh root@127.10.0.1 systemctl stop actor-etcd
   crash hosts/*
   rm -r hosts/127.10.0.[23]/data
-  page=lost-quorum
   step 'Recover from a lost quorum' 1 || grep 'A restore ran here' ../output
   for old in "$HOSTS"/*/data/before-restore.*; do mv "$old" "${old%/*}/old-${old##*/}"; done
   step 'Recover from a lost quorum' 1 || test -d ../cluster
   step 'Accept the losses' 1
-  page=restore
   for number in 2 3; do step 'Restore a snapshot' $number; done
   ETCDCTL_COMMAND_TIMEOUT=60s step 'Restore a snapshot' 4; printed 'is healthy' 3
   has /app/colour red
@@ -214,7 +209,6 @@ follow() {
   step 'Start a standby' 1
   eval "$(sed -n '/^1\. /,/^2\. /s/^    //p' output)"
   retry step 'Start a standby' 2; printed 'Phase: following'
-  page=promotion
 }
 
 migration() {

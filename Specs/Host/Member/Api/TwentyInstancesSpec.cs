@@ -1,6 +1,7 @@
 using ActorEtcd.Client;
 using ActorEtcd.Specs.Host.Member.Embedding;
 using ActorEtcd.Specs.Support;
+using Microsoft.Extensions.DependencyInjection;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Member.Api;
@@ -59,6 +60,40 @@ public sealed class TwentyInstancesSpec : IAsyncLifetime, IDisposable
         var turns = (await _instances[^2].Etcd.GetPrefixAsync("turn/")).OrderBy(static turn => turn.ModRevision).ToArray();
         Assert.Equal(Enumerable.Range(0, 40).Select(static number => $"{number}"), turns.Select(static turn => turn.ToString()));
         Assert.All(await Task.WhenAll(watches).WaitAsync(Timeout), events => Assert.Equal(turns, events.Select(static change => change.Entry)));
+    }
+
+    [Fact]
+    public async Task Client_of_the_page_writes_over_mutual_tls()
+    {
+        using var authority = new TestAuthority(_data.Path, "ca");
+        var (own, client) = (authority.Issue("server"), authority.Issue("client"));
+        var (caFile, certFile, keyFile) = (authority.Path, client.CertificatePath, client.KeyPath);
+        using var node = new Server.Node();
+        var endpoints = $"https://127.0.0.1:{node.ClientPort}";
+        await using var server = await node.ServeAsync(
+            $"--listen-client-urls={endpoints}",
+            $"--advertise-client-urls={endpoints}",
+            $"--cert-file={own.CertificatePath}",
+            $"--key-file={own.KeyPath}",
+            $"--trusted-ca-file={caFile}",
+            "--client-cert-auth");
+        var builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(new());
+        var services = builder.Services;
+
+        services.AddEtcd(etcd =>
+        {
+            etcd.Endpoints = endpoints; // "https://a:2379,https://b:2379,https://c:2379"
+            etcd.Remote.CaFile = caFile;
+            etcd.Remote.CertFile = certFile;
+            etcd.Remote.KeyFile = keyFile;
+        });
+
+        using var host = builder.Build();
+        await host.StartAsync();
+        var store = host.Services.GetRequiredService<IEtcd>();
+        await Poll.UntilAsync("a write", Timeout, async () => await store.PutAsync("greeting", "hello") > 1);
+        Assert.Equal("hello", await store.GetAsync("greeting"));
+        await host.StopAsync();
     }
 
     public Task InitializeAsync() => Task.CompletedTask;
