@@ -90,9 +90,12 @@ internal sealed partial class ClusterClient : IAsyncDisposable
     }
 
     /// <summary>Returns a client for a single endpoint.</summary>
-    public async Task<ClusterClient> ForAsync(ClientEndpoint endpoint)
+    public Task<ClusterClient> ForAsync(ClientEndpoint endpoint) => OpenAtAsync(_options, endpoint);
+
+    /// <summary>Returns a client for one endpoint of a cluster.</summary>
+    public static async Task<ClusterClient> OpenAtAsync(ClusterClientOptions cluster, ClientEndpoint endpoint)
     {
-        var options = _options with { Endpoints = [endpoint] };
+        var options = cluster with { Endpoints = [endpoint] };
         try
         {
             return await OpenAsync(options).ConfigureAwait(false);
@@ -100,7 +103,8 @@ internal sealed partial class ClusterClient : IAsyncDisposable
         catch (CtlException refusal) when (refusal.Message == EtcdErrors.NotSupportedForLearner.Message)
         {
             // A learner logs nobody in, but accepts a voter's token.
-            return new(options with { Token = _token });
+            await using var voter = await OpenAsync(cluster).ConfigureAwait(false);
+            return new(options with { Token = voter._token });
         }
     }
 
@@ -178,11 +182,12 @@ internal sealed partial class ClusterClient : IAsyncDisposable
         return channel.Duplex(method, timeout, metadata: Metadata());
     }
 
-    /// <summary>Runs a short streaming call, at the next endpoint if one refuses it.</summary>
+    /// <summary>Sends one request on a stream and reads the result, at the next endpoint if one refuses.</summary>
     /// <exception cref="ClientRpcException">The server returns an error, or the deadline passes.</exception>
     public async Task<T> ExchangeAsync<TRequest, TResponse, T>(
         GrpcMethod<TRequest, TResponse> method,
-        Func<DuplexCall<TRequest, TResponse>, Task<T>> exchange,
+        TRequest request,
+        Func<DuplexCall<TRequest, TResponse>, Task<T>> read,
         TimeSpan? timeout = null)
     {
         for (int attempt = 1; ; attempt++)
@@ -190,7 +195,9 @@ internal sealed partial class ClusterClient : IAsyncDisposable
             await using var call = await StreamAsync(method, timeout).ConfigureAwait(false);
             try
             {
-                return await exchange(call).ConfigureAwait(false);
+                // The server may refuse the stream before the request is written. Only a read tells why.
+                await call.WriteAsync(request).AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                return await read(call).ConfigureAwait(false);
             }
             catch (GrpcCallException failure) when (MayTryNext(failure, attempt) && _channel is { } channel)
             {

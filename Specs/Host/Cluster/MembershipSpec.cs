@@ -247,6 +247,7 @@ public sealed class MembershipSpec
             (await RunAsync(voter.Endpoint, "user", "add", "root:secret")).Succeeded();
             (await RunAsync(voter.Endpoint, "auth", "enable")).Succeeded();
             results.Add(await RunAsync(both, "--user=root:secret", "endpoint", "status"));
+            results.Add(await RunAsync(both, "--user=root:secret", "top", "--once"));
             results.Add(await RunAsync(both, "--user=root:secret", "move-leader", id));
 
             Assert.All(results, static result => result.Succeeded());

@@ -72,11 +72,10 @@ internal static class KvCommands
 
     private static Task<RangeResponse> StreamAsync(ClusterClient client, RangeRequest request, TimeSpan timeout)
     {
-        return client.ExchangeAsync(AdminMethods.RangeStream, ReadAsync, timeout);
+        return client.ExchangeAsync(AdminMethods.RangeStream, request, ReadAsync, timeout);
 
-        async Task<RangeResponse> ReadAsync(DuplexCall<RangeRequest, RangeStreamResponse> call)
+        static async Task<RangeResponse> ReadAsync(DuplexCall<RangeRequest, RangeStreamResponse> call)
         {
-            await call.WriteAsync(request).ConfigureAwait(false);
             call.CompleteRequests();
             var whole = new RangeResponse();
             await foreach (var part in call.ReadAllAsync().ConfigureAwait(false))

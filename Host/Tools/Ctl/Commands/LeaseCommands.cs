@@ -122,9 +122,8 @@ internal static class LeaseCommands
         context.Arguments[0], 16, static reason => $"bad lease ID arg ({reason}), expecting ID in Hex");
 
     private static Task<LeaseKeepAliveResponse> OnceAsync(ClusterClient client, long id) =>
-        client.ExchangeAsync(EtcdMethods.LeaseKeepAlive, async call =>
+        client.ExchangeAsync(EtcdMethods.LeaseKeepAlive, new() { ID = id }, static async call =>
         {
-            await call.WriteAsync(new LeaseKeepAliveRequest { ID = id }).ConfigureAwait(false);
             var response = await call.ReadAsync().ConfigureAwait(false);
             return response.TTL > 0
                 ? response

@@ -174,7 +174,8 @@ internal sealed class TopCommand(CtlContext context, ClusterClientOptions option
 
     private async Task<UsageResponse> CallAsync(int index, UsageRequest request)
     {
-        var client = _clients[index] ??= await ClusterClient.OpenAsync(options with { Endpoints = [options.Endpoints[index]] }).ConfigureAwait(false);
+        var client = _clients[index] ??=
+            await ClusterClient.OpenAtAsync(options, options.Endpoints[index]).ConfigureAwait(false);
         return await client.CallAsync(UsageReport.Method, request, context.CommandTimeout, isRead: true).ConfigureAwait(false);
     }
 }
