@@ -46,7 +46,7 @@ internal static class EtcdMigration
             Applier = applier,
             Self = state.Self,
             Name = NameOf(state, name),
-            Members = IsFreshRestore(state, applier) ? members with { ClusterId = RestoredClusterId.Of(members.ClusterId, applier) } : members,
+            Members = IsFreshRestore(state, applier) ? AsOurRestore(members, applier) : members,
             Configuration = state.Membership.Configuration,
             Index = index,
             Term = term,
@@ -60,6 +60,11 @@ internal static class EtcdMigration
     private static bool IsFreshRestore(EtcdMemberState state, Applier applier) =>
         state.BaseTerm == InitialLog.Term && state.HardState.Term <= InitialLog.Term && state.Committed.IsEmpty
         && (applier.Store.Revision > 1 || applier.Leases.Count > 0 || applier.Auth.Users.Count > 0 || applier.Auth.Roles.Count > 0);
+
+    // etcd's restore names the members. Here a name means that the member has served, which skips its first checks.
+    private static MemberTable AsOurRestore(MemberTable members, Applier applier) => members.Members.Keys.Aggregate(
+        members with { ClusterId = RestoredClusterId.Of(members.ClusterId, applier) },
+        static (table, id) => table.WithAttributes(id, name: string.Empty, clientUrls: []));
 
     private static void CheckUrls(EtcdMembership membership)
     {

@@ -66,7 +66,9 @@ internal static class ForcedStartCheck
 
     private static StartDecision.Refuse QuorumRuns(string urls) => new(
         $"--force-new-cluster would split a running cluster: the members at {urls} have a leader or a quorum without this one. "
-        + "Start without the flag; if they have removed this member, it then says how to add it again. To give up the writes that only they have, stop them first");
+        + "Start without the flag; if they have removed this member, it then says how to add it again. "
+        + "To give up the writes that only they have, stop them first. "
+        + "If this is a copy, do not start it: make a new cluster from it with `etcdutl snapshot restore DIRECTORY`");
 
     private static StartDecision.Refuse OtherClusterRuns(StartupSettings settings, string urls) => new(
         $"--force-new-cluster would split a running cluster: the members at {urls} list this one, but its data belongs "

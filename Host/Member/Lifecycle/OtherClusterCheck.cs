@@ -25,14 +25,19 @@ internal sealed class OtherClusterCheck(PeerMemberList[] claimants)
         : null;
 
     /// <summary>For a member that has data of the cluster <paramref name="own"/>, but has never served it.</summary>
-    public StartDecision? BeforeFirstRun(StartupSettings settings, MemberTable own) =>
-        claimants.FirstOrDefault(peer => peer.ClusterId != own.ClusterId && peer.HasLeader) is { } other && claimants.All(peer => peer.ClusterId != own.ClusterId)
+    public StartDecision? BeforeFirstRun(StartupSettings settings, MemberTable own)
+    {
+        // A sole voter leaves all other members to the other cluster, which can elect a leader at any time.
+        var isSoleVoter = own.Voters.Count() == 1;
+        var hasOwnPeer = claimants.Any(peer => peer.ClusterId == own.ClusterId);
+        return !hasOwnPeer && claimants.FirstOrDefault(peer => peer.HasLeader || isSoleVoter) is { } other
             ? Mismatch(
-                $"this data directory belongs to cluster {own.ClusterId:x}, but its peers run another cluster: {Describe(other)} has a leader and "
-                + $"lists this member. To join that cluster, {Refusals.MoveDataAway(settings)} "
-                + "and start with --initial-cluster-state=existing. "
-                + "To keep this data instead, stop all members and restore the same snapshot with the same flags on each")
+                $"this data directory belongs to cluster {own.ClusterId:x}, but its peers run another cluster: "
+                + $"{Describe(other)} lists this member. To join that cluster, {Refusals.MoveDataAway(settings)} "
+                + "and start with --initial-cluster-state=existing. To keep this data instead, stop all members, and "
+                + "restore the same snapshot with the same flags on each, or move their data away")
             : null;
+    }
 
     private static StartDecision.Refuse Mismatch(string reason) => new(reason) { IsOtherCluster = true };
 

@@ -114,9 +114,10 @@ public sealed class ClusterMistakesSpec(ITestOutputHelper output) : IDisposable
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Snapshot_that_is_forced_beside_its_running_cluster_starts_no_second_one(bool isRestoredByTool)
+    [InlineData("a copy")]
+    [InlineData("our tool")]
+    [InlineData("etcd's tool")]
+    public async Task Snapshot_that_is_forced_beside_its_running_cluster_starts_no_second_one(string restoredBy)
     {
         await using var cluster = await StartAsync();
         var (running, own) = (cluster.Members[0], cluster.Members[2].Settings);
@@ -124,9 +125,20 @@ public sealed class ClusterMistakesSpec(ITestOutputHelper output) : IDisposable
         await cluster.Members[2].KillAsync();
         await Workload.PutAsync(running, 40, 41);
         Directory.Delete(own.DataDir, recursive: true);
-        if (isRestoredByTool)
+        if (restoredBy == "our tool")
         {
             await Restored.RestoreAsync(own, snapshot);
+        }
+        else if (restoredBy == "etcd's tool")
+        {
+            (await Etcdctl.RunAsync(
+                "",
+                "snapshot", "restore", snapshot,
+                $"--name={own.Name}",
+                $"--data-dir={own.DataDir}",
+                $"--initial-cluster={own.Name}={own.PeerUrl}",
+                $"--initial-cluster-token={own.Token}",
+                $"--initial-advertise-peer-urls={own.PeerUrl}")).Succeeded();
         }
         else
         {

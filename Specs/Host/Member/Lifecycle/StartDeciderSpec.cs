@@ -121,6 +121,16 @@ public sealed class StartDeciderSpec
         ["empty, new, a restored peer lists one of its addresses"] =
             (WithSecondUrl, Empty, [Restored(From(B, Unstarted))], "^refuse.*empty.*restore the same snapshot"),
         ["never served, another cluster has no leader"] = (New, NeverServed, [Restored(Leaderless(From(B, A)))], "^restart$"),
+        ["never served, a cluster of one, another without a leader lists it"] = (
+            New,
+            NeverServed with { Known = MemberTable.Of(ClusterId, [Unstarted]) },
+            [Restored(Leaderless(From(B, A)))],
+            "^refuse.*peers run another cluster"),
+        ["never served, a cluster of one, another does not list it"] = (
+            New,
+            NeverServed with { Known = MemberTable.Of(ClusterId, [Unstarted]) },
+            [Restored(From(B))],
+            "^restart$"),
         ["never served, one peer is of its cluster"] = (New, NeverServed, [Restored(From(B, A)), Leaderless(From(C, Unstarted))], "^restart$"),
         ["forced, no peer"] = (Forced, Intact, [], "^restart$"),
         ["forced, one peer without a leader"] = (Forced, Intact, [Leaderless(From(B, A))], "^restart$"),
