@@ -92,6 +92,7 @@ backup() {
   step 'Set up' 2; printed 'is set up' 3
   retry etcdctl endpoint health
   retry step 'Set up' 3; printed 'is intact, and equals the cluster'
+  step Monitor 1; printed 'keys of timeline'
 
   page=undo
   step 'Undo a mistake' 1
