@@ -27,16 +27,16 @@ internal sealed class OtherClusterCheck(PeerMemberList[] claimants)
     /// <summary>For a member that has data of the cluster <paramref name="own"/>, but has never served it.</summary>
     public StartDecision? BeforeFirstRun(StartupSettings settings, MemberTable own)
     {
-        // A sole voter leaves all other members to the other cluster, which can elect a leader at any time.
-        var isSoleVoter = own.Voters.Count() == 1;
-        var hasOwnPeer = claimants.Any(peer => peer.ClusterId == own.ClusterId);
-        return !hasOwnPeer && claimants.FirstOrDefault(peer => peer.HasLeader || isSoleVoter) is { } other
-            ? Mismatch(
-                $"this data directory belongs to cluster {own.ClusterId:x}, but its peers run another cluster: "
-                + $"{Describe(other)} lists this member. To join that cluster, {Refusals.MoveDataAway(settings)} "
-                + "and start with --initial-cluster-state=existing. To keep this data instead, stop all members, and "
-                + "restore the same snapshot with the same flags on each, or move their data away")
-            : null;
+        // A cluster of one that never served has no peers, even if a repeated restore gave it their cluster id.
+        // They can elect a leader at any time.
+        var rival = own.Members.Count == 1 ? claimants.FirstOrDefault()
+            : claimants.Any(peer => peer.ClusterId == own.ClusterId) ? null
+            : claimants.FirstOrDefault(static peer => peer.HasLeader);
+        return rival is null ? null : Mismatch(
+            $"this data directory has not served yet, but its peers run another cluster: {Describe(rival)} lists this "
+            + $"member. If they have the data that you want, {Refusals.MoveDataAway(settings)} and start with "
+            + "--initial-cluster-state=existing. To keep this data instead, stop all members, and restore the same "
+            + "snapshot with the same flags on each, or move their data away");
     }
 
     private static StartDecision.Refuse Mismatch(string reason) => new(reason) { IsOtherCluster = true };

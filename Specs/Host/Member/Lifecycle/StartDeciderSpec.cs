@@ -126,6 +126,16 @@ public sealed class StartDeciderSpec
             NeverServed with { Known = MemberTable.Of(ClusterId, [Unstarted]) },
             [Restored(Leaderless(From(B, A)))],
             "^refuse.*peers run another cluster"),
+        ["never served, a cluster of one, which has grown from the same restore"] = (
+            Existing,
+            NeverServed with { Known = MemberTable.Of(ClusterId, [Unstarted]) },
+            Quorum(A),
+            "^refuse.*peers run another cluster"),
+        ["never served, the learner of a sole voter"] = (
+            Existing,
+            NeverServed with { Known = MemberTable.Of(ClusterId, [Unstarted with { IsLearner = true }, B]) },
+            [From(B) with { Members = [Unstarted with { IsLearner = true }, B] }],
+            "^restart$"),
         ["never served, a cluster of one, another does not list it"] = (
             New,
             NeverServed with { Known = MemberTable.Of(ClusterId, [Unstarted]) },
