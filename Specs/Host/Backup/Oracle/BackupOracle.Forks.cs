@@ -147,6 +147,14 @@ internal sealed partial class BackupOracle
         return precedesGap ? FirstWithStateOf(position) : position;
     }
 
+    private BackupPosition EvidenceOf(BackupTimeline timeline, TrueHistory history, BackupPosition position)
+    {
+        var isOfOtherHistory = !history.Has(position) && Histories.Exists(other => other.Has(position));
+        var precedesGap = timeline.Slices.Any(
+            slice => slice.Break?.Kind == BackupProblemKind.Gap && position.Index <= slice.End.Index);
+        return isOfOtherHistory && precedesGap ? FirstWithStateOf(position) : position;
+    }
+
     private BackupTimeline? Chosen(BackupCatalog catalog, string? name)
     {
         try

@@ -138,8 +138,13 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
         if (attempt.State is { } state)
         {
             var history = HistoryOf(timeline);
-            Assert.True(history.Has(state.Position) && state.IsSameAs(history[state.Index]), $"a restore to {target} {attempt}, a state that the cluster never had");
-            Assert.True(state.Committed + Clocks.Spread >= history[state.Index].Committed, $"a restore to {target} dates revision {state.Revision} before its commit");
+            var position = EvidenceOf(timeline, history, state.Position);
+            Assert.True(
+                history.Has(position) && state.IsSameAs(history[position.Index]),
+                $"a restore to {target} {attempt}, a state that the cluster never had");
+            Assert.True(
+                state.Committed + Clocks.Spread >= history[position.Index].Committed,
+                $"a restore to {target} dates revision {state.Revision} before its commit");
         }
         else if (attempt.Offered is { } offered && !WasCorrupted)
         {
@@ -173,7 +178,8 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
             var revision = HadGap || timelines.Length > 1 ? kept[random.Next(kept.Length)].Revision : random.NextInt64(kept[0].Revision, kept.Max(static promise => promise.Revision) + 1);
             var attempts = await AttemptsAsync(timelines, new RestoreTarget(Revision: revision));
             Assert.True(
-                attempts.Any(attempt => attempt.State is { } state && state.Revision == revision && (Present.Has(state.Position) || IsInherited(state))),
+                timelines.Zip(attempts).Any(pair => pair.Second.State is { } state && state.Revision == revision
+                    && (Present.Has(EvidenceOf(pair.First, Present, state.Position)) || IsInherited(state))),
                 $"the metric has called revision {revision} restorable: {string.Join("; ", attempts.AsEnumerable())}");
         }
     }

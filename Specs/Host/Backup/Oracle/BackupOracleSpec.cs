@@ -20,6 +20,7 @@ public sealed class BackupOracleSpec(ITestOutputHelper output)
     [Theory]
     [InlineData(1062229815, false)]
     [InlineData(461831225, true)]
+    [InlineData(683406153, true)]
     public Task Cluster_that_was_rolled_back_twice_may_continue_an_equal_state_across_a_gap(int seed, bool isRelease020)
         => new GeneratedHistory(seed, static _ => { }, isRelease020).RunAsync();
 
