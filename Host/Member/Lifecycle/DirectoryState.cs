@@ -39,6 +39,11 @@ internal sealed record DirectoryState(DirectoryCondition Condition, string Fault
 
     /// <summary>See <see cref="Persistence.DataDir.DataDirMetadata.MemberIdsWhenForced"/>.</summary>
     public int MemberIdsWhenForced { get; init; }
+
+    /// <summary>
+    /// It has never served, and would at once. Log recovery can pass through the same member list, but does not serve.
+    /// </summary>
+    public bool IsNewClusterOfOne => !HasLostLog && Known is { Members.Count: 1 } && Known.Find(Self)?.Name.Length == 0;
 }
 
 /// <summary>The states of a data directory that start-up distinguishes.</summary>

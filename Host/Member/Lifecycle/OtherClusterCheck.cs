@@ -1,5 +1,4 @@
 using ActorEtcd.Host.Member.Transport;
-using ActorEtcd.Members;
 
 namespace ActorEtcd.Host.Member.Lifecycle;
 
@@ -24,19 +23,20 @@ internal sealed class OtherClusterCheck(PeerMemberList[] claimants)
             $"peers of different clusters list this member: {Describe(one)} and {Describe(other)}; stop the one whose data is not wanted, and start again")
         : null;
 
-    /// <summary>For a member that has data of the cluster <paramref name="own"/>, but has never served it.</summary>
-    public StartDecision? BeforeFirstRun(StartupSettings settings, MemberTable own)
+    /// <summary>For a member that has data, but has never served it.</summary>
+    public StartDecision? BeforeFirstRun(StartupSettings settings, DirectoryState state)
     {
         // A cluster of one that never served has no peers, even if a repeated restore gave it their cluster id.
         // They can elect a leader at any time.
-        var rival = own.Members.Count == 1 ? claimants.FirstOrDefault()
-            : claimants.Any(peer => peer.ClusterId == own.ClusterId) ? null
+        var rival = state.IsNewClusterOfOne ? claimants.FirstOrDefault()
+            : claimants.Any(peer => peer.ClusterId == state.Known!.ClusterId) ? null
             : claimants.FirstOrDefault(static peer => peer.HasLeader);
         return rival is null ? null : Mismatch(
             $"this data directory has not served yet, but its peers run another cluster: {Describe(rival)} lists this "
             + $"member. If they have the data that you want, {Refusals.MoveDataAway(settings)} and start with "
             + "--initial-cluster-state=existing. To keep this data instead, stop all members, and restore the same "
-            + "snapshot with the same flags on each, or move their data away");
+            + "snapshot on each, with its own --name and --initial-advertise-peer-urls, and with "
+            + "all members in --initial-cluster. To serve it alone, stop the others and move their data away");
     }
 
     private static StartDecision.Refuse Mismatch(string reason) => new(reason) { IsOtherCluster = true };

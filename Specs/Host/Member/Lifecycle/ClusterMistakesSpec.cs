@@ -163,6 +163,31 @@ public sealed class ClusterMistakesSpec(ITestOutputHelper output) : IDisposable
         }
     }
 
+    [Fact]
+    public async Task Member_that_is_restored_alone_waits_for_peers_that_stall()
+    {
+        await using var cluster = await StartAsync();
+        var own = cluster.Members[2].Settings;
+        var snapshot = await Restored.SaveSnapshotAsync(cluster.Members[0], _dir.Path);
+        await cluster.Members[2].KillAsync();
+        Directory.Delete(own.DataDir, recursive: true);
+        await Restored.RestoreAsync(own with { InitialCluster = $"{own.Name}={own.PeerUrl}" }, snapshot);
+        MemberProcess[] peers = [cluster.Members[0], cluster.Members[1]];
+        await using var member = new ActorEtcdProcess(own);
+
+        // The stall is the fault: it outlasts the second that an ordinary start gives its peers.
+        Array.ForEach(peers, static peer => peer.Pause());
+        member.Start();
+        await Task.Delay(TimeSpan.FromSeconds(4));
+        Array.ForEach(peers, static peer => peer.Resume());
+
+        await Poll.UntilAsync("it serves or refuses", Timeout, () => Task.FromResult(
+            member.Log.Contains("peers run another cluster", StringComparison.Ordinal)
+            || member.Log.Contains("starting an etcd server", StringComparison.Ordinal)));
+        Assert.Contains("all members in --initial-cluster", member.Log, StringComparison.Ordinal);
+        Assert.Equal(1, await member.WaitForExitAsync());
+    }
+
     private static DirectoryImage ImageOf(MemberProcess member) => DirectoryImage.Read(member.Settings.DataDir);
 
     private static Task LogsAsync(MemberProcess member, string text, int times = 1) =>

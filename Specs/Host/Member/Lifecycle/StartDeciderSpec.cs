@@ -131,6 +131,11 @@ public sealed class StartDeciderSpec
             NeverServed with { Known = MemberTable.Of(ClusterId, [Unstarted]) },
             Quorum(A),
             "^refuse.*peers run another cluster"),
+        ["recovering, its log has reached only the cluster of one that it began as"] = (
+            Existing,
+            NeverServed with { Known = MemberTable.Of(ClusterId, [Unstarted]), HasLostLog = true },
+            Quorum(A),
+            "^restart with the peers' list$"),
         ["never served, the learner of a sole voter"] = (
             Existing,
             NeverServed with { Known = MemberTable.Of(ClusterId, [Unstarted with { IsLearner = true }, B]) },
