@@ -35,8 +35,9 @@ internal sealed class OtherClusterCheck(PeerMemberList[] claimants)
             $"this data directory has not served yet, but its peers run another cluster: {Describe(rival)} lists this "
             + $"member. If they have the data that you want, {Refusals.MoveDataAway(settings)} and start with "
             + "--initial-cluster-state=existing. To keep this data instead, stop all members, and restore the same "
-            + "snapshot on each, with its own --name and --initial-advertise-peer-urls, and with "
-            + "all members in --initial-cluster. To serve it alone, stop the others and move their data away");
+            + "snapshot on each, with its own --name and --initial-advertise-peer-urls, all members in "
+            + "--initial-cluster, and --bump-revision 1000000000 --mark-compacted. To serve it alone, stop and "
+            + "disable the others, and move their data away");
     }
 
     private static StartDecision.Refuse Mismatch(string reason) => new(reason) { IsOtherCluster = true };
