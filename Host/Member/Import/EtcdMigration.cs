@@ -61,7 +61,8 @@ internal static class EtcdMigration
         state.BaseTerm == InitialLog.Term && state.HardState.Term <= InitialLog.Term && state.Committed.IsEmpty
         && (applier.Store.Revision > 1 || applier.Leases.Count > 0 || applier.Auth.Users.Count > 0 || applier.Auth.Roles.Count > 0);
 
-    // etcd's restore names the members. Here a name means that the member has served, which skips its first checks.
+    // A member that keeps its id also keeps its name from the snapshot. Start-up takes a name to mean that it has
+    // served, and would skip the checks before its first run.
     private static MemberTable AsOurRestore(MemberTable members, Applier applier) => members.Members.Keys.Aggregate(
         members with { ClusterId = RestoredClusterId.Of(members.ClusterId, applier) },
         static (table, id) => table.WithAttributes(id, name: string.Empty, clientUrls: []));

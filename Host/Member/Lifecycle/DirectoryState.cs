@@ -41,7 +41,8 @@ internal sealed record DirectoryState(DirectoryCondition Condition, string Fault
     public int MemberIdsWhenForced { get; init; }
 
     /// <summary>
-    /// It has never served, and would at once. Log recovery can pass through the same member list, but does not serve.
+    /// The only member, which has never served and needs no peer to do so. A member in log recovery can have the same
+    /// member list, but does not serve.
     /// </summary>
     public bool IsNewClusterOfOne => !HasLostLog && Known is { Members.Count: 1 } && Known.Find(Self)?.Name.Length == 0;
 }

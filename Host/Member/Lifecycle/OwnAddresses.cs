@@ -4,8 +4,8 @@ using ActorEtcd.Host.Member.Transport;
 namespace ActorEtcd.Host.Member.Lifecycle;
 
 /// <summary>
-/// The addresses of a starting member. Restored data has a new cluster id, but a cluster that lists one of them shares
-/// this member's clients.
+/// The addresses of a starting member. A cluster that lists one of them shares this member's clients, whatever its
+/// cluster id.
 /// </summary>
 internal sealed class OwnAddresses(StartupSettings settings, DirectoryState state, Func<string, IPAddress[]> resolve)
 {
