@@ -21,10 +21,10 @@ public sealed partial class EmbeddingPageSpec
     [InlineData("docs/embedding/journal-migration.md", "Specs/Host/Member/AkkaPersistence/Sql/SqlOracleSpec.cs")]
     [InlineData("docs/embedding/persistence.md", "Specs/Host/Member/AkkaPersistence/PluginApplicationSpec.cs")]
     [InlineData("docs/embedding/remote.md", "Specs/Host/Member/Api/TwentyInstancesSpec.cs")]
-    [InlineData("docs/embedding/testkit.md", "Host/Samples/ChaosTest/BoxOfficeTest.cs")]
-    public void Code_of_the_page_is_code_that_runs(string page, string source)
+    [InlineData("docs/embedding/testkit.md", "Specs/Repo/ReadmeSpec.cs", "Host/Samples/ChaosTest/BoxOfficeTest.cs")]
+    public void Code_of_the_page_is_code_that_runs(string page, params string[] sources)
     {
-        var own = Unindented(Repository.Read(source));
+        var own = Unindented(string.Concat(sources.Select(Repository.Read)));
         var blocks = Block().Matches(Repository.Read(page)).Select(static match => match.Groups[1].Value).ToArray();
         Assert.NotEmpty(blocks);
 
