@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.NetworkInformation;
 using ActorEtcd.Specs.Host.Member.Import;
 using ActorEtcd.Specs.Support;
 using Xunit;
@@ -175,10 +177,14 @@ public sealed class ClusterMistakesSpec(ITestOutputHelper output) : IDisposable
         MemberProcess[] peers = [cluster.Members[0], cluster.Members[1]];
         await using var member = new ActorEtcdProcess(own);
 
-        // The stall is the fault: it outlasts the second that an ordinary start gives its peers.
+        // The kernel accepts connections for a paused peer, so a new one shows that the member is asking.
         Array.ForEach(peers, static peer => peer.Pause());
+        var earlier = CallersOf(peers[0]);
         member.Start();
-        await Task.Delay(TimeSpan.FromSeconds(4));
+        await Poll.UntilAsync("it asks", Timeout, () => Task.FromResult(CallersOf(peers[0]).Except(earlier).Any()));
+
+        // The stall is the fault: it outlasts the second that an ordinary start gives its peers.
+        await Task.Delay(TimeSpan.FromSeconds(3));
         Array.ForEach(peers, static peer => peer.Resume());
 
         await Poll.UntilAsync("it serves or refuses", Timeout, () => Task.FromResult(
@@ -187,6 +193,13 @@ public sealed class ClusterMistakesSpec(ITestOutputHelper output) : IDisposable
         Assert.Contains("all members in --initial-cluster", member.Log, StringComparison.Ordinal);
         Assert.Equal(1, await member.WaitForExitAsync());
     }
+
+    private static IPEndPoint[] CallersOf(MemberProcess peer) =>
+    [
+        .. IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpConnections()
+            .Where(connection => connection.RemoteEndPoint.Port == peer.Settings.PeerPort)
+            .Select(static connection => connection.LocalEndPoint),
+    ];
 
     private static DirectoryImage ImageOf(MemberProcess member) => DirectoryImage.Read(member.Settings.DataDir);
 
