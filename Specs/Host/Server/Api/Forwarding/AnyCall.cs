@@ -63,5 +63,9 @@ internal static class AnyCall
         {
             return failure.Detail;
         }
+        catch (TimeoutException silence)
+        {
+            throw new TimeoutException($"{method.FullName} for '{name}' got no response", silence);
+        }
     }
 }

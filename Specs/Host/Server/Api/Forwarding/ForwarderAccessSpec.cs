@@ -71,9 +71,16 @@ public sealed partial class ForwarderAccessSpec
             }
         }
 
-        await CompareAsync("anonymous", GuardedServer.Anonymous, direct, forwarders);
-        await CompareAsync("u", await GuardedServer.LoginAsync(proxy, "u", "pw"), direct, forwarders);
-        await CompareAsync("root", await GuardedServer.LoginAsync(proxy, "root", "root"), direct, forwarders);
+        try
+        {
+            await CompareAsync("anonymous", GuardedServer.Anonymous, direct, forwarders);
+            await CompareAsync("u", await GuardedServer.LoginAsync(proxy, "u", "pw"), direct, forwarders);
+            await CompareAsync("root", await GuardedServer.LoginAsync(proxy, "root", "root"), direct, forwarders);
+        }
+        catch (TimeoutException silence)
+        {
+            throw new TimeoutException($"{silence.Message}\n{cluster.Member.Log}\n{cluster.GrpcProxy.Log}", silence);
+        }
 
         foreach (Route route in HttpRoutes.Dashboard.Where(static route => !route.Path.EndsWith('/')))
         {
