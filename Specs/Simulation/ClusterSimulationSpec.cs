@@ -109,6 +109,10 @@ public sealed class ClusterSimulationSpec(ITestOutputHelper output)
     public void Rollback_beside_a_lagging_candidate_without_pre_votes_loses_no_entry()
         => Assert.Null(SimRun.Of(SimSettings.Combined(4777198)).Violation);
 
+    [Fact]
+    public void Lease_that_outlives_two_transfers_to_a_preferred_leader_ends()
+        => Assert.Null(SimRun.Of(SimSettings.Combined(290982979)).Violation);
+
     [Theory]
     [InlineData(7)]
     [LongInlineData(28)]

@@ -14,6 +14,7 @@ internal sealed class SimNemesis(SimWorld world)
     private const int CloseBehind = 3;
 
     private bool _isStopped;
+    private TimeSpan _electedAt;
 
     public void Start() => world.After(NextFault(), Interfere);
 
@@ -50,6 +51,12 @@ internal sealed class SimNemesis(SimWorld world)
         ProveService();
         world.Load.IsStopped = true;
         world.RunUntil(world.Now + QuietTime);
+        if (_electedAt + QuietTime > world.Now)
+        {
+            // Priorities move the leadership in a healed cluster too, and a new leader restarts every TTL.
+            world.RunUntil(_electedAt + QuietTime);
+        }
+
         if (!world.IsOver)
         {
             world.Leases.CheckNoneIsLate(healedAt);
@@ -200,6 +207,7 @@ internal sealed class SimNemesis(SimWorld world)
 
     public void Elected(SimMember leader)
     {
+        _electedAt = world.Now;
         if (!world.IsHealed && world.Random.NextDouble() < world.Settings.LeaderCrashRate)
         {
             leader.CrashAfter(world.Random.Next(1, 40));
