@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs the programs that './test.sh --all' and the model drive, from Debian's packages and npm.
+# Installs the programs that './test.sh --all', the model and long.sh drive, from Debian's packages and npm.
 # It needs root or sudo only if one is missing.
 # The specs start their own servers and never use the packages' services.
 set -euo pipefail
@@ -29,6 +29,10 @@ needs /usr/bin/chromium-headless-shell chromium-headless-shell
 needs zsh zsh
 needs fish fish
 needs /usr/bin/systemd-analyze systemd
+
+# The long runs cut members off in a network namespace.
+needs /usr/sbin/nft nftables
+needs /usr/sbin/ip iproute2
 
 as_root() { if [ "$(id -u)" -eq 0 ]; then "$@"; else sudo "$@"; fi; }
 

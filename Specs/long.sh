@@ -10,7 +10,7 @@
 #   deployment   the alert rules, the image's commands and the Helm chart
 #   guest        the packages, the image and the runbooks under systemd and a kubelet, in qemu; needs root
 #   tenants      two Kubernetes API servers under prefix quotas
-#   isolation    a Kubernetes API server while a member is cut off; needs root and nftables
+#   isolation    a Kubernetes API server while a member is cut off; needs root
 #   matrix       single faults under etcd's Go client, beside etcd; needs root
 #   arm64        the arm64 archive under qemu-user
 #   portable     specs on the portable path and under Wine
