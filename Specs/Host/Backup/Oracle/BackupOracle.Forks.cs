@@ -62,6 +62,10 @@ internal sealed partial class BackupOracle
             if (header.Parent is { } parent && parent.Point.Index < header.Start.Index)
             {
                 _gaps.Enqueue(parent);
+                if (!IsOneHistory([parent.Point.Position, header.Start.Position]))
+                {
+                    Exempt(GapExemption);
+                }
             }
 
             var uploader = cluster.Members.Find(member => member.Self.Value == header.Member);
@@ -133,27 +137,44 @@ internal sealed partial class BackupOracle
         }
     }
 
-    // Across a gap an uploader proves a state, not a log, so the entries before may differ if they changed nothing.
-    private BackupPosition FirstWithStateOf(BackupPosition end) => Histories.First(history => history.Has(end)).States
-        .Take((int)end.Index).Select(static state => state.Position).Reverse()
-        .TakeWhile(position => position with { Index = end.Index, Term = end.Term } == end).Last();
+    // Across a gap an uploader proves only the v3 keys, so the entries before may differ if they changed none.
+    private BackupPosition FirstWithKeysOf(BackupPosition end) => Histories.First(history => history.Has(end)).States
+        .Take((int)end.Index).Select(static state => state.Position)
+        .First(position => (position.Revision, position.StoreHash) == (end.Revision, end.StoreHash));
 
     private bool EndsIn(TrueHistory history, RunSlice slice) => history.Has(
-        slice.Break?.Kind == BackupProblemKind.Gap ? FirstWithStateOf(slice.End.Position) : slice.End.Position);
+        slice.Break?.Kind == BackupProblemKind.Gap ? FirstWithKeysOf(slice.End.Position) : slice.End.Position);
 
     private BackupPosition EvidenceOf(string run, BackupPosition position)
     {
         var precedesGap = _gaps.Any(link => link.Run == run && position.Index <= link.Point.Index);
-        return precedesGap ? FirstWithStateOf(position) : position;
+        return precedesGap ? FirstWithKeysOf(position) : position;
     }
 
-    private BackupPosition EvidenceOf(BackupTimeline timeline, TrueHistory history, BackupPosition position)
+    /// <summary>What a timeline must restore: before a gap, the states of the cluster that uploaded them.</summary>
+    private TrueHistory HistoryOf(BackupTimeline timeline)
     {
-        var isOfOtherHistory = !history.Has(position) && Histories.Exists(other => other.Has(position));
-        var precedesGap = timeline.Slices.Any(
-            slice => slice.Break?.Kind == BackupProblemKind.Gap && position.Index <= slice.End.Index);
-        return isOfOtherHistory && precedesGap ? FirstWithStateOf(position) : position;
+        var history = HistoryWith(timeline.End.Position);
+        foreach (var slice in timeline.Slices.Reverse().Where(slice => !history.Has(slice.End.Position)))
+        {
+            Assert.True(EndsIn(history, slice), "a timeline joins two histories with different keys");
+            var end = (int)slice.End.Index;
+            var before = HistoryWith(slice.End.Position).States.Take(end);
+            history = new TrueHistory(before.Concat(history.States.Skip(end)));
+        }
+
+        return history;
     }
+
+    private bool IsOfPresent(BackupTimeline timeline, TrueState state)
+    {
+        var precedesGap = timeline.Slices.Any(
+            slice => slice.Break?.Kind == BackupProblemKind.Gap && state.Index <= slice.End.Index);
+        return Present.Has(precedesGap ? FirstWithKeysOf(state.Position) : state.Position);
+    }
+
+    private TrueHistory HistoryWith(BackupPosition position) => Histories.FindLast(history => history.Has(position))
+        ?? throw new InvalidOperationException($"no cluster was at {position}");
 
     private BackupTimeline? Chosen(BackupCatalog catalog, string? name)
     {

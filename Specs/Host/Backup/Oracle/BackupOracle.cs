@@ -107,9 +107,6 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
     private async Task<BackupTimeline[]> TimelinesAsync() =>
         [.. (await BackupCatalog.ReadAsync(rig.Archive, default)).Timelines.OrderBy(static timeline => (timeline.End.Index, timeline.End.Position.Term))];
 
-    private TrueHistory HistoryOf(BackupTimeline timeline) =>
-        Histories.FindLast(history => history.Has(timeline.End.Position)) ?? throw new InvalidOperationException($"no cluster was at {timeline.End}");
-
     // Never the time of a commit itself, and often just beside one.
     private DateTimeOffset SomeTime(TrueHistory history) => (random.Next(4) switch
     {
@@ -138,12 +135,11 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
         if (attempt.State is { } state)
         {
             var history = HistoryOf(timeline);
-            var position = EvidenceOf(timeline, history, state.Position);
             Assert.True(
-                history.Has(position) && state.IsSameAs(history[position.Index]),
+                history.Has(state.Position) && state.IsSameAs(history[state.Index]),
                 $"a restore to {target} {attempt}, a state that the cluster never had");
             Assert.True(
-                state.Committed + Clocks.Spread >= history[position.Index].Committed,
+                state.Committed + Clocks.Spread >= history[state.Index].Committed,
                 $"a restore to {target} dates revision {state.Revision} before its commit");
         }
         else if (attempt.Offered is { } offered && !WasCorrupted)
@@ -179,7 +175,7 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
             var attempts = await AttemptsAsync(timelines, new RestoreTarget(Revision: revision));
             Assert.True(
                 timelines.Zip(attempts).Any(pair => pair.Second.State is { } state && state.Revision == revision
-                    && (Present.Has(EvidenceOf(pair.First, Present, state.Position)) || IsInherited(state))),
+                    && (IsOfPresent(pair.First, state) || IsInherited(state))),
                 $"the metric has called revision {revision} restorable: {string.Join("; ", attempts.AsEnumerable())}");
         }
     }

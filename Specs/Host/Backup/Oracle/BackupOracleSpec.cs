@@ -21,8 +21,16 @@ public sealed class BackupOracleSpec(ITestOutputHelper output)
     [InlineData(1062229815, false)]
     [InlineData(461831225, true)]
     [InlineData(683406153, true)]
-    public Task Cluster_that_was_rolled_back_twice_may_continue_an_equal_state_across_a_gap(int seed, bool isRelease020)
-        => new GeneratedHistory(seed, static _ => { }, isRelease020).RunAsync();
+    [InlineData(1018590283, false)]
+    [InlineData(1018590310, false)]
+    public async Task Cluster_that_was_rolled_back_twice_may_continue_equal_keys_across_a_gap(int seed, bool isOld)
+    {
+        ConcurrentBag<string> outcomes = [];
+
+        await new GeneratedHistory(seed, outcomes.Add, isRelease020: isOld).RunAsync();
+
+        Assert.Contains(BackupOracle.GapExemption, outcomes);
+    }
 
     [Fact]
     public Task Revision_that_a_cut_off_leader_still_reports_may_expire()
@@ -81,6 +89,7 @@ public sealed class BackupOracleSpec(ITestOutputHelper output)
 
         var exemptionsMax = 1 + (runs / 100);
         Assert.InRange(outcomes.GetValueOrDefault(BackupOracle.CloneExemption), 0, exemptionsMax);
+        Assert.InRange(outcomes.GetValueOrDefault(BackupOracle.GapExemption), 0, exemptionsMax);
         Assert.InRange(outcomes.GetValueOrDefault(BackupOracle.StepExemption), 0, 2 * exemptionsMax);
 
         // A checker that owes nothing would accept a tool that always refuses.
