@@ -138,8 +138,11 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
             Assert.True(
                 history.Has(state.Position) && state.IsSameAs(history[state.Index]),
                 $"a restore to {target} {attempt}, a state that the cluster never had");
+
+            // An idle cluster and its clone reach one position at different times if each only elects a leader.
+            var commits = Histories.Where(one => one.Has(state.Position)).Select(one => one[state.Index].Committed);
             Assert.True(
-                state.Committed + Clocks.Spread >= history[state.Index].Committed,
+                state.Committed + Clocks.Spread >= commits.Min(),
                 $"a restore to {target} dates revision {state.Revision} before its commit");
         }
         else if (attempt.Offered is { } offered && !WasCorrupted)

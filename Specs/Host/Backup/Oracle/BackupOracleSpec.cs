@@ -33,6 +33,10 @@ public sealed class BackupOracleSpec(ITestOutputHelper output)
     }
 
     [Fact]
+    public Task Position_that_a_clone_reached_first_may_have_its_time()
+        => new GeneratedHistory(981185997, static _ => { }, isRelease020: true).RunAsync();
+
+    [Fact]
     public Task Revision_that_a_cut_off_leader_still_reports_may_expire()
         => new GeneratedHistory(390472517, static _ => { }, isRelease020: false).RunAsync();
 
