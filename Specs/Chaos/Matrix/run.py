@@ -27,6 +27,9 @@ FAULTS = [
 NOISE_FACTOR = 1.25
 NOISE = {"FailedShort": 10, "FailedLong": 10, "Lost5": 2, "Lost10": 1, "GapSeconds": 1}
 
+# On either server, the gap doubles if the first slow fsync happens to hold only writes whose clients give up.
+NOISE_OF_FAULT = {"leader-slow-disk-bare-quorum": {**NOISE, "GapSeconds": 2.2}}
+
 
 def parse_options():
     parser = argparse.ArgumentParser(description=__doc__, epilog=f"Faults: {', '.join(FAULTS)}.")
@@ -86,9 +89,10 @@ def shortfalls(options, cell):
     ours, etcd = medians(options, "ours", cell), medians(options, "etcd", cell)
     if not (ours and etcd):
         return [f"{cell}: no result; measure it with {'--etcd' if ours else '--ours'}"]
+    noises = NOISE_OF_FAULT.get(cell.partition(".")[0], NOISE)
     return [
         f"{cell}: {figure} is {ours[figure]:.3g}, and etcd's is {etcd[figure]:.3g}"
-        for figure, noise in NOISE.items() if ours[figure] > etcd[figure] * NOISE_FACTOR + noise
+        for figure, noise in noises.items() if ours[figure] > etcd[figure] * NOISE_FACTOR + noise
     ]
 
 
