@@ -59,17 +59,18 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
     }
 
     /// <summary>
-    /// Whether any timeline gives the running cluster's present keys and leases as its latest state. A clone's longer run without a header may
-    /// continue any timeline, so beside a clone a refusal counts too if it offers the revision that gives them.
+    /// Whether any timeline gives the running cluster's present keys and leases as its latest state. A longer run
+    /// without a header may continue any timeline, so beside a clone or after a rollback a refusal counts too if it
+    /// offers the revision that gives them.
     /// </summary>
     public async Task<bool> IsPresentRestorableAsync()
     {
         var (timelines, present) = (await TimelinesAsync(), Present.States[^1]);
         var attempts = await AttemptsAsync(timelines, RestoreTarget.Latest);
-        if (!attempts.Any(GivesPresent) && _clones.Count > 0 && WasCorrupted
+        if (!attempts.Any(GivesPresent) && Histories.Count > 1 && WasCorrupted
             && attempts.Any(attempt => attempt.Offered == present.Revision))
         {
-            Exempt(CloneExemption);
+            Exempt(OfferExemption);
             attempts = await AttemptsAsync(timelines, new RestoreTarget(Revision: present.Revision));
         }
 

@@ -33,6 +33,16 @@ public sealed class BackupOracleSpec(ITestOutputHelper output)
     }
 
     [Fact]
+    public async Task Latest_state_after_a_rollback_beside_a_longer_corrupt_run_is_offered()
+    {
+        ConcurrentBag<string> outcomes = [];
+
+        await new GeneratedHistory(667851475, outcomes.Add, isRelease020: false).RunAsync();
+
+        Assert.Contains(BackupOracle.OfferExemption, outcomes);
+    }
+
+    [Fact]
     public Task Position_that_a_clone_reached_first_may_have_its_time()
         => new GeneratedHistory(981185997, static _ => { }, isRelease020: true).RunAsync();
 
@@ -92,7 +102,7 @@ public sealed class BackupOracleSpec(ITestOutputHelper output)
         Assert.True(failures.Count == 0, $"{failures.Count} of {runs} histories failed:\n{string.Join('\n', failures)}");
 
         var exemptionsMax = 1 + (runs / 100);
-        Assert.InRange(outcomes.GetValueOrDefault(BackupOracle.CloneExemption), 0, exemptionsMax);
+        Assert.InRange(outcomes.GetValueOrDefault(BackupOracle.OfferExemption), 0, exemptionsMax);
         Assert.InRange(outcomes.GetValueOrDefault(BackupOracle.GapExemption), 0, exemptionsMax);
         Assert.InRange(outcomes.GetValueOrDefault(BackupOracle.StepExemption), 0, 2 * exemptionsMax);
 
