@@ -3,7 +3,7 @@ namespace ActorEtcd.Specs.Host.Backup.Oracle;
 /// <summary>Results that the oracle accepts in few histories. The spec enforces the ceiling.</summary>
 internal sealed partial class BackupOracle
 {
-    public const string OfferExemption = "histories whose latest state is only offered, beside another history";
+    public const string OfferExemption = "histories whose latest state is only offered, beside a lost header";
     public const string StepExemption = "histories with a restart between a step forward and the next archived write";
     public const string GapExemption = "histories that continue another with the same v3 keys across a gap";
 

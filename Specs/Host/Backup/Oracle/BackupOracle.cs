@@ -59,16 +59,15 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
     }
 
     /// <summary>
-    /// Whether any timeline gives the running cluster's present keys and leases as its latest state. A longer run
-    /// without a header may continue any timeline, so beside a clone or after a rollback a refusal counts too if it
-    /// offers the revision that gives them.
+    /// Whether any timeline gives the running cluster's present keys and leases as its latest state. A run
+    /// without a readable header may continue any timeline, so a refusal for that reason counts too if it offers the
+    /// revision that gives them.
     /// </summary>
     public async Task<bool> IsPresentRestorableAsync()
     {
         var (timelines, present) = (await TimelinesAsync(), Present.States[^1]);
         var attempts = await AttemptsAsync(timelines, RestoreTarget.Latest);
-        if (!attempts.Any(GivesPresent) && Histories.Count > 1 && WasCorrupted
-            && attempts.Any(attempt => attempt.Offered == present.Revision))
+        if (!attempts.Any(GivesPresent) && WasCorrupted && attempts.Any(OffersPresentForLostHeader))
         {
             Exempt(OfferExemption);
             attempts = await AttemptsAsync(timelines, new RestoreTarget(Revision: present.Revision));
@@ -77,6 +76,9 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
         return attempts.Any(GivesPresent);
 
         bool GivesPresent(RestoreAttempt attempt) => attempt.State?.IsSameAs(present) == true;
+
+        bool OffersPresentForLostHeader(RestoreAttempt attempt) =>
+            attempt.Offered == present.Revision && attempt.Says(ObjectNames.HeaderSuffix + " is ");
     }
 
     /// <summary>Tries a few targets of each kind on every timeline.</summary>

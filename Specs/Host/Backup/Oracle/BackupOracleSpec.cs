@@ -32,12 +32,14 @@ public sealed class BackupOracleSpec(ITestOutputHelper output)
         Assert.Contains(BackupOracle.GapExemption, outcomes);
     }
 
-    [Fact]
-    public async Task Latest_state_after_a_rollback_beside_a_longer_corrupt_run_is_offered()
+    [Theory]
+    [InlineData(667851475)]
+    [InlineData(390659047)]
+    public async Task Latest_state_beside_a_run_without_a_readable_header_is_offered(int seed)
     {
         ConcurrentBag<string> outcomes = [];
 
-        await new GeneratedHistory(667851475, outcomes.Add, isRelease020: false).RunAsync();
+        await new GeneratedHistory(seed, outcomes.Add, isRelease020: false).RunAsync();
 
         Assert.Contains(BackupOracle.OfferExemption, outcomes);
     }
