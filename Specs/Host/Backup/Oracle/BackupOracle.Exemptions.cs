@@ -6,6 +6,7 @@ internal sealed partial class BackupOracle
     public const string OfferExemption = "histories whose latest state is only offered, beside a lost header";
     public const string StepExemption = "histories with a restart between a step forward and the next archived write";
     public const string GapExemption = "histories that continue another with the same v3 keys across a gap";
+    public const string StandInExemption = "histories in which a stand-in adds to a run that another has deleted";
 
     private readonly HashSet<string> _exemptions = [];
 
@@ -20,6 +21,17 @@ internal sealed partial class BackupOracle
         {
             Exempt(StepExemption);
             KnownStep = null;
+        }
+    }
+
+    /// <summary>A stand-in looks for its header only once a minute. What it adds meanwhile looks like a loss.</summary>
+    private void NoteLogUpload(string run, BackupRig cluster)
+    {
+        var isByStandIn = cluster == rig && rig.Leader.Uploader is null;
+        if (isByStandIn && _prunedRuns.ContainsKey(run))
+        {
+            Exempt(StandInExemption);
+            WasCorrupted = WasDeleted = true;
         }
     }
 

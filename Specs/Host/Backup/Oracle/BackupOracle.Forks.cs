@@ -76,6 +76,7 @@ internal sealed partial class BackupOracle
         }
         else if (ObjectNames.RangeOf(parts[^1]) is var (first, last))
         {
+            NoteLogUpload(run, cluster);
             _uploads[name] = (run, LogObject.Decode(new LogFile(name, first, last, 0, false), Content()).Entries[^1].Point.Position, cluster);
         }
 

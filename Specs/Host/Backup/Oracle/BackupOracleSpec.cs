@@ -45,6 +45,16 @@ public sealed class BackupOracleSpec(ITestOutputHelper output)
     }
 
     [Fact]
+    public async Task Second_stand_in_under_a_short_retention_may_add_to_a_deleted_run()
+    {
+        ConcurrentBag<string> outcomes = [];
+
+        await new GeneratedHistory(390658163, outcomes.Add, isRelease020: false).RunAsync();
+
+        Assert.Contains(BackupOracle.StandInExemption, outcomes);
+    }
+
+    [Fact]
     public Task Position_that_a_clone_reached_first_may_have_its_time()
         => new GeneratedHistory(981185997, static _ => { }, isRelease020: true).RunAsync();
 
@@ -106,6 +116,7 @@ public sealed class BackupOracleSpec(ITestOutputHelper output)
         var exemptionsMax = 1 + (runs / 100);
         Assert.InRange(outcomes.GetValueOrDefault(BackupOracle.OfferExemption), 0, exemptionsMax);
         Assert.InRange(outcomes.GetValueOrDefault(BackupOracle.GapExemption), 0, exemptionsMax);
+        Assert.InRange(outcomes.GetValueOrDefault(BackupOracle.StandInExemption), 0, exemptionsMax);
         Assert.InRange(outcomes.GetValueOrDefault(BackupOracle.StepExemption), 0, 2 * exemptionsMax);
 
         // A checker that owes nothing would accept a tool that always refuses.
