@@ -23,36 +23,18 @@ public sealed class BackupOracleSpec(ITestOutputHelper output)
     [InlineData(683406153, true)]
     [InlineData(1018590283, false)]
     [InlineData(1018590310, false)]
-    public async Task Cluster_that_was_rolled_back_twice_may_continue_equal_keys_across_a_gap(int seed, bool isOld)
-    {
-        ConcurrentBag<string> outcomes = [];
-
-        await new GeneratedHistory(seed, outcomes.Add, isRelease020: isOld).RunAsync();
-
-        Assert.Contains(BackupOracle.GapExemption, outcomes);
-    }
+    public Task Cluster_that_was_rolled_back_twice_may_continue_equal_keys_across_a_gap(int seed, bool isOld)
+        => AssertExemptAsync(BackupOracle.GapExemption, seed, isOld);
 
     [Theory]
     [InlineData(667851475)]
     [InlineData(390659047)]
-    public async Task Latest_state_beside_a_run_without_a_readable_header_is_offered(int seed)
-    {
-        ConcurrentBag<string> outcomes = [];
-
-        await new GeneratedHistory(seed, outcomes.Add, isRelease020: false).RunAsync();
-
-        Assert.Contains(BackupOracle.OfferExemption, outcomes);
-    }
+    public Task Latest_state_beside_a_run_without_a_readable_header_is_offered(int seed)
+        => AssertExemptAsync(BackupOracle.OfferExemption, seed);
 
     [Fact]
-    public async Task Second_stand_in_under_a_short_retention_may_add_to_a_deleted_run()
-    {
-        ConcurrentBag<string> outcomes = [];
-
-        await new GeneratedHistory(390658163, outcomes.Add, isRelease020: false).RunAsync();
-
-        Assert.Contains(BackupOracle.StandInExemption, outcomes);
-    }
+    public Task Second_stand_in_under_a_short_retention_may_add_to_a_deleted_run()
+        => AssertExemptAsync(BackupOracle.StandInExemption, 390658163);
 
     [Fact]
     public Task Position_that_a_clone_reached_first_may_have_its_time()
@@ -71,14 +53,8 @@ public sealed class BackupOracleSpec(ITestOutputHelper output)
     [Theory]
     [InlineData(973488217)]
     [InlineData(973490545)]
-    public async Task Step_forward_before_the_restart_of_an_idle_member_may_pass_for_a_pause(int seed)
-    {
-        ConcurrentBag<string> outcomes = [];
-
-        await new GeneratedHistory(seed, outcomes.Add, isRelease020: false).RunAsync();
-
-        Assert.Contains(BackupOracle.StepExemption, outcomes);
-    }
+    public Task Step_forward_before_the_restart_of_an_idle_member_may_pass_for_a_pause(int seed)
+        => AssertExemptAsync(BackupOracle.StepExemption, seed);
 
     [Theory]
     [InlineData(764499527)]
@@ -127,5 +103,14 @@ public sealed class BackupOracleSpec(ITestOutputHelper output)
         ];
         Assert.Empty(expected.Except(outcomes.Keys));
         Assert.True(runs < 20 || outcomes.ContainsKey("times restored with the warning of release 0.2.0") == isRelease020);
+    }
+
+    private static async Task AssertExemptAsync(string exemption, int seed, bool isRelease020 = false)
+    {
+        ConcurrentBag<string> outcomes = [];
+
+        await new GeneratedHistory(seed, outcomes.Add, isRelease020).RunAsync();
+
+        Assert.Contains(exemption, outcomes);
     }
 }
