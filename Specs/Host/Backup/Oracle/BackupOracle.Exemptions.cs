@@ -1,3 +1,7 @@
+using ActorEtcd.Host.Backup.Format;
+using ActorEtcd.Host.Backup.Reading;
+using ActorEtcd.Host.Tools.Restore;
+
 namespace ActorEtcd.Specs.Host.Backup.Oracle;
 
 /// <summary>Results that the oracle accepts in few histories. The spec enforces the ceiling.</summary>
@@ -7,6 +11,7 @@ internal sealed partial class BackupOracle
     public const string StepExemption = "histories with a restart between a step forward and the next archived write";
     public const string GapExemption = "histories that continue another with the same v3 keys across a gap";
     public const string StandInExemption = "histories in which a stand-in adds to a run that another has deleted";
+    public const string BranchExemption = "histories whose only readable branch has the times of another clock";
 
     private readonly HashSet<string> _exemptions = [];
 
@@ -33,6 +38,25 @@ internal sealed partial class BackupOracle
             Exempt(StandInExemption);
             WasCorrupted = WasDeleted = true;
         }
+    }
+
+    /// <summary>
+    /// Two uploaders of the same entries date them by their own clocks. While one's branch cannot be read, the tools
+    /// refuse until the operator names the other. That must give a state of the time by some member's clock.
+    /// </summary>
+    private bool IsNamedBranchOfAnotherClock(
+        BackupCatalog catalog, BackupTimeline whole, RestoreTarget target, TrueState state)
+    {
+        var isRefused = Chosen(catalog, null) is null && Chosen(catalog, ObjectNames.IdOf(whole.Directory)) is null;
+        var hasOtherUploader = catalog.Timelines[0].Slices[^1].Run.Member != whole.Slices[^1].Run.Member;
+        var isExempt = isRefused && hasOtherUploader && target.Time is { } time
+            && HistoryOf(whole).WasIn(state, Clocks.MomentsOf(time, rig.Members.Count));
+        if (isExempt)
+        {
+            Exempt(BranchExemption);
+        }
+
+        return isExempt;
     }
 
     private void Exempt(string name)

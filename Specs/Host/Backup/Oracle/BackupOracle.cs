@@ -194,10 +194,14 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
         rig.Target.Before = (verb, name) => verb == "GET" && failures.AddOrUpdate(name, -1, static (_, left) => left - 1) >= 0 ? throw MemoryTarget.Failure() : Task.CompletedTask;
         try
         {
-            if (expected is not null && await TimelinesAsync() is [var timeline] && await RestoreAttempt.RunAsync(rig.Archive, timeline, target) is { State: { } state } attempt)
+            if (expected is not null
+                && await BackupCatalog.ReadAsync(rig.Archive, default) is { Timelines: [var timeline] } catalog
+                && await RestoreAttempt.RunAsync(rig.Archive, timeline, target) is { State: { } state } attempt)
             {
                 count("restores despite broken downloads");
-                Assert.True(state.IsSameAs(expected), $"{target} is revision {expected.Revision}, and with broken downloads a restore {attempt}");
+                Assert.True(
+                    state.IsSameAs(expected) || IsNamedBranchOfAnotherClock(catalog, whole, target, state),
+                    $"{target} is revision {expected.Revision}, and with broken downloads a restore {attempt}");
             }
         }
         catch (BackupException)

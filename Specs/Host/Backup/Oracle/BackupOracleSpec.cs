@@ -37,6 +37,10 @@ public sealed class BackupOracleSpec(ITestOutputHelper output)
         => AssertExemptAsync(BackupOracle.StandInExemption, 390658163);
 
     [Fact]
+    public Task Branch_beside_an_unreadable_one_must_be_named_and_has_the_times_of_its_uploader()
+        => AssertExemptAsync(BackupOracle.BranchExemption, 195867081);
+
+    [Fact]
     public Task Position_that_a_clone_reached_first_may_have_its_time()
         => new GeneratedHistory(981185997, static _ => { }, isRelease020: true).RunAsync();
 
@@ -93,6 +97,7 @@ public sealed class BackupOracleSpec(ITestOutputHelper output)
         Assert.InRange(outcomes.GetValueOrDefault(BackupOracle.OfferExemption), 0, exemptionsMax);
         Assert.InRange(outcomes.GetValueOrDefault(BackupOracle.GapExemption), 0, exemptionsMax);
         Assert.InRange(outcomes.GetValueOrDefault(BackupOracle.StandInExemption), 0, exemptionsMax);
+        Assert.InRange(outcomes.GetValueOrDefault(BackupOracle.BranchExemption), 0, exemptionsMax);
         Assert.InRange(outcomes.GetValueOrDefault(BackupOracle.StepExemption), 0, 2 * exemptionsMax);
 
         // A checker that owes nothing would accept a tool that always refuses.
