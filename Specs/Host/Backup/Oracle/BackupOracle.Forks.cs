@@ -19,8 +19,10 @@ internal sealed partial class BackupOracle
     private readonly ConcurrentDictionary<string, bool> _prunedRuns = new();
     private readonly ConcurrentQueue<string> _prunedInFork = new();
 
-    /// <summary>The points that a later run has continued across a gap.</summary>
-    private readonly ConcurrentQueue<RunLink> _gaps = new();
+    private readonly ConcurrentDictionary<string, RunLink?> _parents = new();
+
+    /// <summary>The links that lead up to a gap across which another cluster has continued.</summary>
+    private readonly ConcurrentQueue<RunLink> _linksBeforeJoins = new();
 
     /// <summary>Where the timeline with each branch's id has ended.</summary>
     private readonly Dictionary<string, BackupPosition> _branchEnds = [];
@@ -41,7 +43,7 @@ internal sealed partial class BackupOracle
         var run = ObjectNames.RunOf(parts[2])!;
         if (name.EndsWith(ObjectNames.PrunedSuffix, StringComparison.Ordinal))
         {
-            if (!IsOneHistory(PositionsIn(rig.Target, parts[0])))
+            if (!HasOneHistory(rig.Target, parts[0]))
             {
                 _prunedInFork.Enqueue(name);
             }
@@ -59,15 +61,7 @@ internal sealed partial class BackupOracle
         {
             var header = JsonSerializer.Deserialize(Content(), ArchiveJson.Default.RunHeader)!;
             _uploads[name] = (run, header.Start.Position, cluster);
-            if (header.Parent is { } parent && parent.Point.Index < header.Start.Index)
-            {
-                _gaps.Enqueue(parent);
-                if (!IsOneHistory([parent.Point.Position, header.Start.Position]))
-                {
-                    Exempt(GapExemption);
-                }
-            }
-
+            NoteLink(header);
             var uploader = cluster.Members.Find(member => member.Self.Value == header.Member);
             if (uploader?.Belief is { } belief && belief.Leader != uploader.Self)
             {
@@ -83,6 +77,21 @@ internal sealed partial class BackupOracle
         byte[] Content() => ObjectCodec.Decode(name, [.. rig.Target.Objects[name]], rig.Key);
     }
 
+    private void NoteLink(RunHeader header)
+    {
+        _parents[header.Run] = header.Parent;
+        var joinsAcrossGap = header.Parent?.Point is { } before && before.Index < header.Start.Index
+            && !IsOneHistory([before.Position, header.Start.Position]);
+        if (joinsAcrossGap)
+        {
+            Exempt(GapExemption);
+            for (var link = header.Parent; link is not null; link = _parents.GetValueOrDefault(link.Run))
+            {
+                _linksBeforeJoins.Enqueue(link);
+            }
+        }
+    }
+
     private async Task CheckForksAsync()
     {
         Assert.True(_prunedInFork.IsEmpty, $"retention has deleted from a directory with two histories: {_prunedInFork.FirstOrDefault()}");
@@ -93,7 +102,7 @@ internal sealed partial class BackupOracle
 
         await CheckNamesAsync(rig.Target, "as it is");
         var directories = rig.Target.NamesInUploadOrder("").GroupBy(static name => name.Split('/')[0]);
-        foreach (var directory in directories.Where(directory => !IsOneHistory(PositionsIn(rig.Target, directory.Key))))
+        foreach (var directory in directories.Where(directory => !HasOneHistory(rig.Target, directory.Key)))
         {
             count("directories with a fork");
             for (var round = 0; round < ForkLosses; round++)
@@ -121,12 +130,12 @@ internal sealed partial class BackupOracle
         foreach (var timeline in catalog.Timelines)
         {
             var (end, directoryId) = (timeline.End.Position, ObjectNames.IdOf(timeline.Directory));
-            var isOne = Histories.Exists(history => timeline.Slices.All(slice => EndsIn(history, slice)));
+            var isOne = Histories.Exists(one => timeline.Slices.All(slice => Fits(one, timeline, slice.End.Position)));
             Assert.True(isOne, $"a timeline joins two histories in the archive {how}");
             Assert.True(Chosen(catalog, timeline.Id) == timeline, $"a timeline cannot be named in the archive {how}");
             if (Chosen(catalog, null) == timeline || Chosen(catalog, directoryId) == timeline)
             {
-                Assert.True(IsOneHistory([end, .. PositionsIn(target, timeline.Directory)]), $"one of two histories passes for the directory's in the archive {how}");
+                Assert.True(HasOneHistory(target, timeline.Directory, end), $"one of two histories passes for the directory's in the archive {how}");
             }
 
             if (timeline.Id != directoryId)
@@ -138,19 +147,17 @@ internal sealed partial class BackupOracle
         }
     }
 
-    // Across a gap an uploader proves only the v3 keys, so the entries before may differ if they changed none.
-    private BackupPosition FirstWithKeysOf(BackupPosition end) => Histories.First(history => history.Has(end)).States
-        .Take((int)end.Index).Select(static state => state.Position)
-        .First(position => (position.Revision, position.StoreHash) == (end.Revision, end.StoreHash));
-
-    private bool EndsIn(TrueHistory history, RunSlice slice) => history.Has(
-        slice.Break?.Kind == BackupProblemKind.Gap ? FirstWithKeysOf(slice.End.Position) : slice.End.Position);
-
-    private BackupPosition EvidenceOf(string run, BackupPosition position)
+    // Across a gap an uploader proves only the v3 keys, so the entries before may differ in anything else.
+    private bool Fits(TrueHistory history, BackupTimeline timeline, BackupPosition position)
     {
-        var precedesGap = _gaps.Any(link => link.Run == run && position.Index <= link.Point.Index);
-        return precedesGap ? FirstWithKeysOf(position) : position;
+        return history.Has(position) || (timeline.Slices.Any(IsLaterJoin) && history.HasKeysOf(position));
+
+        bool IsLaterJoin(RunSlice slice) => slice.Break?.Kind == BackupProblemKind.Gap
+            && position.Index <= slice.End.Index && PrecedesJoin(slice.Run.Run, slice.End.Position);
     }
+
+    private bool PrecedesJoin(string run, BackupPosition position) =>
+        _linksBeforeJoins.Any(link => link.Run == run && position.Index <= link.Point.Index);
 
     /// <summary>What a timeline must restore: before a gap, the states of the cluster that uploaded them.</summary>
     private TrueHistory HistoryOf(BackupTimeline timeline)
@@ -158,20 +165,13 @@ internal sealed partial class BackupOracle
         var history = HistoryWith(timeline.End.Position);
         foreach (var slice in timeline.Slices.Reverse().Where(slice => !history.Has(slice.End.Position)))
         {
-            Assert.True(EndsIn(history, slice), "a timeline joins two histories with different keys");
+            Assert.True(Fits(history, timeline, slice.End.Position), "a timeline joins histories with different keys");
             var end = (int)slice.End.Index;
             var before = HistoryWith(slice.End.Position).States.Take(end);
             history = new TrueHistory(before.Concat(history.States.Skip(end)));
         }
 
         return history;
-    }
-
-    private bool IsOfPresent(BackupTimeline timeline, TrueState state)
-    {
-        var precedesGap = timeline.Slices.Any(
-            slice => slice.Break?.Kind == BackupProblemKind.Gap && state.Index <= slice.End.Index);
-        return Present.Has(precedesGap ? FirstWithKeysOf(state.Position) : state.Position);
     }
 
     private TrueHistory HistoryWith(BackupPosition position) => Histories.FindLast(history => history.Has(position))
@@ -194,9 +194,13 @@ internal sealed partial class BackupOracle
 
     private bool IsOneHistory(BackupPosition[] positions) => Histories.Exists(history => positions.All(history.Has));
 
-    private BackupPosition[] PositionsIn(MemoryTarget target, string directory) =>
-    [
-        .. _uploads.Where(upload => upload.Key.StartsWith(directory, StringComparison.Ordinal) && target.Objects.ContainsKey(upload.Key) && !_prunedRuns.ContainsKey(upload.Value.Run))
-            .Select(upload => EvidenceOf(upload.Value.Run, upload.Value.Position)),
-    ];
+    private bool HasOneHistory(MemoryTarget target, string directory, BackupPosition? end = null)
+    {
+        var kept = _uploads.Where(upload => upload.Key.StartsWith(directory, StringComparison.Ordinal))
+            .Where(upload => target.Objects.ContainsKey(upload.Key) && !_prunedRuns.ContainsKey(upload.Value.Run))
+            .Select(static upload => upload.Value).ToArray();
+        return Histories.Exists(history => (end is not { } last || history.Has(last)) && kept.All(upload =>
+            history.Has(upload.Position)
+            || (PrecedesJoin(upload.Run, upload.Position) && history.HasKeysOf(upload.Position))));
+    }
 }

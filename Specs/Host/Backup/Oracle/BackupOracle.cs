@@ -181,7 +181,7 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
             var attempts = await AttemptsAsync(timelines, new RestoreTarget(Revision: revision));
             Assert.True(
                 timelines.Zip(attempts).Any(pair => pair.Second.State is { } state && state.Revision == revision
-                    && (IsOfPresent(pair.First, state) || IsInherited(state))),
+                    && (Fits(Present, pair.First, state.Position) || IsInherited(state))),
                 $"the metric has called revision {revision} restorable: {string.Join("; ", attempts.AsEnumerable())}");
         }
     }

@@ -23,6 +23,7 @@ public sealed class BackupOracleSpec(ITestOutputHelper output)
     [InlineData(683406153, true)]
     [InlineData(1018590283, false)]
     [InlineData(1018590310, false)]
+    [InlineData(10000182, false)]
     public Task Cluster_that_was_rolled_back_twice_may_continue_equal_keys_across_a_gap(int seed, bool isOld)
         => AssertExemptAsync(BackupOracle.GapExemption, seed, isOld);
 

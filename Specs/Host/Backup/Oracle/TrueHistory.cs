@@ -39,6 +39,9 @@ internal sealed class TrueHistory(IEnumerable<TrueState> inherited)
 
     public bool Has(BackupPosition position) => position.Index <= States.Count && this[position.Index].Position == position;
 
+    public bool HasKeysOf(BackupPosition position) =>
+        States.Exists(state => (state.Revision, state.Position.StoreHash) == (position.Revision, position.StoreHash));
+
     public TrueState At(DateTimeOffset time) => States.LastOrDefault(state => state.Committed <= time) ?? States[0];
 
     /// <summary>The cluster's states from the first moment to the last.</summary>
