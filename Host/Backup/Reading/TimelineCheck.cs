@@ -30,8 +30,15 @@ internal sealed class TimelineCheck(
     public static async Task<BackupTimeline?> WithoutExpiredAsync(BackupArchive archive, BackupTimeline timeline, CancellationToken cancellation)
     {
         var listed = await archive.ListAsync(ObjectNames.Runs(timeline.Directory), cancellation).ConfigureAwait(false);
-        var first = timeline.Slices.ToList().FindLastIndex(slice => slice.Run.Parent is { } parent && listed.ContainsKey(parent.Run + ObjectNames.PrunedSuffix));
+        var first = Enumerable.Range(1, timeline.Slices.Length - 1).LastOrDefault(FollowsExpired);
         return first > 0 ? timeline.With(timeline.Id, timeline.Slices[first..], timeline.Redundant, timeline.Bytes) : null;
+
+        // Where another branch fills a gap, the slice before a run is not its parent, and may outlive that.
+        bool FollowsExpired(int at) => timeline.Slices[at].Run.Parent is { } parent && IsMarked(parent.Run)
+            && timeline.Slices[at - 1].Run.Run is var previous
+            && (IsMarked(previous) || !listed.ContainsKey(previous + ObjectNames.HeaderSuffix));
+
+        bool IsMarked(string run) => listed.ContainsKey(run + ObjectNames.PrunedSuffix);
     }
 
     /// <summary>Why a base cannot be restored; null if it can.</summary>

@@ -21,12 +21,20 @@ internal sealed class TimelineFinder(BackupArchive archive, RunTree tree)
             var isRedundant = false;
             for (var at = 0; at < found.Count && !isRedundant; at++)
             {
-                var longer = found[at];
+                if (!await PassesAsync(found[at], tip.End.Position, cancellation).ConfigureAwait(false))
+                {
+                    continue;
+                }
+
+                var longer = GapFiller.Fill(found[at], path);
                 var own = path.Slices.ExceptBy(longer.Slices.Select(static slice => slice.Run.Run), static slice => slice.Run.Run).ToArray();
                 var addsBase = own.Any(static slice => slice.HasBase)
                     && !longer.Ranges.Any(range => range.First.Index <= tip.End.Index && tip.End.Index <= range.Last.Index);
-                isRedundant = !addsBase && await PassesAsync(longer, tip.End.Position, cancellation).ConfigureAwait(false);
-                found[at] = isRedundant ? longer.With(longer.Id, longer.Slices, longer.Redundant.Concat(own)) : longer;
+                isRedundant = !addsBase;
+                if (isRedundant)
+                {
+                    found[at] = longer.With(longer.Id, longer.Slices, longer.Redundant.Concat(own));
+                }
             }
 
             if (!isRedundant)

@@ -51,7 +51,8 @@ internal sealed class RetentionPass(BackupContext context, string directory)
         var pruned = tree.RunsWith(ObjectNames.PrunedSuffix).Concat(found.Leftovers).ToHashSet();
         if (kept is not null)
         {
-            var expired = Expired(own, kept);
+            // The newest base's pieces may be part of one in progress, even if another branch has replaced its run.
+            string[] expired = [.. Expired(own, kept).Where(run => run != newest.Run && !tree.IsPruned(run))];
             foreach (var run in expired)
             {
                 var marker = ObjectNames.OfRun(directory, run, ObjectNames.PrunedSuffix);
@@ -84,7 +85,8 @@ internal sealed class RetentionPass(BackupContext context, string directory)
 
     private async Task<RunHeader?> OldestNeededAsync(BackupTimeline own, RunLink newest, TimelineCheck check, CancellationToken cancellation)
     {
-        var bases = own.Slices.Where(slice => slice.HasBase && ObjectNames.SequenceOf(slice.Run.Run) <= ObjectNames.SequenceOf(newest.Run));
+        var bases = own.Slices.Where(slice => slice.HasBase && slice.Run.Start.Index <= newest.Point.Index
+            && ObjectNames.SequenceOf(slice.Run.Run) <= ObjectNames.SequenceOf(newest.Run));
         foreach (var slice in bases.Reverse().Where(slice => _now - slice.Run.Start.Time >= context.Retention && !NeedsEarlierStep(own, slice.Run)))
         {
             if (await check.CheckBaseAsync(slice.Run.Run, cancellation).ConfigureAwait(false) is null
