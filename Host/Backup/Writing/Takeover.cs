@@ -46,7 +46,7 @@ internal sealed class Takeover(BackupContext context)
             await context.Source.CatchUpAsync(cancellation).ConfigureAwait(false);
         }
 
-        if ((Passed(tips) ?? await ProvedByStoreAsync(tips, cancellation).ConfigureAwait(false)) is { } found)
+        if (await ChooseAsync(tips, cancellation).ConfigureAwait(false) is { } found)
         {
             return found;
         }
@@ -58,7 +58,23 @@ internal sealed class Takeover(BackupContext context)
 
         tips = await TipsOfAsync(await ReadTreesAsync(int.MaxValue, cancellation).ConfigureAwait(false), cancellation).ConfigureAwait(false);
         await context.Source.CatchUpAsync(cancellation).ConfigureAwait(false);
-        return Passed(tips) ?? await ProvedByStoreAsync(tips, cancellation).ConfigureAwait(false);
+        return await ChooseAsync(tips, cancellation).ConfigureAwait(false);
+    }
+
+    // A cluster that was rolled back can pass a spare tip, such as a stopping follower's, on a timeline whose end it
+    // lacks. Until it writes, its entries repeat that timeline's, and readers would take that one for its backup.
+    private async Task<ArchiveTip?> ChooseAsync(ArchiveTip[] tips, CancellationToken cancellation)
+    {
+        var tip = Passed(tips) ?? await ProvedByStoreAsync(tips, cancellation).ConfigureAwait(false);
+        RunTail[] tails = [.. tips.Where(other => other.Tree == tip?.Tree).Select(static other => other.Tail)];
+        if (tip is null || tails.All(tail => tail.End.Index <= tip.End.Index))
+        {
+            return tip;
+        }
+
+        var finder = new TimelineFinder(context.Archive, tip.Tree);
+        var timelines = await finder.FindAsync(tails, cancellation).ConfigureAwait(false);
+        return timelines.Any(timeline => timeline.End.Position == tip.End.Position) ? tip : null;
     }
 
     // The store hash is a chain over all records, so the records after the tip must lead from its hash to the current one.
