@@ -121,6 +121,14 @@ internal sealed class BackupRig
         Members.ForEach(member => member.Restart(index));
     }
 
+    /// <summary>Starts the stopped cluster from copies of its directories, which also have an earlier term.</summary>
+    public void RollBack(long index, long term)
+    {
+        _entries.RemoveRange((int)index, _entries.Count - (int)index);
+        Term = term;
+        Members.ForEach(static member => member.Restart(0));
+    }
+
     /// <summary>Writes values that differ between clusters.</summary>
     public void Put(int count = 1)
     {

@@ -88,6 +88,13 @@ internal sealed class RigMember(BackupRig rig, int rank) : IBackupSource
         rig.Entries.Skip((int)Store.Index).ToList().ForEach(entry => Apply(entry, sinceAppend: null));
     }
 
+    /// <summary>Catches up without the entries that it has missed. Its uploader keeps running.</summary>
+    public void InstallCheckpoint()
+    {
+        Reconnect();
+        Feed.Begin(Position);
+    }
+
     /// <summary>Starts as from an older checkpoint, so that the feed has the newest entries again.</summary>
     public void StartWithReplayedLog()
     {

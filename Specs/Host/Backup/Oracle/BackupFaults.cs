@@ -34,4 +34,10 @@ internal enum BackupFaults
 
     /// <summary>A copy of the cluster runs beside it, with the same backup URL.</summary>
     Clones = 1 << 14,
+
+    /// <summary>A follower that stands in for the leader misses entries, which another may archive.</summary>
+    LaggingStandIns = 1 << 15,
+
+    /// <summary>The stopped cluster is replaced by a copy of its directories.</summary>
+    Rollbacks = 1 << 16,
 }

@@ -10,7 +10,8 @@ internal sealed partial class BackupOracle
     public const string OfferExemption = "histories whose latest state is only offered, beside a lost header";
     public const string StepExemption = "histories with a restart between a step forward and the next archived write";
     public const string GapExemption = "histories that continue another with the same v3 keys across a gap";
-    public const string StandInExemption = "histories in which a stand-in adds to a run that another has deleted";
+    public const string StandInExemption = "histories in which an uploader adds to a run that another has deleted";
+    public const string ForkExemption = "histories of one cluster whose intact directory shows a fork";
     public const string BranchExemption = "histories whose only readable branch has the times of another clock";
 
     private readonly HashSet<string> _exemptions = [];
@@ -29,11 +30,26 @@ internal sealed partial class BackupOracle
         }
     }
 
-    /// <summary>A stand-in looks for its header only once a minute. What it adds meanwhile looks like a loss.</summary>
-    private void NoteLogUpload(string run, BackupRig cluster)
+    /// <summary>Whether what is left of a run leaves open that it continues the timeline.</summary>
+    private bool MayFollow(string run, BackupTimeline timeline)
     {
-        var isByStandIn = cluster == rig && rig.Leader.Uploader is null;
-        if (isByStandIn && _prunedRuns.ContainsKey(run))
+        var log = _uploads.Where(upload => upload.Value.Run == run && rig.Target.Objects.ContainsKey(upload.Key)
+            && !upload.Key.EndsWith(ObjectNames.HeaderSuffix, StringComparison.Ordinal)).ToArray();
+        return log.Length > 0
+            ? log.Any(upload => upload.Value.Position.Index > timeline.End.Index)
+            : ObjectNames.SequenceOf(run) >= ObjectNames.SequenceOf(timeline.Slices[^1].Run.Run)
+                || _headers.Values.Any(one => one.Parent?.Run == run && one.Parent.Point.Index > timeline.End.Index);
+    }
+
+    /// <summary>
+    /// Beside a stand-in, an uploader of the present term can lose its run to the other's retention between two checks
+    /// of its header. What it adds meanwhile looks like a loss. A deposed leader has no such excuse.
+    /// </summary>
+    private void NoteAddition(string? run, BackupRig cluster)
+    {
+        var isDeleted = run is not null && _prunedRuns.ContainsKey(run);
+        var hadStandIn = cluster == rig && rig.Members.Any(static member => member.HasLogged("does not upload"));
+        if (isDeleted && hadStandIn && _headers[run!].Term == rig.Term)
         {
             Exempt(StandInExemption);
             WasCorrupted = WasDeleted = true;

@@ -19,7 +19,7 @@ internal sealed partial class BackupOracle
     private readonly ConcurrentDictionary<string, bool> _prunedRuns = new();
     private readonly ConcurrentQueue<string> _prunedInFork = new();
 
-    private readonly ConcurrentDictionary<string, RunLink?> _parents = new();
+    private readonly ConcurrentDictionary<string, RunHeader> _headers = new();
 
     /// <summary>The links that lead up to a gap across which another cluster has continued.</summary>
     private readonly ConcurrentQueue<RunLink> _linksBeforeJoins = new();
@@ -62,6 +62,7 @@ internal sealed partial class BackupOracle
             var header = JsonSerializer.Deserialize(Content(), ArchiveJson.Default.RunHeader)!;
             _uploads[name] = (run, header.Start.Position, cluster);
             NoteLink(header);
+            NoteAddition(header.Parent?.Run, cluster);
             var uploader = cluster.Members.Find(member => member.Self.Value == header.Member);
             if (uploader?.Belief is { } belief && belief.Leader != uploader.Self)
             {
@@ -70,7 +71,7 @@ internal sealed partial class BackupOracle
         }
         else if (ObjectNames.RangeOf(parts[^1]) is var (first, last))
         {
-            NoteLogUpload(run, cluster);
+            NoteAddition(run, cluster);
             _uploads[name] = (run, LogObject.Decode(new LogFile(name, first, last, 0, false), Content()).Entries[^1].Point.Position, cluster);
         }
 
@@ -79,17 +80,25 @@ internal sealed partial class BackupOracle
 
     private void NoteLink(RunHeader header)
     {
-        _parents[header.Run] = header.Parent;
+        _headers[header.Run] = header;
         var joinsAcrossGap = header.Parent?.Point is { } before && before.Index < header.Start.Index
             && !IsOneHistory([before.Position, header.Start.Position]);
         if (joinsAcrossGap)
         {
             Exempt(GapExemption);
-            for (var link = header.Parent; link is not null; link = _parents.GetValueOrDefault(link.Run))
+            for (var link = header.Parent; link is not null; link = _headers.GetValueOrDefault(link.Run)?.Parent)
             {
                 _linksBeforeJoins.Enqueue(link);
             }
         }
+    }
+
+    /// <summary>Once the cluster has begun to upload, the tools do not choose a history that it has left.</summary>
+    public async Task CheckDefaultIsPresentAsync()
+    {
+        var chosen = Chosen(await BackupCatalog.ReadAsync(rig.Archive, default), null);
+        var isAbandoned = chosen is not null && !Present.Has(chosen.End.Position);
+        Assert.False(isAbandoned && !WasCorrupted, "the abandoned history passes for that of the rolled-back cluster");
     }
 
     private async Task CheckForksAsync()
@@ -97,6 +106,12 @@ internal sealed partial class BackupOracle
         Assert.True(_prunedInFork.IsEmpty, $"retention has deleted from a directory with two histories: {_prunedInFork.FirstOrDefault()}");
         if (Histories.Count == 1)
         {
+            var timelines = await TimelinesAsync();
+            if (!WasCorrupted && timelines.DistinctBy(static one => one.Directory).Count() < timelines.Length)
+            {
+                Exempt(ForkExemption);
+            }
+
             return;
         }
 

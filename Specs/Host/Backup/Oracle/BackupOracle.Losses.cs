@@ -46,7 +46,11 @@ internal sealed partial class BackupOracle
             if (timeline.Redundant.All(slice => slice.Run.Parent?.Run != branch.Run.Run)
                 && await CatalogOfAsync(rig.Target.Names(timeline.Directory).Except(lost)) is { Timelines: [_] } catalog)
             {
-                Assert.False(catalog.Problems.IsEmpty, $"the branch up to entry {branch.End.Index} has lost its header, and is not reported");
+                // A run that another branch has replaced is still the parent of one on the timeline.
+                var isParent = timeline.Slices.Any(slice => slice.Run.Parent?.Run == branch.Run.Run);
+                var isReported = !catalog.Problems.IsEmpty
+                    || (isParent && catalog.Timelines[0].Problems.Any(problem => lost.Contains(problem.Name)));
+                Assert.True(isReported, $"the branch up to entry {branch.End.Index} has lost its header unreported");
             }
         }
     }

@@ -43,7 +43,13 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
 
     public void Promise(long revision) => _promised.AddRange(revision > 0 ? [(revision, Now)] : []);
 
-    public void ForgetPromises() => _promised.Clear();
+    /// <summary>The cluster goes on from one of its earlier entries.</summary>
+    public void NoteRestore(long index)
+    {
+        Histories.Add(new TrueHistory(Present.States.Take((int)index)));
+        _promised.Clear();
+        KnownStep = null;
+    }
 
     /// <summary>The age may overlook only the time before this leader, which cannot know what its predecessor has uploaded.</summary>
     public void CheckAge(BackupStatus status, DateTimeOffset leadsSince)
@@ -67,7 +73,7 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
     {
         var (timelines, present) = (await TimelinesAsync(), Present.States[^1]);
         var attempts = await AttemptsAsync(timelines, RestoreTarget.Latest);
-        if (!attempts.Any(GivesPresent) && WasCorrupted && attempts.Any(OffersPresentForLostHeader))
+        if (!attempts.Any(GivesPresent) && WasCorrupted && timelines.Zip(attempts, OffersPresent).Contains(true))
         {
             Exempt(OfferExemption);
             attempts = await AttemptsAsync(timelines, new RestoreTarget(Revision: present.Revision));
@@ -77,8 +83,8 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
 
         bool GivesPresent(RestoreAttempt attempt) => attempt.State?.IsSameAs(present) == true;
 
-        bool OffersPresentForLostHeader(RestoreAttempt attempt) =>
-            attempt.Offered == present.Revision && attempt.Says(ObjectNames.HeaderSuffix + " is ");
+        bool OffersPresent(BackupTimeline timeline, RestoreAttempt attempt) => attempt.Offered == present.Revision
+            && _headers.Keys.Any(run => attempt.Says($"{run}.run is ") && MayFollow(run, timeline));
     }
 
     /// <summary>Tries a few targets of each kind on every timeline.</summary>
@@ -176,6 +182,11 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
             || IsRetained(Present.States.FindLast(state => state.Revision == promise.Revision)!.Committed)).ToArray();
         if (!WasCorrupted && kept.Length > 0)
         {
+            BackupRange[] ranges = [.. timelines.SelectMany(static timeline => timeline.Ranges)];
+            var unlisted = kept.Select(static promise => promise.Revision).Distinct()
+                .Where(owed => !ranges.Any(range => range.First.Revision <= owed && owed <= range.Last.Revision));
+            Assert.False(unlisted.Any(), $"no timeline lists the promised revisions {string.Join(", ", unlisted)}");
+
             // Without a gap, the revisions between two promises are owed too.
             var revision = HadGap || timelines.Length > 1 ? kept[random.Next(kept.Length)].Revision : random.NextInt64(kept[0].Revision, kept.Max(static promise => promise.Revision) + 1);
             var attempts = await AttemptsAsync(timelines, new RestoreTarget(Revision: revision));

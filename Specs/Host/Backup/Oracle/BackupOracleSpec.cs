@@ -18,17 +18,16 @@ public sealed class BackupOracleSpec(ITestOutputHelper output)
     public Task Time_that_was_shown_twice_stays_uncertain_after_retention() => new GeneratedHistory(1021, static _ => { }, isRelease020: false).RunAsync();
 
     [Theory]
-    [InlineData(1062229815, false)]
     [InlineData(461831225, true)]
     [InlineData(683406153, true)]
     [InlineData(1018590283, false)]
     [InlineData(1018590310, false)]
     [InlineData(10000182, false)]
-    public Task Cluster_that_was_rolled_back_twice_may_continue_equal_keys_across_a_gap(int seed, bool isOld)
+    public Task Cluster_that_was_rolled_back_may_continue_equal_keys_across_a_gap(int seed, bool isOld)
         => AssertExemptAsync(BackupOracle.GapExemption, seed, isOld);
 
     [Theory]
-    [InlineData(667851475)]
+    [InlineData(2394)]
     [InlineData(390659047)]
     public Task Latest_state_beside_a_run_without_a_readable_header_is_offered(int seed)
         => AssertExemptAsync(BackupOracle.OfferExemption, seed);
@@ -40,6 +39,12 @@ public sealed class BackupOracleSpec(ITestOutputHelper output)
     [Fact]
     public Task Branch_beside_an_unreadable_one_must_be_named_and_has_the_times_of_its_uploader()
         => AssertExemptAsync(BackupOracle.BranchExemption, 195867081);
+
+    [Theory]
+    [InlineData(524)]
+    [InlineData(2584)]
+    public Task Run_that_another_branch_has_replaced_is_reported_if_lost_and_expires_once(int seed)
+        => new GeneratedHistory(seed, static _ => { }, isRelease020: false).RunAsync();
 
     [Fact]
     public Task Position_that_a_clone_reached_first_may_have_its_time()
@@ -99,6 +104,7 @@ public sealed class BackupOracleSpec(ITestOutputHelper output)
         Assert.InRange(outcomes.GetValueOrDefault(BackupOracle.GapExemption), 0, exemptionsMax);
         Assert.InRange(outcomes.GetValueOrDefault(BackupOracle.StandInExemption), 0, exemptionsMax);
         Assert.InRange(outcomes.GetValueOrDefault(BackupOracle.BranchExemption), 0, exemptionsMax);
+        Assert.InRange(outcomes.GetValueOrDefault(BackupOracle.ForkExemption), 0, exemptionsMax);
         Assert.InRange(outcomes.GetValueOrDefault(BackupOracle.StepExemption), 0, 2 * exemptionsMax);
 
         // A checker that owes nothing would accept a tool that always refuses.

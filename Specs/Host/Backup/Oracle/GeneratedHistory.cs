@@ -16,7 +16,8 @@ internal sealed partial class GeneratedHistory
 
     /// <summary>What the times of release 0.2.0 cannot show, and the key, which the rig cannot rewrite its objects with.</summary>
     private const BackupFaults NotInRelease020 =
-        BackupFaults.SlowApplies | BackupFaults.Partitions | BackupFaults.ClockSteps | BackupFaults.ClockSkews | BackupFaults.WrongKeys;
+        BackupFaults.SlowApplies | BackupFaults.Partitions | BackupFaults.ClockSteps | BackupFaults.ClockSkews
+        | BackupFaults.WrongKeys | BackupFaults.LaggingStandIns;
 
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
 
@@ -47,7 +48,7 @@ internal sealed partial class GeneratedHistory
     {
         (_random, _count, _isRelease020) = (new Random(seed), count, isRelease020);
         var share = _random.Next(2, 8);
-        _faults = Enum.GetValues<BackupFaults>().Where(fault => fault == BackupFaults.Clones ? seed % 3 == 0 : _random.Next(share) == 0)
+        _faults = Enum.GetValues<BackupFaults>().Where(IsEnabled)
             .Aggregate(BackupFaults.None, static (all, one) => all | one);
         _faults &= isRelease020 ? ~NotInRelease020 : ~BackupFaults.None;
         _rig = new BackupRig
@@ -80,6 +81,14 @@ internal sealed partial class GeneratedHistory
         _rig.Committed = Record;
         Record();
         Note($"{_rig.Members.Count} members, faults: {_faults}");
+
+        bool IsEnabled(BackupFaults fault) => fault switch
+        {
+            BackupFaults.Clones => seed % 3 == 0,
+            BackupFaults.LaggingStandIns => seed % 10 == 4,
+            BackupFaults.Rollbacks => seed % 10 == 9,
+            _ => _random.Next(share) == 0,
+        };
     }
 
     /// <summary>What has happened, for the message of a failure.</summary>
@@ -257,6 +266,10 @@ internal sealed partial class GeneratedHistory
                 break;
             case BackupFaults.WrongKeys when !_oracle.WasCorrupted && _random.Next(3) == 0: await UseWrongKeyAsync(); break;
             case BackupFaults.Clones: await DisturbClonesAsync(); break;
+            case BackupFaults.LaggingStandIns when _rig.Members.Count > 1 && _random.Next(3) == 0:
+                await LagStandInAsync();
+                break;
+            case BackupFaults.Rollbacks when _random.Next(3) == 0: await RollBackAsync(); break;
             case BackupFaults.SmallFeed: Write(40); break;
             case BackupFaults.MissingUrls when _rig.Members.Count > 1:
                 Note($"member {member.Rank} runs without a backup URL");
@@ -455,9 +468,7 @@ internal sealed partial class GeneratedHistory
             await StopAsync(member, isGraceful: false);
         }
 
-        _oracle.Histories.Add(new TrueHistory(_oracle.Present.States.Take((int)index)));
-        _oracle.ForgetPromises();
-        _oracle.KnownStep = null;
+        _oracle.NoteRestore(index);
         _rig.ClusterId += keepsId ? 0UL : 1;
         _rig.Rewind(index);
         Elect(AnyMember);

@@ -1,0 +1,63 @@
+namespace ActorEtcd.Specs.Host.Backup.Oracle;
+
+/// <summary>Sequences that leave two branches of one cluster. Single random faults almost never line up so.</summary>
+internal sealed partial class GeneratedHistory
+{
+    // The leader lacks the URL, and the follower that stands in falls so far behind that it needs a checkpoint.
+    private async Task LagStandInAsync()
+    {
+        await SettleAsync();
+        Note("the leader runs without a backup URL");
+        await StopAsync(_rig.Leader, isGraceful: false);
+        Elect(_rig.Leader);
+        await WriteForAsync(rounds: 8);
+        var lagging = _rig.Members.First(member => member != _rig.Leader);
+        Note($"member {lagging.Rank} is cut off");
+        lagging.Belief = lagging.Leadership;
+        await WriteForAsync(_random.Next(4, 16));
+        Note($"member {lagging.Rank} installs a checkpoint");
+        lagging.InstallCheckpoint();
+        await WriteForAsync(_random.Next(1, 4));
+        await CheckAsync(times: 2);
+    }
+
+    private async Task WriteForAsync(int rounds)
+    {
+        for (var round = 0; round < rounds; round++)
+        {
+            Put();
+            await TickAsync(TimeSpan.FromSeconds(_random.Next(2, 5)));
+        }
+    }
+
+    // Copies of the stopped members' directories are put back, so the cluster repeats terms and positions.
+    private async Task RollBackAsync()
+    {
+        await StopClonesAsync();
+        await SettleAsync();
+        Write(_random.Next(3));
+        await StopAllAsync();
+        var (index, term) = (_rig.Entries.Count, _rig.Term);
+        Note("the cluster stops, is copied and starts");
+        _rig.RollBack(index, term);
+        Elect(AnyMember);
+        await WriteForAsync(_random.Next(1, 4));
+        await StopAllAsync();
+
+        Note($"the cluster is rolled back to entry {index}");
+        _oracle.NoteRestore(index);
+        _rig.RollBack(index, term);
+        Elect(AnyMember);
+        await TickAsync(TimeSpan.FromSeconds(1));
+        await TickAsync(TimeSpan.FromSeconds(1));
+        await _oracle.CheckDefaultIsPresentAsync();
+    }
+
+    private async Task StopAllAsync()
+    {
+        foreach (var member in _rig.Members.OrderBy(_ => _random.Next()).ToList())
+        {
+            await StopAsync(member, isGraceful: true);
+        }
+    }
+}

@@ -1,0 +1,102 @@
+using ActorEtcd.Host.Backup.Reading;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Tools.Utl.Backup;
+using ActorEtcd.Specs.Host.Backup.Oracle;
+using Xunit;
+
+namespace ActorEtcd.Specs.Host.Backup;
+
+/// <summary>A second uploader of one cluster leaves a branch whose tip lies on the timeline.</summary>
+public sealed class SpareBranchSpec
+{
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
+
+    [Theory]
+    [InlineData(2000)]
+    [InlineData(3)]
+    public async Task Gap_that_another_stand_in_has_archived_is_restorable(int baseObjects)
+    {
+        var rig = await WithGapBesideBranchAsync(new BackupRig { BaseObjects = baseObjects });
+
+        var timeline = await rig.AssertRestorableAsync();
+
+        Assert.Empty(timeline.Problems);
+        Assert.Equal(timeline.Slices[0].Run.Start, Assert.Single(timeline.Ranges).First);
+    }
+
+    [Theory]
+    [InlineData(2000)]
+    [InlineData(3)]
+    public async Task Gap_that_another_stand_in_has_archived_stays_restorable_until_it_expires(int baseObjects)
+    {
+        var rig = await WithGapBesideBranchAsync(new BackupRig { BaseObjects = baseObjects, Retention = 120 * Second });
+        var (first, resumes) = ((await rig.TimelineAsync()).Ranges[0].First, rig.Leader.Position.Index);
+
+        for (var step = 0; step < 100; step++)
+        {
+            await rig.RunAsync(1, 2 * Second, puts: 1);
+            var catalog = await BackupCatalog.ReadAsync(rig.Archive, default);
+            Assert.Empty(catalog.Problems);
+            var oldest = Assert.Single((await rig.AssertRestorableAsync()).Ranges).First;
+            Assert.True(oldest == first || rig.Clock.GetUtcNow() - oldest.Time >= rig.Retention, $"{oldest} is young");
+        }
+
+        var timeline = await rig.TimelineAsync();
+        Assert.True(timeline.Ranges[0].First.Index >= resumes);
+        Assert.Empty(timeline.Redundant);
+    }
+
+    [Fact]
+    public async Task Rolled_back_cluster_that_passes_a_spare_tip_begins_a_timeline_and_the_operator_must_choose()
+    {
+        var rig = new BackupRig().Start(3);
+        await rig.RunAsync(puts: 2);
+        rig.Put();
+        await StopAllAsync(rig);
+        var (index, term) = (rig.Entries.Count, rig.Term);
+        await StartAllAsync(rig, index, term);
+        await rig.RunAsync(puts: 1);
+        await StopAllAsync(rig);
+        var abandoned = await rig.TimelineAsync();
+        Assert.NotEmpty(abandoned.Redundant);
+
+        await StartAllAsync(rig, index, term);
+
+        Assert.NotEqual(abandoned.Directory, (await rig.AssertRestorableAsync()).Directory);
+        var catalog = await BackupCatalog.ReadAsync(rig.Archive, default);
+        var refusal = Assert.Throws<CtlException>(() => TimelineChoice.Of(new UndoAttempt(rig, null), catalog));
+        Assert.Contains("2 timelines fit", refusal.Message, StringComparison.Ordinal);
+    }
+
+    // The leader lacks the URL. Its first stand-in misses entries, installs a checkpoint and outlasts the second.
+    private static async Task<BackupRig> WithGapBesideBranchAsync(BackupRig rig)
+    {
+        var (first, second) = (rig.Start(3).Members[1], rig.Members[2]);
+        await rig.Leader.StopAsync(isGraceful: false);
+        await rig.RunAsync(20, Second, puts: 1);
+        first.Belief = first.Leadership;
+        await rig.RunAsync(40, Second, puts: 1);
+        first.InstallCheckpoint();
+        await rig.RunAsync(4, Second, puts: 1);
+        await second.StopAsync(isGraceful: false);
+        await rig.RunAsync(4, Second, puts: 1);
+        Assert.True(first.HasLogged("recording a gap") && second.HasLogged("does not upload"));
+        return rig;
+    }
+
+    // The followers stop first, so one of them uploads the last write as well as the leader.
+    private static async Task StopAllAsync(BackupRig rig)
+    {
+        foreach (var member in rig.Members.OrderBy(member => member == rig.Leader))
+        {
+            await member.StopAsync(isGraceful: true);
+        }
+    }
+
+    private static Task StartAllAsync(BackupRig rig, long index, long term)
+    {
+        rig.RollBack(index, term);
+        rig.Elect(0);
+        return rig.RunAsync();
+    }
+}
