@@ -46,35 +46,35 @@ internal sealed class Takeover(BackupContext context)
             await context.Source.CatchUpAsync(cancellation).ConfigureAwait(false);
         }
 
-        if (await ChooseAsync(tips, cancellation).ConfigureAwait(false) is { } found)
+        var found = Passed(tips) ?? await ProvedByStoreAsync(tips, cancellation).ConfigureAwait(false);
+        var hasOlderRuns = trees.Any(static tree => tree.Runs.Count + tree.Broken.Count >= NewestRuns);
+        if (hasOlderRuns && (found is null || HasLongerRival(found, tips)))
         {
-            return found;
+            trees = await ReadTreesAsync(int.MaxValue, cancellation).ConfigureAwait(false);
+            tips = await TipsOfAsync(trees, cancellation).ConfigureAwait(false);
+            await context.Source.CatchUpAsync(cancellation).ConfigureAwait(false);
+            found = Passed(tips) ?? await ProvedByStoreAsync(tips, cancellation).ConfigureAwait(false);
         }
 
-        if (trees.All(static tree => tree.Runs.Count + tree.Broken.Count < NewestRuns))
-        {
-            return null;
-        }
-
-        tips = await TipsOfAsync(await ReadTreesAsync(int.MaxValue, cancellation).ConfigureAwait(false), cancellation).ConfigureAwait(false);
-        await context.Source.CatchUpAsync(cancellation).ConfigureAwait(false);
-        return await ChooseAsync(tips, cancellation).ConfigureAwait(false);
+        return found is null || await IsSpareAsync(found, tips, cancellation).ConfigureAwait(false) ? null : found;
     }
+
+    private static bool HasLongerRival(ArchiveTip tip, ArchiveTip[] tips) =>
+        tips.Any(other => other.Tree == tip.Tree && other.End.Index > tip.End.Index);
 
     // A cluster that was rolled back can pass a spare tip, such as a stopping follower's, on a timeline whose end it
     // lacks. Until it writes, its entries repeat that timeline's, and readers would take that one for its backup.
-    private async Task<ArchiveTip?> ChooseAsync(ArchiveTip[] tips, CancellationToken cancellation)
+    private async Task<bool> IsSpareAsync(ArchiveTip tip, ArchiveTip[] tips, CancellationToken cancellation)
     {
-        var tip = Passed(tips) ?? await ProvedByStoreAsync(tips, cancellation).ConfigureAwait(false);
-        RunTail[] tails = [.. tips.Where(other => other.Tree == tip?.Tree).Select(static other => other.Tail)];
-        if (tip is null || tails.All(tail => tail.End.Index <= tip.End.Index))
+        if (!HasLongerRival(tip, tips))
         {
-            return tip;
+            return false;
         }
 
+        RunTail[] tails = [.. tips.Where(other => other.Tree == tip.Tree).Select(static other => other.Tail)];
         var finder = new TimelineFinder(context.Archive, tip.Tree);
         var timelines = await finder.FindAsync(tails, cancellation).ConfigureAwait(false);
-        return timelines.Any(timeline => timeline.End.Position == tip.End.Position) ? tip : null;
+        return timelines.All(timeline => timeline.End.Position != tip.End.Position);
     }
 
     // The store hash is a chain over all records, so the records after the tip must lead from its hash to the current one.

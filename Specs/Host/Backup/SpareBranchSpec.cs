@@ -46,16 +46,29 @@ public sealed class SpareBranchSpec
         Assert.Empty(timeline.Redundant);
     }
 
-    [Fact]
-    public async Task Rolled_back_cluster_that_passes_a_spare_tip_begins_a_timeline_and_the_operator_must_choose()
+    // An uploader reads the newest 16 runs first, which can include the spare tip but not the run that it lies on.
+    [Theory]
+    [InlineData(0)]
+    [InlineData(13)]
+    [InlineData(14)]
+    [InlineData(15)]
+    [InlineData(20)]
+    public async Task Rolled_back_cluster_that_passes_a_spare_tip_begins_a_timeline(int laterRuns)
     {
         var rig = new BackupRig().Start(3);
         await rig.RunAsync(puts: 2);
         rig.Put();
+        await rig.Leader.CommitEmptyAsync(default);
         await StopAllAsync(rig);
         var (index, term) = (rig.Entries.Count, rig.Term);
         await StartAllAsync(rig, index, term);
         await rig.RunAsync(puts: 1);
+        for (var run = 0; run < laterRuns; run++)
+        {
+            rig.Elect(0);
+            await rig.RunAsync(puts: 1);
+        }
+
         await StopAllAsync(rig);
         var abandoned = await rig.TimelineAsync();
         Assert.NotEmpty(abandoned.Redundant);

@@ -1,3 +1,5 @@
+using ActorEtcd.Messages;
+
 namespace ActorEtcd.Specs.Host.Backup.Oracle;
 
 /// <summary>Sequences that leave two branches of one cluster. Single random faults almost never line up so.</summary>
@@ -36,12 +38,23 @@ internal sealed partial class GeneratedHistory
         await StopClonesAsync();
         await SettleAsync();
         Write(_random.Next(3));
+        if (_random.Next(2) == 0)
+        {
+            Commit(new AlarmRequest(AlarmAction.Get, MemberId.None, AlarmType.None));
+        }
+
         await StopAllAsync();
         var (index, term) = (_rig.Entries.Count, _rig.Term);
         Note("the cluster stops, is copied and starts");
         _rig.RollBack(index, term);
-        Elect(AnyMember);
-        await WriteForAsync(_random.Next(1, 4));
+
+        // Each leader adds a run, and an uploader reads only the newest ones at first.
+        for (var leaders = _random.Next(3) == 0 ? _random.Next(10, 18) : 1; leaders > 0; leaders--)
+        {
+            Elect(AnyMember);
+            await WriteForAsync(_random.Next(1, 3));
+        }
+
         await StopAllAsync();
 
         Note($"the cluster is rolled back to entry {index}");
