@@ -233,7 +233,11 @@ internal sealed class BackupUploader(BackupContext context)
             : $"backup: starting timeline {runs.Timeline} in {context.Archive.Location}, because this cluster is not known to continue one of those"
                 + " with its id; revisions since their end are missing. Retention leaves them alone,"
                 + " so delete their directories once they have expired");
-        return _writer = new TimelineWriter(context, runs);
+
+        // A leader finds its own term in the archive after a stand-in, or after a rollback that has made it repeat the
+        // term. Positions show neither compactions nor alarms, so only a base undoes those of the abandoned history.
+        var repeatsTerm = !_isStandIn && tip?.End.Position.Term >= _leadership.Term;
+        return _writer = new TimelineWriter(context, runs, startsWithBase: repeatsTerm);
     }
 
     private TimelineWriter BeginTimeline()

@@ -1,12 +1,14 @@
 using ActorEtcd.Host.Backup.Reading;
 using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Tools.Restore;
 using ActorEtcd.Host.Tools.Utl.Backup;
+using ActorEtcd.Messages;
 using ActorEtcd.Specs.Host.Backup.Oracle;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Backup;
 
-/// <summary>A second uploader of one cluster leaves a branch whose tip lies on the timeline.</summary>
+/// <summary>Branches that readers take for one history: those of two uploaders, and those of a rollback.</summary>
 public sealed class SpareBranchSpec
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
@@ -79,6 +81,34 @@ public sealed class SpareBranchSpec
         var catalog = await BackupCatalog.ReadAsync(rig.Archive, default);
         var refusal = Assert.Throws<CtlException>(() => TimelineChoice.Of(new UndoAttempt(rig, null), catalog));
         Assert.Contains("2 timelines fit", refusal.Message, StringComparison.Ordinal);
+    }
+
+    // A position shows neither, and a health check takes the index of the abandoned entry.
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Rollback_of_a_compaction_or_an_alarm_leaves_the_true_state_restorable(bool isCompaction)
+    {
+        var rig = new BackupRig().Start();
+        await rig.RunAsync(puts: 2);
+        await StopAllAsync(rig);
+        var (index, term) = (rig.Entries.Count, rig.Term);
+        await StartAllAsync(rig, index, term);
+        rig.Commit(isCompaction
+            ? new CompactionRequest(rig.Leader.Position.Revision)
+            : new AlarmRequest(AlarmAction.Activate, rig.Leader.Self, AlarmType.NoSpace));
+        await StopAllAsync(rig);
+
+        rig.RollBack(index, term);
+        rig.Elect(0);
+        await rig.Leader.CommitEmptyAsync(default);
+        await rig.RunAsync();
+        rig.Put();
+        await rig.RunAsync();
+
+        var restore = await RestoreAttempt.RunAsync(rig.Archive, await rig.TimelineAsync(), RestoreTarget.Latest);
+        var live = TrueState.Of(rig.Leader.Store.Applier, rig.Leader.Position, default, default);
+        Assert.True(restore.State?.IsSameAs(live), $"a restore {restore}");
     }
 
     // The leader lacks the URL. Its first stand-in misses entries, installs a checkpoint and outlasts the second.
