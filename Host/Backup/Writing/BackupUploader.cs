@@ -219,6 +219,7 @@ internal sealed class BackupUploader(BackupContext context)
         var fitsKey = trees.Any(static tree => tree.Runs.Count > 0);
         await (fitsKey ? Task.CompletedTask : KeyCheck.RunAsync(context.Archive, _source.ClusterId, cancellation)).ConfigureAwait(false);
         var tip = _mustBeginTimeline ? null : await _takeover.FindAsync(trees, cancellation).ConfigureAwait(false);
+        tip = tip is not null && !_isStandIn && _takeover.IsOfRepeatedTerm(tip, _leadership.Term) ? null : tip;
         var runs = tip is null ? new RunWriter(context, _leadership.Term) : new RunWriter(context, _leadership.Term, tip.Tree, tip.Tail);
         if (tip is null && !_mustBeginTimeline && trees.Any(static tree => tree.Runs.Keys.Any(tree.HasBase)))
         {
@@ -233,11 +234,7 @@ internal sealed class BackupUploader(BackupContext context)
             : $"backup: starting timeline {runs.Timeline} in {context.Archive.Location}, because this cluster is not known to continue one of those"
                 + " with its id; revisions since their end are missing. Retention leaves them alone,"
                 + " so delete their directories once they have expired");
-
-        // A leader finds its own term in the archive after a stand-in, or after a rollback that has made it repeat the
-        // term. Positions show neither compactions nor alarms, so only a base undoes those of the abandoned history.
-        var repeatsTerm = !_isStandIn && tip?.End.Position.Term >= _leadership.Term;
-        return _writer = new TimelineWriter(context, runs, startsWithBase: repeatsTerm);
+        return _writer = new TimelineWriter(context, runs);
     }
 
     private TimelineWriter BeginTimeline()

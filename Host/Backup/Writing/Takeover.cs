@@ -59,6 +59,14 @@ internal sealed class Takeover(BackupContext context)
         return found is null || await IsSpareAsync(found, tips, cancellation).ConfigureAwait(false) ? null : found;
     }
 
+    /// <summary>
+    /// Whether an uploader of this leader's term archived the tip before the leader had it. Then a rollback has
+    /// repeated the term, and equal positions prove too little: they show neither compactions nor alarms.
+    /// </summary>
+    public bool IsOfRepeatedTerm(ArchiveTip tip, long term) =>
+        tip.End.Position.Term == term && tip.Tree.Runs.Values.Any(run => run.Term == term)
+        && context.Feed.TimeOf(tip.End.Index) - tip.End.Time > ClockWatch.Resolution;
+
     private static bool HasLongerRival(ArchiveTip tip, ArchiveTip[] tips) =>
         tips.Any(other => other.Tree == tip.Tree && other.End.Index > tip.End.Index);
 

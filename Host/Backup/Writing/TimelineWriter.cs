@@ -9,8 +9,7 @@ namespace ActorEtcd.Host.Backup.Writing;
 /// Keeps one timeline up to date, for as long as this member uploads in one term. Its methods are called one at a time. A base,
 /// an audit, retention and merging run in the background, one of each at most, while the log keeps flowing.
 /// </summary>
-internal sealed class TimelineWriter(BackupContext context, RunWriter runs, bool startsWithBase = false)
-    : IAsyncDisposable
+internal sealed class TimelineWriter(BackupContext context, RunWriter runs) : IAsyncDisposable
 {
     private static readonly TimeSpan LocalAuditInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RemoteAuditInterval = TimeSpan.FromMinutes(1);
@@ -41,7 +40,7 @@ internal sealed class TimelineWriter(BackupContext context, RunWriter runs, bool
     /// <summary>Null while what another uploader has left is unchecked.</summary>
     private TimeSpan? _auditedAt = runs.IsCovered ? null : context.Now;
     private string? _basePiece;
-    private bool _isBaseDue = startsWithBase;
+    private bool _isBaseDue;
     private bool _isPruneDue;
 
     /// <summary>The feed has dropped entries that are not archived.</summary>

@@ -1,6 +1,5 @@
 using ActorEtcd.Host.Backup.Reading;
 using ActorEtcd.Host.Client.EtcdClient;
-using ActorEtcd.Host.Tools.Restore;
 using ActorEtcd.Host.Tools.Utl.Backup;
 using ActorEtcd.Messages;
 using ActorEtcd.Specs.Host.Backup.Oracle;
@@ -87,7 +86,7 @@ public sealed class SpareBranchSpec
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Rollback_of_a_compaction_or_an_alarm_leaves_the_true_state_restorable(bool isCompaction)
+    public async Task Rollback_of_a_compaction_or_an_alarm_begins_a_timeline(bool isCompaction)
     {
         var rig = new BackupRig().Start();
         await rig.RunAsync(puts: 2);
@@ -99,6 +98,7 @@ public sealed class SpareBranchSpec
             : new AlarmRequest(AlarmAction.Activate, rig.Leader.Self, AlarmType.NoSpace));
         await StopAllAsync(rig);
 
+        rig.Clock.Advance(2 * Second);
         rig.RollBack(index, term);
         rig.Elect(0);
         await rig.Leader.CommitEmptyAsync(default);
@@ -106,9 +106,43 @@ public sealed class SpareBranchSpec
         rig.Put();
         await rig.RunAsync();
 
-        var restore = await RestoreAttempt.RunAsync(rig.Archive, await rig.TimelineAsync(), RestoreTarget.Latest);
-        var live = TrueState.Of(rig.Leader.Store.Applier, rig.Leader.Position, default, default);
-        Assert.True(restore.State?.IsSameAs(live), $"a restore {restore}");
+        await rig.AssertRestorableAsync();
+        Assert.Equal(2, (await Replay.TimelinesAsync(rig.Archive)).Length);
+    }
+
+    [Fact]
+    public async Task Entries_that_a_stopping_leader_with_a_slow_clock_uploads_for_its_successor_are_continued()
+    {
+        var rig = new BackupRig().Start(3);
+        var former = rig.Leader;
+        former.Skew = -30 * Second;
+        await rig.RunAsync(puts: 2);
+        rig.Elect(1);
+        rig.Put();
+        await former.StopAsync(isGraceful: true);
+        Assert.Equal(rig.Term, (await rig.TimelineAsync()).End.Position.Term);
+
+        await rig.RunAsync(puts: 1);
+        await rig.RunAsync();
+
+        await rig.AssertRestorableAsync();
+        Assert.Single((await rig.TimelineAsync()).Bases);
+    }
+
+    [Fact]
+    public async Task Leader_that_uploads_late_continues_the_run_of_its_stand_in()
+    {
+        var rig = new BackupRig().Start(3);
+        await rig.Leader.StopAsync(isGraceful: false);
+        await rig.RunAsync(20, Second, puts: 1);
+        Assert.True(rig.Members[1].HasLogged("does not upload"));
+
+        rig.Leader.StartWithReplayedLog();
+        await rig.RunAsync(puts: 1);
+        await rig.RunAsync();
+
+        await rig.AssertRestorableAsync();
+        Assert.True(rig.Leader.HasLogged("continuing timeline"));
     }
 
     // The leader lacks the URL. Its first stand-in misses entries, installs a checkpoint and outlasts the second.

@@ -150,7 +150,9 @@ internal sealed partial class BackupOracle
             Assert.True(Chosen(catalog, timeline.Id) == timeline, $"a timeline cannot be named in the archive {how}");
             if (Chosen(catalog, null) == timeline || Chosen(catalog, directoryId) == timeline)
             {
-                Assert.True(HasOneHistory(target, timeline.Directory, end), $"one of two histories passes for the directory's in the archive {how}");
+                Assert.True(
+                    HasOneHistory(target, timeline.Directory, end),
+                    $"one of two histories passes for the directory's in the archive {how}");
             }
 
             if (timeline.Id != directoryId)
