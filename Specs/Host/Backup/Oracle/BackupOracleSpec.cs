@@ -38,7 +38,7 @@ public sealed class BackupOracleSpec(ITestOutputHelper output)
 
     [Fact]
     public Task Branch_beside_an_unreadable_one_must_be_named_and_has_the_times_of_its_uploader()
-        => AssertExemptAsync(BackupOracle.BranchExemption, 5624);
+        => AssertExemptAsync(BackupOracle.BranchExemption, 40001144);
 
     [Theory]
     [InlineData(524)]
