@@ -30,10 +30,9 @@ mkdir -p .cache
 : > "$log"
 status=0
 
-# With a gen0 budget of 128 MiB, compilers use a fifth less CPU time. The analyzers take longer than the
-# compiler, so only .ci/run enables them.
+# With a gen0 budget of 128 MiB, compilers use a fifth less CPU time.
 compile() {
-  DOTNET_GCgen0size=8000000 dotnet "$@" -c Release --nologo -v quiet -p:RunAnalyzers=false
+  DOTNET_GCgen0size=8000000 dotnet "$@" -c Release --nologo -v quiet
 }
 
 # Reduces the runner's output to the failures and a line of progress every 20 seconds, and keeps the start of each failure for the end.

@@ -22,7 +22,7 @@ export ACTOR_ETCD_SPECS_LONG=1
 root=$(cd "$(dirname "$0")/.." && pwd)
 
 publish() {
-  dotnet publish "$root/Host" -c Release --nologo -v quiet -p:RunAnalyzers=false -o "$root/.cache/$1" "${@:2}"
+  dotnet publish "$root/Host" -c Release --nologo -v quiet -o "$root/.cache/$1" "${@:2}"
 }
 
 part_specs() { "$root/test.sh" --filter Speed=Slow "$@"; }

@@ -43,7 +43,7 @@ for runtime; do
     # The up-to-date check ignores the linker's arguments.
     rm -f "$root"/Host/bin/Release/*/"$runtime"/native/actor-etcd
     dotnet publish "$root/Host" -c Release -r "$runtime" -o "$work/$runtime" --nologo -v quiet -nodeReuse:false \
-      -p:PublishAot=true -p:RunAnalyzers=false -p:CppCompilerAndLinker="${prefix}gcc" -p:ObjCopyName="${prefix}objcopy" \
+      -p:PublishAot=true -p:CppCompilerAndLinker="${prefix}gcc" -p:ObjCopyName="${prefix}objcopy" \
       -p:SysRoot="$sysroot" -p:CustomAfterMicrosoftCommonTargets="$root/Host/packaging/CrossLink.targets"
   fi
 

@@ -44,8 +44,7 @@ done
 mkdir -p "$output"
 
 # MSBuild reads properties from the environment. The symbols in each assembly include its sources, and no path of this machine.
-# The analyzers change no output, and .ci/run has run them.
-export ContinuousIntegrationBuild=true EmbedAllSources=true RunAnalyzers=${RunAnalyzers:-false} MSBUILDDISABLENODEREUSE=1
+export ContinuousIntegrationBuild=true EmbedAllSources=true MSBUILDDISABLENODEREUSE=1
 
 stage "the chart"
 helm package Host/packaging/chart --destination "$output"

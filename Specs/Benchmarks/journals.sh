@@ -12,8 +12,8 @@ postgres=$(dirname "$(find /usr/lib/postgresql -name initdb | sort -V | tail -n 
 [ -x "$postgres/initdb" ] || { echo "PostgreSQL was not found in /usr/lib/postgresql: apt install postgresql" >&2; exit 1; }
 
 if [ -z "${NO_BUILD:-}" ]; then
-    [ -n "${ACTOR_ETCD_BINARY:-}" ] || dotnet build "$root/Host" -c Release --nologo -v quiet -p:RunAnalyzers=false >&2
-    dotnet build "$root/Specs/Benchmarks/Journals" -c Release --nologo -v quiet -p:RunAnalyzers=false >&2
+    [ -n "${ACTOR_ETCD_BINARY:-}" ] || dotnet build "$root/Host" -c Release --nologo -v quiet >&2
+    dotnet build "$root/Specs/Benchmarks/Journals" -c Release --nologo -v quiet >&2
 fi
 
 work=$(mktemp -d)

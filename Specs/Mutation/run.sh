@@ -24,7 +24,7 @@ done
 : "${count:=$(($# ? 0 : 200))}" "${minimum:=$((count ? 65 : 100))}"
 
 for project in "${projects[@]}"; do
-  dotnet build "$project" -c Release --nologo -v quiet -p:RunAnalyzers=false
+  dotnet build "$project" -c Release --nologo -v quiet
 done
 
 work=.cache/mutation

@@ -28,8 +28,8 @@ run_under_wine() {
 
   local program=$root/.cache/win-x64 excluded group failed=
   rm -rf "$program"
-  dotnet build Specs -c Release --nologo -v quiet -p:RunAnalyzers=false
-  dotnet publish Host -c Release -r win-x64 --nologo -v quiet -p:RunAnalyzers=false -o "$program"
+  dotnet build Specs -c Release --nologo -v quiet
+  dotnet publish Host -c Release -r win-x64 --nologo -v quiet -o "$program"
 
   # The prefix links to the root directory, so it stays out of the repository, which specs search. Without the overrides, a new prefix
   # offers to download Mono and Gecko, and adds entries to the desktop's menus.
