@@ -29,10 +29,20 @@ internal sealed class CertificateAuthority(string certificatePem, string keyPem,
         return (certificate.ExportCertificatePem(), key.ExportPkcs8PrivateKeyPem());
     }
 
-    public (string Certificate, string Key) IssueForUser(string name)
+    public (string Certificate, string Key) IssueForUser(string name, bool hasPassword = false)
     {
         var subject = new X500DistinguishedNameBuilder();
-        subject.AddCommonName(name);
+        if (hasPassword)
+        {
+            // The JSON gateway and the gRPC proxy refuse a certificate with a common name.
+            subject.AddOrganizationName("clients");
+            subject.AddOrganizationalUnitName(name);
+        }
+        else
+        {
+            subject.AddCommonName(name);
+        }
+
         return Issue(subject.Build(), new X509EnhancedKeyUsageExtension([ClientAuthentication], critical: false));
     }
 

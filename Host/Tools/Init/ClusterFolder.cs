@@ -66,14 +66,14 @@ internal sealed partial class ClusterFolder(string root, DateTimeOffset now, int
         }
     }
 
-    public void AddClient(string user)
+    public void AddClient(string user, bool hasPassword = false)
     {
         if (!UserName().IsMatch(user))
         {
             throw new ConfigException($"invalid user \"{user}\": use up to 64 letters, digits and . _ - @");
         }
 
-        WriteUser(Path.Combine(Clients, user), user);
+        WriteUser(Path.Combine(Clients, user), user, hasPassword);
     }
 
     /// <returns>The renewed files.</returns>
@@ -173,8 +173,11 @@ internal sealed partial class ClusterFolder(string root, DateTimeOffset now, int
         ]);
     }
 
-    private void WriteUser(string folder, string user)
+    private void WriteUser(string folder, string user, bool hasPassword = false)
     {
+        var login = hasPassword
+            ? $"export ETCDCTL_USER=\"{user}\" ETCDCTL_PASSWORD=\"$(cat \"$etcd_files/password\")\""
+            : "unset ETCDCTL_USER ETCDCTL_PASSWORD";
         var variables = $$"""
             # Source this file in bash or zsh to run etcdctl as {{user}}. The folder can be moved.
             etcd_files=$(CDPATH= cd -- "$(dirname -- "${BASH_SOURCE:-$0}")" > /dev/null && pwd)
@@ -182,11 +185,13 @@ internal sealed partial class ClusterFolder(string root, DateTimeOffset now, int
             export ETCDCTL_CACERT="$etcd_files/ca.pem"
             export ETCDCTL_CERT="$etcd_files/client.pem"
             export ETCDCTL_KEY="$etcd_files/client-key.pem"
+            {{login}}
             unset etcd_files
             """;
         var issuer = ClientCa;
-        var pair = Pair("client", issuer.IssueForUser(user));
-        WriteNew(folder, [("ca.pem", issuer.Certificate), .. pair, ("env", variables)]);
+        var pair = Pair("client", issuer.IssueForUser(user, hasPassword));
+        (string, string)[] password = hasPassword ? [("password", RandomNumberGenerator.GetHexString(32))] : [];
+        WriteNew(folder, [("ca.pem", issuer.Certificate), .. pair, .. password, ("env", variables)]);
     }
 
     private void WriteNew(string name, (string Name, string Text)[] files)

@@ -11,7 +11,7 @@ internal static class InitCommand
         Usage:
           actor-etcd init --member m1=HOST --member m2=HOST --member m3=HOST --out DIR
               Write the settings and certificates of a new cluster: DIR/m1 and so on, DIR/admin and DIR/ca.
-          actor-etcd init client USER --out DIR
+          actor-etcd init client USER [--password-login] --out DIR
               Issue a user's certificate, in DIR/clients/USER.
           actor-etcd init member NAME=HOST --out DIR
               Prepare a further member. First delete the folders of members that were removed.
@@ -27,6 +27,7 @@ internal static class InitCommand
         new("member", FlagKind.List, "", "Init", "NAME=HOST[:PORT]. Clients use PORT, or 2379; peers the next port."),
         new("out", FlagKind.Text, "", "Init", "The cluster's folder."),
         new("days", FlagKind.Number, "365", "Init", "How long certificates are valid. The CAs last ten years."),
+        new("password-login", FlagKind.Switch, "false", "Init", "For a client of the JSON API or the gRPC proxy."),
         new("help", FlagKind.Switch, "false", "Init", "Show this text."),
         new("h", FlagKind.Switch, "false", "Init", "Show this text."),
     ];
@@ -73,8 +74,8 @@ internal static class InitCommand
                 folder.AddMember(member);
                 return next.AfterMember(member);
             case (["client", var user], 0):
-                folder.AddClient(user);
-                return next.AfterClient(user);
+                folder.AddClient(user, flags.Switch("password-login"));
+                return next.AfterClient(user, flags.Switch("password-login"));
             case (["renew"], 0):
                 return next.AfterRenewal(folder.Renew(), folder.Members());
             default:

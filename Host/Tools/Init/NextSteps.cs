@@ -55,11 +55,11 @@ internal sealed class NextSteps(string root)
         3. Copy its ETCD_INITIAL_CLUSTER to the other members' settings, and give clients {member.ClientUrl}.
         """;
 
-    public string AfterClient(string user) => $"""
+    public string AfterClient(string user, bool hasPassword) => $"""
         Give {Quoted(ClusterFolder.Clients, user)} to the application. Create its user, with the prefix that it needs:
             {AsRoot}
             etcdctl role add {user} && etcdctl role grant-permission {user} --prefix readwrite /{user}/
-            etcdctl user add {user} --no-password && etcdctl user grant-role {user} {user}
+            etcdctl user add {user} {Login(user, hasPassword)} && etcdctl user grant-role {user} {user}
         """;
 
     public string AfterRenewal(string[] files, IReadOnlyList<PlannedMember> members) => $"""
@@ -70,6 +70,9 @@ internal sealed class NextSteps(string root)
         """;
 
     private static string Lines(IEnumerable<string> commands) => string.Join("\n    ", commands);
+
+    private string Login(string user, bool hasPassword)
+        => hasPassword ? $"--interactive=false < {Quoted(ClusterFolder.Clients, user, "password")}" : "--no-password";
 
     private string Start(PlannedMember member) => Copy(member, ".", "\"${start:?}\"");
 
