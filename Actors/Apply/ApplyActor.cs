@@ -78,7 +78,7 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
         _terms = manifest.Terms ?? TermHistory.From(_index, _term);
         _durableMark = MarkOf(manifest.Store);
         _replicated.Sums.Begin(_index, _applier.Store.WrittenSum, _applier.StateDigest);
-        _settings.BackupFeed?.Begin(BackupPositions.Of(_applier, _index, _term));
+        _settings.BackupFeed?.Begin(BackupPositions.Of(_applier, _index, _term), _terms);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -379,7 +379,7 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
         _settings.Space.IsCheckpointOverdue = false;
         _replicated.V2.Counters = _applier.V2.Counters;
         _replicated.Sums.Begin(_index, _applier.Store.WrittenSum, _applier.StateDigest);
-        _settings.BackupFeed?.Begin(BackupPositions.Of(_applier, _index, _term));
+        _settings.BackupFeed?.Begin(BackupPositions.Of(_applier, _index, _term), _terms);
         _replicated.PublishAuth(_applier.Auth, skipsChanges: true);
         Announce(_applier.Publish(_index, _term), skipsEntries: true);
         _listeners.Checkpoint.Tell(new CheckpointReplaced(replace.Manifest));

@@ -26,6 +26,7 @@ internal sealed class BackupFeed(TimeProvider clock, long bytesMax)
     private BackupPoint _last;
     private BackupPoint _lastWrite;
     private long? _caughtUpTo;
+    private volatile TermHistory _terms = new([]);
 
     public TimeProvider Clock => clock;
 
@@ -62,6 +63,9 @@ internal sealed class BackupFeed(TimeProvider clock, long bytesMax)
         }
     }
 
+    /// <summary>The terms of the applied entries. It covers every position that was read before it.</summary>
+    public TermHistory Terms => _terms;
+
     /// <summary>The oldest index that has a fingerprint.</summary>
     public long OldestKnown
     {
@@ -78,13 +82,14 @@ internal sealed class BackupFeed(TimeProvider clock, long bytesMax)
     public long BufferedBytes => Volatile.Read(ref _bytes);
 
     /// <summary>Starts again, when the store is opened or replaced.</summary>
-    public void Begin(BackupPosition position)
+    public void Begin(BackupPosition position, TermHistory? terms = null)
     {
         lock (_gate)
         {
             _chunks.Clear();
             _bytes = 0;
             _origin = position.Index;
+            _terms = terms ?? TermHistory.From(position.Index, position.Term);
             _last = _lastWrite = new BackupPoint(position, Times.Stamp(position.Index - 1));
             _fingerprints[position.Index % Fingerprints] = FingerprintOf(position);
         }
@@ -101,6 +106,7 @@ internal sealed class BackupFeed(TimeProvider clock, long bytesMax)
             var chunk = _chunks is [.., var open] && open.Content.Length - open.Length >= length ? open : AddChunk(entry.Index, length);
             BackupRecord.Write(chunk.Content.AsSpan(chunk.Length), entry, point, isWrite, lag ?? (_caughtUpTo is { } known ? clock.GetElapsedTime(known) : null));
             chunk.Length += length;
+            _terms = _terms.After(entry);
             (chunk.Last, _last) = (point, point);
             if (isWrite)
             {

@@ -6,6 +6,7 @@ using ActorEtcd.Host.Backup.Targets;
 using ActorEtcd.Host.Backup.Writing;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Member.Backup;
+using ActorEtcd.Host.Member.Runtime;
 using ActorEtcd.Persistence.Files;
 using Akka.Actor;
 using Akka.Event;
@@ -59,7 +60,7 @@ internal sealed class BackupPlugin : IBackupPlugin
         }
     }
 
-    public void Start(EtcdNode node, BackupFeed feed)
+    public void Start(EtcdNode node, BackupFeed feed, MemberSettings member)
     {
         if (_settings.Url.Bucket is null)
         {
@@ -68,7 +69,11 @@ internal sealed class BackupPlugin : IBackupPlugin
 
         // An embedded node stops within one phase of CoordinatedShutdown, which also has to drain its listeners.
         _stopTimeout = TimeSpan.FromSeconds(node.Settings.HasClusterOfMembers ? 4 : 2);
-        var uploader = new BackupUploader(new BackupContext(_archive, new NodeSource(node, feed, _system), _status, _settings.Retention, _log) { Host = Environment.MachineName });
+        var source = new NodeSource(node, feed, member, _system);
+        var uploader = new BackupUploader(new BackupContext(_archive, source, _status, _settings.Retention, _log)
+        {
+            Host = Environment.MachineName,
+        });
         _running = (uploader, ((ExtendedActorSystem)_system).SystemActorOf(BackupActor.Props(uploader), $"etcd-backup-{ObjectNames.NewId()}"));
         feed.OnBurst = () => _running.Value.Actor.Tell(new BackupActor.Burst(), ActorRefs.NoSender);
     }

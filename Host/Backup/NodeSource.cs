@@ -1,7 +1,9 @@
 using ActorEtcd.Apply;
 using ActorEtcd.Backup;
 using ActorEtcd.Client;
+using ActorEtcd.Host.Backup.Format;
 using ActorEtcd.Host.Backup.Writing;
+using ActorEtcd.Host.Member.Runtime;
 using ActorEtcd.Messages;
 using ActorEtcd.Store;
 using Akka.Actor;
@@ -9,13 +11,22 @@ using Akka.Actor;
 namespace ActorEtcd.Host.Backup;
 
 /// <summary>A running node as the uploader sees it.</summary>
-internal sealed class NodeSource(EtcdNode node, BackupFeed feed, ActorSystem system) : IBackupSource
+internal sealed class NodeSource(EtcdNode node, BackupFeed feed, MemberSettings settings, ActorSystem system)
+    : IBackupSource
 {
     public ulong ClusterId => node.Members.ClusterId;
 
     public MemberId Self => node.Settings.Raft.Id;
 
     public int Rank => node.Members.Members.Keys.Count(id => id.CompareTo(Self) < 0);
+
+    public IReadOnlyList<MemberAddress> Addresses =>
+    [
+        .. from member in node.Members.Members.Values
+           orderby member.Id.Value
+           from url in member.Id == Self ? OwnUrls(member.PeerUrls) : member.PeerUrls.Concat(member.ClientUrls)
+           select new MemberAddress(member.Id.Value, url),
+    ];
 
     public (MemberId Leader, long Term) Leadership => node.Status is var status ? (status.Leader, status.Term) : default;
 
@@ -37,6 +48,13 @@ internal sealed class NodeSource(EtcdNode node, BackupFeed feed, ActorSystem sys
     public bool MustRelease(Segment segment) => node.Settings.Apply.Space.IsFull && !node.Settings.Segments.TryGet(segment.Id, out _);
 
     public void ReportCorruption(Segment segment) => system.EventStream.Publish(new VerifySegment(segment.Id));
+
+    // The member table of a copy has the original's URLs. Only a member without peers works with other peer URLs.
+    private IEnumerable<string> OwnUrls(IEnumerable<string> listedPeerUrls)
+    {
+        var mayDiffer = node.Members.Members.Count == 1 && !settings.Startup.HasDefaultPeerUrls;
+        return (mayDiffer ? settings.Startup.PeerUrls : listedPeerUrls).Concat(settings.AdvertiseClientUrls);
+    }
 
     // An actor completes the request, and its thread must not do the uploader's work.
     private static async Task<T> OffActorAsync<T>(ValueTask<T> request, CancellationToken cancellation)

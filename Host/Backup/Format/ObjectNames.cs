@@ -24,8 +24,8 @@ internal static partial class ObjectNames
     public static bool IsDirectory(string listed) => DirectoryName().IsMatch(listed);
 
     /// <summary>A run's name sorts after its parent's.</summary>
-    public static string NewRun(string? parent) =>
-        string.Create(CultureInfo.InvariantCulture, $"{(parent is null ? 0 : SequenceOf(parent)) + 1:d9}-{NewId()}");
+    public static string NewRun(string? parent, string id) =>
+        string.Create(CultureInfo.InvariantCulture, $"{(parent is null ? 0 : SequenceOf(parent)) + 1:d9}-{id}");
 
     public static long SequenceOf(string run) => long.Parse(run.AsSpan(0, SequenceDigits), CultureInfo.InvariantCulture);
 

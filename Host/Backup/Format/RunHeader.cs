@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 using ActorEtcd.Backup;
+using ActorEtcd.Log;
 
 namespace ActorEtcd.Host.Backup.Format;
 
@@ -27,6 +28,17 @@ internal sealed record RunHeader
 
     /// <summary>The Raft term in which it began to upload.</summary>
     public required long Term { get; init; }
+
+    /// <summary>
+    /// The leaderships of the uploader's log, which identify its history. They include that of the run's last entry,
+    /// and perhaps later ones. Null before release 0.5.0.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public TermHistory? Terms { get; init; }
+
+    /// <summary>The addresses of all members, which tell a cluster from a copy. Null before release 0.5.0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<MemberAddress>? Addresses { get; init; }
 
     public required int FeatureLevel { get; init; }
 
@@ -55,6 +67,9 @@ internal sealed record RunHeader
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<ClockStep>? ClockSteps { get; init; }
 }
+
+/// <summary>A peer URL or a client URL that a member advertises.</summary>
+internal sealed record MemberAddress(ulong Member, string Url);
 
 /// <summary>A point in a run.</summary>
 internal sealed record RunLink(string Run, BackupPoint Point);

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ActorEtcd.Backup;
 using ActorEtcd.Host.Backup.Format;
+using ActorEtcd.Log;
 
 namespace ActorEtcd.Host.Backup.Reading;
 
@@ -70,6 +71,12 @@ internal sealed class BackupTimeline
 
     /// <summary>The machine of the last uploader; empty if it is not recorded.</summary>
     public string Host => Slices[^1].Run.Host ?? "";
+
+    /// <summary>The leaderships up to the end; null if a release before 0.5.0 wrote the last run.</summary>
+    public TermHistory? Terms => Slices[^1].Run.Terms?.Before(End.Index + 1);
+
+    /// <summary>The members' addresses at the end; empty if they are not recorded.</summary>
+    public IReadOnlyList<MemberAddress> Addresses => Slices[^1].Run.Addresses ?? [];
 
     /// <summary>The highest feature level in use.</summary>
     public int FeatureLevel { get; }

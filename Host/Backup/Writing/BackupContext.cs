@@ -29,6 +29,9 @@ internal sealed record BackupContext(BackupArchive Archive, IBackupSource Source
     /// <inheritdoc cref="RunHeader.Host"/>
     public string? Host { get; init; }
 
+    /// <summary>Gives the random part of the names of timelines, runs and uploaders.</summary>
+    public Func<string> NewId { get; init; } = ObjectNames.NewId;
+
     /// <summary>The size at which a log object is closed, and that of a segment's pieces.</summary>
     public int ObjectBytes { get; init; } = 4 << 20;
 

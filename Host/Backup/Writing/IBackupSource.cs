@@ -1,5 +1,6 @@
 using ActorEtcd.Apply;
 using ActorEtcd.Backup;
+using ActorEtcd.Host.Backup.Format;
 using ActorEtcd.Store;
 
 namespace ActorEtcd.Host.Backup.Writing;
@@ -13,6 +14,9 @@ internal interface IBackupSource
 
     /// <summary>This member's place among the members, from 0.</summary>
     int Rank { get; }
+
+    /// <summary>Those of all members, in a stable order.</summary>
+    IReadOnlyList<MemberAddress> Addresses { get; }
 
     (MemberId Leader, long Term) Leadership { get; }
 

@@ -17,7 +17,7 @@ internal sealed class RunWriter
     private const int SmallBufferBytes = 64 * 1024;
 
     private readonly BackupContext _context;
-    private readonly string _id = ObjectNames.NewId();
+    private readonly string _id;
     private readonly long _term;
     private ArrayBufferWriter<byte> _buffer = new();
     private ImmutableArray<string> _unfinished = [];
@@ -33,7 +33,7 @@ internal sealed class RunWriter
     /// <summary>Begins a new timeline.</summary>
     public RunWriter(BackupContext context, long term)
     {
-        (_context, _term, Timeline) = (context, term, ObjectNames.NewId());
+        (_context, _term, _id, Timeline) = (context, term, context.NewId(), context.NewId());
         Directory = ObjectNames.DirectoryPrefix(context.Source.ClusterId) + Timeline;
         _stepCount = context.Feed.Times.Count;
     }
@@ -42,6 +42,7 @@ internal sealed class RunWriter
     public RunWriter(BackupContext context, long term, RunTree tree, RunTail tip)
     {
         var run = tip.Run;
+        _id = context.NewId();
         (_context, _term, Timeline, Directory, Head, End) = (context, term, run.Timeline, tree.Directory, run, tip.End);
         var (steps, count) = context.Feed.Times.StepsAfter(0);
         _stepCount = count - steps.Count(step => step.Index >= End.Index);
@@ -97,13 +98,15 @@ internal sealed class RunWriter
         steps = [.. _takeoverStep, .. steps];
         var header = new RunHeader
         {
-            Run = ObjectNames.NewRun(Head?.Run),
+            Run = ObjectNames.NewRun(Head?.Run, _context.NewId()),
             Timeline = Timeline,
             ClusterId = source.ClusterId,
             Writer = _id,
             Member = source.Self.Value,
             Host = _context.Host,
             Term = _term,
+            Terms = _context.Feed.Terms,
+            Addresses = source.Addresses,
             FeatureLevel = source.FeatureLevel,
             Retention = _context.Retention,
             Start = start.NotBefore(End.Time),
@@ -142,7 +145,7 @@ internal sealed class RunWriter
             }
 
             // A reader must know of a clock step before it reaches the entries, so the step is in a header.
-            if (Head.Writer != _id || HasNewSteps)
+            if (Head.Writer != _id || HasNewSteps || IsOutdated(Head, last.Position.Term))
             {
                 await OpenAsync(End, plansBase: false, cancellation).ConfigureAwait(false);
             }
@@ -190,6 +193,11 @@ internal sealed class RunWriter
 
     /// <summary>An object that the newest point needs is lost or cannot be read.</summary>
     public void NoteLoss() => (IsCovered, HasLoss, LastObject, _unfinished) = (false, true, null, []);
+
+    // A successor learns from the header whose history the run holds, and of a base that an earlier run has finished.
+    private bool IsOutdated(RunHeader own, long term) => own.Terms!.Starts[^1].Term < term
+        || !own.Addresses!.SequenceEqual(_context.Source.Addresses)
+        || (!own.PlansBase && own.Base != Base);
 
     private void Queue(string name, byte[] content, Action commit)
     {

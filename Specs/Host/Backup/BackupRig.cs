@@ -39,6 +39,9 @@ internal sealed class BackupRig
 
     public string? Host { get; init; }
 
+    /// <summary>The source of nonces and of the ids in names.</summary>
+    public Random Ids { get; init; } = new();
+
     public List<RigMember> Members { get; } = [];
 
     public RigMember Leader { get; private set; } = null!;
@@ -72,6 +75,7 @@ internal sealed class BackupRig
             Target = Target,
             Clock = Clock,
             Key = Key,
+            Ids = Ids,
             Host = "copy-host",
             ClusterId = ClusterId,
             Retention = retention ?? Retention,
@@ -96,7 +100,7 @@ internal sealed class BackupRig
     public void Elect(int member)
     {
         (Leader, Term) = (Members[member], Term + 1);
-        Commit(new LogEntry(_entries.Count + 1, Term, EntryKind.NoOp, default));
+        Commit(new LogEntry(_entries.Count + 1, Term, EntryKind.NoOp, TermHistory.Encode((uint)Ids.Next() + 1)));
     }
 
     public void Commit(RaftCommand command) => Commit(Leader.Store.EntryOf(command, Term));

@@ -48,6 +48,11 @@ internal sealed class RigMember(BackupRig rig, int rank) : IBackupSource
 
     public int Rank => rank;
 
+    public string[] Urls { get; set; } = [$"http://member{rank}:2379"];
+
+    public IReadOnlyList<MemberAddress> Addresses =>
+        [.. from member in rig.Members from url in member.Urls select new MemberAddress(member.Self.Value, url)];
+
     public (MemberId Leader, long Term) Leadership => Belief ?? (rig.Leader.Self, rig.Term);
 
     public int FeatureLevel { get; set; } = 1;
@@ -56,13 +61,16 @@ internal sealed class RigMember(BackupRig rig, int rank) : IBackupSource
 
     public BackupPosition Position => BackupPositions.Of(Store.Applier, Store.Index, _term);
 
+    public TermHistory Terms =>
+        rig.Entries.Take((int)Store.Index).Aggregate(TermHistory.From(0, 0), static (terms, one) => terms.After(one));
+
     public bool HasLogged(string text) => Log.Any(line => line.Contains(text, StringComparison.Ordinal));
 
     /// <summary>Starts as from a checkpoint at the applied index: nothing of the previous feed is left.</summary>
     public void Start()
     {
         Feed = new BackupFeed(new OwnClock(rig.Clock, this), rig.FeedBytes);
-        Feed.Begin(Position);
+        Feed.Begin(Position, Terms);
         StartWithReplayedLog();
     }
 
@@ -92,7 +100,7 @@ internal sealed class RigMember(BackupRig rig, int rank) : IBackupSource
     public void InstallCheckpoint()
     {
         Reconnect();
-        Feed.Begin(Position);
+        Feed.Begin(Position, Terms);
     }
 
     /// <summary>Starts as from an older checkpoint, so that the feed has the newest entries again.</summary>
@@ -103,6 +111,7 @@ internal sealed class RigMember(BackupRig rig, int rank) : IBackupSource
         Uploader = new BackupUploader(new BackupContext(archive, this, Status, rig.Retention, (_, message) => Log.Enqueue(message))
         {
             Host = rig.Host,
+            NewId = () => rig.Ids.GetHexString(12, lowercase: true),
             ObjectBytes = rig.ObjectBytes,
             BaseBytes = rig.BaseBytes,
             BaseObjects = rig.BaseObjects,

@@ -32,6 +32,21 @@ public sealed class TimelineSpec
     }
 
     [Fact]
+    public async Task Timeline_has_the_terms_and_addresses_of_its_end_even_if_they_change_under_one_uploader()
+    {
+        var rig = new BackupRig().Start(2);
+        await rig.RunAsync(puts: 1);
+        rig.Members[1].Urls = ["http://moved:2379"];
+        await rig.RunAsync(puts: 1);
+        Assert.Equal(rig.Leader.Addresses, (await rig.TimelineAsync()).Addresses);
+
+        rig.Elect(1);
+        await rig.Members[0].StopAsync(isGraceful: true);
+
+        Assert.Equal(rig.Leader.Terms.Starts.ToArray(), (await rig.AssertRestorableAsync()).Terms!.Starts.ToArray());
+    }
+
+    [Fact]
     public async Task Late_upload_of_a_deposed_leader_is_harmless()
     {
         var rig = new BackupRig().Start(2);

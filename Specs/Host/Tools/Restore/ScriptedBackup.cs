@@ -42,6 +42,8 @@ internal sealed class ScriptedBackup : IBackupSource, IDisposable
 
     public int Rank => 0;
 
+    public IReadOnlyList<MemberAddress> Addresses => [];
+
     public (MemberId Leader, long Term) Leadership => (Self, AppliedStore.Term);
 
     public bool IsForced => false;
