@@ -1,7 +1,11 @@
 using System.Reflection.PortableExecutable;
+using ActorEtcd.Client;
 using ActorEtcd.Host.Server;
 using ActorEtcd.TestKit;
+using Medallion.Threading;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.ServiceDiscovery;
 
 namespace ActorEtcd.Specs.Deployment;
 
@@ -36,6 +40,20 @@ public static class PackageSmokeTest
         var second = await cluster.LeaderAsync();
         string? value = await second.Etcd.GetAsync("greeting");
         Check(value == "hello", "the test kit's cluster keeps a write across a failover");
+        await LockAndDiscoverAsync(second.Etcd);
+    }
+
+    private static async Task LockAndDiscoverAsync(IEtcd etcd)
+    {
+        await etcd.PutAsync("services/cart/1", """{"Addr":"127.0.0.1:8080"}""");
+        await using var services = new ServiceCollection()
+            .AddSingleton(etcd).AddEtcdDistributedLocks().AddEtcdServiceDiscovery().BuildServiceProvider();
+        var locks = services.GetRequiredService<IDistributedLockProvider>();
+        await using var handle = await locks.AcquireLockAsync("job");
+        Check(await locks.TryAcquireLockAsync("job") is null, "a distributed lock has one holder");
+
+        var resolver = services.GetRequiredService<ServiceEndpointResolver>();
+        Check((await resolver.GetEndpointsAsync("http://cart", default)).Endpoints.Count == 1, "a service is found");
     }
 
     private static async Task ServeAndBackUpAsync()

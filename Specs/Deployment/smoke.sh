@@ -54,7 +54,7 @@ part_tool() {
 }
 
 part_libraries() {
-  local packages=(ActorEtcd ActorEtcd.Server ActorEtcd.Backup ActorEtcd.TestKit) package
+  local packages=(ActorEtcd ActorEtcd.{Server,Backup,TestKit,ServiceDiscovery,DistributedLock}) package
   ln -s "$release" feed
   echo '<configuration><packageSources><add key="release" value="feed" /></packageSources></configuration>' > nuget.config
   dotnet new console -o app --no-restore --no-update-check > /dev/null

@@ -76,6 +76,7 @@ public sealed partial class DependencySpec
     [InlineData("ActorEtcd.Storage")]
     [InlineData("ActorEtcd.Member")]
     [InlineData("ActorEtcd.Client")]
+    [InlineData("ActorEtcd.DistributedLock")]
     [InlineData("ActorEtcd.TestKit")]
     public void Library_needs_neither_the_server_nor_aspnet(string library) => Assert.DoesNotContain(
         Assembly.Load(library).GetReferencedAssemblies(),

@@ -16,6 +16,7 @@ public sealed partial class EmbeddingPageSpec
 {
     [Theory]
     [InlineData("README.md", "Specs/Repo/ReadmeSpec.cs")]
+    [InlineData("docs/embedding/applications.md", "Specs/Repo/ApplicationsPageSpec.cs")]
     [InlineData("docs/embedding/embedding.md", "Specs/Repo/EmbeddingPageSpec.cs")]
     [InlineData("docs/embedding/hosting.md", "Specs/Repo/HostingPageSpec.cs")]
     [InlineData("docs/embedding/journal-migration.md", "Specs/Host/Member/AkkaPersistence/Sql/SqlOracleSpec.cs")]
@@ -129,7 +130,7 @@ public sealed partial class EmbeddingPageSpec
 
     [Fact]
     public void No_other_page_has_code_that_is_not_run() => Assert.Equal(
-        ["clients.md", "embedding.md", "hosting.md", "journal-migration.md", "persistence.md", "remote.md", "testkit.md"],
+        ["applications.md", "clients.md", "embedding.md", "hosting.md", "journal-migration.md", "persistence.md", "remote.md", "testkit.md"],
         Repository.Files("docs", ".md").Where(static page => Block().IsMatch(Repository.Read(page))).Select(Path.GetFileName).Order());
 
     private static async Task TwiceAsync(Func<Task> example)

@@ -23,19 +23,27 @@ public sealed class PackagesSpec(PackagesSpec.Feed feed) : IClassFixture<Package
 
     private static readonly TimeSpan SampleTimeout = TimeSpan.FromMinutes(4);
 
+    private static readonly string[] Libraries =
+    [
+        "ActorEtcd", "ActorEtcd.Backup", "ActorEtcd.DistributedLock", "ActorEtcd.Server", "ActorEtcd.ServiceDiscovery",
+        "ActorEtcd.TestKit",
+    ];
+
     [Fact]
     public void No_assembly_is_in_two_libraries_and_each_has_its_documentation()
     {
-        string[] files = [.. new[] { "ActorEtcd", "ActorEtcd.Backup", "ActorEtcd.Server", "ActorEtcd.TestKit" }.SelectMany(feed.FilesOf).Where(static file => file.StartsWith("lib/", StringComparison.Ordinal))];
+        string[] files = [.. Libraries.SelectMany(feed.FilesOf).Where(static file => file.StartsWith("lib/", StringComparison.Ordinal))];
         Assert.Equal(
             [
                 "ActorEtcd.Actors.dll", "ActorEtcd.Backup.dll", "ActorEtcd.Backup.xml",
                 "ActorEtcd.Client.dll", "ActorEtcd.Client.xml", "ActorEtcd.Core.dll", "ActorEtcd.Core.xml",
+                "ActorEtcd.DistributedLock.dll", "ActorEtcd.DistributedLock.xml",
                 "ActorEtcd.Member.dll", "ActorEtcd.Member.xml", "ActorEtcd.Persistence.dll", "ActorEtcd.Server.dll", "ActorEtcd.Server.xml",
+                "ActorEtcd.ServiceDiscovery.dll", "ActorEtcd.ServiceDiscovery.xml",
                 "ActorEtcd.Storage.dll", "ActorEtcd.Storage.xml", "ActorEtcd.TestKit.dll", "ActorEtcd.TestKit.xml",
             ],
             files.Select(Path.GetFileName).Order(StringComparer.Ordinal));
-        Assert.All(["ActorEtcd", "ActorEtcd.Backup", "ActorEtcd.Server", "ActorEtcd.TestKit", "actor-etcd"], package => Assert.Contains("LICENSE", feed.FilesOf(package)));
+        Assert.All([.. Libraries, "actor-etcd"], package => Assert.Contains("LICENSE", feed.FilesOf(package)));
     }
 
     [Fact]
@@ -65,8 +73,20 @@ public sealed class PackagesSpec(PackagesSpec.Feed feed) : IClassFixture<Package
     }
 
     [Theory]
+    [InlineData("ActorEtcd.DistributedLock", "DistributedLock.Core")]
+    [InlineData("ActorEtcd.ServiceDiscovery", "Microsoft.Extensions.ServiceDiscovery")]
+    public void Adapter_alone_depends_on_its_library_and_needs_no_aspnet(string adapter, string library)
+    {
+        Assert.Equal(
+            [adapter], Libraries.Where(one => feed.DescriptionOf(one).Contains(library, StringComparison.Ordinal)));
+        Assert.DoesNotContain("AspNetCore", feed.DescriptionOf(adapter), StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("ActorEtcd.Backup")]
     [InlineData("ActorEtcd.Server")]
+    [InlineData("ActorEtcd.DistributedLock")]
+    [InlineData("ActorEtcd.ServiceDiscovery")]
     [InlineData("ActorEtcd.TestKit")]
     public void Package_asks_for_the_others_of_the_same_build(string package)
         => Assert.Contains($"id=\"ActorEtcd\" version=\"[{Version}]\"", feed.DescriptionOf(package), StringComparison.Ordinal);
@@ -164,6 +184,34 @@ public sealed class PackagesSpec(PackagesSpec.Feed feed) : IClassFixture<Package
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
+    public async Task Cart_sample_from_the_packages_goes_on_when_its_leader_is_killed()
+    {
+        const string Yarp = "Microsoft.Extensions.ServiceDiscovery.Yarp";
+        var project = Directory.CreateDirectory(Path.Combine(feed.Path, "cart")).FullName;
+        foreach (var file in Repository.Files("Host/Samples/Cart", ".cs"))
+        {
+            File.Copy(Path.Combine(Repository.Root, file), Path.Combine(project, Path.GetFileName(file)));
+        }
+
+        await File.WriteAllTextAsync(Path.Combine(project, "cart.csproj"), $"""
+            <Project Sdk="Microsoft.NET.Sdk.Web">
+              <PropertyGroup>
+                <TargetFramework>net10.0</TargetFramework>
+                <ImplicitUsings>enable</ImplicitUsings>
+                <RunAnalyzers>false</RunAnalyzers>
+              </PropertyGroup>
+              <ItemGroup>
+                <PackageReference Include="ActorEtcd.Server;ActorEtcd.ServiceDiscovery" Version="{Version}" />
+                <PackageReference Include="{Yarp}" Version="{PinnedVersionOf(Yarp)}" />
+              </ItemGroup>
+            </Project>
+            """);
+        await feed.DotnetAsync("build", project, "-o", Path.Combine(project, "out"), "--nologo");
+        await CartSample.CheckAsync(Path.Combine(project, "out", "cart.dll"));
+    }
+
+    [Fact]
     public Task Example_of_the_clients_page_in_a_new_project_prints_what_the_page_says() => ClientsPageSpec.CheckAsync("csharp", async (code, _) =>
     {
         var project = Path.Combine(feed.Path, "client");
@@ -205,7 +253,8 @@ public sealed class PackagesSpec(PackagesSpec.Feed feed) : IClassFixture<Package
 
     private static async Task AddSampleAsync(string project, string references)
     {
-        foreach (var file in Repository.Files("Host/Samples", ".cs"))
+        string[] samples = ["BoxOffice", "ChaosTest"];
+        foreach (var file in samples.SelectMany(static sample => Repository.Files($"Host/Samples/{sample}", ".cs")))
         {
             File.Copy(Path.Combine(Repository.Root, file), Path.Combine(project, Path.GetFileName(file)), overwrite: true);
         }

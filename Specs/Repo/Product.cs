@@ -7,7 +7,10 @@ internal static class Product
 {
     /// <summary>The assemblies in the library packages, without the facades.</summary>
     public static Assembly[] Packaged { get; } =
-        [.. new[] { "Core", "Storage", "Member", "Client", "Server", "Backup", "TestKit" }.Select(static name => Assembly.Load($"ActorEtcd.{name}"))];
+    [
+        .. "Core Storage Member Client Server Backup TestKit DistributedLock ServiceDiscovery".Split()
+            .Select(static name => Assembly.Load($"ActorEtcd.{name}")),
+    ];
 
     public static Assembly[] Assemblies { get; } = [.. Packaged, Assembly.Load("ActorEtcd.Tools")];
 }

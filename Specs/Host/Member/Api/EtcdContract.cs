@@ -276,7 +276,7 @@ public abstract partial class EtcdContract(ContractStore store) : IAsyncLifetime
     public async Task Discovery_finds_a_registered_instance()
     {
         var discovery = (EtcdServiceDiscovery)Akka.Discovery.Discovery.Get(store.Instance.System).LoadServiceDiscovery("etcd");
-        await discovery.RegisterAsync("store", "a", new ServiceDiscovery.ResolvedTarget("store.example", 2379));
+        await discovery.RegisterAsync("store", "a", new Akka.Discovery.ServiceDiscovery.ResolvedTarget("store.example", 2379));
 
         var found = Assert.Single((await discovery.Lookup("store", Application.WaitTimeout)).Addresses);
 

@@ -1,0 +1,35 @@
+using ActorEtcd.Host.DistributedLock;
+using ActorEtcd.Host.Member.Hosting;
+using Medallion.Threading;
+using Microsoft.Extensions.DependencyInjection;
+
+#pragma warning disable IDE0130 // Applications import one namespace.
+namespace ActorEtcd.Client;
+
+/// <summary>Connects the store's locks to the library DistributedLock.</summary>
+public static class EtcdDistributedLockExtensions
+{
+    /// <summary>Registers an <see cref="IDistributedLockProvider"/>, which takes any string as a name.</summary>
+    /// <param name="services">The application's services, which also need <c>AddEtcd</c>.</param>
+    /// <param name="configure">Sets the prefix and the TTL.</param>
+    public static IServiceCollection AddEtcdDistributedLocks(
+        this IServiceCollection services, Action<EtcdDistributedLockOptions>? configure = null)
+    {
+        var options = new EtcdDistributedLockOptions();
+        configure?.Invoke(options);
+        ArgumentNullException.ThrowIfNull(options.Prefix);
+        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(options.TimeToLive, TimeSpan.Zero);
+        return services.AddSingleton<IDistributedLockProvider>(provider => new Provider(
+            provider.GetRequiredService<IEtcd>(), options, provider.GetService<TimeProvider>() ?? TimeProvider.System));
+    }
+
+    private sealed class Provider(IEtcd etcd, EtcdDistributedLockOptions options, TimeProvider time)
+        : IDistributedLockProvider
+    {
+        public IDistributedLock CreateLock(string name)
+        {
+            ArgumentNullException.ThrowIfNull(name);
+            return new NamedLock(etcd, name, KeyNames.Queue(options.Prefix, name), options.TimeToLive, time);
+        }
+    }
+}
