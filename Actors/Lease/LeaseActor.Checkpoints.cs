@@ -16,19 +16,25 @@ internal sealed partial class LeaseActor
 
     /// <summary>The current round, by proposal number.</summary>
     private readonly Dictionary<long, PendingCommand> _checkpointsInFlight = [];
+    private readonly ReusedLeaseIds _reused = new();
     private long _checkpointProposals;
-    private TimeSpan _nextCheckpoint;
 
-    private void NoteCheckpoint(LeaseChange.Checkpointed checkpoint)
+    /// <summary>Overdue leases are collected once per tick, so that they share entries.</summary>
+    private bool _isBatchDue;
+
+    private void NoteCheckpoint(LeaseRecord lease, long remainingSeconds)
     {
-        if (checkpoint.RemainingTtlSeconds > 0)
+        // The whole TTL shortens nothing, and still makes a renewal clear what the log holds.
+        var isDoubtful = _reused.Contains(lease.Id);
+        _records[lease.Id] = lease with { RemainingTtlSeconds = isDoubtful ? lease.TtlSeconds : remainingSeconds };
+        if (remainingSeconds > 0 && _isPrimary)
         {
-            _clock.Recorded(checkpoint.Id, checkpoint.RemainingTtlSeconds);
+            _clock.Recorded(lease.Id, remainingSeconds);
 
-            // Too short if it came unfenced from a deposed 0.1.0 leader, or was meant for an earlier lease with this ID.
-            if (checkpoint.RemainingTtlSeconds < _clock.Query(checkpoint.Id, Now).RemainingSeconds)
+            // Too short if it came unfenced from a deposed 0.1.0 leader.
+            if (isDoubtful || remainingSeconds < _clock.Query(lease.Id, Now).RemainingSeconds)
             {
-                _clearing.TryAdd(checkpoint.Id, []);
+                _clearing.TryAdd(lease.Id, []);
             }
         }
     }
@@ -47,6 +53,7 @@ internal sealed partial class LeaseActor
     // A failed proposal sends no message.
     private void RetryCheckpoints()
     {
+        _isBatchDue = true;
         if (_checkpointsInFlight.Values.All(static proposal => proposal.IsCompleted))
         {
             _checkpointsInFlight.Clear();
@@ -62,10 +69,11 @@ internal sealed partial class LeaseActor
         }
 
         var checkpoints = _clearing.Keys.Select(static id => new LeaseCheckpoint(id, RemainingTtlSeconds: 0)).ToList();
-        if (Now >= _nextCheckpoint)
+        if (_isBatchDue && _settings.MayCheckpoint())
         {
-            _nextCheckpoint = Now + LeaseSettings.CheckpointInterval;
-            foreach (var (id, remaining) in _clock.ToRecord(Now).Where(due => !_clearing.ContainsKey(due.Id)))
+            _isBatchDue = false;
+            var overdue = _clock.TakeOverdue(Now, LeaseSettings.CheckpointsPerTickMax);
+            foreach (var (id, remaining) in overdue.Where(due => !_clearing.ContainsKey(due.Id)))
             {
                 _clock.Recorded(id, remaining);
                 checkpoints.Add(new LeaseCheckpoint(id, remaining));

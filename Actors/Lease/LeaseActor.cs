@@ -110,6 +110,7 @@ internal sealed partial class LeaseActor : UntypedActor, IWithTimers
     {
         foreach (var change in changes)
         {
+            _reused.Observe(change);
             switch (change)
             {
                 case LeaseChange.Granted granted:
@@ -130,8 +131,7 @@ internal sealed partial class LeaseActor : UntypedActor, IWithTimers
                 case LeaseChange.Checkpointed checkpointed:
                     if (_records.TryGetValue(checkpointed.Id, out var record))
                     {
-                        _records[checkpointed.Id] = record with { RemainingTtlSeconds = checkpointed.RemainingTtlSeconds };
-                        NoteCheckpoint(checkpointed);
+                        NoteCheckpoint(record, checkpointed.RemainingTtlSeconds);
                     }
 
                     break;
@@ -217,7 +217,6 @@ internal sealed partial class LeaseActor : UntypedActor, IWithTimers
 
         _isPrimary = true;
         _barrier = null;
-        _nextCheckpoint = Now + LeaseSettings.CheckpointInterval;
         StartClocks();
         AskHeld();
     }

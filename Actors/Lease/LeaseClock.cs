@@ -1,8 +1,8 @@
 namespace ActorEtcd.Lease;
 
 /// <summary>
-/// The leader's lease expiry times, in a priority queue. Callers pass in the time. A renewal writes one field; the lease is requeued
-/// when its previous expiry is reached.
+/// When the leader's leases expire and need checkpoints, in two priority queues. Callers pass in the time. A renewal
+/// touches neither queue; the lease is requeued when its previous time is reached.
 /// </summary>
 internal sealed class LeaseClock
 {
@@ -11,11 +11,15 @@ internal sealed class LeaseClock
 
     private readonly Dictionary<LeaseId, Timing> _timings = [];
     private readonly PriorityQueue<LeaseId, TimeSpan> _expiries = new();
+    private readonly PriorityQueue<LeaseId, TimeSpan> _checkpoints = new();
+    private RenewalBacklog _backlog = new();
 
     public void Clear()
     {
         _timings.Clear();
         _expiries.Clear();
+        _checkpoints.Clear();
+        _backlog = new();
     }
 
     /// <summary>Starts a lease's timer from its checkpointed remaining TTL, or else from its granted TTL.</summary>
@@ -26,6 +30,7 @@ internal sealed class LeaseClock
         var timing = new Timing(record, expiry);
         _timings[record.Id] = timing;
         Enqueue(record.Id, timing, expiry);
+        ScheduleCheckpoint(timing);
     }
 
     public bool Knows(LeaseId id) => _timings.ContainsKey(id);
@@ -35,10 +40,12 @@ internal sealed class LeaseClock
         _timings.Remove(id);
 
         // Entries of revoked leases would otherwise stay queued until their expiry, which may be years away.
-        if (_expiries.Count > (2 * _timings.Count) + StaleMax)
+        if (Math.Max(_expiries.Count, _checkpoints.Count) > (2 * _timings.Count) + StaleMax)
         {
             _expiries.Clear();
             _expiries.EnqueueRange(_timings.Select(static timing => (timing.Key, timing.Value.QueuedFor)));
+            _checkpoints.Clear();
+            _checkpoints.EnqueueRange(_timings.Select(static timing => (timing.Key, timing.Value.CheckpointAt)));
         }
     }
 
@@ -47,6 +54,7 @@ internal sealed class LeaseClock
         if (_timings.TryGetValue(id, out var timing))
         {
             timing.Record = timing.Record with { RemainingTtlSeconds = remainingTtlSeconds };
+            ScheduleCheckpoint(timing);
         }
     }
 
@@ -58,6 +66,12 @@ internal sealed class LeaseClock
         if (!_timings.TryGetValue(id, out var timing) || timing.Expiry <= now)
         {
             return LeaseTtl.NotFound;
+        }
+
+        // Some clients renew at exactly half of the TTL.
+        if (timing.Expiry - now < (timing.Granted / 2) - LeaseSettings.TickInterval)
+        {
+            _backlog.RenewedLate(now);
         }
 
         // A new leader's grace period is never cut short: it covers the last renewals of its predecessor.
@@ -104,26 +118,66 @@ internal sealed class LeaseClock
         _expiries.Enqueue(id, due);
     }
 
-    /// <summary>The leases whose remaining time should be recorded, since it shrank by a step since it last was.</summary>
-    public IEnumerable<(LeaseId Id, long RemainingTtlSeconds)> ToRecord(TimeSpan now)
+    /// <summary>
+    /// Takes the leases that need a checkpoint, with their remaining time rounded up. Each comes up again only after
+    /// <see cref="Recorded"/>.
+    /// </summary>
+    public List<(LeaseId Id, long RemainingTtlSeconds)> TakeOverdue(TimeSpan now, int max)
     {
-        foreach (var (id, timing) in _timings)
+        List<(LeaseId, long)> overdue = [];
+        while (overdue.Count < max && _checkpoints.TryPeek(out var id, out var at) && at <= now)
         {
-            var granted = TimeSpan.FromSeconds(timing.Record.TtlSeconds);
-            var recorded = timing.Record.RemainingTtlSeconds > 0
-                ? TimeSpan.FromSeconds(timing.Record.RemainingTtlSeconds)
-                : granted;
-            var step = granted / LeaseSettings.CheckpointStepsMax;
-            step = step < LeaseSettings.CheckpointStepMin ? LeaseSettings.CheckpointStepMin : step;
-            var remaining = timing.Expiry - now;
-
-            // Clients renew after a third of the TTL, and each renewal would have to clear the checkpoint again.
-            var isKeptAlive = timing.RenewedAt is not null && remaining > granted / 2;
-            if (!isKeptAlive && remaining > TimeSpan.FromSeconds(1) && recorded - remaining >= step)
+            _checkpoints.Dequeue();
+            if (!_timings.TryGetValue(id, out var timing) || timing.CheckpointAt != at)
             {
-                yield return (id, (long)Math.Ceiling(remaining.TotalSeconds));
+                continue;
+            }
+
+            timing.CheckpointAt = TimeSpan.MaxValue;
+            if (CheckpointDue(timing) > now)
+            {
+                ScheduleCheckpoint(timing);
+            }
+            else if (timing.Expiry > now)
+            {
+                overdue.Add((id, (long)Math.Ceiling((timing.Expiry - now).TotalSeconds)));
             }
         }
+
+        return overdue;
+    }
+
+    private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
+
+    private static TimeSpan Max(TimeSpan one, TimeSpan other) => one > other ? one : other;
+
+    private void ScheduleCheckpoint(Timing timing)
+    {
+        if (CheckpointDue(timing) is var due && due < timing.CheckpointAt)
+        {
+            timing.CheckpointAt = due;
+            _checkpoints.Enqueue(timing.Record.Id, due);
+        }
+    }
+
+    /// <summary>
+    /// When the recorded time has halved, which spares clients that renew after a third of the TTL. A long lease is
+    /// recorded in smaller steps, or it would never end if leaders changed twice in each TTL.
+    /// </summary>
+    private TimeSpan CheckpointDue(Timing timing)
+    {
+        // The log holds whole seconds, and zero means that there is no checkpoint.
+        if (timing.Record.IsFrozen || timing.Recorded <= TimeSpan.FromSeconds(1))
+        {
+            return TimeSpan.MaxValue;
+        }
+
+        var stepMin = timing.Record.RemainingTtlSeconds > 0 ? LeaseSettings.CheckpointStepMin
+            : timing.RenewedAt is null ? LeaseSettings.UnattendedAfter
+            : TimeSpan.MaxValue;
+        var step = Min(timing.Recorded / 2, Max(stepMin, timing.Granted / LeaseSettings.CheckpointStepsMax));
+        var unattendedAt = timing.Expiry - timing.Granted + LeaseSettings.UnattendedAfter;
+        return Max(timing.Expiry - timing.Recorded + step, Min(_backlog.Until, unattendedAt));
     }
 
     private sealed class Timing(LeaseRecord record, TimeSpan expiry)
@@ -136,5 +190,14 @@ internal sealed class LeaseClock
 
         /// <summary>The time of the valid queue entry. Other entries belong to an earlier lease with this id.</summary>
         public TimeSpan QueuedFor { get; set; }
+
+        /// <summary>The same for the queue of checkpoints; the maximum if none is to come.</summary>
+        public TimeSpan CheckpointAt { get; set; } = TimeSpan.MaxValue;
+
+        public TimeSpan Granted => TimeSpan.FromSeconds(Record.TtlSeconds);
+
+        /// <summary>The time that a new leader would start from.</summary>
+        public TimeSpan Recorded
+            => Record.RemainingTtlSeconds > 0 ? TimeSpan.FromSeconds(Record.RemainingTtlSeconds) : Granted;
     }
 }

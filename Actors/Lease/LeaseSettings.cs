@@ -13,6 +13,9 @@ public sealed record LeaseSettings(MemberId Member, TimeSpan ElectionTimeout, Ti
 {
     public ILeaseObserver Observer { get; init; } = SilentLeaseObserver.Instance;
 
+    /// <summary>Whether new checkpoints may be written now. Existing ones are cleared regardless.</summary>
+    internal Func<bool> MayCheckpoint { get; init; } = static () => true;
+
     /// <summary>
     /// The shortest time to live in seconds: one and a half election timeouts, both counted in whole heartbeats as etcd does,
     /// so that a lease outlives an election.
@@ -42,6 +45,13 @@ public sealed record LeaseSettings(MemberId Member, TimeSpan ElectionTimeout, Ti
     /// <summary>For long leases the step is this fraction of the granted time.</summary>
     public const int CheckpointStepsMax = 20;
 
+    /// <summary>A lease that was not renewed for this long probably has no client that keeps it alive.</summary>
+    internal static readonly TimeSpan UnattendedAfter = TimeSpan.FromMinutes(5);
+
+    /// <summary>Keeps a mass expiry's checkpoints from crowding out requests.</summary>
+    internal const int CheckpointsPerTickMax = 20 * CheckpointsPerEntryMax;
+
+    /// <summary>How long checkpoints wait after a backlog of renewals.</summary>
     public static readonly TimeSpan CheckpointInterval = TimeSpan.FromSeconds(5);
 
     /// <summary>Checkpoints in one log entry.</summary>

@@ -110,6 +110,18 @@ internal sealed class LeaseTable
         }
     }
 
+    /// <summary>
+    /// Gives every lease its whole TTL, for a state whose later renewals are lost. Checkpoints are raised and not
+    /// removed, so that a renewal still clears those of a member that an earlier release restored.
+    /// </summary>
+    public void Restart()
+    {
+        foreach (var held in _leases.Values.Where(static held => held.Record.RemainingTtlSeconds > 0))
+        {
+            held.Record = held.Record with { RemainingTtlSeconds = held.Record.TtlSeconds };
+        }
+    }
+
     public void Attach(LeaseId id, Bytes key)
     {
         // A copy, since the key may be a slice of a request or a segment that should not live as long as the lease.

@@ -29,6 +29,9 @@ internal sealed class FeatureLevels(FeatureTable table, int inUse, Action<int> p
     /// <summary>The highest level whose commands, messages and file formats this member may produce. Never decreases.</summary>
     public int InUse => _inUse;
 
+    /// <summary>Whether a member of release 0.1.0 is connected.</summary>
+    public bool HasBaseLevelPeer => _connections.Values.Any(static peer => peer.Supported == FeatureTable.BaseLevel);
+
     /// <summary>
     /// The highest level that every member supports, learners included. A member that is not connected may start with any binary
     /// that is not locked out yet, so it counts as the level in use.

@@ -241,7 +241,7 @@ internal sealed class EtcdActor : UntypedActor
         var watch = Context.ActorOf(WatchHubActor.Props(views, _settings.Watch).WithDispatcher(Dispatcher), "watch");
         _lease = Context.ActorOf(
             LeaseActor.Props(
-                _settings.Lease,
+                _settings.Lease with { MayCheckpoint = MayCheckpointLeases },
                 _requests,
                 _settings.RequestIds,
                 new RemotePeerDirectory(Context.System, () => replicated.Members).LeaseOf,
@@ -362,6 +362,11 @@ internal sealed class EtcdActor : UntypedActor
                 .WithDispatcher(CheckpointActor.Dispatcher),
             "scrub");
     }
+
+    // Renewing a lease with a checkpoint needs space in the log. Release 0.1.0 acknowledges that renewal before it is
+    // logged, and applies the checkpoints of deposed leaders.
+    private bool MayCheckpointLeases()
+        => _settings.Apply.Space is { IsFull: false, IsQuorumFull: false } && !_settings.Peers.Levels.HasBaseLevelPeer;
 
     private void Follow(MembersChanged changed)
     {

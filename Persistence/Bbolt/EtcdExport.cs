@@ -81,8 +81,10 @@ internal static class EtcdExport
     }
 
     // etcd: leasepb.Lease {1 id, 2 ttl, 3 remaining ttl} below the id in big endian.
-    private static BboltItem LeaseItem(LeaseRecord lease)
-        => new(EtcdSchema.BigEndian((ulong)lease.Id.Value), ReplicatedStateCodec.EncodeLease(lease));
+    // The remaining TTL is left out, because the lease may be renewed after the snapshot.
+    private static BboltItem LeaseItem(LeaseRecord lease) => new(
+        EtcdSchema.BigEndian((ulong)lease.Id.Value),
+        ReplicatedStateCodec.EncodeLease(lease with { RemainingTtlSeconds = 0 }));
 
     // etcd: etcdserverpb.AlarmMember {1 member, 2 alarm} as a key without a value.
     private static BboltItem AlarmItem(AlarmMember alarm) => new(ReplicatedStateCodec.EncodeAlarm(alarm), default);

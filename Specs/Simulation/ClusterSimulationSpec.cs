@@ -102,6 +102,11 @@ public sealed class ClusterSimulationSpec(ITestOutputHelper output)
         => Assert.Empty(RunSeeds(SeedsOf(SpecEnvironment.Length(6, 200)), SimSettings.Zones, [SimFault.Crash]));
 
     [Fact]
+    [Trait("Category", "Extended")]
+    public void Leases_through_a_failover_end_neither_early_nor_late()
+        => Assert.Empty(RunSeeds(SeedsOf(SpecEnvironment.Length(8, 200)), SimLeaseFailover.Settings, []));
+
+    [Fact]
     public void Entry_of_an_older_term_on_a_quorum_is_overwritten_without_a_violation()
         => Assert.Null(SimRun.Of(SimSettings.ToFind(SimBug.OlderTermCommitted, 1) with { Bug = SimBug.None }).Violation);
 

@@ -118,6 +118,11 @@ internal static class MemberImport
             store = store with { Revision = store.Revision + seed.RevisionBump, CompactRevision = store.Revision + seed.RevisionBump };
         }
 
+        if (seed.RestartsLeases)
+        {
+            seed.Applier.Leases.Restart();
+        }
+
         var state = seed.Applier.CaptureState() with { Members = seed.Members, Versions = ClusterVersions.Unknown };
         var manifest = new CheckpointManifest(seed.Index, seed.Term, seed.Configuration, store, Bytes.Empty);
         return StateSegments.Write(manifest, state, storage, new ApplySettings(SnapshotCount: 1));

@@ -35,6 +35,9 @@ internal sealed record MemberSeed
     /// <summary>If positive, the revision is raised by this much and marked compacted.</summary>
     public long RevisionBump { get; init; }
 
+    /// <summary>Whether the state is a past one, after which its leases may have been renewed.</summary>
+    public bool RestartsLeases { get; init; }
+
     /// <summary>A member of a new cluster. As in etcd, its log starts in term 1 after one entry for each member.</summary>
     public static MemberSeed OfNewCluster(MemberId self, string name, MemberTable members, Applier applier, long revisionBump = 0) => new()
     {
@@ -45,6 +48,7 @@ internal sealed record MemberSeed
         RevisionBump = revisionBump,
         Configuration = RaftConfiguration.OfVoters(members.Members.Keys),
         Index = members.Members.Count,
+        RestartsLeases = true,
         Term = 1,
         CurrentTerm = 1,
     };

@@ -51,12 +51,13 @@ public sealed partial class LeaseActorSpec
     [InlineData(false)]
     public void Renewal_is_acknowledged_only_after_the_checkpoint_is_cleared(bool isApplied)
     {
+        _mayCheckpoint = true;
         Promote(ttl: 60);
-        Pass(TimeSpan.FromSeconds(16));
-        var checkpoint = ExpectCheckpoint(46);
+        Pass(TimeSpan.FromSeconds(31));
+        var checkpoint = ExpectCheckpoint(30);
         if (isApplied)
         {
-            Apply(checkpoint, 46);
+            Apply(checkpoint, 30);
         }
 
         var renewal = Renew();
@@ -64,7 +65,7 @@ public sealed partial class LeaseActorSpec
         if (!isApplied)
         {
             _gateway.ExpectNoMsg(Quiet);
-            Apply(checkpoint, 46);
+            Apply(checkpoint, 30);
         }
 
         ExpectCheckpoint(0).TryFail(EtcdError.TooManyRequests);
@@ -105,13 +106,46 @@ public sealed partial class LeaseActorSpec
     [Fact]
     public void Renewed_lease_gets_a_checkpoint_only_after_half_its_ttl_and_rounded_up()
     {
-        Promote(ttl: 60);
+        _mayCheckpoint = true;
+        Promote(ttl: 9);
         Pass(TimeSpan.FromSeconds(1.5));
         Confirmed(Renew());
 
-        Pass(TimeSpan.FromSeconds(34));
+        Pass(TimeSpan.FromSeconds(4.5));
 
-        ExpectCheckpoint(27);
+        ExpectCheckpoint(5);
+    }
+
+    [Theory]
+    [InlineData(false, 61)]
+    [InlineData(true, 3)]
+    public void Checkpoint_of_a_reused_id_counts_only_after_one_was_cleared(bool wasCleared, int remaining)
+    {
+        Restore(ttl: 5);
+        Follow(Other, Term);
+        Tell(new LeasesChanged([new LeaseChange.Removed(Id), new LeaseChange.Granted(new LeaseRecord(Id, 60))]));
+        Tell(new LeasesChanged([new LeaseChange.Checkpointed(Id, wasCleared ? 0 : 3)]));
+        Tell(new LeasesChanged([new LeaseChange.Checkpointed(Id, 2)]));
+
+        Lead(Term + 1);
+        PassBarrier();
+
+        Assert.Equal(new LeaseTtl(remaining, 60), Confirmed(Query()));
+    }
+
+    [Fact]
+    public void First_checkpoint_of_a_reused_id_is_cleared_and_written_again()
+    {
+        _mayCheckpoint = true;
+        Promote(ttl: 10);
+        Tell(new LeasesChanged([new LeaseChange.Removed(Id), new LeaseChange.Granted(new LeaseRecord(Id, 10))]));
+        Pass(TimeSpan.FromSeconds(5));
+
+        Apply(ExpectCheckpoint(5), 5);
+        Apply(ExpectCheckpoint(0), 0);
+        Pass(LeaseSettings.TickInterval);
+
+        ExpectCheckpoint(5);
     }
 
     private PendingCommand ExpectCheckpoint(long remaining)

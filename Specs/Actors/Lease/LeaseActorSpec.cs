@@ -26,6 +26,7 @@ public sealed partial class LeaseActorSpec : LongTimeoutTestKit
     private readonly TestProbe _leader;
     private readonly IActorRef _lease;
     private long _raftTerm;
+    private bool _mayCheckpoint;
     private Pending<LeaseTtl> _lastReply = new();
 
     public LeaseActorSpec()
@@ -34,7 +35,10 @@ public sealed partial class LeaseActorSpec : LongTimeoutTestKit
         _gateway = CreateTestProbe();
         _leader = CreateTestProbe();
         var leader = _leader.Ref;
-        var settings = new LeaseSettings(Self, ElectionTimeout, RequestTimeout);
+        var settings = new LeaseSettings(Self, ElectionTimeout, RequestTimeout)
+        {
+            MayCheckpoint = () => _mayCheckpoint,
+        };
         var ids = new RequestIds(Self, DateTimeOffset.UnixEpoch);
         _lease = Sys.ActorOf(LeaseActor.Props(settings, _gateway, ids, member => member == Other ? leader : ActorRefs.Nobody, () => _raftTerm));
     }
@@ -319,18 +323,16 @@ public sealed partial class LeaseActorSpec : LongTimeoutTestKit
     [Fact]
     public void Shrunk_time_is_recorded_and_the_next_leader_starts_from_it()
     {
-        Promote(ttl: 60);
-        Pass(TimeSpan.FromSeconds(16.5));
-        var request = Assert.IsType<LeaseCheckpointRequest>(ExpectCommand());
-        var checkpoint = Assert.Single(request.Checkpoints);
-        Assert.InRange(checkpoint.RemainingTtlSeconds, 44, 50);
-        Tell(new LeasesChanged([new LeaseChange.Checkpointed(Id, 40)]));
+        _mayCheckpoint = true;
+        Promote(ttl: 10);
+        Pass(TimeSpan.FromSeconds(6));
+        Apply(ExpectCheckpoint(5), 5);
         Follow(Other, Term + 1);
         Lead(Term + 2);
 
         _gateway.ExpectMsg<AwaitRead>().Read.TryComplete(true);
 
-        Assert.Equal(new LeaseTtl(41, 60), Confirmed(Query()));
+        Assert.Equal(new LeaseTtl(6, 10), Confirmed(Query()));
     }
 
     [Fact]

@@ -70,16 +70,60 @@ public sealed class LeaseClockSpec
         Assert.True(forget);
     }
 
-    [Fact]
-    public void Remaining_time_is_recorded_once_per_step_and_not_for_renewed_leases()
+    [Theory]
+    [InlineData(1, "")]
+    [InlineData(2, "1")]
+    [InlineData(10, "5 3 2 1")]
+    [InlineData(60, "30 20 10 5 3 2 1")]
+    public void Lease_that_is_not_renewed_is_recorded_from_half_its_ttl_on(int ttl, string recorded)
     {
-        _clock.Start(new LeaseRecord(Id, TtlSeconds: 100), At(0), TimeSpan.Zero);
-        _clock.Start(new LeaseRecord(new LeaseId(8), TtlSeconds: 100), At(0), TimeSpan.Zero);
-        _clock.Renew(new LeaseId(8), At(9), out _);
+        _clock.Start(new LeaseRecord(Id, ttl), At(0), TimeSpan.Zero);
 
-        Assert.Equal([(Id, 89L)], _clock.ToRecord(At(11)));
-        _clock.Recorded(Id, 89);
-        Assert.DoesNotContain(_clock.ToRecord(At(15)), due => due.Id == Id);
+        Assert.Equal(recorded, string.Join(' ', Enumerable.Range(0, 20 * ttl).SelectMany(tick => Record(tick / 10.0))));
+    }
+
+    [Theory]
+    [InlineData(false, 300)]
+    [InlineData(true, 1800)]
+    public void Long_lease_is_recorded_early_only_if_it_was_never_renewed(bool isRenewed, int first)
+    {
+        _clock.Start(new LeaseRecord(Id, TtlSeconds: 3600), At(0), TimeSpan.Zero);
+        _clock.Renew(isRenewed ? Id : LeaseId.None, At(0), out _);
+
+        Assert.Equal([first, first + 180], Enumerable.Range(0, 3600).Where(second => Record(second).Count > 0).Take(2));
+    }
+
+    [Fact]
+    public void Lease_of_a_standby_is_never_recorded()
+    {
+        _clock.Start(new LeaseRecord(Id, TtlSeconds: 10) { IsFrozen = true }, At(0), TimeSpan.Zero);
+
+        Assert.Empty(Enumerable.Range(0, 1000).SelectMany(second => Record(second)));
+    }
+
+    /// <summary>One client renews its leases in turn. A renewal takes 1 ms, or 4 ms if it needs the log.</summary>
+    [Fact]
+    public void Backlog_of_renewals_after_a_stall_drains_and_loses_no_lease()
+    {
+        const int Count = 3000;
+        for (var id = 1; id <= Count; id++)
+        {
+            _clock.Start(new LeaseRecord(new LeaseId(id), TtlSeconds: 10), At(0), TimeSpan.Zero);
+        }
+
+        var now = 0.0;
+        for (var renewal = 0; renewal < 10 * Count; renewal++)
+        {
+            var id = new LeaseId(1 + (renewal % Count));
+            now += renewal == Count ? 2.5 : 0;
+            Record(now);
+            Assert.NotEqual(LeaseTtl.NotFound, _clock.Renew(id, At(now), out var needsLog));
+            Assert.False(needsLog && renewal > 2 * Count);
+            _clock.Recorded(id, 0);
+            now += needsLog ? 0.004 : 0.001;
+        }
+
+        Assert.Equal(Count, Record(now + 5).Count);
     }
 
     [Fact]
@@ -102,6 +146,13 @@ public sealed class LeaseClockSpec
     }
 
     private static TimeSpan At(double seconds) => TimeSpan.FromSeconds(seconds);
+
+    private List<long> Record(double seconds)
+    {
+        var overdue = _clock.TakeOverdue(At(seconds), int.MaxValue);
+        overdue.ForEach(lease => _clock.Recorded(lease.Id, lease.RemainingTtlSeconds));
+        return overdue.ConvertAll(static lease => lease.RemainingTtlSeconds);
+    }
 
     private List<LeaseId> Expired(TimeSpan now, int max = 100)
     {

@@ -82,4 +82,10 @@ internal enum SimBug
 
     /// <summary>A follower ends a lease that the leader still renews.</summary>
     RevokeAnnounced,
+
+    /// <summary>A new leader starts every lease with its whole TTL.</summary>
+    LeaseRestarted,
+
+    /// <summary>A new leader starts from a checkpoint that a renewal has cleared.</summary>
+    LeaseCheckpointKept,
 }

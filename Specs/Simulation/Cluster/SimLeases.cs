@@ -8,7 +8,7 @@ namespace ActorEtcd.Specs.Simulation.Cluster;
 /// <summary>What clients were promised about their leases, and when the leases ended.</summary>
 internal sealed class SimLeases(SimWorld world)
 {
-    /// <summary>The time that every lease is granted.</summary>
+    /// <summary>The time that the random clients' leases are granted.</summary>
     public const long TtlSeconds = 3;
 
     /// <summary>How much later than promised a lease may end when nothing fails: a new leader's grace, a tick, a round.</summary>
@@ -20,6 +20,16 @@ internal sealed class SimLeases(SimWorld world)
     public int Expiries { get; private set; }
 
     public bool IsGone(LeaseId id) => _promises.TryGetValue(id, out Promise? promise) && promise.RemovedAt is not null;
+
+    public TimeSpan? EndOf(LeaseId id) => PromiseOf(id).RemovedAt;
+
+    public bool HadCheckpoint(LeaseId id) => PromiseOf(id).HadCheckpoint;
+
+    public void Granted(LeaseId id, TimeSpan askedAt, long ttlSeconds)
+    {
+        PromiseOf(id).Ttl = TimeSpan.FromSeconds(ttlSeconds);
+        Renewed(id, askedAt, isGrant: true);
+    }
 
     /// <summary>Records an acknowledged grant or renewal, which guarantees a full TTL from the time of the request.</summary>
     public void Renewed(LeaseId id, TimeSpan askedAt, bool isGrant)
@@ -52,6 +62,7 @@ internal sealed class SimLeases(SimWorld world)
     {
         foreach (LeaseChange change in changes)
         {
+            PromiseOf(change.Id).HadCheckpoint |= change is LeaseChange.Checkpointed;
             if (change is LeaseChange.Removed removed)
             {
                 Removed(removed.Id);
@@ -66,7 +77,7 @@ internal sealed class SimLeases(SimWorld world)
         {
             TimeSpan from = promise.Since > healedAt ? promise.Since : healedAt;
             world.Check(
-                !promise.IsGranted || promise.RemovedAt is not null || world.Now < from + TimeSpan.FromSeconds(TtlSeconds) + LateMax,
+                !promise.IsGranted || promise.RemovedAt is not null || world.Now < from + promise.Ttl + LateMax,
                 $"lease {id}, last renewed at {promise.Since}, is there at {world.Now}");
         }
     }
@@ -87,7 +98,7 @@ internal sealed class SimLeases(SimWorld world)
 
         Expiries++;
         world.Check(promise.IsExpired, $"lease {id} ended by the word of a leader that was deposed");
-        TimeSpan ttl = TimeSpan.FromSeconds(TtlSeconds) / (1 + world.Settings.ClockDrift);
+        TimeSpan ttl = promise.Ttl / (1 + world.Settings.ClockDrift);
         world.Check(
             world.Now >= promise.Since + ttl,
             $"lease {id} ended at {world.Now} although it was granted or renewed for a client who asked at {promise.Since}");
@@ -106,6 +117,10 @@ internal sealed class SimLeases(SimWorld world)
     private sealed class Promise
     {
         public TimeSpan Since { get; set; }
+
+        public TimeSpan Ttl { get; set; } = TimeSpan.FromSeconds(TtlSeconds);
+
+        public bool HadCheckpoint { get; set; }
 
         public bool IsGranted { get; set; }
 

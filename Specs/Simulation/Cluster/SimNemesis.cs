@@ -53,7 +53,7 @@ internal sealed class SimNemesis(SimWorld world)
         world.RunUntil(world.Now + QuietTime);
         if (_electedAt + QuietTime > world.Now)
         {
-            // Priorities move the leadership in a healed cluster too, and a new leader restarts every TTL.
+            // Priorities move the leadership in a healed cluster too, and a new leader extends every lease.
             world.RunUntil(_electedAt + QuietTime);
         }
 

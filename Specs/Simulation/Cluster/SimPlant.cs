@@ -20,6 +20,10 @@ internal static class SimPlant
             SimBug.StaleReadIndex => RespondAgain(member, message, sender),
             SimBug.ReadWithoutRound => RespondAtOnce(member, message, sender),
             SimBug.LeaseExpiredByDeposed => TakeFenceAway(message),
+            SimBug.LeaseRestarted when message is LeasesChanged m =>
+                [new LeasesChanged(m.Changes.RemoveAll(static change => change is LeaseChange.Checkpointed))],
+            SimBug.LeaseCheckpointKept when message is LeasesChanged m =>
+                [new LeasesChanged(m.Changes.RemoveAll(IsClearing))],
             SimBug.RetriedEarly when message is TermEnded m => [m with { Term = m.Term - 1 }],
             SimBug.CallerForgotten when message is Submit { Command: { Caller: not null } command } =>
                 [new Submit(new PendingCommand(command.RequestId, command.Payload))],
@@ -126,6 +130,8 @@ internal static class SimPlant
         sender!.Tell(new ReadIndexReady(read.RequestId, s.Log.CommitIndex), ActorRefs.NoSender);
         return [];
     }
+
+    private static bool IsClearing(LeaseChange change) => change is LeaseChange.Checkpointed { RemainingTtlSeconds: 0 };
 
     private static object[]? TakeFenceAway(object message)
     {
