@@ -17,7 +17,12 @@ internal sealed class SilenceWatch(RaftSettings settings)
 
     private static readonly TimeSpan HalfLife = TimeSpan.FromMinutes(10);
 
-    private readonly TimeSpan _floor = new[] { settings.Grace, FloorPeriods * settings.HealthPeriod }.Max();
+    /// <summary>A heartbeat may always be this late. TCP takes over 200 ms to repeat a lost packet.</summary>
+    private static readonly TimeSpan DelayMin = TimeSpan.FromMilliseconds(400);
+
+    private readonly TimeSpan _floor =
+        new[] { settings.HeartbeatInterval + DelayMin, settings.Grace, FloorPeriods * settings.HealthPeriod }.Max();
+
     private (long Term, TimeSpan Since, TimeSpan HeardAt) _leader;
     private (MemberId Id, TimeSpan HeardAt) _suspect;
     private (TimeSpan Delay, TimeSpan At) _worst;

@@ -10,8 +10,8 @@ public sealed class SilenceWatchSpec
     private static readonly PeerMessage.Heartbeat Beat = new(Second, Me, 1, 0, 0, 0);
 
     [Theory]
-    [InlineData(500, 300)]
-    [InlineData(1000, 300)]
+    [InlineData(600, 500)]
+    [InlineData(1000, 500)]
     [InlineData(5000, 1500)]
     public void Margin_for_a_punctual_leader_grows_with_the_election_timeout(int timeout, int margin)
     {
@@ -21,7 +21,7 @@ public sealed class SilenceWatchSpec
 
     [Fact]
     public void Margin_after_a_late_heartbeat_is_wider()
-        => Assert.InRange(Patience(Wait(Hear(new CoreMember()), 150).Receive(Beat)), 495, 505);
+        => Assert.InRange(Patience(Wait(Hear(new CoreMember()), 150).Receive(Beat)), 695, 705);
 
     [Theory]
     [InlineData(1, 3, true)]
@@ -36,10 +36,10 @@ public sealed class SilenceWatchSpec
     [Theory]
     [InlineData(1, 60, 1000, 2000)]
     [InlineData(2, 60, 1000, 2000)]
-    [InlineData(1, 3600, 300, 350)]
+    [InlineData(1, 3600, 500, 550)]
     public void False_suspicion_restores_the_election_timeout_for_a_while(int term, int seconds, int low, int high)
     {
-        var member = Wait(Hear(new CoreMember()), 350).Receive(Beat with { From = LeaderOf(term), Term = term });
+        var member = Wait(Hear(new CoreMember()), 550).Receive(Beat with { From = LeaderOf(term), Term = term });
         Assert.InRange(Patience(Hear(member.Receive(Beat), seconds, term)), low, high);
     }
 

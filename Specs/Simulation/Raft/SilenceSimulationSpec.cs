@@ -11,13 +11,13 @@ public sealed class SilenceSimulationSpec
         .Take(SpecEnvironment.Length(brief: 10, full: 200)).Select(static seed => new RaftSimGrayCluster(seed));
 
     [Fact]
-    public void Leader_that_goes_silent_is_replaced_within_half_a_second()
+    public void Leader_that_goes_silent_is_replaced_within_700_ms()
     {
         var (runs, splitVotes) = (0, 0);
         foreach (var cluster in Clusters)
         {
             cluster[cluster.Leader].Crash();
-            cluster.Run(seconds: 0.5);
+            cluster.Run(seconds: 0.7);
             var isSplit = cluster.World.Members.Count(static member => member.State?.Vote == member.Id) > 1;
             cluster.Run(seconds: isSplit ? 0.3 : 0);
             cluster.World.Check(cluster.Leader >= 0, "no successor leads");
@@ -27,13 +27,24 @@ public sealed class SilenceSimulationSpec
         Assert.InRange(splitVotes, 0, 1 + (runs / 20));
     }
 
+    [Theory]
+    [InlineData(250)]
+    [InlineData(350)]
+    public void Leader_that_stalls_briefly_stays(int milliseconds) => Assert.All(Clusters, cluster =>
+    {
+        // Without writes, the silence begins up to a heartbeat interval before the stall.
+        cluster.World.RunFor(TimeSpan.FromMilliseconds(cluster.World.Random.Next(200, 300)));
+        cluster.World.Pause(cluster.Leader, TimeSpan.FromMilliseconds(milliseconds));
+        cluster.CheckLeaderStays(seconds: 2);
+    });
+
     [Fact]
     public void Leaders_that_stall_again_and_again_cost_one_election() => Assert.All(Clusters, static cluster =>
     {
         var elections = cluster.Elections;
         for (var stall = 0; stall < 8; stall++)
         {
-            cluster.World.Pause(cluster.Leader, TimeSpan.FromMilliseconds(cluster.World.Random.Next(350, 700)));
+            cluster.World.Pause(cluster.Leader, TimeSpan.FromMilliseconds(cluster.World.Random.Next(550, 800)));
             cluster.Run(seconds: 8);
         }
 
@@ -44,7 +55,7 @@ public sealed class SilenceSimulationSpec
     public void Stall_of_all_links_under_writes_costs_no_election_timeout() => Assert.All(Clusters, static cluster =>
     {
         var (world, leader) = (cluster.World, cluster.Leader);
-        var stall = TimeSpan.FromMilliseconds(world.Random.Next(400, 800));
+        var stall = TimeSpan.FromMilliseconds(world.Random.Next(400, 1000));
         foreach (var link in cluster.All.SelectMany(from => cluster.All.Select(to => (From: from, To: to))))
         {
             // The leader's entries tend to arrive between a pre-vote and its election.
