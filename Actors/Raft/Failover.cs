@@ -24,11 +24,20 @@ internal static class Failover
             return;
         }
 
-        var rank = s.Configuration.Members.Count(id => s.Configuration.IsVoter(id) && id != s.Leader && id.CompareTo(s.Id) < 0);
-        s.Failover = new FailoverWindow(s.Now + s.Settings.ElectionTimeout, rank, s.Term);
+        s.Failover = NewWindow(s);
         s.Leader = MemberId.None;
-        s.ElectionDeadline = s.Now + (rank * Stagger(s));
+        s.ElectionDeadline = s.Now + (s.Failover.Rank * Stagger(s));
         Elections.OnTimeout(s, fx);
+    }
+
+    /// <summary>
+    /// The successor that the leader names goes first. The short waits apply if that message is lost, or if another
+    /// voter has received more entries.
+    /// </summary>
+    public static void OnLeaderRemoved(RaftState s, List<RaftEffect> fx)
+    {
+        s.Failover = IsEnabled(s.Settings) ? NewWindow(s) : null;
+        Elections.BecomeFollower(s, MemberId.None, fx);
     }
 
     /// <summary>
@@ -69,6 +78,11 @@ internal static class Failover
         Elections.BecomeFollower(s, MemberId.None, fx);
         return true;
     }
+
+    private static FailoverWindow NewWindow(RaftState s) => new(
+        s.Now + s.Settings.ElectionTimeout,
+        Rank: s.Configuration.Voters.Count(id => id != s.Leader && id.CompareTo(s.Id) < 0),
+        s.Term);
 
     private static FailoverWindow? Active(RaftState s) => s.Leader.IsNone && s.Now < s.Failover?.Until ? s.Failover : null;
 

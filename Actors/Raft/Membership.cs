@@ -77,9 +77,15 @@ internal static class Membership
 
     public static void Apply(RaftState s, RaftConfiguration configuration, List<RaftEffect> fx)
     {
+        var removesLeader = s.Configuration.IsVoter(s.Leader) && !configuration.IsVoter(s.Leader);
         s.Configuration = configuration;
         if (s.Leading is not { } leading)
         {
+            if (removesLeader)
+            {
+                Failover.OnLeaderRemoved(s, fx);
+            }
+
             return;
         }
 

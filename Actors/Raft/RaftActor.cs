@@ -203,11 +203,12 @@ internal sealed partial class RaftActor : FSM<RaftRole, RaftState>, IWithTimers
 
     private State<RaftRole, RaftState> OnPeer(PeerMessage message)
     {
-        // A removed leader's refusals and commit hints are still valid.
+        // A removed leader's refusals, commit hints and transfer of leadership are still valid.
         var isResponse = message is PeerMessage.ForwardedProposalsRefused or PeerMessage.ReadIndexDenied or PeerMessage.EntryCommitted;
         if (_peers.IsRemoved(message.From))
         {
-            if (!isResponse)
+            var isTransfer = message is PeerMessage.TimeoutNow && message.Term == StateData.Term;
+            if (!isResponse && !isTransfer)
             {
                 LogRemoved(message.From);
                 return Stay();

@@ -30,6 +30,20 @@ public sealed class FailoverSimulationSpec
             world.Check(world.Load.SlowestCall < SimMember.ElectionTimeout / 2, $"a request took {world.Load.SlowestCall}");
         });
 
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    [InlineData(5)]
+    public void Leader_that_is_removed_has_a_successor_well_within_an_election_timeout(int members)
+        => Run(members, resetRate: 0, static (world, leader) =>
+        {
+            world.RunUntil(world.Now + Observed);
+            _ = world.Load.Call(leader, node => node.MemberRemoveAsync(leader.Id));
+            var isReplaced = world.RunUntil(
+                world.Now + (4.5 * SimMember.Heartbeat), () => LeaderOf(world) is { } next && next != leader);
+            world.Check(isReplaced, "no successor leads");
+        });
+
     [Fact]
     public void Requests_when_the_leader_goes_silent_complete_with_the_election() => Run(3, resetRate: 0, static (world, leader) =>
     {

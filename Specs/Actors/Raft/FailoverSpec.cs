@@ -1,3 +1,4 @@
+using ActorEtcd.Log;
 using ActorEtcd.Raft;
 using Xunit;
 
@@ -27,6 +28,16 @@ public sealed class FailoverSpec
     {
         var member = Down(Following(settings => settings with { PreVote = preVote, CheckQuorum = checkQuorum }));
         Assert.Equal((RaftRole.Follower, Second), (member.State.Role, member.State.Leader));
+    }
+
+    [Fact]
+    public void Follower_whose_leader_is_removed_waits_briefly_for_the_transfer()
+    {
+        var member = Following()
+            .Do(static (s, fx) => RaftCore.ConfigurationApplied(s, RaftConfiguration.OfVoters(Me, Third), fx));
+
+        Assert.Empty(member.After(199).Do(RaftCore.ElectionTimeout).Sent<PeerMessage.RequestPreVote>());
+        Assert.Single(member.After(1).Do(RaftCore.ElectionTimeout).Sent<PeerMessage.RequestPreVote>());
     }
 
     [Fact]

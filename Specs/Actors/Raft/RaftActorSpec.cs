@@ -143,6 +143,18 @@ public sealed class RaftActorSpec : LongTimeoutTestKit
     }
 
     [Fact]
+    public void Transfer_of_a_removed_member_is_followed_only_in_the_current_term()
+    {
+        var raft = Start(LogRecovered.Nothing with { Term = 3 }, removed: Second);
+
+        raft.Tell(new PeerMessage.TimeoutNow(Second, Me, 9));
+        raft.Tell(new PeerMessage.TimeoutNow(Second, Me, 3));
+
+        var vote = _log.ExpectMsg<PersistTermAndVote>();
+        Assert.Equal((4L, Me), (vote.Term, vote.Vote));
+    }
+
+    [Fact]
     public void Forward_that_the_transport_could_not_send_is_refused()
     {
         var raft = Start();
@@ -375,7 +387,7 @@ public sealed class RaftActorSpec : LongTimeoutTestKit
         }
     }
 
-    private IActorRef Start(LogRecovered? recovered = null)
+    private IActorRef Start(LogRecovered? recovered = null, MemberId removed = default)
     {
         var settings = new RaftSettings
         {
@@ -386,7 +398,10 @@ public sealed class RaftActorSpec : LongTimeoutTestKit
         };
         var time = Time;
         var start = _start;
-        var peers = new ProbeDirectory(new Dictionary<MemberId, IActorRef> { [Second] = _second, [Third] = _third });
+        var peers = new ProbeDirectory(new Dictionary<MemberId, IActorRef> { [Second] = _second, [Third] = _third })
+        {
+            Removed = removed,
+        };
         var raft = _parent.ChildActorOf(RaftActor.Props(
             settings,
             recovered ?? LogRecovered.Nothing,
