@@ -24,6 +24,33 @@ public sealed class SickMemberSpec : IDisposable
     private readonly HttpClient _http = new();
 
     [Fact]
+    public async Task Snapshot_at_a_distant_leader_holds_the_write_that_a_follower_acknowledged()
+    {
+        await using ThreeNodeCluster cluster = await StartLinkedAsync();
+        MemberProcess leader = await cluster.LeaderAsync();
+        await using EtcdChannel atLeader = await leader.ConnectAsync();
+        await using EtcdChannel atFollower = await (await cluster.FollowerAsync()).ConnectAsync();
+        foreach (MemberProcess member in cluster.Members)
+        {
+            _links.Between(member.Settings.Name, leader.Settings.Name).Delay = TimeSpan.FromMilliseconds(100);
+        }
+
+        for (int round = 0; round < 5; round++)
+        {
+            var put = new PutRequest { Key = ByteString.CopyFromUtf8($"acknowledged-{round}") };
+            await atFollower.UntilDoneAsync(EtcdMethods.Put, put);
+            await using var call = atLeader.ServerStreaming(EtcdMethods.Snapshot, new SnapshotRequest());
+            List<byte> saved = [];
+            await foreach (SnapshotResponse part in call.ReadAllAsync())
+            {
+                saved.AddRange(part.Blob.Span);
+            }
+
+            Assert.True(saved.ToArray().AsSpan().IndexOf(put.Key.Span) >= 0, $"the snapshot lacks write {round}");
+        }
+    }
+
+    [Fact]
     public async Task Leader_that_is_preferred_yields_when_a_link_is_cut_and_the_link_is_reported()
     {
         await using ThreeNodeCluster cluster = await StartLinkedAsync("--leader-priority=1");

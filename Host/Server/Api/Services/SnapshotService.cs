@@ -42,6 +42,7 @@ internal sealed class SnapshotService(EtcdNode node, StorageMetrics storage, str
         var cancellation = call.CancellationToken;
         var grant = await node.GrantAdminAsync(CallCredentials.Of(call));
         call.Reserve(ReservedBytes);
+        await CatchUpAsync(cancellation);
         var database = await _planning.RunInTurnAsync(node.TenantOf(CallCredentials.Of(call)), call, async () =>
         {
             var state = await node.CaptureStateAsync();
@@ -68,6 +69,21 @@ internal sealed class SnapshotService(EtcdNode node, StorageMetrics storage, str
         }
 
         await sending.CompleteAsync();
+    }
+
+    /// <summary>
+    /// Waits for the writes that any member has acknowledged, which even the leader may not have applied yet. Without a
+    /// quorum the member's own state is all that can be saved, so a failure is ignored.
+    /// </summary>
+    private async Task CatchUpAsync(CancellationToken cancellation)
+    {
+        Task barrier = node.LinearizeAsync(isReserved: true).AsTask().Observed();
+        while (!barrier.IsCompleted && node.ExpectsLeader)
+        {
+            await barrier.WaitAsync(node.Settings.Raft.HeartbeatInterval, cancellation)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            cancellation.ThrowIfCancellationRequested();
+        }
     }
 
     /// <summary>Cuts the database into messages.</summary>
