@@ -19,11 +19,15 @@ internal sealed class OutageWatch
     private TimeSpan _contactAt;
     private TimeSpan _withoutQuorumAt;
     private TimeSpan? _foundAt;
+    private TimeSpan _checkedAt;
 
     public Outage Current { get; private set; }
 
     /// <summary>An outage that may be beginning. The evidence suffices to prefer another member.</summary>
     public Outage Suspected { get; private set; }
+
+    /// <summary>How much of the time since the last contact this member did not run, and so could not hear.</summary>
+    public TimeSpan PausedFor { get; private set; }
 
     public LagWatch Lag { get; } = new();
 
@@ -36,10 +40,14 @@ internal sealed class OutageWatch
     }
 
     /// <summary>This member leads, or has a leader that hears it.</summary>
-    public void InContact(TimeSpan now) => (_contactAt, _hadContact) = (now, true);
+    public void InContact(TimeSpan now) => (_contactAt, _hadContact, PausedFor) = (now, true, TimeSpan.Zero);
 
     public void Check(RaftState s)
     {
+        // A member that runs checks at least twice in a period.
+        var gap = s.Now - (_checkedAt > _contactAt ? _checkedAt : _contactAt);
+        PausedFor += gap > s.Settings.HealthPeriod ? gap : TimeSpan.Zero;
+        _checkedAt = s.Now;
         _withoutQuorumAt = ReachesQuorum(s) ? _withoutQuorumAt : s.Now;
         var found = Find(s);
         _foundAt = found == Outage.None ? null : _foundAt ?? s.Now;
@@ -69,10 +77,11 @@ internal sealed class OutageWatch
     private Outage Find(RaftState s)
     {
         var (period, silence) = (s.Settings.HealthPeriod, s.Now - _contactAt);
+        var waited = silence - PausedFor;
         return s.Leading is not null ? Outage.None
             : s.Health.Disk.IsStalled(s.Now) && (s.Install is not null || !HealthState.HasRoom(s)) ? Outage.Backlog
-            : _withoutQuorumAt == s.Now && silence >= IsolatedPeriods * period ? Outage.Isolated
-            : silence >= ElectionPeriods * period && s.Now - _withoutQuorumAt >= ElectionPeriods * period ? Outage.NoLeader
+            : _withoutQuorumAt == s.Now && waited >= IsolatedPeriods * period ? Outage.Isolated
+            : waited >= ElectionPeriods * period && s.Now - _withoutQuorumAt >= ElectionPeriods * period ? Outage.NoLeader
             : silence < period && Lag.Of(s) >= LaggingPeriods * period ? Outage.Lagging
             : Outage.None;
     }

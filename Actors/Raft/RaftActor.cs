@@ -348,7 +348,9 @@ internal sealed partial class RaftActor : FSM<RaftRole, RaftState>, IWithTimers
         var last = _status.Current;
         PublishOutage();
         _status.Serving.Observe(s);
-        _status.ExpectsLeader = !s.Leader.IsNone || (s.LeaderHeardAt > TimeSpan.Zero && s.Now - s.LeaderHeardAt < _settings.ElectionTimeout);
+        var heardLeaderLately = s.LeaderHeardAt > TimeSpan.Zero
+            && s.Now - s.LeaderHeardAt - s.Health.Outage.PausedFor < _settings.ElectionTimeout;
+        _status.ExpectsLeader = !s.Leader.IsNone || heardLeaderLately;
         if (!ReferenceEquals(last, RaftStatus.Unknown)
             && last.CommitIndex == s.Log.CommitIndex && last.AppliedIndex == s.Log.AppliedIndex
             && last.LastIndex == s.Log.LastIndex && last.DurableIndex == s.Log.DurableIndex

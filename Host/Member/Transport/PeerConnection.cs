@@ -31,6 +31,9 @@ internal sealed class PeerConnection(MemberId member, PeerLink link, PeerContext
     /// <summary>How long a closing connection may take to send its queued frames.</summary>
     private const int ClosingTicks = 10;
 
+    /// <summary>Long enough to become unresponsive, in case this member cannot dial another connection.</summary>
+    private const int DoubtTicks = 2 * UnresponsiveTicks;
+
     private const string ClosedHere = "this member closed it";
 
     private readonly Lock _gate = new();
@@ -46,6 +49,7 @@ internal sealed class PeerConnection(MemberId member, PeerLink link, PeerContext
     private volatile bool _hasReceived;
     private volatile int _silentTicks;
     private volatile int _idleTicks;
+    private volatile int _doubtTicks;
     private int _ageTicks;
     private int _closingTicks;
 
@@ -62,6 +66,12 @@ internal sealed class PeerConnection(MemberId member, PeerLink link, PeerContext
     public bool IsConfirmed => IsOutgoing || _hasReceived;
 
     public bool IsResponsive => IsConfirmed && !IsSilent && Volatile.Read(ref _end) is null;
+
+    /// <summary>
+    /// Whether it was open during a recent pause of this process. If packets were lost meanwhile, TCP may not try again
+    /// before the peer closes it.
+    /// </summary>
+    public bool IsInDoubt => _doubtTicks > 0;
 
     /// <summary>Whether something has arrived well within the last so many ticks, and so was not merely in flight before them.</summary>
     public bool HasReceivedWithin(long ticks) => IsResponsive && _silentTicks + HeartbeatTicks < ticks;
@@ -100,8 +110,9 @@ internal sealed class PeerConnection(MemberId member, PeerLink link, PeerContext
     }
 
     /// <summary>Sends a heartbeat, closes the connection or replaces its reading thread, as needed.</summary>
-    public void Tick()
+    public void Tick(bool wasPaused)
     {
+        _doubtTicks = wasPaused && !link.HasRareHeartbeats ? DoubtTicks : Math.Max(_doubtTicks - 1, 0);
         _ageTicks = Math.Min(_ageTicks + 1, 2 * DeadTicks);
         if (++_idleTicks >= HeartbeatTicks)
         {

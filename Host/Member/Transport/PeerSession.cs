@@ -12,6 +12,7 @@ namespace ActorEtcd.Host.Member.Transport;
 /// dial     all addresses at once while no connection is healthy, without waiting for attempts that hang
 /// </code>
 /// A dedicated thread applies them. Silence is counted in its ticks, so neither a pause of this process nor the wall clock affects it.
+/// After such a pause no connection counts as healthy, and proposals are forwarded only on a new one.
 /// </summary>
 internal sealed class PeerSession
 {
@@ -26,12 +27,13 @@ internal sealed class PeerSession
     private const int HeldFramesMax = 256;
 
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan PauseMin = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan BackoffMin = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan BackoffMax = TimeSpan.FromMilliseconds(250);
 
     private readonly MemberId _member;
     private readonly PeerContext _context;
-    private readonly long _startedAt = TimeProvider.System.GetTimestamp();
+    private readonly long _startedAt;
     private readonly object _gate = new();
 
     /// <summary>Oldest first.</summary>
@@ -49,6 +51,7 @@ internal sealed class PeerSession
     private TimeSpan _dialAt;
     private int _dials;
     private long _ticks;
+    private long _tickedAt;
 
     /// <summary>The process that is taken for the member; see <see cref="ProcessClaim"/>.</summary>
     private volatile int _holder;
@@ -58,12 +61,18 @@ internal sealed class PeerSession
     public PeerSession(MemberId member, PeerContext context)
     {
         (_member, _context) = (member, context);
+        _startedAt = Clock.GetTimestamp();
         Associations = new PeerAssociations(member, context, this);
     }
 
     public PeerAssociations Associations { get; }
 
-    private TimeSpan Now => TimeProvider.System.GetElapsedTime(_startedAt);
+    private TimeProvider Clock => _context.Setup.Clock;
+
+    private TimeSpan Now => Clock.GetElapsedTime(_startedAt);
+
+    /// <summary>True from the end of a pause until the next tick, which a waiting request can precede.</summary>
+    private bool WasPaused => Clock.GetElapsedTime(Volatile.Read(ref _tickedAt)) >= PauseMin;
 
     /// <summary>Never blocks. A frame that cannot be sent is dropped, which every peer protocol tolerates.</summary>
     public void Send(in PeerFrame frame)
@@ -74,7 +83,7 @@ internal sealed class PeerSession
             _context.Log.Error(
                 "discarding a message of {0} bytes to remote peer {1}: the limit is {2}", frame.Length, _member, _context.Settings.FrameBytesMax);
         }
-        else if (!(_current?.TrySend(frame) ?? TryHold(frame)))
+        else if (MayGetLost(frame) || !(_current?.TrySend(frame) ?? TryHold(frame)))
         {
             Drop(frame);
         }
@@ -198,6 +207,9 @@ internal sealed class PeerSession
         }
     }
 
+    // Every other message is repeated if it is lost. A lost proposal can only time out.
+    private bool MayGetLost(in PeerFrame frame) => frame.IsForward && (WasPaused || _current is { IsInDoubt: true });
+
     private bool TryHold(in PeerFrame frame)
     {
         lock (_gate)
@@ -260,7 +272,8 @@ internal sealed class PeerSession
         _current = best;
     }
 
-    private bool IsHealthy(PeerConnection connection) => connection.IsResponsive && !_connections.Exists(connection.PredatesFaultOf);
+    private bool IsHealthy(PeerConnection connection)
+        => connection is { IsResponsive: true, IsInDoubt: false } && !_connections.Exists(connection.PredatesFaultOf);
 
     private void BackOff()
     {
@@ -275,6 +288,7 @@ internal sealed class PeerSession
         if (!_isRunning)
         {
             _isRunning = true;
+            Volatile.Write(ref _tickedAt, Clock.GetTimestamp());
             new Thread(Supervise) { IsBackground = true, Name = "peer-session" }.UnsafeStart();
         }
     }
@@ -313,7 +327,9 @@ internal sealed class PeerSession
     {
         // A lost update only ends the dialing one message early or late.
         _wantedTicks = Math.Max(_wantedTicks - 1, 0);
-        _connections.ForEach(static connection => connection.Tick());
+        var (tickedAt, wasPaused) = (Clock.GetTimestamp(), WasPaused);
+        _connections.ForEach(connection => connection.Tick(wasPaused));
+        Volatile.Write(ref _tickedAt, tickedAt);
         if (_connections.Count(static connection => connection.IsConfirmed) > ConnectionsMax)
         {
             _connections.Find(static connection => connection.IsConfirmed)!.Close("newer connections have replaced it");

@@ -37,6 +37,9 @@ internal sealed class PeerTransportSetup : Setup
     /// <summary>Wraps the stream to a peer, so that tests can slow the network.</summary>
     public Func<MemberId, Stream, Stream>? Wire { get; init; }
 
+    /// <summary>Times the dials, and shows pauses of this process.</summary>
+    public TimeProvider Clock { get; init; } = TimeProvider.System;
+
     /// <summary>Whether the node's actors have been replaced since the actor system started; see <see cref="RecipientResolver"/>.</summary>
     public Func<bool> HasNodeRestarted { get; init; } = static () => false;
 

@@ -184,8 +184,12 @@ public sealed class HealthSpec
         var member = new CoreMember().Receive(heartbeat).Flush();
         var outage = member.State.Health.Outage;
         RaftCore.CheckHealth(member.After(60_000).State);
-        Assert.Equal(Outage.None, outage.Current);
-        RaftCore.CheckHealth(member.After(500).State);
+        for (var check = 0; check < 5; check++)
+        {
+            Assert.Equal(Outage.None, outage.Current);
+            RaftCore.CheckHealth(member.After(500).State);
+        }
+
         Assert.Equal(Outage.Isolated, outage.Current);
         member.Receive(heartbeat);
         Assert.Equal(Outage.None, outage.Current);
