@@ -31,6 +31,12 @@ internal sealed class PeerSession
     private static readonly TimeSpan BackoffMin = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan BackoffMax = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>
+    /// Replaces <see cref="DialTicks"/> for the first dial after a lost connection. Linux can drop a SYN without a
+    /// reset while it closes a dead process's listener, and repeats it only after a second.
+    /// </summary>
+    private static readonly TimeSpan FirstDialWait = TimeSpan.FromMilliseconds(30);
+
     private readonly MemberId _member;
     private readonly PeerContext _context;
     private readonly long _startedAt;
@@ -49,6 +55,8 @@ internal sealed class PeerSession
     private volatile int _wantedTicks;
     private TimeSpan _backoff;
     private TimeSpan _dialAt;
+    private TimeSpan _dialedAt;
+    private bool _isFirstDial;
     private int _dials;
     private long _ticks;
     private long _tickedAt;
@@ -168,6 +176,7 @@ internal sealed class PeerSession
             {
                 _context.Links.Lost(_member, reason);
                 _context.System.EventStream.Publish(new PeerDisconnected(_member));
+                _isFirstDial = true;
                 BackOff();
             }
         }
@@ -345,13 +354,14 @@ internal sealed class PeerSession
     private void Dial(TimeSpan now)
     {
         // Stale messages are of no use to a peer that has been unreachable for a whole attempt.
-        if (_dials > 0)
+        if (_dials > 0 && now - _dialedAt >= DialTicks * TickInterval)
         {
             DropHeld();
         }
 
         _dials++;
-        _dialAt = now + (DialTicks * TickInterval);
+        _dialAt = now + (_isFirstDial ? FirstDialWait : DialTicks * TickInterval);
+        (_dialedAt, _isFirstDial) = (now, false);
         _context.Dialer.Start(_member, isQuery: false, link => Serve(link, isOutgoing: true), Dialed);
     }
 

@@ -36,6 +36,20 @@ public sealed class PeerSessionSpec
             Assert.IsType<PeerMessage.ForwardProposals>(await leader.Heard.ReadAsync().AsTask().WaitAsync(WaitTimeout));
         });
 
+    [Fact]
+    public Task Dead_peer_whose_first_dial_hangs_is_reported_down_within_50_ms()
+        => RunAsync(async (_, leader, port, reports) =>
+        {
+            port.Mode = TcpProxyMode.Hang;
+            port.Break(resetsClient: true, resetsServer: true);
+            await Poll.UntilAsync("the first dial", WaitTimeout, () => Task.FromResult(port.Accepted > 1));
+            port.Mode = TcpProxyMode.Refuse;
+
+            _clock.Advance(TimeSpan.FromMilliseconds(50));
+
+            Assert.Equal(new PeerDown(leader.Id), await reports.ReceiveAsync(WaitTimeout));
+        });
+
     private static PeerEnd Start(ActorEtcd.Members.Member self, ActorEtcd.Members.Member peer, TimeProvider clock)
     {
         var book = new PeerBook(MemberTable.Of(PeerSystem.ClusterId, [peer]));
