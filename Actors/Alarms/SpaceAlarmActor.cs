@@ -15,11 +15,13 @@ namespace ActorEtcd.Alarms;
 /// Check               below the low-water mark, clears this member's alarm; the leader clears every member's.
 ///                     Above the memory quota, raises it: the writes may come through members with more memory
 /// CaughtUp            confirms that first, because a replay passes through states that are long compacted
+/// AlarmsAtStart       recorded
 /// ShareExceeded       logged, at a limited rate for each limit
 /// LeadershipChanged   recorded
 /// </code>
-/// An alarm that an operator raised while there was space is never cleared automatically. Others are cleared only after some space was
-/// freed, because one large request can raise the alarm far below the mark.
+/// An alarm is cleared only after some space was freed, because an operator or one large request can raise it far below
+/// the mark. That cannot be known of an alarm from before the start, or of a removed member's, so the mark decides.
+/// A standby's fence is never cleared.
 /// </summary>
 internal sealed class SpaceAlarmActor : UntypedActor, IWithTimers
 {
@@ -30,6 +32,8 @@ internal sealed class SpaceAlarmActor : UntypedActor, IWithTimers
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly IActorRef _requests;
     private readonly Dictionary<string, TimeSpan> _logsShareAt = [];
+    private readonly HashSet<AlarmMember> _inherited = [];
+    private TimeSpan _warnsAt;
     private TimeSpan _quietUntil;
     private bool _clears;
     private long _mostUsedBytes;
@@ -52,15 +56,15 @@ internal sealed class SpaceAlarmActor : UntypedActor, IWithTimers
 
     private long LiveBytes => SpaceUse.LiveBytes(_views.Current, _replicated.V2.State);
 
-    private long MemoryBytes => SpaceUse.MemoryBytes(_views.Current, _replicated);
+    private long MemoryBytes => _settings.Memory.UsedBytes;
 
     private long UsedBytes
-        => SpaceUse.UsedBytes(_views.Current, _replicated, _settings.QuotaBytes, _settings.MemoryQuotaBytes);
+        => SpaceUse.UsedBytes(_views.Current, _replicated, _settings.QuotaBytes, _settings.Memory.EnforcedBytes);
 
     // The alarm does not stop a standby's copying.
-    private bool NeedsMemoryAlarm => MemoryBytes > SpaceUse.WithOvershoot(_settings.MemoryQuotaBytes)
+    private bool NeedsMemoryAlarm => MemoryBytes > SpaceUse.WithOvershoot(_settings.Memory.EnforcedBytes)
         && _views.Current is { IsCompacting: false, Standby: not { IsActive: true } }
-        && !_replicated.Alarms.Any(static alarm => alarm.Alarm == AlarmType.NoSpace);
+        && !_replicated.HasSpaceAlarm;
 
     private AlarmMember Own => new(_settings.Member, AlarmType.NoSpace);
 
@@ -80,7 +84,11 @@ internal sealed class SpaceAlarmActor : UntypedActor, IWithTimers
             case Check when NeedsMemoryAlarm: CatchUp(); break;
             case CaughtUp when NeedsMemoryAlarm: Raise(SpaceAlarmSettings.RetryInterval); break;
             case CaughtUp: break;
-            case Check: ClearIfThereIsSpace(); break;
+            case Check:
+                WarnOfExtendedQuota();
+                ClearIfThereIsSpace();
+                break;
+            case AlarmsAtStart start: _inherited.UnionWith(start.Alarms); break;
             case LeadershipChanged changed: _isLeader = changed.Leader == _settings.Member; break;
             default: Unhandled(message); break;
         }
@@ -103,6 +111,20 @@ internal sealed class SpaceAlarmActor : UntypedActor, IWithTimers
         }
     }
 
+    private void WarnOfExtendedQuota()
+    {
+        if (_settings.Memory is { NeedsOperator: true } memory && Now >= _warnsAt)
+        {
+            _warnsAt = Now + SpaceAlarmSettings.MemoryWarningInterval;
+            _log.Warning(
+                "the store is too large for this member's memory: keys, history and leases take {0} bytes, and the "
+                + "memory quota is {1}; puts stop at {2}, so raise the memory limit, or delete keys and compact",
+                memory.UsedBytes,
+                memory.ConfiguredBytes,
+                memory.EnforcedBytes);
+        }
+    }
+
     private void Raise(TimeSpan retryAfter)
     {
         _clears = true;
@@ -112,13 +134,13 @@ internal sealed class SpaceAlarmActor : UntypedActor, IWithTimers
         }
 
         _mostUsedBytes = UsedBytes;
-        if (MemoryBytes >= _settings.MemoryQuotaBytes / 10 * 9)
+        if (MemoryBytes >= _settings.Memory.EnforcedBytes / 10 * 9)
         {
             _log.Warning(
                 "memory quota exceeded: keys, history and leases take {0} of {1} bytes, raising alarm NOSPACE; "
                 + "delete keys and compact, or raise the memory limit",
                 MemoryBytes,
-                _settings.MemoryQuotaBytes);
+                _settings.Memory.EnforcedBytes);
         }
         else
         {
@@ -135,6 +157,7 @@ internal sealed class SpaceAlarmActor : UntypedActor, IWithTimers
     private void ClearIfThereIsSpace()
     {
         var active = _replicated.Alarms.Where(static alarm => alarm.Alarm == AlarmType.NoSpace).ToArray();
+        _inherited.IntersectWith(active);
         if (active.Length == 0)
         {
             // An alarm that is proposed but not applied yet does not count as cleared.
@@ -153,17 +176,24 @@ internal sealed class SpaceAlarmActor : UntypedActor, IWithTimers
             return;
         }
 
-        if (!_clears || live == _mostUsedBytes || Now < _quietUntil)
+        if (Now < _quietUntil)
         {
             return;
         }
 
-        foreach (var alarm in active.Where(alarm => _isLeader || alarm.Member == _settings.Member))
+        var wasFreed = _clears && live < _mostUsedBytes;
+        foreach (var alarm in active.Where(alarm => MayClear(alarm) && (wasFreed || HasUnknownCause(alarm))))
         {
             _log.Info("database size of {0} bytes is below the quota of {1} again, disarming the NOSPACE alarm of {2}", LiveBytes, _settings.QuotaBytes, alarm.Member);
             Propose(AlarmAction.Deactivate, alarm.Member, SpaceAlarmSettings.RetryInterval);
         }
     }
+
+    private bool MayClear(AlarmMember alarm) => alarm == Own || (_isLeader && !alarm.IsFence);
+
+    // Only an operator raises an alarm that names no member.
+    private bool HasUnknownCause(AlarmMember alarm)
+        => !alarm.Member.IsNone && (_inherited.Contains(alarm) || _replicated.Members.IsRemoved(alarm.Member));
 
     private void Propose(AlarmAction action, MemberId member, TimeSpan retryAfter)
     {

@@ -12,7 +12,9 @@ internal sealed record SpaceAlarmSettings(MemberId Member, long QuotaBytes)
 
     public static readonly TimeSpan RefusalLogInterval = TimeSpan.FromSeconds(10);
 
-    public long MemoryQuotaBytes { get; init; } = SpaceUse.NoMemoryQuota;
+    public static readonly TimeSpan MemoryWarningInterval = TimeSpan.FromMinutes(10);
+
+    public required MemoryQuota Memory { get; init; }
 
     /// <summary>Called on the actor's thread when it proposes the alarm; must not block.</summary>
     public Action? Raised { get; init; }

@@ -45,6 +45,8 @@ internal sealed class ReplicatedSource(
         internal set => _alarms = value;
     }
 
+    public bool HasSpaceAlarm => Alarms.Any(static alarm => alarm.Alarm == AlarmType.NoSpace);
+
     /// <summary>
     /// Users and roles. If a reader sees the same object before and after reading a view, its permission check is valid for that view.
     /// </summary>

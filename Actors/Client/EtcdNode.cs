@@ -82,6 +82,7 @@ public sealed partial class EtcdNode
     {
         var request = new MemberAttributesRequest(Settings.Raft.Id, name, clientUrls) { ServerVersion = Settings.ServerVersion };
         var result = await SubmitAsync(request).ConfigureAwait(false);
+        InheritState();
         Serving.Published();
         return result;
     }

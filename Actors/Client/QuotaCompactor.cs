@@ -31,6 +31,12 @@ internal sealed class QuotaCompactor(EtcdNode node, NodeActors actors)
     public void CompactIfNearQuota()
     {
         var view = node.View;
+        if (node.MemoryQuota.NeedsCompaction)
+        {
+            _ = CompactOnceAsync(view);
+            return;
+        }
+
         var (live, quota) = (node.UsedBytesOf(view), node.Settings.QuotaBytes);
         if (live < quota / 5 * 4 || node.IsActiveStandby)
         {

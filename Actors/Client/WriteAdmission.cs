@@ -25,9 +25,15 @@ internal sealed class WriteAdmission(EtcdNode node, NodeActors actors)
     /// <summary>This fraction of the memory quota lets others write while one user's burst fills the rest.</summary>
     private const int GrowthReserveDivisor = 32;
 
+    /// <summary>A delete of this many keys is always admitted, so that any store can be made smaller.</summary>
+    private const int DeletedKeysMin = 100;
+
     private readonly TenantCharges _tenants = new(node);
     private readonly UserShares _growth = new("transactions");
     private long _pendingGrowth;
+
+    private long MemoryBytesMaxUnderAlarm
+        => Math.Max(SpaceUse.WithTombstones(node.MemoryQuota.ConfiguredBytes), node.MemoryQuota.EnforcedBytes);
 
     public ValueTask<OpResult> SubmitAsync(EncodedWrite write)
     {
@@ -123,14 +129,48 @@ internal sealed class WriteAdmission(EtcdNode node, NodeActors actors)
     {
         var command = write.Command;
         var pending = _tenants.PendingOf(write, IsReserved(command));
-        if (GrowsUnderAlarm(command) && node.MemoryBytes > SpaceUse.WithTombstones(node.Settings.MemoryQuotaBytes))
+        if (GrowsUnderAlarm(command) && node.MemoryBytes > MemoryBytesMaxUnderAlarm)
         {
             throw EtcdException.WithReason(EtcdError.NoSpace, "the memory quota is exhausted; raise the memory limit");
+        }
+
+        if (command is DeleteRangeRequest or TxnRequest)
+        {
+            RefuseDeleteBeyondHeap((RequestOp)command, write.Payload);
         }
 
         var growth = GrowthOf(command, pending.Payload.Length);
         return growth < ReservedGrowthMin ? SendAsync(pending) : SendReservedAsync(pending, growth);
     }
+
+    // The configured quota leaves room to delete every key at once. Above it, such an entry could exhaust the heap of
+    // every member, and again at each replay.
+    private void RefuseDeleteBeyondHeap(RequestOp request, ReadOnlyMemory<byte> payload)
+    {
+        var memory = node.MemoryQuota;
+        if (memory.HeapBytes == 0 || memory.UsedBytes <= SpaceUse.WithOvershoot(memory.ConfiguredBytes))
+        {
+            return;
+        }
+
+        // Apply refuses a request without permission, whose sender must not learn how many keys a range has.
+        var isPermitted = AuthGuard.CheckRead(node.Auth, CommandCodec.RequesterOf(payload), request) == EtcdError.None;
+        var keysMax = Math.Max(DeletedKeysMin, ((memory.HeapBytes / 8 * 7) - memory.UsedBytes) / MemoryCost.Deletion);
+        if (isPermitted && DeletedKeysOf(request) > keysMax)
+        {
+            throw EtcdException.WithReason(
+                EtcdError.RequestTooLarge,
+                $"the memory suffices to delete {keysMax} keys at once; delete smaller ranges, and compact after each");
+        }
+    }
+
+    private long DeletedKeysOf(RequestOp request) => request switch
+    {
+        DeleteRangeRequest { RangeEnd.IsEmpty: false } delete
+            => node.View.Range(new() { Key = delete.Key, RangeEnd = delete.RangeEnd, CountOnly = true }).Count,
+        TxnRequest txn => Math.Max(txn.Success.Sum(DeletedKeysOf), txn.Failure.Sum(DeletedKeysOf)),
+        _ => 0,
+    };
 
     private ValueTask<OpResult> SendAsync(PendingCommand pending)
     {
@@ -141,7 +181,7 @@ internal sealed class WriteAdmission(EtcdNode node, NodeActors actors)
     // A transaction of short keys takes ten times its size, and every member may admit as many at the same time.
     private async ValueTask<OpResult> SendReservedAsync(PendingCommand pending, long growth)
     {
-        var free = SpaceUse.WithOvershoot(node.Settings.MemoryQuotaBytes) - node.MemoryBytes - growth;
+        var free = SpaceUse.WithOvershoot(node.MemoryQuota.EnforcedBytes) - node.MemoryBytes - growth;
         Refuse(free < 0 ? EtcdError.NoSpace : EtcdError.None);
         var others = Interlocked.Add(ref _pendingGrowth, growth) - growth;
         var (user, members) = ((pending as TenantCommand)?.User ?? Tenant.Anonymous, node.Members.Members.Count);

@@ -24,6 +24,11 @@ public enum AlarmType
 /// <summary>An alarm that a member has raised.</summary>
 public readonly record struct AlarmMember(MemberId Member, AlarmType Alarm) : IComparable<AlarmMember>
 {
+    /// <summary>The lowest member id of a standby's fence. All of them have 19 digits and start with 777.</summary>
+    internal const ulong FenceMarker = 7_770_000_000_000_000_000;
+
+    internal bool IsFence => Member.Value is >= FenceMarker and < 7_780_000_000_000_000_000;
+
     public int CompareTo(AlarmMember other)
         => Member != other.Member ? Member.CompareTo(other.Member) : Alarm.CompareTo(other.Alarm);
 }

@@ -250,11 +250,16 @@ internal sealed class EtcdActor : UntypedActor
         _compaction = Context.ActorOf(
             AutoCompactionActor.Props(_settings.AutoCompaction, _settings.Raft.Id, _requests, _settings.RequestIds, views),
             "compaction");
+        var memory = new MemoryQuota(_settings.MemoryQuotaBytes, views, replicated)
+        {
+            HeapBytes = _settings.HeapBytes,
+            MayCompact = _settings.AutoCompaction.CompactsNearQuota,
+        };
         _space = Context.ActorOf(
             SpaceAlarmActor.Props(
                 new SpaceAlarmSettings(_settings.Raft.Id, _settings.QuotaBytes)
                 {
-                    MemoryQuotaBytes = _settings.MemoryQuotaBytes,
+                    Memory = memory,
                     Raised = _settings.SpaceAlarmRaised,
                 },
                 _requests,
@@ -314,7 +319,7 @@ internal sealed class EtcdActor : UntypedActor
             Scrub = _scrub,
             V2Watch = v2Watch,
         };
-        _node = new RunningNode(_settings, views, replicated, _status, _counters, actors);
+        _node = new RunningNode(_settings, views, replicated, _status, _counters, actors, memory);
         if (!_settings.HashCheck.CheckAtStart)
         {
             _starter.Started(_node);

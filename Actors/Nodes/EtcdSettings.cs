@@ -119,6 +119,9 @@ public sealed record EtcdSettings
     /// <summary>The most <see cref="MemoryCost"/> of the replicated state.</summary>
     internal long MemoryQuotaBytes { get; init; } = SpaceUse.NoMemoryQuota;
 
+    /// <summary>The heap limit; 0 if it is unknown.</summary>
+    internal long HeapBytes { get; init; }
+
     internal long V2HistoryBytesMax { get; init; } = V2.V2History.BytesMax;
 
     /// <summary>The most live bytes in the store (etcd: <c>--quota-backend-bytes</c>).</summary>

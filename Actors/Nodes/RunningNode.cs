@@ -1,3 +1,4 @@
+using ActorEtcd.Alarms;
 using ActorEtcd.Apply;
 using ActorEtcd.Raft;
 using ActorEtcd.Requests;
@@ -12,4 +13,5 @@ internal sealed record RunningNode(
     ReplicatedSource Replicated,
     RaftStatusHolder Status,
     RequestCounters Counters,
-    NodeActors Actors);
+    NodeActors Actors,
+    MemoryQuota Memory);

@@ -8,7 +8,7 @@ namespace ActorEtcd.Requests;
 /// so the second limit applies only if more than a quarter holds something else.
 /// History has the same share of the memory quota, which small records fill first.
 /// </summary>
-internal sealed class HistoryLimits(long storeBytes, long memoryBytes, Func<long> usedBytes)
+internal sealed class HistoryLimits(long storeBytes, Func<QuotaAccount, long> memoryShareOf, Func<long> usedBytes)
 {
     private const int FreeSpaceFactor = 2;
 
@@ -16,7 +16,7 @@ internal sealed class HistoryLimits(long storeBytes, long memoryBytes, Func<long
     public long Of(QuotaAccount account)
     {
         var limit = Math.Min(ShareOf(account), FreeSpaceFactor * (storeBytes - usedBytes()));
-        var memoryRatio = (double)account.OwnHistoryMemory / Math.Max(1, MemoryShareOf(account));
+        var memoryRatio = (double)account.OwnHistoryMemory / Math.Max(1, memoryShareOf(account));
         return Math.Max(1, memoryRatio < 0.1 ? limit : Math.Min(limit, (long)(account.OwnHistoryBytes / memoryRatio)));
     }
 
@@ -32,11 +32,11 @@ internal sealed class HistoryLimits(long storeBytes, long memoryBytes, Func<long
             return account.Quota.Refusal(EtcdError.PrefixQuotaExceeded, $"{ShareOf(account)} bytes for its history and pending writes; {remedy}");
         }
 
-        if (account.OwnHistoryMemory > MemoryShareOf(account))
+        if (account.OwnHistoryMemory > memoryShareOf(account))
         {
             return account.Quota.Refusal(
                 EtcdError.PrefixQuotaExceeded,
-                $"{MemoryShareOf(account)} bytes of memory for its history; compaction frees history");
+                $"{memoryShareOf(account)} bytes of memory for its history; compaction frees history");
         }
 
         // As much as one member admits stays free.
@@ -47,6 +47,4 @@ internal sealed class HistoryLimits(long storeBytes, long memoryBytes, Func<long
     }
 
     private long ShareOf(QuotaAccount account) => (long)(account.HistoryShare * storeBytes);
-
-    private long MemoryShareOf(QuotaAccount account) => (long)(account.HistoryShare * memoryBytes);
 }

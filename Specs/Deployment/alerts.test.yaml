@@ -135,6 +135,17 @@ tests:
       - expr: sum without (alertname, alertstate) (ALERTS{alertname="ActorEtcdMemoryQuotaNearlyFull", alertstate="firing"})
         eval_time: 6m
         exp_samples: [{labels: '{instance="a", job="etcd-bad", severity="warning"}', value: 1}]
+  - name: ActorEtcdMemoryQuotaFull
+    interval: 1m
+    input_series:
+      - {series: 'actor_etcd_memory_quota_used_bytes{job="etcd-bad", instance="a"}', values: '96x6'}
+      - {series: 'actor_etcd_memory_quota_used_bytes{job="etcd-good", instance="a"}', values: '94x6'}
+      - {series: 'actor_etcd_memory_quota_enforced_bytes{job="etcd-bad", instance="a"}', values: '100x6'}
+      - {series: 'actor_etcd_memory_quota_enforced_bytes{job="etcd-good", instance="a"}', values: '100x6'}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="ActorEtcdMemoryQuotaFull", alertstate="firing"})
+        eval_time: 6m
+        exp_samples: [{labels: '{instance="a", job="etcd-bad", severity="critical"}', value: 1}]
   - name: ActorEtcdPrefixQuotaNearlyFull
     interval: 1m
     input_series:

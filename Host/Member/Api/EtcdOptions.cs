@@ -61,6 +61,9 @@ public sealed class EtcdOptions
     /// <summary>The storage quota in live bytes.</summary>
     public long? QuotaBytes { get; set; }
 
+    /// <summary>The part of the heap limit for the key index, leases and users, from 1 to 100; 25 by default.</summary>
+    public int? MemoryQuotaPercent { get; set; }
+
     /// <summary>Directory of the write-ahead log, for example on its own disk. By default it is in the data directory.</summary>
     public string? WalDirectory { get; set; }
 
@@ -171,6 +174,7 @@ public sealed class EtcdOptions
         Add("heartbeat-interval", HeartbeatInterval);
         Add("election-timeout", ElectionTimeout);
         Add("quota-bytes", QuotaBytes);
+        Add("store.memory-quota-percent", MemoryQuotaPercent);
         Add("wal-directory", WalDirectory);
         Add("advertise-client-urls", AdvertiseClientUrls);
         Add("force-new-cluster", ForceNewCluster);

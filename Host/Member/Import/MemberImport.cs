@@ -85,7 +85,7 @@ internal static class MemberImport
         return new ImportResult(paths.Data, clusterId, seed.Self, seed.Name, manifest.Store.Revision, manifest.Store.CompactRevision, keys, seed.Index);
     }
 
-    // A state beyond the memory quota is not refused: the member serves reads and deletes, and may get more memory.
+    // A state beyond the memory quota is not refused: the member extends its quota, and may get more memory.
     private static MemberSeed Build(Func<StateImport, MemberSeed> build, StateImport import, Action<string> progress)
     {
         try
@@ -96,7 +96,7 @@ internal static class MemberImport
             var heap = used * 100 / import.Settings.MemoryQuotaPercent;
             if (heap >= Math.Min(NotableHeapBytes, HeapLimit.Bytes))
             {
-                progress($"to accept writes with this data, each member needs a heap limit above {heap >> 20} MiB, "
+                progress($"to hold this data in its memory quota, each member needs a heap limit above {heap >> 20} MiB, "
                     + $"or a container above {(heap / 3 * 4) >> 20} MiB; "
                     + $"the heap limit here is {HeapLimit.Bytes >> 20} MiB");
             }

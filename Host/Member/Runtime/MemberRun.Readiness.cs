@@ -33,7 +33,9 @@ internal sealed partial class MemberRun
         // The second look covers a stop or a recovery that began during the read.
         var problem = LocalProblem() ?? await ConfirmCaughtUpAsync(_node!).ConfigureAwait(false) ?? LocalProblem();
         var peers = _node?.Settings.Reachability.Current.Where(static peer => peer.Value.IsReachable) ?? [];
-        var warning = _node?.Disk == DiskHealth.Slow ? "has a slow disk" : string.Empty;
+        var warning = _node?.Disk == DiskHealth.Slow ? "has a slow disk"
+            : _node?.MemoryQuota.NeedsOperator == true ? "has too little memory for its store"
+            : string.Empty;
         return new MemberReadiness(self.Value, problem ?? string.Empty, [.. peers.Select(static peer => peer.Key.Value)], warning);
     }
 

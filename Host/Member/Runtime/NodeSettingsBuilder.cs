@@ -100,6 +100,7 @@ internal static class NodeSettingsBuilder
             Requests = settings.Requests with { PendingBytesMax = HeapLimit.Fit(settings.Requests.PendingBytesMax, 128 * MiB, share) },
             Apply = settings.Apply with { CheckpointBytes = HeapLimit.Fit(settings.Apply.CheckpointBytes, 32 * MiB, share) },
             TxnReadKeysMax = heapBytes / 128,
+            HeapBytes = heapBytes,
             MemoryQuotaBytes = heapBytes * settings.Store.MemoryQuotaPercent / 100,
             LeasesMax = heapBytes / 2048,
             V2HistoryBytesMax = Math.Min(settings.V2HistoryBytesMax, 2 * share),

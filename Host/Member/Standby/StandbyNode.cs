@@ -38,7 +38,7 @@ internal sealed class StandbyNode(EtcdNode node) : IStandbyNode
             yield return $"the data ({used} bytes) fills the standby's quota; raise --quota-backend-bytes on its members";
         }
 
-        if (node.MemoryBytes >= node.Settings.MemoryQuotaBytes)
+        if (node.MemoryBytes >= node.MemoryQuota.EnforcedBytes)
         {
             yield return "the data fills the standby's memory quota; raise the memory limit of its members";
         }

@@ -31,7 +31,7 @@ public sealed class SpaceAlarmActorSpec : LongTimeoutTestKit
         _views = new ViewSource(_applied.Store.View);
         _replicated = new ReplicatedSource(_applied.Applier.Members, _applied.Applier.Alarms, 0);
         _gateway = CreateTestProbe();
-        var settings = new SpaceAlarmSettings(Self, QuotaBytes) { MemoryQuotaBytes = 100_000 };
+        var settings = new SpaceAlarmSettings(Self, QuotaBytes) { Memory = new(100_000, _views, _replicated) };
         _space = Sys.ActorOf(SpaceAlarmActor.Props(
             settings, _gateway, new RequestIds(Self, DateTimeOffset.UnixEpoch), _views, _replicated));
         Settle();
@@ -104,6 +104,36 @@ public sealed class SpaceAlarmActorSpec : LongTimeoutTestKit
         Raise(Self);
         Pass(SpaceAlarmSettings.RetryInterval);
         _gateway.ExpectNoMsg(Quiet);
+    }
+
+    [Theory]
+    [InlineData(1, false, 0, true)]
+    [InlineData(1, true, 9_500, false)]
+    [InlineData(2, false, 0, false)]
+    [InlineData(2, true, 0, true)]
+    [InlineData(0, true, 0, false)]
+    [InlineData(AlarmMember.FenceMarker + 1, true, 0, false)]
+    public void Alarm_from_before_the_start_is_cleared_if_a_member_raised_it_and_there_is_space(
+        ulong member, bool leads, int usedBytes, bool isCleared)
+    {
+        Fill(usedBytes);
+        Raise(new MemberId(member));
+        _space.Tell(new LeadershipChanged(leads ? Self : Other, 2));
+        _space.Tell(new AlarmsAtStart(_replicated.Alarms));
+        Pass(SpaceAlarmSettings.CheckInterval);
+        Assert.Equal(isCleared, _gateway.HasMessages);
+    }
+
+    [Fact]
+    public void Fence_of_a_standby_stays_when_space_is_freed()
+    {
+        _space.Tell(new LeadershipChanged(Self, 2));
+        Fill(9_500);
+        Raise(new MemberId(AlarmMember.FenceMarker + 1));
+        Pass(SpaceAlarmSettings.CheckInterval);
+        EnsureCapacity();
+        Pass(SpaceAlarmSettings.CheckInterval);
+        Assert.False(_gateway.HasMessages);
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using ActorEtcd.Alarms;
 using ActorEtcd.Apply;
 using ActorEtcd.Client;
 using ActorEtcd.Nodes;
@@ -23,13 +24,16 @@ internal sealed class EdgeNode
     {
         _views = new ViewSource(Store.Store.View);
         _replicated = new ReplicatedSource(Store.Applier.Members, Store.Applier.Alarms, appliedIndex: 0);
+        var settings = NodeSettings.Alone(Self, AppliedStore.EmptyState, TimeSpan.FromSeconds(1));
+        settings = change?.Invoke(settings) ?? settings;
         Node = new EtcdNode(new RunningNode(
-            (change ?? (static settings => settings))(NodeSettings.Alone(Self, AppliedStore.EmptyState, TimeSpan.FromSeconds(1))),
+            settings,
             _views,
             _replicated,
             _status,
             Counters,
-            new NodeActors(actors, actors, actors, actors, actors)));
+            new NodeActors(actors, actors, actors, actors, actors),
+            new MemoryQuota(settings.MemoryQuotaBytes, _views, _replicated)));
     }
 
     /// <summary>What the cluster has applied; the node knows of it after <see cref="CatchUp"/>.</summary>

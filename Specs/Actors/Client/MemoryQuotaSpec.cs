@@ -11,6 +11,8 @@ namespace ActorEtcd.Specs.Actors.Client;
 public sealed class MemoryQuotaSpec : NodeSpecBase
 {
     private const int Quota = 40_000;
+    private const int Heap = 4 * Quota;
+    private const int KeyBytes = 4 + MemoryCost.Key + MemoryCost.Change;
 
     private static readonly LeaseGrantRequest Grant = new(LeaseId.None, 3600);
 
@@ -151,6 +153,70 @@ public sealed class MemoryQuotaSpec : NodeSpecBase
         await node.PutAsync(PutOf("a/k", ""));
     }
 
+    [Theory]
+    [InlineData(100, Quota)]
+    [InlineData(240, 240 * KeyBytes * 5 / 4)]
+    [InlineData(400, 400 * KeyBytes * 5 / 4)]
+    [InlineData(560, Heap * 5 / 8)]
+    public async Task Store_at_the_start_may_grow_by_a_quarter_within_the_heap_and_not_again_under_the_alarm(
+        int keys, int limit)
+    {
+        var node = await InheritAsync(keys, static number => $"{number:d4}");
+        Assert.Equal(limit > Quota, node.MemoryQuota.NeedsOperator);
+        Assert.Equal(EtcdError.NoSpace, await FillAsync(number => node.PutAsync(PutOf($"n{number}", "")).AsTask()));
+        Assert.InRange(node.MemoryBytes, limit - 1, limit + KeyBytes);
+
+        await UntilAsync(() => !node.Alarms.IsEmpty);
+        Assert.Equal(Quota, (await RestartAsync()).MemoryQuota.EnforcedBytes);
+    }
+
+    [Fact]
+    public async Task History_at_the_start_is_compacted_by_a_node_that_may_and_refuses_no_put()
+    {
+        Settings = Settings with { AutoCompaction = Settings.AutoCompaction with { CompactsNearQuota = true } };
+        var node = await InheritAsync(1100, static _ => "k");
+        await UntilAsync(() =>
+        {
+            node.Compactor.CompactIfNearQuota();
+            return node.MemoryQuota.EnforcedBytes == Quota;
+        });
+        Assert.Equal(EtcdError.None, await FillAsync(_ => node.PutAsync(PutOf("k", "")).AsTask()));
+    }
+
+    [Fact]
+    public async Task History_of_a_prefix_at_the_start_may_grow_by_a_quarter()
+    {
+        Settings = Settings with { Bootstrap = Settings.Bootstrap with { Quotas = [new PrefixQuota("a/")] } };
+        var node = await InheritAsync(200, static _ => "a/k");
+        Assert.Equal(EtcdError.PrefixQuotaExceeded, await FillAsync(_ => node.PutAsync(PutOf("a/k", "")).AsTask()));
+        Assert.InRange(node.View.Revision, 245, 255);
+    }
+
+    [Fact]
+    public async Task Delete_that_would_exhaust_the_heap_is_refused_and_a_smaller_one_passes()
+    {
+        var node = await InheritAsync(400, static number => $"{number:d4}");
+        var all = new DeleteRangeRequest(All.Key, All.RangeEnd);
+        Assert.Equal(EtcdError.RequestTooLarge, await FillAsync(_ => node.DeleteRangeAsync(all).AsTask()));
+        Assert.Equal(EtcdError.RequestTooLarge, await FillAsync(_ => node.TxnAsync(new([], [], [all])).AsTask()));
+
+        await node.DeleteRangeAsync(new DeleteRangeRequest("0000", "0120"));
+        Assert.Equal(280, node.View.KeyCount);
+    }
+
+    [Fact]
+    public async Task Restart_with_more_memory_clears_the_alarm()
+    {
+        var node = await StartAsync();
+        await FillAsync(number => node.PutAsync(PutOf($"{number}", "")).AsTask());
+        await UntilAsync(() => !node.Alarms.IsEmpty);
+
+        Settings = Settings with { MemoryQuotaBytes = 2 * Quota };
+        node = await RestartAsync();
+        await UntilAsync(() => node.Alarms.IsEmpty);
+        await node.PutAsync(PutOf("k", ""));
+    }
+
     private static Credentials As(string user) => new(null, user);
 
     private static Task UntilAsync(Func<bool> holds)
@@ -171,6 +237,24 @@ public sealed class MemoryQuotaSpec : NodeSpecBase
         {
             return refusal.Error;
         }
+    }
+
+    /// <summary>Starts a node on a store that was written with far more memory.</summary>
+    private async Task<EtcdNode> InheritAsync(int puts, Func<int, string> keyOf)
+    {
+        Settings = Settings with { MemoryQuotaBytes = 100 * Quota };
+        var node = await StartAsync();
+        await Task.WhenAll(Enumerable.Range(0, puts).Select(put => node.PutAsync(PutOf(keyOf(put), "")).AsTask()));
+        Settings = Settings with { MemoryQuotaBytes = Quota, HeapBytes = Heap };
+        return await RestartAsync();
+    }
+
+    private async Task<EtcdNode> RestartAsync()
+    {
+        Stop();
+        var node = await StartAsync();
+        await node.PublishAsync("member", []);
+        return node;
     }
 
     private async Task<EtcdNode> StartWithUsersAsync()

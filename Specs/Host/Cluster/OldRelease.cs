@@ -18,6 +18,8 @@ internal sealed class OldRelease
 
     public static OldRelease V030 { get; } = new("f1109f5a");
 
+    public static OldRelease V040 { get; } = new("c3939d79");
+
     public Task<string> BinaryAsync() => _binary.Value;
 
     private static async Task<string> BuildAsync(string commit)

@@ -10,7 +10,7 @@ namespace ActorEtcd.Host.Member.Standby.Promotion;
 /// </summary>
 internal sealed class Fence(IPromotionSource source, ulong standbyId)
 {
-    private const ulong Marker = 7_770_000_000_000_000_000;
+    private const ulong Marker = AlarmMember.FenceMarker;
     private const int Attempts = 1_000_000_000;
     private const ulong Standbys = 10_000_000;
 
@@ -20,7 +20,7 @@ internal sealed class Fence(IPromotionSource source, ulong standbyId)
         => $"memberID:{alarm.Member.Value} alarm:{(alarm.Alarm == AlarmType.Corrupt ? "CORRUPT" : "NOSPACE")}";
 
     /// <summary>Whether any standby has raised the alarm.</summary>
-    public static bool IsFence(AlarmMember alarm) => alarm.Member.Value / Attempts / Standbys == Marker / Attempts / Standbys;
+    public static bool IsFence(AlarmMember alarm) => alarm.IsFence;
 
     /// <inheritdoc cref="IsAmong(IEnumerable{AlarmMember}, ulong)"/>
     public static bool IsAmong(IEnumerable<AlarmMember> alarms, ulong standby, ulong attempt) => alarms.Contains(new AlarmMember(MemberOf(standby, attempt), AlarmType.Corrupt));

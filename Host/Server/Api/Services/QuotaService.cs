@@ -69,7 +69,7 @@ internal sealed class QuotaService(EtcdNode node, ResponseHeaders headers)
         if (!node.Settings.AutoCompaction.CompactsNearQuota)
         {
             response.FreeBytes = Math.Max(0, node.Settings.QuotaBytes - SpaceUse.LiveBytes(node.View, node.V2.State));
-            response.FreeMemoryBytes = Math.Max(0, node.Settings.MemoryQuotaBytes - node.MemoryBytes);
+            response.FreeMemoryBytes = Math.Max(0, node.MemoryQuota.EnforcedBytes - node.MemoryBytes);
         }
 
         // Catching up may have enabled auth or revoked the role.

@@ -15,6 +15,10 @@ internal static class QuotaMetrics
         registry.GaugeOf("actor_etcd_heap_limit_bytes", "The heap limit.", static () => HeapLimit.Bytes);
         registry.GaugeOf("actor_etcd_memory_quota_bytes", "The memory quota.", () => node.Settings.MemoryQuotaBytes);
         registry.GaugeOf(
+            "actor_etcd_memory_quota_enforced_bytes",
+            "The use at which puts stop: the memory quota, or more if the member started with a large store.",
+            () => node.MemoryQuota.EnforcedBytes);
+        registry.GaugeOf(
             "actor_etcd_memory_quota_used_bytes",
             "The estimated memory of the key index, leases, users and v2 keys.",
             () => node.MemoryBytes);

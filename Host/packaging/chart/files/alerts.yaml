@@ -114,7 +114,16 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} uses more than 80% of its memory quota."
-          description: Puts are rejected at 100%. Delete keys and compact, or raise the memory limit of all members.
+          description: Delete keys and compact, or raise the memory limit of all members.
+      - alert: ActorEtcdMemoryQuotaFull
+        expr: >-
+          actor_etcd_memory_quota_used_bytes{job=~".*etcd.*"}
+          / actor_etcd_memory_quota_enforced_bytes{job=~".*etcd.*"} > 0.95
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has less than 5% of the memory for its keys left."
+          description: All members then reject puts. Raise its memory limit, or delete keys and compact.
       - alert: ActorEtcdPrefixQuotaNearlyFull
         expr: max by (job) (actor_etcd_prefix_quota_max_use_ratio{job=~".*etcd.*"}) > 0.8
         for: 5m

@@ -1,0 +1,85 @@
+using ActorEtcd.Apply;
+using ActorEtcd.Store;
+
+namespace ActorEtcd.Alarms;
+
+/// <summary>
+/// The memory quota that one run enforces. A store may have grown under another release or with more memory, so the
+/// state that a member finds when it has caught up may always grow by a quarter. Any thread reads it.
+/// <para>
+/// Invariants: the quota is never below the configured one, is never extended beyond five eighths of the heap,
+/// and does not change once it is settled. Under a NOSPACE alarm, a restart extends nothing.
+/// </para>
+/// </summary>
+internal sealed class MemoryQuota(long configuredBytes, ViewSource views, ReplicatedSource replicated)
+{
+    private const long NotCaughtUp = -1;
+
+    private long _startRevision = NotCaughtUp;
+    private long _settledBytes;
+    private volatile Dictionary<Bytes, long>? _historyAtStart;
+
+    /// <summary>The heap limit; with 0, the quota is never extended.</summary>
+    public long HeapBytes { get; init; }
+
+    /// <summary>Whether this member compacts near its quota.</summary>
+    public bool MayCompact { get; init; }
+
+    public long ConfiguredBytes => configuredBytes;
+
+    public long UsedBytes => SpaceUse.MemoryBytes(views.Current, replicated);
+
+    public long EnforcedBytes => Volatile.Read(ref _settledBytes) is > 0 and var settled ? settled : Settle();
+
+    /// <summary>Whether the quota was extended, and the store is still large enough to need that.</summary>
+    public bool NeedsOperator
+        => EnforcedBytes > configuredBytes && IsSettled && WithGrowth(UsedBytes) > configuredBytes;
+
+    /// <summary>Whether history from before the start should go, before the quota is extended for it.</summary>
+    public bool NeedsCompaction => MayCompact
+        && !IsSettled
+        && views.Current is { Standby: not { IsActive: true } } view
+        && view.CompactRevision < Volatile.Read(ref _startRevision)
+        && UsedBytes > configuredBytes;
+
+    private bool IsSettled => Volatile.Read(ref _settledBytes) > 0;
+
+    /// <summary>This member has applied everything that was committed before its start.</summary>
+    public void CaughtUp()
+    {
+        var view = views.Current;
+        if (Interlocked.CompareExchange(ref _startRevision, view.Revision, NotCaughtUp) == NotCaughtUp)
+        {
+            _historyAtStart = view.Quotas.Accounts.ToDictionary(
+                static account => account.Quota.Prefix, static account => account.OwnHistoryMemory);
+        }
+    }
+
+    /// <summary>The memory for the history under a prefix quota, which is extended by the same rule.</summary>
+    public long ShareOf(QuotaAccount account)
+    {
+        var share = (long)(account.HistoryShare * configuredBytes);
+        var atStart = _historyAtStart?.GetValueOrDefault(account.Quota.Prefix) ?? account.OwnHistoryMemory;
+        return Extend(share, atStart);
+    }
+
+    private static long WithGrowth(long bytes) => bytes + (bytes / 4);
+
+    private long Extend(long limit, long used) => Math.Max(limit, Math.Min(WithGrowth(used), HeapBytes / 8 * 5));
+
+    private long Settle()
+    {
+        if (replicated.HasSpaceAlarm)
+        {
+            return configuredBytes;
+        }
+
+        // Decided first, so that a size from before the catch-up or the compaction is never kept.
+        var isFinal = Volatile.Read(ref _startRevision) != NotCaughtUp
+            && !NeedsCompaction
+            && !views.Current.IsCompacting;
+        var bytes = Extend(configuredBytes, UsedBytes);
+        var earlier = isFinal ? Interlocked.CompareExchange(ref _settledBytes, bytes, 0) : 0;
+        return earlier > 0 ? earlier : bytes;
+    }
+}
