@@ -28,8 +28,8 @@ internal sealed class TenantCharges(EtcdNode node)
         // Apply will refuse a write without permission. It must neither use up another tenant's rate nor learn of its quota.
         var requester = auth.IsEnabled ? CommandCodec.RequesterOf(payload) : null;
         var charges = hasQuotas && command is RequestOp op && AuthGuard.CheckRead(auth, requester, op) == EtcdError.None
-            ? ChargesOf(view, op)
-            : [];
+            ? ChargerOf(op)
+            : static () => [];
 
         // The windows of all members stay below the limit of unapplied entries, at which everybody is refused.
         var widest = node.Settings.UnappliedEntriesMax / 10 * 9 / Math.Max(1, members);
@@ -41,6 +41,8 @@ internal sealed class TenantCharges(EtcdNode node)
             Caller = caller,
         };
     }
+
+    private Func<QuotaCharge[]> ChargerOf(RequestOp request) => () => ChargesOf(node.View, request);
 
     private QuotaCharge[] ChargesOf(StoreView view, RequestOp request)
     {

@@ -39,11 +39,24 @@ internal sealed class HistoryLimits(long storeBytes, Func<QuotaAccount, long> me
                 $"{memoryShareOf(account)} bytes of memory for its history; compaction frees history");
         }
 
-        // As much as one member admits stays free.
-        var pending = meter.PendingBytes + meter.PendingKeptBytes + charge.Bytes + charge.KeptBytes;
-        return (history / FreeSpaceFactor) + ((members + 1) * pending) > storeBytes - usedBytes()
+        return ExceedsFreeSpace(charge, members)
             ? account.Quota.Refusal(EtcdError.PrefixQuotaExceeded, $"a part of the store's free space for its history and pending writes; compaction frees history")
             : null;
+    }
+
+    /// <summary>
+    /// The bound for a kept value is far above the usual size, which for a lock is 0. It therefore limits how many such
+    /// puts are in progress, and is no reason to refuse the next write.
+    /// </summary>
+    public bool MustWait(QuotaCharge charge, int members) => charge.Account.Meter is { PendingKeptBytes: > 0 } meter
+        && (meter.IsDraining || ExceedsFreeSpace(charge, members));
+
+    // As much as one member admits stays free.
+    private bool ExceedsFreeSpace(QuotaCharge charge, int members)
+    {
+        var (meter, history) = (charge.Account.Meter, charge.Account.OwnHistoryBytes);
+        var pending = meter.PendingBytes + meter.PendingKeptBytes + charge.Bytes + charge.KeptBytes;
+        return (history / FreeSpaceFactor) + ((members + 1) * pending) > storeBytes - usedBytes();
     }
 
     private long ShareOf(QuotaAccount account) => (long)(account.HistoryShare * storeBytes);

@@ -313,6 +313,7 @@ internal sealed partial class RequestBatcherActor : UntypedActor, IWithTimers
 
         _appliedTerm = applied.AppliedTerm;
         RetryLost();
+        AdmitDeferred();
         _counters.Pending = _commands.Count;
         CompleteReadsUpTo(applied.AppliedIndex);
     }
@@ -345,6 +346,7 @@ internal sealed partial class RequestBatcherActor : UntypedActor, IWithTimers
             entry.Command.TryFail(TimeoutOf(entry.SubmittedAt));
         }
 
+        AdmitDeferred();
         FailOverdueReads(now);
         _sweepScheduled = false;
         ScheduleSweep();

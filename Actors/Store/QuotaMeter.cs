@@ -12,6 +12,9 @@ internal sealed class QuotaMeter
     /// <summary>The most that those puts can add by keeping a value.</summary>
     public long PendingKeptBytes { get; set; }
 
+    /// <summary>Writes wait until all of those puts have ended, whose sizes are known only then.</summary>
+    public bool IsDraining { get; set; }
+
     /// <summary>Refills the token bucket, which holds one second of the rate.</summary>
     public bool HasToken(long rate, TimeSpan now)
     {

@@ -144,6 +144,30 @@ public sealed class TenantAdmissionSpec : LongTimeoutTestKit
     }
 
     [Fact]
+    public async Task Locks_whose_bound_exceeds_the_free_space_wait_and_all_pass()
+    {
+        Limit(new("a/", BytesMax: 400_000), new("b/"));
+        Task[] locks =
+        [
+            .. Enumerable.Range(0, 1000).Select(static key => new PutRequest($"a/{key}", "")).Select(
+                put => _edge.Node.TxnAsync(new([], [put], [put with { IgnoreValue = true }]), As("a")).AsTask()),
+        ];
+
+        Assert.Equal(1, await PassedAsync(Puts("b", 1), entriesMax: 10));
+        Assert.Equal(1000, await PassedAsync(locks));
+    }
+
+    [Fact]
+    public async Task Puts_that_time_out_while_they_wait_for_admission_return_nothing()
+    {
+        var lost = Puts("a", 10, new PutRequest("a/k", "", IgnoreValue: true));
+        Advance(Settings.RequestTimeout);
+        Assert.Equal(0, await PassedAsync(lost, entriesMax: 0));
+        Assert.Single(_proposed);
+        Assert.Equal(0, _edge.Node.View.Quotas.Find("a/")!.Meter.PendingKeptBytes);
+    }
+
+    [Fact]
     public async Task Flood_of_alarm_listings_gets_no_user_refused()
     {
         var (listing, caller) = (new AlarmRequest(AlarmAction.Get, default, default), new Caller(CancellationToken.None));
