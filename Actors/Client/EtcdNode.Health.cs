@@ -7,6 +7,12 @@ public sealed partial class EtcdNode
 {
     internal DiskHealth Disk => _running.Status.Disk;
 
+    /// <inheritdoc cref="StallMonitor"/>
+    internal bool AreWritesStalled => _running.Status.Stall.IsStalledAt(Status.AppliedIndex);
+
+    /// <summary>Whether puts are refused because this member's disk is full, or one in every quorum.</summary>
+    internal bool LacksDiskSpace => Settings.Apply.Space is { IsFull: true } or { IsQuorumFull: true };
+
     /// <inheritdoc cref="RaftStatusHolder.MovesFor"/>
     internal long MovesFor(MoveReason reason) => _running.Status.MovesFor(reason);
 }

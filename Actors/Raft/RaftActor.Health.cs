@@ -20,6 +20,11 @@ internal sealed partial class RaftActor
             default:
                 RaftCore.CheckHealth(state);
                 _status.Disk = state.Health.DiskAt(state.Now);
+                if (_status.Stall.Check(state))
+                {
+                    _log.Warning(StallMonitor.Problem);
+                }
+
                 break;
         }
 

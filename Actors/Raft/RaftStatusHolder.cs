@@ -34,6 +34,8 @@ internal sealed class RaftStatusHolder
         internal set => _disk = value;
     }
 
+    public StallMonitor Stall { get; } = new();
+
     public ServingTracker Serving { get; } = new();
 
     /// <summary>How often this member as the leader sent its heartbeats late, since the start.</summary>

@@ -2,6 +2,7 @@ using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Server.Api.Grpc;
 using ActorEtcd.Host.Server.Net.Budgets;
 using ActorEtcd.Host.Server.Net.Http;
+using ActorEtcd.Host.Server.Net.Tls;
 using ActorEtcd.Host.Server.Observability.Metrics;
 using ActorEtcd.Host.Server.Startup;
 using ActorEtcd.Persistence;
@@ -17,9 +18,15 @@ internal sealed class ClientListeners : IAsyncDisposable
 {
     private readonly List<ClientListener> _listeners = [];
 
+    /// <summary>Of each client URL; null for one without TLS.</summary>
+    private readonly List<TlsServer?> _tls = [];
+
     private ClientListeners()
     {
     }
+
+    /// <inheritdoc cref="TlsServer.Problem"/>
+    public string? Problem => _tls.Contains(null) ? null : _tls.FirstOrDefault()?.Problem;
 
     /// <exception cref="ListenException">An address cannot be listened on. Nothing stays bound.</exception>
     /// <exception cref="ConfigException">A TLS file is missing or invalid.</exception>
@@ -58,6 +65,7 @@ internal sealed class ClientListeners : IAsyncDisposable
                 await listeners.OpenAsync(options, options.ListenHttpUrls, grpc, NoMethods(), router, budgets, loggers, logger);
             }
 
+            listeners.ReportProblem(logger);
             if (options.ListenMetricsUrls.Count > 0)
             {
                 var reserved = new ClientBudgets(limits.ForProbes(), new MetricRegistry(), logger, TimeProvider.System);
@@ -85,6 +93,34 @@ internal sealed class ClientListeners : IAsyncDisposable
 
     private static GrpcMethodTable NoMethods() => new(new MetricRegistry());
 
+    // A certificate can be replaced while the member runs and votes, whereas flags take a restart.
+    private void ReportProblem(ILogger logger)
+    {
+        if (Problem is not { } problem)
+        {
+            return;
+        }
+
+        if (_tls is [{ HasCipherSuite: false }, ..])
+        {
+            throw new ConfigException(problem);
+        }
+
+        logger.LogError("{Problem}", problem);
+    }
+
+    private IReadOnlyList<ListenEndPoint> EndPointsOf(
+        ServerOptions options, IReadOnlyList<EtcdUrl> urls, ILogger logger)
+    {
+        var endPoints = ClientPorts.Of(options, urls, logger);
+        if (!ReferenceEquals(urls, options.ListenMetricsUrls))
+        {
+            _tls.AddRange(endPoints.Select(static endPoint => endPoint.Tls));
+        }
+
+        return endPoints;
+    }
+
     private async Task OpenAsync(
         ServerOptions options,
         IReadOnlyList<EtcdUrl> urls,
@@ -97,7 +133,7 @@ internal sealed class ClientListeners : IAsyncDisposable
         => _listeners.Add(await ClientListener.StartAsync(
             new ClientListenerOptions
             {
-                EndPoints = ClientPorts.Of(options, urls, logger),
+                EndPoints = EndPointsOf(options, urls, logger),
                 Grpc = grpc,
                 Budgets = budgets,
 

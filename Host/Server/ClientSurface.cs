@@ -138,7 +138,11 @@ internal sealed class ClientSurface : IClientSurface
             SlowRequests = new SlowRequests(_options.WarningRequestDuration, node.Settings.Apply.SlowBatch, _log, TimeProvider.System),
         };
         var loggers = new HostLoggerFactory(_log);
-        var info = new NodeInfo(node, _options.CompatVersion) { Ended = _system.WhenTerminated };
+        var info = new NodeInfo(node, _options.CompatVersion)
+        {
+            Ended = _system.WhenTerminated,
+            ListenerProblem = () => _listeners is { } listeners ? listeners.Problem : "the listeners are starting",
+        };
         var safeToStop = new SafeToStopEndpoint(survey, node.Settings.Raft.Id, _registry);
         var router = safeToStop.Map(new HttpRouter(guard).MapStandard(info, _registry));
         DebugEndpoints.MapVariables(router, () => RaftStatus(node), () => Peers(node));

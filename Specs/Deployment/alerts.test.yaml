@@ -30,6 +30,17 @@ tests:
       - expr: sum without (alertname, alertstate) (ALERTS{alertname="ActorEtcdNoLeader", alertstate="firing"})
         eval_time: 2m
         exp_samples: [{labels: '{instance="a", job="etcd-bad", severity="critical"}', value: 1}]
+  - name: ActorEtcdWritesStalled
+    interval: 1m
+    input_series:
+      - {series: 'actor_etcd_writes_stalled{job="etcd-bad", instance="a"}', values: '1x5'}
+      - {series: 'actor_etcd_writes_stalled{job="etcd-good", instance="a"}', values: '1x5'}
+      - {series: 'etcd_server_is_leader{job="etcd-bad", instance="a"}', values: '1x5'}
+      - {series: 'etcd_server_is_leader{job="etcd-good", instance="a"}', values: '0x5'}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="ActorEtcdWritesStalled", alertstate="firing"})
+        eval_time: 2m
+        exp_samples: [{labels: '{job="etcd-bad", severity="critical"}', value: 1}]
   - name: ActorEtcdPeerUnreachable
     interval: 1m
     input_series:
@@ -307,6 +318,15 @@ tests:
       - expr: sum without (alertname, alertstate) (ALERTS{alertname="ActorEtcdCertificateExpiring", alertstate="firing"})
         eval_time: 1m
         exp_samples: [{labels: '{job="etcd-bad", flag="cert-file", severity="warning"}', value: 1}]
+  - name: ActorEtcdCertificateExpired
+    interval: 1m
+    input_series:
+      - {series: 'actor_etcd_certificate_expiry_timestamp_seconds{job="etcd-bad", flag="cert-file"}', values: '60x5'}
+      - {series: 'actor_etcd_certificate_expiry_timestamp_seconds{job="etcd-good", flag="cert-file"}', values: '999x5'}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="ActorEtcdCertificateExpired", alertstate="firing"})
+        eval_time: 2m
+        exp_samples: [{labels: '{flag="cert-file", job="etcd-bad", severity="critical"}', value: 1}]
   - name: ActorEtcdStandbyBehind
     interval: 1m
     input_series:

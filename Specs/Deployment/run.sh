@@ -17,14 +17,7 @@ conda() {
   echo "$prefix/bin"
 }
 
-# Debian's package is only unpacked, because installing it would start a server.
-if [ -z "${PROMTOOL:-}" ]; then
-  PROMTOOL=$root/.cache/prometheus/usr/bin/promtool
-  if [ ! -x "$PROMTOOL" ]; then
-    mkdir -p "$root/.cache/prometheus"
-    (cd "$root/.cache/prometheus" && apt-get update -qq && apt-get download -qq prometheus && dpkg -x prometheus_*.deb .)
-  fi
-fi
+PROMTOOL=$("$root/Specs/Deployment/promtool.sh")
 "$PROMTOOL" check rules "$root/Host/packaging/chart/files/alerts.yaml"
 "$PROMTOOL" test rules "$root/Specs/Deployment/alerts.test.yaml"
 

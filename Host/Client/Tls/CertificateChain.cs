@@ -50,6 +50,20 @@ internal static class CertificateChain
         }
     }
 
+    /// <summary>Why no CA could make the certificate acceptable now; null if one could.</summary>
+    public static string? FaultOf(X509Certificate2 certificate, CertificateUse use)
+    {
+        try
+        {
+            CheckTime(certificate);
+            return Allows(certificate, use) ? null : WrongUsage;
+        }
+        catch (TlsRefusedException refusal)
+        {
+            return refusal.Message;
+        }
+    }
+
     /// <summary>No downloads: the peer must send its intermediates.</summary>
     public static X509ChainPolicy PolicyFor(X509Certificate2Collection? authorities)
     {

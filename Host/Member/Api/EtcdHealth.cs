@@ -1,4 +1,5 @@
 using ActorEtcd.Messages;
+using ActorEtcd.Raft;
 
 #pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Client;
@@ -15,15 +16,17 @@ public readonly record struct EtcdHealth(bool IsHealthy, string Reason)
     internal static EtcdHealth Of(EtcdNode node)
     {
         var problem = node.Serving.Verdict().Problem
-            ?? (node.Status.HasLeader || node.ExpectsLeader ? AlarmOf(node) : "this member knows no leader");
+            ?? (node.Status.HasLeader || node.ExpectsLeader ? WriteStopOf(node) : "this member knows no leader");
         return new EtcdHealth(problem is null, problem ?? string.Empty);
     }
 
-    private static string? AlarmOf(EtcdNode node)
+    private static string? WriteStopOf(EtcdNode node)
         => node.Alarms.OrderBy(static raised => raised.Alarm == AlarmType.NoSpace).FirstOrDefault() switch
         {
             { Alarm: AlarmType.NoSpace } alarm => $"{OutOfSpace}: member {alarm.Member} has raised the alarm NoSpace",
             { Alarm: not AlarmType.None } alarm => $"member {alarm.Member} has raised the alarm {alarm.Alarm}",
+            _ when node.LacksDiskSpace => $"{OutOfSpace}: a disk that the quorum needs is full",
+            _ when node.AreWritesStalled => StallMonitor.Problem,
             _ => null,
         };
 }

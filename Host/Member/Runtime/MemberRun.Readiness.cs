@@ -33,11 +33,15 @@ internal sealed partial class MemberRun
         // The second look covers a stop or a recovery that began during the read.
         var problem = LocalProblem() ?? await ConfirmCaughtUpAsync(_node!).ConfigureAwait(false) ?? LocalProblem();
         var peers = _node?.Settings.Reachability.Current.Where(static peer => peer.Value.IsReachable) ?? [];
-        var warning = _node?.Disk == DiskHealth.Slow ? "has a slow disk"
-            : _node?.MemoryQuota.NeedsOperator == true ? "has too little memory for its store"
-            : string.Empty;
+        var warning = _node is { } node ? WarningOf(node) : string.Empty;
         return new MemberReadiness(self.Value, problem ?? string.Empty, [.. peers.Select(static peer => peer.Key.Value)], warning);
     }
+
+    // An alarm leaves a member ready, because raising a quota takes a rolling restart.
+    private static string WarningOf(EtcdNode node) => !node.Alarms.IsEmpty ? "refuses puts under an alarm"
+        : node.Disk == DiskHealth.Slow ? "has a slow disk"
+        : node.MemoryQuota.NeedsOperator ? "has too little memory for its store"
+        : string.Empty;
 
     private string? LocalProblem()
     {

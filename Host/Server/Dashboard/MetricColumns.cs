@@ -18,6 +18,8 @@ internal static class MetricColumns
     [
         ("backup", "actor_etcd_backup_enabled", ""),
         ("backupAge", "actor_etcd_backup_age_seconds", ""),
+        ("memoryQuota", "actor_etcd_memory_quota_bytes", ""),
+        ("memoryUsed", "actor_etcd_memory_quota_used_bytes", ""),
         ("standby", "actor_etcd_standby_active", ""),
         ("standbyLag", "actor_etcd_standby_lag_seconds", ""),
         ("standbyDiverged", "actor_etcd_standby_diverged", ""),

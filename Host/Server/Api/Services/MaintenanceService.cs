@@ -70,6 +70,14 @@ internal sealed class MaintenanceService(EtcdNode node, ResponseHeaders headers,
         {
             response.Errors.Add($"memberID:{node.Settings.Raft.Id.Value} no space left on its disk ");
         }
+        else if (node.LacksDiskSpace)
+        {
+            response.Errors.Add("no space left on a disk that the quorum needs");
+        }
+        else if (node.AreWritesStalled)
+        {
+            response.Errors.Add(Raft.StallMonitor.Problem);
+        }
 
         return new ValueTask<StatusResponse>(response);
     }

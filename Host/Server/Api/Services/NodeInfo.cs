@@ -15,6 +15,9 @@ internal sealed class NodeInfo(EtcdNode node, string version) : IServerInfo
     /// <summary>Completes when the node's actors have stopped. Serializable reads would still succeed then.</summary>
     public Task Ended { get; init; } = new TaskCompletionSource().Task;
 
+    /// <inheritdoc cref="Net.Tls.TlsServer.Problem"/>
+    public Func<string?> ListenerProblem { get; init; } = static () => null;
+
     public string ServerVersion { get; } = version;
 
     public string? ClusterVersion => VersionTexts.ClusterOf(node);
@@ -29,18 +32,27 @@ internal sealed class NodeInfo(EtcdNode node, string version) : IServerInfo
         =>
         [
             .. node.Alarms.Select(static alarm => alarm.Alarm == AlarmType.NoSpace ? "NOSPACE" : "CORRUPT"),
-            .. node.Settings.Apply.Space.IsFull ? ["NOSPACE"] : Array.Empty<string>(),
+            .. node.LacksDiskSpace ? ["NOSPACE"] : Array.Empty<string>(),
         ];
 
     public string? NotServingReason => node.Serving.Verdict(RequestClass.Local).Problem;
 
     public string? RefusalReason => node.Serving.Verdict() is { Refuses: true } verdict ? verdict.Problem : null;
 
+    // A full disk is reported as NOSPACE, which a probe may exclude.
+    public string? StallReason => node.AreWritesStalled && !node.LacksDiskSpace ? StallMonitor.Problem : null;
+
     public async ValueTask<string?> TryReadAsync(bool serializable, CancellationToken cancellationToken)
     {
         if (Ended.IsCompleted)
         {
             return "the actor system has terminated";
+        }
+
+        // Liveness probes read serializably, and a restart would not help.
+        if (!serializable && ListenerProblem() is { } problem)
+        {
+            return problem;
         }
 
         try

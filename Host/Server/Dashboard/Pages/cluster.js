@@ -5,7 +5,7 @@ import { act, fault } from './dialog.js';
 import { button, h, notice, stored } from './dom.js';
 import { count, hex, many, moment, quotaUse, size, span } from './format.js';
 import { keepFilled } from './refresh.js';
-import { symptoms } from './symptoms.js';
+import { symptoms, writeStops } from './symptoms.js';
 
 // In seconds. Both normally stay around one; a leader change or a retried upload must not change the verdict.
 const backupAgeMax = 60;
@@ -67,13 +67,13 @@ function judge({ header, now, leader, served_by: servedBy, actor_etcd_version: o
         ? 'Check its log and restart it. If its data is lost, remove it and add it again.'
         : 'It was added and has not been started yet. Start it with --initial-cluster-state existing.']);
     }
-    found.push(...symptoms(up));
+    found.push(...writeStops(up), ...symptoms(up));
     if (alarms.some(isFence)) {
       found.push(['bad', 'A standby has fenced this cluster for its promotion.', fenceAdvice]);
     }
     for (const { alarm, member, id } of alarms.filter(one => !isFence(one))) {
       found.push(['bad', `${alarm} on ${member?.name ?? hex(id)}.`, alarm === 'NOSPACE'
-        ? `Storage is full and writes are rejected. ${servedBy ? 'The Usage page shows what fills it. Delete keys and compact.' : 'Compact, defragment every member, then disarm the alarm.'}`
+        ? `A quota is full and writes are rejected. ${servedBy ? 'The Usage page shows what fills it. Delete keys and compact.' : 'Compact, defragment every member, then disarm the alarm.'}`
         : 'This member\u2019s data has diverged from the cluster. Remove it, disarm the alarm, and add it again.']);
     }
     for (const row of rows.filter(one => one.status && one.lag > 5000)) {

@@ -13,6 +13,23 @@ const reasons = {
   full_disk: ['has a full disk', 'It refuses writes that add data. Free space, or enlarge its volume.'],
 };
 
+const reports = (row, text) => row.status.errors?.some(error => error.includes(text));
+
+/** What stops the writes of the whole cluster without an alarm, or is about to. */
+export function writeStops(up) {
+  const names = rows => rows.map(row => row.name).join(', ');
+  const full = up.filter(row => reports(row, 'no space left on its disk'));
+  const short = up.filter(({ gauges }) => gauges?.memoryUsed > 0.8 * gauges?.memoryQuota);
+  return [
+    up.some(row => row.isLeader && reports(row, 'no write has been applied'))
+      && ['bad', 'Writes are stalled.', 'The leader has applied none for several seconds. Check every disk.'],
+    full.length && up.every(row => reports(row, 'no space left'))
+      && ['bad', `The disk is full on ${names(full)}.`, 'Puts are rejected. Free space, or enlarge the volume.'],
+    short.length && ['warn', `More than 80 % of the memory quota is used on ${names(short)}.`,
+      'Delete keys and compact, or raise the memory limit.'],
+  ].filter(Boolean);
+}
+
 /** The problems of the members that respond, in the form of the Cluster page. A broken link is listed once. */
 export function symptoms(up) {
   const misses = (row, peer) => row.gauges?.[`peer:${hex(peer.id)}`];

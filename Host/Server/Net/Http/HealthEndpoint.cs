@@ -7,7 +7,7 @@ using Microsoft.Extensions.Primitives;
 namespace ActorEtcd.Host.Server.Net.Http;
 
 /// <summary>
-/// <c>/health</c>: alarms, then the leader, then whether the member serves, then a read.
+/// <c>/health</c>: alarms, then the leader, then whether the member serves and writes progress, then a read.
 /// <c>exclude</c> names alarms to overlook; <c>serializable=true</c> asks about this member alone.
 /// </summary>
 internal sealed class HealthEndpoint(IServerInfo info, MetricRegistry registry)
@@ -64,6 +64,11 @@ internal sealed class HealthEndpoint(IServerInfo info, MetricRegistry registry)
         if (info.NotServingReason is { } waiting)
         {
             return $"NOT SERVING:{waiting}";
+        }
+
+        if (!serializable && info.StallReason is { } stall)
+        {
+            return $"WRITES STALLED:{stall}";
         }
 
         return await info.TryReadAsync(serializable, cancel) is { } error ? $"RANGE ERROR:{error}" : null;

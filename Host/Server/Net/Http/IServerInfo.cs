@@ -24,6 +24,9 @@ internal interface IServerInfo
     /// <summary>Why it sends some requests elsewhere, even if reads work; null if it does not.</summary>
     string? RefusalReason => null;
 
+    /// <summary>Why writes time out although reads may work; null if that is not known to happen.</summary>
+    string? StallReason => null;
+
     /// <summary>Reads one key, whether or not the member serves. Null when that works, otherwise the error's text.</summary>
     ValueTask<string?> TryReadAsync(bool serializable, CancellationToken cancellationToken);
 }

@@ -7,6 +7,9 @@ internal sealed class KeepAlive(ConnectionLimits limits, TimeProvider time, Acti
     // The minimum that grpc-go applies too.
     private static readonly TimeSpan Min = TimeSpan.FromSeconds(1);
 
+    // A timer throws for a longer delay, which would end every connection.
+    private static readonly TimeSpan Max = TimeSpan.FromDays(49);
+
     private ITimer? _timer;
     private long _heardAt;
 
@@ -18,7 +21,7 @@ internal sealed class KeepAlive(ConnectionLimits limits, TimeProvider time, Acti
         if (limits.PingInterval != Timeout.InfiniteTimeSpan && limits.PingTimeout > TimeSpan.Zero)
         {
             Heard();
-            _timer = time.CreateTimer(_ => Check(), null, AtLeast(limits.PingInterval), Timeout.InfiniteTimeSpan);
+            _timer = time.CreateTimer(_ => Check(), null, Clamped(limits.PingInterval), Timeout.InfiniteTimeSpan);
         }
     }
 
@@ -26,19 +29,19 @@ internal sealed class KeepAlive(ConnectionLimits limits, TimeProvider time, Acti
 
     public void Stop() => _timer?.Dispose();
 
-    private static TimeSpan AtLeast(TimeSpan span) => span > Min ? span : Min;
+    private static TimeSpan Clamped(TimeSpan span) => span < Min ? Min : span > Max ? Max : span;
 
     private void Check()
     {
         long heardAt = Volatile.Read(ref _heardAt);
         bool isPingPending = _pingedAt != 0 && heardAt < _pingedAt;
         TimeSpan next = isPingPending
-            ? AtLeast(limits.PingTimeout) - time.GetElapsedTime(_pingedAt)
-            : AtLeast(limits.PingInterval) - time.GetElapsedTime(heardAt);
+            ? Clamped(limits.PingTimeout) - time.GetElapsedTime(_pingedAt)
+            : Clamped(limits.PingInterval) - time.GetElapsedTime(heardAt);
         if (next <= TimeSpan.Zero)
         {
             _pingedAt = isPingPending ? _pingedAt : time.GetTimestamp();
-            next = isPingPending ? ServerConnection.CloseGrace : AtLeast(limits.PingTimeout);
+            next = isPingPending ? ServerConnection.CloseGrace : Clamped(limits.PingTimeout);
             pingOrLeave(isPingPending);
         }
 

@@ -42,6 +42,20 @@ internal sealed class TlsServer
 
     public X509Certificate2 Certificate => _certificate.Current.Certificate;
 
+    public bool HasCipherSuite => _files.Protocol.Suits(Certificate);
+
+    /// <summary>Why no client can connect at present; null if one may.</summary>
+    public string? Problem => Certificate switch
+    {
+        _ when !HasCipherSuite => "no client can connect: none of --cipher-suites works with the key of --cert-file; "
+            + "add a suite for that type of key, or remove --tls-max-version",
+
+        // The clients of a self-signed certificate, as of --auto-tls, usually do not verify it.
+        var own when own.Subject != own.Issuer && CertificateChain.FaultOf(own, CertificateUse.Server) is { } fault
+            => $"no client can connect: {fault}; replace --cert-file",
+        _ => null,
+    };
+
     /// <summary>Call it in the execution context of the next handshake, so that a rejected client gets an alert.</summary>
     public void ExpectHandshake() => OpenSslHandshake.Expected = new ExpectedHandshake { Others = _clients is null ? null : IsAcceptable };
 

@@ -27,6 +27,10 @@ internal static class HealthMetrics
             "Whether the peer does not respond to this member: 1 or 0.",
             ["peer"],
             () => node.Settings.Reachability.Current.Select(static peer => Series(peer.Key.ToString(), !peer.Value.IsReachable)));
+        registry.GaugeOf(
+            "actor_etcd_writes_stalled",
+            "Whether this member has a leader and log entries, and has applied none for several seconds: 1 or 0.",
+            () => node.AreWritesStalled ? 1 : 0);
         foreach (var (reason, label) in new[] { (MoveReason.Links, "links"), (MoveReason.Disk, "disk"), (MoveReason.Priority, "priority") })
         {
             registry.CountersOf(

@@ -107,6 +107,11 @@ internal static class EndpointCommands
 
     private static async Task<string> AlarmsAsync(ClusterClient client, TimeSpan timeout)
     {
+        if (await WriteStopAsync(client, timeout).ConfigureAwait(false) is { } stop)
+        {
+            return stop;
+        }
+
         try
         {
             var response = await client.CallAsync(EtcdMethods.Alarm, new AlarmRequest(), timeout, isRead: true).ConfigureAwait(false);
@@ -117,6 +122,22 @@ internal static class EndpointCommands
         catch (ClientRpcException)
         {
             return "Unable to fetch the alarm list";
+        }
+    }
+
+    // Full and hung disks stop writes without an alarm.
+    private static async Task<string?> WriteStopAsync(ClusterClient client, TimeSpan timeout)
+    {
+        try
+        {
+            var call = client.CallAsync(EtcdMethods.Status, new StatusRequest(), timeout, isRead: true);
+            return (await call.ConfigureAwait(false)).Errors.FirstOrDefault(static error =>
+                error == Raft.StallMonitor.Problem || error.Contains("no space left", StringComparison.Ordinal));
+        }
+        catch (ClientRpcException)
+        {
+            // The user may lack the permission.
+            return null;
         }
     }
 

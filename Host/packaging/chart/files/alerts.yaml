@@ -23,6 +23,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has no leader."
           description: It cannot reach a quorum. Start the other members, or repair the network between them.
+      - alert: ActorEtcdWritesStalled
+        expr: >-
+          max by (job) (actor_etcd_writes_stalled{job=~".*etcd.*"} and etcd_server_is_leader{job=~".*etcd.*"} == 1) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }} has a leader, but applies no writes."
+          description: A disk that the quorum needs hangs or is full. Check the storage, and start any stopped member.
       - alert: ActorEtcdPeerUnreachable
         # A removed member stays inactive, but is no longer known.
         expr: count by (job, Remote) (etcd_network_active_peers{job=~".*etcd.*"} == 0 and etcd_network_known_peers{job=~".*etcd.*"} == 1)
@@ -213,6 +221,13 @@ groups:
         annotations:
           summary: A certificate in --{{ $labels.flag }} of {{ $labels.instance }} expires within three weeks.
           description: Renew it, for example with 'actor-etcd init renew', and replace the file. No restart is needed.
+      - alert: ActorEtcdCertificateExpired
+        # A file of CAs may keep an expired one beside its successor.
+        expr: actor_etcd_certificate_expiry_timestamp_seconds{job=~".*etcd.*", flag=~".*cert-file"} < time()
+        labels: {severity: critical}
+        annotations:
+          summary: A certificate in --{{ $labels.flag }} of {{ $labels.instance }} has expired.
+          description: New connections fail. Renew it, and replace the file.
 
   - name: actor-etcd-standby
     rules:
