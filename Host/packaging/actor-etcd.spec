@@ -14,7 +14,9 @@ Requires: glibc >= %{glibc}, openssl-libs, shadow-utils
 Conflicts: etcd
 
 %description
-The server, etcdctl, etcdutl and a systemd unit.
+ActorEtcd is a strongly consistent store for configuration, service discovery,
+leader election and locks. This package has the server, etcdctl, etcdutl and
+a systemd unit.
 
 %install
 cp -a "%{tree}/usr" "%{buildroot}"
@@ -24,7 +26,10 @@ cp -a "%{tree}/usr" "%{buildroot}"
 /usr/libexec/actor-etcd
 /usr/lib/systemd/system/actor-etcd.service
 /usr/share/actor-etcd
-/usr/share/doc/actor-etcd
+%dir /usr/share/doc/actor-etcd
+%doc /usr/share/doc/actor-etcd/*.md
+%license /usr/share/doc/actor-etcd/LICENSE
+/usr/share/man/man1/*
 /usr/share/bash-completion/completions/*
 /usr/share/fish/vendor_completions.d/*
 /usr/share/zsh/site-functions/*
@@ -33,3 +38,7 @@ cp -a "%{tree}/usr" "%{buildroot}"
 %posttrans -f %{scripts}/configure.sh
 
 %preun -f %{scripts}/remove.sh
+
+%changelog
+* %{day} %{packager} - %{version}-%{release}
+- CHANGELOG.md lists the changes.

@@ -4,18 +4,28 @@
 #   Host/packaging/packages.sh ARCHIVE [deb] [rpm] [image]      # default: all
 #
 # For another architecture, the Release build of Host prints the completions. The image's files come from this
-# machine's apt sources.
+# machine's apt sources. PACKAGE_MAINTAINER names the packages' maintainer, as 'Name <address>'.
 set -euo pipefail
 fail() { echo "packages.sh: $*" >&2; exit 1; }
+
+# Prints the help of the command $1 as a manual page.
+manual_page() {
+  local -A summaries=([actor-etcd]='distributed key-value store' [etcdctl]='client of ActorEtcd and etcd'
+    [etcdutl]="offline tool for ActorEtcd's data, snapshots and backups")
+  printf '.TH %s 1 "" "ActorEtcd %s"\n' "${1^^}" "$version"
+  printf '.SH NAME\n%s \\- %s\n.SH DESCRIPTION\n.nf\n' "$1" "${summaries[$1]}"
+  "$work/$1" --help 2>&1 | sed 's/\\/\\e/g; s/-/\\-/g; s/^/\\\&/'
+}
 
 # Fills the tree $1 with what both packages install. $2 is the distribution's folder for zsh completions.
 install_files() {
   local usr=$1/usr name program=$files/actor-etcd
-  install -D -t "$usr/libexec/actor-etcd" "$files"/{actor-etcd,libsodium.so}
+  install -D -t "$usr/libexec/actor-etcd" "$files/actor-etcd"
+  install -m 644 -t "$usr/libexec/actor-etcd" "$files/libsodium.so"
   install -D -m 644 -t "$usr/lib/systemd/system" "$files/actor-etcd.service"
   install -D -m 644 -t "$usr/share/actor-etcd" "$files/etcd.conf" "$here/chart/files/alerts.yaml"
   install -D -m 644 -t "$usr/share/doc/actor-etcd" "$files"/{LICENSE,README.md,CHANGELOG.md}
-  mkdir -p "$usr/bin" "$usr"/share/{bash-completion/completions,fish/vendor_completions.d,zsh/"$2"}
+  mkdir -p "$usr/bin" "$usr"/share/{man/man1,bash-completion/completions,fish/vendor_completions.d,zsh/"$2"}
   for name in actor-etcd etcd etcdctl etcdutl; do ln -s ../libexec/actor-etcd/actor-etcd "$usr/bin/$name"; done
 
   [ "$machine" = "$(uname -m)" ] || program=$here/../bin/Release/net10.0/actor-etcd
@@ -25,17 +35,26 @@ install_files() {
     "$work/$name" completion bash > "$usr/share/bash-completion/completions/$name"
     "$work/$name" completion fish > "$usr/share/fish/vendor_completions.d/$name.fish"
     "$work/$name" completion zsh > "$usr/share/zsh/$2/_$name"
+    manual_page "$name" | gzip -9n > "$usr/share/man/man1/$name.1.gz"
   done
+  ln -s actor-etcd.1.gz "$usr/share/man/man1/etcd.1.gz"
 }
 
 make_deb() {
-  local tree=$work/deb
+  local tree=$work/deb docs=$work/deb/usr/share/doc/actor-etcd
   install_files "$tree" vendor-completions
+  gzip -9n < "$docs/CHANGELOG.md" > "$docs/NEWS.gz"
+  rm "$docs"/{LICENSE,CHANGELOG.md}
+  install -m 644 "$here/deb/copyright" "$docs"
+  printf 'actor-etcd (%s) unstable; urgency=medium\n\n  * NEWS.gz lists the changes.\n\n -- %s  %s\n' \
+    "${version//-/\~}" "$maintainer" "$(date -uRr "$files/LICENSE")" | gzip -9n > "$docs/changelog.gz"
   install -D "$here/deb/preinst" "$tree/DEBIAN/preinst"
   install "$here/configure.sh" "$tree/DEBIAN/postinst"
   install "$here/remove.sh" "$tree/DEBIAN/prerm"
   sed -e "s/@VERSION@/${version//-/\~}/; s/@ARCHITECTURE@/$architecture/; s/@GLIBC@/$glibc/" \
     -e "s/@SIZE@/$(du -sk "$tree" | cut -f1)/" "$here/deb/control" > "$tree/DEBIAN/control"
+  echo "Maintainer: $maintainer" >> "$tree/DEBIAN/control"
+  (cd "$tree" && find usr -type f | sort | xargs md5sum > DEBIAN/md5sums)
   dpkg-deb -Zgzip -z6 --root-owner-group --build "$tree" "$output"
 }
 
@@ -43,6 +62,7 @@ make_rpm() {
   install_files "$work/rpm" site-functions
   cp "$here"/{configure,remove}.sh "$work"
   rpmbuild -bb --quiet --target "$machine-linux" -D "_topdir $work/rpmbuild" -D "_buildhost localhost" \
+    -D "packager ${maintainer//%/%%}" -D "day $(LC_ALL=C date -ur "$files/LICENSE" '+%a %b %d %Y')" \
     -D "tree $work/rpm" -D "scripts $work" -D "release_version ${version//-/\~}" -D "glibc $glibc" "$here/actor-etcd.spec"
   mv "$work"/rpmbuild/RPMS/*/*.rpm "$output"
 }
@@ -113,6 +133,7 @@ shift
 (($# > 0)) || set -- deb rpm image
 for kind; do declare -F "make_$kind" > /dev/null || fail "unknown kind '$kind'; choose from: deb rpm image"; done
 
+maintainer=${PACKAGE_MAINTAINER:-ActorEtcd contributors}
 umask 022
 unset "${!ETCD@}"
 export DOTNET_ROOT=${DOTNET_ROOT:-$(dirname "$(readlink -f "$(command -v dotnet)")")}
