@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
-"""Rewrites the chart in README.md from the tables that `vs-etcd.py --etcd ... requests failover onset` prints."""
+"""Rewrites the chart in README.md from the tables that `vs-etcd.py --etcd ... requests failover --rounds 5` prints."""
 import argparse
 import math
 import pathlib
 import re
 
-# The label, and the case and measure of the row.
+# The label, and the case and measure of the row. Only medians of five or more rounds belong here.
 BARS = (
     ("Puts, 1 client", "Put of 256 bytes, 1 client", "Requests/s"),
     ("Puts, 1,000 clients", "Put of 256 bytes, 1,000 clients", "Requests/s"),
@@ -13,8 +13,6 @@ BARS = (
     ("Reads, 1,000 clients", "Linearizable read, 1,000 clients", "Requests/s"),
     ("Transactions, 100 clients", "Transaction of 4 KB, 100 clients", "Requests/s"),
     ("Write gap, leader killed", "The leader gets SIGKILL", "Median write gap, ms"),
-    ("Write gap, leader unplugged", "The leader is unplugged", "Write gap, ms"),
-    ("Write gap, leader frozen", "The leader is frozen", "Write gap, ms"),
 )
 PLACE = re.compile(r"(?<=^## Performance\n\n)(```mermaid\n.*?```\n\n)?", re.MULTILINE | re.DOTALL)
 
@@ -34,7 +32,7 @@ def read_rows(paths):
 
 def percent_of_time(rows, title, measure):
     if (title, measure) not in rows:
-        raise SystemExit(f"no table compares '{title}' with etcd; pass the output of requests, failover and onset")
+        raise SystemExit(f"no table compares '{title}' with etcd; pass the output of requests and failover")
     ours, etcd = (float(cell.replace(",", "")) for cell in rows[title, measure])
     return math.ceil(100 * etcd / ours if measure == "Requests/s" else 100 * ours / etcd)
 

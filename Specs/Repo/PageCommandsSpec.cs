@@ -19,7 +19,7 @@ public sealed partial class PageCommandsSpec
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(5);
 
     [Theory]
-    [InlineData("README.md", "greeting\nhello\n", "\"health\":\"true\"")]
+    [InlineData("README.md", "greeting\nhello\n", "10.0.0.7:8080\n", "I hold the lock\n", "\"health\":\"true\"")]
     [InlineData("docs/operating/install.md", "etcd Version: ")]
     [InlineData("docs/operating/cluster.md", "OK\n", "Safe to stop")]
     [InlineData(

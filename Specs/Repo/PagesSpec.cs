@@ -27,10 +27,14 @@ public sealed partial class PagesSpec
     }
 
     [Fact]
-    public void Readme_leads_to_every_page()
+    public void Index_leads_to_every_page()
     {
-        string readme = Repository.Read("README.md");
-        Assert.All(Repository.Files("docs", ".md"), page => Assert.Contains($"]({page})", readme, StringComparison.Ordinal));
+        const string Index = "docs/README.md";
+        string links = Repository.Read(Index);
+        Assert.Contains($"]({Index})", Repository.Read("README.md"), StringComparison.Ordinal);
+        Assert.All(
+            Repository.Files("docs", ".md").Except([Index]),
+            page => Assert.Contains($"]({page["docs/".Length..]})", links, StringComparison.Ordinal));
     }
 
     /// <summary>Users search the page for log messages, so quotes must match the source.</summary>
