@@ -14,9 +14,10 @@
 #   matrix       single faults under etcd's Go client, beside etcd; needs root
 #   arm64        the arm64 archive under qemu-user
 #   portable     specs on the portable path and under Wine
+#   site         the documentation site and its links
 #   disk-errors  every disk error, in the build that 'specs' does not use
 #
-# Without a part, all of them run.
+# Without a part, all of them run. With --list, it only prints their names.
 set -uo pipefail
 export ACTOR_ETCD_SPECS_LONG=1
 root=$(cd "$(dirname "$0")/.." && pwd)
@@ -33,6 +34,7 @@ part_deployment() { "$root/Specs/Deployment/run.sh"; }
 part_guest() { "$root/Specs/Deployment/guest/run.sh"; }
 part_tenants() { "$root/Specs/Benchmarks/tenants.py" --ours "${ACTOR_ETCD_BINARY:-$root/Host/bin/Release/net10.0/actor-etcd}"; }
 part_isolation() { "$root/Specs/Benchmarks/isolation.py" --ours "${ACTOR_ETCD_BINARY:-$root/Host/bin/Release/net10.0/actor-etcd}"; }
+part_site() { "$root/docs/site/build.py"; }
 part_arm64() { "$root/Specs/Deployment/arm64.sh"; }
 part_portable() { "$root/Specs/Portable/run.sh"; }
 
@@ -56,7 +58,7 @@ part_disk-errors() (
   "$root/test.sh" --filter FullyQualifiedName~DiskErrorSpec "$@"
 )
 
-all=(specs contract model mutation deployment guest tenants isolation matrix arm64 portable disk-errors)
+all=(specs contract model mutation deployment guest tenants isolation matrix arm64 portable site disk-errors)
 parts=()
 while [ $# -gt 0 ] && [[ $1 != -* ]]; do
   if ! declare -F "part_$1" >/dev/null; then
@@ -67,6 +69,7 @@ while [ $# -gt 0 ] && [[ $1 != -* ]]; do
   shift
 done
 [ ${#parts[@]} -gt 0 ] || parts=("${all[@]}")
+[ "${1:-}" != --list ] || { printf '%s\n' "${parts[@]}"; exit; }
 
 trap 'exit 130' INT
 "$root/Specs/install.sh" || exit

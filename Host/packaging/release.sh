@@ -16,6 +16,9 @@ output=$(realpath -m "$1")
 shift
 (($# > 0)) || set -- linux-x64 linux-arm64
 
+# Where install-tools.sh puts Helm.
+PATH+=:$root/.cache/conda/kubernetes-helm-4/bin
+
 # Checked now, because the stages that need these come after minutes of compiling.
 [ -z "$(ls -A "$output" 2> /dev/null)" ] || fail "$output is not an empty directory; name a new one"
 for tool in git dotnet helm gcc curl openssl micromamba dpkg-deb rpmbuild umoci; do needs "$tool"; done

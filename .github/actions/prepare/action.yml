@@ -1,0 +1,20 @@
+name: Prepare
+description: Installs the .NET SDK, micromamba and the release's tools in a Debian 12 container.
+
+runs:
+  using: composite
+  steps:
+    - uses: actions/setup-dotnet@v5
+      with:
+        global-json-file: global.json
+
+    - uses: mamba-org/setup-micromamba@v2
+      with:
+        init-shell: none
+
+    - shell: bash
+      run: |
+        git config --global --add safe.directory "$PWD"
+        apt-get update -qq
+        apt-get install -y -qq --no-install-recommends procps libicu72
+        Host/packaging/install-tools.sh
