@@ -1,6 +1,4 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
-using System.Text.Json.Nodes;
 using ActorEtcd.Host.Member.Hosting;
 using Akka;
 using Akka.Actor;
@@ -12,11 +10,6 @@ namespace ActorEtcd.Client;
 /// <summary>Operations that are built on <see cref="IEtcd"/>, and so pass through a decorator or a fake.</summary>
 public static class EtcdExtensions
 {
-    private const string UsesReflection = "JSON serialization uses reflection.";
-
-    private static readonly JsonDocumentOptions AnySyntax
-        = new() { AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip };
-
     /// <summary>Starts building a transaction, which is sent through <see cref="IEtcd.CommitAsync"/>.</summary>
     public static EtcdTransaction Transaction(this IEtcd etcd) => new(etcd, [], [], []);
 
@@ -32,19 +25,19 @@ public static class EtcdExtensions
     /// <summary>Reads a key whose value is JSON. By default, names ignore case and public fields count.</summary>
     /// <returns>The value, or the type's default if the key does not exist.</returns>
     /// <exception cref="JsonException">The value is not JSON of this type.</exception>
-    [RequiresDynamicCode(UsesReflection)]
-    [RequiresUnreferencedCode(UsesReflection)]
     public static async Task<T?> GetJsonAsync<T>(
         this IEtcd etcd,
         Bytes key,
         JsonSerializerOptions? options = null,
         CancellationToken cancellationToken = default)
-        => Parse<T>(await etcd.GetAsync(key, cancellationToken).ConfigureAwait(false), options);
+    {
+        var type = JsonDefaults.TypeOf<T>(options ?? JsonDefaults.Lenient);
+        var entry = await etcd.GetAsync(key, cancellationToken).ConfigureAwait(false);
+        return entry is null ? default : JsonSerializer.Deserialize(JsonDefaults.JsonOf(entry), type);
+    }
 
     /// <summary>Writes a value as JSON, like <see cref="Etcd.PutAsync"/>.</summary>
     /// <returns>The revision of the write.</returns>
-    [RequiresDynamicCode(UsesReflection)]
-    [RequiresUnreferencedCode(UsesReflection)]
     public static Task<long> PutJsonAsync<T>(
         this IEtcd etcd,
         Bytes key,
@@ -52,18 +45,18 @@ public static class EtcdExtensions
         LeaseId lease = default,
         JsonSerializerOptions? options = null,
         CancellationToken cancellationToken = default)
-        => etcd.PutAsync(
-            key, JsonSerializer.SerializeToUtf8Bytes(value, options ?? JsonDefaults.Lossless), lease, cancellationToken);
+    {
+        var json = JsonSerializer.SerializeToUtf8Bytes(value, JsonDefaults.TypeOf<T>(options ?? JsonDefaults.Exact));
+        return etcd.PutAsync(key, json, lease, cancellationToken);
+    }
 
-    /// <summary>Changes a JSON value atomically. The key keeps its lease.</summary>
+    /// <summary>Changes a JSON value atomically. It keeps its lease, and the properties that the type lacks.</summary>
     /// <param name="update">
     /// Takes the current value, or the type's default for a missing key. Called again if another writer came first.
     /// </param>
     /// <returns>The value that was written.</returns>
     /// <exception cref="JsonException">The type would drop or alter a stored value. Nothing was written.</exception>
     /// <exception cref="EtcdException">As for a put: after a timeout, the update may have been applied once.</exception>
-    [RequiresDynamicCode(UsesReflection)]
-    [RequiresUnreferencedCode(UsesReflection)]
     public static async Task<T> UpdateAsync<T>(
         this IEtcd etcd,
         Bytes key,
@@ -71,39 +64,31 @@ public static class EtcdExtensions
         JsonSerializerOptions? options = null,
         CancellationToken cancellationToken = default)
     {
-        options ??= JsonDefaults.Lossless;
-        var entry = await etcd.GetAsync(key, cancellationToken).ConfigureAwait(false);
-        while (true)
+        var type = JsonDefaults.TypeOf<T>(options ?? JsonDefaults.Exact);
+        return await KeyTurns.Of(etcd).RunAsync(key, SwapAsync, cancellationToken).ConfigureAwait(false);
+
+        async Task<T> SwapAsync()
         {
-            if (entry is not null)
+            var entry = await etcd.GetAsync(key, cancellationToken).ConfigureAwait(false);
+            while (true)
             {
-                JsonRoundTrip.RequireLossless(
-                    JsonNode.Parse(JsonOf(entry), documentOptions: AnySyntax),
-                    json => JsonNode.Parse(JsonSerializer.Serialize(json.Deserialize<T>(options), options)));
-            }
+                var (value, json) = entry is null
+                    ? Written(update(default))
+                    : JsonRoundTrip.Update(JsonDefaults.JsonOf(entry), update, type);
+                var result = await etcd.Transaction()
+                    .IfUnchanged(key, entry?.ModRevision ?? 0)
+                    .ThenPut(key, json, entry?.Lease ?? LeaseId.None)
+                    .ElseGet(key)
+                    .CommitAsync(cancellationToken).ConfigureAwait(false);
+                if (result.Succeeded)
+                {
+                    return value;
+                }
 
-            var value = update(Parse<T>(entry, options));
-            var result = await etcd.Transaction()
-                .IfUnchanged(key, entry?.ModRevision ?? 0)
-                .ThenPut(key, JsonSerializer.SerializeToUtf8Bytes(value, options), entry?.Lease ?? LeaseId.None)
-                .ElseGet(key)
-                .CommitAsync(cancellationToken).ConfigureAwait(false);
-            if (result.Succeeded)
-            {
-                return value;
+                entry = result.Entries.FirstOrDefault();
             }
-
-            entry = result.Entries.FirstOrDefault();
         }
+
+        (T, Bytes) Written(T value) => (value, JsonSerializer.SerializeToUtf8Bytes(value, type));
     }
-
-    // A value that was put from a file may begin with a byte order mark.
-    private static ReadOnlySpan<byte> JsonOf(EtcdEntry entry)
-        => entry.Value.Span is [0xEF, 0xBB, 0xBF, .. var rest] ? rest : entry.Value.Span;
-
-    [RequiresDynamicCode(UsesReflection)]
-    [RequiresUnreferencedCode(UsesReflection)]
-    private static T? Parse<T>(EtcdEntry? entry, JsonSerializerOptions? options) => entry is null
-        ? default
-        : JsonSerializer.Deserialize<T>(JsonOf(entry), options ?? JsonDefaults.Lenient);
 }

@@ -1,9 +1,11 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
-using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+using ActorEtcd.Client;
 
 namespace ActorEtcd.Host.Member.Hosting;
 
-/// <summary>The options for JSON values whose caller gives none.</summary>
+/// <summary>How JSON values are read and written unless their caller says otherwise.</summary>
 internal static class JsonDefaults
 {
     // With its own defaults, the serializer writes a tuple as {} and reads names in camel case as missing.
@@ -13,10 +15,28 @@ internal static class JsonDefaults
         PropertyNameCaseInsensitive = true,
     };
 
-    // An update writes the whole value, so it would delete or rename what its type does not have.
-    public static readonly JsonSerializerOptions Lossless = new()
+    // An update writes the whole value, so it would rename what it has read under another spelling.
+    public static readonly JsonSerializerOptions Exact = new() { IncludeFields = true };
+
+    public static readonly JsonDocumentOptions AnySyntax
+        = new() { AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip };
+
+    // A value that was put from a file may begin with a byte order mark.
+    public static ReadOnlySpan<byte> JsonOf(EtcdEntry entry)
+        => entry.Value.Span is [0xEF, 0xBB, 0xBF, .. var rest] ? rest : entry.Value.Span;
+
+    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "Guarded by the feature switch.")]
+    [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Guarded by the feature switch.")]
+    public static JsonTypeInfo<T> TypeOf<T>(JsonSerializerOptions options)
     {
-        IncludeFields = true,
-        UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
-    };
+        if (options.TypeInfoResolver is null && !JsonSerializer.IsReflectionEnabledByDefault)
+        {
+            throw new NotSupportedException(
+                "GetJsonAsync, PutJsonAsync and UpdateAsync cannot use reflection in a trimmed application; pass the "
+                + $"Options of a JsonSerializerContext that has {typeof(T).Name}");
+        }
+
+        options.MakeReadOnly(populateMissingResolver: true);
+        return (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T));
+    }
 }

@@ -66,14 +66,15 @@ public abstract partial class EtcdContract
         await Etcd.PutJsonAsync("pair", (1, 2));
         Assert.Equal((2, 1), await SwapAsync());
 
-        string[] foreign = ["""{"item1":1,"item2":2}""", """{"Item1":1,"Item2":2,"Item3":3}"""];
-        foreach (var json in foreign)
-        {
-            await Etcd.PutAsync("pair", json);
-            Assert.Equal((1, 2), await Etcd.GetJsonAsync<(int, int)>("pair"));
-            await Assert.ThrowsAsync<JsonException>(SwapAsync);
-            Assert.Equal(json, await Etcd.GetAsync("pair"));
-        }
+        await Etcd.PutAsync("pair", """{"Item1":1,"Item2":2,"Item3":3}""");
+        await SwapAsync();
+        Assert.Equal("""{"Item1":2,"Item2":1,"Item3":3}""", await Etcd.GetAsync("pair"));
+
+        const string Respelled = """{"item1":1,"item2":2}""";
+        await Etcd.PutAsync("pair", Respelled);
+        Assert.Equal((1, 2), await Etcd.GetJsonAsync<(int, int)>("pair"));
+        await Assert.ThrowsAsync<JsonException>(SwapAsync);
+        Assert.Equal(Respelled, await Etcd.GetAsync("pair"));
 
         Task<(int, int)> SwapAsync() => Etcd.UpdateAsync<(int, int)>("pair", static pair => (pair.Item2, pair.Item1));
     }

@@ -1,0 +1,69 @@
+using System.Text.Json;
+using ActorEtcd.Host.Member.Hosting;
+using Xunit;
+
+namespace ActorEtcd.Specs.Host.Member.Hosting;
+
+/// <summary>Updates by a type that lacks the property X. The JSON here has apostrophes for quotes.</summary>
+public sealed class JsonUpdateSpec
+{
+    private static readonly JsonSerializerOptions Sparse
+        = new() { DefaultIgnoreCondition = System.Text.Json.Serialization.JsonIgnoreCondition.WhenWritingDefault };
+
+    [Theory]
+    [InlineData("{'N':1,'X':null}", "{'N':2}", "{'N':2,'X':null}")]
+    [InlineData("{'N':1,'X':[1.10,1e400]}", "{}", "{'X':[1.10,1e400]}")]
+    [InlineData("{'N':0}", "{'N':2}", "{'N':2}")]
+    [InlineData("{'Map':{'a':{'X':1},'b':{'X':2}}}", "{'Map':{'b':{'N':1}}}", "{'Map':{'b':{'N':1,'X':2}}}")]
+    [InlineData("{'List':[{'N':1,'X':1},{'N':2,'X':2}]}", "{'List':[{'N':2}]}", "{'List':[{'N':2,'X':2}]}")]
+    [InlineData("{'List':[{'N':1,'X':1}]}", "{'List':[{'N':2},{'N':1}]}", "{'List':[{'N':2},{'N':1,'X':1}]}")]
+    [InlineData("{'List':[{'Id':1,'X':1}]}", "{'List':[{'Id':1,'N':2}]}", "{'List':[{'Id':1,'N':2,'X':1}]}")]
+    [InlineData("{'List':[{'Id':1,'X':1}]}", "{'List':[{'Id':2}]}", "{'List':[{'Id':2}]}")]
+    [InlineData("{'List':[{'N':1,'X':null}]}", "{'List':[{'N':2}]}", "{'List':[{'N':2}]}")]
+    public void Unknown_property_stays_with_its_object(string stored, string updated, string expected)
+        => Assert.Equal(expected, Update(stored, updated));
+
+    [Theory]
+    [InlineData("{'List':[{'N':1,'X':1}]}", "{'List':[{'N':2}]}")]
+    [InlineData("{'List':[{'X':1},{'X':2}]}", "{'List':[{}]}")]
+    [InlineData("{'FormerN':1}", "{'N':2}")]
+    [InlineData("{'X':1,'X':2}", "{}")]
+    public void Update_that_would_have_to_guess_is_refused(string stored, string updated)
+        => Assert.ThrowsAny<JsonException>(() => Update(stored, updated));
+
+    [Fact]
+    public async Task Waiting_updates_share_an_outage_and_can_be_cancelled()
+    {
+        var (turns, response) = (new KeyTurns(), new TaskCompletionSource<int>());
+        using var stop = new CancellationTokenSource();
+        var first = turns.RunAsync("a", () => response.Task, CancellationToken.None);
+        var (cancelled, waiting) = (RunAsync("a", stop.Token), RunAsync("a", CancellationToken.None));
+        Assert.Equal(1, await RunAsync("b", CancellationToken.None));
+
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled);
+        response.SetException(new EtcdException(EtcdError.Timeout));
+
+        await Assert.ThrowsAsync<EtcdException>(() => first);
+        await Assert.ThrowsAsync<EtcdException>(() => waiting);
+        Assert.Equal(1, await RunAsync("a", CancellationToken.None));
+
+        Task<int> RunAsync(string key, CancellationToken token) => turns.RunAsync(key, () => Task.FromResult(1), token);
+    }
+
+    private static string Update(string stored, string updated)
+    {
+        var type = JsonDefaults.TypeOf<Item>(Sparse);
+        var value = JsonSerializer.Deserialize(updated.Replace('\'', '"'), type)!;
+        var (_, json) = JsonRoundTrip.Update(Bytes.FromUtf8(stored.Replace('\'', '"')).Span, _ => value, type);
+        return json.ToString().Replace('"', '\'');
+    }
+
+    private sealed record Item(int Id, int N, Item[]? List, Dictionary<string, Item>? Map)
+    {
+        public int FormerN
+        {
+            init => N = value;
+        }
+    }
+}
