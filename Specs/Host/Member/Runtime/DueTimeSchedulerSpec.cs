@@ -1,10 +1,10 @@
-using ActorEtcd.Host.Server;
+using ActorEtcd.Host.Member.Runtime;
 using Akka.Actor;
 using Akka.Event;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Server;
+namespace ActorEtcd.Specs.Host.Member.Runtime;
 
 public sealed class DueTimeSchedulerSpec : IDisposable
 {
