@@ -11,6 +11,9 @@ internal sealed class ViewSource(StoreView initial)
     /// <summary>Receives a view with <see cref="StoreView.NewCompactions"/> before readers do, on the apply actor's thread. Must not block.</summary>
     public Action<StoreView>? Compacted { get; set; }
 
+    /// <summary>Like <see cref="Compacted"/>, for any number of listeners.</summary>
+    public event Action? HistoryShrank;
+
     public StoreView Current
     {
         get => _current;
@@ -19,6 +22,7 @@ internal sealed class ViewSource(StoreView initial)
             if (!value.NewCompactions.IsEmpty)
             {
                 Compacted?.Invoke(value);
+                HistoryShrank?.Invoke();
             }
 
             _current = value;

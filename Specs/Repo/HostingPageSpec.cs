@@ -77,9 +77,13 @@ public sealed class HostingPageSpec : IDisposable
         await place.PutAsync("config/Shop/Currency", "EUR");
         var (builder, endpoints) = (TestHosts.NewBuilder(), place.ClientUrl);
 
-        builder.Configuration.AddEtcd("config/", source => source.Endpoints = endpoints);
+        builder.AddEtcdConfiguration("config/", source => source.Endpoints = endpoints);
         builder.Services.Configure<ShopOptions>(builder.Configuration.GetSection("Shop"));
 
+        await place.PutAsync("shop.json", """{"Shop":{"Name":"Tea"}}""");
+        builder.AddEtcdConfiguration("shop.json", json => (json.Endpoints, json.IsJsonDocument) = (endpoints, true));
+
+        Assert.Equal("Tea", builder.Configuration["Shop:Name"]);
         Assert.Equal("EUR", builder.Configuration["Shop:Currency"]);
         await builder.RunAsync(async services =>
         {

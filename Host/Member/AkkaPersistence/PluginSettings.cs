@@ -1,4 +1,5 @@
 using ActorEtcd.Client;
+using ActorEtcd.Host.Member.Api;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Serialization;
@@ -23,6 +24,7 @@ internal sealed record PluginSettings(KeyLayout Keys, int RequestBytesMax, int O
     /// <exception cref="ConfigurationException">A value is out of its range; the message names the key.</exception>
     public static PluginSettings Read(ActorSystem system, string pluginId)
     {
+        Trimming.Refuse("the persistence plug-in");
         var section = system.Settings.Config.GetConfig(pluginId).WithFallback(EtcdPersistence.DefaultConfiguration().GetConfig(EtcdPersistence.JournalPluginId));
         return new PluginSettings(
             section.GetString("prefix") is { Length: > 0 } prefix ? new KeyLayout(prefix) : throw Wrong("prefix", "a key prefix such as /shop/"),

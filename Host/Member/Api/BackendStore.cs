@@ -24,6 +24,9 @@ internal sealed class BackendStore(IEtcdBackend backend, StoreTelemetry telemetr
     public static bool IsTransient(Exception failure)
         => failure is NodeFailedException || (failure is EtcdException { Error: var error } && (error == EtcdError.Stopped || IsOutage(error)));
 
+    /// <summary>Ends a watch as a restore with <c>--mark-compacted</c> does, so that its reader lists again.</summary>
+    public static EtcdException RevisionWentBack() => new(EtcdError.Compacted, "the store's revision went back");
+
     /// <summary>A store for idempotent requests. They have no spans, because a held lock repeats them for as long as it lives.</summary>
     public BackendStore Retrying(Func<CancellationToken, Task> pause) => new(backend, telemetry, pause);
 
@@ -37,7 +40,14 @@ internal sealed class BackendStore(IEtcdBackend backend, StoreTelemetry telemetr
         => (TxnResult)await RetryAsync(request, cancellationToken).ConfigureAwait(false);
 
     public Task<LeaseGrantResult> GrantAsync(long ttlSeconds, CancellationToken cancellationToken)
-        => telemetry.RunAsync<LeaseGrantResult>("lease_grant", () => new(backend.GrantAsync(ttlSeconds, cancellationToken))).AsTask();
+        => GrantAsync(LeaseId.None, ttlSeconds, cancellationToken);
+
+    public Task<LeaseGrantResult> GrantAsync(LeaseId id, long ttlSeconds, CancellationToken cancellationToken)
+        => telemetry.RunAsync<LeaseGrantResult>(
+            "lease_grant", () => new(backend.GrantAsync(id, ttlSeconds, cancellationToken))).AsTask();
+
+    public ValueTask<int?> CountKeysAsync(LeaseId lease, CancellationToken cancellationToken)
+        => telemetry.RunAsync<int?>("lease_ttl", () => new(backend.CountKeysAsync(lease, cancellationToken)));
 
     public Task<long> RenewAsync(LeaseId lease, TimeSpan timeout, CancellationToken cancellationToken)
         => telemetry.RunAsync<long>("lease_renew", () => new(backend.RenewAsync(lease, timeout, cancellationToken)), isTraced: false).AsTask();

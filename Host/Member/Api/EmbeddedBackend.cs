@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using ActorEtcd.Auth;
 using ActorEtcd.Client;
+using ActorEtcd.Concurrency;
 using ActorEtcd.Host.Member.Embedding;
 using ActorEtcd.Host.Member.Runtime;
 using ActorEtcd.Members;
@@ -24,6 +25,7 @@ internal sealed class EmbeddedBackend : IEtcdBackend
     private readonly Lock _gate = new();
     private TaskCompletionSource<EtcdNode> _node = NewNode();
     private TaskCompletionSource<EtcdNode> _next = NewNode();
+    private TaskCompletionSource<string> _nextFailure = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private IEmbeddedNode? _embedded;
 
     /// <summary>The most recent node that served; it may have stopped since.</summary>
@@ -67,6 +69,17 @@ internal sealed class EmbeddedBackend : IEtcdBackend
         var embedded = _embedded ?? throw new InvalidOperationException("the actor system has no embedded node: akka.etcd.data-directory is not set");
         await embedded.RestartAsync().ConfigureAwait(false);
         await Node.ConfigureAwait(false);
+    }
+
+    /// <summary>Completes with the reason once the node has failed.</summary>
+    public Task<string> FailureAsync()
+    {
+        lock (_gate)
+        {
+            return Node.Exception?.InnerException is NodeFailedException failure && !_terminated.IsCancellationRequested
+                ? Task.FromResult(failure.Message)
+                : _nextFailure.Task;
+        }
     }
 
     /// <summary>The node is starting: requests wait for it.</summary>
@@ -146,16 +159,24 @@ internal sealed class EmbeddedBackend : IEtcdBackend
     {
         EtcdNode? node = null;
         var from = fromRevision;
+        var reached = 0L;
         while (true)
         {
+            reached = Math.Max(reached, node?.View.Revision ?? 0);
             node = await NodeAfterAsync(node, cancellationToken).ConfigureAwait(false);
             if (!await ServesAsync(node, cancellationToken).ConfigureAwait(false))
             {
                 continue;
             }
 
+            if (node.View.Revision < reached && await RevisionAsync(cancellationToken).ConfigureAwait(false) < reached)
+            {
+                throw BackendStore.RevisionWentBack();
+            }
+
             from = from == 0 ? Volatile.Read(ref _firstRevision) + 1 : from;
             using var updates = await WatchQueue.OpenAsync(node, new CreateWatch(range) { StartRevision = from, PrevKv = withPrevious }).ConfigureAwait(false);
+            updates?.ReportProgressAtCompactions(node.Views);
             while (updates is not null && await updates.NextAsync(cancellationToken).ConfigureAwait(false) is { } update)
             {
                 if (update.Canceled)
@@ -168,12 +189,25 @@ internal sealed class EmbeddedBackend : IEtcdBackend
                     yield return update.Events;
                     from = update.Events[^1].Revision + 1;
                 }
+                else if (!update.Created)
+                {
+                    from = Math.Max(from, update.HeaderRevision + 1);
+                }
             }
         }
     }
 
-    public async Task<LeaseGrantResult> GrantAsync(long ttlSeconds, CancellationToken cancellationToken)
-        => await (await LeasesAsync(cancellationToken).ConfigureAwait(false)).GrantAsync(ttlSeconds, cancellationToken).ConfigureAwait(false);
+    public async Task<LeaseGrantResult> GrantAsync(LeaseId id, long ttlSeconds, CancellationToken cancellationToken)
+        => await (await LeasesAsync(cancellationToken).ConfigureAwait(false))
+            .GrantAsync(id, ttlSeconds, cancellationToken).ConfigureAwait(false);
+
+    public async Task<int?> CountKeysAsync(LeaseId lease, CancellationToken cancellationToken)
+    {
+        var node = await NodeAsync(cancellationToken).ConfigureAwait(false);
+        var (ttl, keys) = await node.LeaseTimeToLiveAsync(lease, withKeys: true, Credentials.Internal)
+            .WaitAsync(cancellationToken).ConfigureAwait(false);
+        return ttl.RemainingSeconds < 0 ? null : keys.Length;
+    }
 
     public async Task<long> RenewAsync(LeaseId lease, TimeSpan timeout, CancellationToken cancellationToken)
         => await (await LeasesAsync(cancellationToken).ConfigureAwait(false)).RenewAsync(lease, timeout, cancellationToken).ConfigureAwait(false);
@@ -240,6 +274,23 @@ internal sealed class EmbeddedBackend : IEtcdBackend
         }
     }
 
+    /// <summary>Reads the cluster's revision, through outages. A restarted node may still be catching up.</summary>
+    private async Task<long> RevisionAsync(CancellationToken cancellationToken)
+    {
+        var read = new RangeRequest { Key = new byte[1], CountOnly = true };
+        while (true)
+        {
+            try
+            {
+                return (await ExecuteAsync(read, cancellationToken).ConfigureAwait(false)).Revision;
+            }
+            catch (Exception failure) when (BackendStore.IsTransient(failure) && !_terminated.IsCancellationRequested)
+            {
+                await TimeProvider.System.DelayAsync(Delays.Retry, cancellationToken).ConfigureAwait(false);
+            }
+        }
+    }
+
     /// <summary>Fails all further requests with the reason, and publishes it on the event stream.</summary>
     private void Fail(NodeFailedException failure)
     {
@@ -254,6 +305,10 @@ internal sealed class EmbeddedBackend : IEtcdBackend
 
             // Marks the exception as observed, since the application need not await the node.
             _ = _node.Task.Exception;
+            if (_nextFailure.TrySetResult(failure.Message))
+            {
+                _nextFailure = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            }
         }
 
         _system.EventStream.Publish(new EtcdNodeFailed(failure.Message));
@@ -264,6 +319,8 @@ internal sealed class EmbeddedBackend : IEtcdBackend
     {
         lock (_gate)
         {
+            _nextFailure.TrySetException(new EtcdException(EtcdError.Stopped));
+            _ = _nextFailure.Task.Exception;
             foreach (var waited in new[] { _node, _next })
             {
                 waited.TrySetException(new EtcdException(EtcdError.Stopped));

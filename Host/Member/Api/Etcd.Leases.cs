@@ -13,8 +13,10 @@ namespace ActorEtcd.Client;
 public sealed partial class Etcd
 {
     private static readonly TimeSpan LockTimeToLive = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan WithdrawalGrace = TimeSpan.FromMilliseconds(500);
 
     private readonly CancellationTokenSource _terminated = new();
+    private ExpiringKeys? _expiring;
 
     /// <summary>Not Akka's scheduler: a holder's deadline must also fire when that has stopped.</summary>
     internal TimeProvider SessionTime { get; set; } = TimeProvider.System;
@@ -40,6 +42,10 @@ public sealed partial class Etcd
         => new(await Session.OpenAsync(DirectStore, timeToLive, SessionOptions, cancellationToken).ConfigureAwait(false));
 
     /// <summary>Writes a key that expires, under a new lease that nobody renews.</summary>
+    /// <remarks>
+    /// The next such write of the key, by any client, revokes that lease unless other keys have it by then. So share it
+    /// only if no other task refreshes the key meanwhile.
+    /// </remarks>
     /// <param name="timeToLive">Rounded up to whole seconds and to the cluster's minimum.</param>
     /// <returns>The lease. It is also the key's <see cref="EtcdEntry.Lease"/>, and other puts can share it.</returns>
     /// <inheritdoc cref="PutAsync" path="/exception"/>
@@ -48,19 +54,8 @@ public sealed partial class Etcd
     {
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(timeToLive, TimeSpan.Zero);
         var seconds = (long)Math.Ceiling(timeToLive.TotalSeconds);
-        var lease = (await DirectStore.GrantAsync(seconds, cancellationToken).ConfigureAwait(false)).Id;
-        try
-        {
-            await PutAsync(key, value, lease, cancellationToken).ConfigureAwait(false);
-            return lease;
-        }
-        catch (EtcdException refusal) when (refusal.Error
-            is EtcdError.PermissionDenied or EtcdError.PrefixQuotaExceeded or EtcdError.RequestTooLarge)
-        {
-            // Other failures leave the lease to expire: if the put was applied, revoking would delete the key.
-            await RevokeLeaseAsync(lease, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            throw;
-        }
+        var keys = LazyInitializer.EnsureInitialized(ref _expiring, () => new(DirectStore));
+        return await keys.PutAsync(key, value, seconds, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Asks how long a lease lasts unless it is renewed.</summary>
@@ -105,7 +100,7 @@ public sealed partial class Etcd
         {
             if (held is null)
             {
-                await session.DisposeAsync().ConfigureAwait(false);
+                await WithdrawAsync(session, cancellationToken).ConfigureAwait(false);
             }
         }
     }
@@ -176,6 +171,15 @@ public sealed partial class Etcd
         }
     }
 
+    // A cancelled caller waits only as long as a healthy store needs. The revocation goes on without it.
+    private static async Task WithdrawAsync(Session session, CancellationToken cancellationToken)
+    {
+        var closing = session.DisposeAsync().AsTask();
+        await closing.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await closing.WaitAsync(WithdrawalGrace, CancellationToken.None)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
     private async ValueTask<EtcdHeldKey> AcquireAsync(KeyQueue queue, Bytes value, TimeSpan timeToLive, CancellationToken cancellationToken)
     {
         var session = await Session.OpenAsync(DirectStore, timeToLive, SessionOptions, cancellationToken).ConfigureAwait(false);
@@ -189,7 +193,7 @@ public sealed partial class Etcd
         }
         catch
         {
-            await session.DisposeAsync().ConfigureAwait(false);
+            await WithdrawAsync(session, cancellationToken).ConfigureAwait(false);
             throw;
         }
     }

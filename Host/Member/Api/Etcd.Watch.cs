@@ -30,7 +30,8 @@ public sealed partial class Etcd
     /// For the same reason it may begin with changes that other instances made shortly before the call.
     /// </remarks>
     /// <exception cref="EtcdException">
-    /// Thrown during enumeration. <see cref="EtcdError.Compacted"/>: the next change was compacted; read the keys and watch again.
+    /// Thrown during enumeration. <see cref="EtcdError.Compacted"/>: the next change was compacted, or the store's
+    /// revision went back; read the keys and watch again.
     /// <see cref="EtcdError.Stopped"/>: the actor system has terminated.
     /// </exception>
     public IAsyncEnumerable<EtcdEvent> WatchAsync(
@@ -54,6 +55,7 @@ public sealed partial class Etcd
         {
             foreach (var change in changes)
             {
+                cancellationToken.ThrowIfCancellationRequested();
                 yield return EventOf(change);
             }
         }

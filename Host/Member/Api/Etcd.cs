@@ -59,6 +59,21 @@ public sealed partial class Etcd : IExtension, ILiveHandle
     /// </exception>
     public Task RestartAsync() => Backend is EmbeddedBackend embedded ? embedded.RestartAsync() : Task.FromException(NotEmbedded(nameof(RestartAsync)));
 
+    /// <inheritdoc cref="RestartAsync()"/>
+    /// <param name="cancellationToken">Cancels the wait. A restart that has begun goes on.</param>
+    public Task RestartAsync(CancellationToken cancellationToken) => cancellationToken.IsCancellationRequested
+        ? Task.FromCanceled(cancellationToken)
+        : RestartAsync().Observed().WaitAsync(cancellationToken);
+
+    /// <summary>Waits until the embedded node has failed, which it may have already.</summary>
+    /// <returns>The reason.</returns>
+    /// <exception cref="InvalidOperationException">The cluster is remote.</exception>
+    /// <exception cref="EtcdException"><see cref="EtcdError.Stopped"/>: the actor system has terminated.</exception>
+    public Task<string> WaitForNodeFailureAsync(CancellationToken cancellationToken = default)
+        => Backend is EmbeddedBackend embedded
+            ? embedded.FailureAsync().WaitAsync(cancellationToken)
+            : Task.FromException<string>(NotEmbedded(nameof(WaitForNodeFailureAsync)));
+
     /// <summary>The back end for a node that its host starts in this actor system, such as a server's.</summary>
     internal static EmbeddedBackend HostedIn(ActorSystem system) => system.WithExtension<Etcd, EtcdExtension>().Embed();
 

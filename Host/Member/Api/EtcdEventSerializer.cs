@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Runtime.Serialization;
+using ActorEtcd.Host.Member.Api;
 using ActorEtcd.Host.Member.Compatibility;
 using Akka.Actor;
 using Hyperion;
@@ -15,12 +16,15 @@ namespace ActorEtcd.Client;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class EtcdEventSerializer(ExtendedActorSystem system) : Serializer(system)
 {
+    private const string Feature = "sending watch events to remote actors";
+
     public override int Identifier => 2108;
 
     public override bool IncludeManifest => false;
 
     public override byte[] ToBinary(object obj)
     {
+        Trimming.Refuse(Feature);
         EventForm form = obj switch
         {
             EtcdEvent change => new EventForm
@@ -39,6 +43,7 @@ public sealed class EtcdEventSerializer(ExtendedActorSystem system) : Serializer
 
     public override object FromBinary(byte[] bytes, Type type)
     {
+        Trimming.Refuse(Feature);
         using var stream = new MemoryStream(bytes, writable: false);
         return Closed.Serializer.Deserialize<object>(stream) switch
         {

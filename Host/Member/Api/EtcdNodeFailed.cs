@@ -2,7 +2,7 @@
 namespace ActorEtcd.Client;
 
 /// <summary>
-/// Published on the event stream when the embedded node has failed. The application can call <see cref="Etcd.RestartAsync"/>, shut
+/// Published on the event stream when the embedded node has failed. The application can call <see cref="Etcd.RestartAsync()"/>, shut
 /// down, or continue without the store.
 /// </summary>
 public sealed record EtcdNodeFailed(string Reason);

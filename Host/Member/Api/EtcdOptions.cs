@@ -1,6 +1,10 @@
 using System.Globalization;
 using System.Text;
 using ActorEtcd.Host.Member.Runtime;
+using ActorEtcd.Nodes;
+using ActorEtcd.Persistence;
+using Akka.Configuration;
+using Akka.Configuration.Hocon;
 
 #pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Client;
@@ -151,9 +155,16 @@ public sealed class EtcdOptions
     /// </summary>
     public IDictionary<string, string> Server { get; } = new Dictionary<string, string>();
 
+    /// <summary>
+    /// The settings that have no property: <c>Settings["store.segment-bytes"] = "8MiB"</c>. A name is a key below
+    /// <c>akka.etcd</c> in <c>reference.conf</c>, or a full path in that file or in <c>persistence.conf</c>.
+    /// </summary>
+    public IDictionary<string, string> Settings { get; } = new Dictionary<string, string>();
+
     internal string ToHocon()
     {
         var hocon = new StringBuilder("akka.etcd {\n");
+        var paths = new HashSet<string>();
         Add("data-directory", DataDirectory);
         Add("endpoints", Endpoints);
         Add("remote.ca-file", Remote.CaFile);
@@ -216,7 +227,16 @@ public sealed class EtcdOptions
             Add($"server.{flag}", value);
         }
 
-        return hocon.Append('}').ToString();
+        hocon.Append('}');
+        foreach (var (name, value) in Settings.Where(static setting => setting.Value is not null))
+        {
+            var path = PathOf(name);
+            hocon.Append(paths.Add(path)
+                ? $"\n{path} = {MemberHocon.Quote(value)}"
+                : throw new ConfigurationException($"EtcdOptions.Settings: another option sets \"{name}\"; keep one"));
+        }
+
+        return hocon.ToString();
 
         void Add(string key, object? value)
         {
@@ -231,7 +251,21 @@ public sealed class EtcdOptions
             if (text is not null)
             {
                 hocon.Append(CultureInfo.InvariantCulture, $"  {key} = {text}\n");
+                paths.Add($"akka.etcd.{key}");
             }
         }
+    }
+
+    private static string PathOf(string name)
+    {
+        var isFullPath = name.StartsWith("akka.", StringComparison.OrdinalIgnoreCase);
+        var path = (isFullPath ? name : $"akka.etcd.{name}").ToLowerInvariant();
+        return IsIn(EtcdConfig.Default()) || IsIn(PersistenceConfig.Default())
+            ? path
+            : throw new ConfigurationException($"EtcdOptions.Settings: \"{name}\" is unknown; see reference.conf");
+
+        bool IsIn(Config defaults) => path.Split('.')
+            .Aggregate((HoconValue?)defaults.Root, static (section, key) => section?.GetObject()?.GetKey(key))
+            ?.IsString() == true;
     }
 }

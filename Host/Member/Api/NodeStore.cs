@@ -11,8 +11,11 @@ namespace ActorEtcd.Host.Member.Api;
 /// <param name="credentials">On whose behalf the requests are made. Their grant, if any, must cover all watched keys.</param>
 internal sealed class NodeStore(EtcdNode node, Credentials credentials) : ILeaseStore, IKeyStore
 {
-    public async Task<LeaseGrantResult> GrantAsync(long ttlSeconds, CancellationToken cancellationToken)
-        => (LeaseGrantResult)await CallAsync(client => node.LeaseGrantAsync(new LeaseGrantRequest(LeaseId.None, ttlSeconds), client), cancellationToken)
+    public Task<LeaseGrantResult> GrantAsync(long ttlSeconds, CancellationToken cancellationToken)
+        => GrantAsync(LeaseId.None, ttlSeconds, cancellationToken);
+
+    public async Task<LeaseGrantResult> GrantAsync(LeaseId id, long ttlSeconds, CancellationToken cancellationToken)
+        => (LeaseGrantResult)await CallAsync(user => node.LeaseGrantAsync(new(id, ttlSeconds), user), cancellationToken)
             .ConfigureAwait(false);
 
     public async Task<long> RenewAsync(LeaseId lease, TimeSpan timeout, CancellationToken cancellationToken)

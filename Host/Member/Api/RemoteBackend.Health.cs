@@ -48,7 +48,7 @@ internal sealed partial class RemoteBackend
         var timeout = _timeout / 3;
         try
         {
-            await ReadRevisionAsync(timeout, _terminated).ConfigureAwait(false);
+            await CheckRevisionAsync(timeout).ConfigureAwait(false);
             if (_settings.SyncsEndpoints)
             {
                 await SyncEndpointsAsync(timeout).ConfigureAwait(false);

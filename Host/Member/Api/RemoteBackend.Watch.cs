@@ -22,7 +22,7 @@ internal sealed partial class RemoteBackend
 
         // Progress moves the revision at which an idle watch resumes, which would otherwise be compacted in time.
         request.ProgressNotify = true;
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _terminated);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _terminated, RolledBack);
         var batches = Channel.CreateBounded<ImmutableArray<WatchEvent>>(new BoundedChannelOptions(1) { SingleReader = true, SingleWriter = true });
         var running = RunWatchAsync(request, batches.Writer, stop.Token, cancellationToken);
         try
@@ -59,6 +59,11 @@ internal sealed partial class RemoteBackend
         catch (Exception failure) when (Translate(failure, isIdempotent: true, callers) is { } translated)
         {
             throw translated;
+        }
+        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        {
+            // Neither the caller nor the end of the actor system has stopped the watch.
+            throw BackendStore.RevisionWentBack();
         }
         finally
         {

@@ -56,9 +56,10 @@ internal sealed partial class RemoteBackend : IEtcdBackend
     }
 
     // A duplicate lease has no keys and expires.
-    public async Task<LeaseGrantResult> GrantAsync(long ttlSeconds, CancellationToken cancellationToken)
+    public async Task<LeaseGrantResult> GrantAsync(LeaseId id, long ttlSeconds, CancellationToken cancellationToken)
     {
-        var granted = await CallAsync(EtcdMethods.LeaseGrant, new Rpc.LeaseGrantRequest { TTL = ttlSeconds }, isIdempotent: true, cancellationToken)
+        var request = new Rpc.LeaseGrantRequest { ID = id.Value, TTL = ttlSeconds };
+        var granted = await CallAsync(EtcdMethods.LeaseGrant, request, isIdempotent: true, cancellationToken)
             .ConfigureAwait(false);
         return new LeaseGrantResult(granted.Header.Revision, new LeaseId(granted.ID), granted.TTL);
     }
@@ -83,6 +84,14 @@ internal sealed partial class RemoteBackend : IEtcdBackend
             .ConfigureAwait(false)).TTL;
     }
 
+    public async Task<int?> CountKeysAsync(LeaseId lease, CancellationToken cancellationToken)
+    {
+        var request = new Rpc.LeaseTimeToLiveRequest { ID = lease.Value, Keys = true };
+        var found = await CallAsync(EtcdMethods.LeaseTimeToLive, request, isIdempotent: true, cancellationToken)
+            .ConfigureAwait(false);
+        return found.TTL < 0 ? null : found.Keys.Count;
+    }
+
     public async Task RevokeAsync(LeaseId lease, CancellationToken cancellationToken)
     {
         try
@@ -98,16 +107,8 @@ internal sealed partial class RemoteBackend : IEtcdBackend
 
     public async Task<ImmutableArray<ActorEtcd.Members.Member>> MembersAsync(CancellationToken cancellationToken)
     {
-        try
-        {
-            // etcd 3.4 ignores the request's flag, so a read brings its member up to date first.
-            await ExecuteAsync(new RangeRequest { Key = new byte[1], CountOnly = true }, cancellationToken).ConfigureAwait(false);
-        }
-        catch (EtcdException failure) when (failure.Error == EtcdError.PermissionDenied)
-        {
-            // The list needs no permission for any key.
-        }
-
+        // etcd 3.4 ignores the request's flag.
+        await LinearizeAsync(cancellationToken).ConfigureAwait(false);
         var request = new Rpc.MemberListRequest { Linearizable = true };
         return MembersOf((await CallAsync(EtcdMethods.MemberList, request, isIdempotent: true, cancellationToken).ConfigureAwait(false)).Members);
     }
@@ -215,9 +216,14 @@ internal sealed partial class RemoteBackend : IEtcdBackend
     }
 
     // An empty transaction needs no permission.
-    private async Task ReadRevisionAsync(TimeSpan timeout, CancellationToken cancellationToken)
-        => Observe((await _client.RetryWithinAsync(EtcdMethods.Txn, new Rpc.TxnRequest(), isIdempotent: true, timeout, cancellationToken)
-            .ConfigureAwait(false)).Header.Revision);
+    private async Task<long> ReadRevisionAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        var response = await _client
+            .RetryWithinAsync(EtcdMethods.Txn, new Rpc.TxnRequest(), isIdempotent: true, timeout, cancellationToken)
+            .ConfigureAwait(false);
+        Observe(response.Header.Revision);
+        return response.Header.Revision;
+    }
 
     private void Observe(long revision)
     {

@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using ActorEtcd.Client;
+using ActorEtcd.Store;
 using ActorEtcd.Watch;
 using Akka.Actor;
 
@@ -16,6 +17,7 @@ internal sealed class WatchQueue : IWatchSink, IDisposable
 
     private readonly Channel<WatchUpdate> _updates = Channel.CreateUnbounded<WatchUpdate>(new UnboundedChannelOptions { SingleReader = true });
     private IActorRef _stream = ActorRefs.Nobody;
+    private ViewSource? _views;
     private long _bytes;
     private int _isFull;
 
@@ -34,6 +36,13 @@ internal sealed class WatchQueue : IWatchSink, IDisposable
 
         queue._stream.Tell(watch);
         return queue;
+    }
+
+    /// <summary>Lets an idle watch resume after the compacted revisions, in which it has missed nothing.</summary>
+    public void ReportProgressAtCompactions(ViewSource views)
+    {
+        _views = views;
+        views.HistoryShrank += RequestProgress;
     }
 
     /// <summary>The next update; null if the node has stopped.</summary>
@@ -70,7 +79,10 @@ internal sealed class WatchQueue : IWatchSink, IDisposable
 
     public void Dispose()
     {
+        _views?.HistoryShrank -= RequestProgress;
         _stream.Tell(PoisonPill.Instance);
         Complete();
     }
+
+    private void RequestProgress() => _stream.Tell(Watch.RequestProgress.Instance, ActorRefs.NoSender);
 }

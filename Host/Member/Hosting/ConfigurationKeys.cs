@@ -5,10 +5,12 @@ using ActorEtcd.Client;
 namespace ActorEtcd.Host.Member.Hosting;
 
 /// <summary>A copy of the keys below a prefix, and the settings that they stand for.</summary>
-internal sealed class ConfigurationKeys(string prefix)
+internal sealed class ConfigurationKeys(string prefix) : IConfigurationContent
 {
     private readonly int _prefixLength = Encoding.UTF8.GetByteCount(prefix);
     private readonly Dictionary<Bytes, EtcdEntry> _entries = [];
+
+    public EtcdRange Range => EtcdRange.Prefix(prefix);
 
     public void Apply(EtcdUpdate update)
     {
@@ -30,7 +32,6 @@ internal sealed class ConfigurationKeys(string prefix)
         }
     }
 
-    /// <param name="ignored">Receives each key that is left out, and the reason.</param>
     public Dictionary<string, string?> ToSettings(List<(Bytes Key, string Reason)> ignored)
     {
         var settings = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase);

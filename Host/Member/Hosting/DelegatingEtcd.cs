@@ -116,4 +116,12 @@ public abstract class DelegatingEtcd(IEtcd inner) : IEtcd, ILiveHandle
     public virtual Task<IEtcdHeldKey?> TryLockAsync(
         Bytes name, TimeSpan? timeToLive = null, CancellationToken cancellationToken = default)
         => inner.TryLockAsync(name, timeToLive, cancellationToken);
+
+    /// <inheritdoc/>
+    public virtual Task RestartAsync(CancellationToken cancellationToken = default)
+        => inner.RestartAsync(cancellationToken);
+
+    /// <inheritdoc/>
+    public virtual Task<string> WaitForNodeFailureAsync(CancellationToken cancellationToken = default)
+        => inner.WaitForNodeFailureAsync(cancellationToken);
 }

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using ActorEtcd.Host.Member.Api;
 using ActorEtcd.Host.Member.Hosting;
 using ActorEtcd.Messages;
 using ActorEtcd.Watch;
@@ -12,7 +13,7 @@ public sealed partial class Etcd : IEtcd
     /// <summary>Lists a range of keys and then streams its changes, through outages and compactions.</summary>
     /// <returns>
     /// A listing, read in pages at one revision, and then one update for each revision that changes the range. If the next change was
-    /// compacted, a new listing takes the place of the missed changes.
+    /// compacted, or the store's revision went back, a new listing takes the place of the missed changes.
     /// </returns>
     /// <remarks>The listing is linearizable. The changes may lag behind the cluster, as with <see cref="WatchAsync"/>.</remarks>
     /// <exception cref="EtcdException">
@@ -23,17 +24,20 @@ public sealed partial class Etcd : IEtcd
     {
         while (true)
         {
+            var rolledBack = (Backend as RemoteBackend)?.RolledBack ?? CancellationToken.None;
             var listing = await new PagedListing(this, range, _terminated.Token).ReadAsync(cancellationToken).ConfigureAwait(false);
             yield return listing;
             var batches = DirectStore.WatchAsync(new WatchRange(range.Start, range.End), listing.Revision + 1, withPrevious: false, cancellationToken)
                 .GetAsyncEnumerator(cancellationToken);
             await using (batches.ConfigureAwait(false))
             {
-                while (await MoveUnlessCompactedAsync(batches).ConfigureAwait(false))
+                while (!rolledBack.IsCancellationRequested
+                    && await MoveUnlessCompactedAsync(batches).ConfigureAwait(false))
                 {
                     // A batch holds whole revisions.
                     foreach (var revision in batches.Current.Select(EventOf).GroupBy(static change => change.Revision))
                     {
+                        cancellationToken.ThrowIfCancellationRequested();
                         yield return new EtcdUpdate(revision.Key, IsListing: false, [.. revision]);
                     }
                 }

@@ -1,45 +1,69 @@
 using System.Text.Json;
+using System.Threading.Channels;
 using ActorEtcd.Client;
 using ActorEtcd.Host.Client.Retry;
+using ActorEtcd.Host.Member.Runtime;
 using ActorEtcd.Host.Member.Transport;
 using Akka.Actor;
 using Akka.Configuration;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActorEtcd.Host.Member.Hosting;
 
-/// <summary>Follows the keys of an <see cref="EtcdConfigurationSource"/>, and replaces all settings at once for each revision.</summary>
+/// <summary>Follows the keys of an <see cref="EtcdConfigurationSource"/>, and replaces all settings at once.</summary>
 internal sealed class EtcdConfigurationProvider(EtcdConfigurationSource source, TimeProvider time) : ConfigurationProvider, IDisposable
 {
     /// <summary>The actor system that holds the source's own connection is silent, and runs until the provider is disposed.</summary>
-    private const string ConnectionSystem = """
+    private static readonly string ConnectionSystem = $$"""
         akka {
           actor.provider = local
           loglevel = OFF
           stdout-loglevel = OFF
+          scheduler.implementation = "{{typeof(DueTimeScheduler).AssemblyQualifiedName}}"
           coordinated-shutdown.run-by-clr-shutdown-hook = off
         }
         """;
 
     private static readonly Backoff Retry = Backoff.Constant(TimeSpan.FromSeconds(2));
 
+    /// <summary>A reload binds all options again, so the changes that follow one within this time are merged.</summary>
+    private static readonly Backoff ReloadPause = Backoff.Constant(TimeSpan.FromMilliseconds(250));
+
     // Never disposed: it has no timer, and the loop may still read its token.
     private readonly CancellationTokenSource _stop = new();
 
     /// <summary>Completes with null after the first listing, or with the error that rejected it.</summary>
     private readonly TaskCompletionSource<string?> _loaded = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly ConfigurationKeys _keys = new(source.Prefix);
+    private readonly IConfigurationContent _content
+        = source.IsJsonDocument ? new ConfigurationDocument(source.DocumentKey) : new ConfigurationKeys(source.Prefix);
+
+    /// <summary>The newest revision that is in the content, but not yet in the settings.</summary>
+    private readonly Channel<long> _changed
+        = Channel.CreateBounded<long>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest });
+
     private readonly LogBackoff _warnings = new(time);
-    private volatile ILogger _log = source.LoggerFactory?.CreateLogger(typeof(EtcdConfigurationSource).FullName!) ?? NullLogger.Instance;
+    private volatile ILogger _log = LoggerOf(source.LoggerFactory);
+    private volatile CancellationTokenSource? _listAgain;
+    private volatile string? _failure = "it could not be loaded yet";
+    private volatile string? _outage;
     private List<(Bytes Key, string Reason)> _ignored = [];
     private ActorSystem? _system;
     private bool _isStarted;
 
-    /// <summary>Blocks for the first listing. Later calls have nothing to do, since the settings follow the store.</summary>
+    /// <summary>Why the settings may differ from the store's, or null.</summary>
+    public string? Problem
+        => (_outage ?? _failure ?? _content.Problem) is { } cause ? $"{Subject} is not up to date: {cause}" : null;
+
+    private string Subject => source.IsJsonDocument
+        ? $"the configuration in \"{source.DocumentKey}\""
+        : $"the configuration below \"{source.Prefix}\"";
+
+    /// <summary>Blocks for the first listing. Later calls start another in the background.</summary>
     public override void Load()
     {
+        _ = _listAgain?.CancelAsync();
         if (_isStarted || (source.Store is null && source.Endpoints is null))
         {
             return;
@@ -58,18 +82,18 @@ internal sealed class EtcdConfigurationProvider(EtcdConfigurationSource source, 
     }
 
     /// <summary>Supplies the application's loggers, and its store if the source has none.</summary>
-    public Task AttachAsync(IEtcd etcd, ILoggerFactory? loggers)
+    public Task AttachAsync(Func<IEtcd> etcd, ILoggerFactory? loggers)
     {
-        if (source.LoggerFactory is null && loggers is not null)
+        if (_log is StandardErrorLogger && loggers is not null)
         {
-            _log = loggers.CreateLogger(typeof(EtcdConfigurationSource).FullName!);
+            _log = LoggerOf(loggers);
             if (_isStarted)
             {
                 ReportStart();
             }
         }
 
-        return _isStarted ? Task.CompletedTask : StartAsync(etcd);
+        return _isStarted ? Task.CompletedTask : StartAsync(etcd());
     }
 
     public void Dispose()
@@ -79,6 +103,9 @@ internal sealed class EtcdConfigurationProvider(EtcdConfigurationSource source, 
     }
 
     public override string ToString() => $"{nameof(EtcdConfigurationProvider)} for '{source.Prefix}'";
+
+    private static ILogger LoggerOf(ILoggerFactory? loggers)
+        => loggers?.CreateLogger(typeof(EtcdConfigurationSource).FullName!) ?? new StandardErrorLogger();
 
     private Etcd Connect()
     {
@@ -90,6 +117,7 @@ internal sealed class EtcdConfigurationProvider(EtcdConfigurationSource source, 
     {
         _isStarted = true;
         _ = Task.Run(() => FollowAsync(etcd, _stop.Token));
+        _ = Task.Run(() => ReloadAsync(_stop.Token));
         await ((Task)_loaded.Task).WaitAsync(source.LoadTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var failure = _loaded.Task.IsCompleted
             ? await _loaded.Task.ConfigureAwait(false)
@@ -100,7 +128,7 @@ internal sealed class EtcdConfigurationProvider(EtcdConfigurationSource source, 
         }
 
         var store = source.Endpoints is null ? "the store" : $"{nameof(source.Endpoints)} {source.Endpoints}";
-        var message = $"the configuration below \"{source.Prefix}\" could not be loaded from {store}: {failure}";
+        var message = $"{Subject} could not be loaded from {store}: {failure}";
         if (!source.Optional)
         {
             await _stop.CancelAsync().ConfigureAwait(false);
@@ -112,28 +140,35 @@ internal sealed class EtcdConfigurationProvider(EtcdConfigurationSource source, 
 
     private async Task FollowAsync(IEtcd etcd, CancellationToken stop)
     {
+        _ = MonitorAsync(etcd, stop).Observed();
         while (!stop.IsCancellationRequested)
         {
+            _listAgain = new();
+            using var pass = CancellationTokenSource.CreateLinkedTokenSource(stop, _listAgain.Token);
             try
             {
-                await foreach (var update in etcd.ListAndWatchAsync(EtcdRange.Prefix(source.Prefix), stop).ConfigureAwait(false))
+                await foreach (var update in etcd.ListAndWatchAsync(_content.Range, pass.Token).ConfigureAwait(false))
                 {
-                    Apply(update);
-                    _warnings.Forget(source.Prefix);
-                    _loaded.TrySetResult(null);
+                    lock (_content)
+                    {
+                        _content.Apply(update);
+                    }
+
+                    _failure = null;
+                    _changed.Writer.TryWrite(update.Revision);
                 }
+            }
+            catch (OperationCanceledException) when (pass.IsCancellationRequested && !stop.IsCancellationRequested)
+            {
+                continue;
             }
             catch (Exception failure)
             {
-                var wasLoading = _loaded.TrySetResult(failure.Message);
-                if (stop.IsCancellationRequested || failure is EtcdException { Error: EtcdError.Stopped })
+                _failure = failure.Message;
+                _loaded.TrySetResult(failure.Message);
+                if (failure is EtcdException { Error: EtcdError.Stopped })
                 {
-                    return;
-                }
-
-                if (!wasLoading && _warnings.IsDue(source.Prefix, failure.Message))
-                {
-                    _log.LogWarning(failure, "cannot follow the configuration below {Prefix}; keeping its values and retrying", source.Prefix);
+                    await _stop.CancelAsync().ConfigureAwait(false);
                 }
             }
 
@@ -141,11 +176,58 @@ internal sealed class EtcdConfigurationProvider(EtcdConfigurationSource source, 
         }
     }
 
-    private void Apply(EtcdUpdate update)
+    // A watch waits out an outage silently.
+    private async Task MonitorAsync(IEtcd etcd, CancellationToken stop)
     {
-        _keys.Apply(update);
+        await ((Task)_loaded.Task).WaitAsync(source.LoadTimeout, stop)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var hasWarned = false;
+        while (true)
+        {
+            await Retry.WaitAsync(time, stop).ConfigureAwait(false);
+            var health = EtcdHosting.Check(etcd.Health);
+            var outage = health.Status == HealthStatus.Unhealthy ? health.Description : null;
+            if (_outage is not null && outage is null)
+            {
+                // The store may have been restored meanwhile, and have passed its former revision again.
+                _ = _listAgain?.CancelAsync();
+            }
+
+            _outage = outage;
+            var problem = Problem;
+            if (problem is not null && _warnings.IsDue(Subject, problem))
+            {
+                _log.LogWarning("{Problem}; its last values stay in effect", problem);
+            }
+            else if (problem is null && hasWarned)
+            {
+                _warnings.Forget(Subject);
+                _log.LogInformation("{Subject} is up to date again", Subject);
+            }
+
+            hasWarned = problem is not null;
+        }
+    }
+
+    private async Task ReloadAsync(CancellationToken stop)
+    {
+        while (true)
+        {
+            Publish(await _changed.Reader.ReadAsync(stop).ConfigureAwait(false));
+            _loaded.TrySetResult(_content.Problem);
+            await ReloadPause.WaitUnlessStoppedAsync(time, stop);
+        }
+    }
+
+    private void Publish(long revision)
+    {
         List<(Bytes Key, string Reason)> ignored = [];
-        var settings = _keys.ToSettings(ignored);
+        Dictionary<string, string?> settings;
+        lock (_content)
+        {
+            settings = _content.ToSettings(ignored);
+        }
+
         Report(ignored.Except(Interlocked.Exchange(ref _ignored, ignored)));
         if (settings.Count == Data.Count && settings.All(Data.Contains))
         {
@@ -160,7 +242,7 @@ internal sealed class EtcdConfigurationProvider(EtcdConfigurationSource source, 
         catch (AggregateException failure)
         {
             // For example, options that cannot be bound to the new value. The next change may correct it.
-            _log.LogError(failure, "a listener failed to take the configuration of revision {Revision}", update.Revision);
+            _log.LogError(failure, "a listener failed to take the configuration of revision {Revision}", revision);
         }
     }
 
@@ -168,9 +250,9 @@ internal sealed class EtcdConfigurationProvider(EtcdConfigurationSource source, 
     private void ReportStart()
     {
         Report(Volatile.Read(ref _ignored));
-        if (_loaded.Task is not { IsCompleted: true, Result: null } && Data.Count == 0)
+        if (Problem is { } problem)
         {
-            _log.LogWarning("starting without the configuration below {Prefix}, which could not be loaded yet", source.Prefix);
+            _log.LogWarning("starting although {Problem}", problem);
         }
     }
 

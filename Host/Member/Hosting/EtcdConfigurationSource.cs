@@ -16,6 +16,12 @@ public sealed class EtcdConfigurationSource(string prefix) : IConfigurationSourc
     /// <summary>The prefix of the keys. It is empty or ends with a slash.</summary>
     public string Prefix { get; } = prefix is null ? throw new ArgumentNullException(nameof(prefix)) : prefix is "" or [.., '/'] ? prefix : prefix + '/';
 
+    /// <summary>
+    /// Whether the prefix, as it was given, is one key that holds a document like <c>appsettings.json</c>. An invalid
+    /// document leaves the last valid one in effect.
+    /// </summary>
+    public bool IsJsonDocument { get; set; }
+
     /// <summary>The client URLs of a cluster, comma-separated. The source opens a connection of its own.</summary>
     public string? Endpoints
     {
@@ -35,8 +41,13 @@ public sealed class EtcdConfigurationSource(string prefix) : IConfigurationSourc
     /// <summary>How long the start waits for the values. 30 seconds by default.</summary>
     public TimeSpan LoadTimeout { get; set; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Receives warnings about failures and ignored keys. By default the application's, once <c>WithEtcd</c> has started.</summary>
+    /// <summary>
+    /// Receives warnings about failures and ignored keys. By default they go to standard error, until the application's
+    /// store or <c>AddEtcdConfiguration</c> supplies its loggers.
+    /// </summary>
     public ILoggerFactory? LoggerFactory { get; set; }
+
+    internal string DocumentKey { get; } = prefix;
 
     internal EtcdOptions Connection { get; } = new();
 
@@ -47,6 +58,7 @@ public sealed class EtcdConfigurationSource(string prefix) : IConfigurationSourc
         var problem = LoadTimeout.TotalMilliseconds is < 0 or > int.MaxValue ? $"{nameof(LoadTimeout)} must be between zero and 24 days"
             : Endpoints is not null && string.IsNullOrWhiteSpace(Endpoints) ? $"{nameof(Endpoints)} is empty; leave it null to use the store of WithEtcd"
             : Endpoints is not null && Store is not null ? $"{nameof(Store)} and {nameof(Endpoints)} are both set; set only one"
+            : IsJsonDocument && DocumentKey is "" ? $"{nameof(IsJsonDocument)} needs a key, but the prefix is empty"
             : null;
         return problem is null ? new EtcdConfigurationProvider(this, TimeProvider.System) : throw new ConfigurationException($"{nameof(EtcdConfigurationSource)}.{problem}");
     }

@@ -1,3 +1,4 @@
+using ActorEtcd.Host.Member.Api;
 using ActorEtcd.Host.Member.Hosting;
 using Akka.Actor;
 using Akka.Hosting;
@@ -68,6 +69,28 @@ public static class EtcdHostingExtensions
     }
 
     /// <summary>
+    /// Adds the keys below a prefix to the configuration, and reloads it when they change. Failures go to the
+    /// application's log and to the health check <c>etcd-configuration</c>.
+    /// </summary>
+    /// <param name="prefix">With <c>config/</c>, the key <c>config/Shop/Tax</c> is the setting <c>Shop:Tax</c>.</param>
+    /// <param name="configure">Sets the options. Without endpoints, the store is that of <c>AddEtcd</c>.</param>
+    public static IHostApplicationBuilder AddEtcdConfiguration(
+        this IHostApplicationBuilder builder, string prefix, Action<EtcdConfigurationSource>? configure = null)
+    {
+        builder.Configuration.AddEtcd(prefix, configure);
+        if (!builder.Services.Any(static service => service.ServiceType == typeof(ConfigurationMonitor)))
+        {
+            builder.Services.AddSingleton<ConfigurationMonitor>().AddHostedService(MonitorOf);
+            builder.Services.Configure<HealthCheckServiceOptions>(static health => health.Registrations.Add(
+                new(ConfigurationMonitor.HealthCheckName, MonitorOf, failureStatus: null, tags: null)));
+        }
+
+        return builder;
+
+        static ConfigurationMonitor MonitorOf(IServiceProvider root) => root.GetRequiredService<ConfigurationMonitor>();
+    }
+
+    /// <summary>
     /// Sets up the lease, discovery, and a split brain resolver that keeps the side with the store's quorum. Call it on every instance,
     /// after <c>WithClustering</c>.
     /// </summary>
@@ -76,6 +99,7 @@ public static class EtcdHostingExtensions
     /// <exception cref="Akka.Configuration.ConfigurationException">An option is invalid; the message names it.</exception>
     public static AkkaConfigurationBuilder WithEtcdClustering(this AkkaConfigurationBuilder builder, Action<EtcdClusteringOptions>? configure = null)
     {
+        Trimming.Refuse(nameof(WithEtcdClustering));
         var options = new EtcdClusteringOptions();
         configure?.Invoke(options);
         options.Apply(builder);

@@ -33,7 +33,8 @@ internal static class EtcdStartup
         foreach (var provider in ProvidersOf(serviceOf(typeof(IConfiguration)) as IConfiguration))
         {
             var etcd = serviceOf(typeof(IEtcd)) as IEtcd ?? Etcd.Get(system);
-            await provider.AttachAsync(etcd, serviceOf(typeof(ILoggerFactory)) as ILoggerFactory).ConfigureAwait(false);
+            await provider.AttachAsync(() => etcd, serviceOf(typeof(ILoggerFactory)) as ILoggerFactory)
+                .ConfigureAwait(false);
         }
     }
 
@@ -101,7 +102,7 @@ internal static class EtcdStartup
         }
     }
 
-    private static IEnumerable<EtcdConfigurationProvider> ProvidersOf(IConfiguration? configuration)
+    public static IEnumerable<EtcdConfigurationProvider> ProvidersOf(IConfiguration? configuration)
         => ((configuration as IConfigurationRoot)?.Providers ?? []).SelectMany(static IEnumerable<EtcdConfigurationProvider> (provider) => provider switch
         {
             EtcdConfigurationProvider own => [own],

@@ -97,6 +97,13 @@ public interface IEtcd
         Bytes name, TimeSpan? timeToLive = null, CancellationToken cancellationToken = default)
         => throw Missing(nameof(TryLockAsync));
 
+    /// <inheritdoc cref="Etcd.RestartAsync(CancellationToken)"/>
+    Task RestartAsync(CancellationToken cancellationToken = default) => throw Missing(nameof(RestartAsync));
+
+    /// <inheritdoc cref="Etcd.WaitForNodeFailureAsync"/>
+    Task<string> WaitForNodeFailureAsync(CancellationToken cancellationToken = default)
+        => throw Missing(nameof(WaitForNodeFailureAsync));
+
     private NotSupportedException Missing(string member)
         => new($"{GetType().Name} lacks {member}; implement it, or derive from {nameof(DelegatingEtcd)}");
 }

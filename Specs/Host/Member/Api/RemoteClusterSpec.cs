@@ -125,7 +125,7 @@ public sealed class RemoteClusterSpec
     }
 
     [Fact]
-    public async Task Expiring_put_that_is_denied_leaves_no_lease()
+    public async Task Expiring_put_that_is_denied_or_may_only_write_leaves_no_empty_lease()
     {
         await using var server = await SingleServer.StartAsync(ServerKind.ActorEtcd, GuardedServer.CheapHashes);
         await GuardedServer.EnableWithUserAsync(server.Channel);
@@ -138,6 +138,10 @@ public sealed class RemoteClusterSpec
         var root = await GuardedServer.LoginAsync(server.Channel, "root", "root");
         var list = await server.Channel.UnaryAsync(EtcdMethods.LeaseLeases, new(), metadata: root);
         Assert.Empty(list.Leases);
+
+        await client.Etcd.PutExpiringAsync("writable/a", "1", TimeSpan.FromDays(1));
+        await client.Etcd.PutExpiringAsync("writable/a", "2", TimeSpan.FromDays(1));
+        Assert.Single((await server.Channel.UnaryAsync(EtcdMethods.LeaseLeases, new(), metadata: root)).Leases);
     }
 
     /// <summary>Writes two keys in one revision, once, however many attempts have an unknown outcome.</summary>

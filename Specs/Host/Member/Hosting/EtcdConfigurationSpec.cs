@@ -1,13 +1,17 @@
 using System.Threading.Channels;
 using ActorEtcd.Client;
+using ActorEtcd.Host.Member.Hosting;
 using ActorEtcd.Specs.Host.Member.Embedding;
 using ActorEtcd.Specs.Support;
 using Akka.Configuration;
 using Akka.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using Microsoft.Extensions.Primitives;
+using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Member.Hosting;
@@ -42,10 +46,10 @@ public sealed class EtcdConfigurationSpec : IDisposable
             using var listener = services.GetRequiredService<IOptionsMonitor<Limits>>().OnChange(limits => changes.Writer.TryWrite((limits.Low, limits.High)));
             var etcd = services.GetRequiredService<IEtcd>();
             await etcd.Transaction().ThenPut("config/Limits/Low", "3").ThenPut("config/Limits/High", "4").CommitAsync();
+            Assert.Equal((3, 4), await changes.Reader.ReadAsync());
             await etcd.PutAsync("config/Limits/Low", "3");
             await etcd.DeleteAsync("config/Limits/Low");
 
-            Assert.Equal((3, 4), await changes.Reader.ReadAsync());
             Assert.Equal((0, 4), await changes.Reader.ReadAsync());
         });
     }
@@ -87,10 +91,98 @@ public sealed class EtcdConfigurationSpec : IDisposable
         using var listener = services.GetRequiredService<IOptionsMonitor<Limits>>().OnChange(limits => Volatile.Write(ref low, limits.Low));
 
         _store.Change(Put("c/Low", "many", 3));
+        await TestHosts.UntilAsync("the error", () => _log.Has(LogLevel.Error, "revision 3"));
         _store.Change(Put("c/Low", "2", 4));
 
         await TestHosts.UntilAsync("the corrected value", () => Volatile.Read(ref low) == 2);
-        Assert.True(_log.Has(LogLevel.Error, "revision 3"));
+    }
+
+    [Fact]
+    public async Task Burst_of_changes_is_merged_into_whole_revisions()
+    {
+        var (time, reloads) = (new FakeTimeProvider(), 0);
+        using var provider = new EtcdConfigurationProvider(new("c/") { Store = _store, LoggerFactory = _log }, time);
+        _store.List();
+        provider.Load();
+        using var listener = ChangeToken.OnChange(provider.GetReloadToken, () => Interlocked.Increment(ref reloads));
+
+        for (var revision = 2; revision <= 2000; revision++)
+        {
+            _store.Change(Put("c/a", $"{revision}", revision), Put("c/b", $"{revision}", revision));
+        }
+
+        await TestHosts.UntilAsync("the burst", () => _store.Updates.Reader.Count == 0);
+        await TestHosts.UntilAsync("the last value", () =>
+        {
+            time.Advance(TimeSpan.FromSeconds(1));
+            return provider.TryGet("a", out var a) && a == "2000";
+        });
+        Assert.True(provider.TryGet("b", out var b) && b == "2000");
+        Assert.InRange(reloads, 0, 2);
+    }
+
+    [Fact]
+    public async Task Json_document_reads_like_a_file_and_outlasts_an_invalid_successor()
+    {
+        Bytes json = "\uFEFF" + """{"A":{"b":[1.0,{"c":true}],"d":null,"e":{},"f":[]}, /* note */ "g/h":"é",}""";
+        using var stream = new MemoryStream(json.ToArray());
+        var expected = new ConfigurationBuilder().AddJsonStream(stream).Build().AsEnumerable();
+        _store.IsHealthy = true;
+        _store.List(Put("c/", json, 2));
+        Add(static source => source.IsJsonDocument = true);
+        Assert.Equal(expected, _configuration.AsEnumerable());
+
+        _store.Change(Put("c/", "{\n?", 3));
+        await TestHosts.UntilAsync("the warning", () => _log.Has(LogLevel.Warning, "revision 3 is invalid: line 2"));
+        Assert.Equal(expected, _configuration.AsEnumerable());
+
+        _store.Change(Put("c/", string.Empty, 4) with { IsDelete = true });
+        await TestHosts.UntilAsync("the deletion", () => !_configuration.GetChildren().Any());
+        Assert.True(_log.Has(LogLevel.Warning, "does not exist"));
+    }
+
+    [Theory]
+    [InlineData("", "line 1")]
+    [InlineData("[1]", "not an object")]
+    [InlineData("""{"a":1,"A":2}""", "twice")]
+    public void Required_document_that_is_invalid_fails_with_the_reason(string json, string reason)
+    {
+        _store.List(Put("c/", json, 2));
+
+        var failure = Assert.Throws<ConfigurationException>(() => Add(static source => source.IsJsonDocument = true));
+
+        Assert.Contains(reason, failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Outage_reaches_the_log_and_the_health_check_and_is_followed_by_a_listing()
+    {
+        var builder = TestHosts.NewBuilder();
+        _store.List();
+        builder.AddEtcdConfiguration("c/", source => source.Store = _store);
+        builder.Services.AddSingleton<ILoggerFactory>(_log).AddHealthChecks();
+        await builder.RunAsync(async services =>
+        {
+            var (health, first) = (services.GetRequiredService<HealthCheckService>(), _store.Watching);
+            await TestHosts.UntilAsync("the warning", () => _log.Has(LogLevel.Warning, "not up to date: no leader"));
+            Assert.Equal(HealthStatus.Degraded, (await health.CheckHealthAsync()).Status);
+
+            _store.IsHealthy = true;
+            await TestHosts.UntilAsync("the listing", () => _store.Watching != first);
+            await TestHosts.UntilAsync("the recovery", () => _log.Has(LogLevel.Information, "up to date again"));
+            Assert.Equal(HealthStatus.Healthy, (await health.CheckHealthAsync()).Status);
+        });
+    }
+
+    [Fact]
+    public async Task Host_without_any_store_fails_to_start()
+    {
+        var builder = TestHosts.NewBuilder();
+        builder.AddEtcdConfiguration("c/");
+
+        var failure = await Assert.ThrowsAsync<ConfigurationException>(() => builder.RunAsync());
+
+        Assert.Contains("no store", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -185,7 +277,9 @@ public sealed class EtcdConfigurationSpec : IDisposable
 
         public CancellationToken Watching { get; private set; }
 
-        public override EtcdHealth Health => new(IsHealthy: false, "no leader");
+        public bool IsHealthy { get; set; }
+
+        public override EtcdHealth Health => new(IsHealthy, "no leader");
 
         public void List(params EtcdEvent[] events) => Updates.Writer.TryWrite(new EtcdUpdate(0, IsListing: true, [.. events]));
 

@@ -1,4 +1,6 @@
 using ActorEtcd.Client;
+using ActorEtcd.Host.Member.Hosting;
+using ActorEtcd.Persistence.Embedding;
 using ActorEtcd.Specs.Host.Member.Embedding;
 using ActorEtcd.Specs.Support;
 using Akka.Actor;
@@ -65,6 +67,52 @@ public sealed class PlainApplicationSpec : IDisposable
         builder.Services.AddEtcd(etcd => (etcd.DataDirectory, etcd.ElectionTimeout) = (hasDirectory ? _data.Path : string.Empty, TimeSpan.FromMilliseconds(1)));
 
         Assert.Contains(named, (await Assert.ThrowsAsync<ConfigurationException>(() => builder.RunAsync())).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Setting_by_name_reaches_the_node()
+    {
+        await using var services = new ServiceCollection().AddEtcd(etcd =>
+        {
+            etcd.DataDirectory = _data.Path;
+            etcd.Settings["Store.Segment-Bytes"] = "8MiB";
+            etcd.Settings["akka.remote.etcd.handshakes-max"] = "8";
+        }).BuildServiceProvider();
+
+        Assert.Equal(8 << 20, (await services.GetRequiredService<Etcd>().Node).Settings.Store.SegmentCapacity);
+        var node = EmbeddedMember.Get(services.GetRequiredService<EtcdService>().System).System;
+        Assert.Equal(8, node.Settings.Config.GetInt("akka.remote.etcd.handshakes-max"));
+    }
+
+    [Theory]
+    [InlineData("store.segment-size", "unknown")]
+    [InlineData("store", "unknown")]
+    [InlineData("name.x = 1", "unknown")]
+    [InlineData("name", "another option")]
+    public void Setting_by_a_wrong_name_is_refused(string name, string reason)
+    {
+        var options = new EtcdOptions { Name = "a", Settings = { [name] = "1" } };
+
+        Assert.Matches(reason, Assert.Throws<ConfigurationException>(options.ToHocon).Message);
+    }
+
+    [Fact]
+    public async Task Failed_node_is_noticed_and_restarted_through_the_interface()
+    {
+        await using var application = Application.Start(_data);
+        IEtcd etcd = application.Etcd;
+        await etcd.PutAsync("a", "1");
+        var failure = etcd.WaitForNodeFailureAsync();
+
+        application.Break();
+        await failure.WaitAsync(Application.WaitTimeout);
+        Assert.Equal(etcd.Health.Reason, await etcd.WaitForNodeFailureAsync());
+        await etcd.RestartAsync();
+
+        Assert.Equal("1", await etcd.GetAsync("a"));
+        var next = etcd.WaitForNodeFailureAsync();
+        await application.DisposeAsync();
+        await Assert.ThrowsAsync<EtcdException>(() => next.WaitAsync(Application.WaitTimeout));
     }
 
     [Fact]
