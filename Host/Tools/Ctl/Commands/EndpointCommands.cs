@@ -26,6 +26,7 @@ internal static class EndpointCommands
         var results = await Task.WhenAll(endpoints.Select(
             endpoint => HealthOfAsync(context, options with { Endpoints = [endpoint] }, endpoint))).ConfigureAwait(false);
         context.Printer.Health(results);
+        CheckOneCluster(results.Select(static one => (one.Endpoint, one.ClusterId)));
         if (results.Any(static one => one.Error.Length > 0))
         {
             throw new CtlException(CtlExit.Error, "unhealthy cluster");
@@ -37,6 +38,7 @@ internal static class EndpointCommands
         var found = await EachAsync(context, "status", static (client, timeout)
             => client.CallAsync(EtcdMethods.Status, new StatusRequest(), timeout, isRead: true)).ConfigureAwait(false);
         context.Printer.Status(found.Responses);
+        CheckOneCluster(found.Responses.Select(static one => (one.Item1, one.Item2.Header?.ClusterId ?? 0)));
         if (found.Failure != null)
         {
             throw new CtlException(CtlExit.Error, "");
@@ -83,23 +85,61 @@ internal static class EndpointCommands
         {
             await using var client = await ClusterClient.OpenAsync(options).ConfigureAwait(false);
             begin = Stopwatch.GetTimestamp();
+            ResponseHeader? header;
             try
             {
-                await client.CallAsync(
+                var response = await client.CallAsync(
                     EtcdMethods.Range, new RangeRequest { Key = ByteString.CopyFromUtf8("health") }, context.CommandTimeout, isRead: true).ConfigureAwait(false);
+                header = response.Header;
             }
             catch (ClientRpcException failure) when (failure.Detail == PermissionDenied)
             {
                 // As in etcdctl, a permission error still shows that the endpoint is serving.
+                header = await HeaderOfAsync(client, context.CommandTimeout).ConfigureAwait(false);
             }
 
             string took = Took(begin);
             string alarms = context.Version.Minor > 4 ? await AlarmsAsync(client, context.CommandTimeout).ConfigureAwait(false) : "";
-            return new EndpointHealth(endpoint.Text, alarms.Length == 0, took, alarms);
+            return new EndpointHealth(endpoint.Text, alarms.Length == 0, took, alarms)
+            {
+                ClusterId = header?.ClusterId ?? 0,
+            };
         }
         catch (Exception failure) when (failure is ClientRpcException or CtlException)
         {
             return new EndpointHealth(endpoint.Text, IsHealthy: false, begin == 0 ? "" : Took(begin), failure.Message);
+        }
+    }
+
+    // Each side of such a split is healthy by itself.
+    private static void CheckOneCluster(IEnumerable<(string Endpoint, ulong ClusterId)> found)
+    {
+        string[] clusters =
+        [
+            .. found.Where(static one => one.ClusterId != 0).GroupBy(
+                static one => one.ClusterId,
+                static one => one.Endpoint,
+                static (id, endpoints) => $"cluster {id:x} at {string.Join(", ", endpoints)}"),
+        ];
+        if (clusters.Length > 1)
+        {
+            throw new CtlException(
+                CtlExit.Error,
+                $"the endpoints belong to different clusters: {string.Join("; ", clusters)}. "
+                    + "If lost hosts have returned after a restore, stop them and move their data away");
+        }
+    }
+
+    private static async Task<ResponseHeader?> HeaderOfAsync(ClusterClient client, TimeSpan timeout)
+    {
+        try
+        {
+            var call = client.CallAsync(EtcdMethods.MemberList, new MemberListRequest(), timeout, isRead: true);
+            return (await call.ConfigureAwait(false)).Header;
+        }
+        catch (ClientRpcException)
+        {
+            return null;
         }
     }
 

@@ -45,6 +45,19 @@ public sealed class CtlNewerSpec : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Health_and_status_of_two_clusters_fail_and_name_their_ids()
+    {
+        await using var other = await SingleServer.StartAsync(ServerKind.ActorEtcd);
+        var (first, second) = (_server.Process.Endpoint, other.Process.Endpoint);
+        foreach (string command in new[] { "health", "status" })
+        {
+            var result = await CtlRun.RunAsync([$"--endpoints={first},{second}", "endpoint", command]);
+            Assert.Equal(CtlExit.Error, result.ExitCode);
+            Assert.Matches($@"different clusters: cluster \w+ at {first}; cluster \w+ at {second}", result.Errors);
+        }
+    }
+
+    [Fact]
     public async Task Status_reports_storage_from_3_6_on()
     {
         string table = Utf8(await RunAsync("endpoint", "status", "-w", "table"));
