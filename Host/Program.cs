@@ -8,6 +8,7 @@ using ActorEtcd.Host.Tools.GrpcProxy;
 using ActorEtcd.Host.Tools.Init;
 using ActorEtcd.Host.Tools.Platform;
 using ActorEtcd.Host.Tools.Proxy;
+using ActorEtcd.Host.Tools.Recovery;
 using ActorEtcd.Host.Tools.Utl;
 
 ClosedDescriptors.Replace();
@@ -26,6 +27,7 @@ Task<int> run = (RawCommandLine.CalledAs(), args) switch
     (_, ["grpc-proxy", .. var rest]) => GrpcProxyCommand.RunAsync(rest),
     (_, ["dashboard", .. var rest]) => DashboardCommand.RunAsync(rest),
     (_, ["init", .. var rest]) => InitCommand.RunAsync(rest),
+    (_, ["recover", .. var rest]) => RecoverCommand.RunAsync(rest),
     (_, ["demo", .. var rest]) => DemoCommand.RunAsync(rest),
     (_, [DemoMember.Command, .. var rest]) => RunDemoMemberAsync(rest),
     (_, ["completion", .. var rest]) => CompletionCommand.RunAsync(rest),

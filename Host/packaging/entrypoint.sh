@@ -7,7 +7,7 @@ volume=/var/lib/etcd
 # etcd's image has no entry point, so its users name the program: "docker run IMAGE etcdctl ...". Its working directory is the volume.
 case ${0##*/}:${1:--} in
   etcd:* | *:-*) ;;
-  entrypoint.sh:ctl | entrypoint.sh:utl) [ "$PWD" != / ] || cd "$volume" ;;
+  entrypoint.sh:ctl | entrypoint.sh:utl | entrypoint.sh:recover) [ "$PWD" != / ] || cd "$volume" ;;
   *)
     if command -v "$1" > /dev/null; then
       [ "$PWD" != / ] || cd "$volume"

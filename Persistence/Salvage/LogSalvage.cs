@@ -12,7 +12,9 @@ internal static class LogSalvage
     /// The log and the segments overlap, so one can make up for the other: among the replays that get furthest, one whose
     /// segments are intact wins, even if it starts at entry 1.
     /// </summary>
-    public static LogReplay Best(SalvageSource source, SegmentSalvage segments, Action<string> warn)
+    /// <param name="revisionMax">A later checkpoint is chosen only if there is no other.</param>
+    public static LogReplay Best(
+        SalvageSource source, SegmentSalvage segments, Action<string> warn, long revisionMax = long.MaxValue)
     {
         var metadata = source.ReadMetadata();
         var persistenceId = metadata is not null
@@ -38,7 +40,8 @@ internal static class LogSalvage
         }
 
         return replays
-            .OrderByDescending(static replay => replay.Last)
+            .OrderBy(replay => replay.Log.Manifest?.Store.Revision > revisionMax)
+            .ThenByDescending(static replay => replay.Last)
             .ThenBy(replay => replay.Log.Manifest?.Store.AllSegments.Count(info => segments.DefectOf(info) is not null) ?? 0)
             .ThenBy(static replay => replay.Losses.Length)
             .ThenByDescending(static replay => replay.BaseIndex)

@@ -22,6 +22,10 @@ internal sealed record SalvageSource(string Member, string Wal)
     public IEnumerable<string> SegmentFiles => ImportPaths.FilesIn(PartOf(Member, "segments"))
         .Where(static file => Path.GetExtension(file) == FileSegmentStorage.Extension);
 
+    /// <summary>Whether the member had lost its log, and had not yet got it back from its peers.</summary>
+    public bool WasRecovering
+        => File.Exists(Path.Combine(Member, LostLogFile.FileName)) || ReadMetadata() is { HasLostLog: true };
+
     private bool HoldsOurFiles => File.Exists(Path.Combine(Member, MetadataFile.FileName))
         || ManifestFiles.Any() || SegmentFiles.Any() || WalFiles.Any(ImportPaths.IsOurs);
 

@@ -8,13 +8,14 @@ usage() {
     cat <<'USAGE'
 usage: backup.sh [options]
   --quick          a small fraction of the load: shows that it works, not how fast it is
-  --only REGEX     only these cases: loss throughput idle restore
+  --only REGEX     only these cases: loss throughput idle restore recover
   --targets LIST   comma-separated: dir, s3 (dir,s3)
   --trials N       times that the cluster is destroyed under load, per target (3)
   --total N        puts of a throughput run, from 1,000 clients to 3 members (200000)
   --rounds N       throughput runs per target, of which the median is shown (3)
   --idle SECONDS   how long an idle cluster is observed (10)
   --keys N         keys of 8+256 bytes to restore (1000000)
+  --megabytes N    data to recover, in values of 1,000 bytes (1000); needs twelve times that on disk
   --encrypt        with a key file
   --ours PATH      a published actor-etcd; without it, one is published first
   --etcd PATH      the etcd to compare with (etcd)
@@ -24,21 +25,21 @@ Values are random and compress by half. Needs python3.
 USAGE
 }
 
-quick=0 only=. targets=dir,s3 trials= total= rounds= idle= keys= encrypt=0 ours= etcd=etcd etcdctl=etcdctl rclone=rclone
+quick=0 only=. targets=dir,s3 trials= total= rounds= idle= keys= megabytes= encrypt=0 ours= etcd=etcd etcdctl=etcdctl rclone=rclone
 while [ $# -gt 0 ]; do
     case $1 in
         --quick) quick=1 ;;
         --encrypt) encrypt=1 ;;
-        --only|--targets|--trials|--total|--rounds|--idle|--keys|--ours|--etcd|--etcdctl|--rclone) printf -v "${1#--}" %s "$2"; shift ;;
+        --only|--targets|--trials|--total|--rounds|--idle|--keys|--megabytes|--ours|--etcd|--etcdctl|--rclone) printf -v "${1#--}" %s "$2"; shift ;;
         -h|--help) usage; exit 0 ;;
         *) usage >&2; exit 1 ;;
     esac
     shift
 done
 if [ "$quick" = 1 ]; then
-    : "${trials:=1}" "${total:=2000}" "${rounds:=1}" "${idle:=1}" "${keys:=2000}"
+    : "${trials:=1}" "${total:=2000}" "${rounds:=1}" "${idle:=1}" "${keys:=2000}" "${megabytes:=1}"
 else
-    : "${trials:=3}" "${total:=200000}" "${rounds:=3}" "${idle:=10}" "${keys:=1000000}"
+    : "${trials:=3}" "${total:=200000}" "${rounds:=3}" "${idle:=10}" "${keys:=1000000}" "${megabytes:=1000}"
 fi
 IFS=, read -ra kinds <<<"$targets"
 
@@ -299,8 +300,35 @@ restore() {
     timed_restore etcd file "$etcd" env ETCDCTL_API=3 "$etcdctl" snapshot restore "$work/snapshot.db"
 }
 
+# --- choosing among sources, against restoring one -----------------------------------------------------------
+
+timed_recovery() { # WHAT GOAL ARGUMENTS...
+    local begun
+    sync
+    begun=$EPOCHREALTIME
+    quietly "$ours" "${@:3}" --data-dir "$work/recovered"
+    row "Seconds for $megabytes MB, $1" "${kinds[0]}" "$(since "$begun")" "$2"
+    rm -r "$work/recovered"
+}
+
+recover() {
+    local count=$((megabytes * 1000))
+    new_cluster "${kinds[0]}" 3
+    start "$ours" "${backup[@]}"
+    quietly put --total "$count" --key-space-size "$count" --val-size 1000
+    await_backup
+    stop "${members[@]}"
+    members=()
+    timed_recovery "restore of a directory" "" utl snapshot restore "$work/data/n0"
+    timed_recovery "restore of the backup" "" utl backup restore "$url" "${key[@]}" --timeline "$(newest_timeline)"
+    timed_recovery "recover from a directory" "a little more" recover --yes --from "$work/data/n0"
+    timed_recovery "recover from two and the backup" "a little more" \
+        recover --yes --from "$work/data/n0" --from "$work/data/n1" --from "$url" "${key[@]}"
+    destroy
+}
+
 row Case Target Result Goal
 echo '|--------------------------------------------------------|--------|---------------:|----------------|'
-for name in loss throughput idle restore; do
+for name in loss throughput idle restore recover; do
     [[ ! $name =~ $only ]] || "$name"
 done

@@ -133,6 +133,7 @@ public sealed partial class ImageSpec : IDisposable
 
     [Theory]
     [InlineData("IMAGE ctl snapshot save backup.db")]
+    [InlineData("IMAGE recover --from backup.db --data-dir recovered")]
     [InlineData("IMAGE utl snapshot restore backup.db")]
     [InlineData("IMAGE etcdctl snapshot save backup.db")]
     public async Task Tool_writes_relative_paths_into_the_volume(string command)

@@ -177,7 +177,7 @@ def backup(release):
     release.api.call('DELETE', f'{release.node.path}/configmaps/{NAME}-bootstrapped')
     release.apply(bootstrap=False)
     release.expect_waiting(0)
-    release.pod(0).execute(SCRIPT, 'restore', 'backup', 'restore', url, '--backup-key-file=/etc/etcd/backup-key/key')
+    release.pod(0).execute(SCRIPT, 'recover', '--yes', '--from', url, '--backup-key-file=/etc/etcd/backup-key/key')
     release.cluster_id = None
     release.check('a new installation starts from the backup', 1)
 

@@ -128,7 +128,8 @@ internal static class MemberImport
         return StateSegments.Write(manifest, state, storage, new ApplySettings(SnapshotCount: 1));
     }
 
-    private static void CheckFree(ImportPaths paths)
+    /// <exception cref="EtcdDataException">The directories hold a member's data.</exception>
+    public static void CheckFree(ImportPaths paths)
     {
         DanglingLinkException.ThrowIfAny(paths.Snap, paths.Segments, paths.Wal);
         var isRetry = File.Exists(paths.RestoreMarker) && !paths.IsCommitted && !File.Exists(paths.Database);

@@ -44,6 +44,22 @@ internal sealed class StateImport(ISegmentStorage storage, Action<string> progre
         return import;
     }
 
+    /// <summary>Verifies and stores a whole segment.</summary>
+    public SegmentInfo Receive(SegmentInfo info, byte[] content)
+    {
+        var receiver = storage.Receive(info);
+        try
+        {
+            receiver.Append(content);
+            return receiver.Complete();
+        }
+        catch
+        {
+            receiver.Abandon();
+            throw;
+        }
+    }
+
     public Applier Open(StoreManifest store, ReplicatedState state, RaftConfiguration configuration) => new(
         leases => MvccStore.Recover(storage, leases, Settings, store, appliedIndex: 0, appliedTerm: 0),
         state,

@@ -7,6 +7,7 @@ using ActorEtcd.Host.Tools.Demo;
 using ActorEtcd.Host.Tools.GrpcProxy;
 using ActorEtcd.Host.Tools.Init;
 using ActorEtcd.Host.Tools.Proxy;
+using ActorEtcd.Host.Tools.Recovery;
 using ActorEtcd.Host.Tools.Utl;
 
 namespace ActorEtcd.Host.Tools.Cli;
@@ -37,6 +38,7 @@ internal static class ProgramTree
                     new("renew", "Renews the certificates.", run: null),
                 ],
             },
+            RecoverCommand.Tree(),
             new("demo", "A local cluster with temporary data.", run: null, [.. DemoCommand.Flags.Select(CtlFlag.Of)]),
             CtlCommand.Group("completion", "Prints a shell completion script.", [.. ShellScript.Commands()]),
         ],

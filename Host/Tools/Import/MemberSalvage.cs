@@ -4,7 +4,6 @@ using ActorEtcd.Lease;
 using ActorEtcd.Log;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
-using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Persistence.EtcdData;
 using ActorEtcd.Persistence.Salvage;
 using ActorEtcd.Store;
@@ -12,12 +11,22 @@ using ActorEtcd.Store;
 namespace ActorEtcd.Host.Tools.Import;
 
 /// <summary>Rebuilds the state of a dead member from whatever is intact, and lists what is not. The same files give the same state.</summary>
-internal sealed class MemberSalvage(SalvageSource source, StateImport import, Action<string> warn)
+/// <param name="segments">The source's segments, if the caller has already verified some.</param>
+internal sealed class MemberSalvage(
+    SalvageSource source, StateImport import, Action<string> warn, SegmentSalvage? segments = null)
 {
     /// <summary>Long enough for a surviving holder to reconnect, and for the operator to look at the keys.</summary>
     private const long RecreatedLeaseSeconds = 3600;
 
-    private readonly SegmentSalvage _segments = new(source);
+    private readonly SegmentSalvage _segments = segments ?? new(source);
+
+    /// <summary>Whether the caller compares the source with those of the other members.</summary>
+    public bool IsCompared { get; init; }
+
+    public bool WasStandby { get; private set; }
+
+    /// <summary>Whether the member may have had later entries.</summary>
+    public bool HasLostTail { get; private set; }
 
     /// <summary>What the member had, or may have had, and the result lacks.</summary>
     public List<string> Losses { get; } = [];
@@ -44,7 +53,7 @@ internal sealed class MemberSalvage(SalvageSource source, StateImport import, Ac
         var hasHoles = Losses.Count > 0;
         var replayed = applier.Store.Revision;
         Losses.AddRange(replay.Losses);
-        var wasRecovering = File.Exists(Path.Combine(source.Member, LostLogFile.FileName)) || source.ReadMetadata() is { HasLostLog: true };
+        var wasRecovering = source.WasRecovering;
         if (wasRecovering)
         {
             Losses.Add($"the member had not finished recovering its log from its peers; {Path.Combine(source.Member, "damaged-N")} may hold more");
@@ -58,11 +67,35 @@ internal sealed class MemberSalvage(SalvageSource source, StateImport import, Ac
             applier = Rebuild(applier, hasHoles, revision);
         }
 
-        if (wasRecovering || !replay.Losses.IsEmpty || applier.Store.Revision > replayed)
+        HasLostTail = wasRecovering || !replay.Losses.IsEmpty || applier.Store.Revision > replayed;
+        if (HasLostTail)
         {
             ReportLostTail(applier, replayed, hasCheckpoint: replay.Log.Manifest is not null && !wasRecovering);
         }
 
+        return applier;
+    }
+
+    /// <summary>The first state at an earlier revision; null if no checkpoint and log lead to it.</summary>
+    public Applier? RunTo(long revision)
+    {
+        var replay = LogSalvage.Best(source, _segments, warn, revision);
+        var applier = Load(replay.Log.Manifest);
+        Last = (replay.Log.BaseTerm, replay.BaseIndex);
+        foreach (var entry in replay.Log.Entries.TakeWhile(_ => applier.Store.Revision < revision))
+        {
+            StateImport.Apply(applier, [entry]);
+            Last = (entry.Term, entry.Index);
+        }
+
+        LeaveStandby(applier);
+        if (applier.Store.Revision != revision)
+        {
+            return null;
+        }
+
+        applier = Losses.Count > 0 ? Rebuild(applier, hasHoles: true, revision) : applier;
+        Losses.AddRange(replay.Losses);
         return applier;
     }
 
@@ -104,6 +137,7 @@ internal sealed class MemberSalvage(SalvageSource source, StateImport import, Ac
     private StandbyState? LeaveStandby(Applier applier)
     {
         var standby = applier.Standby;
+        WasStandby = standby is { IsActive: true };
         if (standby is { Phase: StandbyPhase.Loading })
         {
             throw new EtcdDataException($"{source.Member} belongs to a standby that had not finished its first copy of its source; there is nothing to restore");
@@ -197,13 +231,13 @@ internal sealed class MemberSalvage(SalvageSource source, StateImport import, Ac
 
     private void WarnOfOtherMembers(LogReplay replay, RaftConfiguration group)
     {
-        if (group.Members.Length <= 1)
+        if (IsCompared || group.Members.Length <= 1)
         {
             return;
         }
 
         warn($"the source was one of {group.Members.Length} members and may lack writes that the others acknowledged; "
-            + "restore from the member with the highest last-term, then last-index");
+            + "'actor-etcd recover' chooses among several directories and backups");
         if (Last.Index > replay.Log.CommitIndex)
         {
             warn($"log entries {replay.Log.CommitIndex + 1} to {Last.Index} are not known to be committed; they are included because they may have been acknowledged");

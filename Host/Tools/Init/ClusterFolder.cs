@@ -120,7 +120,7 @@ internal sealed partial class ClusterFolder(string root, DateTimeOffset now, int
             : throw new ConfigException($"{root} has no member's folder; give the --out of the cluster's first init");
     }
 
-    private static void CheckDistinct(IReadOnlyList<PlannedMember> members)
+    public static void CheckDistinct(IReadOnlyList<PlannedMember> members)
     {
         // Some file systems ignore case.
         var taken = new HashSet<string>(StringComparer.OrdinalIgnoreCase) { Admin, Clients, Authorities };

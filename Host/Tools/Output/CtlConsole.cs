@@ -53,6 +53,21 @@ internal sealed class CtlConsole
     /// <summary>Standard input by lines. Not to be mixed with <see cref="In"/>.</summary>
     public LineInput Lines => _lines ??= new LineInput(In);
 
+    /// <summary>Asks on standard error. The end of the input means no.</summary>
+    public async Task<bool> ConfirmAsync(string question)
+    {
+        Out.Flush();
+        Error.Write($"{question} [yes/no] ");
+        Error.Flush();
+        var answer = await Task.Run(Lines.ReadLine).WaitAsync(Interrupted);
+        if (answer is null)
+        {
+            Error.Write("\n");
+        }
+
+        return answer?.Trim().ToUpperInvariant() is "YES" or "Y";
+    }
+
     /// <summary>Prompts for a password.</summary>
     /// <exception cref="EndOfStreamException">Standard input is at end of file.</exception>
     public string AskPassword(string prompt)

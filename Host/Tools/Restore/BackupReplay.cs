@@ -129,25 +129,10 @@ internal sealed class BackupReplay(BackupArchive archive, BackupTimeline timelin
         await Parallel.ForAsync(0, local.Length, options, async (at, token) =>
         {
             var content = await reader.ReadSegmentAsync(store.Segments[at], token);
-            local[at] = Save(store.Segments[at], content);
+            local[at] = import.Receive(store.Segments[at], content);
             progress.Report($"downloaded {UtlOutput.Bytes(Interlocked.Add(ref done, content.Length))} of {UtlOutput.Bytes(total)}");
         });
         return store with { Segments = [.. local] };
-    }
-
-    private SegmentInfo Save(SegmentInfo info, byte[] content)
-    {
-        var receiver = import.Storage.Receive(info);
-        try
-        {
-            receiver.Append(content);
-            return receiver.Complete();
-        }
-        catch
-        {
-            receiver.Abandon();
-            throw;
-        }
     }
 
     private async Task<RestoredState> ReplayAsync(BackupBase checkpoint, RestoredState state, RestoreTarget target, CancellationToken cancellation)

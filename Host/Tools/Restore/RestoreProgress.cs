@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using ActorEtcd.Host.Tools.Output;
 
 namespace ActorEtcd.Host.Tools.Restore;
 
@@ -9,6 +10,14 @@ internal sealed class RestoreProgress(Action<string> write)
 
     private readonly Lock _gate = new();
     private long _writtenAt = Stopwatch.GetTimestamp();
+
+    /// <summary>Reports on standard error, after whatever has been written to standard output.</summary>
+    public static RestoreProgress On(CtlConsole console) => new(line =>
+    {
+        console.Out.Flush();
+        console.Error.WriteLine(line);
+        console.Error.Flush();
+    });
 
     public void Say(string line)
     {

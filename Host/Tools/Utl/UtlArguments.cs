@@ -1,5 +1,6 @@
 using ActorEtcd.Host.Client.Text;
 using ActorEtcd.Host.Config;
+using ActorEtcd.Host.Tools.CommandLine;
 using ActorEtcd.Host.Tools.Output;
 
 namespace ActorEtcd.Host.Tools.Utl;
@@ -10,6 +11,8 @@ internal sealed class UtlArguments
     private const string WriteOutShort = "-w";
 
     private static readonly FlagDialect Dialect = FlagParser.ToolDialect with { IsInterspersed = true, HasTerminator = true, Expand = Spelled };
+
+    private readonly List<(string Flag, string Value)> _given = [];
 
     private UtlArguments(FlagValues flags, IReadOnlyList<string> positional)
     {
@@ -34,7 +37,36 @@ internal sealed class UtlArguments
     public static UtlArguments Parse(IReadOnlyList<FlagDefinition> definitions, IReadOnlyList<string> arguments, string program, CtlConsole? console)
     {
         var values = FlagParser.ParseTool(Dialect, definitions, arguments, out var positional);
-        return new UtlArguments(values, positional) { Program = program, Console = console };
+        var parsed = new UtlArguments(values, positional) { Program = program, Console = console };
+        Dialect.Parse(definitions, arguments, (flag, _, value) => parsed._given.Add((flag.Name, value)));
+        return parsed;
+    }
+
+    /// <summary>The values of a repeated flag. Unlike those of a list, they may contain commas.</summary>
+    public IEnumerable<string> Each(string flag)
+        => _given.Where(one => one.Flag == flag).Select(static one => one.Value);
+
+    /// <summary>Runs a command that cleans up when it is interrupted.</summary>
+    public Task<int> OnConsoleAsync(Func<CtlConsole, Task<int>> run)
+    {
+        return Console is { } given ? RunAsync(given) : ProcessConsole.RunAsync(Program, RunAsync);
+
+        async Task<int> RunAsync(CtlConsole console)
+        {
+            try
+            {
+                return await run(console);
+            }
+            catch (OperationCanceledException) when (console.Interrupted.IsCancellationRequested)
+            {
+                return ProcessConsole.InterruptedExit;
+            }
+            finally
+            {
+                console.Out.Flush();
+                console.Error.Flush();
+            }
+        }
     }
 
     // -w json, -w=json and -wjson are --write-out.

@@ -57,7 +57,7 @@ internal static class UtlCommands
             InitialCluster = InitialMember.ParseCluster(flags.Text("initial-cluster")),
             InitialClusterToken = flags.Text("initial-cluster-token"),
             AdvertisePeerUrls = flags.Urls("initial-advertise-peer-urls"),
-            SkipHashCheck = flags.Switch("skip-hash-check"),
+            SkipHashCheck = flags.IsGiven("skip-hash-check") && flags.Switch("skip-hash-check"),
             RevisionBump = bump,
         };
     }

@@ -68,11 +68,20 @@ internal static class UtlTool
         var words = arguments.TakeWhile(static argument => !argument.StartsWith('-')).Take(2).ToArray();
         var command = Commands.FirstOrDefault(command => command.Name == string.Join(' ', words))
             ?? Commands.FirstOrDefault(command => words.Length > 0 && command.Name == words[0]);
-        try
+        return await ReportErrorsAsync(console, async () =>
         {
             // A key prefix may hold any bytes.
             arguments = command?.Name == "backup undo" && console is null && given is not ["help", ..] ? WithFlagsBehind([.. RawCommandLine.Restore(given)]) : arguments;
             return command is null ? Overview(program, arguments) : await RunAsync(program, command, arguments[command.Name.Split(' ').Length..], console);
+        });
+    }
+
+    /// <summary>Turns a failure into a line on standard error and an exit code.</summary>
+    public static async Task<int> ReportErrorsAsync(CtlConsole? console, Func<Task<int>> run)
+    {
+        try
+        {
+            return await run();
         }
         catch (Exception failure) when (failure is BackupException or ClientRpcException)
         {
@@ -131,7 +140,7 @@ internal static class UtlTool
         return count < arguments.Length ? [.. arguments[count..], .. arguments[..count]] : arguments;
     }
 
-    private static async Task<int> RunAsync(string program, UtlCommand command, string[] arguments, CtlConsole? console)
+    public static async Task<int> RunAsync(string program, UtlCommand command, string[] arguments, CtlConsole? console)
     {
         IReadOnlyList<FlagDefinition> flags = [.. command.Flags, .. UtlFlags.Globals];
         var parsed = UtlArguments.Parse(flags, arguments, program, console);

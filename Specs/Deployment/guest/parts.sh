@@ -53,6 +53,21 @@ follow_init() {
   . ./steps <<< $'secret\nsecret'
 }
 
+# Runs the recover command in block $2 below the heading $1, and then the commands that it prints.
+follow_recover() {
+  page restore "$1" "$2" <<< yes | tee printed
+  sed -n 's/^    //p' printed > steps
+  . ./steps
+  expect '' "$(find /hosts/*/etc ! -user root -o -perm /022 -o -type f -perm /007; find /hosts/*/data ! -user etcd)"
+}
+
+lose_hosts() {
+  for host; do
+    systemctl stop "host-$host"
+    rm -r "/hosts/$host"/{data,etc}/*
+  done
+}
+
 wipe() {
   [ ! -e /usr/lib/systemd/system/actor-etcd.service ] || systemctl stop actor-etcd
   rm -rf /var/lib/etcd/*
@@ -84,14 +99,15 @@ part_deb() {
   expect etcd "$(value from)"
   curl -fs 127.0.0.1:2381/metrics | grep -x 'etcd_server_quota_backend_bytes 123456789'
 
-  # The runbook on Debian's settings, which have another data directory and no peer URL.
+  # A recovery on Debian's settings, which have another data directory and no peer URL.
   etcdctl snapshot save backup.db
   etcdctl del from
-  (
-    ssh() { bash -c "${*:2}"; }
-    hosts=(guest) members=guest=http://localhost:2380
-    page restore 'Restore a snapshot' 1 3 4
-  )
+  systemctl stop actor-etcd
+  mv /var/lib/etcd/default{,.old}
+  install -o etcd backup.db /var/lib/etcd
+  runuser -u etcd -- actor-etcd recover --from /var/lib/etcd/backup.db --data-dir /var/lib/etcd/default --yes \
+    --name guest --initial-cluster guest=http://localhost:2380
+  systemctl start actor-etcd
 
   apt purge actor-etcd
   fails systemctl is-active actor-etcd
@@ -175,21 +191,29 @@ part_cluster() {
 
   page backup 'Save a snapshot' 1
   etcdctl put hello mistake
-  page restore 'Restore a snapshot' 1 2 3 4
+  systemctl stop host-10.0.0.{1,2,3}
+  follow_recover 'Restore a snapshot' 1
   expect world "$(value hello)"
-  rm -r /hosts/*/data/before-restore.*
 
-  # Of the two directories that are left, only the second has the last write.
-  retry etcdctl member safe-to-stop m1
-  systemctl stop host-10.0.0.1
+  # One survivor. The recovery also brings the hosts the settings of a backup.
+  ETCDCTL_ENDPOINTS=https://10.0.0.1:2379 retry etcdctl put hello survivor
+  lose_hosts 10.0.0.{2,3}
+  local url=file:///hosts/backup member
+  install -d -o etcd /hosts/backup
+  (umask 077; head -c 32 /dev/urandom | base64 > backup.key)
+  for member in cluster/m{1,2,3}; do
+    cp backup.key "$member"
+    printf '%s\n' "ETCD_BACKUP_URL=$url" ETCD_BACKUP_KEY_FILE=/etc/etcd/backup.key >> "$member/etcd.conf"
+  done
+  page restore 'Recover from a lost quorum' 1
+  follow_recover 'Recover from a lost quorum' 2
+  expect survivor "$(value hello)"
+
+  # The backup alone.
   retry etcdctl put hello latest
-  systemctl stop host-10.0.0.3
-  rm -r /hosts/10.0.0.3/{data,etc}/*
-  page restore 'Recover from a lost quorum' 1 2 3 5 > ends
-  cat ~/ends
-  grep -oP 'last-(term|index)\D+\K\d+' ~/ends | paste -d . - - | sort --version-sort --check --unique
-  page restore 'Restore a snapshot' 2 3 4
-  cd
+  retry etcdutl backup verify $url --backup-key-file backup.key --endpoints "$ETCDCTL_ENDPOINTS" "${slow[@]}"
+  lose_hosts 10.0.0.{1,2,3}
+  follow_recover 'Restore the continuous backup' 1
   expect latest "$(value hello)"
   fails as_app get hello
 

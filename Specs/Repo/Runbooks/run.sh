@@ -26,7 +26,7 @@ etcdutl() { ETCDCTL_DIAL_TIMEOUT=60s ETCDCTL_COMMAND_TIMEOUT=60s command etcdutl
 has() { [ "$(etcdctl get "$1" --print-value-only)" = "$2" ]; }
 retry() { until "$@"; do sleep 0.5; done; }
 
-# Runs code block number $2 below the heading $1 of $page, and confirms its questions.
+# Runs code block number $2 below the heading $1 of $page, with any further $flags, and confirms its questions.
 step() {
   local commands
   commands=$(awk -v heading="$1" -v wanted="$2" '
@@ -36,7 +36,7 @@ step() {
     sed -E "s/(--|init )member \S+/&:2379/g; s/:2379\b/:$port/g; s/:2380\b/:$((port + 1))/g" |
     sed -E "s/\b10\.0\./127.10./g; s#/mnt/backup#$PWD/mnt#" | grep .)
   echo "== $page: $1, block $2"
-  eval "$commands" <<< "${answers:-yes}" > output 2>&1
+  eval "$commands${flags:+ $flags}" <<< "${answers:-yes}" > output 2>&1
 }
 
 # The page promises the text $1, and the last step printed it, on $2 lines if that is given.
@@ -67,13 +67,14 @@ deploy() {
   grep 'Authentication Enabled' output
 }
 
-# Expects the message $3 from the comparison with a log that ends at term $1 and index $2. $4 edits its report further.
-verdict() {
-  source=edited
-  sed -E -e "s/(last-term\": )[0-9]+/\1$1/; s/(last-index\": )[0-9]+/\1$2/" -e "${4:-}" from-127.10.0.1.end > edited.end
-  step 'Recover from a lost quorum' 4; printed "$3"
-  if [[ $3 == *'up to date' ]]; then test -n "$source"; else test -z "$source"; fi
+# Runs the commands that recover has printed.
+paste_commands() {
+  sed -n 's/^    //p' output > commands
+  . ./commands > output 2>&1
+  printed 'is installed' 3; printed 'is healthy' 3; printed 'Authentication Status: true'
 }
+
+refuses() { ! "${@:2}" > output 2>&1 && grep -F "$1" output; }
 
 backup() {
   deploy actor-etcd
@@ -112,78 +113,39 @@ backup() {
   crash hosts/*
   rm -r hosts/127.10.0.[23]/data
   page=restore
-  step 'Recover from a lost quorum' 1 || survivors=(127.10.0.1)
-  step 'Recover from a lost quorum' 2
-  step 'Recover from a lost quorum' 3; grep -x from-127.10.0.1 output
-  step 'Recover from a lost quorum' 4; printed 'The backup is newer'; grep "$timeline" output
-  test -z "$source"
-
-  # Variants of that report. Its revision does not matter.
-  read -r term index <<< "${backup/./ }"
-  verdict "$term" "$index" 'The directory is up to date'
-  verdict "$term" $((index - 1)) 'The backup is newer'
-  verdict $((term - 1)) "${index}0" 'The backup is newer'
-  verdict "1$term" $((index - 1)) 'The directory is up to date'
-  verdict "$term" $((index + 1)) 'The directory is up to date' '$a data loss: any writes after revision 9 are lost'
-  for loss in 'missing, outdated or no longer deleted' 'v2 keys and v2 users of revision'; do
-    grep -qF "$loss" "$here/../../../Host/Tools/Import/MemberSalvage.cs"
-    verdict "$term" "$index" 'The directory has holes' "\$a data loss: $loss"
-  done
-  verdict 1 1 'Nothing was compared' "s/$id/1234/"
-  cd ..
-
-  step 'Restore the continuous backup' 1; grep "$timeline" output
-  step 'Restore the continuous backup' 3; printed 'restored 2 keys of timeline'
-  step 'Restore a snapshot' 2
-  step 'Restore a snapshot' 3; printed 'is restored' 3
-  step 'Restore a snapshot' 4; printed 'is healthy' 3; printed 'Authentication Status: true'
+  step 'Recover from a lost quorum' 1
+  flags='--from from-m1' step 'Restore the continuous backup' 1; grep "Chosen: $timeline" output
+  step 'Restore the continuous backup' 1
+  paste_commands
   has /app/size 43
-  test -d hosts/127.10.0.1/data/before-restore.*/member
+  test -d hosts/127.10.0.1/data/before-recovery.1/member
 }
 
 quorum() {
   deploy actor-etcd
-  # Of the two survivors, only the first has the last write.
-  crash 127.10.0.2
+  ETCDCTL_ENDPOINTS=https://127.10.0.1:$port retry etcdctl snapshot save backup.db
   ETCDCTL_ENDPOINTS=https://127.10.0.1:$port retry etcdctl put /app/colour green
-  crash 127.10.0.3
-  rm -r hosts/127.10.0.3
+  crash 127.10.0.{2,3}
+  rm -r hosts/127.10.0.[23]
   page=restore
-  for number in 1 2 3 5; do step 'Recover from a lost quorum' $number; done
-  source=$PWD/$source
-  cd ..
+  step 'Recover from a lost quorum' 1
+  step 'Without the folder of init' 1; printed 'Recovered as cluster'
 
-  step 'Restore a snapshot' 2
-  for setting in ETCD_FORCE_NEW_CLUSTER=true ETCD_CONFIG_FILE=/etcd.yml; do
-    echo $setting >> hosts/127.10.0.1/etc/etcd.conf
-    step 'Restore a snapshot' 3; printed 'Remove that setting'
-    sed -i "/${setting%=*}/d" hosts/127.10.0.1/etc/etcd.conf
-  done
-
-  # Starting over after the first host must not choose the second one's data.
-  (
-    hosts=(127.10.0.1)
-    step 'Restore a snapshot' 3
-    step 'Recover from a lost quorum' 1; grep 'A restore ran here' ../output
-    step 'Recover from a lost quorum' 2 || true
-    step 'Recover from a lost quorum' 3; printed 'Nothing is chosen'
-  )
-  step 'Restore a snapshot' 3; printed 'is restored' 3
-  step 'Restore a snapshot' 4; printed 'Authentication Status: true'
+  # The first attempt ends after one host, and the second gives a member another address.
+  step 'Recover from a lost quorum' 2; printed Chosen
+  first=$(grep -m 1 '^    ssh' output)
+  eval "$first"
+  crash 127.10.0.1
+  flags="--member m1=127.10.0.1:$port,m2=127.10.0.2:$port,m3=127.10.0.9:$port" step 'Recover from a lost quorum' 2
+  paste_commands
   has /app/colour green
-
-  # A later incident, in which the only survivor is restored by way of salvage.
-  ETCDCTL_ENDPOINTS=https://127.10.0.1:$port retry etcdctl put /app/colour red
-  ssh root@127.10.0.1 systemctl stop actor-etcd
+  refuses 'a member is running' eval "$first"
   crash hosts/*
-  rm -r hosts/127.10.0.[23]/data
-  step 'Recover from a lost quorum' 1 || grep 'A restore ran here' ../output
-  for old in "$HOSTS"/*/data/before-restore.*; do mv "$old" "${old%/*}/old-${old##*/}"; done
-  step 'Recover from a lost quorum' 1 || test -d ../cluster
-  step 'Accept the losses' 1
-  for number in 2 3; do step 'Restore a snapshot' $number; done
-  ETCDCTL_COMMAND_TIMEOUT=60s step 'Restore a snapshot' 4; printed 'is healthy' 3
-  has /app/colour red
+  refuses 'this recovery did not know of' eval "$first"
+
+  step 'Restore a snapshot' 1
+  paste_commands
+  has /app/colour blue
 }
 
 growth() {

@@ -8,7 +8,7 @@ internal static class BackupCommands
 {
     private const string Own = "Flags";
 
-    private static readonly FlagDefinition KeyFile = new("backup-key-file", FlagKind.Text, "", Own, "The key file that the cluster encrypts its backup with.");
+    public static readonly FlagDefinition KeyFile = new("backup-key-file", FlagKind.Text, "", Own, "The key file that the cluster encrypts its backup with.");
 
     private static readonly FlagDefinition[] Source =
     [
@@ -17,7 +17,7 @@ internal static class BackupCommands
         new("scratch-dir", FlagKind.Text, "", Own, "An existing directory with space for a temporary copy of the data; defaults to the temporary directory, or that of --snapshot-file."),
     ];
 
-    private static readonly FlagDefinition[] Target =
+    public static readonly FlagDefinition[] Target =
     [
         new("to-revision", FlagKind.Number, "0", Own, "The revision to go back to."),
         new("to-time", FlagKind.Text, "", Own, "The time to go back to: RFC 3339 with a zone, such as 2026-03-01T14:30:00Z, or an age, such as \"10m ago\"."),

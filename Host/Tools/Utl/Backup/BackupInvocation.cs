@@ -27,12 +27,7 @@ internal sealed class BackupInvocation : ITimelineSource
         Arguments = arguments;
         Console = console;
         Archive = archive;
-        Progress = new RestoreProgress(line =>
-        {
-            console.Out.Flush();
-            console.Error.WriteLine(line);
-            console.Error.Flush();
-        });
+        Progress = RestoreProgress.On(console);
     }
 
     public UtlArguments Arguments { get; }
@@ -59,7 +54,7 @@ internal sealed class BackupInvocation : ITimelineSource
             throw CtlException.BadArguments($"{name} requires exactly one argument, the cluster's --backup-url");
         }
 
-        return arguments.Console is { } given ? RunOnAsync(given) : ProcessConsole.RunAsync(arguments.Program, RunOnAsync);
+        return arguments.OnConsoleAsync(RunOnAsync);
 
         async Task<int> RunOnAsync(CtlConsole console)
         {
@@ -69,41 +64,34 @@ internal sealed class BackupInvocation : ITimelineSource
             {
                 return await run(invocation);
             }
-            catch (OperationCanceledException) when (console.Interrupted.IsCancellationRequested)
-            {
-                return ProcessConsole.InterruptedExit;
-            }
             catch (NotRestorableException refusal)
             {
                 throw new CtlException(CtlExit.Error, refusal.LastRestorable is { } last
                     ? $"{refusal.Message}. The backup's last state before it is {RestoreTarget.Describe(last)}; for that, run: {invocation.CommandFor(last.Revision)}"
                     : refusal.Message);
             }
-            finally
-            {
-                console.Out.Flush();
-                console.Error.Flush();
-            }
         }
     }
 
     /// <exception cref="CtlException">The flags are invalid.</exception>
-    public (RestoreTarget Target, bool IsRelative) Target()
+    public (RestoreTarget Target, bool IsRelative) Target() => TargetOf(Flags);
+
+    public static (RestoreTarget Target, bool IsRelative) TargetOf(FlagValues flags)
     {
-        if (Flags.IsGiven("to-revision"))
+        if (flags.IsGiven("to-revision"))
         {
-            return Flags.IsGiven("to-time")
+            return flags.IsGiven("to-time")
                 ? throw CtlException.BadArguments("--to-revision and --to-time exclude each other")
-                : Flags.Text("to-revision") is ['0', >= '0' and <= '9', ..] ? throw CtlException.BadArguments("--to-revision with a leading zero would be octal; leave it out")
-                : (new RestoreTarget(Revision: Flags.Number("to-revision", min: 1)), false);
+                : flags.Text("to-revision") is ['0', >= '0' and <= '9', ..] ? throw CtlException.BadArguments("--to-revision with a leading zero would be octal; leave it out")
+                : (new RestoreTarget(Revision: flags.Number("to-revision", min: 1)), false);
         }
 
-        if (!Flags.IsGiven("to-time"))
+        if (!flags.IsGiven("to-time"))
         {
             return (RestoreTarget.Latest, false);
         }
 
-        var (time, isRelative) = TimeText.Parse(Flags.Text("to-time"), TimeProvider.System.GetUtcNow());
+        var (time, isRelative) = TimeText.Parse(flags.Text("to-time"), TimeProvider.System.GetUtcNow());
         return (new RestoreTarget(Time: time), isRelative);
     }
 

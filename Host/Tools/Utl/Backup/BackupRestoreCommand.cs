@@ -34,7 +34,7 @@ internal static class BackupRestoreCommand
                 $"an age is a different time on each member, and they would reject each other; give all members this time instead: {invocation.CommandFor("to-time", target.ToString())}");
         }
 
-        var timeline = TimelineChoice.Of(invocation, await invocation.ReadCatalogAsync());
+        var timeline = await ChooseAsync(invocation);
         target.CheckIsIn(timeline);
         RestoredState? state = null;
         var result = await Task.Factory.StartNew(
@@ -71,11 +71,24 @@ internal static class BackupRestoreCommand
         }
 
         var version = UtlCommands.CompatVersionOf(invocation.Arguments);
-        var timeline = TimelineChoice.Of(invocation, await invocation.ReadCatalogAsync());
+        var timeline = await ChooseAsync(invocation);
         using var scratch = new ScratchStore(invocation.ScratchParent(directory), invocation.Progress);
         var state = await RestoreAsync(invocation, timeline, scratch.Import, target);
         SnapshotExport.Write(state, file, version, invocation.Progress, invocation.Interrupted);
         invocation.Progress.Say($"{Summary(timeline, state)} into {file}");
+    }
+
+    private static async Task<BackupTimeline> ChooseAsync(BackupInvocation invocation)
+    {
+        var catalog = await invocation.ReadCatalogAsync();
+        var chosen = TimelineChoice.Of(invocation, catalog);
+        if (catalog.Timelines.Count(timeline => timeline.ClusterId == chosen.ClusterId) > 1)
+        {
+            invocation.Progress.Warn($"several timelines have the cluster id of {chosen.Id}, so it may be a copy's, "
+                + "whatever its revision; 'actor-etcd recover' compares them with the members' data directories");
+        }
+
+        return chosen;
     }
 
     private static async Task<RestoredState> RestoreAsync(BackupInvocation invocation, BackupTimeline timeline, StateImport import, RestoreTarget target)

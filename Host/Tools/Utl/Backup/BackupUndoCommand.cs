@@ -85,20 +85,8 @@ internal static class BackupUndoCommand
             + (difference.Kept > 0 ? $", {difference.Kept} new kept" : "");
     }
 
-    private static async Task<bool> ConfirmAsync(BackupInvocation invocation, int count)
-    {
-        var console = invocation.Console;
-        console.Out.Flush();
-        console.Error.Write($"Write {count} keys to the cluster? [yes/no] ");
-        console.Error.Flush();
-        var answer = await Task.Run(console.Lines.ReadLine).WaitAsync(invocation.Interrupted);
-        if (answer is null)
-        {
-            console.Error.Write("\n");
-        }
-
-        return answer?.Trim().ToUpperInvariant() is "YES" or "Y";
-    }
+    private static Task<bool> ConfirmAsync(BackupInvocation invocation, int count)
+        => invocation.Console.ConfirmAsync($"Write {count} keys to the cluster?");
 
     private static async Task WriteAsync(BackupInvocation invocation, ClusterClient client, PrefixDifference difference, string again)
     {

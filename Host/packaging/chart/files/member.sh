@@ -4,7 +4,8 @@
 #   member.sh init                 the init container: decides whether this pod creates the cluster
 #   member.sh start FLAG...        the container: joins the cluster if necessary, and runs the server
 #   member.sh stop                 the preStop hook: removes members after a scale-down, or waits until the stop is safe
-#   member.sh restore ARGUMENT...  for operators: runs etcdutl to give this pod the data of a new cluster
+#   member.sh recover FLAG...      for operators: runs 'actor-etcd recover' to give this pod the data of a new cluster
+#   member.sh restore ARGUMENT...  the same with a command of etcdutl
 #
 # Empty volumes and silent peers look the same in a new cluster and in one that has lost volumes. So the right to create the cluster
 # comes from Kubernetes: it belongs to the one request that creates the ConfigMap STATEFULSET-bootstrapped.
@@ -260,7 +261,10 @@ stop() {
   fail "stopping after $STOP_TIMEOUT_SECONDS s, although it is not safe or the member was not removed: check 'etcdctl member list'"
 }
 
-restore() {
+recover() { create_data etcd recover "$@"; }
+restore() { create_data etcdutl "$@"; }
+
+create_data() {
   [ "$ordinal" = 0 ] || fail "restore in the pod $STATEFULSET-0; the others get their data from it"
   ! has_data && [ ! -e "$permit" ] || fail "this pod has data. Delete the volumes of all pods first"
   read_replicas || fail "the Kubernetes API responded with status $status"
@@ -271,7 +275,7 @@ restore() {
   # The waiting container starts the server as soon as it sees data, so the data must appear at once.
   local staging
   staging=$(mktemp -d "$volume/restore.XXXXXX")
-  if ! etcdutl "$@" --data-dir="$staging" --name="$POD_NAME" --initial-cluster="$POD_NAME=$peer_url" \
+  if ! "$@" --data-dir="$staging" --name="$POD_NAME" --initial-cluster="$POD_NAME=$peer_url" \
     --initial-advertise-peer-urls="$peer_url" --initial-cluster-token="$(< /proc/sys/kernel/random/uuid)"; then
     rm -r "$staging"
     exit 1
@@ -283,6 +287,6 @@ restore() {
 }
 
 case ${1:-} in
-  init | start | stop | restore) "$@" ;;
-  *) fail "usage: member.sh init | start FLAG... | stop | restore ETCDUTL_ARGUMENT..." ;;
+  init | start | stop | recover | restore) "$@" ;;
+  *) fail "usage: member.sh init | start FLAG... | stop | recover FLAG... | restore ETCDUTL_ARGUMENT..." ;;
 esac

@@ -18,12 +18,15 @@ internal static partial class BackupTool
 
     public static Task<EtcdctlResult> RunAsync(params string[] arguments) => RunAsync(Stream.Null, arguments);
 
-    public static async Task<EtcdctlResult> RunAsync(Stream input, params string[] arguments)
+    public static Task<EtcdctlResult> RunAsync(Stream input, params string[] arguments)
+        => CaptureAsync(input, console => UtlTool.RunAsync(["backup", .. arguments], "etcdutl", console));
+
+    public static async Task<EtcdctlResult> CaptureAsync(Stream input, Func<CtlConsole, Task<int>> run)
     {
         using var output = new MemoryStream();
         using var errors = new MemoryStream();
         var console = new CtlConsole { In = input, Out = new CtlWriter(output), Error = new CtlWriter(errors), Environment = Timeouts };
-        var exitCode = await Task.Run(() => UtlTool.RunAsync(["backup", .. arguments], "etcdutl", console)).WaitAsync(WaitTimeout);
+        var exitCode = await Task.Run(() => run(console)).WaitAsync(WaitTimeout);
         return new EtcdctlResult(exitCode, Encoding.UTF8.GetString(output.ToArray()), Encoding.UTF8.GetString(errors.ToArray()));
     }
 

@@ -176,7 +176,7 @@ public sealed class RestoredClusterSpec : IDisposable
 
         Assert.True(await script.ExitCodeAsync(TimeSpan.FromMinutes(10)) == 0, script.Log);
         string[][] rows = [.. script.Output.Skip(2).Select(static line => line.Split('|', StringSplitOptions.TrimEntries))];
-        Assert.Equal((7, 7), (rows.Count(static row => row[2] == "dir"), rows.Count(static row => row[2] == "s3")));
+        Assert.Equal((11, 7), (rows.Count(static row => row[2] == "dir"), rows.Count(static row => row[2] == "s3")));
         Assert.All(rows, static row => Assert.Matches(@"^-?[0-9.]+$", row[3]));
     }
 

@@ -1,0 +1,122 @@
+using ActorEtcd.Host.Config;
+using ActorEtcd.Host.Tools.Init;
+using ActorEtcd.Host.Tools.Recovery.Installing;
+using ActorEtcd.Persistence.Files;
+
+namespace ActorEtcd.Host.Tools.Recovery;
+
+/// <summary>Makes the members of an <c>init</c> folder those of the recovered cluster. It deletes nothing.</summary>
+internal sealed class FolderMembers
+{
+    private const int CertificateDays = 365;
+
+    private static readonly string[] HarmfulFlags = ["config-file", "force-new-cluster", "standby-of"];
+
+    private readonly string _root;
+    private readonly ClusterFolder _folder;
+    private readonly PlannedMember[] _present;
+
+    /// <param name="wanted">Empty to keep the members.</param>
+    /// <exception cref="ConfigException">The folder or the members are invalid.</exception>
+    public FolderMembers(string root, PlannedMember[] wanted)
+    {
+        (_root, _folder) = (root, new ClusterFolder(root, DateTimeOffset.UtcNow, CertificateDays));
+        _present = _folder.Members();
+        All = wanted.Length > 0 ? wanted : _present;
+        ClusterFolder.CheckDistinct(All);
+        Array.ForEach(_present, CheckSettings);
+        InitialCluster = string.Join(',', All.SelectMany(PeerUrlsOf, static (member, url) => $"{member.Name}={url}"));
+    }
+
+    public PlannedMember[] All { get; }
+
+    public string InitialCluster { get; }
+
+    public bool HasSetting(string name) => _present.Any(member => SettingsOf(member)[name] is not null);
+
+    /// <param name="retired">Receives the folders of members that are left out or have a new address.</param>
+    public void Update(string retired)
+    {
+        ReplaceFolders(retired);
+        foreach (var member in All)
+        {
+            var settings = SettingsOf(member)
+                .With("ETCD_INITIAL_CLUSTER", InitialCluster)
+                .With("ETCD_INITIAL_CLUSTER_STATE", "existing")
+                .Without("ETCD_FORCE_NEW_CLUSTER")
+                .Without("ETCD_STANDBY_");
+            DurableFiles.Replace(SettingsPathOf(member), settings.Encode());
+        }
+
+        // Otherwise they may name a load balancer.
+        if (_present.Length != All.Length || !All.All(IsPresent))
+        {
+            var endpoints = string.Join(',', All.Select(static member => member.ClientUrl));
+            var files = new[] { ClusterFolder.Admin, ClusterFolder.Clients }
+                .Select(name => Path.Combine(_root, name))
+                .Where(Directory.Exists)
+                .SelectMany(static folder => Directory.GetFiles(folder, "env", SearchOption.AllDirectories));
+            foreach (var path in files)
+            {
+                var variables = SettingsText.Read(path).With("export ETCDCTL_ENDPOINTS", endpoints);
+                DurableFiles.Replace(path, variables.Encode());
+            }
+        }
+    }
+
+    private static bool AreSame(PlannedMember one, PlannedMember other)
+        => (one.Name, one.ClientUrl) == (other.Name, other.ClientUrl);
+
+    private bool IsPresent(PlannedMember member) => _present.Any(present => AreSame(present, member));
+
+    private void ReplaceFolders(string retired)
+    {
+        List<PlannedMember> leaving = [.. _present.Where(present => !All.Any(member => AreSame(present, member)))];
+        List<PlannedMember> joining = [.. All.Where(member => !IsPresent(member))];
+
+        // A new folder inherits the settings of an existing one, so one has to stay until then.
+        var model = leaving.Count == _present.Length ? leaving[0] : null;
+        leaving.Where(member => member != model).ToList().ForEach(member => Retire(member.Name, member.Name));
+        if (model is not null)
+        {
+            var alias = $"former-{model.Name}";
+            var first = joining.MinBy(member => member.Host == model.Host)!;
+            ClusterFolder.CheckDistinct([model with { Name = alias }, first]);
+            DurableFiles.Rename(Path.Combine(_root, model.Name), Path.Combine(_root, alias));
+            _folder.AddMember(first);
+            joining.Remove(first);
+            Retire(alias, model.Name);
+        }
+
+        joining.ForEach(member => _folder.AddMember(member));
+
+        void Retire(string folder, string name)
+        {
+            DurableFiles.CreateDirectory(retired);
+            DurableFiles.Rename(Path.Combine(_root, folder), Path.Combine(retired, name));
+        }
+    }
+
+    private void CheckSettings(PlannedMember member)
+    {
+        var settings = SettingsOf(member);
+        var flags = settings["DAEMON_ARGS"] ?? "";
+        var found = settings["ETCD_CONFIG_FILE"] is not null
+            ? "ETCD_CONFIG_FILE"
+            : Array.Find(HarmfulFlags, flag => flags.Contains(flag, StringComparison.Ordinal));
+        if (found is not null)
+        {
+            throw new ConfigException($"{SettingsPathOf(member)} has {found}, which overrides the recovery's settings; "
+                + "use ETCD_* variables instead, or recover each member with --data-dir");
+        }
+    }
+
+    private string[] PeerUrlsOf(PlannedMember member)
+        => IsPresent(member) && SettingsOf(member)["ETCD_INITIAL_ADVERTISE_PEER_URLS"] is { } urls
+            ? urls.Split(',', StringSplitOptions.TrimEntries)
+            : [member.PeerUrl];
+
+    private SettingsText SettingsOf(PlannedMember member) => SettingsText.Read(SettingsPathOf(member));
+
+    private string SettingsPathOf(PlannedMember member) => Path.Combine(_root, member.Name, SettingsText.FileName);
+}

@@ -1,0 +1,93 @@
+using System.Collections.Immutable;
+using System.Globalization;
+using System.Text;
+using ActorEtcd.Host.Config;
+using ActorEtcd.Host.Server.Startup;
+using ActorEtcd.Host.Tools.Init;
+using ActorEtcd.Host.Tools.Recovery.Installing;
+using ActorEtcd.Host.Tools.Restore;
+using ActorEtcd.Host.Tools.Utl.Backup;
+using ActorEtcd.Members;
+using ActorEtcd.Persistence.Files;
+
+namespace ActorEtcd.Host.Tools.Recovery;
+
+/// <summary>The folder of <c>init</c>: it gets the new cluster's settings, and a bundle for each host.</summary>
+internal sealed class FolderOutput : IRecoveryOutput
+{
+    private const string Install = "'actor-etcd recover install && systemctl enable --now --no-block actor-etcd'";
+
+    private readonly string _root;
+    private readonly FolderMembers _members;
+    private readonly ImmutableArray<InitialMember> _cluster;
+
+    // New member ids, so that no member of the old cluster or of another attempt passes for one of these.
+    private readonly string _token = Guid.NewGuid().ToString();
+
+    /// <param name="wanted">All members of the new cluster; empty for those of the folder.</param>
+    public FolderOutput(string root, PlannedMember[] wanted)
+    {
+        _root = root.StartsWith('-') ? $"./{root}" : root;
+        _members = new FolderMembers(root, wanted);
+        _cluster = InitialMember.ParseCluster(_members.InitialCluster);
+        Members = IdentityOf(_cluster[0].Name).Members;
+        var recorded = File.Exists(RevisionFile) ? File.ReadAllText(RevisionFile) : "0";
+        EarlierRevision = long.TryParse(recorded, CultureInfo.InvariantCulture, out var revision)
+            ? revision
+            : throw new ConfigException($"{RevisionFile} is corrupt; write the highest revision that you know into it");
+    }
+
+    public string Description => "the data and settings of "
+        + $"{string.Join(", ", _members.All.Select(static member => $"{member.Name}={member.Host}"))} to {_root}";
+
+    public MemberTable Members { get; }
+
+    public long EarlierRevision { get; }
+
+    public string ScratchParent => _root;
+
+    public bool HasBackup => _members.HasSetting("ETCD_BACKUP_URL");
+
+    private string RevisionFile => Path.Combine(_root, "recovered-revision");
+
+    public RecoveryStep[] Write(RecoveredCluster cluster, RestoreProgress progress, CancellationToken cancellation)
+    {
+        // Recorded first, so that no two attempts get one revision, however they end.
+        var revision = cluster.Revision.ToString(CultureInfo.InvariantCulture);
+        DurableFiles.Replace(RevisionFile, Encoding.ASCII.GetBytes($"{revision}\n"));
+        var directory = Path.Combine(_root, $"recovery-{revision}");
+        DurableFiles.CreateDirectory(directory);
+        _members.Update(retired: Path.Combine(directory, "former"));
+
+        List<string> commands = [];
+        foreach (var member in _members.All)
+        {
+            var path = Path.Combine(directory, $"{member.Name}.bundle");
+            progress.Say($"writing {path}");
+            new MemberBundle(member.Name, IdentityOf(member.Name).Self, FilesOf(member), cluster)
+                .Write(path, progress, cancellation);
+            commands.Add($"ssh root@{member.Host} {Install} < {ShellWord.Of(path)}");
+        }
+
+        return
+        [
+            new("With all old members stopped and the package on each host, install the members:", [.. commands]),
+            new(
+                "Check the cluster, its authentication and your keys:",
+                $". {ShellWord.Of(Path.Combine(_root, ClusterFolder.Admin, "env"))}",
+                "ETCDCTL_DIAL_TIMEOUT=60s ETCDCTL_COMMAND_TIMEOUT=60s etcdctl endpoint health",
+                "etcdctl auth status && etcdctl get '' --prefix --keys-only --limit 20"),
+            new("Empty the data directories of lost hosts before they return: together they revive the old cluster."),
+        ];
+    }
+
+    private (MemberId Self, MemberTable Members) IdentityOf(string name)
+        => ServerStartup.MembersOf(_cluster, name, _cluster.Single(member => member.Name == name).PeerUrls, _token);
+
+    private Dictionary<string, byte[]> FilesOf(PlannedMember member)
+    {
+        var folder = Path.Combine(_root, member.Name);
+        return Directory.GetFiles(folder, "*", SearchOption.AllDirectories).ToDictionary(
+            file => Path.GetRelativePath(folder, file).Replace(Path.DirectorySeparatorChar, '/'), File.ReadAllBytes);
+    }
+}

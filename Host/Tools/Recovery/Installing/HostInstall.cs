@@ -1,0 +1,191 @@
+using ActorEtcd.Host.Tools.Platform;
+using ActorEtcd.Host.Tools.Restore;
+using ActorEtcd.Persistence.EtcdData;
+using ActorEtcd.Persistence.Files;
+using ActorEtcd.Persistence.Import;
+using ActorEtcd.Persistence.Salvage;
+
+namespace ActorEtcd.Host.Tools.Recovery.Installing;
+
+/// <summary>
+/// Puts a bundle on its host. The new member is complete and verified before anything is replaced, and what it replaces
+/// is only renamed. The settings go first, because they keep a host without data from founding an empty cluster.
+/// </summary>
+internal sealed class HostInstall(
+    MemberBundle bundle, string settingsDirectory, ServiceAccount account, RestoreProgress progress)
+{
+    private const string Staging = "recovering";
+
+    /// <summary>That of the systemd unit.</summary>
+    private const string WorkingDirectory = "/var/lib/etcd";
+
+    private readonly SettingsText _settings = SettingsText.Decode(bundle.Settings[SettingsText.FileName]);
+    private readonly SettingsText _former = SettingsText.Read(Path.Combine(settingsDirectory, SettingsText.FileName));
+
+    /// <summary>Overrides the settings.</summary>
+    public string? DataDirectory { get; init; }
+
+    /// <summary>Called before each change that replaces something; specs inject failures here.</summary>
+    public Action? BeforeStep { get; init; }
+
+    /// <returns>What was done.</returns>
+    public string Run(CancellationToken cancellation)
+    {
+        var paths = PathsOf(_settings);
+        CheckSameDirectories(paths);
+        using var asMember = account.Impersonate();
+        DanglingLinkException.ThrowIfAny(paths.Snap, paths.Segments, paths.Wal);
+        DurableFiles.CreateDirectory(paths.Member);
+        using var stopped = Lock(paths);
+        using var stoppedEtcd = EtcdMemberDirectory.LockDatabase(paths.Data);
+        var old = new SalvageSource(paths.Member, paths.Wal);
+        if (old.ReadMetadata() is { } metadata && metadata.ClusterId == bundle.Cluster.ClusterId)
+        {
+            return metadata.MemberId == bundle.Self.Value
+                ? $"{bundle.Name} is already installed; nothing was changed"
+                : throw new EtcdDataException($"this host has {metadata.Name} of this recovery, not {bundle.Name}");
+        }
+
+        CheckIsOlder(old);
+        var staged = Stage(paths, cancellation);
+        var kept = Enumerable.Range(1, int.MaxValue)
+            .Select(static number => ImportPaths.Numbered("before-recovery", number))
+            .First(name => !new[] { paths.Data, paths.Wal, settingsDirectory }.Any(
+                parent => Path.Exists(Path.Combine(parent, name))));
+        account.AsCaller(() => WriteSettings(kept));
+        Swap(paths, staged, kept);
+        return $"{bundle.Name} is installed at revision {bundle.Cluster.Revision}; "
+            + $"any previous data is in {Path.Combine(paths.Data, kept)}";
+    }
+
+    private static bool HasSeparateWal(ImportPaths paths)
+        => !paths.Wal.StartsWith(paths.Member + Path.DirectorySeparatorChar, StringComparison.Ordinal);
+
+    private static DirectoryLock Lock(ImportPaths paths)
+    {
+        try
+        {
+            return DirectoryLock.Acquire(paths.Member);
+        }
+        catch (DirectoryLockedException running)
+        {
+            throw new EtcdDataException(
+                $"a member is running on {paths.Data}; nothing was changed. If it belongs to the old cluster, "
+                    + "run 'systemctl stop actor-etcd' on every old member, and repeat this command",
+                running);
+        }
+    }
+
+    private static void DeleteStaging(ImportPaths staged)
+    {
+        foreach (var directory in new[] { staged.Wal, staged.Data }.Where(Directory.Exists))
+        {
+            Directory.Delete(directory, recursive: true);
+        }
+    }
+
+    private ImportPaths PathsOf(SettingsText settings)
+    {
+        var data = settings["ETCD_DATA_DIR"] ?? $"{settings["ETCD_NAME"] ?? "default"}.etcd";
+        var wal = settings["ETCD_WAL_DIR"] is { } given ? Path.Combine(WorkingDirectory, given) : null;
+        return new ImportPaths(DataDirectory ?? Path.Combine(WorkingDirectory, data), wal);
+    }
+
+    private void CheckSameDirectories(ImportPaths paths)
+    {
+        var former = PathsOf(_former);
+        var hasMoved = (former.Data, former.Wal) != (paths.Data, paths.Wal);
+        if (_former.Names.Any() && hasMoved && ImportPaths.HoldsFiles(former.Member))
+        {
+            throw new EtcdDataException(
+                $"this host has its data in {former.Data} and its WAL in {former.Wal}, but the new settings name other "
+                + $"directories; copy the host's settings to the folder of {bundle.Name}, and recover again");
+        }
+    }
+
+    private void CheckIsOlder(SalvageSource old)
+    {
+        var revision = LogSalvage.Best(old, new SegmentSalvage(old), static _ => { }).Log.Manifest?.Store.Revision;
+
+        // A WAL alone may be this recovery's own, from an interrupted attempt.
+        if (revision >= bundle.Cluster.Revision && old.ManifestFiles.Any())
+        {
+            throw new EtcdDataException(
+                $"{old.Member} has reached revision {revision}, which this recovery did not know of; nothing was "
+                + "changed. Use the files of the latest recovery, or fetch that directory and recover again with it");
+        }
+    }
+
+    // Each part is staged inside its target, which may be a volume of its own. No member has served what is left there.
+    private ImportPaths Stage(ImportPaths paths, CancellationToken cancellation)
+    {
+        var data = Path.Combine(paths.Data, Staging);
+        var staged = new ImportPaths(data, HasSeparateWal(paths)
+            ? Path.Combine(paths.Wal, $"{Staging}-wal")
+            : Path.Combine(data, Path.GetRelativePath(paths.Data, paths.Wal)));
+        DeleteStaging(staged);
+        bundle.Cluster.CreateMember(staged, bundle.Self, bundle.Name, progress, cancellation);
+        return staged;
+    }
+
+    private void WriteSettings(string kept)
+    {
+        foreach (var (name, content) in bundle.Settings)
+        {
+            var path = Path.Combine(settingsDirectory, name);
+            BeforeStep?.Invoke();
+            if (File.Exists(path) && File.ReadAllBytes(path) is var former && !former.SequenceEqual(content))
+            {
+                Write(Path.Combine(settingsDirectory, kept, name), former);
+            }
+
+            Write(path, content);
+        }
+
+        if (_former.Names.Where(name => _former[name] is not null && _settings[name] is null).ToArray() is [_, ..] gone)
+        {
+            progress.Warn($"the new settings lack this host's {string.Join(", ", gone)}; "
+                + $"the previous ones are in {Path.Combine(settingsDirectory, kept)}");
+        }
+
+        void Write(string path, byte[] content)
+        {
+            CreateReadable(Path.GetDirectoryName(Path.GetFullPath(path))!);
+            DurableFiles.Replace(path, content);
+            account.LetRead(path);
+        }
+    }
+
+    private void CreateReadable(string directory)
+    {
+        if (!Directory.Exists(directory))
+        {
+            CreateReadable(Path.GetDirectoryName(directory)!);
+            DurableFiles.CreateDirectory(directory);
+            account.LetRead(directory);
+        }
+    }
+
+    private void Swap(ImportPaths paths, ImportPaths staged, string kept)
+    {
+        Move([paths.Member], Path.Combine(paths.Data, kept));
+        if (HasSeparateWal(paths))
+        {
+            Move([.. paths.WalFiles], Path.Combine(paths.Wal, kept));
+            Move([.. staged.WalFiles], paths.Wal);
+        }
+
+        Move([staged.Member], paths.Data);
+        DeleteStaging(staged);
+    }
+
+    private void Move(string[] entries, string directory)
+    {
+        foreach (var entry in entries)
+        {
+            BeforeStep?.Invoke();
+            DurableFiles.CreateDirectory(directory);
+            DurableFiles.Rename(entry, Path.Combine(directory, Path.GetFileName(entry)));
+        }
+    }
+}

@@ -1,0 +1,59 @@
+using System.Collections.Immutable;
+
+namespace ActorEtcd.Host.Tools.Recovery.Planning;
+
+internal enum SourceKind
+{
+    Directory,
+    Timeline,
+    Snapshot,
+}
+
+/// <summary>What a source of a recovery holds.</summary>
+/// <param name="Name">What <c>--choose</c> takes: a path, or the id of a timeline.</param>
+internal sealed record SourceFacts(string Name, SourceKind Kind)
+{
+    public SourceLog Log { get; init; } = SourceLog.Unknown;
+
+    /// <summary>For a directory that has not been replayed, this is an upper bound.</summary>
+    public long Revision { get; init; }
+
+    /// <summary>Null until the source has been replayed.</summary>
+    public int? Keys { get; init; }
+
+    /// <summary>The name of a directory's member, or the machine of a timeline's last uploader.</summary>
+    public string Host { get; init; } = "";
+
+    /// <summary>When it was last written. That says nothing about its history.</summary>
+    public DateTimeOffset? Time { get; init; }
+
+    /// <summary>The owner of a directory.</summary>
+    public MemberId Member { get; init; }
+
+    /// <summary>Those at the end of the log; empty if they are unknown.</summary>
+    public ImmutableArray<MemberId> Voters { get; init; } = [];
+
+    /// <summary>The index at which a timeline begins.</summary>
+    public long FirstIndex { get; init; }
+
+    /// <summary>Timelines with the same value are branches of one fork.</summary>
+    public string? ArchiveDirectory { get; init; }
+
+    public bool IsStandby { get; init; }
+
+    /// <summary>What the source had, or may have had, and cannot give.</summary>
+    public ImmutableArray<string> Damage { get; init; } = [];
+
+    /// <summary>Whether the damage may hide entries after the end of the log.</summary>
+    public bool HasLostEnd { get; init; }
+
+    /// <summary>Why it cannot give the requested state, even with losses.</summary>
+    public string? Unusable { get; init; }
+
+    public bool IsComplete => Damage.IsEmpty && Unusable is null;
+
+    public bool IsReplayed => Keys is not null || Unusable is not null;
+
+    /// <summary>A revision that is known to be committed. An entry makes at most one.</summary>
+    public long CommittedRevision => Revision - (Log.LastIndex - Log.CommitIndex);
+}

@@ -1,0 +1,56 @@
+using ActorEtcd.Apply;
+using ActorEtcd.Host.Member.Import;
+using ActorEtcd.Host.Tools.Recovery.Planning;
+using ActorEtcd.Host.Tools.Restore;
+using ActorEtcd.Members;
+using ActorEtcd.Persistence.EtcdData;
+using ActorEtcd.V2;
+
+namespace ActorEtcd.Host.Tools.Recovery.Sources;
+
+/// <summary>A snapshot file of ActorEtcd or etcd. It has no log, so only its revision can be compared.</summary>
+internal sealed class SnapshotSource(string path, RestoreTarget wanted) : RecoverySource(Describe(path, wanted))
+{
+    public override Task<Applier> ReplayAsync(
+        Func<StateImport> newStore, RestoreTarget target, CancellationToken cancellation)
+    {
+        Facts = Facts with { Damage = HashDefect() is { } defect ? [defect] : [] };
+        using var database = EtcdDatabase.Open(Facts.Name);
+        var applier = newStore().Load(database, MemberTable.Of(0, []), V2State.Initial);
+        applier.Store.SetQuotas(database.ReadQuotas());
+        return Task.FromResult(applier);
+    }
+
+    private static SourceFacts Describe(string path, RestoreTarget target)
+    {
+        using var database = EtcdDatabase.Open(path);
+
+        // The revision is known only after the last record.
+        _ = database.Records().Count();
+        var hasTarget = target.Revision is null || target.Revision == database.Revision;
+        return new SourceFacts(path, SourceKind.Snapshot)
+        {
+            Revision = database.Revision,
+            Time = File.GetLastWriteTimeUtc(path),
+            Unusable = hasTarget ? RefusalOfTime(target) : $"it gives only revision {database.Revision}",
+        };
+    }
+
+    private string? HashDefect()
+    {
+        if (!SnapshotHash.IsPresent(Facts.Name))
+        {
+            return "the snapshot has no hash, so it may be incomplete or corrupt";
+        }
+
+        try
+        {
+            SnapshotHash.Verify(Facts.Name);
+            return null;
+        }
+        catch (EtcdDataException mismatch)
+        {
+            return $"the snapshot is corrupt: {mismatch.Message}";
+        }
+    }
+}

@@ -1,0 +1,77 @@
+using ActorEtcd.Apply;
+using ActorEtcd.Host.Member.Import;
+using ActorEtcd.Host.Tools.Recovery.Planning;
+using ActorEtcd.Host.Tools.Restore;
+using ActorEtcd.Persistence.EtcdData;
+using ActorEtcd.Store;
+
+namespace ActorEtcd.Host.Tools.Recovery.Sources;
+
+/// <summary>
+/// Replays the sources that a plan depends on, and plans again with what that shows. Usually only the chosen source is
+/// replayed, and only once. One store exists at a time.
+/// </summary>
+internal sealed class SourceSelection(
+    SourceSet sources, RestoreTarget target, string scratchParent, RestoreProgress progress) : IDisposable
+{
+    private ScratchStore? _scratch;
+    private (string Name, Applier Applier)? _replayed;
+
+    /// <summary>The state of the chosen source.</summary>
+    public Applier State => _replayed!.Value.Applier;
+
+    public ISegmentStorage Storage => _scratch!.Import.Storage;
+
+    public async Task<RecoveryPlan> PlanAsync(RecoveryRequest request, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            var plan = RecoveryPlanner.Plan(sources.Facts, request);
+            var next = sources.Facts.Where(source => IsInexact(source, plan))
+                .Concat(plan.Candidates)
+                .FirstOrDefault(static source => !source.IsReplayed) ?? plan.Chosen;
+            if (next is null || next.Name == _replayed?.Name)
+            {
+                return plan;
+            }
+
+            await ReplayAsync(sources[next.Name], cancellation);
+        }
+    }
+
+    public void Dispose() => _scratch?.Dispose();
+
+    // The log of a damaged directory does not bound its revision, nor does that of a standby.
+    private static bool IsInexact(SourceFacts source, RecoveryPlan plan)
+    {
+        var isOfOtherCluster = plan.Chosen is { } chosen && chosen.Log.ClusterId != source.Log.ClusterId;
+        return source.HasLostEnd || (source.Kind == SourceKind.Directory && isOfOtherCluster);
+    }
+
+    private async Task ReplayAsync(RecoverySource source, CancellationToken cancellation)
+    {
+        progress.Say($"replaying {source.Facts.Name}");
+        try
+        {
+            var applier = await source.ReplayAsync(NewStore, target, cancellation);
+            source.Facts = source.Facts with { Keys = applier.Store.View.KeyCount };
+            _replayed = (source.Facts.Name, applier);
+        }
+        catch (Exception refusal) when (refusal is NotRestorableException or EtcdDataException)
+        {
+            var offer = refusal is NotRestorableException { LastRestorable: { } last }
+                ? $"; for its last state before that, give --to-revision {last.Revision}"
+                : "";
+            source.Facts = source.Facts with { Unusable = refusal.Message + offer };
+        }
+    }
+
+    private StateImport NewStore()
+    {
+        _replayed = null;
+        _scratch?.Dispose();
+        _scratch = new ScratchStore(scratchParent, progress);
+        return _scratch.Import;
+    }
+}

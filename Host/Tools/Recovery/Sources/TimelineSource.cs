@@ -1,0 +1,60 @@
+using ActorEtcd.Apply;
+using ActorEtcd.Host.Backup.Format;
+using ActorEtcd.Host.Backup.Reading;
+using ActorEtcd.Host.Member.Import;
+using ActorEtcd.Host.Tools.Recovery.Planning;
+using ActorEtcd.Host.Tools.Restore;
+
+namespace ActorEtcd.Host.Tools.Recovery.Sources;
+
+/// <summary>A timeline of a continuous backup. Only its replay downloads data.</summary>
+internal sealed class TimelineSource(
+    string name, string url, BackupArchive archive, BackupTimeline timeline, RestoreProgress progress)
+    : RecoverySource(Describe(name, url, timeline))
+{
+    public override async Task<Applier> ReplayAsync(
+        Func<StateImport> newStore, RestoreTarget target, CancellationToken cancellation)
+    {
+        List<string> damage = [];
+        var (wantsLatest, isStandby) = (target == RestoreTarget.Latest, false);
+        while (true)
+        {
+            var replay = new BackupReplay(archive, timeline, newStore(), progress)
+            {
+                Visit = state => isStandby = state.Applier.Standby is { IsActive: true },
+            };
+            try
+            {
+                var (applier, point) = await replay.RestoreAsync(target, cancellation);
+                Facts = Facts with
+                {
+                    Voters = point.Index == timeline.End.Index ? applier.Configuration.Voters : [],
+                    IsStandby = isStandby,
+                    Damage = damage.Count == 0 ? [] : [.. damage, $"writes after revision {point.Revision} are lost"],
+                };
+                return applier;
+            }
+            catch (NotRestorableException broken)
+                when (wantsLatest && broken.LastRestorable is { } last && last.Index != target.Index)
+            {
+                damage.Add(broken.Message);
+                target = new RestoreTarget(Index: last.Index);
+            }
+        }
+    }
+
+    private static SourceFacts Describe(string name, string url, BackupTimeline timeline)
+    {
+        var end = timeline.End;
+        return new SourceFacts(name, SourceKind.Timeline)
+        {
+            Log = new SourceLog(timeline.ClusterId, timeline.Terms, end.Position.Term, end.Index, end.Index),
+            Revision = end.Revision,
+            Host = timeline.Host,
+            Time = end.Time,
+            FirstIndex = timeline.Slices[0].Run.Start.Index,
+            ArchiveDirectory = $"{url}/{timeline.Directory}",
+            HasLostEnd = timeline.Slices[^1].Break is not null,
+        };
+    }
+}

@@ -1,0 +1,99 @@
+using ActorEtcd.Specs.Host.Tools.Recovery;
+using ActorEtcd.Specs.Support;
+using Xunit;
+using Xunit.Abstractions;
+
+namespace ActorEtcd.Specs.Chaos.Disasters;
+
+/// <summary>
+/// <c>recover</c> on generated disasters. The result has every acknowledged write that an intact source of the history
+/// holds and none of another history, or the command refuses and offers a candidate that gives such a result.
+/// </summary>
+[Trait("Category", "Processes")]
+[Trait("Speed", "Slow")]
+public sealed class DisasterSpec(ITestOutputHelper output)
+{
+    private readonly List<string> _needless = [];
+    private int _refusals;
+    private int _earlierStates;
+
+    [Fact]
+    public async Task Recovery_from_what_a_disaster_leaves_is_right_or_offers_a_right_choice()
+    {
+        var seed = SpecEnvironment.Seed ?? (SpecEnvironment.IsLong ? Random.Shared.Next() : 1);
+        output.WriteLine($"seed {seed}");
+        using var root = new TempDir();
+        var remnants = await new ClusterLife(root.Path, new Random(seed)).RunAsync(seed);
+        var before = RecoverTool.Fingerprint(root.Path);
+        var (seeds, count, plain) = (new Random(seed), SpecEnvironment.Length(brief: 80, full: 1000), 0);
+        for (var done = 0; done < count; done++)
+        {
+            using var scratch = new TempDir();
+            var random = new Random(seeds.Next());
+            var disaster = await Disaster.DrawAsync(remnants, random, scratch.Path);
+            plain += disaster.IsPlain ? 1 : 0;
+            await CheckLatestAsync(disaster, Path.Combine(scratch.Path, "latest"));
+            if (random.Next(4) == 0 && disaster.Required() is [_, ..] writes)
+            {
+                var revision = writes.Select(static write => write.Value).Order().ElementAt(random.Next(writes.Length));
+                await CheckEarlierAsync(disaster, revision, Path.Combine(scratch.Path, "earlier"));
+            }
+        }
+
+        output.WriteLine($"{count} disasters, {_refusals} refusals, {_earlierStates} earlier states; "
+            + $"{_needless.Count} needless refusals in {plain} plain disasters:\n{string.Join('\n', _needless)}");
+        Assert.Equal(before, RecoverTool.Fingerprint(root.Path));
+        Assert.InRange(_needless.Count, 0, plain / 3);
+        Assert.InRange(_refusals, 1, count * 2 / 3);
+        Assert.NotEqual(0, _earlierStates);
+    }
+
+    private static Task<EtcdctlResult> RecoverAsync(Disaster disaster, string directory, params string[] flags)
+        => RecoverTool.RunAsync([.. disaster.Flags, "--yes", "-wjson", "--data-dir", directory, .. flags]);
+
+    private async Task CheckLatestAsync(Disaster disaster, string directory)
+    {
+        var result = await RecoverAsync(disaster, directory);
+        var report = result.Report();
+        if (result.ExitCode == 0)
+        {
+            var fault = disaster.FaultOf(directory);
+            Assert.True(fault is null, $"{disaster}: {fault}\n{result.Errors}");
+            return;
+        }
+
+        _refusals++;
+        Assert.False(Path.Exists(directory) || report.TryGetProperty("chosen", out _), result.Errors);
+        if (disaster.IsPlain)
+        {
+            _needless.Add(report.GetProperty("reason").ToString());
+        }
+
+        string[] candidates = report.TryGetProperty("candidates", out var listed)
+            ? [.. listed.EnumerateArray().Select(static name => name.ToString())]
+            : [];
+        foreach (var candidate in candidates)
+        {
+            (await RecoverAsync(disaster, directory, "--choose", candidate, "--accept-loss")).Succeeded();
+            if (disaster.FaultOf(directory) is null)
+            {
+                return;
+            }
+
+            Directory.Delete(directory, recursive: true);
+        }
+
+        Assert.True(disaster.Required() is [], $"{disaster}: no candidate is right\n{result.Errors}");
+    }
+
+    private async Task CheckEarlierAsync(Disaster disaster, long revision, string directory)
+    {
+        var result = await RecoverAsync(disaster, directory, $"--to-revision={revision}");
+        if (result.Report().TryGetProperty("sourceRevision", out var reached))
+        {
+            _earlierStates++;
+            var fault = reached.GetInt64() == revision ? disaster.FaultOf(directory, revision) : $"it is at {reached}";
+            Assert.True(fault is null, $"{disaster} to revision {revision}: {fault}\n{result.Errors}");
+        }
+    }
+}

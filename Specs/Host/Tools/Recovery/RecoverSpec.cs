@@ -1,0 +1,172 @@
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Tools.Init;
+using ActorEtcd.Host.Tools.Platform;
+using ActorEtcd.Host.Tools.Recovery.Installing;
+using ActorEtcd.Host.Tools.Restore;
+using ActorEtcd.Persistence.Files;
+using ActorEtcd.Specs.Host.Tools.Restore;
+using ActorEtcd.Specs.Support;
+using Xunit;
+using static ActorEtcd.Specs.Host.Tools.Recovery.RecoverTool;
+
+namespace ActorEtcd.Specs.Host.Tools.Recovery;
+
+/// <summary>The command's flags and outputs, with a backup that has a new key in each of revisions 2 to 4.</summary>
+public sealed class RecoverSpec : IAsyncLifetime, IDisposable
+{
+    private const long Billion = 1_000_000_000;
+
+    private readonly TempDir _dir = new();
+    private string _lastObject = "";
+
+    private string From => $"--from={At("back, up")}";
+
+    public async Task InitializeAsync()
+    {
+        using var backup = new ScriptedBackup(Directory.CreateDirectory(At("back, up")).FullName);
+        await backup.CheckpointAsync();
+        await backup.UploadAsync(ScriptedBackup.Puts(2, 3));
+        _lastObject = await backup.UploadAsync(ScriptedBackup.Puts(4));
+        await backup.CloseAsync();
+        InitCommand.Run(["--member=m1=10.0.0.1,m2=10.0.0.2", "--out", At("cluster")], DateTimeOffset.UtcNow);
+    }
+
+    public Task DisposeAsync() => Task.CompletedTask;
+
+    public void Dispose() => _dir.Dispose();
+
+    [Fact]
+    public async Task Recovery_without_a_yes_or_an_output_writes_nothing()
+    {
+        var before = Fingerprint(_dir.Path);
+        Assert.Contains("3 keys at revision 4", (await RunAsync(From)).Succeeded(), StringComparison.Ordinal);
+        (await RunAsync("no\n"u8.ToArray(), From, "--out", At("cluster"))).Failed("nothing was written");
+        (await RunAsync(From, "--data-dir", At("data"))).Failed("nothing was written");
+        (await RunAsync(From, "--yes", "--out=")).Failed("--out is empty", CtlExit.BadArguments);
+        Assert.Equal(before, Fingerprint(_dir.Path));
+    }
+
+    [Theory]
+    [InlineData("--to-revision=3")]
+    [InlineData("--to-time=2024-05-01T12:00:02Z")]
+    public async Task Members_of_an_earlier_state_get_one_id_and_a_compacted_revision_above_the_latest(string target)
+    {
+        HashSet<string?> ids = [];
+        foreach (var name in new[] { "a", "b" })
+        {
+            var result = await RunAsync(
+                "yes\n"u8.ToArray(),
+                [
+                    From, target, "-wjson", "--data-dir", At(name), "--name", name,
+                    "--initial-cluster=a=http://a:1,b=http://b:1", $"--initial-advertise-peer-urls=http://{name}:1",
+                ]);
+            ids.Add(result.Report().GetProperty("clusterId").GetString());
+            var (keys, view) = Read(At(name));
+            Assert.Equal((2, Billion + 4, Billion + 4), (keys.Length, view.Revision, view.CompactRevision));
+        }
+
+        Assert.Single(ids);
+    }
+
+    [Fact]
+    public async Task Damaged_backup_is_used_only_with_the_printed_flags()
+    {
+        File.Delete(_lastObject);
+        string[] command = [From, "--yes", "--data-dir", At("data")];
+        var refusal = await RunAsync(command);
+        refusal.Failed("is damaged");
+        var flags = refusal.Output.TrimEnd().Split('\n')[^1].Trim().Split(' ');
+        (await RunAsync([.. command, .. flags[..2]])).Failed("is damaged");
+        (await RunAsync([.. command, .. flags])).Succeeded();
+        Assert.Equal(2, Read(At("data")).Keys.Length);
+    }
+
+    [Theory]
+    [InlineData("m1=10.0.0.8,m2=10.0.0.9")]
+    [InlineData("m1=10.0.0.2,m2=10.0.0.1")]
+    [InlineData("m1=10.0.0.1")]
+    public async Task Other_members_get_folders_with_the_former_settings(string members)
+    {
+        await File.AppendAllLinesAsync(At("cluster/m1/etcd.conf"), ["ETCD_METRICS=extensive", "ETCD_STANDBY_OF=x:1"]);
+        await BundleAsync($"--member={members}");
+        PlannedMember[] wanted = [.. members.Split(',').Select(PlannedMember.Parse)];
+        var cluster = string.Join(',', wanted.Select(static member => $"{member.Name}={member.PeerUrl}"));
+        foreach (var member in wanted)
+        {
+            var settings = SettingsText.Read(At($"cluster/{member.Name}/etcd.conf"));
+            Assert.Equal(member.PeerUrl, settings["ETCD_INITIAL_ADVERTISE_PEER_URLS"]);
+            Assert.Equal(cluster, settings["ETCD_INITIAL_CLUSTER"]);
+            Assert.Equal("existing", settings["ETCD_INITIAL_CLUSTER_STATE"]);
+            Assert.Equal("extensive", settings["ETCD_METRICS"]);
+            Assert.Null(settings["ETCD_STANDBY_OF"]);
+        }
+
+        Assert.Equal(
+            string.Join(',', wanted.Select(static member => member.ClientUrl)),
+            SettingsText.Read(At("cluster/admin/env"))["export ETCDCTL_ENDPOINTS"]);
+        Assert.True(File.Exists(At($"cluster/recovery-{Billion + 4}/former/m2/peer-key.pem")));
+    }
+
+    [Fact]
+    public async Task Install_that_is_repeated_outdated_incomplete_or_beside_a_running_member_changes_nothing()
+    {
+        var (first, second, third) = (await BundleAsync(), await BundleAsync(), await BundleAsync());
+        (await InstallAsync(second)).Succeeded();
+        var before = Fingerprint(At("host"));
+        Assert.Contains("already installed", (await InstallAsync(second)).Succeeded(), StringComparison.Ordinal);
+        (await InstallAsync(first)).Failed($"has reached revision {(2 * Billion) + 4}");
+        (await InstallAsync(third[..^1])).Failed("ends early");
+        (await InstallAsync([.. third[..^1], (byte)~third[^1]])).Failed("is corrupt");
+        (await InstallAsync([.. third[..99], (byte)~third[99], .. third[100..]])).Failed("is corrupt");
+        using (DirectoryLock.Acquire(At("host/data/member")))
+        {
+            (await InstallAsync(third)).Failed("a member is running");
+        }
+
+        Assert.Equal(before, Fingerprint(At("host")));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Install_that_fails_at_any_step_can_be_repeated_and_keeps_every_old_file(bool hasSeparateWal)
+    {
+        var wal = hasSeparateWal ? At("host/wal") : null;
+        await File.AppendAllLinesAsync(At("cluster/m1/etcd.conf"), [$"ETCD_WAL_DIR={wal}"]);
+        var (old, next) = (await BundleAsync("--to-revision=2"), await BundleAsync("--member=m1=10.0.0.1"));
+        for (var (failAt, hasFailed) = (0, true); hasFailed; failAt++)
+        {
+            (await InstallAsync(old)).Succeeded();
+            var before = Contents();
+            var left = failAt;
+            using var input = new MemoryStream(next);
+            var quiet = new RestoreProgress(static _ => { });
+            var install = new HostInstall(MemberBundle.Read(input), At("host/etc"), new ServiceAccount(null), quiet)
+            {
+                DataDirectory = At("host/data"),
+                BeforeStep = () => left = left > 0 ? left - 1 : throw new TimeoutException(),
+            };
+            hasFailed = Record.Exception(() => install.Run(CancellationToken.None)) is TimeoutException;
+            Assert.True(hasFailed || failAt > 0);
+            (await InstallAsync(next)).Succeeded();
+            Assert.Equal(3, Read(At("host/data"), wal).Keys.Length);
+            Assert.Superset(before, Contents());
+            Directory.Delete(At("host"), recursive: true);
+        }
+
+        HashSet<string> Contents() => [.. Fingerprint(At("host")).Select(static file => Path.GetFileName(file))];
+    }
+
+    private string At(string name) => Path.Combine(_dir.Path, name);
+
+    private async Task<byte[]> BundleAsync(params string[] flags)
+    {
+        var result = await RunAsync([From, "--out", At("cluster"), "--yes", "-wjson", .. flags]);
+        result.Succeeded();
+        var revision = result.Report().GetProperty("revision");
+        return await File.ReadAllBytesAsync(At($"cluster/recovery-{revision}/m1.bundle"));
+    }
+
+    private Task<EtcdctlResult> InstallAsync(byte[] bundle)
+        => RunAsync(bundle, "install", "--user=", "--config-dir", At("host/etc"), "--data-dir", At("host/data"));
+}
