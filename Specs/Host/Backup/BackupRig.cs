@@ -1,3 +1,4 @@
+using System.Text.Json;
 using ActorEtcd.Backup;
 using ActorEtcd.Host.Backup.Format;
 using ActorEtcd.Host.Backup.Merging;
@@ -18,6 +19,8 @@ internal sealed class BackupRig
 
     private readonly List<LogEntry> _entries = [];
     private readonly string _name = Guid.NewGuid().ToString();
+    private bool _omitsLags;
+    private bool _omitsTerms;
 
     public MemoryTarget Target { get; init; } = new();
 
@@ -95,7 +98,10 @@ internal sealed class BackupRig
     }
 
     /// <summary>Whether new log objects are stored as release 0.2.0 wrote them, without lags. It needs an archive without a key.</summary>
-    public void UseRelease020(bool isUsed = true) => Target.Rewrite = isUsed ? WithoutLags : null;
+    public void UseRelease020(bool isUsed = true) => (_omitsLags, Target.Rewrite) = (isUsed, AsFormerRelease);
+
+    /// <summary>Whether new headers are stored as releases up to 0.4.0 wrote them.</summary>
+    public void UseHeadersOf040(bool isUsed = true) => (_omitsTerms, Target.Rewrite) = (isUsed, AsFormerRelease);
 
     public void Elect(int member)
     {
@@ -151,6 +157,7 @@ internal sealed class BackupRig
             Clock.Advance(step ?? Tick);
             foreach (var uploader in Members.Select(static member => member.Uploader).OfType<BackupUploader>())
             {
+                Target.Step++;
                 await uploader.StepAsync();
                 await (settles ? uploader.Settled : Task.CompletedTask);
             }
@@ -192,6 +199,18 @@ internal sealed class BackupRig
         }
 
         return ObjectCodec.Encode(name, content, null);
+    }
+
+    private byte[] AsFormerRelease(string name, byte[] stored)
+    {
+        if (!_omitsTerms || !name.EndsWith(ObjectNames.HeaderSuffix, StringComparison.Ordinal))
+        {
+            return _omitsLags ? WithoutLags(name, stored) : stored;
+        }
+
+        var type = ArchiveJson.Default.RunHeader;
+        var header = JsonSerializer.Deserialize(ObjectCodec.Decode(name, [.. stored], Key), type)!;
+        return Archive.Encode(name, header with { Terms = null, Addresses = null }, type);
     }
 
     private void AddMembers(int count, bool isForced = false)

@@ -6,6 +6,11 @@ namespace ActorEtcd.Specs.Host.Backup;
 /// <summary>A bucket in memory that fails on demand, and records what was asked of it.</summary>
 internal sealed class MemoryTarget : IBackupTarget
 {
+    private readonly ConcurrentDictionary<string, long> _steps = new();
+
+    /// <summary>Counts the steps of the uploaders.</summary>
+    public long Step { get; set; }
+
     public ConcurrentDictionary<string, byte[]> Objects { get; } = new();
 
     public ConcurrentQueue<(string Verb, string Name)> Requests { get; } = new();
@@ -35,9 +40,8 @@ internal sealed class MemoryTarget : IBackupTarget
 
     public string[] Names(string containing) => [.. Objects.Keys.Where(name => name.Contains(containing, StringComparison.Ordinal)).Order(StringComparer.Ordinal)];
 
-    /// <summary>Names hold random ids, so only this order makes a seeded choice repeatable.</summary>
-    public string[] NamesInUploadOrder(string containing) =>
-        [.. Requests.Where(static request => request.Verb == "PUT").Select(static request => request.Name).Intersect(Names(containing))];
+    /// <summary>By step, and then by name, because the uploads of one step are concurrent.</summary>
+    public string[] NamesInUploadOrder(string containing) => [.. Names(containing).OrderBy(_steps.GetValueOrDefault)];
 
     public int Count(string verb, string containing = "") => Requests.Count(request => request.Verb == verb && request.Name.Contains(containing, StringComparison.Ordinal));
 
@@ -54,6 +58,7 @@ internal sealed class MemoryTarget : IBackupTarget
             Overwritten.Enqueue(name);
         }
 
+        _steps.TryAdd(name, Step);
         Objects[name] = [.. content];
         Cold.TryRemove(name, out _);
         After?.Invoke("PUT", name);
@@ -74,7 +79,7 @@ internal sealed class MemoryTarget : IBackupTarget
     public async Task<IReadOnlyDictionary<string, ListedObject>> ListAsync(string directory, CancellationToken cancellation)
     {
         await BeginAsync("LIST", directory);
-        Dictionary<string, ListedObject> listed = [];
+        SortedDictionary<string, ListedObject> listed = new(StringComparer.Ordinal);
         foreach (var (name, content) in Objects.Where(pair => pair.Key.StartsWith(directory, StringComparison.Ordinal)))
         {
             var slash = name.IndexOf('/', directory.Length);

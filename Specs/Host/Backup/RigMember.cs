@@ -121,6 +121,7 @@ internal sealed class RigMember(BackupRig rig, int rank) : IBackupSource
 
     public async Task StopAsync(bool isGraceful)
     {
+        rig.Target.Step++;
         await (Uploader?.StopAsync(TimeSpan.FromSeconds(isGraceful ? 4 : 0)) ?? Task.CompletedTask);
         Uploader = null;
     }

@@ -1,6 +1,9 @@
+using System.Collections.Concurrent;
+using ActorEtcd.Backup;
 using ActorEtcd.Host.Backup.Format;
 using ActorEtcd.Host.Backup.Reading;
 using ActorEtcd.Host.Tools.Restore;
+using Xunit;
 
 namespace ActorEtcd.Specs.Host.Backup.Oracle;
 
@@ -9,12 +12,31 @@ internal sealed partial class BackupOracle
 {
     public const string OfferExemption = "histories whose latest state is only offered, beside a lost header";
     public const string StepExemption = "histories with a restart between a step forward and the next archived write";
-    public const string GapExemption = "histories that continue another with the same v3 keys across a gap";
     public const string StandInExemption = "histories in which an uploader adds to a run that another has deleted";
-    public const string ForkExemption = "histories of one cluster whose intact directory shows a fork";
+    public const string ForkExemption = "histories of one cluster with a branch that ends where another cannot restore";
     public const string BranchExemption = "histories whose only readable branch has the times of another clock";
+    public const string CloneRetentionExemption = "histories in which an unnoticed clone expires the original's runs";
+    public const string InheritedExemption = "histories in which a revision restores as an unnoticed clone had it";
+    public const string CutOffExemption = "histories that refuse the time of a write that a cut-off follower uploaded";
+    public const string FractionExemption = "histories in which a follower dates a write less than a second late";
+    public const string EmptyUndoExemption = "histories in which an undo from a named foreign timeline writes nothing";
 
-    private readonly HashSet<string> _exemptions = [];
+    /// <summary>In how many of a thousand histories each exemption may occur.</summary>
+    public static readonly IReadOnlyDictionary<string, int> Ceilings = new Dictionary<string, int>
+    {
+        [OfferExemption] = 10,
+        [StepExemption] = 20,
+        [StandInExemption] = 10,
+        [ForkExemption] = 10,
+        [BranchExemption] = 10,
+        [CloneRetentionExemption] = 10,
+        [InheritedExemption] = 10,
+        [CutOffExemption] = 10,
+        [FractionExemption] = 10,
+        [EmptyUndoExemption] = 10,
+    };
+
+    private readonly ConcurrentDictionary<string, bool> _exemptions = new();
 
     /// <summary>The revision at a step forward that no entry followed at once.</summary>
     public long? RevisionAtIdleStep { get; set; }
@@ -67,17 +89,63 @@ internal sealed partial class BackupOracle
         var hasOtherUploader = catalog.Timelines[0].Slices[^1].Run.Member != whole.Slices[^1].Run.Member;
         var isExempt = isRefused && hasOtherUploader && target.Time is { } time
             && HistoryOf(whole).WasIn(state, Clocks.MomentsOf(time, rig.Members.Count));
-        if (isExempt)
+        return ExemptIf(isExempt, BranchExemption);
+    }
+
+    /// <summary>One cluster may show a fork only if the longer branch cannot restore the end of the shorter.</summary>
+    /// <param name="timelines">The shortest first.</param>
+    private void CheckFalseForks(BackupTimeline[] timelines)
+    {
+        foreach (var (at, branch) in timelines.Index().Where(_ => !WasCorrupted))
         {
-            Exempt(BranchExemption);
+            var end = branch.End.Index;
+            foreach (var other in timelines.Skip(at + 1).Where(one => one.Directory == branch.Directory))
+            {
+                var isSpare = Restores(other, end) && (other.End.Index > end || Restores(branch, end));
+                Assert.True(ExemptIf(!isSpare, ForkExemption), $"the spare tip at entry {end} passes for a fork");
+            }
         }
 
-        return isExempt;
+        static bool Restores(BackupTimeline timeline, long index) =>
+            timeline.Ranges.Any(range => range.First.Index <= index && index <= range.Last.Index);
+    }
+
+    /// <summary>The revision at which a clone was copied lasts until its first put.</summary>
+    private bool IsInherited(TrueState state) => ExemptIf(
+        _clones.Values.Any(clone => clone.Revision == state.Revision && clone.History.Has(state)), InheritedExemption);
+
+    /// <summary>A follower that is cut off knows no commit times, and may have uploaded an owed one.</summary>
+    private bool IsDatedByCutOffFollower(DateTimeOffset time)
+    {
+        var then = Present.At(time);
+        var next = Present.States.First(state => state.Revision > then.Revision);
+        return ExemptIf(HasEntries(_cutOffRuns, then.Index, next.Index), CutOffExemption);
+    }
+
+    /// <summary>The archive drops the fraction of a second in a lag, which only a follower has here.</summary>
+    private bool IsEarlyByFraction(TrueHistory history, DateTimeOffset[] moments, Predicate<TrueState> isResult)
+    {
+        var result = history.During([.. moments, moments.Min() - ClockWatch.Resolution]).FindLast(isResult);
+        var omitted = result?.Index + 1;
+        return ExemptIf(omitted is { } index && HasEntries(_followerRuns, index, index), FractionExemption);
+    }
+
+    private bool HasEntries(ConcurrentDictionary<string, long> runs, long first, long last) => _uploads.Values.Any(
+        upload => runs.TryGetValue(upload.Run, out var after) && after < last && first <= upload.Position.Index);
+
+    private bool ExemptIf(bool hasCause, string name)
+    {
+        if (hasCause)
+        {
+            Exempt(name);
+        }
+
+        return hasCause;
     }
 
     private void Exempt(string name)
     {
-        if (_exemptions.Add(name))
+        if (_exemptions.TryAdd(name, true))
         {
             count(name);
         }

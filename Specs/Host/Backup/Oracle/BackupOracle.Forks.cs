@@ -21,19 +21,19 @@ internal sealed partial class BackupOracle
 
     private readonly ConcurrentDictionary<string, RunHeader> _headers = new();
 
-    /// <summary>The links that lead up to a gap across which another cluster has continued.</summary>
-    private readonly ConcurrentQueue<RunLink> _linksBeforeJoins = new();
+    /// <summary>The history of the cluster that began each run.</summary>
+    private readonly ConcurrentDictionary<string, TrueHistory> _authors = new();
 
     /// <summary>Where the timeline with each branch's id has ended.</summary>
-    private readonly Dictionary<string, BackupPosition> _branchEnds = [];
+    private readonly Dictionary<string, TrueState> _branchEnds = [];
 
     /// <summary>Each clone's history, and the revision at which it was copied.</summary>
-    private readonly List<(TrueHistory History, long Revision)> _clones = [];
+    private readonly Dictionary<BackupRig, (TrueHistory History, long Revision)> _clones = [];
 
-    public TrueHistory AddClone()
+    public TrueHistory AddClone(BackupRig clone)
     {
         Histories.Insert(0, new TrueHistory(Present.States));
-        _clones.Add((Histories[0], Present.States[^1].Revision));
+        _clones[clone] = (Histories[0], Present.States[^1].Revision);
         return Histories[0];
     }
 
@@ -54,6 +54,7 @@ internal sealed partial class BackupOracle
             _prunedRuns[run] = true;
             if (_uploads.Values.Any(upload => upload.Run == run && upload.Cluster != cluster))
             {
+                Exempt(CloneRetentionExemption);
                 WasCorrupted = WasDeleted = true;
             }
         }
@@ -61,9 +62,15 @@ internal sealed partial class BackupOracle
         {
             var header = JsonSerializer.Deserialize(Content(), ArchiveJson.Default.RunHeader)!;
             _uploads[name] = (run, header.Start.Position, cluster);
-            NoteLink(header);
+            _headers[run] = header;
+            _authors[run] = cluster == rig ? Present : _clones[cluster].History;
             NoteAddition(header.Parent?.Run, cluster);
             var uploader = cluster.Members.Find(member => member.Self.Value == header.Member);
+            if (uploader is not null && uploader.Leadership.Leader != uploader.Self)
+            {
+                _followerRuns[run] = header.Start.Index;
+            }
+
             if (uploader?.Belief is { } belief && belief.Leader != uploader.Self)
             {
                 _cutOffRuns[run] = header.Start.Index;
@@ -78,26 +85,11 @@ internal sealed partial class BackupOracle
         byte[] Content() => ObjectCodec.Decode(name, [.. rig.Target.Objects[name]], rig.Key);
     }
 
-    private void NoteLink(RunHeader header)
-    {
-        _headers[header.Run] = header;
-        var joinsAcrossGap = header.Parent?.Point is { } before && before.Index < header.Start.Index
-            && !IsOneHistory([before.Position, header.Start.Position]);
-        if (joinsAcrossGap)
-        {
-            Exempt(GapExemption);
-            for (var link = header.Parent; link is not null; link = _headers.GetValueOrDefault(link.Run)?.Parent)
-            {
-                _linksBeforeJoins.Enqueue(link);
-            }
-        }
-    }
-
     /// <summary>Once the cluster has begun to upload, the tools do not choose a history that it has left.</summary>
     public async Task CheckDefaultIsPresentAsync()
     {
         var chosen = Chosen(await BackupCatalog.ReadAsync(rig.Archive, default), null);
-        var isAbandoned = chosen is not null && !Present.Has(chosen.End.Position);
+        var isAbandoned = chosen is not null && !Present.Has(EndOf(chosen));
         Assert.False(isAbandoned && !WasCorrupted, "the abandoned history passes for that of the rolled-back cluster");
     }
 
@@ -106,12 +98,7 @@ internal sealed partial class BackupOracle
         Assert.True(_prunedInFork.IsEmpty, $"retention has deleted from a directory with two histories: {_prunedInFork.FirstOrDefault()}");
         if (Histories.Count == 1)
         {
-            var timelines = await TimelinesAsync();
-            if (!WasCorrupted && timelines.DistinctBy(static one => one.Directory).Count() < timelines.Length)
-            {
-                Exempt(ForkExemption);
-            }
-
+            CheckFalseForks(await TimelinesAsync());
             return;
         }
 
@@ -144,8 +131,8 @@ internal sealed partial class BackupOracle
         var catalog = await BackupCatalog.ReadAsync(new BackupArchive(target, rig.Key), default);
         foreach (var timeline in catalog.Timelines)
         {
-            var (end, directoryId) = (timeline.End.Position, ObjectNames.IdOf(timeline.Directory));
-            var isOne = Histories.Exists(one => timeline.Slices.All(slice => Fits(one, timeline, slice.End.Position)));
+            var (end, directoryId) = (EndOf(timeline), ObjectNames.IdOf(timeline.Directory));
+            var isOne = IsOneHistory([.. timeline.Slices.Select(EndOf)]);
             Assert.True(isOne, $"a timeline joins two histories in the archive {how}");
             Assert.True(Chosen(catalog, timeline.Id) == timeline, $"a timeline cannot be named in the archive {how}");
             if (Chosen(catalog, null) == timeline || Chosen(catalog, directoryId) == timeline)
@@ -164,35 +151,11 @@ internal sealed partial class BackupOracle
         }
     }
 
-    // Across a gap an uploader proves only the v3 keys, so the entries before may differ in anything else.
-    private bool Fits(TrueHistory history, BackupTimeline timeline, BackupPosition position)
-    {
-        return history.Has(position) || (timeline.Slices.Any(IsLaterJoin) && history.HasKeysOf(position));
+    private TrueState EndOf(RunSlice slice) => _authors[slice.Run.Run][slice.End.Index];
 
-        bool IsLaterJoin(RunSlice slice) => slice.Break?.Kind == BackupProblemKind.Gap
-            && position.Index <= slice.End.Index && PrecedesJoin(slice.Run.Run, slice.End.Position);
-    }
+    private TrueState EndOf(BackupTimeline timeline) => _authors[timeline.Slices[^1].Run.Run][timeline.End.Index];
 
-    private bool PrecedesJoin(string run, BackupPosition position) =>
-        _linksBeforeJoins.Any(link => link.Run == run && position.Index <= link.Point.Index);
-
-    /// <summary>What a timeline must restore: before a gap, the states of the cluster that uploaded them.</summary>
-    private TrueHistory HistoryOf(BackupTimeline timeline)
-    {
-        var history = HistoryWith(timeline.End.Position);
-        foreach (var slice in timeline.Slices.Reverse().Where(slice => !history.Has(slice.End.Position)))
-        {
-            Assert.True(Fits(history, timeline, slice.End.Position), "a timeline joins histories with different keys");
-            var end = (int)slice.End.Index;
-            var before = HistoryWith(slice.End.Position).States.Take(end);
-            history = new TrueHistory(before.Concat(history.States.Skip(end)));
-        }
-
-        return history;
-    }
-
-    private TrueHistory HistoryWith(BackupPosition position) => Histories.FindLast(history => history.Has(position))
-        ?? throw new InvalidOperationException($"no cluster was at {position}");
+    private TrueHistory HistoryOf(BackupTimeline timeline) => Histories.Last(history => history.Has(EndOf(timeline)));
 
     private BackupTimeline? Chosen(BackupCatalog catalog, string? name)
     {
@@ -206,18 +169,14 @@ internal sealed partial class BackupOracle
         }
     }
 
-    // The revision of the copy lasts until the clone's first put.
-    private bool IsInherited(TrueState state) => _clones.Exists(clone => clone.Revision == state.Revision && clone.History.Has(state.Position));
+    private bool IsOneHistory(TrueState[] states) => Histories.Exists(history => states.All(history.Has));
 
-    private bool IsOneHistory(BackupPosition[] positions) => Histories.Exists(history => positions.All(history.Has));
-
-    private bool HasOneHistory(MemoryTarget target, string directory, BackupPosition? end = null)
+    private bool HasOneHistory(MemoryTarget target, string directory, TrueState? end = null)
     {
         var kept = _uploads.Where(upload => upload.Key.StartsWith(directory, StringComparison.Ordinal))
             .Where(upload => target.Objects.ContainsKey(upload.Key) && !_prunedRuns.ContainsKey(upload.Value.Run))
             .Select(static upload => upload.Value).ToArray();
-        return Histories.Exists(history => (end is not { } last || history.Has(last)) && kept.All(upload =>
-            history.Has(upload.Position)
-            || (PrecedesJoin(upload.Run, upload.Position) && history.HasKeysOf(upload.Position))));
+        return Histories.Exists(history => (end is null || history.Has(end))
+            && kept.All(upload => history.Has(_authors[upload.Run][upload.Position.Index])));
     }
 }

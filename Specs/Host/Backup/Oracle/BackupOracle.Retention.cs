@@ -30,8 +30,8 @@ internal sealed partial class BackupOracle
             var attempt = new UndoAttempt(rig, named.Id);
             TimelineChoice.Of(attempt, catalog);
             var successors = catalog.Timelines.Where(other =>
-                other.ClusterId == named.ClusterId && Present.Has(other.End.Position)
-                && (other.End.Revision > named.End.Revision || (!Present.Has(named.End.Position) && other.End.Time > named.End.Time)));
+                other.ClusterId == named.ClusterId && Present.Has(EndOf(other))
+                && (other.End.Revision > named.End.Revision || (!Present.Has(EndOf(named)) && other.End.Time > named.End.Time)));
             Assert.True(successors.All(successor => attempt.Says(successor.Id)), $"the cluster has gone on after timeline {named.Id}, and the tools do not say so");
         }
     }

@@ -1,4 +1,3 @@
-using ActorEtcd.Backup;
 using ActorEtcd.Host.Backup.Reading;
 using ActorEtcd.Host.Tools.Restore;
 using Xunit;
@@ -31,26 +30,23 @@ internal sealed partial class BackupOracle
         if (undo.Writes is null)
         {
             count(isForeign ? "undos refused as foreign" : undo.Says("the backup ends before") ? "undos refused as beyond the backup" : "undos refused otherwise");
-            Assert.False(isOwed, $"nothing was wrong: {story}");
+            Assert.False(isOwed && !IsDatedByCutOffFollower(target.Time!.Value), $"nothing was wrong: {story}");
             return;
         }
 
         count(isOwed ? "undos planned as owed" : "undos planned");
         var history = isForeign && named is not null ? HistoryOf(named) : Present;
-        string[] right = [.. StatesAt(target, history).Select(past => UndoAttempt.WritesBetween(live, past, prefix)).Distinct()];
-        Assert.True(right.Contains(undo.Writes) || (isForeign && named is not null && undo.Writes.Length == 0), $"{story}; right is [{string.Join("] or [", right)}]");
-    }
+        var moments = target.Time is { } shown ? Clocks.MomentsOf(shown, rig.Members.Count) : null;
+        var states = moments is null
+            ? history.States.FindAll(state => state.Revision == target.Revision)
+            : history.During(moments);
+        string[] right = [.. states.Select(WritesTo).Distinct()];
+        Assert.True(
+            right.Contains(undo.Writes)
+                || (moments is not null && IsEarlyByFraction(history, moments, past => WritesTo(past) == undo.Writes))
+                || ExemptIf(isForeign && named is not null && undo.Writes.Length == 0, EmptyUndoExemption),
+            $"{story}; right is [{string.Join("] or [", right)}]");
 
-    private List<TrueState> StatesAt(RestoreTarget target, TrueHistory history)
-    {
-        if (target.Time is not { } time)
-        {
-            return history.States.FindAll(state => state.Revision == target.Revision);
-        }
-
-        // Only a follower that stood in can have a lag with a fraction of a second, which the archive drops.
-        var moments = Clocks.MomentsOf(time, rig.Members.Count);
-        var slack = rig.Members.Any(static member => member.HasLogged("does not upload")) ? ClockWatch.Resolution : TimeSpan.Zero;
-        return history.During([.. moments, moments.Min() - slack]);
+        string WritesTo(TrueState past) => UndoAttempt.WritesBetween(live, past, prefix);
     }
 }

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text.RegularExpressions;
-using ActorEtcd.Backup;
 using ActorEtcd.Host.Backup.Format;
 using ActorEtcd.Host.Backup.Reading;
 using ActorEtcd.Host.Backup.Targets;
@@ -19,6 +18,9 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
 
     /// <summary>The start index of each run that a follower began while cut off. It knows no commit times.</summary>
     private readonly ConcurrentDictionary<string, long> _cutOffRuns = new();
+
+    /// <summary>The start index of each run that a follower began, cut off or not.</summary>
+    private readonly ConcurrentDictionary<string, long> _followerRuns = new();
 
     /// <summary>One for each cluster. The clones are first, and the running one is last.</summary>
     public List<TrueHistory> Histories { get; } = [new([])];
@@ -145,13 +147,10 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
         {
             var history = HistoryOf(timeline);
             Assert.True(
-                history.Has(state.Position) && state.IsSameAs(history[state.Index]),
+                history[state.Index].Position == state.Position && state.IsSameAs(history[state.Index]),
                 $"a restore to {target} {attempt}, a state that the cluster never had");
-
-            // An idle cluster and its clone reach one position at different times if each only elects a leader.
-            var commits = Histories.Where(one => one.Has(state.Position)).Select(one => one[state.Index].Committed);
             Assert.True(
-                state.Committed + Clocks.Spread >= commits.Min(),
+                state.Committed + Clocks.Spread >= history[state.Index].Committed,
                 $"a restore to {target} dates revision {state.Revision} before its commit");
         }
         else if (attempt.Offered is { } offered && !WasCorrupted)
@@ -190,9 +189,10 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
             // Without a gap, the revisions between two promises are owed too.
             var revision = HadGap || timelines.Length > 1 ? kept[random.Next(kept.Length)].Revision : random.NextInt64(kept[0].Revision, kept.Max(static promise => promise.Revision) + 1);
             var attempts = await AttemptsAsync(timelines, new RestoreTarget(Revision: revision));
+            var restored = timelines.Zip(attempts).Where(pair => pair.Second.State?.Revision == revision)
+                .Select(pair => HistoryOf(pair.First)[pair.Second.State!.Index]).ToList();
             Assert.True(
-                timelines.Zip(attempts).Any(pair => pair.Second.State is { } state && state.Revision == revision
-                    && (Fits(Present, pair.First, state.Position) || IsInherited(state))),
+                restored.Exists(Present.Has) || restored.Exists(IsInherited),
                 $"the metric has called revision {revision} restorable: {string.Join("; ", attempts.AsEnumerable())}");
         }
     }
@@ -291,7 +291,7 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
         if (attempt.State is not { } state)
         {
             count(Interval().IsMatch(attempt.Said) ? "times refused as uncertain" : "times refused as not archived");
-            Assert.False(isOnly && IsOwed(time), $"nothing was wrong: {story}");
+            Assert.False(isOnly && IsOwed(time) && !IsDatedByCutOffFollower(time), $"nothing was wrong: {story}");
             if (Interval().Match(attempt.Said) is { Success: true } ends && (isStepKnown || Clocks.Spread == TimeSpan.Zero))
             {
                 long End(string name) => ends.Groups[name].Success ? long.Parse(ends.Groups[name].Value, CultureInfo.InvariantCulture) : name == "first" ? 0 : long.MaxValue;
@@ -312,10 +312,12 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
         {
             Assert.True(state.Index == timeline.End.Index && state.Revision <= history.At(moments.Max()).Revision, story);
         }
-        else if (!rig.Members.Any(static member => member.HasLogged("does not upload")) || !history.WasIn(state, [.. moments, moments.Min() - ClockWatch.Resolution]))
+        else
         {
-            // Only a follower that stood in can have a lag with a fraction of a second, which the archive drops.
-            Assert.True(isStepKnown ? moments.All(moment => history.At(moment).IsSameAs(state) || history.At(moment).Index > timeline.End.Index) : history.WasIn(state, moments), story);
+            var isRight = isStepKnown
+                ? moments.Select(history.At).All(truth => truth.IsSameAs(state) || truth.Index > timeline.End.Index)
+                : history.WasIn(state, moments);
+            Assert.True(isRight || IsEarlyByFraction(history, moments, state.IsSameAs), story);
         }
     }
 
@@ -330,12 +332,8 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
         var then = Present.At(time);
         var next = Present.States.Find(state => state.Revision > then.Revision);
         return next?.Revision <= _promised[^1].Revision && then.Applied <= time
-            && Present.States[((int)then.Index - 1)..(int)next.Index]
-                .All(state => state.IsTimely && !WasUploadedByCutOffFollower(state.Index));
+            && Present.States[((int)then.Index - 1)..(int)next.Index].All(static state => state.IsTimely);
     }
-
-    private bool WasUploadedByCutOffFollower(long index) => _uploads.Values.Any(upload =>
-        _cutOffRuns.TryGetValue(upload.Run, out var after) && after < index && index <= upload.Position.Index);
 
     [GeneratedRegex(@"the cluster was then at (a revision from (?<first>\d+) to (?<last>\d+)|revision (?<first>\d+) or a later one|revision (?<last>\d+) or an earlier one|an unknown)")]
     private static partial Regex Interval();

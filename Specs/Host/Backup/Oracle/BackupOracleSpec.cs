@@ -17,14 +17,24 @@ public sealed class BackupOracleSpec(ITestOutputHelper output)
     [Fact]
     public Task Time_that_was_shown_twice_stays_uncertain_after_retention() => new GeneratedHistory(1021, static _ => { }, isRelease020: false).RunAsync();
 
-    [Theory]
-    [InlineData(461831225, true)]
-    [InlineData(683406153, true)]
-    [InlineData(1018590283, false)]
-    [InlineData(1018590310, false)]
-    [InlineData(10000182, false)]
-    public Task Cluster_that_was_rolled_back_may_continue_equal_keys_across_a_gap(int seed, bool isOld)
-        => AssertExemptAsync(BackupOracle.GapExemption, seed, isOld);
+    [Fact]
+    public async Task Seed_replays_the_same_history_and_archive()
+    {
+        var first = SpecEnvironment.Seed ?? 1;
+        for (var seed = first; seed < first + SpecEnvironment.Length(brief: 4, full: 100); seed++)
+        {
+            output.WriteLine($"ACTOR_ETCD_SPECS_SEED={seed}");
+            Assert.Equal(await TraceAsync(seed), await TraceAsync(seed));
+        }
+
+        static async Task<string[]> TraceAsync(int seed)
+        {
+            ConcurrentBag<string> outcomes = [];
+            var history = new GeneratedHistory(seed, outcomes.Add, isRelease020: false);
+            await history.RunAsync();
+            return [.. history.Story, .. history.Names, .. outcomes.Order(StringComparer.Ordinal)];
+        }
+    }
 
     [Theory]
     [InlineData(2394)]
@@ -45,10 +55,6 @@ public sealed class BackupOracleSpec(ITestOutputHelper output)
     [InlineData(2584)]
     public Task Run_that_another_branch_has_replaced_is_reported_if_lost_and_expires_once(int seed)
         => new GeneratedHistory(seed, static _ => { }, isRelease020: false).RunAsync();
-
-    [Fact]
-    public Task Position_that_a_clone_reached_first_may_have_its_time()
-        => new GeneratedHistory(981185997, static _ => { }, isRelease020: true).RunAsync();
 
     [Fact]
     public Task Revision_that_a_cut_off_leader_still_reports_may_expire()
@@ -99,13 +105,9 @@ public sealed class BackupOracleSpec(ITestOutputHelper output)
         stories.ForEach(output.WriteLine);
         Assert.True(failures.Count == 0, $"{failures.Count} of {runs} histories failed:\n{string.Join('\n', failures)}");
 
-        var exemptionsMax = 1 + (runs / 100);
-        Assert.InRange(outcomes.GetValueOrDefault(BackupOracle.OfferExemption), 0, exemptionsMax);
-        Assert.InRange(outcomes.GetValueOrDefault(BackupOracle.GapExemption), 0, exemptionsMax);
-        Assert.InRange(outcomes.GetValueOrDefault(BackupOracle.StandInExemption), 0, exemptionsMax);
-        Assert.InRange(outcomes.GetValueOrDefault(BackupOracle.BranchExemption), 0, exemptionsMax);
-        Assert.InRange(outcomes.GetValueOrDefault(BackupOracle.ForkExemption), 0, exemptionsMax);
-        Assert.InRange(outcomes.GetValueOrDefault(BackupOracle.StepExemption), 0, 2 * exemptionsMax);
+        Assert.All(
+            BackupOracle.Ceilings,
+            ceiling => Assert.InRange(outcomes.GetValueOrDefault(ceiling.Key), 0, ceiling.Value * (runs + 100) / 1000));
 
         // A checker that owes nothing would accept a tool that always refuses.
         string[] expected = runs < 20 ? [] :

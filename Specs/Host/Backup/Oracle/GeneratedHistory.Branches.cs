@@ -47,12 +47,13 @@ internal sealed partial class GeneratedHistory
         var (index, term) = (_rig.Entries.Count, _rig.Term);
         Note("the cluster stops, is copied and starts");
         _rig.RollBack(index, term);
+        var changesKeys = _random.Next(2) == 0;
 
         // Each leader adds a run, and an uploader reads only the newest ones at first.
         for (var leaders = _random.Next(3) == 0 ? _random.Next(10, 18) : 1; leaders > 0; leaders--)
         {
             Elect(AnyMember);
-            await WriteForAsync(_random.Next(1, 3));
+            await (changesKeys ? WriteForAsync(_random.Next(1, 3)) : ChangeNoKeyAsync());
         }
 
         await StopAllAsync();
@@ -60,10 +61,48 @@ internal sealed partial class GeneratedHistory
         Note($"the cluster is rolled back to entry {index}");
         _oracle.NoteRestore(index);
         _rig.RollBack(index, term);
-        Elect(AnyMember);
-        await TickAsync(TimeSpan.FromSeconds(1));
-        await TickAsync(TimeSpan.FromSeconds(1));
+        await ResumeAsync();
         await _oracle.CheckDefaultIsPresentAsync();
+    }
+
+    private Task ChangeNoKeyAsync()
+    {
+        Commit(_random.Next(3) switch
+        {
+            0 => new CompactionRequest(_rig.Leader.Position.Revision),
+            1 => new AuthRequest.RoleAdd($"role{_random.Next()}"),
+            _ => new AlarmRequest(AlarmAction.Get, MemberId.None, AlarmType.None),
+        });
+        return TickAsync(TimeSpan.FromSeconds(1));
+    }
+
+    // Before anything is uploaded, health checks may take the cluster past the abandoned tip.
+    private async Task ResumeAsync()
+    {
+        Elect(AnyMember);
+        for (var checks = _random.Next(4); checks > 0; checks--)
+        {
+            Commit(new AlarmRequest(AlarmAction.Get, MemberId.None, AlarmType.None));
+        }
+
+        var (leader, how) = (_rig.Leader, _random.Next(3));
+        if (how == 0)
+        {
+            Note("the leader crashes before its first upload");
+            await StopAsync(leader, isGraceful: false);
+            leader.Restart(_random.Next(2) * leader.Store.Index);
+            Elect(leader);
+        }
+        else if (how == 1 && _rig.Members.Count > 1)
+        {
+            Note("the leader runs without a backup URL");
+            await StopAsync(leader, isGraceful: false);
+            await TickAsync(TimeSpan.FromSeconds(1));
+            await TickAsync(TimeSpan.FromSeconds(20));
+        }
+
+        await TickAsync(TimeSpan.FromSeconds(1));
+        await TickAsync(TimeSpan.FromSeconds(1));
     }
 
     private async Task StopAllAsync()

@@ -37,7 +37,7 @@ internal sealed partial class GeneratedHistory
         await (_random.Next(4) > 0 ? SettleAsync() : Task.CompletedTask);
         _rig.Clock.Advance(TimeSpan.FromMilliseconds(10));
         var clone = _rig.Clone(_random.Next(3) == 0 ? _rig.Retention : _random.Next(1, 5) * Minute / 2);
-        var history = _oracle.AddClone();
+        var history = _oracle.AddClone(clone);
         clone.Committed = () => history.States.Add(TrueState.Of(clone.Leader.Store.Applier, clone.Leader.Position, Now, Now));
         clone.Committed();
         Note($"clone {_clones.Count} starts with a retention of {clone.Retention}");

@@ -53,6 +53,7 @@ internal sealed partial class GeneratedHistory
         _faults &= isRelease020 ? ~NotInRelease020 : ~BackupFaults.None;
         _rig = new BackupRig
         {
+            Ids = new Random(~seed),
             ObjectBytes = isRelease020 ? TimeDoubt.FullObjectBytes : 2048,
             Key = Has(BackupFaults.WrongKeys) ? new BackupKey("right"u8) : null,
             FeedBytes = Has(BackupFaults.SmallFeed) ? 4096 : 1 << 20,
@@ -63,6 +64,9 @@ internal sealed partial class GeneratedHistory
                 : new MergePolicy { Age = _random.Next(3) * Minute / 4, Interval = TimeSpan.Zero, ObjectsMin = 2, ObjectBytes = 1024 << _random.Next(4) },
         }.Start(_random.Next(3) == 0 ? 1 : 3);
         _rig.UseRelease020(isRelease020);
+
+        // Only nonces tell histories apart that repeat each other's terms.
+        _rig.UseHeadersOf040(isRelease020 && !Has(BackupFaults.Clones) && !Has(BackupFaults.Rollbacks));
         _oracle = new BackupOracle(_rig, _random, count);
         _rig.Target.Before = (verb, name) =>
         {
@@ -93,6 +97,8 @@ internal sealed partial class GeneratedHistory
 
     /// <summary>What has happened, for the message of a failure.</summary>
     public List<string> Story { get; } = [];
+
+    public string[] Names => _rig.Target.Names("");
 
     private DateTimeOffset Now => _rig.Clock.GetUtcNow();
 
@@ -370,6 +376,7 @@ internal sealed partial class GeneratedHistory
         await RestartAllAsync(key: null);
         _isRelease020 = false;
         _rig.UseRelease020(false);
+        _rig.UseHeadersOf040(false);
     }
 
     private async Task StepClocksAsync()

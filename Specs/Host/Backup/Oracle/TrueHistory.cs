@@ -37,10 +37,8 @@ internal sealed class TrueHistory(IEnumerable<TrueState> inherited)
 
     public TrueState this[long index] => States[(int)index - 1];
 
-    public bool Has(BackupPosition position) => position.Index <= States.Count && this[position.Index].Position == position;
-
-    public bool HasKeysOf(BackupPosition position) =>
-        States.Exists(state => (state.Revision, state.Position.StoreHash) == (position.Revision, position.StoreHash));
+    /// <summary>Whether this very entry is part of the history. Another cluster's may have an equal position.</summary>
+    public bool Has(TrueState state) => state.Index <= States.Count && ReferenceEquals(this[state.Index], state);
 
     public TrueState At(DateTimeOffset time) => States.LastOrDefault(state => state.Committed <= time) ?? States[0];
 
