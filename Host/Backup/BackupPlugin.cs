@@ -69,10 +69,12 @@ internal sealed class BackupPlugin : IBackupPlugin
 
         // An embedded node stops within one phase of CoordinatedShutdown, which also has to drain its listeners.
         _stopTimeout = TimeSpan.FromSeconds(node.Settings.HasClusterOfMembers ? 4 : 2);
+        var marker = Path.GetFullPath(Path.Combine(member.Startup.DataDirectory, "member", TargetMarker.FileName));
         var source = new NodeSource(node, feed, member, _system);
         var uploader = new BackupUploader(new BackupContext(_archive, source, _status, _settings.Retention, _log)
         {
             Host = Environment.MachineName,
+            Marker = new TargetMarker(marker, _settings.Url),
         });
         _running = (uploader, ((ExtendedActorSystem)_system).SystemActorOf(BackupActor.Props(uploader), $"etcd-backup-{ObjectNames.NewId()}"));
         feed.OnBurst = () => _running.Value.Actor.Tell(new BackupActor.Burst(), ActorRefs.NoSender);

@@ -289,6 +289,15 @@ tests:
       - expr: sum without (alertname, alertstate) (ALERTS{alertname="ActorEtcdBackupFailing", alertstate="firing"})
         eval_time: 20m
         exp_samples: [{labels: '{job="etcd-bad", severity="warning"}', value: 1}]
+  - name: ActorEtcdBackupIncident
+    interval: 1m
+    input_series:
+      - {series: 'actor_etcd_backup_incident{job="etcd-bad", instance="a"}', values: '0x8 1 0'}
+      - {series: 'actor_etcd_backup_incident{job="etcd-good", instance="a"}', values: '1x4 0x5'}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="ActorEtcdBackupIncident", alertstate="firing"})
+        eval_time: 10m
+        exp_samples: [{labels: '{job="etcd-bad", severity="critical"}', value: 1}]
   - name: ActorEtcdBackupGap
     interval: 1m
     input_series:

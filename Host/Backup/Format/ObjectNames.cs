@@ -34,6 +34,9 @@ internal static partial class ObjectNames
     /// <summary>The run that the listed name of a header, base, marker or piece begins with.</summary>
     public static string? RunOf(string listed) => RunName().IsMatch(listed) ? listed[..RunLength] : null;
 
+    /// <summary>The marker by which an operator accepts the incident that the directory began with.</summary>
+    public static string Acceptance(string directory) => $"{directory}/accepted";
+
     public static string Runs(string directory) => $"{directory}/runs/";
 
     public static string OfRun(string directory, string run, string suffix) => $"{Runs(directory)}{run}{suffix}";

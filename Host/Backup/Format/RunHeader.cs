@@ -40,6 +40,10 @@ internal sealed record RunHeader
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<MemberAddress>? Addresses { get; init; }
 
+    /// <summary>Null if there was none, or the uploader has seen that it is accepted.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public BackupIncident? Incident { get; init; }
+
     public required int FeatureLevel { get; init; }
 
     /// <summary>The uploader's retention; zero keeps everything.</summary>

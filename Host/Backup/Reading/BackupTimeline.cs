@@ -78,6 +78,9 @@ internal sealed class BackupTimeline
     /// <summary>The members' addresses at the end; empty if they are not recorded.</summary>
     public IReadOnlyList<MemberAddress> Addresses => Slices[^1].Run.Addresses ?? [];
 
+    /// <summary>The accident that the timeline began with. It may have been accepted since.</summary>
+    public BackupIncident? Incident => Slices[^1].Run.Incident;
+
     /// <summary>The highest feature level in use.</summary>
     public int FeatureLevel { get; }
 

@@ -1,4 +1,3 @@
-using ActorEtcd.Backup;
 using ActorEtcd.Host.Backup.Format;
 
 namespace ActorEtcd.Host.Backup.Reading;
@@ -21,7 +20,7 @@ internal sealed class TimelineFinder(BackupArchive archive, RunTree tree)
             var isRedundant = false;
             for (var at = 0; at < found.Count && !isRedundant; at++)
             {
-                if (!await PassesAsync(found[at], tip.End.Position, cancellation).ConfigureAwait(false))
+                if (!await PassesAsync(found[at], tip, cancellation).ConfigureAwait(false))
                 {
                     continue;
                 }
@@ -103,8 +102,14 @@ internal sealed class TimelineFinder(BackupArchive archive, RunTree tree)
             ObjectNames.OfRun(tree.Directory, run.Run, ObjectNames.HeaderSuffix),
             $"the cluster recorded a gap between revisions {run.Parent.Point.Revision} and {run.Start.Revision}: it no longer had those log entries when it came to upload them");
 
-    private async Task<bool> PassesAsync(BackupTimeline timeline, BackupPosition position, CancellationToken cancellation)
+    private async Task<bool> PassesAsync(BackupTimeline timeline, RunTail tip, CancellationToken cancellation)
     {
+        var position = tip.End.Position;
+        if (tip.Run.Terms?.At(position.Index) is { } led && timeline.Terms?.HasOtherLeader(led.Term, led.Nonce) == true)
+        {
+            return false;
+        }
+
         if (timeline.Slices.LastOrDefault(slice => slice.Run.Start.Index <= position.Index && position.Index <= slice.End.Index) is not { } found)
         {
             return false;

@@ -29,6 +29,8 @@ internal sealed record BackupContext(BackupArchive Archive, IBackupSource Source
     /// <inheritdoc cref="RunHeader.Host"/>
     public string? Host { get; init; }
 
+    public TargetMarker Marker { get; init; } = new();
+
     /// <summary>Gives the random part of the names of timelines, runs and uploaders.</summary>
     public Func<string> NewId { get; init; } = ObjectNames.NewId;
 
@@ -48,4 +50,13 @@ internal sealed record BackupContext(BackupArchive Archive, IBackupSource Source
 
     /// <summary>A new base is due at this age, so that retention can delete in small steps.</summary>
     public TimeSpan BaseAge => Retention == TimeSpan.Zero || Retention > TimeSpan.FromHours(4) ? TimeSpan.FromHours(1) : Retention / 4;
+
+    /// <summary>Called when this member has written or seen a run of its cluster.</summary>
+    public void MarkTarget()
+    {
+        if (Marker.Set(Source.ClusterId) is { } reason)
+        {
+            Log(LogLevel.WarningLevel, $"backup: a restart may not notice an unmounted volume: {reason}");
+        }
+    }
 }

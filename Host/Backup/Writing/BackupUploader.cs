@@ -25,7 +25,7 @@ internal sealed class BackupUploader(BackupContext context)
     private readonly IBackupSource _source = context.Source;
     private readonly FailureLog _failures = new(context, $"the backup to {context.Archive.Location}", TimeSpan.FromSeconds(5));
     private readonly FailureLog _keyFailures = new(context, "reading the backup key", TimeSpan.Zero);
-    private Takeover _takeover = new(context);
+    private readonly Takeover _takeover = new(context);
     private TimelineWriter? _writer;
     private TimeSpan _readsKeyAt = TimeSpan.MinValue;
 
@@ -135,7 +135,7 @@ internal sealed class BackupUploader(BackupContext context)
         if (key.Id != used.Id)
         {
             await DropWritersAsync().ConfigureAwait(false);
-            (context.Archive.Key, _takeover) = (key, new Takeover(context));
+            context.Archive.Key = key;
             context.Log(LogLevel.WarningLevel, $"backup: {path} has a new key; keep the former one for its archive");
         }
     }
@@ -184,7 +184,7 @@ internal sealed class BackupUploader(BackupContext context)
             await writer.StepAsync(cancellation).ConfigureAwait(false);
             if (writer.IsAbandoned)
             {
-                _writer = writer.HasLeft ? BeginTimeline() : null;
+                _writer = writer.HasLeft ? BeginTimeline(writer.Incident) : null;
                 await writer.DisposeAsync().ConfigureAwait(false);
             }
             else if (context.Status.Requests > requests || _waiting is null)
@@ -218,10 +218,14 @@ internal sealed class BackupUploader(BackupContext context)
         var trees = await _takeover.ReadTreesAsync(cancellation).ConfigureAwait(false);
         var fitsKey = trees.Any(static tree => tree.Runs.Count > 0);
         await (fitsKey ? Task.CompletedTask : KeyCheck.RunAsync(context.Archive, _source.ClusterId, cancellation)).ConfigureAwait(false);
-        var tip = _mustBeginTimeline ? null : await _takeover.FindAsync(trees, cancellation).ConfigureAwait(false);
-        tip = tip is not null && !_isStandIn && _takeover.IsOfRepeatedTerm(tip, _leadership.Term) ? null : tip;
+        var (tip, incident) = await _takeover.FindAsync(trees, _mustBeginTimeline, cancellation).ConfigureAwait(false);
         var runs = tip is null ? new RunWriter(context, _leadership.Term) : new RunWriter(context, _leadership.Term, tip.Tree, tip.Tail);
-        if (tip is null && !_mustBeginTimeline && trees.Any(static tree => tree.Runs.Keys.Any(tree.HasBase)))
+        runs.Incident = incident;
+
+        // An uploader that saw its objects disappear has already counted that gap.
+        var isNewLoss = incident?.Kind == IncidentKind.Vanished && context.Status.Gaps == 0;
+        var hadBackup = isNewLoss || trees.Any(static tree => tree.Runs.Keys.Any(tree.HasBase));
+        if (tip is null && !_mustBeginTimeline && hadBackup)
         {
             context.Status.CountGap();
         }
@@ -230,16 +234,17 @@ internal sealed class BackupUploader(BackupContext context)
         context.Log(
             tip is null && trees.Length > 0 ? LogLevel.WarningLevel : LogLevel.InfoLevel,
             tip is not null ? $"backup: continuing timeline {runs.Timeline} in {context.Archive.Location} after revision {tip.End.Revision}"
-            : trees.Length == 0 ? $"backup: starting timeline {runs.Timeline} in {context.Archive.Location}"
+            : trees.Length == 0 || incident is not null
+                ? $"backup: starting timeline {runs.Timeline} in {context.Archive.Location}"
             : $"backup: starting timeline {runs.Timeline} in {context.Archive.Location}, because this cluster is not known to continue one of those"
                 + " with its id; revisions since their end are missing. Retention leaves them alone,"
                 + " so delete their directories once they have expired");
         return _writer = new TimelineWriter(context, runs);
     }
 
-    private TimelineWriter BeginTimeline()
+    private TimelineWriter BeginTimeline(BackupIncident? incident)
     {
-        var runs = new RunWriter(context, _leadership.Term);
+        var runs = new RunWriter(context, _leadership.Term) { Incident = incident };
         context.Log(LogLevel.InfoLevel, $"backup: starting timeline {runs.Timeline} in {context.Archive.Location}");
         return new TimelineWriter(context, runs);
     }
@@ -270,8 +275,9 @@ internal sealed class BackupUploader(BackupContext context)
         var (leader, term) = _leadership;
         var lastWrite = context.Feed.LastWrite.Index;
         var trees = await _takeover.ReadTreesAsync(cancellation).ConfigureAwait(false);
-        if (trees.SelectMany(static tree => tree.Runs.Values).Any(run => run.Member == leader.Value && run.Term == term))
+        if (trees.SelectMany(static tree => tree.Runs.Values).Any(run => IsByLeader(run, leader, term)))
         {
+            context.MarkTarget();
             (_checkAt, _isStandIn) = (null, false);
             await CloseAsync(context.Feed.Last.Index, startsBase: false, cancellation).ConfigureAwait(false);
             return;
@@ -302,6 +308,9 @@ internal sealed class BackupUploader(BackupContext context)
                 + "give every member the same backup URL and access to it, and run 'etcdutl backup verify'");
         }
     }
+
+    private bool IsByLeader(RunHeader run, MemberId leader, long term) => run.Member == leader.Value && run.Term == term
+        && !context.Feed.Terms.HasOtherLeader(term, run.Terms?.StartOf(term)?.Nonce ?? 0);
 
     private bool IsAhead(ArchiveTip tip, long term) => tip.Tail.Run.Term == term && tip.End.Index > context.Feed.Last.Index
         && context.UtcNow - tip.End.Time < BackupContext.StandInDelay;
@@ -368,6 +377,7 @@ internal sealed class BackupUploader(BackupContext context)
 
         _publishedAt = now;
         context.Status.SetWaitingSince(_waiting?.Since);
+        context.Status.HasIncident = _writer?.Incident is not null;
         context.Status.Revision = restorable?.Revision ?? 0;
     }
 }

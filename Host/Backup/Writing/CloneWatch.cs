@@ -37,17 +37,20 @@ internal sealed class CloneWatch(BackupContext context, RunWriter runs)
         }
 
         var timelines = (await BackupDirectory.ReadAsync(context.Archive, runs.Directory, cancellation).ConfigureAwait(false)).Timelines;
-        var ends = timelines.Select(static timeline => timeline.End.Position).Where(end => end.Index >= runs.End.Index).ToArray();
-        if (ends.Length == 0 || ends.Any(context.Feed.HasPassed))
+        var ends = Array.FindAll(timelines, timeline => timeline.End.Index >= runs.End.Index);
+        if (ends.Length == 0 || ends.Any(IsOwn))
         {
             // A fork stays, and reading all headers again and again would show nothing new.
             _interval = timelines.Length > 1 ? LongInterval : null;
             return false;
         }
 
-        // The rival may be a successor in this cluster. And one more entry may not be enough: it can have the position of the clone's.
+        // The rival may be a successor in this cluster. Without nonces, one more entry may not separate the two.
         _interval = ShortInterval;
         await context.Source.CatchUpAsync(cancellation).ConfigureAwait(false);
-        return !ends.Any(context.Feed.HasPassed);
+        return !ends.Any(IsOwn);
     }
+
+    private bool IsOwn(BackupTimeline one) =>
+        Ancestry.Of(context.Feed, one.Slices[^1].Run, one.End.Position, one.End.Index) == Relation.Ancestor;
 }

@@ -42,7 +42,7 @@ internal sealed class RunWriter
     public RunWriter(BackupContext context, long term, RunTree tree, RunTail tip)
     {
         var run = tip.Run;
-        _id = context.NewId();
+        (_id, Incident) = (context.NewId(), run.Incident);
         (_context, _term, Timeline, Directory, Head, End) = (context, term, run.Timeline, tree.Directory, run, tip.End);
         var (steps, count) = context.Feed.Times.StepsAfter(0);
         _stepCount = count - steps.Count(step => step.Index >= End.Index);
@@ -62,6 +62,9 @@ internal sealed class RunWriter
     public string Directory { get; }
 
     public string Timeline { get; }
+
+    /// <summary>The open incident, which each new header repeats.</summary>
+    public BackupIncident? Incident { get; set; }
 
     /// <summary>The newest run, which is another uploader's until this one has written something; null for an empty timeline.</summary>
     public RunHeader? Head { get; private set; }
@@ -107,6 +110,7 @@ internal sealed class RunWriter
             Term = _term,
             Terms = _context.Feed.Terms,
             Addresses = source.Addresses,
+            Incident = Incident,
             FeatureLevel = source.FeatureLevel,
             Retention = _context.Retention,
             Start = start.NotBefore(End.Time),
@@ -125,6 +129,7 @@ internal sealed class RunWriter
         {
             (Head, End, LastObject, Size) = (header, header.Start, null, default);
             (_stepCount, _takeoverStep, _baseRun) = (stepCount, [], plansBase ? header : _baseRun);
+            _context.MarkTarget();
             IsCovered &= header.IsCovered;
             _unfinished = plansBase ? [.. _unfinished.Add(header.Run).TakeLast(UnfinishedMax)] : _unfinished;
         }

@@ -27,6 +27,7 @@ internal sealed class TimelineWriter(BackupContext context, RunWriter runs) : IA
     private readonly ArchiveAudit _archiveAudit = new(context.Archive, runs.Directory);
     private readonly LogMerger _merger = new(context, runs.Directory);
     private readonly CloneWatch _clones = new(context, runs);
+    private readonly IncidentMonitor _incident = new(context, runs);
     private Task<BaseManifest>? _base;
     private Task<RetentionHold?>? _pruning;
     private bool _isRetentionOverdue;
@@ -52,6 +53,8 @@ internal sealed class TimelineWriter(BackupContext context, RunWriter runs) : IA
     /// <summary>The newest point that can be restored; it stays behind while the base after a gap is uploaded.</summary>
     public BackupPoint? Restorable { get; private set; } = runs.IsCovered ? runs.End : null;
 
+    public BackupIncident? Incident => runs.Incident;
+
     /// <summary>Whether the timeline cannot be continued. The uploader must look for a tip again.</summary>
     public bool IsAbandoned { get; private set; }
 
@@ -73,6 +76,7 @@ internal sealed class TimelineWriter(BackupContext context, RunWriter runs) : IA
     public async Task StepAsync(CancellationToken cancellation)
     {
         CollectBackground();
+        await _incident.StepAsync(cancellation).ConfigureAwait(false);
         var uploads = HasUpload && (context.Now >= _uploadAt || IsBurst);
         await ProbeAsync(uploads, cancellation).ConfigureAwait(false);
         if (IsAbandoned)

@@ -11,6 +11,7 @@ internal sealed class BackupStatus(TimeProvider clock)
     private long _gaps;
     private long _requests;
     private long _uploadedBytes;
+    private bool _hasIncident;
 
     /// <summary>How long the oldest write that cannot be restored yet has waited. It keeps growing while a request hangs.</summary>
     public TimeSpan Age => Volatile.Read(ref _waitingSince) is not NotWaiting and var since ? clock.GetElapsedTime(since) : TimeSpan.Zero;
@@ -20,6 +21,13 @@ internal sealed class BackupStatus(TimeProvider clock)
     {
         get => Volatile.Read(ref _revision);
         set => Volatile.Write(ref _revision, value);
+    }
+
+    /// <summary>Whether this member uploads to a timeline that began with an accident that is not accepted.</summary>
+    public bool HasIncident
+    {
+        get => Volatile.Read(ref _hasIncident);
+        set => Volatile.Write(ref _hasIncident, value);
     }
 
     public long Failures => Volatile.Read(ref _failures);

@@ -83,6 +83,23 @@ public sealed class ObjectCodecSpec
         Assert.Equal((0, revision, revision is null), (timeline.Problems.Length, attempt.State?.Revision, attempt.Says("a revision from 3 to 5")));
     }
 
+    /// <summary>Each release archived two puts, was restarted, and archived a third.</summary>
+    [Theory]
+    [InlineData("0.3.0")]
+    [InlineData("0.4.0")]
+    public async Task Archive_of_a_release_without_nonces_restores_each_revision(string release)
+    {
+        using var archive = new BackupArchive(Stored($"release-{release}.txt"), key: null);
+        var timeline = Assert.Single(await Replay.TimelinesAsync(archive));
+        Assert.True(timeline is { Terms: null, Incident: null, Addresses: [], Problems: [], Slices.Length: 2 });
+        Assert.Equal(3, (await Replay.NewestAsync(archive, timeline)).Store.Store.View.KeyCount);
+        for (var revision = 2L; revision <= 4; revision++)
+        {
+            var attempt = await RestoreAttempt.RunAsync(archive, timeline, new RestoreTarget(revision));
+            Assert.Equal(revision, attempt.State?.Revision);
+        }
+    }
+
     [Fact]
     public void Key_file_may_have_white_space_around_a_text_and_must_be_long_enough()
     {

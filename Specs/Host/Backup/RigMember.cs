@@ -15,6 +15,7 @@ namespace ActorEtcd.Specs.Host.Backup;
 /// <summary>A real applier, feed and uploader, without Raft or actors.</summary>
 internal sealed class RigMember(BackupRig rig, int rank) : IBackupSource
 {
+    private readonly TargetMarker _marker = new();
     private long _term;
 
     public AppliedStore Store { get; private set; } = new();
@@ -111,6 +112,7 @@ internal sealed class RigMember(BackupRig rig, int rank) : IBackupSource
         Uploader = new BackupUploader(new BackupContext(archive, this, Status, rig.Retention, (_, message) => Log.Enqueue(message))
         {
             Host = rig.Host,
+            Marker = _marker,
             NewId = () => rig.Ids.GetHexString(12, lowercase: true),
             ObjectBytes = rig.ObjectBytes,
             BaseBytes = rig.BaseBytes,

@@ -98,7 +98,6 @@ public sealed class SpareBranchSpec
             : new AlarmRequest(AlarmAction.Activate, rig.Leader.Self, AlarmType.NoSpace));
         await StopAllAsync(rig);
 
-        rig.Clock.Advance(2 * Second);
         rig.RollBack(index, term);
         rig.Elect(0);
         await rig.Leader.CommitEmptyAsync(default);

@@ -140,15 +140,14 @@ public sealed class TimelineSpec
     [Theory]
     [InlineData(false, 1)]
     [InlineData(true, 2)]
-    public async Task Crash_after_a_checkpoint_beyond_the_tip_records_a_gap_if_the_store_proves_the_history(bool isCompacted, int timelines)
+    public async Task Crash_after_a_checkpoint_beyond_the_tip_records_a_gap_if_the_tip_has_a_nonce(
+        bool isOld, int timelines)
     {
         var rig = new BackupRig().Start();
+        rig.UseHeadersOf040(isOld);
         await rig.RunAsync(puts: 30);
         rig.Put(100);
-        if (isCompacted)
-        {
-            rig.Commit(new CompactionRequest(rig.Leader.Position.Revision));
-        }
+        rig.Commit(new CompactionRequest(rig.Leader.Position.Revision));
 
         await rig.Leader.StopAsync(isGraceful: false);
         rig.Leader.Start();
@@ -157,7 +156,7 @@ public sealed class TimelineSpec
 
         var timeline = await rig.AssertRestorableAsync();
         Assert.Equal(timelines, (await Replay.TimelinesAsync(rig.Archive)).Length);
-        Assert.Equal(isCompacted ? [] : [BackupProblemKind.Gap], timeline.Problems.Select(static problem => problem.Kind));
+        Assert.Equal(isOld ? [] : [BackupProblemKind.Gap], timeline.Problems.Select(static problem => problem.Kind));
         Assert.Equal(1, rig.Leader.Status.Gaps);
 
         var (undo, good) = (new UndoAttempt(rig, timelineName: null), rig.Leader.Position.Revision);
@@ -166,7 +165,30 @@ public sealed class TimelineSpec
         await undo.RunAsync("key/", new RestoreTarget(good));
         Assert.True(undo.Writes == "key/mistake", undo.ToString());
         TimelineChoice.WarnOfGapBefore(undo, await undo.ReadCatalogAsync(), timeline);
-        Assert.Equal(isCompacted, undo.Says("there is a gap"));
+        Assert.Equal(isOld, undo.Says("there is a gap"));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task Rolling_upgrade_from_headers_without_nonces_and_back_continues_the_timeline(int members)
+    {
+        var rig = new BackupRig().Start(members);
+        foreach (var isOld in (bool[])[true, false, true, false])
+        {
+            foreach (var member in rig.Members)
+            {
+                await rig.RunAsync(puts: 1);
+                await member.StopAsync(isGraceful: true);
+                rig.UseHeadersOf040(isOld);
+                member.Start();
+                rig.Elect((member.Rank + 1) % members);
+            }
+        }
+
+        await rig.RunAsync();
+        await rig.AssertRestorableAsync();
+        Assert.Single((await rig.TimelineAsync()).Bases);
     }
 
     [Fact]
@@ -209,7 +231,7 @@ public sealed class TimelineSpec
         second.Put(5);
         await first.RunAsync();
 
-        // From a checkpoint beyond the first cluster's tip, so that the store is consulted too.
+        // From a checkpoint beyond the first cluster's tip, so that only the nonces differ.
         second.Put(5);
         await second.Leader.StopAsync(isGraceful: false);
         second.Leader.Start();

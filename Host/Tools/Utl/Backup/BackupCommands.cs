@@ -10,10 +10,17 @@ internal static class BackupCommands
 
     public static readonly FlagDefinition KeyFile = new("backup-key-file", FlagKind.Text, "", Own, "The key file that the cluster encrypts its backup with.");
 
+    private static readonly FlagDefinition Timeline = new(
+        "timeline",
+        FlagKind.Text,
+        "",
+        Own,
+        "The timeline's id or its beginning, as backup list shows it; needed if the URL holds several.");
+
     private static readonly FlagDefinition[] Source =
     [
         KeyFile,
-        new("timeline", FlagKind.Text, "", Own, "The timeline's id or its beginning, as backup list shows it; needed if the URL holds several."),
+        Timeline,
         new("scratch-dir", FlagKind.Text, "", Own, "An existing directory with space for a temporary copy of the data; defaults to the temporary directory, or that of --snapshot-file."),
     ];
 
@@ -75,6 +82,12 @@ internal static class BackupCommands
                 .. Client,
             ],
             BackupUndoCommand.RunAsync),
+        Command(
+            "accept",
+            " --timeline <timeline>",
+            "Ends the report of a reverted or copied cluster, or of a vanished backup. It deletes nothing.",
+            [KeyFile, Timeline],
+            BackupIncidents.AcceptAsync),
     ];
 
     private static UtlCommand Command(string name, string usage, string help, FlagDefinition[] flags, Func<BackupInvocation, Task<int>> run)

@@ -44,12 +44,18 @@ internal static class BackupVerifyCommand
         }
 
         verdicts.ForEach(verdict => TimelineChoice.WarnOfGapBefore(invocation, catalog, verdict.Timeline));
+
+        // A cluster's check also reports a copy that has begun a timeline beside its own.
+        var verified = verdicts.ConvertAll(static verdict => verdict.Timeline);
+        var offshoots = catalog.Timelines.Where(other => cluster is not null
+            && verified.Exists(own => other.Incident?.Other == own.Slices[^1].Run.Timeline));
         string[] failures =
         [
             .. catalog.Problems
                 .Where(problem => (cluster is null && !isNamed) || verdicts.Any(verdict => TimelineChoice.Concerns(problem, verdict.Timeline)))
                 .Select(static problem => problem.ToString()),
             .. verdicts.SelectMany(static verdict => verdict.Failures.Select(failure => $"timeline {verdict.Timeline.Id}: {failure}")),
+            .. await BackupIncidents.OpenAsync(invocation, verified.UnionBy(offshoots, static one => one.Id)),
         ];
         failures.SkipLast(1).ToList().ForEach(failure => invocation.Progress.Say($"Error: {failure}"));
         return failures is [.., var last] ? throw new CtlException(CtlExit.Error, last) : CtlExit.Success;
@@ -97,7 +103,8 @@ internal static class BackupVerifyCommand
             {
                 return verdicts.Count > 0 ? verdicts : throw new CtlException(
                     CtlExit.Error,
-                    $"every timeline with the running cluster's id is beyond its revision, {revision}, and so is that of another cluster; check this one's --backup-url and its log");
+                    $"every timeline with the running cluster's id is beyond its revision, {revision}, so the cluster "
+                    + "was reverted, or they are another cluster's; check this one's --backup-url and its log");
             }
         }
     }

@@ -192,6 +192,12 @@ groups:
         annotations:
           summary: The backup of {{ $labels.job }} lacks more than 15 minutes of writes.
           description: Check the target and its credentials, and take a snapshot meanwhile.
+      - alert: ActorEtcdBackupIncident
+        expr: max by (job) (max_over_time(actor_etcd_backup_incident{job=~".*etcd.*"}[2m])) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }} was reverted or copied, or its backup has vanished."
+          description: The members' logs and 'etcdutl backup verify' say which, and give the commands to run.
       - alert: ActorEtcdBackupFailing
         expr: sum by (job) (increase(actor_etcd_backup_failures_total{job=~".*etcd.*"}[5m])) > 0
         for: 15m

@@ -93,9 +93,27 @@ internal sealed partial class BackupOracle
         Assert.False(isAbandoned && !WasCorrupted, "the abandoned history passes for that of the rolled-back cluster");
     }
 
+    /// <summary>Both the archive and the metric report a rollback to this index.</summary>
+    public async Task CheckRollbackIsReportedAsync(long index)
+    {
+        var begun = (await TimelinesAsync()).Where(one => Present.Has(EndOf(one)) && one.End.Index > index);
+        var isReported = begun.Any(static one => one.Incident?.Kind == IncidentKind.Reverted)
+            && rig.Members.Exists(static member => member is { Uploader: not null, Status.HasIncident: true });
+        Assert.True(isReported || WasCorrupted, "the rollback is not reported");
+    }
+
+    private bool HasCause(BackupIncident? incident) => incident?.Kind switch
+    {
+        null => true,
+        IncidentKind.Reverted => Histories.Count > 1,
+        IncidentKind.Vanished => WasDeleted,
+        _ => false,
+    };
+
     private async Task CheckForksAsync()
     {
         Assert.True(_prunedInFork.IsEmpty, $"retention has deleted from a directory with two histories: {_prunedInFork.FirstOrDefault()}");
+        Assert.All(_headers.Values, header => Assert.True(HasCause(header.Incident), $"false {header.Incident}"));
         if (Histories.Count == 1)
         {
             CheckFalseForks(await TimelinesAsync());

@@ -63,6 +63,7 @@ internal sealed partial class GeneratedHistory
         _rig.RollBack(index, term);
         await ResumeAsync();
         await _oracle.CheckDefaultIsPresentAsync();
+        await _oracle.CheckRollbackIsReportedAsync(index);
     }
 
     private Task ChangeNoKeyAsync()

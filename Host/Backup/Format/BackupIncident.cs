@@ -1,0 +1,58 @@
+namespace ActorEtcd.Host.Backup.Format;
+
+/// <summary>The numbers are part of the format.</summary>
+internal enum IncidentKind
+{
+    /// <summary>Another timeline has entries of this cluster that the cluster no longer has.</summary>
+    Reverted = 0,
+
+    /// <summary>The cluster's data comes from one with other addresses, which has a timeline here.</summary>
+    Copied = 1,
+
+    /// <summary>The cluster had a backup at this URL, and nothing of it is there.</summary>
+    Vanished = 2,
+}
+
+/// <summary>
+/// The accident that made a cluster begin a timeline. Each header repeats it, so that it outlasts leaders and
+/// retention, until an operator accepts it.
+/// </summary>
+/// <param name="Revision">That of the cluster when it noticed.</param>
+/// <param name="Other">The timeline that it could not continue; empty if there is none.</param>
+/// <param name="OtherRevision">Where that timeline ended then.</param>
+internal sealed record BackupIncident(IncidentKind Kind, long Revision, string Other, long OtherRevision)
+{
+    public static Task<bool> IsAcceptedAsync(BackupArchive archive, string directory, CancellationToken cancellation) =>
+        archive.ExistsAsync(ObjectNames.Acceptance(directory), cancellation);
+
+    public static Task AcceptAsync(BackupArchive archive, string directory, CancellationToken cancellation)
+    {
+        var name = ObjectNames.Acceptance(directory);
+        return archive.PutAsync(name, archive.Encode(name, []), cancellation);
+    }
+
+    /// <summary>What was found, and the commands that resolve it.</summary>
+    /// <param name="timeline">The timeline that began with the incident.</param>
+    /// <param name="source">The backup's URL and key flag, quoted for a shell.</param>
+    public string Describe(string timeline, string source)
+    {
+        var accept = $"etcdutl backup accept {source} --timeline {timeline}";
+        return Kind switch
+        {
+            IncidentKind.Reverted =>
+                $"the cluster began timeline {timeline} at revision {Revision}, because it lacks the last entries of "
+                + $"timeline {Other}, which reaches revision {OtherRevision}. Its data was put back to an earlier "
+                + "state, or a copy of it wrote those entries. To recover them in place of the writes since, run: "
+                + $"actor-etcd recover --from {source} --choose {Other} --out FOLDER_OF_INIT. "
+                + $"To accept their loss, run: {accept}",
+            IncidentKind.Copied =>
+                $"a cluster began timeline {timeline} at revision {Revision} with data of timeline {Other}, which "
+                + $"reached revision {OtherRevision}, but with other addresses. If it is a copy, give it another "
+                + $"backup URL. After that, or if the cluster has only moved, run: {accept}",
+            _ =>
+                $"the cluster began timeline {timeline} at revision {Revision}, because its earlier backup at this URL "
+                + "was gone. If the backup's volume is not mounted, mount it. "
+                + $"If the backup was deleted or moved, run: {accept}",
+        };
+    }
+}
