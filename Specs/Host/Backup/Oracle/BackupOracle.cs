@@ -115,6 +115,15 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
         }
     }
 
+    /// <summary>Tries one time on the only timeline, also while its last header cannot be downloaded.</summary>
+    public async Task CheckTimeAsync(DateTimeOffset time)
+    {
+        var only = Assert.Single(await TimelinesAsync());
+        await CheckTimeAsync(only, time, isOnly: true);
+        var header = ObjectNames.OfRun(only.Directory, only.Slices[^1].Run.Run, ObjectNames.HeaderSuffix);
+        await CheckBrokenDownloadsAsync(only, new RestoreTarget(Time: time), new() { [header] = int.MaxValue });
+    }
+
     private async Task<BackupTimeline[]> TimelinesAsync() =>
         [.. (await BackupCatalog.ReadAsync(rig.Archive, default)).Timelines.OrderBy(static timeline => (timeline.End.Index, timeline.End.Position.Term))];
 
@@ -198,10 +207,11 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
     }
 
     // Downloads that fail, for a while or for good, may turn a restore into a refusal, but never into another state.
-    private async Task CheckBrokenDownloadsAsync(BackupTimeline whole, RestoreTarget target)
+    private async Task CheckBrokenDownloadsAsync(
+        BackupTimeline whole, RestoreTarget target, ConcurrentDictionary<string, int>? failures = null)
     {
         var (expected, before, names) = ((await AttemptAsync(whole, target)).State, rig.Target.Before, rig.Target.NamesInUploadOrder(""));
-        var failures = new ConcurrentDictionary<string, int>(names.TakeLast(12).Where(_ => random.Next(4) == 0).Select(name => KeyValuePair.Create(name, random.Next(1, 8))));
+        failures ??= new ConcurrentDictionary<string, int>(names.TakeLast(12).Where(_ => random.Next(4) == 0).Select(name => KeyValuePair.Create(name, random.Next(1, 8))));
         rig.Target.Before = (verb, name) => verb == "GET" && failures.AddOrUpdate(name, -1, static (_, left) => left - 1) >= 0 ? throw MemoryTarget.Failure() : Task.CompletedTask;
         try
         {

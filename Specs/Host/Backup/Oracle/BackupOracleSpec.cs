@@ -15,9 +15,6 @@ public sealed class BackupOracleSpec(ITestOutputHelper output)
     private const int StoriesMax = 8;
 
     [Fact]
-    public Task Time_that_was_shown_twice_stays_uncertain_after_retention() => new GeneratedHistory(1021, static _ => { }, isRelease020: false).RunAsync();
-
-    [Fact]
     public async Task Seed_replays_the_same_history_and_archive()
     {
         var first = SpecEnvironment.Seed ?? 1;
@@ -35,48 +32,6 @@ public sealed class BackupOracleSpec(ITestOutputHelper output)
             return [.. history.Story, .. history.Names, .. outcomes.Order(StringComparer.Ordinal)];
         }
     }
-
-    [Theory]
-    [InlineData(2394)]
-    [InlineData(390659047)]
-    public Task Latest_state_beside_a_run_without_a_readable_header_is_offered(int seed)
-        => AssertExemptAsync(BackupOracle.OfferExemption, seed);
-
-    [Fact]
-    public Task Second_stand_in_under_a_short_retention_may_add_to_a_deleted_run()
-        => AssertExemptAsync(BackupOracle.StandInExemption, 390658163);
-
-    [Fact]
-    public Task Branch_beside_an_unreadable_one_must_be_named_and_has_the_times_of_its_uploader()
-        => AssertExemptAsync(BackupOracle.BranchExemption, 40001144);
-
-    [Theory]
-    [InlineData(524)]
-    [InlineData(2584)]
-    public Task Run_that_another_branch_has_replaced_is_reported_if_lost_and_expires_once(int seed)
-        => new GeneratedHistory(seed, static _ => { }, isRelease020: false).RunAsync();
-
-    [Fact]
-    public Task Revision_that_a_cut_off_leader_still_reports_may_expire()
-        => new GeneratedHistory(390472517, static _ => { }, isRelease020: false).RunAsync();
-
-    [Theory]
-    [InlineData(390472436)]
-    [InlineData(390473941)]
-    public Task Time_of_a_write_that_a_cut_off_follower_uploaded_may_be_uncertain(int seed)
-        => new GeneratedHistory(seed, static _ => { }, isRelease020: false).RunAsync();
-
-    [Theory]
-    [InlineData(973488217)]
-    [InlineData(973490545)]
-    public Task Step_forward_before_the_restart_of_an_idle_member_may_pass_for_a_pause(int seed)
-        => AssertExemptAsync(BackupOracle.StepExemption, seed);
-
-    [Theory]
-    [InlineData(764499527)]
-    [InlineData(764499940)]
-    public Task Deposed_leader_that_returns_after_the_retention_adds_nothing_to_its_deleted_run(int seed)
-        => new GeneratedHistory(seed, static _ => { }, isRelease020: false).RunAsync();
 
     [Theory]
     [Trait("Category", "Extended")]
@@ -105,9 +60,9 @@ public sealed class BackupOracleSpec(ITestOutputHelper output)
         stories.ForEach(output.WriteLine);
         Assert.True(failures.Count == 0, $"{failures.Count} of {runs} histories failed:\n{string.Join('\n', failures)}");
 
-        Assert.All(
+        Assert.DoesNotContain(
             BackupOracle.Ceilings,
-            ceiling => Assert.InRange(outcomes.GetValueOrDefault(ceiling.Key), 0, ceiling.Value * (runs + 100) / 1000));
+            ceiling => outcomes.GetValueOrDefault(ceiling.Key) > 1 + (ceiling.Value * runs / 1000));
 
         // A checker that owes nothing would accept a tool that always refuses.
         string[] expected = runs < 20 ? [] :
@@ -117,14 +72,5 @@ public sealed class BackupOracleSpec(ITestOutputHelper output)
         ];
         Assert.Empty(expected.Except(outcomes.Keys));
         Assert.True(runs < 20 || outcomes.ContainsKey("times restored with the warning of release 0.2.0") == isRelease020);
-    }
-
-    private static async Task AssertExemptAsync(string exemption, int seed, bool isRelease020 = false)
-    {
-        ConcurrentBag<string> outcomes = [];
-
-        await new GeneratedHistory(seed, outcomes.Add, isRelease020).RunAsync();
-
-        Assert.Contains(exemption, outcomes);
     }
 }

@@ -44,14 +44,15 @@ internal sealed partial class GeneratedHistory
 
     /// <param name="count">Receives the outcome of each restore to a time, and what else the history has exercised.</param>
     /// <param name="isRelease020">Whether the cluster begins with release 0.2.0. It may be upgraded on the way.</param>
-    public GeneratedHistory(int seed, Action<string> count, bool isRelease020)
+    /// <param name="scripted">A started cluster for a script, in place of a random one.</param>
+    public GeneratedHistory(int seed, Action<string> count, bool isRelease020, BackupRig? scripted = null)
     {
         (_random, _count, _isRelease020) = (new Random(seed), count, isRelease020);
         var share = _random.Next(2, 8);
         _faults = Enum.GetValues<BackupFaults>().Where(IsEnabled)
             .Aggregate(BackupFaults.None, static (all, one) => all | one);
         _faults &= isRelease020 ? ~NotInRelease020 : ~BackupFaults.None;
-        _rig = new BackupRig
+        _rig = scripted ?? new BackupRig
         {
             Ids = new Random(~seed),
             ObjectBytes = isRelease020 ? TimeDoubt.FullObjectBytes : 2048,
@@ -88,6 +89,7 @@ internal sealed partial class GeneratedHistory
 
         bool IsEnabled(BackupFaults fault) => fault switch
         {
+            _ when scripted is not null => false,
             BackupFaults.Clones => seed % 3 == 0,
             BackupFaults.LaggingStandIns => seed % 10 == 4,
             BackupFaults.Rollbacks => seed % 10 == 9,
@@ -127,6 +129,12 @@ internal sealed partial class GeneratedHistory
             }
         }
 
+        await FinishAsync();
+    }
+
+    /// <summary>Ends the faults, and checks everything.</summary>
+    public async Task FinishAsync()
+    {
         await StopClonesAsync();
         await (_oracle.WasCorrupted ? RepairAsync() : SettleAsync());
         await CheckAsync(times: 12);
@@ -386,18 +394,23 @@ internal sealed partial class GeneratedHistory
         var (at, by) = (Now, Step(_rig.Members));
         if (isWatched && by.Duration() < BackupContext.ClockLeadMax)
         {
-            var writes = _random.Next(2);
-            Write(writes);
-            _oracle.RevisionAtIdleStep = writes == 0 && by > TimeSpan.Zero ? _rig.Leader.Position.Revision : null;
-            await TickAsync(BackupRig.Tick);
-            await SettleAsync();
-            _oracle.KnownStep = (at, by);
+            await ArchiveStepAsync(at, by, writes: _random.Next(2));
         }
     }
 
-    private TimeSpan Step(List<RigMember> members)
+    private async Task ArchiveStepAsync(DateTimeOffset at, TimeSpan by, int writes)
     {
-        var by = TimeSpan.FromSeconds(5 * (_random.Next(2) == 0 ? -1 : 1) * (_random.Next(12) == 0 ? 1500 : _random.Next(1, 60)));
+        Write(writes);
+        _oracle.RevisionAtIdleStep = writes == 0 && by > TimeSpan.Zero ? _rig.Leader.Position.Revision : null;
+        await TickAsync(BackupRig.Tick);
+        await SettleAsync();
+        _oracle.KnownStep = (at, by);
+    }
+
+    private TimeSpan Step(List<RigMember> members, TimeSpan? given = null)
+    {
+        var by = given
+            ?? TimeSpan.FromSeconds(5 * (_random.Next(2) == 0 ? -1 : 1) * (_random.Next(12) == 0 ? 1500 : _random.Next(1, 60)));
         members.ForEach(member => _oracle.Clocks.Step(member, Now, by));
         _clones.ForEach(clone => clone.Leader.Skew = _rig.Members[0].Skew);
         (_oracle.KnownStep, _steps) = (null, _steps + 1);
