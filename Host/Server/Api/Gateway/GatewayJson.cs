@@ -19,12 +19,15 @@ internal static class GatewayJson
         return buffer.WrittenMemory;
     }
 
-    /// <summary>Writes one message of a response stream as a line.</summary>
-    public static void WriteLine(IBufferWriter<byte> output, IMessage message)
+    /// <summary>One message of a response stream.</summary>
+    public static ReadOnlyMemory<byte> Line(IMessage message)
     {
-        output.Write("{\"result\":"u8);
-        Write(output, message);
-        output.Write("}\n"u8);
+        // Base64 takes four bytes for three, so a large value fits without the buffer doubling.
+        var line = new ArrayBufferWriter<byte>(512 + (message.CalculateSize() / 2 * 3));
+        line.Write("{\"result\":"u8);
+        Write(line, message);
+        line.Write("}\n"u8);
+        return line.WrittenMemory;
     }
 
     private static void Write(IBufferWriter<byte> output, IMessage message)

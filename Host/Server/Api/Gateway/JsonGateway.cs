@@ -227,8 +227,8 @@ internal sealed class JsonGateway
                 BeginResponse(http);
             }
 
-            GatewayJson.WriteLine(http.ResponseBody, response);
-            if ((await http.ResponseBody.FlushAsync()).IsCompleted)
+            // One write is one HTTP chunk, as in etcd. Some clients parse each chunk as a message.
+            if ((await http.ResponseBody.WriteAsync(GatewayJson.Line(response))).IsCompleted)
             {
                 return;
             }
