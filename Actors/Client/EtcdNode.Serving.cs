@@ -15,6 +15,12 @@ public sealed partial class EtcdNode
 
     internal ServingTracker Serving => _running.Status.Serving;
 
+    /// <summary>Whether the disk is full while a quorum of others has space. etcd would have exited.</summary>
+    internal bool HasFullDisk() => Serving is { IsAlone: false, Space: { IsFull: true, IsQuorumFull: false } };
+
+    /// <summary>Whether a client whose failover rules are unknown loses its connection over such a request.</summary>
+    internal bool Dismisses(RequestClass request) => HasFullDisk() && !Serving.Verdict(request).Serves;
+
     /// <exception cref="EtcdException">The verdict is to go elsewhere.</exception>
     internal void RefuseInOutage(RequestClass request)
         => Refuse(Serving.Verdict(request) is { Refuses: true } verdict ? verdict.Error : EtcdError.None);

@@ -7,7 +7,7 @@ internal enum ServingAction
     /// <summary>The cause may end soon. A client that fails over waits briefly, any other until its timeout.</summary>
     Wait,
 
-    /// <summary>The request of any client is refused, before it is proposed.</summary>
+    /// <summary>The request of a client that understands refusals is refused, before it is proposed.</summary>
     GoElsewhere,
 }
 

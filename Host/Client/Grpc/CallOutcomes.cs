@@ -6,6 +6,9 @@ namespace ActorEtcd.Host.Client.Grpc;
 /// </summary>
 internal static class CallOutcomes
 {
+    /// <summary>The user agent of our own clients, which understand a member's refusals.</summary>
+    public const string OwnAgent = "actor-etcd";
+
     /// <summary>Only after this text does etcd's Go client repeat a write, at its next endpoint.</summary>
     public static readonly GrpcStatus TryElsewhere = new(StatusCode.Unavailable, "there is no connection available");
 

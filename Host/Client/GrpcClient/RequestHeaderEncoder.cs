@@ -166,7 +166,7 @@ internal sealed class RequestHeaderEncoder
         AppendField(StaticAuthority, ":authority", _authority);
         AppendField(StaticContentType, "content-type", "application/grpc");
         AppendField(0, "te", "trailers");
-        AppendField(StaticUserAgent, "user-agent", "actor-etcd");
+        AppendField(StaticUserAgent, "user-agent", CallOutcomes.OwnAgent);
         return _scratch.Written.ToArray();
     }
 

@@ -86,6 +86,7 @@ internal sealed class ClusterCalls(GrpcOptions options, ILogger logger)
     private static LoopbackCall Begin(MethodDescriptor method, DashboardCaller caller, TimeSpan? timeout, CancellationToken ended)
     {
         var metadata = new HeaderDictionary();
+        metadata["user-agent"] = CallOutcomes.OwnAgent;
         if (caller.Token.Length > 0)
         {
             metadata["token"] = caller.Token;

@@ -62,7 +62,7 @@ internal sealed class DashboardSite : IAsyncDisposable
         _sampler = new MetricSampler(_links, TimeProvider.System);
         _snapshots = new SnapshotDownload(_links, calls, TimeProvider.System);
         _user = options.User is var (name, password) ? new ClusterUser(name, password, _links, calls, TimeProvider.System) : null;
-        _gatewayOf = methods => new JsonGateway(methods, grpc, "3.6.0", loggers);
+        _gatewayOf = methods => new JsonGateway(methods, grpc, "3.6.0", loggers) { UserAgent = CallOutcomes.OwnAgent };
         var leader = new LeaderTracker(options.Local?.LeaderSince, TimeProvider.System);
         _api = new()
         {

@@ -127,7 +127,9 @@ internal sealed class TcpGateway : IAsyncDisposable
             {
                 client.NoDelay = true;
                 using var open = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token, remote.Removed.Token);
-                await Task.WhenAll(CopyAsync(client, server, open.Token), CopyAsync(server, client, open.Token));
+                await Task.WhenAll(
+                    CopyAsync(client, server, source: null, open.Token),
+                    CopyAsync(server, client, remote, open.Token));
                 return;
             }
         }
@@ -206,6 +208,8 @@ internal sealed class TcpGateway : IAsyncDisposable
             return null;
         }
 
+        var willing = Array.FindAll(active, static remote => !remote.IsAvoided);
+        active = willing.Length > 0 ? willing : active;
         var best = active.Min(static remote => remote.Record.Priority);
         var weighted = active.Where(remote => remote.Record.Priority == best && remote.Record.Weight > 0).ToArray();
         var others = active.Where(remote => remote.Record.Priority == best && remote.Record.Weight == 0).ToArray();
@@ -218,19 +222,33 @@ internal sealed class TcpGateway : IAsyncDisposable
         return weighted.First(remote => (left -= remote.Record.Weight) < 0);
     }
 
-    private static async Task CopyAsync(Socket from, Socket to, CancellationToken closing)
+    // A member with a full disk stays reachable for probes, and resets the connections that it cannot serve.
+    private void Avoid(Remote remote)
+    {
+        if (!remote.IsAvoided)
+        {
+            remote.AvoidFor(_retryDelay);
+            _log.Write(LogSeverity.Warn, Caller, "avoiding endpoint that reset a connection", ("address", $"{remote}"));
+        }
+    }
+
+    private async Task CopyAsync(Socket from, Socket to, Remote? source, CancellationToken closing)
     {
         // Small enough that all connections within the limit fit into the heap.
         var buffer = new byte[16 * 1024];
+        var isReceiving = true;
         try
         {
             int count;
             while ((count = await from.ReceiveAsync(buffer, closing)) > 0)
             {
+                isReceiving = false;
                 for (var sent = 0; sent < count;)
                 {
                     sent += await to.SendAsync(buffer.AsMemory(sent, count - sent), closing);
                 }
+
+                isReceiving = true;
             }
 
             // Propagate the half-close; the other direction stays open.
@@ -238,6 +256,12 @@ internal sealed class TcpGateway : IAsyncDisposable
         }
         catch (Exception ended) when (ended is SocketException or OperationCanceledException or ObjectDisposedException)
         {
+            var isReset = isReceiving && ended is SocketException { SocketErrorCode: SocketError.ConnectionReset };
+            if (isReset && source is not null)
+            {
+                Avoid(source);
+            }
+
             from.Dispose();
             to.Dispose();
         }
@@ -271,6 +295,7 @@ internal sealed class TcpGateway : IAsyncDisposable
     private sealed class Remote(SrvRecord record)
     {
         private volatile bool _isActive = true;
+        private long _avoidedUntil;
 
         public SrvRecord Record => record;
 
@@ -281,6 +306,11 @@ internal sealed class TcpGateway : IAsyncDisposable
             get => _isActive;
             set => _isActive = value;
         }
+
+        public bool IsAvoided => Environment.TickCount64 < Volatile.Read(ref _avoidedUntil);
+
+        public void AvoidFor(TimeSpan time)
+            => Volatile.Write(ref _avoidedUntil, Environment.TickCount64 + (long)time.TotalMilliseconds);
 
         public override string ToString() => $"{record.Target}:{record.Port}";
     }

@@ -55,6 +55,9 @@ def watches(client):
 
     client.put('w/once', 'first')
     print('once', client.watch_once('w/once', timeout=TIMEOUT_SECONDS, start_revision=1)['kv']['value'])
+    client.put('w/large', 'x' * 1_000_000)
+    print('large', len(client.watch_once('w/large', timeout=TIMEOUT_SECONDS, start_revision=1)['kv']['value']))
+    client.delete('w/large')
     try:
         client.watch_once('w/never', timeout=0.2)
     except exceptions.WatchTimedOut:

@@ -82,7 +82,7 @@ public sealed class SickMemberSpec : IDisposable
 
             Assert.Contains("reaches neither a leader nor a quorum", await GetAsync(isolated, "/readyz"), StringComparison.Ordinal);
             Assert.Equal("ok\n", await GetAsync(isolated, "/livez"));
-            Assert.Contains("etcdserver: no leader", await GetAsync(isolated, "/v2/keys/k?quorum=true"), StringComparison.Ordinal);
+            Task<string> waiting = GetAsync(isolated, "/v2/keys/k?quorum=true");
             Assert.Equal("etcdserver: no leader", (await Assert.ThrowsAsync<GrpcCallException>(() => channel.UnaryAsync(EtcdMethods.Put, Put))).Detail);
             await Poll.UntilAsync("a put that reaches the isolated member first, and succeeds", Timeout, async () =>
                 await Etcdctl.RunAsync(cluster.Endpoints, "put", "k", "after") is { ExitCode: 0 } put
@@ -101,6 +101,7 @@ public sealed class SickMemberSpec : IDisposable
             var read = new RequestOp { RequestRange = new RangeRequest { Key = Put.Key, Serializable = true } };
             Assert.Single((await channel.UnaryAsync(EtcdMethods.Txn, new TxnRequest { Success = { read } })).Responses);
             (await Etcdctl.RunAsync(isolated.Endpoint, "snapshot", "save", Path.Combine(directory.Path, "saved.db"))).Succeeded();
+            Assert.Contains("etcdserver: request timed out", await waiting, StringComparison.Ordinal);
 
             _links.HealAll();
             await Poll.UntilAsync("the member to be ready", Timeout, async () => await GetAsync(isolated, "/readyz") == "ok\n");

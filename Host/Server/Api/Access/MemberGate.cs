@@ -1,6 +1,5 @@
 using ActorEtcd.Client;
 using ActorEtcd.Host.Member.Routes;
-using ActorEtcd.Raft;
 
 namespace ActorEtcd.Host.Server.Api.Access;
 
@@ -22,7 +21,6 @@ internal sealed class MemberGate(EtcdNode node)
     {
         if (!route.RespondsEarly)
         {
-            node.RefuseInOutage(route.NeedsCurrentUsers && !isRead ? RequestClass.Read : RequestClass.Local);
             await node.WaitUntilServingAsync(caller.CancellationToken);
         }
 

@@ -55,6 +55,9 @@ internal sealed class JsonGateway
 
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
+    /// <summary>The user agent of all calls, for a gateway that serves one known client.</summary>
+    public string? UserAgent { get; init; }
+
     // Allows for base64, which expands data by a third.
     private long BodyBytesMax => _options.MaxReceiveBytes * 2L;
 
@@ -278,9 +281,10 @@ internal sealed class JsonGateway
 
     // As in etcd, the Authorization header becomes both "authorization" and "token" metadata. WebSocket tokens always carry the Bearer
     // prefix, which is stripped for "token".
-    private static IHeaderDictionary MetadataOf(HttpCall http)
+    private IHeaderDictionary MetadataOf(HttpCall http)
     {
         IHeaderDictionary metadata = new HeaderDictionary();
+        metadata.UserAgent = UserAgent;
         foreach (var (name, value) in http.RequestHeaders)
         {
             if (name.StartsWith(MetadataPrefix, StringComparison.OrdinalIgnoreCase))

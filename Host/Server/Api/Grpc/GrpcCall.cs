@@ -168,6 +168,19 @@ internal sealed partial class GrpcCall : IRemoteCaller
         }
     }
 
+    /// <summary>See <see cref="IDismissalFeature"/>. A client of the JSON gateway loses its connection.</summary>
+    public void DismissClient(Func<bool> causeLasts, bool isUnprocessed)
+    {
+        if (_features.Get<IDismissalFeature>() is { } connection)
+        {
+            connection.Dismiss(causeLasts, isUnprocessed);
+        }
+        else
+        {
+            Account?.Abort?.Invoke();
+        }
+    }
+
     /// <summary>The call's final status, once it has completed.</summary>
     internal GrpcStatus Outcome { get; private set; } = GrpcStatus.OK;
 

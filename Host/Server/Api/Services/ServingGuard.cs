@@ -8,8 +8,8 @@ using ActorEtcd.Raft;
 namespace ActorEtcd.Host.Server.Api.Services;
 
 /// <summary>
-/// Applies the <see cref="ServingVerdict"/> to RPCs. Connections stay open: etcd's Go client would reconnect at once
-/// after a GOAWAY, and refusing it would also end serializable reads and snapshots.
+/// Applies the <see cref="ServingVerdict"/> to RPCs. Only etcd's Go client and ours are refused. Others may take a
+/// quick error for the whole cluster's, so they get etcd's signals: a wait, or with a full disk a lost connection.
 /// Invariant: a unary call is sent elsewhere only before its handler runs, so repeating it is safe.
 /// </summary>
 internal sealed class ServingGuard(EtcdNode node, IGrpcGuard next) : IGrpcGuard
@@ -24,11 +24,28 @@ internal sealed class ServingGuard(EtcdNode node, IGrpcGuard next) : IGrpcGuard
     private static readonly Route[] BetterElsewhere =
         [Rpcs.Watch, Rpcs.MemberAdd, Rpcs.MemberRemove, Rpcs.MemberUpdate, Rpcs.MemberPromote];
 
+    /// <summary>What would keep an unknown client at a full member that no longer follows the leader.</summary>
+    private static readonly Route[] StaleWhenFull =
+        [Rpcs.Watch, Rpcs.Range, Rpcs.RangeStream, Rpcs.Txn, Rpcs.LeaseKeepAlive];
+
+    private int _movableWatches;
+    private long _watchMovedAt;
+
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
+    /// <summary>
+    /// The Go client's round robin can reopen a moved watch here, so for a while that is sent on again. A client that
+    /// still returns afterwards has no other member, and learns that there is no leader.
+    /// </summary>
+    private bool AreWatchesMoving => Volatile.Read(ref _movableWatches) > 0
+        || (Volatile.Read(ref _watchMovedAt) is not 0 and var movedAt
+            && Time.GetElapsedTime(movedAt) < node.Settings.Raft.HealthPeriod);
+
     public GrpcHandler Wrap(Route route, GrpcHandler handler)
     {
         var guarded = next.Wrap(route, handler);
         var serve = route == Rpcs.Watch
-            ? call => MovesWatches(call) ? WatchAsync(guarded, call) : guarded(call)
+            ? call => IsOwnClient(call) ? guarded(call) : WatchAsync(guarded, call)
             : guarded;
         return route.RespondsEarly
             ? serve
@@ -36,8 +53,12 @@ internal sealed class ServingGuard(EtcdNode node, IGrpcGuard next) : IGrpcGuard
     }
 
     /// <summary>Whether a call that requires a leader is left to this guard. Go would give up at "no leader".</summary>
-    public bool Redirects(GrpcCall call) => IsGoClient(call) && node.Serving.Verdict(RequestClass.Read)
-        is { Action: ServingAction.Wait } or { Reason: Outage.Backlog or Outage.Lagging };
+    public bool Redirects(GrpcCall call) => IsGoClient(call) && node.Serving.Verdict(RequestClass.Read) switch
+    {
+        { Action: ServingAction.Wait } or { Reason: Outage.Backlog or Outage.Lagging } => true,
+        { Refuses: true } => IsWatch(call) && AreWatchesMoving,
+        _ => false,
+    };
 
     /// <summary>
     /// Awaits a renewal, or ends its stream in time for the client to renew elsewhere. Idle streams and those that
@@ -53,7 +74,7 @@ internal sealed class ServingGuard(EtcdNode node, IGrpcGuard next) : IGrpcGuard
             var verdict = node.Serving.Verdict(RequestClass.Read);
             var isStuck = verdict.Reason is Outage.Isolated or Outage.NoLeader or Outage.Removed
                 || waited >= node.Settings.Raft.HealthPeriod;
-            if (!renewal.IsCompleted && isStuck && RefusalOf(verdict, call) is { } refusal)
+            if (!renewal.IsCompleted && isStuck && Refuse(verdict, call, isUnprocessed: false) is { } refusal)
             {
                 call.Cancel(refusal);
                 throw refusal.ToException();
@@ -66,12 +87,19 @@ internal sealed class ServingGuard(EtcdNode node, IGrpcGuard next) : IGrpcGuard
     private static bool IsGoClient(GrpcCall call) => call.RequestHeaders.ContainsKey("client-api-version")
         && call.RequestHeaders["user-agent"].ToString().Contains("grpc-go/", StringComparison.Ordinal);
 
+    private static bool IsOwnClient(GrpcCall call) => call.RequestHeaders["user-agent"] == CallOutcomes.OwnAgent
+        || call.RequestHeaders.ContainsKey(CallOutcomes.FailsOver.Key);
+
+    private static bool IsKnownClient(GrpcCall call) => IsGoClient(call) || IsOwnClient(call);
+
+    private static bool IsWatch(GrpcCall call) => call.Method.Path == Rpcs.Watch.Path;
+
     // A plain watch stays, as in etcd: when it resumes, it can meet a compaction or get an event from before its start.
     private static bool MovesWatches(GrpcCall call)
         => IsGoClient(call) && LeaderRequirement.IsRequested(call.RequestHeaders);
 
     // A Go client that finds no other member comes back, and its attempts should last for most of its deadline.
-    private static TimeSpan WaitOf(GrpcCall call) => !IsGoClient(call) ? BriefWait
+    private static TimeSpan WaitOf(GrpcCall call) => !IsGoClient(call) || IsWatch(call) ? BriefWait
         : call.Remaining / WaitsPerDeadline is { } share && share < GoWaitMax ? share
         : GoWaitMax;
 
@@ -81,16 +109,28 @@ internal sealed class ServingGuard(EtcdNode node, IGrpcGuard next) : IGrpcGuard
     private bool HasNewerToken(GrpcCall call)
         => node.Auth.IsEnabled && CallCredentials.IdentityOf(call).Token is { } token && node.IsBehind(token);
 
-    private GrpcStatus? RefusalOf(ServingVerdict verdict, GrpcCall call) => verdict.Serves ? null
+    private bool PrefersCurrentMember(Route route, GrpcCall call) => FailsOver(call)
+        ? BetterElsewhere.Contains(route) || HasNewerToken(call)
+        : !IsKnownClient(call) && StaleWhenFull.Contains(route);
+
+    /// <returns>The status that must end the call; null if it goes on.</returns>
+    private GrpcStatus? Refuse(ServingVerdict verdict, GrpcCall call, bool isUnprocessed) => verdict.Serves ? null
         : FailsOver(call) ? IsGoClient(call) ? CallOutcomes.TryElsewhere : EtcdErrors.NoLeader
-        : verdict.Refuses ? EtcdErrors.Of(verdict.Error)
+        : IsKnownClient(call) ? verdict.Refuses ? EtcdErrors.Of(verdict.Error) : null
+        : node.HasFullDisk() ? Dismiss(call, isUnprocessed)
         : null;
+
+    private GrpcStatus Dismiss(GrpcCall call, bool isUnprocessed)
+    {
+        call.DismissClient(node.HasFullDisk, isUnprocessed);
+        return EtcdErrors.Stopped;
+    }
 
     private async ValueTask AdmitAsync(Route route, GrpcHandler handler, GrpcCall call)
     {
         var failsOver = FailsOver(call);
         var request = RequestClasses.Of(route, call);
-        if (request == RequestClass.Local && failsOver && (BetterElsewhere.Contains(route) || HasNewerToken(call)))
+        if (request == RequestClass.Local && PrefersCurrentMember(route, call))
         {
             request = RequestClass.Read;
         }
@@ -98,7 +138,7 @@ internal sealed class ServingGuard(EtcdNode node, IGrpcGuard next) : IGrpcGuard
         var verdict = failsOver
             ? await node.Serving.SettleAsync(request, WaitOf(call), call.CancellationToken)
             : node.Serving.Verdict(request);
-        if (RefusalOf(verdict, call) is { } refusal)
+        if (Refuse(verdict, call, isUnprocessed: true) is { } refusal)
         {
             throw refusal.ToException();
         }
@@ -107,12 +147,12 @@ internal sealed class ServingGuard(EtcdNode node, IGrpcGuard next) : IGrpcGuard
         await handler(call);
     }
 
-    /// <summary>The Go client resumes its watches at its next endpoint.</summary>
+    /// <summary>Ends the stream when its client should resume it at another member.</summary>
     private async ValueTask WatchAsync(GrpcHandler handler, GrpcCall call)
     {
         using var ended = new CancellationTokenSource();
         call.MakeCancellable();
-        var ending = EndInOutageAsync(call, ended.Token);
+        var ending = MovesWatches(call) ? EndInOutageAsync(call, ended.Token) : EndWhenFullAsync(call, ended.Token);
         try
         {
             await handler(call);
@@ -127,7 +167,24 @@ internal sealed class ServingGuard(EtcdNode node, IGrpcGuard next) : IGrpcGuard
 
     private async Task EndInOutageAsync(GrpcCall call, CancellationToken ended)
     {
-        await node.Serving.WaitAsync(_ => node.Serving.Verdict(RequestClass.Read).Refuses, ended);
-        call.Cancel(CallOutcomes.TryElsewhere);
+        Interlocked.Increment(ref _movableWatches);
+        try
+        {
+            await node.Serving.WaitAsync(
+                _ => node.Serving.Verdict(RequestClass.Read).Refuses || node.Dismisses(RequestClass.Read), ended);
+            Volatile.Write(ref _watchMovedAt, Time.GetTimestamp());
+            call.Cancel(CallOutcomes.TryElsewhere);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _movableWatches);
+        }
+    }
+
+    // The watch would stay silent until there is space again, whereas etcd's exit moves it.
+    private async Task EndWhenFullAsync(GrpcCall call, CancellationToken ended)
+    {
+        await node.Serving.WaitAsync(_ => node.Dismisses(RequestClass.Read), ended);
+        call.Cancel(IsGoClient(call) ? CallOutcomes.TryElsewhere : Dismiss(call, isUnprocessed: false));
     }
 }

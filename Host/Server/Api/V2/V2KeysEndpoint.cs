@@ -4,6 +4,7 @@ using ActorEtcd.Client;
 using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Server.Net.Http;
 using ActorEtcd.Messages;
+using ActorEtcd.Raft;
 using ActorEtcd.V2;
 using Microsoft.AspNetCore.Http;
 
@@ -107,7 +108,13 @@ internal sealed class V2KeysEndpoint(
         {
             bool isRead = operation.Method is "GET" or "HEAD";
             bool isQuorum = request.IsQuorum && operation.Method == "GET";
-            node.RefuseInOutage(isQuorum ? Raft.RequestClass.Read : Raft.RequestClass.Local);
+            RequestClass change = operation.Method == "DELETE" ? RequestClass.Write : RequestClass.Growth;
+            if (node.Dismisses(isRead ? RequestClass.Read : change))
+            {
+                call.Account?.Abort?.Invoke();
+                throw new EtcdException(EtcdError.NoSpace);
+            }
+
             if (isRead)
             {
                 return await node.V2GetAsync(operation.Path, operation.IsRecursive, isQuorum, operation.Time);

@@ -14,6 +14,8 @@ internal sealed class Http2Server(IRequestHandler requests, ClientListenerOption
     private readonly ConnectionLimits _limits =
         new(options.MaxConcurrentStreams, options.KeepAliveMinTime, options.KeepAliveInterval, options.KeepAliveTimeout);
 
+    private readonly DismissedClients _dismissed = new();
+
     /// <summary>Takes over the connections of a listener.</summary>
     /// <param name="listen">The listener.</param>
     /// <param name="isHttp2">Selects the connections to serve; null for all.</param>
@@ -39,6 +41,7 @@ internal sealed class Http2Server(IRequestHandler requests, ClientListenerOption
             _ => new TlsBytes(connection, connection.Features.GetRequiredFeature<ISslStreamFeature>().SslStream),
         };
         ConnectionLimits limits = _limits with { EnforcesPingPolicy = isClearText || options.EnforcesPingPolicyOverTls };
-        await new ServerConnection(bytes, client, requests, limits, TimeProvider.System).RunAsync(drain.Started);
+        await new ServerConnection(bytes, client, requests, limits, TimeProvider.System) { Dismissed = _dismissed }
+            .RunAsync(drain.Started);
     }
 }

@@ -47,6 +47,7 @@ internal sealed partial class ServerConnection
 
     protected override void OnSettings(ReadOnlySpan<byte> payload)
     {
+        Screen(payload);
         lock (_gate)
         {
             _floods.CountOverhead(1 + (payload.Length / Frames.SettingSize) + (_streams.Count / StreamsPerOverheadFrame));

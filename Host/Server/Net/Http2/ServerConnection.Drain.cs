@@ -38,7 +38,7 @@ internal sealed partial class ServerConnection
         bool mustSend;
         lock (_gate)
         {
-            if (_isEnded || _isSentAway || _closesWhenSent)
+            if (_drain != DrainState.None || _isEnded || _isSentAway || _closesWhenSent)
             {
                 return;
             }

@@ -314,7 +314,8 @@ internal sealed partial class ServerConnection : IThreadPoolWorkItem
     private bool TakeSendLocked()
     {
         ChargeOutputLocked();
-        if (_isTaking || _isSending || _isEnded || _hasSentLast || (_filling.Count == 0 && !_closesWhenSent))
+        bool hasNothingToSend = _filling.Count == 0 && !_closesWhenSent;
+        if (_isTaking || _isSending || _isEnded || _hasSentLast || _isScreening || hasNothingToSend)
         {
             return false;
         }

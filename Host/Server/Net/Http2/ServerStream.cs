@@ -2,6 +2,7 @@ using System.Collections;
 using System.Diagnostics.CodeAnalysis;
 using System.IO.Pipelines;
 using ActorEtcd.Host.Client.Http2;
+using ActorEtcd.Host.Server.Api.Grpc;
 using ActorEtcd.Host.Server.Net.Budgets;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -24,6 +25,7 @@ internal sealed class ServerStream
     IRequestBodyPipeFeature,
     IHttpRequestLifetimeFeature,
     IHttpMinRequestBodyDataRateFeature,
+    IDismissalFeature,
     IThreadPoolWorkItem
 {
     /// <summary>Reading this much of a response restarts its deadline.</summary>
@@ -293,6 +295,9 @@ internal sealed class ServerStream
     MinDataRate? IHttpMinRequestBodyDataRateFeature.MinDataRate { get => throw new NotSupportedException(); set => _mayIdle = value is null; }
 
     void IHttpRequestLifetimeFeature.Abort() => _connection.Reset(this, Frames.ErrorCancel);
+
+    void IDismissalFeature.Dismiss(Func<bool> causeLasts, bool isUnprocessed)
+        => _connection.Dismiss(causeLasts, isUnprocessed ? this : null);
 
     void IHttpResponseFeature.OnStarting(Func<object, Task> callback, object state) => throw new NotSupportedException();
 

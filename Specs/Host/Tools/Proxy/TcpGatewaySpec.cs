@@ -50,6 +50,19 @@ public sealed class TcpGatewaySpec : IDisposable
     }
 
     [Fact]
+    public async Task Endpoint_that_resets_a_connection_is_avoided_while_there_is_another()
+    {
+        using var a = new Speaker("a") { ResetsFirst = true };
+        using var b = new Speaker("b");
+        await using var gateway = Start(TimeSpan.FromHours(1), a.Record(priority: 1), b.Record(priority: 2));
+        Assert.Equal(string.Empty, await AskAsync(gateway));
+        Assert.Equal("b: hello", await AskAsync(gateway));
+
+        b.Dispose();
+        await Poll.UntilAsync("the avoided endpoint", Within, async () => await AskAsync(gateway) == "a: hello");
+    }
+
+    [Fact]
     public async Task Lower_priority_goes_first_and_the_next_serves_when_it_is_away()
     {
         using var b = new Speaker("b");
@@ -225,6 +238,8 @@ public sealed class TcpGatewaySpec : IDisposable
             _ = ServeAsync();
         }
 
+        public bool ResetsFirst { get; init; }
+
         public int Connections => Volatile.Read(ref _connections);
 
         public SrvRecord Record(int priority = 0, int weight = 0)
@@ -242,6 +257,12 @@ public sealed class TcpGatewaySpec : IDisposable
                     Interlocked.Increment(ref _connections);
                     using var reader = new StreamReader(client.GetStream(), leaveOpen: true);
                     string said = await reader.ReadToEndAsync();
+                    if (ResetsFirst && Connections == 1)
+                    {
+                        client.Client.Close(timeout: 0);
+                        continue;
+                    }
+
                     await client.GetStream().WriteAsync(System.Text.Encoding.UTF8.GetBytes(said.Length == 0 ? said : $"{_name}: {said}"));
                 }
             }

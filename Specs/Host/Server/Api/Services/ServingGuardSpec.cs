@@ -1,6 +1,7 @@
 using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Member.Routes;
 using ActorEtcd.Host.Server.Api.Auth;
+using ActorEtcd.Host.Server.Api.Gateway;
 using ActorEtcd.Host.Server.Api.Grpc;
 using ActorEtcd.Host.Server.Api.Services;
 using ActorEtcd.Messages;
@@ -8,7 +9,10 @@ using ActorEtcd.Raft;
 using ActorEtcd.Specs.Actors.Client;
 using ActorEtcd.Specs.Actors.Raft;
 using ActorEtcd.Specs.Host.Server.Api.Grpc;
+using ActorEtcd.Specs.Host.Server.Net.Http;
+using ActorEtcd.Specs.Support;
 using Akka.Actor;
+using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Server.Api.Services;
@@ -19,6 +23,7 @@ public sealed class ServingGuardSpec
     private const string Elsewhere = "there is no connection available";
     private const string NoLeader = "etcdserver: no leader";
     private const string Handled = "handled";
+    private const string Disconnected = "disconnected";
 
     private static readonly (string, string)[][] GoOwnAndOtherClient =
         [[("client-api-version", "3.7"), ("user-agent", "grpc-go/1.70")], [("fails-over", "true")], []];
@@ -29,6 +34,7 @@ public sealed class ServingGuardSpec
         Raft = settings.Raft with { ElectionTimeout = TimeSpan.FromMinutes(10) },
     });
 
+    private readonly SkewedClock _clock = new();
     private readonly ServingTracker _member;
     private readonly ServingGuard _guard;
 
@@ -37,7 +43,7 @@ public sealed class ServingGuardSpec
         var node = _edge.Node;
         _member = node.Serving.CatchingUp();
         _member.Published();
-        _guard = new ServingGuard(node, new NoGuard());
+        _guard = new ServingGuard(node, new NoGuard()) { Time = _clock };
     }
 
     [Fact]
@@ -48,10 +54,10 @@ public sealed class ServingGuardSpec
     }
 
     [Fact]
-    public async Task Outage_refuses_every_write_and_no_snapshot()
+    public async Task Outage_refuses_only_known_clients_and_no_snapshot()
     {
         _member.SetOutage(Outage.Lagging);
-        Assert.Equal([Elsewhere, NoLeader, NoLeader], await CallAsync(Rpcs.Put));
+        Assert.Equal([Elsewhere, NoLeader, Handled], await CallAsync(Rpcs.Put));
         Assert.Equal([Elsewhere, NoLeader, Handled], await CallAsync(Rpcs.Watch));
         Assert.Equal([Elsewhere, NoLeader, Handled], await CallAsync(Rpcs.MemberUpdate));
         Assert.Equal([Handled, Handled, Handled], await CallAsync(Rpcs.Snapshot));
@@ -70,21 +76,89 @@ public sealed class ServingGuardSpec
     public async Task Full_disk_sends_puts_elsewhere_and_serves_deletes()
     {
         _member.Space.IsReserveShort = true;
-        Assert.Equal([Elsewhere, NoLeader, EtcdErrors.NoSpace.Message], await CallAsync(Rpcs.Put));
+        Assert.Equal([Elsewhere, NoLeader, Disconnected], await CallAsync(Rpcs.Put));
         Assert.Equal([Handled, Handled, Handled], await CallAsync(Rpcs.DeleteRange));
     }
 
     [Fact]
-    public async Task Renewal_that_is_pending_when_an_outage_begins_ends_its_stream()
+    public async Task Full_disk_keeps_a_dismissed_client_out_until_there_is_space_and_admits_other_libraries()
     {
+        await using var server = await StartAsync(Rpcs.Put, HandleAsync);
+        using var client = new GrpcTestClient(server.EndPoint);
+        _member.Space.IsReserveShort = true;
+        Assert.Equal(EtcdErrors.NoSpace.Message, await MessageAsync(client, Rpcs.Put, ("user-agent", "actor-etcd")));
+        Assert.Equal(Disconnected, await MessageAsync(client, Rpcs.Put));
+        Assert.Equal(Disconnected, await MessageAsync(client, Rpcs.Snapshot));
+
+        await using var otherLibrary = await RawHttp2.ConnectAsync(server.EndPoint);
+        Assert.NotNull(await otherLibrary.ReceiveAsync(RawHttp2.Settings));
+
+        _member.Space.IsReserveShort = false;
+        Assert.Equal(Handled, await MessageAsync(client, Rpcs.Put));
+    }
+
+    [Fact]
+    public async Task Full_disk_disconnects_a_json_client_unless_the_quorum_is_full_too()
+    {
+        await using var server = await StartAsync(Rpcs.Put, HandleAsync);
+        using var http = new HttpClient();
+        var put = new Uri($"http://{server.EndPoint}/v3/kv/put");
+        _member.Space.IsReserveShort = true;
+        await Assert.ThrowsAsync<HttpRequestException>(() => http.PostAsync(put, null));
+
+        _member.Space.IsQuorumFull = true;
+        using var response = await http.PostAsync(put, null);
+        Assert.Contains(Handled, await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(0, Elsewhere)]
+    [InlineData(2, "etcdserver: server stopped")]
+    public async Task Plain_watch_at_a_full_member_that_stops_following_is_ended(int kind, string message)
+    {
+        _member.Space.IsReserveShort = true;
+        await using var server = await StartAsync(Rpcs.Watch, WatchInto(Outage.Backlog));
+        using var client = new GrpcTestClient(server.EndPoint);
+        Assert.Equal(message, await MessageAsync(client, Rpcs.Watch, GoOwnAndOtherClient[kind]));
+    }
+
+    [Fact]
+    public async Task Moved_watch_that_returns_is_sent_on_until_its_client_evidently_has_no_other_member()
+    {
+        await using var leader = new LeaderRequirement(() => _member.Outage == Outage.None, TimeSpan.FromHours(1))
+        {
+            IsRedirected = _guard.Redirects,
+        };
+        await using var server = await StartAsync(Rpcs.Watch, WatchInto(Outage.Isolated), leader);
+        using var client = new GrpcTestClient(server.EndPoint);
+        (string, string)[] headers = [.. GoOwnAndOtherClient[0], ("hasleader", "true")];
+        Assert.Equal(Elsewhere, await MessageAsync(client, Rpcs.Watch, headers));
+        Assert.Equal(Elsewhere, await MessageAsync(client, Rpcs.Watch, headers));
+
+        _clock.Jump(_edge.Node.Settings.Raft.HealthPeriod);
+        Assert.Equal(NoLeader, await MessageAsync(client, Rpcs.Watch, headers));
+    }
+
+    [Fact]
+    public async Task Renewal_that_is_pending_when_an_outage_begins_ends_the_stream_of_known_clients()
+    {
+        var calls = 0;
         var messages = await CallAsync(Rpcs.LeaseKeepAlive, async call =>
         {
             _member.SetOutage(Outage.None);
-            var waiting = _guard.AwaitRenewalAsync(new TaskCompletionSource<bool>().Task, call);
+            var isKnown = ++calls < GoOwnAndOtherClient.Length;
+            var waiting = _guard.AwaitRenewalAsync(RenewAsync(isKnown ? Timeout.Infinite : 300), call);
             _member.SetOutage(Outage.Isolated);
             await waiting;
+            await HandleAsync(call);
         });
-        Assert.Equal([Elsewhere, NoLeader, NoLeader], messages);
+        Assert.Equal([Elsewhere, NoLeader, Handled], messages);
+
+        static async Task<bool> RenewAsync(int milliseconds)
+        {
+            await Task.Delay(milliseconds);
+            return true;
+        }
     }
 
     [Fact]
@@ -116,17 +190,47 @@ public sealed class ServingGuardSpec
         Assert.Equal([Elsewhere, NoLeader, Handled], await CallAsync(Rpcs.Snapshot, token: $"t.{applied + 1}"));
     }
 
+    private static ValueTask HandleAsync(GrpcCall call) => throw new GrpcStatusException(StatusCode.Aborted, Handled);
+
+    private static async Task<string?> MessageAsync(
+        GrpcTestClient client, Route route, params (string, string)[] headers)
+    {
+        try
+        {
+            return (await client.CallAsync(route.Path, GrpcTestClient.Frame([]), headers: headers)).Message;
+        }
+        catch (HttpRequestException)
+        {
+            return Disconnected;
+        }
+    }
+
+    private GrpcHandler WatchInto(Outage outage) => async call =>
+    {
+        _member.SetOutage(outage);
+        await Task.Delay(Timeout.Infinite, call.CancellationToken);
+    };
+
+    private Task<GrpcTestServer> StartAsync(Route route, GrpcHandler handler, LeaderRequirement? leader = null)
+    {
+        var grpc = new GrpcOptions { Leader = leader };
+        var type = route == Rpcs.Watch ? GrpcMethodType.BidiStream : GrpcMethodType.Unary;
+        GrpcMethodTable methods = null!;
+        return GrpcTestServer.StartAsync(
+            table => methods = table.Add(route, type, _guard.Wrap(route, handler)),
+            options => options with { Grpc = grpc },
+            router => new JsonGateway(methods, grpc, "3.7.0", NullLoggerFactory.Instance).Map(router));
+    }
+
     private async Task<List<string?>> CallAsync(Route route, GrpcHandler? handler = null, string? token = null)
     {
-        handler ??= static _ => throw new GrpcStatusException(StatusCode.Aborted, Handled);
-        await using var server = await GrpcTestServer.StartAsync(
-            table => table.Add(route, GrpcMethodType.Unary, _guard.Wrap(route, handler)));
+        await using var server = await StartAsync(route, handler ?? HandleAsync);
         using var client = new GrpcTestClient(server.EndPoint);
         var messages = new List<string?>();
         foreach (var own in GoOwnAndOtherClient)
         {
             var headers = token is null ? own : [.. own, ("token", token)];
-            messages.Add((await client.CallAsync(route.Path, GrpcTestClient.Frame([]), headers: headers)).Message);
+            messages.Add(await MessageAsync(client, route, headers));
         }
 
         return messages;
