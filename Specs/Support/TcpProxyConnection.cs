@@ -110,6 +110,23 @@ internal sealed class TcpProxyConnection(Socket client, TcpRoute route, Action<T
         }
     }
 
+    // A total loss is waited out here, because no read would complete to notice its end.
+    private async Task<int> ApplyLossAsync(TcpLink link)
+    {
+        while (true)
+        {
+            var (own, toServer, toClient) = (link.LossPercent, route.ToServer.LossPercent, route.ToClient.LossPercent);
+            PacketLoss.Set(client, toServer);
+            PacketLoss.Set(_server, toClient);
+            if (Math.Max(toServer, toClient) < 100)
+            {
+                return own;
+            }
+
+            await Task.Delay(TimeSpan.FromMilliseconds(20));
+        }
+    }
+
     private async Task ReadAsync(Socket source, TcpLink link, ChannelWriter<(long ReadAt, byte[] Bytes)> chunks)
     {
         var buffer = new byte[ChunkBytes];
@@ -128,9 +145,7 @@ internal sealed class TcpProxyConnection(Socket client, TcpRoute route, Action<T
 
                 if (lossPercent != link.LossPercent)
                 {
-                    lossPercent = link.LossPercent;
-                    PacketLoss.Set(client, route.ToServer.LossPercent);
-                    PacketLoss.Set(_server, route.ToClient.LossPercent);
+                    lossPercent = await ApplyLossAsync(link);
                 }
 
                 if (link.BytesPerSecond is > 0 and var rate)

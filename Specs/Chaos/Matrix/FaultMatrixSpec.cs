@@ -27,8 +27,8 @@ public sealed class FaultMatrixSpec
             TimeSpan stall = TimeSpan.FromSeconds(1);
             bool hasStalled = stalls.Explains(DateTimeOffset.UtcNow, stall, stall, before: 2 * MatrixFaults.Length);
             string report = $"{cell}: {JsonSerializer.Serialize(result, Indented)}\n{stalls}; logs are in {folder}";
-            Assert.True(result is { Repeated: 0, Violations: [], Acknowledged: > 0 }, report);
-            Assert.True(result.Lost10 <= 2 || hasStalled, report);
+            Assert.True(result is { Repeated: 0, Violations: [], Acknowledged: > 0, EndedJsonWatches: 0 }, report);
+            Assert.True(result is { Lost10: <= 2, FailedJson: <= 2 } || hasStalled, report);
         })));
     }
 

@@ -8,6 +8,8 @@ namespace ActorEtcd.Specs.Chaos.Matrix;
 /// <summary>Runs <c>workload.go</c>, and passes what it observed to the chaos checkers.</summary>
 internal sealed class GoWorkload : ChildProcess
 {
+    private const string KeysOfOthers = "own/other";
+
     private static readonly TimeSpan BuildWithin = TimeSpan.FromMinutes(15);
     private static readonly TimeSpan SearchWithin = TimeSpan.FromSeconds(10);
     private static readonly Lazy<Task<string>> Executable = new(BuildAsync);
@@ -53,6 +55,12 @@ internal sealed class GoWorkload : ChildProcess
             Lost5: failures["session5"].Count(),
             Lost10: failures["session10"].Count(),
             GapSeconds: LongestGap(log, onset, end).TotalSeconds,
+            FailedJson: failures["json"].Count(),
+            FailedPickFirst: failures["pick-first"].Count(),
+            FailedSingle: failures["single"].Count(),
+            EndedWatches: failures["watch"].Count(),
+            EndedSingleWatches: failures["single-watch"].Count(),
+            EndedJsonWatches: failures["json-watch"].Count(),
             Violations:
             [
                 .. log.Violations,
@@ -69,7 +77,9 @@ internal sealed class GoWorkload : ChildProcess
 
     private static TimeSpan LongestGap(ChaosLog log, long onset, long end)
     {
-        var acknowledged = log.Writes.Where(write => write.Revision != 0).Select(write => write.FinishedAt);
+        var acknowledged = log.Writes
+            .Where(write => write.Revision != 0 && !write.Key.StartsWith(KeysOfOthers, StringComparison.Ordinal))
+            .Select(write => write.FinishedAt);
         long[] times = [onset, .. acknowledged.Where(time => time > onset && time < end).Order(), end];
         return times.Zip(times.Skip(1), Stopwatch.GetElapsedTime).Max();
     }
@@ -77,9 +87,10 @@ internal sealed class GoWorkload : ChildProcess
     private static async Task<string> BuildAsync()
     {
         string executable = Path.Combine(Repository.Root, ".cache/go/workload");
+        string[] sources = Directory.GetFiles(Path.Combine(Repository.Root, "Specs/Chaos/Matrix"), "*.go");
         await using var build = new ChildProcess(
             new ProcessStartInfo(Path.Combine(Repository.Root, "Specs/Conformance/ClientLibraries/go.sh")),
-            ["build", "-o", executable, Path.Combine(Repository.Root, "Specs/Chaos/Matrix/workload.go")]);
+            ["build", "-o", executable, .. sources]);
         return await build.ExitCodeAsync(BuildWithin) == 0
             ? executable
             : throw new InvalidOperationException($"workload.go was not built; run Specs/install.sh\n{build.Log}");

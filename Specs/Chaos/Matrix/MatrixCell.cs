@@ -23,7 +23,7 @@ internal static class MatrixCell
         (string fault, string setup) = (parts[0], parts[1]);
         Directory.CreateDirectory(folder);
         await using ChaosCluster cluster = await ChaosCluster.StartAsync(SettingsOf(setup));
-        string[] credentials = await EnableAuthAsync(cluster);
+        string[] flags = setup == "3" ? ["--others"] : await EnableAuthAsync(cluster);
         await Task.WhenAll(cluster.Members.Select(LinksCountAsync));
 
         var log = new ChaosLog();
@@ -34,7 +34,7 @@ internal static class MatrixCell
         MemberProcess[] members = [.. faults.ByRole.Reverse()];
         await using GoWorkload workload = await GoWorkload.StartAsync(
             await RevisionAsync(members[^1]) + 1,
-            ["--endpoints", Urls(members), "--running", Urls(members.Where(one => one.IsRunning)), .. credentials]);
+            ["--endpoints", Urls(members), "--running", Urls(members.Where(one => one.IsRunning)), .. flags]);
         try
         {
             await Task.Delay(Margin);

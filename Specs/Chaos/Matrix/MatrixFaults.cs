@@ -61,6 +61,7 @@ internal sealed class MatrixFaults(ChaosCluster cluster, ChaosLog log, string na
         "kill" => Target.KillAsync(),
         "stop" => Target.TerminateAsync(),
         "freeze" => FreezeAsync(),
+        "pause" => PauseMachineAsync(),
         "isolate" => ChangeLinks(Target, ByRole, static link => link.Block()),
         "cut-link" => ChangeLinks(Target, ByRole.TakeLast(1), static link => link.Block()),
         "packet-loss" => ChangeLinks(Target, ByRole, static link => link.LossPercent = 20),
@@ -118,6 +119,20 @@ internal sealed class MatrixFaults(ChaosCluster cluster, ChaosLog log, string na
         Target.Pause();
         await Task.Delay(Length);
         Target.Resume();
+    }
+
+    /// <summary>As in a live migration. The peers' TCP backs off, so they stay silent for a while afterwards.</summary>
+    private async Task PauseMachineAsync()
+    {
+        foreach (double seconds in new[] { 2.2, 4.2, 2.2 })
+        {
+            await ChangeLinks(Target, ByRole, static link => link.LossPercent = 100);
+            Target.Pause();
+            await Task.Delay(TimeSpan.FromSeconds(seconds));
+            cluster.Links.HealAll();
+            Target.Resume();
+            await Task.Delay(TimeSpan.FromSeconds(4));
+        }
     }
 
     private Task ChangeLinks(MemberProcess member, IEnumerable<MemberProcess> peers, Action<TcpLink> change)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The fault matrix: what each fault costs etcd's Go client, with ActorEtcd and with etcd.
+"""The fault matrix: what each fault costs etcd's Go client and three others, with ActorEtcd and with etcd.
 
 Measures the chosen cells on each server that is named, and prints a table of the saved results. Fails if ActorEtcd
 repeats a write, violates a guarantee, or does worse than etcd beyond the noise margin. Needs root and strace.
@@ -17,7 +17,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[3]
 SETUPS = {"3": "3 members", "5": "5 members", "tls": "TLS and auth"}
-AT_ONE_MEMBER = "kill stop freeze isolate cut-link packet-loss slow-disk hung-disk full-disk replace".split()
+AT_ONE_MEMBER = "kill stop freeze pause isolate cut-link packet-loss slow-disk hung-disk full-disk replace".split()
 FAULTS = [
     "none", "stalls", *(f"{role}-{kind}" for kind in AT_ONE_MEMBER for role in ("leader", "follower")),
     "follower-catch-up", "rolling-restart", "leader-kill-on-slow-disks", "leader-slow-disk-bare-quorum",
@@ -25,7 +25,20 @@ FAULTS = [
 
 # A figure may exceed etcd's by a quarter, plus about what one more second of a randomized election costs.
 NOISE_FACTOR = 1.25
-NOISE = {"FailedShort": 10, "FailedLong": 10, "Lost5": 2, "Lost10": 1, "GapSeconds": 1}
+NOISE = {
+    "FailedShort": 10, "FailedLong": 10, "Lost5": 2, "Lost10": 1, "GapSeconds": 1,
+    "FailedJson": 2, "FailedPickFirst": 3, "FailedSingle": 3,
+    "EndedWatches": 0, "EndedSingleWatches": 0, "EndedJsonWatches": 0,
+}
+
+# Each table's legend, the form of its entries, and its setups.
+TABLES = [
+    ("Failed requests (short + long deadline) / lost sessions (5 s + 10 s) / longest write gap in seconds",
+     "{FailedShort:.0f}+{FailedLong:.0f} / {Lost5:.0f}+{Lost10:.0f} / {GapSeconds:.1f}", list(SETUPS)),
+    ("Failed puts (JSON + pick-first + one endpoint) / ended watches (all endpoints + one endpoint + JSON)",
+     "{FailedJson:.0f}+{FailedPickFirst:.0f}+{FailedSingle:.0f} / "
+     "{EndedWatches:.0f}+{EndedSingleWatches:.0f}+{EndedJsonWatches:.0f}", ["3"]),
+]
 
 # On either server, the gap doubles if the first slow fsync happens to hold only writes whose clients give up.
 NOISE_OF_FAULT = {"leader-slow-disk-bare-quorum": {**NOISE, "GapSeconds": 2.2}}
@@ -109,16 +122,16 @@ def violations(options, server):
             yield f"{run}: no write succeeded, or the mutex was never held"
 
 
-def print_table(options):
+def print_table(options, legend, form, setups):
     def entry(server, cell):
         figures = cell in options.cells and medians(options, server, cell)
-        return "{:.0f}+{:.0f} / {:.0f}+{:.0f} / {:.1f}".format(*figures.values()) if figures else ""
+        return form.format(**figures) if figures else ""
 
-    print("Failed requests (short + long deadline) / lost sessions (5 s + 10 s) / longest write gap in seconds\n")
-    print("| Fault |", " | ".join(f"{title} | etcd" for title in SETUPS.values()), "|")
-    print("|---|" + "---:|---:|" * len(SETUPS))
+    print(f"\n{legend}\n")
+    print("| Fault |", " | ".join(f"{SETUPS[setup]} | etcd" for setup in setups), "|")
+    print("|---|" + "---:|---:|" * len(setups))
     for fault in FAULTS:
-        entries = [entry(server, f"{fault}.{setup}") for setup in SETUPS for server in ("ours", "etcd")]
+        entries = [entry(server, f"{fault}.{setup}") for setup in setups for server in ("ours", "etcd")]
         if any(entries):
             print(f"| {fault} |", " | ".join(entries), "|")
 
@@ -139,7 +152,8 @@ def main():
         for server in [*options.servers] * 2:
             measure(options, server, doubtful, jobs=1)
 
-    print_table(options)
+    for table in TABLES:
+        print_table(options, *table)
     for violation in violations(options, "etcd"):
         print("note:", violation)
     problems = [*violations(options, "ours"), *(line for cell in options.cells for line in shortfalls(options, cell))]

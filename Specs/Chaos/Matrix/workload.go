@@ -37,6 +37,7 @@ var (
 	key       = flag.String("key", "", "its key")
 	cacert    = flag.String("cacert", "", "the members' certificate authority")
 	user      = flag.String("user", "", "name:password")
+	others    = flag.Bool("others", false, "also run the clients of others.go, which have no TLS")
 
 	background    = context.Background()
 	load, endLoad = context.WithCancel(background)
@@ -71,6 +72,9 @@ func main() {
 	pace(&requests, "txn", 2, longDeadline, compareAndSwap)
 	requests.start(func() { contend(0) })
 	requests.start(func() { contend(1) })
+	if *others {
+		startOthers(&requests)
+	}
 	log.Print("the load is running")
 	io.Copy(io.Discard, os.Stdin)
 	endLoad()
@@ -79,6 +83,9 @@ func main() {
 	client := connect(*endpoints)
 	retry(func(ctx context.Context) error { _, err := client.Put(ctx, lastKey, ""); return err })
 	watches.Wait()
+	if *others {
+		watchByChunks(client.Endpoints()[0])
+	}
 }
 
 // The clock of .NET's Stopwatch.
@@ -254,7 +261,9 @@ func watch(member string) {
 		ctx, cancel := context.WithCancel(clientv3.WithRequireLeader(background))
 		responses := client.Watch(ctx, "", clientv3.WithPrefix(), clientv3.WithRev(next))
 		opened.Do(func() { useAllEndpoints(client) })
+		worked := false
 		for response := range responses {
+			countEnd("watch", &worked, response.Err())
 			for _, event := range response.Events {
 				change := fields{"Revision": event.Kv.ModRevision, "Key": string(event.Kv.Key)}
 
@@ -272,6 +281,14 @@ func watch(member string) {
 		}
 		cancel()
 	}
+}
+
+// Failed attempts to open a watch again do not count.
+func countEnd(kind string, worked *bool, err error) {
+	if *worked && err != nil {
+		emit("failure", fields{"Kind": kind, "At": now(), "Error": err.Error()})
+	}
+	*worked = err == nil
 }
 
 func contend(contender int) {
