@@ -33,6 +33,7 @@ needs /usr/bin/systemd-analyze systemd
 # The long runs cut members off in a network namespace.
 needs /usr/sbin/nft nftables
 needs /usr/sbin/ip iproute2
+[ -z "${ACTOR_ETCD_SPECS_LONG:-}" ] || needs /usr/bin/patroni patroni python3-etcd
 
 as_root() { if [ "$(id -u)" -eq 0 ]; then "$@"; else sudo "$@"; fi; }
 

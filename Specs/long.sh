@@ -11,6 +11,7 @@
 #   guest        the packages, the image and the runbooks under systemd and a kubelet, in qemu; needs root
 #   tenants      two Kubernetes API servers under prefix quotas
 #   isolation    a Kubernetes API server while a member is cut off; needs root
+#   applications client libraries, and Patroni, Vault, Traefik, CoreDNS and Kubernetes through faults; needs root
 #   matrix       single faults under etcd's Go client, beside etcd; needs root
 #   arm64        the arm64 archive under qemu-user
 #   portable     specs on the portable path and under Wine
@@ -35,6 +36,9 @@ part_guest() { "$root/Specs/Deployment/guest/run.sh"; }
 part_tenants() { "$root/Specs/Benchmarks/tenants.py" --ours "${ACTOR_ETCD_BINARY:-$root/Host/bin/Release/net10.0/actor-etcd}"; }
 part_isolation() { "$root/Specs/Benchmarks/isolation.py" --ours "${ACTOR_ETCD_BINARY:-$root/Host/bin/Release/net10.0/actor-etcd}"; }
 part_site() { "$root/docs/site/build.py"; }
+part_applications() {
+  "$root/Specs/Applications/run.py" --ours "${ACTOR_ETCD_BINARY:-$root/Host/bin/Release/net10.0/actor-etcd}"
+}
 part_arm64() { "$root/Specs/Deployment/arm64.sh"; }
 part_portable() { "$root/Specs/Portable/run.sh"; }
 
@@ -58,7 +62,7 @@ part_disk-errors() (
   "$root/test.sh" --filter FullyQualifiedName~DiskErrorSpec "$@"
 )
 
-all=(specs contract model mutation deployment guest tenants isolation matrix arm64 portable site disk-errors)
+all=(specs contract model mutation deployment guest tenants isolation applications matrix arm64 portable site disk-errors)
 parts=()
 while [ $# -gt 0 ] && [[ $1 != -* ]]; do
   if ! declare -F "part_$1" >/dev/null; then

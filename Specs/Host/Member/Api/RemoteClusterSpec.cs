@@ -65,7 +65,7 @@ public sealed class RemoteClusterSpec
     [Theory]
     [InlineData(ServerKind.ActorEtcd)]
     [InlineData(ServerKind.Etcd)]
-    public async Task Client_uses_tls_and_renews_its_token(ServerKind kind)
+    public async Task Client_uses_tls_renews_its_token_and_moves_large_values(ServerKind kind)
     {
         using var directory = new TempDir();
         using var authority = new TestAuthority(directory.Path, "ca");
@@ -106,6 +106,14 @@ public sealed class RemoteClusterSpec
         await EtcdContract.RefusedAsync(EtcdError.PermissionDenied, () => etcd.PutAsync("foreign", "1"));
         await EtcdContract.RefusedAsync(EtcdError.PermissionDenied, () => etcd.WatchAsync("foreign").NextAsync());
         await Poll.UntilAsync("health", Timeout, () => Task.FromResult(etcd.Health.IsHealthy));
+
+        var large = new string('x', 1_000_000);
+        var revisions = await Task.WhenAll(Enumerable.Range(0, 5).Select(n => etcd.PutAsync($"own/large/{n}", large)));
+        var read = await etcd.GetPrefixAsync("own/large/");
+        var watched = await etcd.WatchAsync(EtcdRange.Prefix("own/large/"), new() { FromRevision = revisions.Min() })
+            .Take(5).ToListAsync().AsTask().WaitAsync(Timeout);
+        Assert.Equal(5, read.Count(entry => entry.Value.ToString() == large));
+        Assert.Equal(5, watched.Count(change => change.Value.ToString() == large));
 
         await using var guessing = await StartAsync(static remote => remote.Password = "wrong");
         await EtcdContract.RefusedAsync(EtcdError.AuthFailed, () => guessing.Etcd.PutAsync("own/a", "3"));
