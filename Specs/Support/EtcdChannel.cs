@@ -22,6 +22,7 @@ internal sealed class EtcdChannel : IAsyncDisposable
     private readonly Socket _socket;
     private readonly GrpcChannel _channel;
     private readonly CallInvoker _calls;
+    private bool _isTool;
 
     private EtcdChannel(Socket socket, Stream connection, string authority)
     {
@@ -38,7 +39,7 @@ internal sealed class EtcdChannel : IAsyncDisposable
         };
         _channel = GrpcChannel.ForAddress($"http://{authority}", new GrpcChannelOptions
         {
-            HttpHandler = handler,
+            HttpHandler = new AgentHandler(this, handler),
             DisposeHttpClient = true,
             MaxReceiveMessageSize = null,
         });
@@ -74,6 +75,13 @@ internal sealed class EtcdChannel : IAsyncDisposable
             cancellationToken.ThrowIfCancellationRequested();
             throw new GrpcCallException(HostStatus.Unavailable, $"cannot connect to {host}:{port}: {failure.Message}", failure);
         }
+    }
+
+    /// <summary>Makes a sick member refuse calls as it does our etcdctl's, instead of acting like etcd.</summary>
+    public EtcdChannel AsTool()
+    {
+        _isTool = true;
+        return this;
     }
 
     public async Task<TResponse> UnaryAsync<TRequest, TResponse>(
@@ -134,5 +142,20 @@ internal sealed class EtcdChannel : IAsyncDisposable
         }
 
         return new CallOptions(headers, DateTime.UtcNow + deadline, cancellationToken);
+    }
+
+    private sealed class AgentHandler(EtcdChannel channel, HttpMessageHandler inner) : DelegatingHandler(inner)
+    {
+        protected override Task<HttpResponseMessage> SendAsync(
+            HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            if (channel._isTool)
+            {
+                request.Headers.Remove("User-Agent");
+                request.Headers.Add("User-Agent", "actor-etcd");
+            }
+
+            return base.SendAsync(request, cancellationToken);
+        }
     }
 }

@@ -101,7 +101,7 @@ public sealed class FullDiskSpec : IDisposable
         MemberProcess member, GrpcMethod<TRequest, TResponse> method, TRequest request)
     {
         await using EtcdChannel channel = await member.ConnectAsync();
-        return await channel.UnaryAsync(method, request, CallWithin);
+        return await channel.AsTool().UnaryAsync(method, request, CallWithin);
     }
 
     /// <summary>Uses small WAL segments and frequent checkpoints, so that a few writes need new disk space.</summary>

@@ -83,6 +83,7 @@ public sealed class SickMemberSpec : IDisposable
             Assert.Contains("reaches neither a leader nor a quorum", await GetAsync(isolated, "/readyz"), StringComparison.Ordinal);
             Assert.Equal("ok\n", await GetAsync(isolated, "/livez"));
             Task<string> waiting = GetAsync(isolated, "/v2/keys/k?quorum=true");
+            channel.AsTool();
             Assert.Equal("etcdserver: no leader", (await Assert.ThrowsAsync<GrpcCallException>(() => channel.UnaryAsync(EtcdMethods.Put, Put))).Detail);
             await Poll.UntilAsync("a put that reaches the isolated member first, and succeeds", Timeout, async () =>
                 await Etcdctl.RunAsync(cluster.Endpoints, "put", "k", "after") is { ExitCode: 0 } put

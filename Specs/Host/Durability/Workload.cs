@@ -38,7 +38,7 @@ internal sealed class Workload
     public static async Task<TResponse> CallAsync<TRequest, TResponse>(MemberProcess member, GrpcMethod<TRequest, TResponse> method, TRequest request)
     {
         await using var channel = await member.ConnectAsync();
-        return await channel.UnaryAsync(method, request, WaitTimeout);
+        return await channel.AsTool().UnaryAsync(method, request, WaitTimeout);
     }
 
     public static async Task CompactAsync(MemberProcess member)
@@ -102,6 +102,7 @@ internal sealed class Workload
     {
         await member.WaitUntilReadyAsync();
         await using var channel = await member.ConnectAsync();
+        channel.AsTool();
         foreach (var (key, value) in _acknowledged)
         {
             var read = await channel.UnaryAsync(EtcdMethods.Range, new RangeRequest { Key = ByteString.CopyFromUtf8(key), Serializable = true }, WaitTimeout);
