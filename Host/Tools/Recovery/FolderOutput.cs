@@ -31,10 +31,11 @@ internal sealed class FolderOutput : IRecoveryOutput
         _members = new FolderMembers(root, wanted);
         _cluster = InitialMember.ParseCluster(_members.InitialCluster);
         Members = IdentityOf(_cluster[0].Name).Members;
-        var recorded = File.Exists(RevisionFile) ? File.ReadAllText(RevisionFile) : "0";
-        EarlierRevision = long.TryParse(recorded, CultureInfo.InvariantCulture, out var revision)
-            ? revision
-            : throw new ConfigException($"{RevisionFile} is corrupt; write the highest revision that you know into it");
+        var recorded = File.Exists(RevisionFile) ? File.ReadAllLines(RevisionFile) : [];
+        EarlierRevisions = Array.ConvertAll(recorded, line =>
+            long.TryParse(line, CultureInfo.InvariantCulture, out var revision)
+                ? revision
+                : throw new ConfigException($"{RevisionFile} is corrupt; each of its lines must be a revision"));
     }
 
     public string Description => "the data and settings of "
@@ -42,20 +43,20 @@ internal sealed class FolderOutput : IRecoveryOutput
 
     public MemberTable Members { get; }
 
-    public long EarlierRevision { get; }
+    public long[] EarlierRevisions { get; }
 
     public string ScratchParent => _root;
 
     public bool HasBackup => _members.HasSetting("ETCD_BACKUP_URL");
 
-    private string RevisionFile => Path.Combine(_root, "recovered-revision");
+    private string RevisionFile => Path.Combine(_root, "recovered-revisions");
 
     public RecoveryStep[] Write(RecoveredCluster cluster, RestoreProgress progress, CancellationToken cancellation)
     {
         // Recorded first, so that no two attempts get one revision, however they end.
-        var revision = cluster.Revision.ToString(CultureInfo.InvariantCulture);
-        DurableFiles.Replace(RevisionFile, Encoding.ASCII.GetBytes($"{revision}\n"));
-        var directory = Path.Combine(_root, $"recovery-{revision}");
+        var revisions = string.Join('\n', EarlierRevisions.Append(cluster.Revision));
+        DurableFiles.Replace(RevisionFile, Encoding.ASCII.GetBytes($"{revisions}\n"));
+        var directory = Path.Combine(_root, $"recovery-{cluster.Revision}");
         DurableFiles.CreateDirectory(directory);
         _members.Update(retired: Path.Combine(directory, "former"));
 

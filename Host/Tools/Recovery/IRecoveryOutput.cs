@@ -16,8 +16,8 @@ internal interface IRecoveryOutput
     /// <summary>The members of the new cluster.</summary>
     MemberTable Members { get; }
 
-    /// <summary>The revision at which an earlier recovery began; 0 if none is known.</summary>
-    long EarlierRevision { get; }
+    /// <summary>The revisions at which earlier recoveries began, as far as they are known.</summary>
+    long[] EarlierRevisions { get; }
 
     /// <summary>An existing directory on the volume of the result.</summary>
     string ScratchParent { get; }

@@ -27,7 +27,7 @@ internal sealed class MemberOutput : IRecoveryOutput
 
     public MemberTable Members { get; }
 
-    public long EarlierRevision => 0;
+    public long[] EarlierRevisions => [];
 
     public string ScratchParent => NearestDirectory(_paths.Data);
 

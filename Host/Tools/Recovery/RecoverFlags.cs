@@ -38,6 +38,7 @@ internal static class RecoverFlags
     [
         new("config-dir", FlagKind.Text, "/etc/etcd", Own, "Where the settings and certificates go."),
         new("data-dir", FlagKind.Text, "", Own, "Where the data goes, if not to the ETCD_DATA_DIR of the settings."),
+        new("accept-loss", FlagKind.Switch, "false", Own, "Replace data that has later writes than all sources."),
         new("user", FlagKind.Text, "etcd", Own, "The account of the member, if root runs this; empty for root."),
     ];
 }

@@ -50,12 +50,12 @@ internal sealed class RecoveryRun(UtlArguments arguments, CtlConsole console, Re
         var scratch = arguments.Given("scratch-dir") ?? output?.ScratchParent ?? Path.GetTempPath();
         using var selection = new SourceSelection(sources, target, Path.GetFullPath(scratch), progress);
         var plan = await selection.PlanAsync(request, console.Interrupted);
-        var known = Math.Max(sources.Facts.Max(static source => source.Revision), output?.EarlierRevision ?? 0);
+        var known = sources.Facts.Select(static source => source.Revision).Concat(output?.EarlierRevisions ?? []).Max();
         var state = plan.Chosen is null ? null : selection.State;
         var report = new RecoveryReport(sources.Facts, plan, state, checked(known + bump));
         try
         {
-            report = await CarryOutAsync(report, selection, output);
+            report = await CarryOutAsync(report, selection, output, request.IsEarlierState);
         }
         finally
         {
@@ -64,7 +64,7 @@ internal sealed class RecoveryRun(UtlArguments arguments, CtlConsole console, Re
     }
 
     private async Task<RecoveryReport> CarryOutAsync(
-        RecoveryReport report, SourceSelection selection, IRecoveryOutput? output)
+        RecoveryReport report, SourceSelection selection, IRecoveryOutput? output, bool isEarlierState)
     {
         (IsJson ? console.Error : console.Out).Write(report.PlanText());
         if (report.Plan.Chosen is null)
@@ -86,7 +86,12 @@ internal sealed class RecoveryRun(UtlArguments arguments, CtlConsole console, Re
             throw new CtlException(CtlExit.Error, "nothing was written; answer yes, or give --yes");
         }
 
-        var cluster = RecoveredCluster.Of(selection.State, selection.Storage, output.Members, report.Revision);
+        var cluster = RecoveredCluster.Of(selection.State, selection.Storage, output.Members, report.Revision) with
+        {
+            KnownRevision = report.Sources.Max(static source => source.Revision),
+            EarlierRevisions = output.EarlierRevisions,
+            GoesBack = isEarlierState || report.Plan.Chosen.Kind == SourceKind.Snapshot,
+        };
         var steps = output.Write(cluster, progress, console.Interrupted);
         return report with { ClusterId = cluster.ClusterId, Steps = steps };
     }

@@ -25,6 +25,9 @@ internal sealed class HostInstall(
     /// <summary>Overrides the settings.</summary>
     public string? DataDirectory { get; init; }
 
+    /// <summary>Whether the host may have writes that no source of the recovery had.</summary>
+    public bool AcceptsLoss { get; init; }
+
     /// <summary>Called before each change that replaces something; specs inject failures here.</summary>
     public Action? BeforeStep { get; init; }
 
@@ -46,7 +49,7 @@ internal sealed class HostInstall(
                 : throw new EtcdDataException($"this host has {metadata.Name} of this recovery, not {bundle.Name}");
         }
 
-        CheckIsOlder(old);
+        CheckIsOlder(old, paths);
         var staged = Stage(paths, cancellation);
         var kept = Enumerable.Range(1, int.MaxValue)
             .Select(static number => ImportPaths.Numbered("before-recovery", number))
@@ -103,16 +106,19 @@ internal sealed class HostInstall(
         }
     }
 
-    private void CheckIsOlder(SalvageSource old)
+    private void CheckIsOlder(SalvageSource old, ImportPaths paths)
     {
-        var revision = LogSalvage.Best(old, new SegmentSalvage(old), static _ => { }).Log.Manifest?.Store.Revision;
-
-        // A WAL alone may be this recovery's own, from an interrupted attempt.
-        if (revision >= bundle.Cluster.Revision && old.ManifestFiles.Any())
+        var cluster = bundle.Cluster;
+        var limit = AcceptsLoss || cluster.GoesBack ? cluster.Revision - 1 : cluster.KnownRevision;
+        if (ReplacedData.RevisionAbove(limit, old, paths.Data, progress) is { } revision
+            && !cluster.EarlierRevisions.Contains(revision))
         {
+            var alternative = revision < cluster.Revision
+                ? "to give up its later writes, run 'recover install --accept-loss'"
+                : "if you have recovered again since, paste those commands";
             throw new EtcdDataException(
                 $"{old.Member} has reached revision {revision}, which this recovery did not know of; nothing was "
-                + "changed. Use the files of the latest recovery, or fetch that directory and recover again with it");
+                + $"changed. Stop all members, fetch that directory, and recover again with it. Or, {alternative}");
         }
     }
 

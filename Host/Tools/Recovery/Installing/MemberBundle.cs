@@ -3,6 +3,7 @@ using ActorEtcd.Persistence.EtcdData;
 using ActorEtcd.Persistence.Files;
 using ActorEtcd.Persistence.Platform;
 using ActorEtcd.Persistence.Serialization;
+using ActorEtcd.Store;
 
 namespace ActorEtcd.Host.Tools.Recovery.Installing;
 
@@ -35,6 +36,8 @@ internal sealed record MemberBundle(
         using var header = new BinaryReader(new MemoryStream(bytes));
         var (name, self) = (header.ReadString(), new MemberId(header.ReadUInt64()));
         var (clusterId, revision) = (header.ReadUInt64(), header.ReadInt64());
+        var (known, goesBack) = (header.ReadInt64(), header.ReadBoolean());
+        long[] earlier = [.. Enumerable.Range(0, header.ReadInt32()).Select(_ => header.ReadInt64())];
         var checkpoint = CheckpointManifestCodec.Decode(header.ReadBytes(header.ReadInt32()));
         Dictionary<string, byte[]> settings = [];
         while (header.BaseStream.Position < bytes.Length)
@@ -44,10 +47,19 @@ internal sealed record MemberBundle(
             settings[path] = isInside ? header.ReadBytes(header.ReadInt32()) : throw Invalid("names an outside file");
         }
 
-        return new(name, self, settings, new(checkpoint, clusterId, revision, info =>
-            Take(input, info.Length) is var segment && Crc32C.Compute(segment) == info.Crc
-                ? segment
-                : throw Invalid("is corrupt")));
+        var cluster = new RecoveredCluster(checkpoint, clusterId, revision, ReadSegment)
+        {
+            KnownRevision = known,
+            GoesBack = goesBack,
+            EarlierRevisions = earlier,
+        };
+        return new(name, self, settings, cluster);
+
+        byte[] ReadSegment(SegmentInfo info)
+        {
+            var segment = Take(input, info.Length);
+            return Crc32C.Compute(segment) == info.Crc ? segment : throw Invalid("is corrupt");
+        }
     }
 
     public void Write(string path, RestoreProgress progress, CancellationToken cancellation)
@@ -85,6 +97,10 @@ internal sealed record MemberBundle(
         header.Write(Self.Value);
         header.Write(Cluster.ClusterId);
         header.Write(Cluster.Revision);
+        header.Write(Cluster.KnownRevision);
+        header.Write(Cluster.GoesBack);
+        header.Write(Cluster.EarlierRevisions.Length);
+        Array.ForEach(Cluster.EarlierRevisions, header.Write);
         WriteWithLength(CheckpointManifestCodec.Encode(Cluster.Checkpoint));
         foreach (var (path, content) in Settings)
         {

@@ -16,6 +16,15 @@ namespace ActorEtcd.Host.Tools.Recovery.Installing;
 internal sealed record RecoveredCluster(
     CheckpointManifest Checkpoint, ulong ClusterId, long Revision, Func<SegmentInfo, byte[]> ReadSegment)
 {
+    /// <summary>The highest revision of the sources.</summary>
+    public long KnownRevision { get; init; }
+
+    /// <summary>Where earlier recoveries began. A member that is still there has had no write since.</summary>
+    public long[] EarlierRevisions { get; init; } = [];
+
+    /// <summary>Whether the operator has asked for an earlier state, so that later writes are expected.</summary>
+    public bool GoesBack { get; init; }
+
     public static RecoveredCluster Of(Applier applier, ISegmentStorage storage, MemberTable members, long revision)
     {
         var seed = MemberSeed.OfNewCluster(MemberId.None, "", members, applier, revision - applier.Store.Revision);

@@ -114,7 +114,7 @@ public sealed class RecoverSpec : IAsyncLifetime, IDisposable
         (await InstallAsync(second)).Succeeded();
         var before = Fingerprint(At("host"));
         Assert.Contains("already installed", (await InstallAsync(second)).Succeeded(), StringComparison.Ordinal);
-        (await InstallAsync(first)).Failed($"has reached revision {(2 * Billion) + 4}");
+        (await InstallAsync(first, "--accept-loss")).Failed($"has reached revision {(2 * Billion) + 4}");
         (await InstallAsync(third[..^1])).Failed("ends early");
         (await InstallAsync([.. third[..^1], (byte)~third[^1]])).Failed("is corrupt");
         (await InstallAsync([.. third[..99], (byte)~third[99], .. third[100..]])).Failed("is corrupt");
@@ -124,6 +124,17 @@ public sealed class RecoverSpec : IAsyncLifetime, IDisposable
         }
 
         Assert.Equal(before, Fingerprint(At("host")));
+    }
+
+    [Theory]
+    [InlineData("--yes", "--accept-loss")]
+    [InlineData("--to-revision=3", "--accept-loss=false")]
+    public async Task Install_over_revisions_that_no_source_had_must_be_asked_for(string recover, string install)
+    {
+        (await RunAsync(From, "--yes", "--bump-revision=1", "--data-dir", At("host/data"))).Succeeded();
+        (await InstallAsync(await BundleAsync())).Failed("has reached revision 5");
+        (await InstallAsync(await BundleAsync())).Failed("has reached revision 5");
+        (await InstallAsync(await BundleAsync(recover), install)).Succeeded();
     }
 
     [Theory]
@@ -167,6 +178,6 @@ public sealed class RecoverSpec : IAsyncLifetime, IDisposable
         return await File.ReadAllBytesAsync(At($"cluster/recovery-{revision}/m1.bundle"));
     }
 
-    private Task<EtcdctlResult> InstallAsync(byte[] bundle)
-        => RunAsync(bundle, "install", "--user=", "--config-dir", At("host/etc"), "--data-dir", At("host/data"));
+    private Task<EtcdctlResult> InstallAsync(byte[] bundle, params string[] flags) => RunAsync(
+        bundle, ["install", "--user=", "--config-dir", At("host/etc"), "--data-dir", At("host/data"), .. flags]);
 }
