@@ -1,7 +1,7 @@
 using System.Net.Sockets;
 using ActorEtcd.Host.Config;
+using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Host.Server.Net.Http;
-using ActorEtcd.Persistence.Platform;
 
 namespace ActorEtcd.Host.Server;
 
@@ -11,7 +11,8 @@ internal static class ListenPorts
     /// <exception cref="ListenException">One of the addresses cannot be listened on.</exception>
     public static void CheckFree(IEnumerable<EtcdUrl> urls, bool mayBeShared = false)
     {
-        foreach (var url in urls)
+        EtcdUrl[] all = [.. urls];
+        foreach (var url in all)
         {
             if (url.IsSocket)
             {
@@ -20,15 +21,9 @@ internal static class ListenPorts
             }
 
             var endPoint = url.ToBindEndPoint();
-            using var socket = new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
             try
             {
-                if (mayBeShared)
-                {
-                    SocketOptions.SharePort(socket);
-                }
-
-                socket.Bind(endPoint);
+                ListenSocket.Bind(endPoint, all.Select(static one => one.ToListenEndPoint()), mayBeShared).Dispose();
             }
             catch (SocketException error)
             {

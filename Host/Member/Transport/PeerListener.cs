@@ -29,12 +29,11 @@ internal sealed class PeerListener(
     {
         foreach (var place in setup.Listen)
         {
-            var isTcp = place.EndPoint is IPEndPoint;
-            var socket = new Socket(place.EndPoint.AddressFamily, SocketType.Stream, isTcp ? ProtocolType.Tcp : ProtocolType.Unspecified);
-            _sockets.Add(socket);
+            Socket socket;
             try
             {
-                socket.Bind(place.EndPoint);
+                socket = ListenSocket.Bind(place.EndPoint, setup.Listen.Select(static other => other.EndPoint));
+                _sockets.Add(socket);
                 socket.Listen(Backlog);
             }
             catch (SocketException failure)
@@ -62,7 +61,7 @@ internal sealed class PeerListener(
             try
             {
                 var socket = listener.Accept();
-                var caller = (socket.RemoteEndPoint as IPEndPoint)?.Address;
+                var caller = AddressOf(socket);
                 if (!_pending.TryAdd(socket, caller))
                 {
                     socket.Dispose();
@@ -184,12 +183,12 @@ internal sealed class PeerListener(
         var caller = new IncomingHandshake(request ?? default, link, handshakeDone);
         if (fault is null)
         {
-            backoff.Forget(NameOf(AddressOf(link)));
+            backoff.Forget(NameOf(AddressOf(link.Socket)));
             accept(caller);
             return;
         }
 
-        LogRejected(AddressOf(link), fault);
+        LogRejected(AddressOf(link.Socket), fault);
         caller.Respond(HandshakeResponse.Refused(fault));
     }
 
@@ -206,7 +205,8 @@ internal sealed class PeerListener(
         _ => $"it begins with {Convert.ToHexString(start[..StartBytes])}, which is not the peer protocol",
     };
 
-    private static IPAddress? AddressOf(PeerLink link) => (link.Socket.RemoteEndPoint as IPEndPoint)?.Address;
+    private static IPAddress? AddressOf(Socket socket)
+        => (ListenSocket.Unmapped(socket.RemoteEndPoint) as IPEndPoint)?.Address;
 
     private static string NameOf(IPAddress? caller) => caller?.ToString() ?? "a local process";
 

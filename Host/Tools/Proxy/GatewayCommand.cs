@@ -131,7 +131,8 @@ internal static class GatewayCommand
     {
         try
         {
-            return Dns.GetHostAddresses(endpoint.Target);
+            // The resolver throws for a wildcard address.
+            return IPAddress.TryParse(endpoint.Target, out var ip) ? [ip] : Dns.GetHostAddresses(endpoint.Target);
         }
         catch (SocketException)
         {

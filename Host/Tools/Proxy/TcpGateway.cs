@@ -4,6 +4,7 @@ using System.Net;
 using System.Net.Sockets;
 using ActorEtcd.Host.Client.SrvRecords;
 using ActorEtcd.Host.Logging;
+using ActorEtcd.Host.Member.Transport;
 
 namespace ActorEtcd.Host.Tools.Proxy;
 
@@ -18,7 +19,7 @@ internal sealed class TcpGateway : IAsyncDisposable
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ReloadInterval = TimeSpan.FromMilliseconds(50);
 
-    private readonly TcpListener _listener;
+    private readonly Socket _listener;
     private readonly Func<IReadOnlyList<SrvRecord>?>? _reload;
     private readonly Lock _reloadGate = new();
     private readonly TimeSpan _retryDelay;
@@ -32,7 +33,7 @@ internal sealed class TcpGateway : IAsyncDisposable
     private int _picked;
 
     private TcpGateway(
-        TcpListener listener, IEnumerable<SrvRecord> endpoints, TimeSpan retryDelay, LogWriter log, Func<IReadOnlyList<SrvRecord>?>? reload, Func<Socket>? newSocket)
+        Socket listener, IEnumerable<SrvRecord> endpoints, TimeSpan retryDelay, LogWriter log, Func<IReadOnlyList<SrvRecord>?>? reload, Func<Socket>? newSocket)
     {
         _listener = listener;
         _reload = reload;
@@ -45,7 +46,7 @@ internal sealed class TcpGateway : IAsyncDisposable
         _monitoring = Task.WhenAll(MonitorAsync(), reload is null ? Task.CompletedTask : KeepReloadingAsync());
     }
 
-    public EndPoint EndPoint => _listener.LocalEndpoint;
+    public EndPoint EndPoint => _listener.LocalEndPoint!;
 
     /// <summary>Starts listening.</summary>
     /// <param name="endpoints">Connections are distributed by weight among the reachable endpoints with the lowest priority value.</param>
@@ -61,8 +62,8 @@ internal sealed class TcpGateway : IAsyncDisposable
         Func<IReadOnlyList<SrvRecord>?>? reload = null,
         Func<Socket>? newSocket = null)
     {
-        var listener = new TcpListener(listen);
-        listener.Start();
+        var listener = ListenSocket.Bind(listen, siblings: []);
+        listener.Listen();
         return new TcpGateway(listener, endpoints, retryDelay, log, reload, newSocket);
     }
 
@@ -80,7 +81,7 @@ internal sealed class TcpGateway : IAsyncDisposable
         {
             try
             {
-                _ = ServeAsync(await _listener.AcceptSocketAsync(_stopping.Token));
+                _ = ServeAsync(await _listener.AcceptAsync(_stopping.Token));
             }
             catch (OperationCanceledException)
             {
@@ -100,7 +101,7 @@ internal sealed class TcpGateway : IAsyncDisposable
     private async Task ServeAsync(Socket client)
     {
         using var taken = client;
-        var address = ((IPEndPoint)client.RemoteEndPoint!).Address;
+        var address = ((IPEndPoint)ListenSocket.Unmapped(client.RemoteEndPoint)!).Address;
         if (!_connections.TryAdd(address))
         {
             return;

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using ActorEtcd.Host.Member.Transport;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -28,10 +29,8 @@ internal static class KestrelServices
         services.Configure<SocketTransportOptions>(sockets =>
         {
             sockets.Backlog = 4096;
-            if (options.ReusePort)
-            {
-                sockets.CreateBoundListenSocket = SharedPort.Bind;
-            }
+            sockets.CreateBoundListenSocket = address
+                => ListenSocket.Bind(address, options.EndPoints.Select(static one => one.Address), options.ReusePort);
         });
         services.Configure<KestrelServerOptions>(kestrel => KestrelSettings.Apply(kestrel, options));
         builder.UseKestrelCore();

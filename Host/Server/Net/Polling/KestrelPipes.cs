@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Net.Sockets;
+using ActorEtcd.Host.Member.Transport;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
@@ -21,6 +22,8 @@ internal sealed class KestrelPipes(MemoryPool<byte> blocks, ILogger logger) : IM
     public ConnectionContext Create(Socket socket)
     {
         ConnectionContext connection = _connections.Create(socket);
+        connection.LocalEndPoint = ListenSocket.Unmapped(connection.LocalEndPoint);
+        connection.RemoteEndPoint = ListenSocket.Unmapped(connection.RemoteEndPoint);
         connection.Features.Set<IMemoryPoolFeature>(this);
         return connection;
     }

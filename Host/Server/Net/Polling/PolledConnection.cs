@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Host.Server.Net.Http2;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
@@ -20,7 +21,8 @@ internal sealed class PolledConnection : DefaultConnectionContext, IByteStream
 
     public PolledConnection(Socket socket, SocketPoller poller, KestrelPipes pipes)
     {
-        (LocalEndPoint, RemoteEndPoint) = (socket.LocalEndPoint, socket.RemoteEndPoint);
+        LocalEndPoint = ListenSocket.Unmapped(socket.LocalEndPoint);
+        RemoteEndPoint = ListenSocket.Unmapped(socket.RemoteEndPoint);
         _socket = socket;
         _pipes = pipes;
         _reader = new PolledReader(socket, poller);
