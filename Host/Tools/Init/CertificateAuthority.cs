@@ -5,8 +5,9 @@ using ActorEtcd.Host.Config;
 
 namespace ActorEtcd.Host.Tools.Init;
 
-/// <summary>Issues ECDSA P-256 certificates. All input and output is PEM text.</summary>
-internal sealed class CertificateAuthority(string certificatePem, string keyPem, DateTimeOffset now, int days)
+/// <summary>Issues and records ECDSA P-256 certificates. Certificates and keys are PEM text.</summary>
+internal sealed class CertificateAuthority(
+    CertificateFile own, string keyPem, CertificateLedger ledger, DateTimeOffset now, int days)
 {
     public const int LifetimeDays = 3650;
 
@@ -15,7 +16,10 @@ internal sealed class CertificateAuthority(string certificatePem, string keyPem,
     private static readonly Oid ServerAuthentication = new("1.3.6.1.5.5.7.3.1");
     private static readonly Oid ClientAuthentication = new("1.3.6.1.5.5.7.3.2");
 
-    public string Certificate => certificatePem;
+    public string Certificate => own.Pem;
+
+    /// <summary>Whether the ledger has all that this CA has signed.</summary>
+    public bool IsFullyRecorded => ledger.IsCompleteFor(own);
 
     public static (string Certificate, string Key) CreateRoot(string name, DateTimeOffset now)
     {
@@ -29,28 +33,83 @@ internal sealed class CertificateAuthority(string certificatePem, string keyPem,
         return (certificate.ExportCertificatePem(), key.ExportPkcs8PrivateKeyPem());
     }
 
-    public (string Certificate, string Key) IssueForUser(string name, bool hasPassword = false)
-    {
-        var subject = new X500DistinguishedNameBuilder();
-        if (hasPassword)
-        {
-            // The JSON gateway and the gRPC proxy refuse a certificate with a common name.
-            subject.AddOrganizationName("clients");
-            subject.AddOrganizationalUnitName(name);
-        }
-        else
-        {
-            subject.AddCommonName(name);
-        }
+    /// <summary>Recognizes a <see cref="RevocationList"/> by its issuer's name, and by having no expiry.</summary>
+    public static bool HasWritten(ReadOnlySpan<byte> list)
+        => list.IndexOf("ActorEtcd "u8) >= 0 && list.IndexOf("99991231235959Z"u8) >= 0;
 
-        return Issue(subject.Build(), new X509EnhancedKeyUsageExtension([ClientAuthentication], critical: false));
+    /// <param name="hosts">With any, the certificate is also valid for a server.</param>
+    public (string Certificate, string Key) Issue(X500DistinguishedName subject, params string[] hosts)
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        OidCollection uses = hosts.Length > 0 ? [ServerAuthentication, ClientAuthentication] : [ClientAuthentication];
+        X509Extension[] extensions =
+        [
+            X509BasicConstraintsExtension.CreateForEndEntity(critical: true),
+            new X509KeyUsageExtension(X509KeyUsageFlags.DigitalSignature, critical: true),
+            new X509EnhancedKeyUsageExtension(uses, critical: false),
+        ];
+        return (Sign(subject, new PublicKey(key), extensions, hosts), key.ExportPkcs8PrivateKeyPem());
     }
 
-    /// <summary>The certificate has no common name, which would authenticate the user of that name.</summary>
-    public (string Certificate, string Key) IssueForMember(string name, IEnumerable<string> hosts)
+    /// <summary>Keeps the key, so that a running member needs only one file replaced.</summary>
+    public void Renew(CertificateFile file, string[] furtherHosts)
     {
-        var subject = new X500DistinguishedNameBuilder();
-        subject.AddOrganizationalUnitName(name);
+        using var old = X509Certificate2.CreateFromPem(file.Pem);
+        string[] hosts = furtherHosts.Length > 0 ? [.. file.Hosts, .. furtherHosts] : [];
+        var renewed = Sign(old.SubjectName, old.PublicKey, old.Extensions, hosts);
+        FolderFiles.Write(file.Folder, ($"{file.Kind}.pem", renewed));
+    }
+
+    public void ReplaceKey(CertificateFile file)
+    {
+        using var old = X509Certificate2.CreateFromPem(file.Pem);
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var extensions = old.Extensions.Where(static one => one is not X509SubjectKeyIdentifierExtension);
+        var certificate = Sign(old.SubjectName, new PublicKey(key), extensions, hosts: []);
+        FolderFiles.Write(file.Folder, FolderFiles.Pair(file.Kind, (certificate, key.ExportPkcs8PrivateKeyPem())));
+    }
+
+    public bool HasSigned(CertificateFile file)
+    {
+        using var certificate = X509Certificate2.CreateFromPem(file.Pem);
+        using var root = X509Certificate2.CreateFromPem(own.Pem);
+        using var chain = new X509Chain();
+        chain.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
+        chain.ChainPolicy.CustomTrustStore.Add(root);
+        chain.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck;
+        chain.ChainPolicy.DisableCertificateDownloads = true;
+        chain.ChainPolicy.VerificationFlags = X509VerificationFlags.IgnoreNotTimeValid;
+        return chain.Build(certificate);
+    }
+
+    /// <summary>
+    /// In DER, which is all that current etcd reads. It has the serial numbers of retired CAs too, for hosts that still
+    /// trust those. They are random, so they match no other certificate.
+    /// </summary>
+    public byte[] RevocationList()
+    {
+        using var root = X509Certificate2.CreateFromPem(own.Pem, keyPem);
+        var list = new CertificateRevocationListBuilder();
+        foreach (var serial in ledger.RevokedSerials)
+        {
+            list.AddEntry(Convert.FromHexString(serial), now - ClockSkew);
+        }
+
+        var (number, end) = (now.ToUnixTimeMilliseconds(), DateTimeOffset.MaxValue);
+        return list.Build(root, number, end, HashAlgorithmName.SHA256, thisUpdate: now - ClockSkew);
+    }
+
+    /// <exception cref="ConfigException">New certificates would outlast the CA.</exception>
+    public DateTimeOffset CheckLifetime()
+    {
+        using var root = X509Certificate2.CreateFromPem(own.Pem);
+        var end = DateTimeOffset.FromUnixTimeSeconds(now.AddDays(days).ToUnixTimeSeconds());
+        return end <= root.NotAfter ? end : throw new ConfigException(
+            $"the CA expires at {root.NotAfter.ToUniversalTime():u}; give fewer --days, or use 'init rotate'");
+    }
+
+    private static X509Extension AlternativeNames(string[] hosts)
+    {
         var names = new SubjectAlternativeNameBuilder();
         foreach (var host in hosts.Distinct())
         {
@@ -64,58 +123,25 @@ internal sealed class CertificateAuthority(string certificatePem, string keyPem,
             }
         }
 
-        var usage = new X509EnhancedKeyUsageExtension([ServerAuthentication, ClientAuthentication], critical: false);
-        return Issue(subject.Build(), usage, names.Build());
+        return names.Build();
     }
 
-    /// <summary>Keeps the key, so that a running member needs only one file replaced.</summary>
-    /// <returns>Null if this CA has not signed the certificate.</returns>
-    public string? Renew(string pem)
+    private string Sign(X500DistinguishedName subject, PublicKey key, IEnumerable<X509Extension> kept, string[] hosts)
     {
-        using var old = X509Certificate2.CreateFromPem(pem);
-        using var root = X509Certificate2.CreateFromPem(certificatePem);
-        using var chain = new X509Chain();
-        chain.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
-        chain.ChainPolicy.CustomTrustStore.Add(root);
-        chain.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck;
-        chain.ChainPolicy.DisableCertificateDownloads = true;
-        chain.ChainPolicy.VerificationFlags = X509VerificationFlags.IgnoreNotTimeValid;
-        return chain.Build(old) ? Sign(old.SubjectName, old.PublicKey, old.Extensions) : null;
-    }
-
-    private (string Certificate, string Key) Issue(X500DistinguishedName subject, params X509Extension[] purposes)
-    {
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        using var root = X509Certificate2.CreateFromPem(certificatePem);
-        X509Extension[] extensions =
-        [
-            X509BasicConstraintsExtension.CreateForEndEntity(critical: true),
-            new X509KeyUsageExtension(X509KeyUsageFlags.DigitalSignature, critical: true),
-            X509AuthorityKeyIdentifierExtension.CreateFromCertificate(
-                root, includeKeyIdentifier: true, includeIssuerAndSerial: false),
-            .. purposes,
-        ];
-        return (Sign(subject, new PublicKey(key), extensions), key.ExportPkcs8PrivateKeyPem());
-    }
-
-    private string Sign(X500DistinguishedName subject, PublicKey key, IEnumerable<X509Extension> extensions)
-    {
-        using var root = X509Certificate2.CreateFromPem(certificatePem, keyPem);
-        var end = DateTimeOffset.FromUnixTimeSeconds(now.AddDays(days).ToUnixTimeSeconds());
-        if (end > root.NotAfter)
-        {
-            throw new ConfigException(
-                $"the CA expires at {root.NotAfter.ToUniversalTime():u}; give fewer --days, or rotate the CA");
-        }
-
+        using var root = X509Certificate2.CreateFromPem(own.Pem, keyPem);
         var request = new CertificateRequest(subject, key, HashAlgorithmName.SHA256);
-        foreach (var extension in extensions)
+        var issuer = X509AuthorityKeyIdentifierExtension.CreateFromCertificate(
+            root, includeKeyIdentifier: true, includeIssuerAndSerial: false);
+        X509Extension[] replacements = hosts.Length > 0 ? [issuer, AlternativeNames(hosts)] : [issuer];
+        foreach (var extension in replacements.UnionBy(kept, static one => one.Oid?.Value))
         {
             request.CertificateExtensions.Add(extension);
         }
 
         var start = new[] { now - ClockSkew, new DateTimeOffset(root.NotBefore) }.Max();
-        using var certificate = request.Create(root, start, end, RandomNumberGenerator.GetBytes(16));
-        return certificate.ExportCertificatePem();
+        using var certificate = request.Create(root, start, CheckLifetime(), RandomNumberGenerator.GetBytes(16));
+        var pem = certificate.ExportCertificatePem();
+        ledger.Record(pem);
+        return pem;
     }
 }

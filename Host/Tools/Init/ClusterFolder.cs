@@ -1,5 +1,3 @@
-using System.Security.Cryptography;
-using System.Text;
 using System.Text.RegularExpressions;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Persistence.Files;
@@ -8,7 +6,7 @@ namespace ActorEtcd.Host.Tools.Init;
 
 /// <summary>
 /// The output of <c>init</c>, which is also all of its state: a member is a subfolder with an <c>etcd.conf</c>.
-/// Keys are only ever written into new subfolders.
+/// A standby is a subfolder with the same layout, which uses the CAs of its parent.
 /// </summary>
 internal sealed partial class ClusterFolder(string root, DateTimeOffset now, int days)
 {
@@ -16,196 +14,202 @@ internal sealed partial class ClusterFolder(string root, DateTimeOffset now, int
     public const string Clients = "clients";
     public const string Authorities = "ca";
 
-    private const string SettingsFile = "etcd.conf";
+    /// <summary>The file that marks a standby's folder. It holds the user as which its members log in.</summary>
+    public const string StandbyMarker = ".standby";
 
-    private CertificateAuthority ClientCa => Authority("ca");
+    private static readonly string[] Reserved = [Admin, Clients, Authorities];
 
-    private CertificateAuthority PeerCa => Authority("peer-ca");
+    public string Root => root;
+
+    public TrustDomain Domain => TrustDomain.Of(root, now, days);
+
+    /// <summary>For the certificates that are issued from now on.</summary>
+    public FurtherNames Names { get; init; } = FurtherNames.None;
+
+    public string Endpoints => string.Join(',', Members().Select(static member => member.ClientUrl));
+
+    public static string StandbyUser(string name) => $"standby/{name}";
 
     public void Create(IReadOnlyList<PlannedMember> members)
     {
-        CheckDistinct(members);
         if (Directory.Exists(root) && Directory.EnumerateFileSystemEntries(root).Any())
         {
             throw new ConfigException(
                 $"{root} is not empty; choose another --out, or use 'init member', 'init client' or 'init renew'");
         }
 
-        var token = RandomNumberGenerator.GetHexString(16, lowercase: true);
-        WriteNew(Authorities, [
-            .. Pair("ca", CertificateAuthority.CreateRoot($"ActorEtcd client CA {token}", now)),
-            .. Pair("peer-ca", CertificateAuthority.CreateRoot($"ActorEtcd peer CA {token}", now)),
-        ]);
-        foreach (var member in members)
-        {
-            WriteMember(member, member.Settings(members, token, "new"));
-        }
-
-        WriteUser(Admin, "root");
+        CheckFree(members);
+        Domain.CreateAuthorities(Domain.Current);
+        WriteFounders(members, model: null);
     }
 
+    public ClusterFolder AddStandby(string name, IReadOnlyList<PlannedMember> members)
+    {
+        if (Reserved.Contains(name, StringComparer.OrdinalIgnoreCase))
+        {
+            throw new ConfigException($"{name} is taken; choose another name");
+        }
+
+        var source = Endpoints;
+        var standby = new ClusterFolder(Path.Combine(Domain.Home, Checked(name, "name")), now, days) { Names = Names };
+        FolderFiles.CheckAbsent(standby.Root);
+        CheckFree(members);
+        Domain.Authority(TrustKind.Client).CheckLifetime();
+        FolderFiles.Write(standby.Root, (StandbyMarker, StandbyUser(name)));
+        standby.WriteFounders(members, MemberFolder.In(root)[0], $"""
+
+            ETCD_STANDBY_OF="{source}"
+            ETCD_STANDBY_CACERT="/etc/etcd/ca.pem"
+            ETCD_STANDBY_CERT="/etc/etcd/standby.pem"
+            ETCD_STANDBY_KEY="/etc/etcd/standby-key.pem"
+            """);
+        return standby;
+    }
+
+    /// <summary>It inherits from the first member's folder, or gets the default settings if none is left.</summary>
     public void AddMember(PlannedMember member)
     {
-        PlannedMember[] cluster = [.. Members(), member];
-        CheckDistinct(cluster);
-        var model = cluster[0];
-        var folder = Path.Combine(root, model.Name);
-        var generated = member.Settings(cluster, Setting(model.Name, "INITIAL_CLUSTER_TOKEN"), "existing");
-        var lines = File.ReadAllLines(Path.Combine(folder, SettingsFile));
+        CheckFree([member]);
+        WriteJoiner(member, MemberFolder.In(root).FirstOrDefault());
+    }
 
-        // Read first, so that an unreadable file leaves no partial folder.
-        var copies = Directory.GetFiles(folder, "*", SearchOption.AllDirectories)
-            .Where(Inheritance.IsSharedFile)
-            .ToDictionary(file => Path.GetRelativePath(folder, file), File.ReadAllBytes);
-        WriteMember(member, Inheritance.Settings(member, generated, model, lines));
-        foreach (var (name, content) in copies)
+    /// <summary>Revokes the keys of the member's former machine. Its folder, if any, keeps its settings.</summary>
+    public void ReplaceMember(PlannedMember member)
+    {
+        CheckFree([member], replaced: member.Name);
+        Domain.Authority(TrustKind.Client).CheckLifetime();
+        new Revocation(Domain).List(new Holder(member.Name, IsMember: true));
+        WriteJoiner(member, MemberFolder.In(root).OrderBy(one => one.Name != member.Name).FirstOrDefault());
+    }
+
+    /// <summary>Lists the present members in the settings of each, and in the clients' endpoints.</summary>
+    public void UpdateAddresses()
+    {
+        var members = MemberFolder.In(root);
+        var peers = string.Join(',', members.SelectMany(static member => member
+            .Setting("INITIAL_ADVERTISE_PEER_URLS").Split(',').Select(url => $"{member.Name}={url}")));
+        foreach (var member in members)
         {
-            var path = Path.Combine(root, member.Name, name);
-            DurableFiles.CreateDirectory(Path.GetDirectoryName(path)!);
-            DurableFiles.Replace(path, content);
+            member.Set("INITIAL_CLUSTER", peers);
+            member.Set("INITIAL_CLUSTER_STATE", "existing");
         }
+
+        ClientFolder.UpdateEndpoints(root, Endpoints);
     }
 
     public void AddClient(string user, bool hasPassword = false)
-    {
-        if (!UserName().IsMatch(user))
-        {
-            throw new ConfigException($"invalid user \"{user}\": use up to 64 letters, digits and . _ - @");
-        }
+        => ClientFolder.Write(Domain, Path.Combine(root, Clients, Checked(user, "user")), user, Endpoints, hasPassword);
 
-        WriteUser(Path.Combine(Clients, user), user, hasPassword);
+    /// <summary>Writes root's folder, unless it exists.</summary>
+    public void EnsureAdmin()
+    {
+        if (!Directory.Exists(Path.Combine(root, Admin)))
+        {
+            ClientFolder.Write(Domain, Path.Combine(root, Admin), Holder.Root.Name, Endpoints, hasPassword: false);
+        }
     }
 
-    /// <returns>The renewed files.</returns>
-    public string[] Renew()
+    public PlannedMember[] Members() => MemberFolder.In(root) is { Length: > 0 } members
+        ? [.. members.Select(static member => member.Member)]
+        : throw MemberFolder.NoneIn(root);
+
+    /// <summary>Names are unique across standbys too, because a revocation goes by name.</summary>
+    public void CheckFree(IReadOnlyList<PlannedMember> added, string? replaced = null)
     {
-        var clients = Path.Combine(root, Clients);
-        string[] folders =
-        [
-            .. Members().Select(member => Path.Combine(root, member.Name)),
-            Path.Combine(root, Admin),
-            .. Directory.Exists(clients) ? Directory.GetDirectories(clients) : [],
-        ];
-        (string File, CertificateAuthority Issuer)[] kinds =
-            [("server.pem", ClientCa), ("peer.pem", PeerCa), ("client.pem", ClientCa)];
-        var renewed = new Dictionary<string, string>();
-        foreach (var (file, issuer) in kinds)
+        var own = MemberFolder.In(root).FirstOrDefault(one => one.Name == replaced);
+        var others = Domain.Members.Where(one => one.Name != own?.Name).Select(static one => one.Member);
+        CheckDistinct([.. others, .. added]);
+        foreach (var member in added.Where(one => one.Name != own?.Name))
         {
-            foreach (var path in folders.Select(folder => Path.Combine(folder, file)).Where(File.Exists))
-            {
-                renewed[path] = issuer.Renew(File.ReadAllText(path))
-                    ?? throw new ConfigException($"{path} is from another CA; move it away. Nothing was renewed");
-            }
+            FolderFiles.CheckAbsent(Path.Combine(root, member.Name));
         }
-
-        foreach (var (path, text) in renewed)
-        {
-            Write(path, text);
-        }
-
-        return [.. renewed.Keys.Order(StringComparer.Ordinal)];
-    }
-
-    public PlannedMember[] Members()
-    {
-        PlannedMember[] members =
-        [
-            .. (Directory.Exists(root) ? Directory.GetDirectories(root) : [])
-                .Where(static folder => File.Exists(Path.Combine(folder, SettingsFile)))
-                .Order(StringComparer.Ordinal)
-                .Select(folder => ReadMember(Path.GetFileName(folder))),
-        ];
-        return members.Length > 0
-            ? members
-            : throw new ConfigException($"{root} has no member's folder; give the --out of the cluster's first init");
     }
 
     public static void CheckDistinct(IReadOnlyList<PlannedMember> members)
     {
         // Some file systems ignore case.
-        var taken = new HashSet<string>(StringComparer.OrdinalIgnoreCase) { Admin, Clients, Authorities };
+        var taken = new HashSet<string>(Reserved, StringComparer.OrdinalIgnoreCase);
         foreach (var part in members.SelectMany(static one => new[] { one.Name, one.ClientUrl, one.PeerUrl }))
         {
             if (!taken.Add(part))
             {
                 throw new ConfigException(
-                    $"{part} is taken; choose another, or first delete the folder of a member that was removed");
+                    $"{part} is taken; choose another, use 'init replace', or delete the folder of a removed member");
             }
         }
     }
 
-    private static (string Name, string Text)[] Pair(string name, (string Certificate, string Key) pair)
-        => [($"{name}-key.pem", pair.Key), ($"{name}.pem", pair.Certificate)];
-
-    private static void Write(string path, string text)
-        => DurableFiles.Replace(path, Encoding.UTF8.GetBytes(text.ReplaceLineEndings("\n").TrimEnd() + "\n"));
+    private static string Checked(string name, string what) => PlainName().IsMatch(name)
+        ? name
+        : throw new ConfigException($"invalid {what} \"{name}\": use up to 64 letters, digits and . _ - @");
 
     [GeneratedRegex(@"^\w[\w.@-]{0,63}\z")]
-    private static partial Regex UserName();
+    private static partial Regex PlainName();
 
-    private PlannedMember ReadMember(string name)
-        => PlannedMember.Parse($"{name}={Setting(name, "ADVERTISE_CLIENT_URLS").Split(',')[0].Split("://")[^1]}");
-
-    private string Setting(string member, string name)
+    private void WriteFounders(IReadOnlyList<PlannedMember> members, MemberFolder? model, string further = "")
     {
-        var (path, prefix) = (Path.Combine(root, member, SettingsFile), $"ETCD_{name}=");
-        var found = File.ReadLines(path).LastOrDefault(line => line.StartsWith(prefix, StringComparison.Ordinal));
-        return found?[prefix.Length..].Trim('"', '\'', ' ')
-            ?? throw new ConfigException($"{path} lacks ETCD_{name}; put that line back");
-    }
-
-    private CertificateAuthority Authority(string name)
-    {
-        var path = Path.Combine(root, Authorities, name);
-        return new(File.ReadAllText($"{path}.pem"), File.ReadAllText($"{path}-key.pem"), now, days);
-    }
-
-    private void WriteMember(PlannedMember member, string settings)
-    {
-        // Connections between loopback addresses come from 127.0.0.1.
-        string[] hosts = member.IsLoopback ? [member.Host, "127.0.0.1"] : [member.Host];
-        WriteNew(member.Name, [
-            ("ca.pem", ClientCa.Certificate),
-            ("peer-ca.pem", PeerCa.Certificate),
-            .. Pair("server", ClientCa.IssueForMember(member.Name, [member.Host, "localhost", "127.0.0.1"])),
-            .. Pair("peer", PeerCa.IssueForMember(member.Name, hosts)),
-            (SettingsFile, settings),
-        ]);
-    }
-
-    private void WriteUser(string folder, string user, bool hasPassword = false)
-    {
-        var login = hasPassword
-            ? $"export ETCDCTL_USER=\"{user}\" ETCDCTL_PASSWORD=\"$(cat \"$etcd_files/password\")\""
-            : "unset ETCDCTL_USER ETCDCTL_PASSWORD";
-        var variables = $$"""
-            # Source this file in bash or zsh to run etcdctl as {{user}}. The folder can be moved.
-            etcd_files=$(CDPATH= cd -- "$(dirname -- "${BASH_SOURCE:-$0}")" > /dev/null && pwd)
-            export ETCDCTL_ENDPOINTS="{{string.Join(',', Members().Select(static member => member.ClientUrl))}}"
-            export ETCDCTL_CACERT="$etcd_files/ca.pem"
-            export ETCDCTL_CERT="$etcd_files/client.pem"
-            export ETCDCTL_KEY="$etcd_files/client-key.pem"
-            {{login}}
-            unset etcd_files
-            """;
-        var issuer = ClientCa;
-        var pair = Pair("client", issuer.IssueForUser(user, hasPassword));
-        (string, string)[] password = hasPassword ? [("password", RandomNumberGenerator.GetHexString(32))] : [];
-        WriteNew(folder, [("ca.pem", issuer.Certificate), .. pair, .. password, ("env", variables)]);
-    }
-
-    private void WriteNew(string name, (string Name, string Text)[] files)
-    {
-        var folder = Path.Combine(root, name);
-        if (Path.Exists(folder))
+        var token = FolderFiles.RandomName();
+        foreach (var member in members)
         {
-            throw new ConfigException($"{folder} exists; use 'init renew', or move it away to get a new key");
+            WriteMember(member, member.Settings(members, token, "new") + further, model);
         }
 
-        DurableFiles.CreateDirectory(folder);
-        foreach (var file in files)
+        EnsureAdmin();
+    }
+
+    private void WriteJoiner(PlannedMember member, MemberFolder? model)
+    {
+        var others = MemberFolder.In(root).Where(one => one.Name != member.Name).Select(static one => one.Member);
+
+        // A member that joins takes the cluster's identity from its peers, whatever its token.
+        WriteMember(member, member.Settings([.. others, member], FolderFiles.RandomName(), "existing"), model);
+    }
+
+    private void WriteMember(PlannedMember member, string settings, MemberFolder? model)
+    {
+        // Everything is read first, so that an unreadable file leaves no partial folder.
+        var files = TrustKind.Both.ToDictionary(static kind => kind.ListFile, Domain.RevocationLists);
+        if (model is not null)
         {
-            Write(Path.Combine(folder, file.Name), file.Text);
+            settings = Inheritance.Settings(member, settings, model.Member, model.Lines, model.Cluster != root);
+            var all = Directory.GetFiles(model.Location, "*", SearchOption.AllDirectories);
+            foreach (var file in all.Where(Inheritance.IsSharedFile))
+            {
+                files[Path.GetRelativePath(model.Location, file)] = File.ReadAllBytes(file);
+            }
+        }
+
+        var folder = Path.Combine(root, member.Name);
+        var bundles = TrustKind.Both.Select(Domain.Bundle).Where(bundle => !files.ContainsKey(bundle.Name));
+        FolderFiles.Write(folder, [.. bundles, .. IssueKeys(member, model)]);
+        foreach (var (name, content) in files)
+        {
+            var path = Path.Combine(folder, name);
+            DurableFiles.CreateDirectory(Path.GetDirectoryName(path)!);
+            DurableFiles.Replace(path, content);
+        }
+
+        FolderFiles.Write(folder, (MemberFolder.SettingsFile, settings));
+    }
+
+    private List<(string Name, string Text)> IssueKeys(PlannedMember member, MemberFolder? model)
+    {
+        var holder = new Holder(member.Name, IsMember: true);
+        var (shared, own) = model is null ? ([], []) : Inheritance.Hosts(member, model);
+        List<(string, string)> files = [];
+        Add(TrustKind.Client, "server", user: null, [member.Host, "localhost", "127.0.0.1", .. shared, .. own]);
+        Add(TrustKind.Peer, "peer", user: null, [.. member.SourceHosts, .. own]);
+        if (Path.Combine(root, StandbyMarker) is var marker && File.Exists(marker))
+        {
+            Add(TrustKind.Client, "standby", File.ReadAllText(marker).Trim(), []);
+        }
+
+        return files;
+
+        void Add(TrustKind issuer, string kind, string? user, string[] hosts)
+        {
+            var pair = Domain.Authority(issuer).Issue(holder.Subject(user), [.. hosts, .. Names.Of(holder, kind)]);
+            files.AddRange(FolderFiles.Pair(kind, pair));
         }
     }
 }

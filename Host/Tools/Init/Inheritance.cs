@@ -13,22 +13,39 @@ internal static class Inheritance
         "ETCD_FORCE_NEW_CLUSTER=", "ETCD_LEADER_PRIORITY=", "ETCD_DISTRIBUTED_TRACING_INSTANCE_ID=",
     ];
 
+    // Two clusters must not write to one backup.
+    private static readonly string[] ClusterSettings = ["ETCD_INITIAL_CLUSTER_TOKEN=", "ETCD_BACKUP_", "ETCD_STANDBY_"];
+
     // As prefixes, these also match copies such as peer-key.pem.bak.
-    private static readonly string[] OwnFiles = ["etcd.conf", "server.pem", "server-key.", "peer.pem", "peer-key."];
+    private static readonly string[] OwnFiles =
+        ["etcd.conf", "server.pem", "server-key.", "peer.pem", "peer-key.", "standby.pem", "standby-key."];
 
     public static bool IsSharedFile(string path) => !StartsWithAny(Path.GetFileName(path), OwnFiles);
 
     /// <summary>The member's own lines of <paramref name="generated"/>, and then the model's shared ones.</summary>
-    public static string Settings(PlannedMember member, string generated, PlannedMember model, string[] modelLines)
+    public static string Settings(
+        PlannedMember member, string generated, PlannedMember model, string[] modelLines, bool isOtherCluster = false)
     {
-        var own = generated.ReplaceLineEndings("\n").Split('\n').Where(IsOwn);
-        var shared = modelLines.Where(static line => !IsOwn(line)).Select(WithOwnAddress);
+        var own = generated.ReplaceLineEndings("\n").Split('\n').Where(Differs);
+        var shared = modelLines.Where(line => !Differs(line)).Select(WithOwnAddress);
         return string.Join('\n', own.Append("").Concat(shared));
+
+        bool Differs(string line) => IsOwn(line) || (isOtherCluster && StartsWithAny(line, ClusterSettings));
 
         // Other URLs, such as the backup's, may really mean the model's host.
         string WithOwnAddress(string line) => StartsWithAny(line, "ETCD_LISTEN_")
             ? line.Replace(HostInUrl(model), HostInUrl(member), StringComparison.OrdinalIgnoreCase)
             : line;
+    }
+
+    /// <summary>
+    /// The further names of the model's certificates. Those that its peer certificate has too are its host's own, and
+    /// pass only to a replacement at the same address.
+    /// </summary>
+    public static (string[] Shared, string[] Own) Hosts(PlannedMember member, MemberFolder model)
+    {
+        var own = model.HostsOf("peer");
+        return ([.. model.HostsOf("server").Except([model.Member.Host, .. own])], model.Member == member ? own : []);
     }
 
     private static bool IsOwn(string line)

@@ -7,24 +7,37 @@ namespace ActorEtcd.Host.Tools.Init;
 /// <summary><c>actor-etcd init</c>: writes the certificates and settings of a secured cluster, offline.</summary>
 internal static class InitCommand
 {
+    private const int ProxyPort = 23790;
+
     private const string Usage = """
         Usage:
           actor-etcd init --member m1=HOST --member m2=HOST --member m3=HOST --out DIR
               Write the settings and certificates of a new cluster: DIR/m1 and so on, DIR/admin and DIR/ca.
           actor-etcd init client USER [--password-login] --out DIR
-              Issue a user's certificate, in DIR/clients/USER.
+              Issue an application's certificate, in DIR/clients/USER.
+          actor-etcd init proxy NAME=HOST --out DIR
+              Issue the certificates of a gRPC proxy, in DIR/clients/NAME.
           actor-etcd init member NAME=HOST --out DIR
               Prepare a further member. First delete the folders of members that were removed.
-          actor-etcd init renew --out DIR
-              Renew the certificates in DIR, with the same keys. First delete the folders of revoked ones.
+          actor-etcd init replace NAME=HOST --out DIR
+              Move a member to a new machine, and revoke the keys of the old one.
+          actor-etcd init standby NAME --member s1=HOST --member s2=HOST --member s3=HOST --out DIR
+              Write a standby that the same clients trust, in DIR/NAME.
+          actor-etcd init renew [--san HOST] --out DIR
+              Renew the certificates in DIR, with the same keys and any further names.
+          actor-etcd init revoke root | client NAME | member NAME --out DIR
+              Lock out all of its certificates. Root and members get new keys.
+          actor-etcd init rotate trust | issue | retire --out DIR
+              Replace both CAs and all keys, in these three phases.
 
-        Each prints the remaining commands. None connects to a host or overwrites a key.
+        Each prints the remaining commands. None connects to a host.
 
         """;
 
     public static IReadOnlyList<FlagDefinition> Flags { get; } =
     [
         new("member", FlagKind.List, "", "Init", "NAME=HOST[:PORT]. Clients use PORT, or 2379; peers the next port."),
+        new("san", FlagKind.List, "", "Init", "A further name or address: HOST for all members, or MEMBER=HOST."),
         new("out", FlagKind.Text, "", "Init", "The cluster's folder."),
         new("days", FlagKind.Number, "365", "Init", "How long certificates are valid. The CAs last ten years."),
         new("password-login", FlagKind.Switch, "false", "Init", "For a client of the JSON API or the gRPC proxy."),
@@ -62,24 +75,32 @@ internal static class InitCommand
 
         var root = flags.TextOrNull("out") ?? throw new ConfigException("give the cluster's folder as --out DIR");
         var days = (int)flags.Number("days", min: 1, max: CertificateAuthority.LifetimeDays);
-        var (folder, next) = (new ClusterFolder(root, now, days), new NextSteps(root));
+        var tasks = new InitTasks(new ClusterFolder(root, now, days) { Names = new(flags.List("san")) });
         PlannedMember[] members = [.. flags.List("member").Select(PlannedMember.Parse)];
-        switch (words, members.Length)
+        RefuseUnless(words is ["client", ..], "password-login");
+        RefuseUnless(words is not ["client" or "revoke" or "rotate", ..], "san");
+        return (words, members.Length) switch
         {
-            case ([], > 0):
-                folder.Create(members);
-                return next.AfterCreate(members);
-            case (["member", var text], 0):
-                var member = PlannedMember.Parse(text);
-                folder.AddMember(member);
-                return next.AfterMember(member);
-            case (["client", var user], 0):
-                folder.AddClient(user, flags.Switch("password-login"));
-                return next.AfterClient(user, flags.Switch("password-login"));
-            case (["renew"], 0):
-                return next.AfterRenewal(folder.Renew(), folder.Members());
-            default:
-                throw new ConfigException("give either --member flags, 'client USER', 'member NAME=HOST' or 'renew'");
+            ([], > 0) => tasks.Create(members),
+            (["standby", var name], > 0) => tasks.Standby(name, members),
+            (["member", var text], _) => tasks.Member(PlannedMember.Parse(text), members, replaces: false),
+            (["replace", var text], _) => tasks.Member(PlannedMember.Parse(text), members, replaces: true),
+            (["client", var user], 0) => tasks.Client(user, flags.Switch("password-login")),
+            (["proxy", var text], 0) => tasks.Proxy(PlannedMember.Parse(text, "proxy", ProxyPort)),
+            (["renew"], 0) => tasks.Renew(),
+            (["revoke", "root" or "admin"], 0) => tasks.Revoke(Holder.Root),
+            (["revoke", "client" or "proxy", var name], 0) => tasks.Revoke(new(name, IsMember: false)),
+            (["revoke", "member", var name], 0) => tasks.Revoke(new(name, IsMember: true)),
+            (["rotate"] or ["rotate", _], 0) => tasks.Rotate(words.ElementAtOrDefault(1)),
+            _ => throw new ConfigException($"give either --member flags or one of these commands.\n\n{Usage}"),
+        };
+
+        void RefuseUnless(bool applies, string flag)
+        {
+            if (flags.IsGiven(flag) && !applies)
+            {
+                throw new ConfigException($"--{flag} does not apply to this command; see 'actor-etcd init --help'");
+            }
         }
     }
 }

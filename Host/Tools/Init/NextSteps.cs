@@ -4,7 +4,7 @@ namespace ActorEtcd.Host.Tools.Init;
 internal sealed class NextSteps(string root)
 {
     // Root owns the files, so that the service's account cannot change what root and systemd read.
-    private const string Pack = "tar --owner=root --group=etcd --mode=u=rwX,g=rX,o=";
+    public const string Pack = "tar --owner=root --group=etcd --mode=u=rwX,g=rX,o=";
     private const string MarkFormed = "sed -i /^ETCD_INITIAL_CLUSTER_STATE=/s/new/existing/";
 
     // A host with data would lose its keys and stay a cluster of its own.
@@ -15,14 +15,26 @@ internal sealed class NextSteps(string root)
               else tar -C /etc/etcd -xf - && systemctl enable --now --no-block actor-etcd; fi'
         """;
 
-    private string AsRoot => $". {Quoted(ClusterFolder.Admin, "env")}";
+    private string AsRoot => AsRootOf(root);
+
+    public static string AsRootOf(string cluster) => $". {Quote(Path.Combine(cluster, ClusterFolder.Admin, "env"))}";
+
+    public static string Lines(IEnumerable<string> commands) => string.Join("\n    ", commands);
+
+    public static string Numbered(params string?[] steps)
+        => string.Join("\n\n", steps.OfType<string>().Select(static (step, at) => $"{at + 1}. {step}"));
+
+    public static string Quote(string text)
+    {
+        var word = text.StartsWith('-') ? $"./{text}" : text;
+        var isPlain = word.All(static one => char.IsAsciiLetterOrDigit(one) || "/._-:,".AsSpan().Contains(one));
+        return isPlain ? word : $"'{word.Replace("'", @"'\''", StringComparison.Ordinal)}'";
+    }
 
     public string AfterCreate(IReadOnlyList<PlannedMember> members) => $"""
         Wrote {root}. Keep it secret: it has root's key, and the CA keys in {ClusterFolder.Authorities}/.
 
-        1. Install the package on each host. Then copy its folder and start it:
-            {DefineStart}
-            {Lines(members.Select(Start))}
+        1. {StartStep(members)}
 
         2. Enable users. Until then, every client certificate has full access. The password is for the dashboard:
             {AsRoot}
@@ -30,11 +42,7 @@ internal sealed class NextSteps(string root)
             head -c 24 /dev/urandom | base64 | etcdctl user add root --interactive=false
             etcdctl user grant-role root root && etcdctl auth enable && etcdctl user passwd root
 
-        3. Let a member that loses its disk recover from its peers:
-            etcdctl endpoint health && {MarkFormed} {Quoted()}/*/etcd.conf &&
-              for host in {string.Join(' ', members.Select(static member => member.Host))}; do
-                ssh root@$host {MarkFormed} /etc/etcd/etcd.conf
-              done
+        3. {FormedStep(members)}
 
         4. Serve the dashboard at http://127.0.0.1:23800/dashboard/, and sign in as root:
             actor-etcd dashboard --endpoints "$ETCDCTL_ENDPOINTS" --cacert "$ETCDCTL_CACERT" \
@@ -43,16 +51,51 @@ internal sealed class NextSteps(string root)
         Backups are off until you set ETCD_BACKUP_URL. For applications and renewal, see 'actor-etcd init --help'.
         """;
 
-    public string AfterMember(PlannedMember member) => $"""
-        1. Install the package on {member.Host}. Then add the member, copy its folder and start it:
+    public string AfterStandby(string source, string user, IReadOnlyList<PlannedMember> members) => $"""
+        Wrote {root}, with the source's CAs and settings, but without its backup.
+
+        1. Let it log in to the source:
+            {AsRootOf(source)}
+            etcdctl user add {user} --no-password && etcdctl user grant-role {user} root
+
+        2. {StartStep(members)}
+
+        3. Repeat this until it prints "Phase: following":
             {AsRoot}
-            etcdctl member add {member.Name} --learner --peer-urls '{member.PeerUrl}'
-            {DefineStart}
-            {Start(member)}
+            etcdctl standby status
 
-        2. Once it has caught up, run 'etcdctl member promote ID' with the ID that 'member add' printed.
+        4. {FormedStep(members)}
 
-        3. Copy its ETCD_INITIAL_CLUSTER to the other members' settings, and give clients {member.ClientUrl}.
+        Renewals, revocations and rotations now cover both clusters. To change its members, give --out {Quoted()}.
+        """;
+
+    public string AfterMember(PlannedMember member) => Numbered(JoinSteps(member));
+
+    public string AfterReplacement(PlannedMember member, TrustDomain domain)
+    {
+        var steps = new CertificateSteps(domain);
+        var remove = $"""
+            Remove the old member, unless you have. Without a quorum, use 'actor-etcd recover' instead of these steps:
+                {AsRoot}
+                etcdctl member remove {IdOf(member)}
+            """;
+        return Numbered([
+            remove,
+            CertificateSteps.ListsStep(domain.Members.Where(one => one.Name != member.Name)),
+            .. JoinSteps(member),
+            steps.RestartStep("If the old machine's keys may have leaked, restart the members."),
+            steps.ProxyStep(),
+        ]) + steps.Doubt;
+    }
+
+    public string AfterProxy(PlannedMember proxy, string endpoints) => $"""
+        Copy {Quoted(ClusterFolder.Clients, proxy.Name)} to {proxy.Host}, and run this in it as a service:
+            actor-etcd grpc-proxy start --endpoints {Quote(endpoints)} \
+              --listen-addr {Quote(proxy.ListenUrl.Split("://")[1])} --advertise-client-url {Quote(proxy.ClientUrl)} \
+              --cacert ca.pem --cert client.pem --key client-key.pem --cert-file server.pem --key-file server-key.pem \
+              --trusted-ca-file ca.pem --client-crl-file {TrustKind.Client.ListFile}
+
+        Add its applications with 'init client USER --password-login', and give them the endpoint {proxy.ClientUrl}.
         """;
 
     public string AfterClient(string user, bool hasPassword) => $"""
@@ -62,14 +105,43 @@ internal sealed class NextSteps(string root)
             etcdctl user add {user} {Login(user, hasPassword)} && etcdctl user grant-role {user} {user}
         """;
 
-    public string AfterRenewal(string[] files, IReadOnlyList<PlannedMember> members) => $"""
-        {string.Join('\n', files.Select(static file => $"Renewed {file}"))}
+    private static string IdOf(PlannedMember member)
+        => $$"""
+            "$(etcdctl member list | awk -F ', ' '$3 == "{{member.Name}}" { print $1 }')"
+            """;
 
-        Give each client its client.pem, and copy the members' certificates. No member needs a restart:
-            {Lines(members.Select(member => Copy(member, "server.pem peer.pem", "tar -C /etc/etcd -xf -")))}
+    private string StartStep(IReadOnlyList<PlannedMember> members) => $"""
+        Install the package on each host. Then copy its folder and start it:
+            {DefineStart}
+            {Lines(members.Select(Start))}
         """;
 
-    private static string Lines(IEnumerable<string> commands) => string.Join("\n    ", commands);
+    private string FormedStep(IReadOnlyList<PlannedMember> members) => $"""
+        Let a member that loses its disk recover from its peers:
+            etcdctl endpoint health && {MarkFormed} {Quoted()}/*/etcd.conf &&
+              for host in {string.Join(' ', members.Select(static member => member.Host))}; do
+                ssh root@$host {MarkFormed} /etc/etcd/etcd.conf
+              done
+        """;
+
+    private string[] JoinSteps(PlannedMember member) =>
+    [
+        $"""
+        Install the package on {member.Host}. Then add the member, copy its folder and start it:
+            {AsRoot}
+            etcdctl member add {member.Name} --learner --peer-urls '{member.PeerUrl}'
+            {DefineStart}
+            {Start(member)}
+        """,
+        $"""
+        Make it a voter. Repeat this until it has caught up, and you see "promoted in cluster":
+            etcdctl member promote {IdOf(member)}
+        """,
+        $"""
+        Give clients and standbys {member.ClientUrl}, and let a member that loses its disk find it:
+            {HostCommands.CopyPeerList(MemberFolder.In(root))}
+        """,
+    ];
 
     private string Login(string user, bool hasPassword)
         => hasPassword ? $"--interactive=false < {Quoted(ClusterFolder.Clients, user, "password")}" : "--no-password";
@@ -79,10 +151,5 @@ internal sealed class NextSteps(string root)
     private string Copy(PlannedMember member, string files, string receiver)
         => $"{Pack} -C {Quoted(member.Name)} -cf - {files} | ssh root@{member.Host} {receiver}";
 
-    private string Quoted(params string[] parts)
-    {
-        var path = Path.Combine(root.StartsWith('-') ? $"./{root}" : root, Path.Combine(parts));
-        var isPlain = path.All(static one => char.IsAsciiLetterOrDigit(one) || one is '/' or '.' or '_' or '-');
-        return isPlain ? path : $"'{path.Replace("'", @"'\''", StringComparison.Ordinal)}'";
-    }
+    private string Quoted(params string[] parts) => Quote(Path.Combine([root, .. parts]));
 }

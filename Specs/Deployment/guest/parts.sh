@@ -49,7 +49,7 @@ page() {
 # Runs the init command below the heading $1 of the page $2, and then the commands that it prints.
 follow_init() {
   page "${2:-deploy}" "$1" 1 > printed
-  sed -n 's/actor-etcd dashboard/service dashboard &/; s/etcdctl member add/retry &/; s/^    //p' printed > steps
+  sed -n 's/actor-etcd dashboard/service dashboard &/; s/etcdctl member \(add\|promote\)/retry &/; s/^    //p' printed > steps
   . ./steps <<< $'secret\nsecret'
 }
 
@@ -219,7 +219,6 @@ part_cluster() {
 
   etcdctl member safe-to-stop m1 --wait 5m
   follow_init 'Add a member' cluster
-  retry etcdctl member promote "$(etcdctl member list | grep 10.0.0.4 | cut -d , -f 1)"
   ETCDCTL_ENDPOINTS=https://10.0.0.4:2379 retry value hello | grep -x latest
   systemctl disable --now host-10.0.0.{1..4}
   unset "${!ETCD@}"

@@ -159,9 +159,9 @@ growth() {
 
   page=cluster
   step 'Add a member' 1
-  eval "$(sed -n 's/etcdctl member add/retry &/; /^1\. /,/^2\. /s/^    //p' output)" > output; printed 'added as learner'
-  retry step 'Add a member' 2; printed 'promoted in cluster'
-  retry step 'Add a member' 3
+  eval "$(sed -n 's/etcdctl member \(add\|promote\)/retry &/; s/^    //p' output)" > output
+  printed 'added as learner'; printed 'promoted in cluster'
+  retry step 'Add a member' 2
   cut -d , -f 2 output | uniq -c | grep '^ *4 '
 }
 

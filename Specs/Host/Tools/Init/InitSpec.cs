@@ -7,9 +7,12 @@ using Xunit;
 namespace ActorEtcd.Specs.Host.Tools.Init;
 
 /// <summary>The files of <c>init</c>. The checklist's rehearsal runs a member on them.</summary>
-public sealed class InitSpec : IDisposable
+public sealed partial class InitSpec : IDisposable
 {
-    private const string Three = "--member m1=10.0.0.1 --member root=DB.example.com --member m3=[fd00::3]:4000";
+    private const string Three = "--member m1=10.0.0.1 --member root=DB.example.com --member m3=[fd00::3]:4000"
+        + " --san m1=fd00::1 --san m3=10.0.0.3";
+
+    private const string Fourth = "member m4=10.0.0.4 --san m4=fd00::4";
 
     private readonly TempDir _dir = new();
 
@@ -42,7 +45,7 @@ public sealed class InitSpec : IDisposable
     [Fact]
     public void Every_printed_copy_leaves_the_files_to_root()
     {
-        string[] printed = [Init(Three), Init("member m4=10.0.0.4"), Init("renew")];
+        string[] printed = [Init(Three), Init(Fourth), Init("renew")];
 
         Assert.All(printed, static text =>
         {
@@ -57,7 +60,7 @@ public sealed class InitSpec : IDisposable
         Init(Three);
         Directory.Delete(Path.Combine(Root, "root"), recursive: true);
 
-        Init("member m4=10.0.0.4");
+        Init(Fourth);
 
         ServerOptions options = OptionsOf("m4");
         Assert.True(options.IsJoining);
@@ -78,7 +81,7 @@ public sealed class InitSpec : IDisposable
         Directory.CreateDirectory(Path.Combine(Root, "m1/source"));
         File.WriteAllText(Path.Combine(Root, "m1/source/ca.pem"), "of a standby");
 
-        Init("member m4=10.0.0.4");
+        Init(Fourth);
 
         Assert.Contains("\nETCD_CLIENT_CRL_FILE=/etc/etcd/crl.pem\n", Read("m4/etcd.conf"), StringComparison.Ordinal);
         Assert.DoesNotContain("10.0.0.1:2379", Read("m4/etcd.conf"), StringComparison.Ordinal);
@@ -98,7 +101,7 @@ public sealed class InitSpec : IDisposable
         Init(Three);
         File.AppendAllText(Path.Combine(Root, "m1/etcd.conf"), prefix + first);
 
-        Init("member m4=[fd00::4]");
+        Init("member m4=[fd00::4] --san m4=10.0.0.4");
 
         string? effective = File.ReadLines(Path.Combine(Root, "m4/etcd.conf"))
             .LastOrDefault(line => line.StartsWith(prefix, StringComparison.Ordinal));
@@ -114,7 +117,7 @@ public sealed class InitSpec : IDisposable
 
         Init("renew");
 
-        string[] changed = [.. Files().Except(before).Select(static file => file.Key)];
+        string[] changed = [.. before.Except(Files()).Select(static file => file.Key)];
         Assert.Equal(8, changed.Length);
         Assert.All(changed, file =>
         {
@@ -137,6 +140,24 @@ public sealed class InitSpec : IDisposable
     [InlineData("member m4=https://host", "invalid member")]
     [InlineData("member m4=a;b", "invalid member")]
     [InlineData("member ../m4=host", "invalid member")]
+    [InlineData("member m4=010.0.0.4", "leading zeros")]
+    [InlineData("member m4=10.4", "four numbers")]
+    [InlineData("member m4=db-.example.com", "host name")]
+    [InlineData("member m4=[fe80::1]", "link-local")]
+    [InlineData("member m4=[::ffff:10.0.0.1]", "taken")]
+    [InlineData("member m4=db.example.com.", "taken")]
+    [InlineData("member m4=localhost", "cannot reach")]
+    [InlineData("member m4=10.0.0.4", "mix IPv4 and IPv6")]
+    [InlineData("replace m1=db.example.com", "taken")]
+    [InlineData("standby dr --member m1=host", "taken")]
+    [InlineData("renew --san m9=host", "no member")]
+    [InlineData("renew --san host:443", "invalid --san")]
+    [InlineData("client other --san host", "does not apply")]
+    [InlineData("revoke client ap", "check the name")]
+    [InlineData("revoke root --days 3650", "the CA expires")]
+    [InlineData("rotate issue", "init rotate trust")]
+    [InlineData("rotate retire", "init rotate trust")]
+    [InlineData("rotate trust", "another CA")]
     [InlineData("renew", "another CA")]
     [InlineData("renew --member m4=host", "either")]
     public void Refused_command_changes_no_file(string command, string reason)
@@ -165,8 +186,10 @@ public sealed class InitSpec : IDisposable
     {
         var variables = Read($"{member}/etcd.conf").Split('\n')
             .Where(static line => line.StartsWith("ETCD_", StringComparison.Ordinal))
+            .Select(line => line.Replace("/etc/etcd", Path.Combine(Root, member), StringComparison.Ordinal))
             .Select(static line => line.Split('=', 2))
-            .ToDictionary(static pair => pair[0], static pair => pair[1].Trim('"'));
+            .GroupBy(static pair => pair[0], static pair => pair[1].Trim('"'))
+            .ToDictionary(static values => values.Key, static values => values.Last());
         return ServerOptionsReader.Read(FlagParser.Parse(ServerFlags.All, [], variables, Assert.Fail));
     }
 }

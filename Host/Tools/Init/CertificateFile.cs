@@ -1,0 +1,32 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using ActorEtcd.Host.Client.Tls;
+using ActorEtcd.Host.Config;
+
+namespace ActorEtcd.Host.Tools.Init;
+
+/// <summary>A certificate in the folder of <c>init</c>.</summary>
+internal sealed record CertificateFile(
+    string Location, string Pem, string Serial, string Issuer, Holder Holder, string[] Hosts)
+{
+    public string Folder => Path.GetDirectoryName(Location)!;
+
+    /// <summary>Such as <c>peer</c>, for <c>peer.pem</c> and <c>peer-key.pem</c>.</summary>
+    public string Kind => Path.GetFileNameWithoutExtension(Location);
+
+    public static CertificateFile Read(string path)
+    {
+        try
+        {
+            using var one = X509Certificate2.CreateFromPem(File.ReadAllText(path));
+            var addresses = CertificateNames.Addresses(one).Select(static address => address.ToString());
+            string[] hosts = [.. CertificateNames.DnsNames(one), .. addresses];
+            var holder = Holder.Of(one.SubjectName);
+            return new(path, one.ExportCertificatePem(), one.SerialNumber, one.Issuer, holder, hosts);
+        }
+        catch (CryptographicException)
+        {
+            throw new ConfigException($"{path} holds no certificate; put it back from your copy of the folder");
+        }
+    }
+}

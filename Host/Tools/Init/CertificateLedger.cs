@@ -1,0 +1,51 @@
+using System.Security.Cryptography.X509Certificates;
+
+namespace ActorEtcd.Host.Tools.Init;
+
+/// <summary>
+/// A copy of every certificate, made before its holder gets it, so that a revocation misses none. Each is a file of
+/// its own, so that commands for different clients can run at once.
+/// </summary>
+internal sealed class CertificateLedger(string folder)
+{
+    private const string Issued = "issued";
+    private const string Revoked = "revoked";
+
+    // These were issued without a record, as by 0.4.0. Their CA may have signed more that are unknown.
+    private const string Found = "found";
+
+    public IEnumerable<CertificateFile> All => Read(Issued).Concat(Read(Found));
+
+    public IEnumerable<string> RevokedSerials => Read(Revoked).Select(static one => one.Serial);
+
+    public void Record(string pem) => Add(Issued, pem);
+
+    public void RecordIfUnknown(IEnumerable<CertificateFile> certificates)
+    {
+        foreach (var unknown in certificates.Where(one => !Has(Issued, one) && !Has(Found, one)))
+        {
+            Add(Found, unknown.Pem);
+        }
+    }
+
+    public void Revoke(CertificateFile certificate) => Add(Revoked, certificate.Pem);
+
+    public bool IsRevoked(CertificateFile certificate) => Has(Revoked, certificate);
+
+    public bool IsCompleteFor(CertificateFile authority)
+        => Has(Issued, authority) && Read(Found).All(one => one.Issuer != authority.Issuer);
+
+    private bool Has(string state, CertificateFile one)
+        => File.Exists(Path.Combine(folder, state, $"{one.Serial}.pem"));
+
+    private IEnumerable<CertificateFile> Read(string state) => Directory.Exists(Path.Combine(folder, state))
+        ? Directory.GetFiles(Path.Combine(folder, state), "*.pem").Select(CertificateFile.Read)
+        : [];
+
+    private void Add(string state, string pem)
+    {
+        using var one = X509Certificate2.CreateFromPem(pem);
+        var text = $"serial={one.SerialNumber}\nsubject={one.Subject}\n{pem}";
+        FolderFiles.Write(Path.Combine(folder, state), ($"{one.SerialNumber}.pem", text));
+    }
+}

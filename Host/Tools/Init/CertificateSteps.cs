@@ -1,0 +1,105 @@
+using static ActorEtcd.Host.Tools.Init.HostCommands;
+using static ActorEtcd.Host.Tools.Init.NextSteps;
+
+namespace ActorEtcd.Host.Tools.Init;
+
+/// <summary>What <c>init</c> prints after a renewal, a revocation and each phase of a rotation.</summary>
+internal sealed class CertificateSteps(TrustDomain domain)
+{
+    public string Doubt => new Revocation(domain).IsCertain ? "" : """
+
+
+        Release 0.4.0 recorded no serial numbers. Certificates that it replaced in a renewal, or whose folders were
+        deleted, stay valid. Only a rotation is certain: see 'actor-etcd init --help'.
+        """;
+
+    private string Out => $"--out {Quote(domain.Home)}";
+
+    private string Clients => string.Join('\n', domain.ClientFolders.Select(static folder => $"   - {folder}"));
+
+    public string AfterRenewal(string[] files) => $"""
+        {string.Join('\n', files.Select(static file => $"Renewed {file}"))}
+
+        Give each client and proxy its certificates, and copy those of the members. No member needs a restart:
+            {CopyKeys(domain.Members)}
+        """;
+
+    public string AfterRevocation(Holder holder, int count, string cluster)
+    {
+        MemberFolder[] own = [.. domain.Members.Where(member => holder.IsMember && member.Name == holder.Name)];
+        var newKeys = own.Length == 0 ? null : $"""
+            If its host is lost or no longer trusted, stop here and use 'init replace'. Otherwise give it new keys:
+                {CopyKeys(own)}
+            """;
+        var restart = RestartStep("Restart the members, to close open connections and read a first list.");
+        var steps = Numbered(newKeys, ListsStep(domain.Members), restart, ProxyStep(), Aftermath(holder, cluster));
+        return $"Listed {count} certificate(s) of {holder}. They work until you have done this:\n\n{steps}{Doubt}";
+    }
+
+    public static string ListsStep(IEnumerable<MemberFolder> members) => $"""
+        Copy the revocation lists. Repeat this for any host at which it fails:
+            {CopyLists(members)}
+        """;
+
+    public string RestartStep(string reason) => $"""
+        {reason} A cluster of one or two pauses meanwhile:
+            {Restart(domain.Members)}
+        """;
+
+    public string? ProxyStep() => domain.Proxies.Length == 0
+        ? null
+        : $"Give each proxy its {TrustKind.Client.ListFile}, and restart it: {string.Join(", ", domain.Proxies)}";
+
+    public string AfterTrust() => $"""
+        Phase 1 of 3: members and clients trust new CAs beside the old ones.
+
+        1. Copy the CAs, and expect "Every member has the files":
+            {CopyInRounds(domain.Members, Bundles)}
+
+        2. Give every client and proxy its ca.pem. Restart those that read it only once, as most do:
+        {Clients}
+
+        3. A client without it cannot connect after the next phase. Once all have it, run:
+           actor-etcd init rotate issue {Out}
+        """;
+
+    // The later phases repeat the copy of the one before, for a host that missed it.
+    public string AfterIssue() => $"""
+        Phase 2 of 3: members and clients get new keys from the new CAs.
+
+        1. Copy the keys, and expect "Every member has the files":
+            {CopyInRounds(domain.Members, Bundles, Keys)}
+
+        2. Give every client and proxy its new certificates and keys. Restart those that read them only once:
+        {Clients}
+
+        3. A client without them cannot connect after the next phase. Once all have them, run:
+           actor-etcd init rotate retire {Out}
+        """;
+
+    public string AfterRetire() => $"""
+        Phase 3 of 3: members and clients stop trusting the old CAs.
+
+        1. Copy the CAs, and expect "Every member has the files":
+            {CopyInRounds(domain.Members, Keys, Bundles)}
+
+        2. {RestartStep("If a key has leaked, restart the members to close open connections.")}
+
+        3. Give every client and proxy its ca.pem again, and restart it. Passwords have not changed:
+        {Clients}
+        """;
+
+    private static string Aftermath(Holder holder, string cluster) => holder switch
+    {
+        { IsMember: true } => "Clients read no list, so the old key can pose as a server to them until 'init rotate'.",
+        _ when holder == Holder.Root => """
+            The folder admin has a new key; give it to the administrators. The old one could change any user and member,
+               so review those, and run 'etcdctl user passwd root'.
+            """,
+        _ => $"""
+            Delete its user, if it has one: a password works with any certificate. 'init client' can add it again:
+                {AsRootOf(cluster)}
+                etcdctl user delete {Quote(holder.Name)}
+            """,
+    };
+}

@@ -1,0 +1,74 @@
+using static ActorEtcd.Host.Tools.Init.NextSteps;
+
+namespace ActorEtcd.Host.Tools.Init;
+
+/// <summary>The printed commands that bring changes of the members' folders to their running hosts.</summary>
+internal static class HostCommands
+{
+    // Renamed into place, because a member could take half of a bundle or list for all of it.
+    private const string DefineUpdate =
+        "update='cd /etc/etcd && new=$(mktemp -d .new.XXXXXX) && tar -C $new -xf - && mv $new/* . && rmdir $new'";
+
+    // Replacing a list that only the host knows of would let its certificates in again.
+    private const string DefineUse = """
+        use='use() { grep -q "^ *$1=" etcd.conf || printf "\n%s\n" "$1=/etc/etcd/$2" >> etcd.conf
+              grep "^ *$1=" etcd.conf | tail -n 1 | grep -qF "/etc/etcd/$2" ||
+                ! echo "NOT REVOKED here. Copy $1 and its file to the folder of this member, and run init again."; }'
+        """;
+
+    private const string Then = " &&\n    ";
+
+    public static IReadOnlyList<string> Bundles { get; } = [TrustKind.Client.Bundle, TrustKind.Peer.Bundle];
+
+    public static IReadOnlyList<string> Keys { get; } =
+        ["server.pem", "server-key.pem", "peer.pem", "peer-key.pem", "standby.pem", "standby-key.pem"];
+
+    /// <summary>A host that is down does not hold up the others.</summary>
+    public static string CopyKeys(IEnumerable<MemberFolder> members)
+        => Lines([DefineUpdate, .. members.Select(static member => Copy(member, Keys))]);
+
+    /// <summary>No host gets a round's files before all have those of the round before.</summary>
+    public static string CopyInRounds(MemberFolder[] members, params IReadOnlyList<string>[] rounds)
+    {
+        var copies = rounds.SelectMany(files => members.Select(member => Copy(member, files)));
+        return Lines([DefineUpdate, string.Join(Then, copies.Append("echo Every member has the files."))]);
+    }
+
+    public static string CopyLists(IEnumerable<MemberFolder> members)
+        => Lines([DefineUpdate, DefineUse, .. members.Select(CopyListsOf)]);
+
+    public static string Restart(IEnumerable<MemberFolder> members)
+        => Lines(members.GroupBy(static member => member.Cluster).Select(RestartCluster));
+
+    public static string CopyPeerList(MemberFolder[] members)
+    {
+        var peers = members[0].Setting("INITIAL_CLUSTER");
+        var edit = $"/^ETCD_INITIAL_CLUSTER=/s|=.*|=\"{peers}\"|; /^ETCD_INITIAL_CLUSTER_STATE=/s/new/existing/";
+        return $"""
+            for host in {string.Join(' ', members.Select(static member => member.Member.Host))}; do
+                  echo {Quote(edit)} |
+                    ssh root@$host sed -i -f - /etc/etcd/etcd.conf
+                done
+            """;
+    }
+
+    private static string RestartCluster(IGrouping<string, MemberFolder> cluster)
+    {
+        // Fewer members are never safe to stop.
+        var toleratesStop = cluster.Count() >= 3;
+        var restarts = cluster.Select(member =>
+            (toleratesStop ? $"  etcdctl member safe-to-stop {member.Name} --wait 5m && " : "  ")
+            + $"ssh root@{member.Member.Host} systemctl restart actor-etcd");
+        return $"({string.Join(Then, restarts.Prepend(AsRootOf(cluster.Key)))})";
+    }
+
+    private static string CopyListsOf(MemberFolder member)
+    {
+        var uses = TrustKind.Both.Select(kind => $" && use ETCD_{kind.ListSetting} {member.ListOf(kind)}");
+        return Copy(member, TrustKind.Both.Select(member.ListOf).Distinct(), " && ${use:?}" + string.Concat(uses));
+    }
+
+    private static string Copy(MemberFolder member, IEnumerable<string> files, string then = "")
+        => $"{Pack} -C {Quote(member.Location)} -cf - {string.Join(' ', files.Where(member.Has))} |\n"
+            + $"      ssh root@{member.Member.Host} \"${{update:?}}{then}\"";
+}

@@ -1,0 +1,116 @@
+using ActorEtcd.Host.Config;
+
+namespace ActorEtcd.Host.Tools.Init;
+
+/// <summary>The subcommands of <c>init</c>. Each checks its input, writes, and returns the text to print.</summary>
+internal sealed class InitTasks(ClusterFolder folder)
+{
+    private NextSteps Next => new(folder.Root);
+
+    private CertificateSteps Steps => new(folder.Domain);
+
+    public string Create(PlannedMember[] members)
+    {
+        Check(members, present: []);
+        folder.Create(members);
+        return Next.AfterCreate(members);
+    }
+
+    public string Standby(string name, PlannedMember[] members)
+    {
+        Check(members, present: []);
+        var standby = folder.AddStandby(name, members);
+        return new NextSteps(standby.Root).AfterStandby(folder.Root, ClusterFolder.StandbyUser(name), members);
+    }
+
+    /// <param name="listed">Members of the cluster, whose folders are written again if they are gone.</param>
+    public string Member(PlannedMember member, PlannedMember[] listed, bool replaces)
+    {
+        var present = MemberFolder.In(folder.Root);
+        if (present.Length == 0 && listed.Length == 0)
+        {
+            throw MemberFolder.NoneIn(folder.Root);
+        }
+
+        var known = present.Select(static one => one.Name).Append(member.Name).ToHashSet();
+        PlannedMember[] lost = [.. listed.Where(one => !known.Contains(one.Name))];
+        folder.CheckFree([member, .. lost], replaced: replaces ? member.Name : null);
+        Check([member, .. lost], present);
+        (replaces ? (Action<PlannedMember>)folder.ReplaceMember : folder.AddMember)(member);
+        Array.ForEach(lost, folder.AddMember);
+        folder.UpdateAddresses();
+        folder.EnsureAdmin();
+        var note = present.Length > 0
+            ? ""
+            : "The folders have the default settings. First add your later settings and files, such as a backup's.\n\n";
+        return note + (replaces ? Next.AfterReplacement(member, folder.Domain) : Next.AfterMember(member));
+    }
+
+    public string Client(string user, bool hasPassword)
+    {
+        folder.AddClient(user, hasPassword);
+        return Next.AfterClient(user, hasPassword);
+    }
+
+    public string Proxy(PlannedMember proxy)
+    {
+        var (endpoints, path) = (folder.Endpoints, Path.Combine(folder.Root, ClusterFolder.Clients, proxy.Name));
+        folder.Names.CheckMembers([]);
+        ClientFolder.WriteProxy(folder.Domain, path, proxy, folder.Names);
+        return Next.AfterProxy(proxy, endpoints);
+    }
+
+    public string Renew()
+    {
+        var note = NoteOnMissingFolders();
+        return note + Steps.AfterRenewal(folder.Domain.Renew(folder.Names));
+    }
+
+    public string Revoke(Holder holder)
+    {
+        var note = NoteOnMissingFolders();
+        var count = new Revocation(folder.Domain).Revoke(holder);
+        folder.EnsureAdmin();
+        return note + Steps.AfterRevocation(holder, count, folder.Root);
+    }
+
+    public string Rotate(string? phase)
+    {
+        var note = NoteOnMissingFolders();
+        var rotation = new Rotation(folder.Domain);
+        switch (phase)
+        {
+            case "trust":
+                rotation.Trust();
+                return note + Steps.AfterTrust();
+            case "issue":
+                rotation.Issue();
+                return note + Steps.AfterIssue();
+            case "retire":
+                rotation.Retire();
+                return note + Steps.AfterRetire();
+            default:
+                throw new ConfigException(
+                    $"the phases are trust, issue and retire; the next is 'init rotate {rotation.DuePhase}'");
+        }
+    }
+
+    // Without folders, the printed commands would skip hosts and still succeed.
+    private string NoteOnMissingFolders()
+    {
+        if (MemberFolder.In(folder.Root) is [])
+        {
+            throw MemberFolder.NoneIn(folder.Root);
+        }
+
+        var missing = string.Join(", ", folder.Domain.WithoutFolder);
+        return missing.Length == 0 ? "" : $"Warning: these steps skip {missing}, for lack of a folder.\n"
+            + "If such a member still runs, copy its /etc/etcd back to its folder, and run init again.\n\n";
+    }
+
+    private void Check(PlannedMember[] added, MemberFolder[] present)
+    {
+        folder.Names.CheckMembers(added.Select(static member => member.Name));
+        PeerReachability.Check(added, present, folder.Names);
+    }
+}

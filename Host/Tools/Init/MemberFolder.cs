@@ -1,0 +1,64 @@
+using ActorEtcd.Host.Config;
+
+namespace ActorEtcd.Host.Tools.Init;
+
+/// <summary>A member's folder, which becomes <c>/etc/etcd</c> on its host. The operator may have edited it.</summary>
+internal sealed record MemberFolder(string Cluster, string Name)
+{
+    public const string SettingsFile = "etcd.conf";
+    public const string OnHost = "/etc/etcd/";
+
+    public string Location => Path.Combine(Cluster, Name);
+
+    public string[] Lines => File.ReadAllLines(Path.Combine(Location, SettingsFile));
+
+    public PlannedMember Member
+        => PlannedMember.Parse($"{Name}={Setting("ADVERTISE_CLIENT_URLS").Split(',')[0].Split("://")[^1]}");
+
+    public static MemberFolder[] In(string cluster) =>
+    [
+        .. FolderFiles.Subfolders(cluster)
+            .Where(static folder => File.Exists(Path.Combine(folder, SettingsFile)))
+            .Select(folder => new MemberFolder(cluster, Path.GetFileName(folder))),
+    ];
+
+    public static ConfigException NoneIn(string cluster) => new(
+        $"{cluster} has no member's folder; check --out, or copy /etc/etcd of each host back to its member's folder. "
+        + "'init member' and 'init replace' can also write them again, given a --member NAME=HOST for every member");
+
+    public bool Has(string file) => File.Exists(Path.Combine(Location, file));
+
+    public string[] HostsOf(string kind)
+        => Has($"{kind}.pem") ? CertificateFile.Read(Path.Combine(Location, $"{kind}.pem")).Hosts : [];
+
+    public string Setting(string name) => Find(name)
+        ?? throw new ConfigException($"{Path.Combine(Location, SettingsFile)} lacks ETCD_{name}; put that line back");
+
+    public string? Find(string name)
+        => Lines.LastOrDefault(line => Sets(line, name))?.Split('=', 2)[1].Trim('"', '\'', ' ');
+
+    public void Set(string name, string value)
+    {
+        var (old, wanted) = (Find(name), $"ETCD_{name}=\"{value}\"");
+        if (old != value)
+        {
+            var lines = old is null ? Lines.Append(wanted) : Lines.Select(line => Sets(line, name) ? wanted : line);
+            FolderFiles.Write(Location, (SettingsFile, string.Join('\n', lines)));
+        }
+    }
+
+    /// <summary>The name of the member's revocation list.</summary>
+    public string ListOf(TrustKind kind)
+    {
+        var path = Find(kind.ListSetting) is { Length: > 0 } given ? given : OnHost + kind.ListFile;
+        var name = Path.GetFileName(path);
+        var isPlain = name.All(static one => char.IsAsciiLetterOrDigit(one) || one is '.' or '_' or '-');
+        var isInFolder = path == OnHost + name && (name == kind.ListFile || Has(name));
+        return isPlain && isInFolder ? name : throw new ConfigException(
+            $"cannot add to {Name}'s list {path}; copy it to {Path.Combine(Location, kind.ListFile)}, "
+            + $"and set ETCD_{kind.ListSetting}={OnHost}{kind.ListFile} in that folder and on the host");
+    }
+
+    private static bool Sets(string line, string name)
+        => line.TrimStart().StartsWith($"ETCD_{name}=", StringComparison.Ordinal);
+}
