@@ -35,6 +35,6 @@ func main() {
 	check(err)
 	address := listener.Addr().String()
 	check(own.AddEndpoint(context.Background(), "services/relay/"+address, endpoints.Endpoint{Addr: address}))
-	fmt.Println("registered")
+	fmt.Fprintln(os.Stderr, "registered")
 	check(http.Serve(listener, httputil.NewSingleHostReverseProxy(cart)))
 }
