@@ -191,8 +191,8 @@ internal sealed class HashCheckActor : UntypedActor, IWithTimers
         _full.ExceptWith(_sums.Keys);
         _full.UnionWith(_sums.Values.Where(static reply => reply.IsDiskFull).Select(static reply => reply.Member));
         var voters = _replicated.Members.Members.Values.Where(static member => !member.IsLearner).ToArray();
-        var withSpace = voters.Count(voter => !(voter.Id == _self ? _settings.Space.IsFull : _full.Contains(voter.Id)));
-        _settings.Space.IsQuorumFull = voters.Length > 1 && withSpace <= voters.Length / 2;
+        var fits = voters.HasQuorum(voter => !(voter.Id == _self ? _settings.Space.IsFull : _full.Contains(voter.Id)));
+        _settings.Space.IsQuorumFull = voters.Length > 1 && !fits;
     }
 
     // A member that reports a shorter index range is compared over that range. A member that reports no state digest is left out of the

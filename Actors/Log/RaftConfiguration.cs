@@ -20,6 +20,22 @@ public sealed record RaftConfiguration(ImmutableArray<MemberId> Voters, Immutabl
     /// <summary>The quorum size for this number of voters.</summary>
     public static int Majority(int voters) => (voters / 2) + 1;
 
+    /// <summary>Whether the members that meet the condition form a quorum. Only this decides that.</summary>
+    /// <param name="state">Is passed to the condition, so that commits and reads allocate no closure.</param>
+    /// <param name="counts">The condition.</param>
+    internal bool IsQuorum<TState>(TState state, Func<TState, MemberId, bool> counts)
+    {
+        var counted = 0;
+        foreach (var voter in Voters)
+        {
+            counted += counts(state, voter) ? 1 : 0;
+        }
+
+        return counted >= Majority(Voters.Length);
+    }
+
+    internal bool IsQuorum(Func<MemberId, bool> counts) => IsQuorum(counts, static (test, id) => test(id));
+
     public bool IsVoter(MemberId id) => Voters.Contains(id);
 
     public bool IsLearner(MemberId id) => !IsVoter(id) && Learners.Contains(id);

@@ -49,7 +49,7 @@ internal sealed class ReconfigurationCheck(MemberTable table, MemberId self, Fun
 
         var voters = table.Voters.ToArray();
         var left = voters.Where(voter => voter.Id != id).ToArray();
-        if (left.Count(IsStarted) < Majority(left.Length))
+        if (!left.HasQuorum(IsStarted))
         {
             return EtcdError.MemberNotEnoughStarted;
         }
@@ -57,11 +57,11 @@ internal sealed class ReconfigurationCheck(MemberTable table, MemberId self, Fun
         // An inactive member may only be restarting. It would then commit its own removal, so the others must be a quorum without it.
         if (id != self && activeFor(id) is null)
         {
-            return left.Count(voter => Counts(voter.Id)) >= Majority(left.Length) ? EtcdError.None : EtcdError.Unhealthy;
+            return left.HasQuorum(voter => Counts(voter.Id)) ? EtcdError.None : EtcdError.Unhealthy;
         }
 
         var healthy = left.Count(voter => IsHealthy(voter.Id)) + (IsHealthy(id) || unready.Contains(id) ? 1 : 0);
-        return healthy - 1 < 1 + ((voters.Length - 1) / 2) ? EtcdError.Unhealthy : EtcdError.None;
+        return healthy - 1 < Majority(voters.Length - 1) ? EtcdError.Unhealthy : EtcdError.None;
     }
 
     private EtcdError CheckPromote(MemberId id)

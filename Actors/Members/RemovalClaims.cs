@@ -1,5 +1,3 @@
-using ActorEtcd.Log;
-
 namespace ActorEtcd.Members;
 
 /// <summary>
@@ -29,7 +27,7 @@ internal sealed class RemovalClaims(TimeSpan grace)
     public RemovalVerdict Add(MemberId peer, MemberTable members, TimeSpan now)
     {
         _claims.TryAdd(peer, (now, false));
-        var hasQuorum = members.Voters.Count(voter => !_claims.ContainsKey(voter.Id)) >= RaftConfiguration.Majority(members.Voters.Count());
+        var hasQuorum = members.Voters.HasQuorum(voter => !_claims.ContainsKey(voter.Id));
         if (!hasQuorum || !(_hasLeader || now - _leaderLostAt < grace))
         {
             return RemovalVerdict.Removed;

@@ -1,5 +1,3 @@
-using ActorEtcd.Log;
-
 namespace ActorEtcd.Raft;
 
 /// <summary>
@@ -10,8 +8,7 @@ internal static class FastQuorum
 {
     public static void Ask(RaftState s, Leadership leading, List<RaftEffect> fx)
     {
-        var missing = RaftConfiguration.Majority(s.Configuration.Voters.Length) - (s.Configuration.IsVoter(s.Id) ? 1 : 0);
-        for (; missing > 0; missing--)
+        while (!s.Configuration.IsQuorum((s.Id, leading), IsAsked))
         {
             if (Find(s, leading) is not { } fastest)
             {
@@ -49,6 +46,9 @@ internal static class FastQuorum
 
         AskRest(s, leading, fx);
     }
+
+    private static bool IsAsked((MemberId Id, Leadership Leading) leader, MemberId voter)
+        => voter == leader.Id || leader.Leading.Find(voter)?.SentRound >= leader.Leading.Reads.Current;
 
     private static void AskRest(RaftState s, Leadership leading, List<RaftEffect> fx)
     {

@@ -1,5 +1,3 @@
-using ActorEtcd.Log;
-
 namespace ActorEtcd.Raft;
 
 /// <summary>Decides whether this member has an <see cref="Outage"/>. One begins at a periodic check, and ends as soon as its cause does.</summary>
@@ -72,7 +70,7 @@ internal sealed class OutageWatch
     }
 
     private static bool ReachesQuorum(RaftState s)
-        => s.Configuration.Voters.Count(id => id == s.Id || s.Health.Links.IsUp(id, s.Now)) >= RaftConfiguration.Majority(s.Configuration.Voters.Length);
+        => s.Configuration.IsQuorum(id => id == s.Id || s.Health.Links.IsUp(id, s.Now));
 
     private Outage Find(RaftState s)
     {

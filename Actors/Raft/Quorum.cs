@@ -2,7 +2,7 @@ using ActorEtcd.Log;
 
 namespace ActorEtcd.Raft;
 
-/// <summary>Quorum arithmetic.</summary>
+/// <summary>What a quorum of the <see cref="RaftConfiguration"/> has reached or decided.</summary>
 internal static class Quorum
 {
     /// <summary>The outcome of an election so far.</summary>
@@ -17,41 +17,20 @@ internal static class Quorum
     public static long Reached<TSource>(
         RaftConfiguration configuration, TSource source, Func<TSource, MemberId, long> valueOf)
     {
-        var voters = configuration.Voters;
-        if (voters.IsEmpty)
+        var reached = configuration.Voters.IsEmpty ? long.MaxValue : long.MinValue;
+        foreach (var voter in configuration.Voters)
         {
-            return long.MaxValue;
+            var value = valueOf(source, voter);
+            var isHigher = value > reached && configuration.IsQuorum(
+                (source, valueOf, value), static (bar, id) => bar.valueOf(bar.source, id) >= bar.value);
+            reached = isHigher ? value : reached;
         }
 
-        Span<long> values = voters.Length <= 16 ? stackalloc long[voters.Length] : new long[voters.Length];
-        for (var i = 0; i < voters.Length; i++)
-        {
-            values[i] = valueOf(source, voters[i]);
-        }
-
-        values.Sort();
-        return values[voters.Length - RaftConfiguration.Majority(voters.Length)];
+        return reached;
     }
 
     public static Outcome Tally(RaftConfiguration configuration, IReadOnlyDictionary<MemberId, bool> votes)
-    {
-        var voters = configuration.Voters;
-        var granted = 0;
-        var denied = 0;
-        foreach (var voter in voters)
-        {
-            if (votes.TryGetValue(voter, out var vote))
-            {
-                granted += vote ? 1 : 0;
-                denied += vote ? 0 : 1;
-            }
-        }
-
-        if (granted >= RaftConfiguration.Majority(voters.Length))
-        {
-            return Outcome.Won;
-        }
-
-        return voters.Length - denied < RaftConfiguration.Majority(voters.Length) ? Outcome.Lost : Outcome.Pending;
-    }
+        => configuration.IsQuorum(id => votes.GetValueOrDefault(id, false)) ? Outcome.Won
+            : configuration.IsQuorum(id => votes.GetValueOrDefault(id, true)) ? Outcome.Pending
+            : Outcome.Lost;
 }

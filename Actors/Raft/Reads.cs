@@ -135,7 +135,8 @@ internal static class Reads
     /// <summary>The sender and this leader are a quorum, and both were in this term after the reads began.</summary>
     private static bool IsConfirmedBySender(RaftState s, Leadership leading, PeerMessage.RequestReadIndex m) =>
         m.ConfirmedTerm == s.Term && IsOpen(s, leading)
-        && s.Configuration.Voters.Length <= 3 && s.Configuration.IsVoter(s.Id) && s.Configuration.IsVoter(m.From);
+        && s.Configuration.IsVoter(s.Id) && s.Configuration.IsVoter(m.From)
+        && s.Configuration.IsQuorum((s.Id, m.From), static (pair, id) => id == pair.Id || id == pair.From);
 
     private static bool TryRespondAtOnce(
         RaftState s, Leadership leading, PeerMessage.RequestReadIndex m, List<RaftEffect> fx)

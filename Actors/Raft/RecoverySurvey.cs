@@ -33,7 +33,7 @@ internal sealed class RecoverySurvey(MemberId self, RaftConfiguration group)
     public IEnumerable<MemberId> Silent => Voters.Where(voter => !_reports.ContainsKey(voter));
 
     /// <summary>Whether this member and the peers that have lost data too are a quorum.</summary>
-    public bool IsQuorumLost => Group.Voters.Count(HasLostData) >= RaftConfiguration.Majority(Group.Voters.Length);
+    public bool IsQuorumLost => Group.IsQuorum(HasLostData);
 
     /// <summary>
     /// Two voters whose logs conflict, each by any member list. This member's vote would choose the history, which only the operator may do.
@@ -98,16 +98,16 @@ internal sealed class RecoverySurvey(MemberId self, RaftConfiguration group)
     private bool Suffices(ImmutableArray<MemberId> voters, RecoveryDetails own)
     {
         MemberId[] lost = [.. voters.Where(HasLostData)];
-        var intact = voters.Length - lost.Length;
-        var quorum = RaftConfiguration.Majority(voters.Length);
-        if (intact >= quorum)
+        var configuration = new RaftConfiguration(voters, []);
+        if (configuration.IsQuorum(voter => !HasLostData(voter)))
         {
             return true;
         }
 
         return voters.Length > 1
             && voters.All(voter => DetailsOf(voter) is not null)
-            && (lost.Length < quorum || lost.All(one => lost.All(other => one == other || AreSuccessiveCopies(one, other))));
+            && (!configuration.IsQuorum(HasLostData)
+                || lost.All(one => lost.All(other => one == other || AreSuccessiveCopies(one, other))));
 
         RecoveryDetails? DetailsOf(MemberId voter) => voter == self ? own : _reports[voter].Details;
 

@@ -1,5 +1,4 @@
 using ActorEtcd.Host.Member.Transport;
-using ActorEtcd.Log;
 using ActorEtcd.Members;
 
 namespace ActorEtcd.Host.Member.Lifecycle;
@@ -52,10 +51,7 @@ internal static class ForcedStartCheck
     private static bool IsOwn(PeerMemberList peer, DirectoryState state) => !peer.Forced.IsNone && peer.Forced == state.Self;
 
     private static bool IsQuorum(PeerMemberList peer, HashSet<string> urls, MemberId self)
-    {
-        var voters = peer.Members.Where(static member => !member.IsLearner).ToArray();
-        return voters.Count(voter => voter.Id != self && urls.Overlaps(voter.PeerUrls)) >= RaftConfiguration.Majority(voters.Length);
-    }
+        => peer.Members.HasQuorum(voter => voter.Id != self && urls.Overlaps(voter.PeerUrls));
 
     private static StartDecision.Refuse NoData(StartupSettings settings) => new(
         $"--force-new-cluster needs a member's data, but data directory {settings.DataDirectory} is empty; check --data-dir, or start without the flag");

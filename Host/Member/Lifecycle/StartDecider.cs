@@ -1,6 +1,5 @@
 using System.Net;
 using ActorEtcd.Host.Member.Transport;
-using ActorEtcd.Log;
 using ActorEtcd.Members;
 using ActorEtcd.Raft;
 
@@ -210,7 +209,7 @@ internal sealed class StartDecider
     {
         var voters = listing.Table.Voters.ToArray();
         var healthy = _peers.Where(peer => peer.HasLeader && peer.ClusterId == listing.Peer.ClusterId).Select(static peer => peer.Url).ToHashSet();
-        return voters.Count(voter => voter.Id != listing.Member.Id && healthy.Overlaps(voter.PeerUrls)) >= RaftConfiguration.Majority(voters.Length);
+        return voters.HasQuorum(voter => voter.Id != listing.Member.Id && healthy.Overlaps(voter.PeerUrls));
     }
 
     // etcd: membership.ValidateClusterAndAssignIDs.
