@@ -5,6 +5,8 @@ internal sealed class NextSteps(string root)
 {
     // Root owns the files, so that the service's account cannot change what root and systemd read.
     public const string Pack = "tar --owner=root --group=etcd --mode=u=rwX,g=rX,o=";
+    private const int NameColumn = 3;
+    private const int PeerUrlColumn = 4;
     private const string MarkFormed = "sed -i /^ETCD_INITIAL_CLUSTER_STATE=/s/new/existing/";
 
     // A host with data would lose its keys and stay a cluster of its own.
@@ -77,7 +79,7 @@ internal sealed class NextSteps(string root)
         var remove = $"""
             Remove the old member, unless you have. Without a quorum, use 'actor-etcd recover' instead of these steps:
                 {AsRoot}
-                etcdctl member remove {IdOf(member)}
+                etcdctl member remove {IdOf(NameColumn, member.Name)}
             """;
         return Numbered([
             remove,
@@ -105,9 +107,10 @@ internal sealed class NextSteps(string root)
             etcdctl user add {user} {Login(user, hasPassword)} && etcdctl user grant-role {user} {user}
         """;
 
-    private static string IdOf(PlannedMember member)
+    // A member has no name in that list until it has started.
+    private static string IdOf(int column, string value)
         => $$"""
-            "$(etcdctl member list | awk -F ', ' '$3 == "{{member.Name}}" { print $1 }')"
+            "$(etcdctl member list | awk -F ', ' '${{column}} == "{{value}}" { print $1 }')"
             """;
 
     private string StartStep(IReadOnlyList<PlannedMember> members) => $"""
@@ -135,7 +138,7 @@ internal sealed class NextSteps(string root)
         """,
         $"""
         Make it a voter. Repeat this until it has caught up, and you see "promoted in cluster":
-            etcdctl member promote {IdOf(member)}
+            etcdctl member promote {IdOf(PeerUrlColumn, member.PeerUrl)}
         """,
         $"""
         Give clients and standbys {member.ClientUrl}, and let a member that loses its disk find it:
