@@ -37,7 +37,7 @@ class Application:
         return name
 
     def never_logged(self, name, text):
-        require(text not in self.cluster.log(name), f"{name} logged '{text}'")
+        require(text not in self.cluster.log(name).lower(), f"{name} logged '{text}'")
 
     def is_undisturbed(self):
         pass
@@ -203,4 +203,5 @@ class Kubernetes(Application):
         require(self.watching.is_alive(), "kube-apiserver ended its watch")
 
 
-APPLICATIONS = {kind.__name__.lower(): kind for kind in (Patroni, Vault, Traefik, CoreDns, Kubernetes)}
+# Patroni starts last, because a restarted member can refuse a token that predates a new user.
+APPLICATIONS = {kind.__name__.lower(): kind for kind in (Vault, Traefik, CoreDns, Kubernetes, Patroni)}

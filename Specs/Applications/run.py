@@ -98,7 +98,7 @@ def run_in_namespaces(kinds):
 
 def main():
     options = parse_options()
-    kinds = [APPLICATIONS[name] for name in options.programs if name in APPLICATIONS]
+    kinds = [kind for name, kind in APPLICATIONS.items() if name in options.programs]
     if not options.home:
         return run_in_namespaces(kinds)
     logs = ROOT / ".cache/applications"
