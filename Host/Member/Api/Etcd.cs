@@ -28,7 +28,8 @@ public sealed partial class Etcd : IExtension, ILiveHandle
     /// </summary>
     public Task<EtcdNode> Node => Backend is EmbeddedBackend embedded ? embedded.Node : Task.FromException<EtcdNode>(NotEmbedded(nameof(Node)));
 
-    /// <summary>Whether the store can serve requests, and the reason if not. A remote cluster is probed every two seconds.</summary>
+    /// <summary>Whether the store can serve requests, and the reason if not.</summary>
+    /// <remarks>A remote cluster is probed every two seconds, or every ten while the client is unused.</remarks>
     public EtcdHealth Health => Backend.Health;
 
     internal IStoreSpace Space => Backend;

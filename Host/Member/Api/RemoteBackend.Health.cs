@@ -14,12 +14,20 @@ internal sealed partial class RemoteBackend
 
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(2);
 
+    private readonly ProbeDemand _demand = new();
+
     /// <summary>Empty while the cluster is healthy.</summary>
     private volatile string _fault = Connecting;
 
-    public EtcdHealth Health => _terminated.IsCancellationRequested
-        ? EtcdHealth.Terminated
-        : _fault is var fault && fault.Length > 0 ? new EtcdHealth(IsHealthy: false, fault) : new EtcdHealth(IsHealthy: true, string.Empty);
+    public EtcdHealth Health
+    {
+        get
+        {
+            _demand.OnHealthCheck();
+            var fault = _fault;
+            return _terminated.IsCancellationRequested ? EtcdHealth.Terminated : new(fault.Length == 0, fault);
+        }
+    }
 
     public async Task<(long Used, long Quota)> SizeAsync(CancellationToken cancellationToken)
     {
@@ -36,7 +44,11 @@ internal sealed partial class RemoteBackend
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         while (!_terminated.IsCancellationRequested)
         {
-            Report(await ProbeAsync().ConfigureAwait(false));
+            if (_demand.Tick() || _fault.Length > 0 || _settings.SyncsEndpoints)
+            {
+                Report(await ProbeAsync().ConfigureAwait(false));
+            }
+
             await TimeProvider.System.DelayAsync(ProbeInterval, _terminated).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 

@@ -44,6 +44,7 @@ internal sealed partial class RemoteBackend
     private async Task RunWatchAsync(
         Rpc.WatchCreateRequest request, ChannelWriter<ImmutableArray<WatchEvent>> batches, CancellationToken stop, CancellationToken callers)
     {
+        _demand.AddWatches(1);
         try
         {
             // Also for a watch of old revisions, whose events must not pass for the cluster's first known revision.
@@ -67,6 +68,7 @@ internal sealed partial class RemoteBackend
         }
         finally
         {
+            _demand.AddWatches(-1);
             batches.Complete();
         }
     }

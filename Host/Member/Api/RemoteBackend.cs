@@ -40,6 +40,7 @@ internal sealed partial class RemoteBackend : IEtcdBackend
     public async ValueTask<OpResult> ExecuteAsync(RequestOp request, CancellationToken cancellationToken)
     {
         var isRead = request is RangeRequest || (request is TxnRequest reads && TxnReads.IsReadOnly(reads));
+        _demand.OnRequest();
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _terminated);
         try
         {
@@ -66,6 +67,7 @@ internal sealed partial class RemoteBackend : IEtcdBackend
 
     public async Task<long> RenewAsync(LeaseId lease, TimeSpan timeout, CancellationToken cancellationToken)
     {
+        _demand.OnRequest();
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _terminated);
         try
         {
@@ -169,6 +171,7 @@ internal sealed partial class RemoteBackend : IEtcdBackend
     private async Task<TResponse> CallAsync<TRequest, TResponse>(
         GrpcMethod<TRequest, TResponse> method, TRequest request, bool isIdempotent, CancellationToken cancellationToken)
     {
+        _demand.OnRequest();
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _terminated);
         try
         {

@@ -2,7 +2,6 @@ using System.Text.Json;
 using System.Threading.Channels;
 using ActorEtcd.Client;
 using ActorEtcd.Host.Client.Retry;
-using ActorEtcd.Host.Member.Runtime;
 using ActorEtcd.Host.Member.Transport;
 using Akka.Actor;
 using Akka.Configuration;
@@ -16,12 +15,11 @@ namespace ActorEtcd.Host.Member.Hosting;
 internal sealed class EtcdConfigurationProvider(EtcdConfigurationSource source, TimeProvider time) : ConfigurationProvider, IDisposable
 {
     /// <summary>The actor system that holds the source's own connection is silent, and runs until the provider is disposed.</summary>
-    private static readonly string ConnectionSystem = $$"""
+    private const string ConnectionSystem = """
         akka {
           actor.provider = local
           loglevel = OFF
           stdout-loglevel = OFF
-          scheduler.implementation = "{{typeof(DueTimeScheduler).AssemblyQualifiedName}}"
           coordinated-shutdown.run-by-clr-shutdown-hook = off
         }
         """;

@@ -1,6 +1,5 @@
 using ActorEtcd.Client;
 using ActorEtcd.Host.Member.Embedding;
-using ActorEtcd.Host.Member.Runtime;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
@@ -34,7 +33,6 @@ internal sealed class EtcdService : IHostedLifecycleService, IHealthCheck, IAsyn
               loglevel = {{(loggers.CreateLogger<ActorSystem>().IsEnabled(LogLevel.Debug) ? "DEBUG" : "INFO")}}
               stdout-loglevel = OFF
               log-dead-letters = off
-              scheduler.implementation = "{{typeof(DueTimeScheduler).AssemblyQualifiedName}}"
               coordinated-shutdown.run-by-clr-shutdown-hook = off
             }
             """).WithFallback(services.GetRequiredService<IOptions<EtcdOptions>>().Value.ToHocon());

@@ -1,10 +1,10 @@
-using ActorEtcd.Host.Member.Runtime;
+using ActorEtcd.Host.Server;
 using Akka.Actor;
 using Akka.Event;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
-namespace ActorEtcd.Specs.Host.Member.Runtime;
+namespace ActorEtcd.Specs.Host.Server;
 
 public sealed class DueTimeSchedulerSpec : IDisposable
 {
