@@ -82,9 +82,10 @@ public sealed partial class DependencySpec
         Assembly.Load(library).GetReferencedAssemblies(),
         static referenced => referenced.Name is "ActorEtcd.Server" || referenced.Name!.StartsWith("Microsoft.AspNetCore", StringComparison.Ordinal));
 
+    /// <summary>The trimmed application runs the same contract, but cannot reference the specs.</summary>
     [Fact]
     public void Projects_compile_only_their_own_folder() => Assert.DoesNotContain(
-        Repository.Files(".", ".csproj"),
+        Repository.Files(".", ".csproj").Where(static file => Path.GetFileName(file) != "Trimmed.csproj"),
         static file => XDocument.Parse(Repository.Read(file)).Descendants().Any(static item =>
             item.Name.LocalName is "Compile" or "Protobuf" && item.Attribute("Include")?.Value.Contains("..", StringComparison.Ordinal) == true));
 
