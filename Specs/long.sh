@@ -5,6 +5,7 @@
 #
 #   specs        thousands of seeds, longer chaos runs, and coverage-guided fuzzing
 #   contract     the application API's contract, with a compaction and a restart before each spec
+#   trimmed      that contract in a trimmed application, and in a NativeAOT one
 #   model        the model of recovery and membership, within larger bounds
 #   mutation     a new sample of mutants of Raft, the WAL, the store and the permission checks
 #   deployment   the alert rules, the image's commands and the Helm chart
@@ -42,6 +43,17 @@ part_applications() {
 part_arm64() { "$root/Specs/Deployment/arm64.sh"; }
 part_portable() { "$root/Specs/Portable/run.sh"; }
 
+part_trimmed() {
+  [ -n "${ACTOR_ETCD_BINARY:-}" ] || publish program || return
+  local mode
+  for mode in trimmed aot; do
+    dotnet publish "$root/Specs/Trimmed" -c Release --nologo -v quiet -p:RunAnalyzers=false -p:Mode=$mode \
+      -o "$root/.cache/$mode" || return
+    ACTOR_ETCD_SPECS_LONG=0 ACTOR_ETCD_BINARY=${ACTOR_ETCD_BINARY:-$root/.cache/program/actor-etcd} \
+      "$root/.cache/$mode/ActorEtcd.Specs" || return
+  done
+}
+
 # The JIT build starts too slowly for a comparison of timings.
 part_matrix() {
   [ -n "${ACTOR_ETCD_BINARY:-}" ] || publish program || return
@@ -62,7 +74,7 @@ part_disk-errors() (
   "$root/test.sh" --filter FullyQualifiedName~DiskErrorSpec "$@"
 )
 
-all=(specs contract model mutation deployment guest tenants isolation applications matrix arm64 portable site disk-errors)
+all=(specs contract trimmed model mutation deployment guest tenants isolation applications matrix arm64 portable site disk-errors)
 parts=()
 while [ $# -gt 0 ] && [[ $1 != -* ]]; do
   if ! declare -F "part_$1" >/dev/null; then

@@ -56,13 +56,22 @@ public sealed class PackagesSpec(PackagesSpec.Feed feed) : IClassFixture<Package
     }
 
     [Fact]
-    public async Task Trimmed_publish_fails_with_the_reason()
+    public async Task Trimmed_publish_gets_its_roots_and_refuses_a_package_by_name()
     {
-        Assert.Contains("buildTransitive/net10.0/ActorEtcd.targets", feed.FilesOf("ActorEtcd"));
-        string[] check = ["msbuild", Path.Combine(Repository.Root, "Host/Member/ActorEtcd.targets")];
+        Assert.All(
+            ["net10.0/ActorEtcd.targets", "net10.0/ApplicationRoots.xml", "ILLink.Descriptors.xml"],
+            file => Assert.Contains($"buildTransitive/{file}", feed.FilesOf("ActorEtcd")));
+        var project = Path.Combine(feed.Path, "trimming.targets");
+        await File.WriteAllTextAsync(project, $"""
+            <Project>
+              <ItemGroup><ReferencePath Include="ActorEtcd.Server.dll;$(Also)" /></ItemGroup>
+              <Import Project="{Repository.Root}/Host/Member/ActorEtcd.targets" />
+            </Project>
+            """);
+        string[] check = ["msbuild", project, "-p:PublishTrimmed=true"];
         await feed.DotnetAsync(check);
-        var refusal = await Record.ExceptionAsync(() => feed.DotnetAsync([.. check, "-p:PublishTrimmed=true"]));
-        Assert.Contains("cannot be trimmed", refusal?.Message, StringComparison.Ordinal);
+        var refusal = await Record.ExceptionAsync(() => feed.DotnetAsync([.. check, "-p:Also=ActorEtcd.Backup.dll"]));
+        Assert.Contains("ActorEtcd.Backup cannot be trimmed", refusal?.Message, StringComparison.Ordinal);
     }
 
     [Fact]

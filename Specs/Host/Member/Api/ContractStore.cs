@@ -107,7 +107,15 @@ public abstract class ContractStore : IAsyncLifetime
         {
             Server = await SingleServer.StartAsync(kind);
             _proxy = new TcpProxy(Server.Process.Settings.ClientPort);
-            return await Instance.ConnectAsync($"http://127.0.0.1:{_proxy.Port}");
+            try
+            {
+                return await Instance.ConnectAsync($"http://127.0.0.1:{_proxy.Port}");
+            }
+            catch
+            {
+                await Server.DisposeAsync();
+                throw;
+            }
         }
     }
 }
