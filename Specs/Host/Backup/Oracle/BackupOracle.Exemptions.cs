@@ -29,8 +29,10 @@ internal sealed partial class BackupOracle
         [StandInExemption] = 10,
         [ForkExemption] = 10,
         [BranchExemption] = 10,
-        [CloneRetentionExemption] = 80,
-        [InheritedExemption] = 80,
+
+        // A third of the histories have a clone with the original's addresses, mostly of an idle cluster.
+        [CloneRetentionExemption] = 180,
+        [InheritedExemption] = 100,
         [CutOffExemption] = 10,
         [FractionExemption] = 10,
         [EmptyUndoExemption] = 10,
