@@ -37,7 +37,7 @@ internal sealed class BackupFeed(TimeProvider clock, long bytesMax)
     public Action? OnBurst { get; set; }
 
     /// <summary>The source of the entries' times.</summary>
-    public ClockWatch Times { get; } = new(clock);
+    public ClockMonitor Times { get; } = new(clock);
 
     /// <summary>The newest applied position.</summary>
     public BackupPoint Last

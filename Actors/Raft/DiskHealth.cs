@@ -1,6 +1,6 @@
 namespace ActorEtcd.Raft;
 
-/// <summary>The verdict of the <see cref="DiskWatch"/>, for operators.</summary>
+/// <summary>The verdict of the <see cref="DiskMonitor"/>, for operators.</summary>
 internal enum DiskHealth
 {
     Healthy,

@@ -2,7 +2,7 @@ namespace ActorEtcd.Raft;
 
 /// <summary>
 /// Elects a successor without waiting for the election timeout, once the transport reports that the leader's process is
-/// gone or the <see cref="SilenceWatch"/> suspects it. For one election timeout the member then uses short waits,
+/// gone or the <see cref="SilenceMonitor"/> suspects it. For one election timeout the member then uses short waits,
 /// staggered by member id so that one candidate goes first.
 /// <para>
 /// The report can be false, because a firewall can reset connections to a running leader. It only starts a pre-vote, which members

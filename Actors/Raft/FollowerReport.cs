@@ -5,7 +5,7 @@ namespace ActorEtcd.Raft;
 /// <summary>What a follower adds to one heartbeat response per interval. Release 0.2.0 sends none. No quorum is ever counted from it.</summary>
 /// <param name="CanLead">False while it is stopping, recovering, stalled or far behind with applying.</param>
 /// <param name="Unreached">The number of voters to which it has no steady link.</param>
-/// <param name="FlushTime">See <see cref="DiskWatch.Worst"/>.</param>
+/// <param name="FlushTime">See <see cref="DiskMonitor.Worst"/>.</param>
 /// <param name="Priority">See <see cref="PriorityClaim"/>.</param>
 /// <param name="Received">While it waits for its disk and has room for more, the last entry that it holds in memory; otherwise 0.</param>
 internal sealed record FollowerReport(bool CanLead, int Unreached, TimeSpan FlushTime, int Priority, long Received = 0)

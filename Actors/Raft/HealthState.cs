@@ -5,17 +5,17 @@ internal sealed class HealthState(RaftSettings settings, PersistPipeline writes)
 {
     private TimeSpan _nextReportAt;
 
-    public DiskWatch Disk { get; } = new(settings, writes);
+    public DiskMonitor Disk { get; } = new(settings, writes);
 
-    public LinkWatch Links { get; } = new(settings);
+    public LinkMonitor Links { get; } = new(settings);
 
-    public SilenceWatch Silence { get; } = new(settings);
+    public SilenceMonitor Silence { get; } = new(settings);
 
     public Detour Detour { get; } = new(settings);
 
     public PriorityClaim Priority { get; } = new(settings);
 
-    public OutageWatch Outage { get; } = new();
+    public OutageMonitor Outage { get; } = new();
 
     public bool IsStopping { get; set; }
 

@@ -4,8 +4,8 @@ namespace ActorEtcd.Raft;
 /// The one verdict on whether a member serves, which every API, health check and metric reads. Conditions of the whole
 /// cluster, such as alarms, are not among its facts: no other member would serve either.
 /// </summary>
-/// <param name="Outage">See <see cref="OutageWatch.Current"/>.</param>
-/// <param name="Suspected">See <see cref="OutageWatch.Suspected"/>.</param>
+/// <param name="Outage">See <see cref="OutageMonitor.Current"/>.</param>
+/// <param name="Suspected">See <see cref="OutageMonitor.Suspected"/>.</param>
 /// <param name="IsDiskFull">This member lacks space for data, and a quorum of others does not.</param>
 /// <param name="IsLogFull">It also lacks space for the entries that would free some.</param>
 internal readonly record struct MemberCondition(

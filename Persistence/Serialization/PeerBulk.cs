@@ -9,10 +9,10 @@ namespace ActorEtcd.Persistence.Serialization;
 
 /// <summary>
 /// Lets large messages bypass Akka.Remote, which would copy each eight times while heartbeats queue behind it.
-/// Akka.Remote carries only a ticket:
+/// Akka.Remote carries only a stub:
 /// <code>
 /// serializer      Offer    keeps the bytes for the connection that the same thread writes to next
-/// connection      TakeOffer, and sends them behind the ticket
+/// connection      TakeOffer, and sends them behind the stub
 /// other's one     Arrive   keeps them under a number of its own
 /// its serializer  Claim
 /// </code>
@@ -23,9 +23,9 @@ internal static class PeerBulk
     private const int BytesMin = 1024;
 
     /// <summary>No protobuf message begins like this.</summary>
-    private const byte TicketMark = 0;
+    private const byte StubMark = 0;
 
-    private const int TicketSize = 1 + sizeof(long);
+    private const int StubSize = 1 + sizeof(long);
 
     private static readonly TimeSpan ClaimWithin = TimeSpan.FromSeconds(10);
     private static readonly ConcurrentDictionary<long, (object Connection, ReadOnlyMemory<byte> Message)> Arrived = new();
@@ -38,7 +38,7 @@ internal static class PeerBulk
     [ThreadStatic]
     private static long ThreadOfferNumber;
 
-    /// <returns>What to give to Akka.Remote: a ticket, or the message if it is small or goes another way.</returns>
+    /// <returns>What to give to Akka.Remote: a stub, or the message if it is small or goes another way.</returns>
     public static byte[] Offer(ExtendedActorSystem system, byte[] message)
     {
         if (message.Length < BytesMin || !IsCarriedBy(system))
@@ -47,15 +47,15 @@ internal static class PeerBulk
         }
 
         (ThreadOffer, ThreadOfferNumber) = (message, Interlocked.Increment(ref LastNumber));
-        var ticket = new byte[TicketSize];
-        Write(ticket, ThreadOfferNumber);
-        return ticket;
+        var stub = new byte[StubSize];
+        Write(stub, ThreadOfferNumber);
+        return stub;
     }
 
-    /// <returns>Null if the content is not a ticket.</returns>
+    /// <returns>Null if the content is not a stub.</returns>
     public static byte[]? TakeOffer(ReadOnlySpan<byte> content)
     {
-        if (!IsTicket(content) || ThreadOffer is not { } message || ThreadOfferNumber != NumberOf(content))
+        if (!IsStub(content) || ThreadOffer is not { } message || ThreadOfferNumber != NumberOf(content))
         {
             return null;
         }
@@ -64,33 +64,33 @@ internal static class PeerBulk
         return message;
     }
 
-    /// <summary>Stores the payload that followed a ticket until it is claimed, and writes its number into the ticket.</summary>
-    /// <exception cref="InvalidDataException">The payload does not follow a ticket.</exception>
-    public static void Arrive(object connection, Span<byte> ticket, ReadOnlyMemory<byte> message)
+    /// <summary>Stores the payload that followed a stub until it is claimed, and writes its number into the stub.</summary>
+    /// <exception cref="InvalidDataException">The payload does not follow a stub.</exception>
+    public static void Arrive(object connection, Span<byte> stub, ReadOnlyMemory<byte> message)
     {
-        if (!IsTicket(ticket))
+        if (!IsStub(stub))
         {
             throw new InvalidDataException($"unexpected bulk payload of {message.Length} bytes after a message");
         }
 
         var number = Interlocked.Increment(ref LastNumber);
         Arrived[number] = (connection, message);
-        Write(ticket, number);
+        Write(stub, number);
     }
 
-    /// <returns>The payload if the content is a ticket; otherwise the content itself.</returns>
-    /// <exception cref="MalformedMessageException">The ticket has no payload.</exception>
+    /// <returns>The payload if the content is a stub; otherwise the content itself.</returns>
+    /// <exception cref="MalformedMessageException">The stub has no payload.</exception>
     public static ReadOnlyMemory<byte> Claim(byte[] content)
     {
-        if (!IsTicket(content))
+        if (!IsStub(content))
         {
             return content;
         }
 
-        // With akka.actor.serialize-messages a ticket comes back before it was sent.
+        // With akka.actor.serialize-messages a stub comes back before it was sent.
         return TakeOffer(content) is { } own ? own
             : Arrived.TryRemove(NumberOf(content), out var arrived) ? arrived.Message
-            : throw new MalformedMessageException("the bulk payload that a ticket refers to was not received");
+            : throw new MalformedMessageException("the bulk payload that a stub refers to was not received");
     }
 
     /// <summary>Discards unclaimed payloads shortly after their connection closes.</summary>
@@ -112,13 +112,13 @@ internal static class PeerBulk
         system.Provider is IRemoteActorRefProvider { Transport: { } remoting }
         && remoting.Addresses.Any(static address => address.Protocol == MemberAddresses.Protocol);
 
-    private static bool IsTicket(ReadOnlySpan<byte> content) => content.Length == TicketSize && content[0] == TicketMark;
+    private static bool IsStub(ReadOnlySpan<byte> content) => content.Length == StubSize && content[0] == StubMark;
 
-    private static long NumberOf(ReadOnlySpan<byte> ticket) => BinaryPrimitives.ReadInt64LittleEndian(ticket[1..]);
+    private static long NumberOf(ReadOnlySpan<byte> stub) => BinaryPrimitives.ReadInt64LittleEndian(stub[1..]);
 
-    private static void Write(Span<byte> ticket, long number)
+    private static void Write(Span<byte> stub, long number)
     {
-        ticket[0] = TicketMark;
-        BinaryPrimitives.WriteInt64LittleEndian(ticket[1..], number);
+        stub[0] = StubMark;
+        BinaryPrimitives.WriteInt64LittleEndian(stub[1..], number);
     }
 }

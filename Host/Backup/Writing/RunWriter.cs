@@ -47,7 +47,7 @@ internal sealed class RunWriter
         var (steps, count) = context.Feed.Times.StepsAfter(0);
         _stepCount = count - steps.Count(step => step.Index >= End.Index);
         var own = context.Feed.TimeOf(End.Index + 1) ?? context.UtcNow;
-        _takeoverStep = End.Time - own > ClockWatch.Resolution ? [new ClockStep(End.Index, own, End.Time, own - End.Time)] : [];
+        _takeoverStep = End.Time - own > ClockMonitor.Resolution ? [new ClockStep(End.Index, own, End.Time, own - End.Time)] : [];
         if (tree.HasBase(run.Run))
         {
             (Base, IsCovered) = (new RunLink(run.Run, run.Start), !tip.HasHole);

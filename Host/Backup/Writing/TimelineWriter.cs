@@ -26,7 +26,7 @@ internal sealed class TimelineWriter(BackupContext context, RunWriter runs) : IA
     private readonly FailureLog _losses = new(context, "the audit of the backup", IdleAuditInterval);
     private readonly ArchiveAudit _archiveAudit = new(context.Archive, runs.Directory);
     private readonly LogMerger _merger = new(context, runs.Directory);
-    private readonly CloneWatch _clones = new(context, runs);
+    private readonly CloneMonitor _clones = new(context, runs);
     private readonly IncidentMonitor _incident = new(context, runs);
     private Task<BaseManifest>? _base;
     private Task<RetentionHold?>? _pruning;

@@ -5,8 +5,8 @@ namespace ActorEtcd.Host.Client.Tls;
 /// <summary>Verifies peers' certificates against the configured CAs, revocation list and allowed names.</summary>
 internal sealed class CertificateVerifier
 {
-    private readonly FileWatch<X509Certificate2Collection>? _authorities;
-    private readonly FileWatch<RevocationLists>? _revoked;
+    private readonly FileMonitor<X509Certificate2Collection>? _authorities;
+    private readonly FileMonitor<RevocationLists>? _revoked;
     private readonly IReadOnlyList<string> _hostnames;
     private readonly IReadOnlyList<string> _commonNames;
 

@@ -7,7 +7,7 @@ namespace ActorEtcd.Host.Client.Tls;
 /// <summary>The client side of TLS: trusted CAs and an optional client certificate. Changed files are reloaded.</summary>
 internal sealed class TlsClientContext
 {
-    private readonly FileWatch<OwnCertificate>? _certificate;
+    private readonly FileMonitor<OwnCertificate>? _certificate;
     private readonly CertificateVerifier? _verifier;
 
     /// <param name="files">Certificate and key may be empty.</param>

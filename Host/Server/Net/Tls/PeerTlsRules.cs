@@ -14,8 +14,8 @@ namespace ActorEtcd.Host.Server.Net.Tls;
 internal sealed class PeerTlsRules
 {
     private readonly TlsFiles _files;
-    private readonly FileWatch<OwnCertificate> _certificate;
-    private readonly FileWatch<OwnCertificate> _clientCertificate;
+    private readonly FileMonitor<OwnCertificate> _certificate;
+    private readonly FileMonitor<OwnCertificate> _clientCertificate;
     private readonly CertificateVerifier? _verifier;
     private readonly RemoteAddressCheck? _addresses;
 
@@ -30,9 +30,9 @@ internal sealed class PeerTlsRules
         _verifier = isAutomatic ? null : new CertificateVerifier(files, Rejected);
         _addresses = isAutomatic || skipsAddresses ? null : new RemoteAddressCheck(resolver);
 
-        FileWatch<OwnCertificate> Load(string certificate, string key)
+        FileMonitor<OwnCertificate> Load(string certificate, string key)
         {
-            var watch = new FileWatch<OwnCertificate>([certificate, key], () => CertificateFiles.ReadCertificate(certificate, key), Rejected);
+            var watch = new FileMonitor<OwnCertificate>([certificate, key], () => CertificateFiles.ReadCertificate(certificate, key), Rejected);
             _ = watch.Current;
             return watch;
         }

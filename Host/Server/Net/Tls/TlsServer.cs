@@ -12,7 +12,7 @@ namespace ActorEtcd.Host.Server.Net.Tls;
 internal sealed class TlsServer
 {
     private readonly TlsFiles _files;
-    private readonly FileWatch<OwnCertificate> _certificate;
+    private readonly FileMonitor<OwnCertificate> _certificate;
     private readonly CertificateVerifier? _clients;
     private readonly ILogger _logger;
 

@@ -39,11 +39,11 @@ internal static class CertificateMetrics
         }
     }
 
-    private static FileWatch<StrongBox<double>>? Watch(string[] paths)
+    private static FileMonitor<StrongBox<double>>? Watch(string[] paths)
     {
         try
         {
-            var watch = new FileWatch<StrongBox<double>>(paths, () => new(ExpiryOf(paths)), static _ => { });
+            var watch = new FileMonitor<StrongBox<double>>(paths, () => new(ExpiryOf(paths)), static _ => { });
             _ = watch.Current;
             return watch;
         }

@@ -127,7 +127,7 @@ internal sealed partial class BackupOracle
     /// <summary>The archive drops the fraction of a second in a lag, which only a follower has here.</summary>
     private bool IsEarlyByFraction(TrueHistory history, DateTimeOffset[] moments, Predicate<TrueState> isResult)
     {
-        var result = history.During([.. moments, moments.Min() - ClockWatch.Resolution]).FindLast(isResult);
+        var result = history.During([.. moments, moments.Min() - ClockMonitor.Resolution]).FindLast(isResult);
         var omitted = result?.Index + 1;
         return ExemptIf(omitted is { } index && HasEntries(_followerRuns, index, index), FractionExemption);
     }

@@ -1,7 +1,7 @@
 namespace ActorEtcd.Raft;
 
 /// <summary>Decides whether this member has an <see cref="Outage"/>. One begins at a periodic check, and ends as soon as its cause does.</summary>
-internal sealed class OutageWatch
+internal sealed class OutageMonitor
 {
     private const int IsolatedPeriods = 2;
 
@@ -27,7 +27,7 @@ internal sealed class OutageWatch
     /// <summary>How much of the time since the last contact this member did not run, and so could not hear.</summary>
     public TimeSpan PausedFor { get; private set; }
 
-    public LagWatch Lag { get; } = new();
+    public LagMonitor Lag { get; } = new();
 
     /// <summary>A member is suspect until it has caught up. Peers that start too get as long as an election.</summary>
     public void Start(RaftState s)

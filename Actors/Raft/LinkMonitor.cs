@@ -1,7 +1,7 @@
 namespace ActorEtcd.Raft;
 
 /// <summary>Which peers respond to this member's probes. A response shows that the link works in both directions.</summary>
-internal sealed class LinkWatch(RaftSettings settings)
+internal sealed class LinkMonitor(RaftSettings settings)
 {
     /// <summary>Long enough for a member that returns to reconnect to all of its peers.</summary>
     private const int SteadyPeriods = 5;

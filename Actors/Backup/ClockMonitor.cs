@@ -6,7 +6,7 @@ namespace ActorEtcd.Backup;
 internal sealed record ClockStep(long Index, DateTimeOffset From, DateTimeOffset To, TimeSpan By);
 
 /// <summary>Reads the time of day for the backup, and finds its steps by comparing it with monotonic time. Thread-safe.</summary>
-internal sealed class ClockWatch(TimeProvider clock)
+internal sealed class ClockMonitor(TimeProvider clock)
 {
     /// <summary>Smaller steps and differences between clocks are ignored.</summary>
     public static readonly TimeSpan Resolution = TimeSpan.FromSeconds(1);

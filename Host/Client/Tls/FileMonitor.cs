@@ -6,7 +6,7 @@ namespace ActorEtcd.Host.Client.Tls;
 /// </summary>
 /// <param name="read">Parses the files; throws if their content is invalid.</param>
 /// <param name="rejected">Called once for each invalid content.</param>
-internal sealed class FileWatch<T>(IReadOnlyList<string> paths, Func<T> read, Action<Exception> rejected)
+internal sealed class FileMonitor<T>(IReadOnlyList<string> paths, Func<T> read, Action<Exception> rejected)
     where T : class
 {
     private readonly Lock _lock = new();

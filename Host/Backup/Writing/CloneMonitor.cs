@@ -7,7 +7,7 @@ namespace ActorEtcd.Host.Backup.Writing;
 /// Notices that a clone has continued the timeline of this idle cluster. To a reader that looks like a restart of the cluster, so it would
 /// take the clone's writes for this one's. Only an entry that the clone lacks makes two timelines of them.
 /// </summary>
-internal sealed class CloneWatch(BackupContext context, RunWriter runs)
+internal sealed class CloneMonitor(BackupContext context, RunWriter runs)
 {
     private static readonly TimeSpan ShortInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan LongInterval = TimeSpan.FromHours(1);

@@ -4,7 +4,7 @@ namespace ActorEtcd.Raft;
 /// Measures a follower's lag in time, because a number of entries says nothing about how long a request would wait.
 /// It follows one commit index at a time, so the result is between the true lag and twice that.
 /// </summary>
-internal sealed class LagWatch
+internal sealed class LagMonitor
 {
     private (long Index, TimeSpan HeardAt) _latest;
     private (long Index, TimeSpan HeardAt) _awaited;

@@ -4,7 +4,7 @@ namespace ActorEtcd.Raft;
 /// Times this member's WAL flushes. Time in the queue is left out, because under overload the leader's queue is the longest whatever its
 /// disk. Every observation expires, so that an idle member does not stay slow for ever.
 /// </summary>
-internal sealed class DiskWatch(RaftSettings settings, PersistPipeline writes)
+internal sealed class DiskMonitor(RaftSettings settings, PersistPipeline writes)
 {
     private const int SlowPeriods = 5;
 

@@ -5,7 +5,7 @@ using static ActorEtcd.Specs.Actors.Raft.CoreMember;
 namespace ActorEtcd.Specs.Actors.Raft;
 
 /// <summary>How many milliseconds of silence a follower tolerates.</summary>
-public sealed class SilenceWatchSpec
+public sealed class SilenceMonitorSpec
 {
     private static readonly PeerMessage.Heartbeat Beat = new(Second, Me, 1, 0, 0, 0);
 

@@ -5,7 +5,7 @@ namespace ActorEtcd.Raft;
 /// recent delay, not the mean and deviation of an accrual detector, which forget one long pause among many heartbeats.
 /// Once it reaches the election timeout, only that timeout applies.
 /// </summary>
-internal sealed class SilenceWatch(RaftSettings settings)
+internal sealed class SilenceMonitor(RaftSettings settings)
 {
     private const double FloorPeriods = 0.3;
 
