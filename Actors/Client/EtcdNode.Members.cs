@@ -4,7 +4,7 @@ using ActorEtcd.Dispatch;
 using ActorEtcd.Log;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
-using ActorEtcd.Raft;
+using ActorEtcd.Raft.Health;
 using Akka.Actor;
 
 namespace ActorEtcd.Client;

@@ -5,6 +5,7 @@ using ActorEtcd.Members;
 using ActorEtcd.Messages;
 using ActorEtcd.Nodes;
 using ActorEtcd.Raft;
+using ActorEtcd.Raft.Shell;
 using ActorEtcd.Store;
 using ActorEtcd.Watch;
 using Akka.Actor;

@@ -1,6 +1,6 @@
 using ActorEtcd.Alarms;
 using ActorEtcd.Apply;
-using ActorEtcd.Raft;
+using ActorEtcd.Raft.Shell;
 using ActorEtcd.Requests;
 using ActorEtcd.Store;
 

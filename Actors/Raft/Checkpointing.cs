@@ -1,4 +1,5 @@
 using ActorEtcd.Log;
+using ActorEtcd.Raft.Recovery;
 
 namespace ActorEtcd.Raft;
 

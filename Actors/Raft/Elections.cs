@@ -1,3 +1,6 @@
+using ActorEtcd.Raft.Health;
+using ActorEtcd.Raft.Recovery;
+
 namespace ActorEtcd.Raft;
 
 /// <summary>Campaigns, votes and changes of role.</summary>

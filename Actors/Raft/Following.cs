@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorEtcd.Log;
+using ActorEtcd.Raft.Recovery;
 
 namespace ActorEtcd.Raft;
 

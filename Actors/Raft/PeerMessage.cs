@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
 using ActorEtcd.Dispatch;
 using ActorEtcd.Log;
+using ActorEtcd.Raft.Health;
+using ActorEtcd.Raft.Recovery;
 
 namespace ActorEtcd.Raft;
 

@@ -1,3 +1,5 @@
+using ActorEtcd.Raft.Health;
+
 namespace ActorEtcd.Raft;
 
 /// <summary>

@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
 using ActorEtcd.Log;
+using ActorEtcd.Raft.Health;
+using ActorEtcd.Raft.Recovery;
 
 namespace ActorEtcd.Raft;
 

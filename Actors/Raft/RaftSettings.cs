@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using ActorEtcd.Log;
+using ActorEtcd.Raft.Recovery;
 
 namespace ActorEtcd.Raft;
 

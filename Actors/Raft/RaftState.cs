@@ -1,4 +1,6 @@
 using ActorEtcd.Log;
+using ActorEtcd.Raft.Health;
+using ActorEtcd.Raft.Recovery;
 
 namespace ActorEtcd.Raft;
 

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
 using ActorEtcd.Persistence.Files;
-using ActorEtcd.Raft;
+using ActorEtcd.Raft.Recovery;
 
 namespace ActorEtcd.Persistence.DataDir;
 

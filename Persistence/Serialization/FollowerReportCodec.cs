@@ -1,4 +1,4 @@
-using ActorEtcd.Raft;
+using ActorEtcd.Raft.Health;
 using ActorEtcd.Wire;
 
 namespace ActorEtcd.Persistence.Serialization;

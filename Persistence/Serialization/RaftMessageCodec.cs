@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Collections.Immutable;
 using ActorEtcd.Log;
 using ActorEtcd.Raft;
+using ActorEtcd.Raft.Recovery;
 using ActorEtcd.Wire;
 
 namespace ActorEtcd.Persistence.Serialization;

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using ActorEtcd.Raft;
+using ActorEtcd.Raft.Recovery;
 using Google.Protobuf;
 
 namespace ActorEtcd.Persistence.Serialization;

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using ActorEtcd.Persistence.DataDir;
-using ActorEtcd.Raft;
+using ActorEtcd.Raft.Recovery;
 using ActorEtcd.Specs.Chaos.Faults;
 using ActorEtcd.Specs.Host.Cluster;
 using ActorEtcd.Specs.Support;

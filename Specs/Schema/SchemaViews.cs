@@ -5,6 +5,8 @@ using ActorEtcd.Log;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
 using ActorEtcd.Raft;
+using ActorEtcd.Raft.Health;
+using ActorEtcd.Raft.Recovery;
 using ActorEtcd.Store;
 using ActorEtcd.V2;
 using Google.Protobuf;

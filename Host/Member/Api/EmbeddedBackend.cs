@@ -8,7 +8,7 @@ using ActorEtcd.Host.Member.Runtime;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
 using ActorEtcd.Persistence.Embedding;
-using ActorEtcd.Raft;
+using ActorEtcd.Raft.Serving;
 using ActorEtcd.Store;
 using ActorEtcd.Watch;
 using Akka.Actor;

@@ -1,5 +1,5 @@
 using ActorEtcd.Messages;
-using ActorEtcd.Raft;
+using ActorEtcd.Raft.Health;
 
 #pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Client;

@@ -2,7 +2,7 @@ using ActorEtcd.Nodes;
 using ActorEtcd.Persistence;
 using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Persistence.Journal;
-using ActorEtcd.Raft;
+using ActorEtcd.Raft.Recovery;
 using ActorEtcd.Store;
 
 namespace ActorEtcd.Host.Member.Lifecycle;

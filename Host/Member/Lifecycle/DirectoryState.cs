@@ -31,7 +31,7 @@ internal sealed record DirectoryState(DirectoryCondition Condition, string Fault
     /// <summary>The member receives its log from the leader, and is no member at the end of what it has.</summary>
     public bool LogLacksSelf { get; init; }
 
-    /// <summary>The directory is marked as <see cref="Raft.IncarnationStatus.Forked"/>.</summary>
+    /// <summary>The directory is marked as <see cref="Raft.Recovery.IncarnationStatus.Forked"/>.</summary>
     public bool IsForked { get; init; }
 
     /// <summary>An earlier log recovery has not finished.</summary>

@@ -1,7 +1,7 @@
 using System.Net;
 using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Members;
-using ActorEtcd.Raft;
+using ActorEtcd.Raft.Recovery;
 
 namespace ActorEtcd.Host.Member.Lifecycle;
 

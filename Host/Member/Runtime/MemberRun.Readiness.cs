@@ -2,7 +2,7 @@ using ActorEtcd.Client;
 using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
-using ActorEtcd.Raft;
+using ActorEtcd.Raft.Health;
 
 namespace ActorEtcd.Host.Member.Runtime;
 

@@ -9,7 +9,7 @@ using ActorEtcd.Log;
 using ActorEtcd.Members;
 using ActorEtcd.Nodes;
 using ActorEtcd.Persistence.Journal;
-using ActorEtcd.Raft;
+using ActorEtcd.Raft.Serving;
 using Akka.Actor;
 using Akka.Event;
 

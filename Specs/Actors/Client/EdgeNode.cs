@@ -3,6 +3,7 @@ using ActorEtcd.Apply;
 using ActorEtcd.Client;
 using ActorEtcd.Nodes;
 using ActorEtcd.Raft;
+using ActorEtcd.Raft.Shell;
 using ActorEtcd.Requests;
 using ActorEtcd.Specs.Actors.Apply;
 using ActorEtcd.Store;

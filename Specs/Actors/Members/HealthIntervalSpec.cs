@@ -1,6 +1,7 @@
 using ActorEtcd.Dispatch;
 using ActorEtcd.Members;
-using ActorEtcd.Raft;
+using ActorEtcd.Raft.Health;
+using ActorEtcd.Raft.Shell;
 using ActorEtcd.Specs.Support;
 using Akka.Actor;
 using Akka.TestKit;

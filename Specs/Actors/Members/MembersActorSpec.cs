@@ -1,6 +1,8 @@
 using ActorEtcd.Dispatch;
 using ActorEtcd.Members;
 using ActorEtcd.Raft;
+using ActorEtcd.Raft.Health;
+using ActorEtcd.Raft.Shell;
 using ActorEtcd.Specs.Actors.Raft;
 using ActorEtcd.Specs.Support;
 using Akka.Actor;

@@ -1,6 +1,6 @@
 using ActorEtcd.Client;
 using ActorEtcd.Log;
-using ActorEtcd.Raft;
+using ActorEtcd.Raft.Serving;
 using ActorEtcd.Specs.Actors.Client;
 using ActorEtcd.Store;
 using Akka.Actor;

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using ActorEtcd.Log;
-using ActorEtcd.Raft;
+using ActorEtcd.Raft.Health;
 using Xunit;
 
 namespace ActorEtcd.Specs.Actors.Raft;

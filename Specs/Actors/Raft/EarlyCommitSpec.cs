@@ -1,6 +1,7 @@
 using ActorEtcd.Log;
 using ActorEtcd.Messages;
 using ActorEtcd.Raft;
+using ActorEtcd.Raft.Health;
 using Xunit;
 using static ActorEtcd.Specs.Actors.Raft.CoreMember;
 

@@ -1,4 +1,5 @@
 using ActorEtcd.Raft;
+using ActorEtcd.Raft.Health;
 using Xunit;
 
 namespace ActorEtcd.Specs.Actors.Raft;

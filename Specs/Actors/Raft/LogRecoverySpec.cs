@@ -1,5 +1,6 @@
 using ActorEtcd.Log;
 using ActorEtcd.Raft;
+using ActorEtcd.Raft.Recovery;
 using Xunit;
 using static ActorEtcd.Specs.Actors.Raft.CoreMember;
 

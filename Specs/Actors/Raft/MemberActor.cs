@@ -2,6 +2,7 @@ using ActorEtcd.Apply;
 using ActorEtcd.Log;
 using ActorEtcd.Members;
 using ActorEtcd.Raft;
+using ActorEtcd.Raft.Shell;
 using Akka.Actor;
 
 namespace ActorEtcd.Specs.Actors.Raft;

@@ -2,6 +2,7 @@ using ActorEtcd.Log;
 using ActorEtcd.Members;
 using ActorEtcd.Nodes;
 using ActorEtcd.Raft;
+using ActorEtcd.Raft.Recovery;
 using Xunit;
 
 namespace ActorEtcd.Specs.Actors.Raft;

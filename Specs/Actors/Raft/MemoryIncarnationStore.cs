@@ -1,4 +1,4 @@
-using ActorEtcd.Raft;
+using ActorEtcd.Raft.Recovery;
 
 namespace ActorEtcd.Specs.Actors.Raft;
 

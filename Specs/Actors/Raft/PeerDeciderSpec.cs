@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
-using ActorEtcd.Raft;
+using ActorEtcd.Raft.Recovery;
 using ActorEtcd.Specs.Repo;
 using ActorEtcd.Specs.Support;
 using Xunit;

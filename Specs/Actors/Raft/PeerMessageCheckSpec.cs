@@ -1,4 +1,5 @@
 using ActorEtcd.Raft;
+using ActorEtcd.Raft.Recovery;
 using Xunit;
 using static ActorEtcd.Specs.Actors.Raft.CoreMember;
 

@@ -3,6 +3,7 @@ using ActorEtcd.Checkpoints;
 using ActorEtcd.Log;
 using ActorEtcd.Members;
 using ActorEtcd.Raft;
+using ActorEtcd.Raft.Shell;
 using ActorEtcd.Specs.Support;
 using Akka.Actor;
 using Akka.TestKit;

@@ -1,5 +1,6 @@
 using ActorEtcd.Log;
 using ActorEtcd.Raft;
+using ActorEtcd.Raft.Shell;
 using ActorEtcd.Specs.Support;
 using Akka.Actor;
 using Xunit;

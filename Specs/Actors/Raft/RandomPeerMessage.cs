@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ActorEtcd.Log;
 using ActorEtcd.Raft;
+using ActorEtcd.Raft.Recovery;
 
 namespace ActorEtcd.Specs.Actors.Raft;
 

@@ -1,5 +1,7 @@
 using ActorEtcd.Log;
 using ActorEtcd.Raft;
+using ActorEtcd.Raft.Recovery;
+using ActorEtcd.Raft.Serving;
 using Xunit;
 using static ActorEtcd.Specs.Actors.Raft.CoreMember;
 

@@ -1,4 +1,4 @@
-using ActorEtcd.Raft;
+using ActorEtcd.Raft.Serving;
 
 namespace ActorEtcd.Specs.Actors.Raft;
 

@@ -1,4 +1,6 @@
 using ActorEtcd.Raft;
+using ActorEtcd.Raft.Health;
+using ActorEtcd.Raft.Serving;
 using Xunit;
 
 namespace ActorEtcd.Specs.Actors.Raft;

@@ -1,6 +1,6 @@
 using System.Text;
 using ActorEtcd.Persistence.DataDir;
-using ActorEtcd.Raft;
+using ActorEtcd.Raft.Recovery;
 using ActorEtcd.Specs.Support;
 using Xunit;
 

@@ -3,6 +3,8 @@ using System.Collections.Immutable;
 using ActorEtcd.Log;
 using ActorEtcd.Persistence.Serialization;
 using ActorEtcd.Raft;
+using ActorEtcd.Raft.Health;
+using ActorEtcd.Raft.Recovery;
 using ActorEtcd.Specs.Support;
 using ActorEtcd.Store;
 using ActorEtcd.Wire;

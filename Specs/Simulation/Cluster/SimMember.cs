@@ -10,6 +10,8 @@ using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Persistence.Journal;
 using ActorEtcd.Persistence.Serialization;
 using ActorEtcd.Raft;
+using ActorEtcd.Raft.Serving;
+using ActorEtcd.Raft.Shell;
 using ActorEtcd.Store;
 using Akka.Actor;
 

@@ -4,6 +4,7 @@ using ActorEtcd.Lease;
 using ActorEtcd.Log;
 using ActorEtcd.Messages;
 using ActorEtcd.Raft;
+using ActorEtcd.Raft.Serving;
 using ActorEtcd.Watch;
 using Akka.Actor;
 

@@ -1,4 +1,5 @@
 using ActorEtcd.Raft;
+using ActorEtcd.Raft.Recovery;
 
 namespace ActorEtcd.Specs.Simulation.Cluster;
 

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using ActorEtcd.Log;
 using ActorEtcd.Nodes;
-using ActorEtcd.Raft;
+using ActorEtcd.Raft.Recovery;
 using ActorEtcd.Specs.Actors.Raft;
 
 namespace ActorEtcd.Specs.Simulation.Raft;

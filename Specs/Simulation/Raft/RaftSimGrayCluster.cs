@@ -1,4 +1,5 @@
 using ActorEtcd.Raft;
+using ActorEtcd.Raft.Health;
 
 namespace ActorEtcd.Specs.Simulation.Raft;
 

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Collections.Immutable;
 using ActorEtcd.Log;
 using ActorEtcd.Raft;
+using ActorEtcd.Raft.Recovery;
 using ActorEtcd.Store;
 
 namespace ActorEtcd.Specs.Simulation.Raft;

@@ -1,4 +1,5 @@
 using ActorEtcd.Raft;
+using ActorEtcd.Raft.Health;
 using ActorEtcd.Specs.Support;
 using Xunit;
 

@@ -2,7 +2,7 @@ using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Member.Routes;
 using ActorEtcd.Host.Protos.Health;
 using ActorEtcd.Host.Server.Api.Grpc;
-using ActorEtcd.Raft;
+using ActorEtcd.Raft.Serving;
 
 namespace ActorEtcd.Host.Server.Api.Services;
 

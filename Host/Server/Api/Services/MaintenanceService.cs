@@ -76,7 +76,7 @@ internal sealed class MaintenanceService(EtcdNode node, ResponseHeaders headers,
         }
         else if (node.AreWritesStalled)
         {
-            response.Errors.Add(Raft.StallMonitor.Problem);
+            response.Errors.Add(Raft.Health.StallMonitor.Problem);
         }
 
         return new ValueTask<StatusResponse>(response);

@@ -3,7 +3,8 @@ using ActorEtcd.Client;
 using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Server.Net.Http;
 using ActorEtcd.Messages;
-using ActorEtcd.Raft;
+using ActorEtcd.Raft.Health;
+using ActorEtcd.Raft.Serving;
 
 namespace ActorEtcd.Host.Server.Api.Services;
 

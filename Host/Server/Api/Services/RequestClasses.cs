@@ -3,7 +3,7 @@ using ActorEtcd.Apply;
 using ActorEtcd.Host.Member.Routes;
 using ActorEtcd.Host.Server.Api.Grpc;
 using ActorEtcd.Messages;
-using ActorEtcd.Raft;
+using ActorEtcd.Raft.Serving;
 using ActorEtcd.Store;
 using ActorEtcd.Wire;
 using MemberListRequest = ActorEtcd.Host.Protos.Etcdserverpb.MemberListRequest;

@@ -3,7 +3,8 @@ using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Member.Routes;
 using ActorEtcd.Host.Server.Api.Auth;
 using ActorEtcd.Host.Server.Api.Grpc;
-using ActorEtcd.Raft;
+using ActorEtcd.Raft.Health;
+using ActorEtcd.Raft.Serving;
 
 namespace ActorEtcd.Host.Server.Api.Services;
 

@@ -4,7 +4,7 @@ using ActorEtcd.Client;
 using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Server.Net.Http;
 using ActorEtcd.Messages;
-using ActorEtcd.Raft;
+using ActorEtcd.Raft.Serving;
 using ActorEtcd.V2;
 using Microsoft.AspNetCore.Http;
 

@@ -1,6 +1,7 @@
 using ActorEtcd.Client;
 using ActorEtcd.Host.Server.Observability.Metrics;
-using ActorEtcd.Raft;
+using ActorEtcd.Raft.Health;
+using ActorEtcd.Raft.Serving;
 
 namespace ActorEtcd.Host.Server.Observability.Instruments;
 

@@ -172,7 +172,7 @@ internal static class EndpointCommands
         {
             var call = client.CallAsync(EtcdMethods.Status, new StatusRequest(), timeout, isRead: true);
             return (await call.ConfigureAwait(false)).Errors.FirstOrDefault(static error =>
-                error == Raft.StallMonitor.Problem || error.Contains("no space left", StringComparison.Ordinal));
+                error == Raft.Health.StallMonitor.Problem || error.Contains("no space left", StringComparison.Ordinal));
         }
         catch (ClientRpcException)
         {

@@ -1,5 +1,5 @@
 using ActorEtcd.Messages;
-using ActorEtcd.Raft;
+using ActorEtcd.Raft.Health;
 using ActorEtcd.Specs.Support;
 using ActorEtcd.TestKit;
 using Xunit;

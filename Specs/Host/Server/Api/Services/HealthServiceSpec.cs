@@ -1,6 +1,7 @@
 using ActorEtcd.Host.Protos.Health;
 using ActorEtcd.Host.Server.Api.Services;
-using ActorEtcd.Raft;
+using ActorEtcd.Raft.Health;
+using ActorEtcd.Raft.Serving;
 using ActorEtcd.Specs.Actors.Raft;
 using ActorEtcd.Specs.Host.Server.Api.Grpc;
 using Google.Protobuf;

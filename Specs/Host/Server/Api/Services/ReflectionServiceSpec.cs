@@ -80,7 +80,7 @@ public sealed class ReflectionServiceSpec
 
     private static Task<GrpcTestServer> StartAsync() => GrpcTestServer.StartAsync(table =>
     {
-        new HealthService(new ActorEtcd.Raft.ServingTracker()).Register(table);
+        new HealthService(new ActorEtcd.Raft.Serving.ServingTracker()).Register(table);
         ReflectionService.Register(table);
     });
 

@@ -1,9 +1,0 @@
-namespace ActorEtcd.Raft;
-
-/// <summary>The verdict of the <see cref="DiskMonitor"/>, for operators.</summary>
-internal enum DiskHealth
-{
-    Healthy,
-    Slow,
-    Stalled,
-}

@@ -1,0 +1,24 @@
+using ActorEtcd.Log;
+
+namespace ActorEtcd.Raft.Health;
+
+/// <summary>What a follower adds to one heartbeat response per interval. Release 0.2.0 sends none. No quorum is ever counted from it.</summary>
+/// <param name="CanLead">False while it is stopping, recovering, stalled or far behind with applying.</param>
+/// <param name="Unreached">The number of voters to which it has no steady link.</param>
+/// <param name="FlushTime">See <see cref="DiskMonitor.Worst"/>.</param>
+/// <param name="Priority">See <see cref="PriorityClaim"/>.</param>
+/// <param name="Received">While it waits for its disk and has room for more, the last entry that it holds in memory; otherwise 0.</param>
+internal sealed record FollowerReport(bool CanLead, int Unreached, TimeSpan FlushTime, int Priority, long Received = 0)
+{
+    /// <summary>Which voters are unreached, as a sum of <see cref="BitOf"/>. Release 0.3.0 names none.</summary>
+    public long UnreachedSet { get; init; }
+
+    /// <summary>See <see cref="Detour"/>.</summary>
+    public bool ReachesLeaderless { get; init; }
+
+    /// <summary>The number of unreached voters that the set does not name.</summary>
+    public int Unnamed => Math.Max(0, Unreached - (int)long.PopCount(UnreachedSet));
+
+    public static long BitOf(RaftConfiguration configuration, MemberId voter) =>
+        configuration.Voters.IndexOf(voter) is >= 0 and < 63 and var position ? 1L << position : 0;
+}

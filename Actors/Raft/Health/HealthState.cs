@@ -1,0 +1,50 @@
+namespace ActorEtcd.Raft.Health;
+
+/// <summary>What a member observes about its own disk and links. It steers leadership, flow control and clients, but never safety.</summary>
+internal sealed class HealthState(RaftSettings settings, PersistPipeline writes)
+{
+    private TimeSpan _nextReportAt;
+
+    public DiskMonitor Disk { get; } = new(settings, writes);
+
+    public LinkMonitor Links { get; } = new(settings);
+
+    public SilenceMonitor Silence { get; } = new(settings);
+
+    public Detour Detour { get; } = new(settings);
+
+    public PriorityClaim Priority { get; } = new(settings);
+
+    public OutageMonitor Outage { get; } = new();
+
+    public bool IsStopping { get; set; }
+
+    /// <summary>Until then, this member leads by an operator's choice, which overrides priorities.</summary>
+    public TimeSpan ChosenUntil { get; set; }
+
+    /// <summary>Whether a follower asks for entries ahead of its disk. One more window may be under way when it stops.</summary>
+    public static bool HasRoom(RaftState s) => s.Persist.Bytes < s.Settings.InFlightBytesMax;
+
+    public DiskHealth DiskAt(TimeSpan now)
+        => Disk.IsStalled(now) ? DiskHealth.Stalled : Disk.Sustained(now) >= settings.SlowFlush ? DiskHealth.Slow : DiskHealth.Healthy;
+
+    /// <summary>Null if one was made lately, because read rounds cause thousands of heartbeats per second.</summary>
+    public FollowerReport? NextReport(RaftState s) => s.Now < _nextReportAt ? null : Report(s);
+
+    private FollowerReport Report(RaftState s)
+    {
+        _nextReportAt = s.Now + (settings.HeartbeatInterval / 2);
+        var canLead = !IsStopping && s.Recovery is null && s.Install is null && !Disk.IsStalled(s.Now)
+            && s.Log.CommitIndex - s.Log.AppliedIndex <= settings.UnappliedEntriesMax;
+
+        // The report's arrival proves the link to the leader, on which probes can wait behind entries.
+        var unreached = s.Configuration.Voters
+            .RemoveAll(id => id == s.Id || id == s.Leader || Links.IsSteady(id, s.Now));
+        var received = !writes.IsIdle && HasRoom(s) ? s.VerifiedIndex : 0;
+        return new FollowerReport(canLead, unreached.Length, Disk.Worst(s.Now), Priority.At(s.Now), received)
+        {
+            UnreachedSet = unreached.Sum(id => FollowerReport.BitOf(s.Configuration, id)),
+            ReachesLeaderless = Detour.ReachesLeaderless(s),
+        };
+    }
+}

@@ -1,0 +1,26 @@
+namespace ActorEtcd.Raft.Health;
+
+/// <summary>Which peers respond to this member's probes. A response shows that the link works in both directions.</summary>
+internal sealed class LinkMonitor(RaftSettings settings)
+{
+    /// <summary>Long enough for a member that returns to reconnect to all of its peers.</summary>
+    private const int SteadyPeriods = 5;
+
+    private readonly Dictionary<MemberId, (TimeSpan RespondedAt, TimeSpan SteadyAt)> _links = [];
+
+    /// <summary>A link is down after this much silence, which one lost probe does not cause.</summary>
+    public TimeSpan SilenceMax => settings.HealthPeriod * 1.25;
+
+    /// <returns>Whether the link has come back after a failure.</returns>
+    public bool Responded(MemberId peer, TimeSpan now)
+    {
+        var isBack = _links.TryGetValue(peer, out var link) && !IsUp(peer, now);
+        _links[peer] = (now, isBack ? now + (SteadyPeriods * settings.HealthPeriod) : link.SteadyAt);
+        return isBack;
+    }
+
+    public bool IsUp(MemberId peer, TimeSpan now) => _links.TryGetValue(peer, out var link) && now - link.RespondedAt < SilenceMax;
+
+    /// <summary>Whether the link is up and has not failed lately.</summary>
+    public bool IsSteady(MemberId peer, TimeSpan now) => IsUp(peer, now) && now >= _links[peer].SteadyAt;
+}

@@ -1,0 +1,164 @@
+using ActorEtcd.Log;
+
+namespace ActorEtcd.Raft.Health;
+
+/// <summary>
+/// Moves leadership to the best voter: the one that reaches the most voters, then one with a healthy disk, then the higher priority.
+/// It uses the ordinary transfer, so a wrong report can cost an election but no data. Against flapping, the leader is judged by its
+/// present state and a successor by its recent worst, and the successor must be better for a whole period.
+/// A successor counts as no faster than the quorum that would have to elect it and store its entries.
+/// </summary>
+internal sealed class Placement
+{
+    /// <summary>For how long an operator's choice of leader overrides priorities.</summary>
+    public const int ChoicePeriods = 600;
+
+    /// <summary>How much faster another disk must be, so that the leader stays when all are slow.</summary>
+    private const int DiskFactor = 4;
+
+    private const int BackoffDoublingsMax = 6;
+
+    private (long Older, long Newer, TimeSpan At) _committed;
+    private TimeSpan _nextAttemptAt;
+    private int _attempts;
+
+    /// <summary>The rule. Null if the follower is no better than the leader.</summary>
+    public static MoveReason? Compare(FollowerReport leader, FollowerReport follower, TimeSpan slowFlush)
+        => !follower.CanLead || follower.Unreached > leader.Unreached ? null
+            : follower.Unreached < leader.Unreached ? MoveReason.Links
+            : leader.FlushTime >= slowFlush && leader.FlushTime >= DiskFactor * follower.FlushTime ? MoveReason.Disk
+            : follower.FlushTime < slowFlush && follower.Priority > leader.Priority ? MoveReason.Priority
+            : null;
+
+    /// <summary>Called at each heartbeat.</summary>
+    public void Check(RaftState s, Leadership leading, List<RaftEffect> fx)
+    {
+        if (s.Now - _committed.At >= s.Settings.ElectionTimeout)
+        {
+            _committed = (_committed.Newer, s.Log.CommitIndex, s.Now);
+        }
+
+        var relay = Detour.Find(s, leading);
+        var own = relay is null ? OwnReport(s, leading) : OwnReport(s, leading) with { Unreached = 1 };
+        Progress? best = null;
+        foreach (var progress in leading.Members)
+        {
+            var isBetter = (relay is null || progress == relay) && ReasonFor(s, own, progress) is not null;
+            progress.BetterSince = isBetter ? progress.BetterSince ?? s.Now : null;
+            if (progress.BetterSince is not null && (best is null || (RankOf(s, progress), progress.BetterSince).CompareTo((RankOf(s, best), best.BetterSince)) < 0))
+            {
+                best = progress;
+            }
+        }
+
+        if (best is not null && s.Transfer is null && s.Now >= _nextAttemptAt && IsDue(s, own, best, relay))
+        {
+            // An attempt that fails has paused proposals for an election timeout.
+            _attempts = Math.Min(_attempts + 1, BackoffDoublingsMax);
+            _nextAttemptAt = s.Now + ((1 << _attempts) * s.Settings.ElectionTimeout);
+            fx.Add(new RaftEffect.LeaderMoving(best.Id, ReasonFor(s, own, best)!.Value, own.FlushTime));
+            Transferring.Begin(s, best.Id, isChoice: false, fx);
+        }
+    }
+
+    /// <summary>The successor of a leader that is leaving; none if no voter responds.</summary>
+    /// <param name="mustBeLongest">For a leader that cannot wait for its successor to catch up.</param>
+    public MemberId Successor(RaftState s, Leadership leading, bool mustBeLongest) => leading.Members
+        .Where(progress => IsResponsiveVoter(s, progress))
+        .OrderByDescending(progress => mustBeLongest ? progress.Match : 0)
+        .ThenBy(progress => (progress.Report is { CanLead: false }, !IsCaughtUp(progress), s.Now - progress.HeardAt > s.Settings.Grace))
+        .ThenByDescending(progress => IsQuick(s, QuorumFlush(s, progress, countsHidden: true)))
+        .ThenBy(progress => RankOf(s, progress))
+        .ThenByDescending(static progress => progress.Match)
+        .FirstOrDefault()?.Id ?? MemberId.None;
+
+    // A peer that responds only to probes, as at the start of its recovery, would be no better off with another leader.
+    private static FollowerReport OwnReport(RaftState s, Leadership leading) => new(
+        CanLead: true,
+        s.Configuration.Voters.Count(id => id != s.Id && s.Now - leading.Find(id)!.HeardAt >= s.Health.Links.SilenceMax && !s.Health.Links.IsUp(id, s.Now)),
+        s.Health.Disk.Sustained(s.Now),
+        s.Now < s.Health.ChosenUntil ? int.MaxValue : s.Settings.LeaderPriority);
+
+    private static bool IsResponsiveVoter(RaftState s, Progress progress)
+        => progress.Id != s.Id && s.Configuration.IsVoter(progress.Id) && s.Now - progress.HeardAt < s.Settings.ElectionTimeout;
+
+    /// <summary>Silent here for so long that the others would report it too if it were down.</summary>
+    private static bool IsHidden(RaftState s, Progress voter) => voter.Id != s.Id && s.Configuration.IsVoter(voter.Id)
+        && s.Now - voter.HeardAt >= 2 * s.Health.Links.SilenceMax && !s.Health.Links.IsUp(voter.Id, s.Now);
+
+    /// <summary>A transfer takes two flushes and two round trips, and is given up after an election timeout.</summary>
+    private static bool IsQuick(RaftState s, TimeSpan? step) => step < s.Settings.ElectionTimeout / 2;
+
+    /// <summary>The flush time of the fastest quorum with this many voters to spare; null if there is none.</summary>
+    private static TimeSpan? Slowest(RaftState s, IEnumerable<TimeSpan?> flushes, int spare) => flushes
+        .Where(static flush => flush is not null).Order().Skip(spare)
+        .ElementAtOrDefault(RaftConfiguration.Majority(s.Configuration.Voters.Length) - 1);
+
+    /// <summary>Lower is better.</summary>
+    private static (int Unreached, bool IsSlow, int Priority) RankOf(RaftState s, Progress progress)
+        => progress.Report is { } report ? (report.Unreached, report.FlushTime >= s.Settings.SlowFlush, -report.Priority) : default;
+
+    private bool IsCaughtUp(Progress progress) => progress.State == ProgressState.Replicate && progress.Match >= _committed.Older;
+
+    private MoveReason? ReasonFor(RaftState s, FollowerReport own, Progress progress)
+    {
+        if (SuccessorFlush(s, progress) is not { } flush)
+        {
+            return null;
+        }
+
+        // Of a member of release 0.2.0, the leader knows only that it has stored more.
+        return progress.Report is { } report ? Compare(own, report with { FlushTime = flush }, s.Settings.SlowFlush)
+            : s.Health.Disk.IsStalled(s.Now) ? MoveReason.Disk
+            : null;
+    }
+
+    /// <summary>Within the period, reports show simultaneous faults. Only a stall is worth a slow election.</summary>
+    private bool IsDue(RaftState s, FollowerReport own, Progress successor, Progress? relay)
+    {
+        var flush = SuccessorFlush(s, successor);
+        var isUrgent = s.Health.Disk.IsStalled(s.Now) && own.FlushTime >= DiskFactor * flush;
+        var isQuick = IsQuick(s, successor.RoundTrip) && IsQuick(s, successor.RoundTrip + flush);
+        var isCertain = successor == relay || s.Now - successor.BetterSince >= s.Settings.HealthPeriod;
+        return (isUrgent || isQuick) && isCertain;
+    }
+
+    /// <summary>Only a leader without a quick quorum of its own relies on voters that it cannot see.</summary>
+    private TimeSpan? SuccessorFlush(RaftState s, Progress successor)
+    {
+        if (successor.Id == s.Id || FlushOf(s, successor) is null)
+        {
+            return null;
+        }
+
+        var present = Slowest(s, s.Leading!.Members.Select(voter => FlushOf(s, voter)), spare: 0);
+        return QuorumFlush(s, successor, countsHidden: !IsQuick(s, present));
+    }
+
+    /// <summary>The flush time of the successor and the fastest quorum that it reaches; null if it has none.</summary>
+    private TimeSpan? QuorumFlush(RaftState s, Progress successor, bool countsHidden)
+    {
+        var unreached = successor.Report?.UnreachedSet ?? 0;
+        var flushes = s.Leading!.Members
+            .Where(voter => (unreached & FollowerReport.BitOf(s.Configuration, voter.Id)) == 0)
+            .Select(voter => countsHidden && successor.Report is not null && IsHidden(s, voter)
+                ? TimeSpan.Zero
+                : FlushOf(s, voter));
+        var (quorum, own) = (Slowest(s, flushes, successor.Report?.Unnamed ?? 0), successor.Report?.FlushTime);
+        return own > quorum ? own : quorum;
+    }
+
+    /// <summary>Null unless the member can be relied on to vote and to store entries.</summary>
+    private TimeSpan? FlushOf(RaftState s, Progress voter)
+    {
+        var isStalled = s.Health.Disk.IsStalled(s.Now);
+        if (voter.Id == s.Id)
+        {
+            return isStalled || s.Health.IsStopping ? null : s.Health.Disk.Worst(s.Now);
+        }
+
+        var sharesStall = isStalled && voter.Match <= s.Log.DurableIndex;
+        var isReliable = IsResponsiveVoter(s, voter) && IsCaughtUp(voter) && voter.Report is not { CanLead: false };
+        return isReliable && !sharesStall ? voter.Report?.FlushTime ?? TimeSpan.Zero : null;
+    }
+}

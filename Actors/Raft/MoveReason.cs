@@ -1,9 +1,0 @@
-namespace ActorEtcd.Raft;
-
-/// <summary>In what a successor is better than the leader; see <see cref="Placement"/>.</summary>
-internal enum MoveReason
-{
-    Links,
-    Disk,
-    Priority,
-}

@@ -1,0 +1,117 @@
+using System.Collections.Immutable;
+using ActorEtcd.Log;
+
+namespace ActorEtcd.Raft.Recovery;
+
+/// <summary>
+/// The peers' reports to a member in <see cref="LogRecovery"/>, and whether they show all that it has forgotten. That needs a report
+/// from <b>every</b> other voter, because a candidate that it voted for may be the only one to know the term. The voters are those of
+/// the newest configuration that a voter reports, those after a change that one of them has not applied yet, since this member may
+/// have committed it, and those after the removal of one of them. In each of those lists, one of these must hold:
+/// <list type="bullet">
+/// <item>The members that lost data are not a quorum, so every quorum has a voter that has its log. If the others are no quorum either,
+/// this member is needed in elections, which takes the details that earlier releases do not report.</item>
+/// <item>The members that lost data are copies taken one after another: of any two, one has seen the other run later. They cannot have
+/// elected a leader among themselves, so all logs are states of one history, and the operator has gone back to the newest.
+/// A member that began its recovery empty is no copy, however much it has received since.</item>
+/// </list>
+/// Single owner: the Raft state.
+/// </summary>
+/// <param name="self">This member.</param>
+/// <param name="group">The configuration as this member last knew it.</param>
+internal sealed class RecoverySurvey(MemberId self, RaftConfiguration group)
+{
+    private readonly Dictionary<MemberId, PeerMessage.RecoveryStatusReply> _reports = [];
+    private long _groupIndex;
+
+    /// <summary>The newest configuration that is known.</summary>
+    public RaftConfiguration Group { get; private set; } = group;
+
+    /// <summary>The other members that may be voters.</summary>
+    public IEnumerable<MemberId> Voters => VoterLists.SelectMany(static voters => voters).Distinct().Where(voter => voter != self);
+
+    public IEnumerable<MemberId> Silent => Voters.Where(voter => !_reports.ContainsKey(voter));
+
+    /// <summary>Whether this member and the peers that have lost data too are a quorum.</summary>
+    public bool IsQuorumLost => Group.IsQuorum(HasLostData);
+
+    /// <summary>
+    /// Two voters whose logs conflict, each by any member list. This member's vote would choose the history, which only the operator may do.
+    /// </summary>
+    public (MemberId One, MemberId Other)? Conflict
+    {
+        get
+        {
+            var reports = _reports.Values.Where(report => report.Configuration?.IsVoter(report.From) == true || Voters.Contains(report.From)).ToArray();
+            return (from one in reports
+                    from other in reports
+                    where one.Stamp?.Log?.ConflictsWith(other.Stamp?.Log) == true
+                    select ((MemberId, MemberId)?)(one.From, other.From)).FirstOrDefault();
+        }
+    }
+
+    private IEnumerable<ImmutableArray<MemberId>> VoterLists => Group.Voters
+        .Select(_reports.GetValueOrDefault)
+        .SelectMany(report => new[] { report?.Details?.NextVoters ?? [], report?.AppliedIndex > _groupIndex ? report.Configuration?.Voters ?? [] : [] })
+        .Where(static voters => !voters.IsEmpty)
+        .Prepend(Group.Voters);
+
+    /// <returns>Whether the earlier reports were discarded, and must be requested again.</returns>
+    public bool Record(PeerMessage.RecoveryStatusReply reply)
+    {
+        // The sender may have won an election with this member's forgotten vote after those were made, and has forgotten that too.
+        var isNewLoss = reply.Status == RecoveryStatus.LogLost && !HasLostData(reply.From);
+        if (isNewLoss)
+        {
+            _reports.Keys.Where(peer => !HasLostData(peer)).ToList().ForEach(peer => _reports.Remove(peer));
+
+            // A removal that it reported excuses nobody any more: the removed voter may hold the last copy of it.
+            _groupIndex = 0;
+        }
+
+        _reports[reply.From] = reply;
+        if (reply.Configuration is { } configuration && configuration.IsVoter(reply.From) && reply.AppliedIndex > _groupIndex)
+        {
+            (Group, _groupIndex) = (configuration, reply.AppliedIndex);
+        }
+
+        return isNewLoss;
+    }
+
+    /// <summary>The end of the most up-to-date log, which is at or after every entry that this member acknowledged.</summary>
+    /// <param name="own">What this member would report.</param>
+    /// <returns>Null while the reports do not suffice.</returns>
+    public LogEnd? Floor(RecoveryDetails own)
+    {
+        if (Silent.Any() || Conflict is not null || !VoterLists.All(voters => Suffices(voters, own)))
+        {
+            return null;
+        }
+
+        return Voters.Select(voter => _reports[voter])
+            .Select(static report => report.Details is { } details ? new LogEnd(details.LastTerm, report.LastIndex) : LogEnd.Unreachable)
+            .Aggregate(static (one, other) => one.Reaches(other) ? one : other);
+    }
+
+    private bool HasLostData(MemberId member) => member == self || _reports.GetValueOrDefault(member)?.Status == RecoveryStatus.LogLost;
+
+    private bool Suffices(ImmutableArray<MemberId> voters, RecoveryDetails own)
+    {
+        MemberId[] lost = [.. voters.Where(HasLostData)];
+        var configuration = new RaftConfiguration(voters, []);
+        if (configuration.IsQuorum(voter => !HasLostData(voter)))
+        {
+            return true;
+        }
+
+        return voters.Length > 1
+            && voters.All(voter => DetailsOf(voter) is not null)
+            && (!configuration.IsQuorum(HasLostData)
+                || lost.All(one => lost.All(other => one == other || AreSuccessiveCopies(one, other))));
+
+        RecoveryDetails? DetailsOf(MemberId voter) => voter == self ? own : _reports[voter].Details;
+
+        bool AreSuccessiveCopies(MemberId one, MemberId other) =>
+            DetailsOf(one)!.IsCopy && (DetailsOf(one)!.InformedPeers.Contains(other) || DetailsOf(other)!.InformedPeers.Contains(one));
+    }
+}

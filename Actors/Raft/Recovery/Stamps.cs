@@ -1,0 +1,80 @@
+namespace ActorEtcd.Raft.Recovery;
+
+/// <summary>
+/// Every message carries the sender's <see cref="Incarnation"/> and the one that it remembers of the receiver.
+/// <see cref="PeerDecider"/> judges them.
+/// </summary>
+internal static class Stamps
+{
+    /// <summary>The message as it is sent.</summary>
+    public static PeerMessage Stamp(RaftState s, PeerMessage message) => s.Incarnations is { } known && HistoryCheck.MatchedTerm(s, message) is var matched
+        ? message with
+        {
+            Stamp = new IncarnationStamp(
+                s.Recovery is null ? known.Durable.Own : null,
+                known.Table.RunOf(message.To))
+            {
+                Lineage = known.Durable.Lineage,
+                Matched = matched,
+                Log = matched is null ? LogSummary.Of(s.Log) : null,
+            },
+        }
+        : message;
+
+    /// <summary>Remembers what a believed sender says about both members.</summary>
+    public static void Record(RaftState s, IncarnationState known, PeerMessage message, List<RaftEffect> fx)
+    {
+        var peer = message.From;
+        if (message.Stamp is not { } stamp)
+        {
+            s.StartupGuard?.ExpectNoReport(peer);
+            return;
+        }
+
+        known.SeenBy[peer] = stamp.Receiver;
+        if (stamp.Sender is not { } run)
+        {
+            return;
+        }
+
+        if (known.Table.RunOf(peer) is var latest && run != latest)
+        {
+            known.Update(known.Table with { Peers = known.Table.Peers.SetItem(peer, run) }, fx);
+            if (latest is not null)
+            {
+                known.AdvancedAt[peer] = s.Now;
+            }
+        }
+
+        // Only after a peer has accepted it, so that a copy cannot count past a lost run by restarting out of reach.
+        if (!known.IsRenewed && s.Recovery is null && stamp.Receiver == known.Table.Own)
+        {
+            known.Renew(known.Table.Own.Recoveries, fx);
+        }
+    }
+
+    public static void OnSaved(RaftState s, IncarnationTable table, List<RaftEffect> fx)
+    {
+        var known = s.Incarnations!;
+        var hasStatusChanged = known.Durable.Status != table.Status;
+        var isRenewed = known.Durable.Own != table.Own;
+        known.Saved(table, fx);
+        if (hasStatusChanged && table.Status == IncarnationStatus.Forked)
+        {
+            fx.Add(new RaftEffect.StopForConflict(known.ConflictWith, IsForked: true));
+        }
+        else if (hasStatusChanged && table.Status == IncarnationStatus.Recovering)
+        {
+            LogRecovery.Ask(s, fx);
+        }
+        else if (isRenewed)
+        {
+            Probing.Send(s, fx);
+        }
+    }
+
+    /// <summary>The peers that have seen a run of this member which its directory does not continue.</summary>
+    public static IEnumerable<MemberId> InformedPeersOf(RaftState s) => s.Incarnations is { } known
+        ? known.SeenBy.Where(peer => peer.Value is { } seen && !known.Table.Continues(seen)).Select(static peer => peer.Key)
+        : [];
+}

@@ -1,0 +1,30 @@
+namespace ActorEtcd.Raft.Recovery;
+
+/// <summary>
+/// A sender that is missing from this member's configuration is normally a newer member, and is believed: a member that lags must follow
+/// it, and one that was rolled back must learn of that from it. These are the cases in which it can only belong to another history,
+/// such as one that was given up by putting back copies, by a restore or by <c>--force-new-cluster</c>.
+/// </summary>
+internal static class UnlistedPeers
+{
+    /// <summary>Notes when this run has committed all that a leader of several voters had, and so every addition of a member.</summary>
+    public static void Track(RaftState s)
+    {
+        if (s.Incarnations is { HasCurrentMembers: false } known && s.Configuration.Voters.Length > 1 && s.Recovery is null && !s.Leader.IsNone)
+        {
+            // A leader that was elected after its report has the additions before the first entry of its term.
+            known.HasCurrentMembers = s.Log.Matches(s.Log.CommitIndex, s.Term)
+                && (s.Leading is not null || (known.ReportedLastIndex.TryGetValue(s.Leader, out var last) && s.Log.CommitIndex >= last));
+        }
+    }
+
+    /// <summary>The sender is unlisted although this member is the sole voter, and so knows every member.</summary>
+    public static bool IsForeign(RaftState s)
+    {
+        // A first member that started empty passes through its old member list while it catches up.
+        var mayBeCatchingUp = s.Recovery is not null || (s.StartedEmpty && s.Leading is null);
+        return !mayBeCatchingUp
+            && Membership.PendingIndex(s) <= s.Log.CommitIndex
+            && (Membership.PendingVoters(s) ?? s.Configuration).IsSoleVoter(s.Id);
+    }
+}

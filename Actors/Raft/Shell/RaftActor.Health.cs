@@ -1,0 +1,75 @@
+using ActorEtcd.Members;
+using ActorEtcd.Raft.Health;
+using Akka.Event;
+
+namespace ActorEtcd.Raft.Shell;
+
+/// <summary>Passes observations to the core's <see cref="HealthState"/>, and publishes and logs its verdicts.</summary>
+internal sealed partial class RaftActor
+{
+    private State<RaftRole, RaftState> OnHealth(HealthMessage message)
+    {
+        var state = StateAtNow();
+        switch (message)
+        {
+            case HealthMessage.PeerResponded m:
+                RaftCore.PeerResponded(state, m.Member);
+                break;
+            case HealthMessage.Stopping:
+                state.Health.IsStopping = true;
+                break;
+            default:
+                RaftCore.CheckHealth(state);
+                _status.Disk = state.Health.DiskAt(state.Now);
+                if (_status.Stall.Check(state))
+                {
+                    _log.Warning(StallMonitor.Problem);
+                }
+
+                break;
+        }
+
+        PublishOutage();
+        return Stay();
+    }
+
+    private void PublishOutage()
+    {
+        var (before, outage) = (_status.Serving.Outage, StateData.Health.Outage.Current);
+        _status.Serving.SetOutage(outage, StateData.Health.Outage.Suspected);
+        if (outage == before)
+        {
+            return;
+        }
+
+        if (outage.Phrase() is { } phrase)
+        {
+            _log.Warning("refusing requests that need a quorum: this member {0}", phrase);
+        }
+        else
+        {
+            _log.Info("accepting requests that need a quorum again");
+        }
+    }
+
+    private void ReportMove(RaftEffect.LeaderMoving move)
+    {
+        _status.CountMove(move.Reason);
+        var milliseconds = (long)move.FlushTime.TotalMilliseconds;
+        switch (move.Reason)
+        {
+            case MoveReason.Links:
+                _log.Warning("transferring leadership to member {0}, which reaches more voters", move.Target);
+                break;
+            case MoveReason.Disk when StateData.Health.Disk.IsStalled(StateData.Now):
+                _log.Warning("the disk has not finished a write for {0} ms, transferring leadership to member {1}", milliseconds, move.Target);
+                break;
+            case MoveReason.Disk:
+                _log.Warning("the disk takes {0} ms for a write, transferring leadership to member {1}", milliseconds, move.Target);
+                break;
+            default:
+                _log.Info("transferring leadership to member {0}, which has a higher leader priority", move.Target);
+                break;
+        }
+    }
+}
