@@ -70,7 +70,7 @@ internal sealed class BackupPlugin : IBackupPlugin
         // An embedded node stops within one phase of CoordinatedShutdown, which also has to drain its listeners.
         _stopTimeout = TimeSpan.FromSeconds(node.Settings.HasClusterOfMembers ? 4 : 2);
         var marker = Path.GetFullPath(Path.Combine(member.Startup.DataDirectory, "member", TargetMarker.FileName));
-        var source = new NodeSource(node, feed, member, _system);
+        var source = new NodeSource(node, feed, member.Startup, member.AdvertiseClientUrls, _system);
         var uploader = new BackupUploader(new BackupContext(_archive, source, _status, _settings.Retention, _log)
         {
             Host = Environment.MachineName,

@@ -3,7 +3,7 @@ using ActorEtcd.Backup;
 using ActorEtcd.Client;
 using ActorEtcd.Host.Backup.Format;
 using ActorEtcd.Host.Backup.Writing;
-using ActorEtcd.Host.Member.Runtime;
+using ActorEtcd.Host.Member.Lifecycle;
 using ActorEtcd.Messages;
 using ActorEtcd.Store;
 using Akka.Actor;
@@ -11,7 +11,8 @@ using Akka.Actor;
 namespace ActorEtcd.Host.Backup;
 
 /// <summary>A running node as the uploader sees it.</summary>
-internal sealed class NodeSource(EtcdNode node, BackupFeed feed, MemberSettings settings, ActorSystem system)
+internal sealed class NodeSource(
+    EtcdNode node, BackupFeed feed, StartupSettings startup, IReadOnlyList<string> clientUrls, ActorSystem system)
     : IBackupSource
 {
     public ulong ClusterId => node.Members.ClusterId;
@@ -52,8 +53,8 @@ internal sealed class NodeSource(EtcdNode node, BackupFeed feed, MemberSettings 
     // The member table of a copy has the original's URLs. Only a member without peers works with other peer URLs.
     private IEnumerable<string> OwnUrls(IEnumerable<string> listedPeerUrls)
     {
-        var mayDiffer = node.Members.Members.Count == 1 && !settings.Startup.HasDefaultPeerUrls;
-        return (mayDiffer ? settings.Startup.PeerUrls : listedPeerUrls).Concat(settings.AdvertiseClientUrls);
+        var mayDiffer = node.Members.Members.Count == 1 && !startup.HasDefaultPeerUrls;
+        return (mayDiffer ? startup.PeerUrls : listedPeerUrls).Concat(clientUrls);
     }
 
     // An actor completes the request, and its thread must not do the uploader's work.

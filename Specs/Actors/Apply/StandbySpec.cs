@@ -222,7 +222,7 @@ public sealed class StandbySpec
         clock.Start(Assert.Single(_store.Applier.Leases.Records), TimeSpan.Zero, TimeSpan.Zero);
         clock.TakeExpired(later, 10, TimeSpan.FromSeconds(1), expired);
         Assert.Empty(expired);
-        Assert.Empty(clock.ToRecord(later));
+        Assert.Empty(clock.TakeOverdue(later, max: 10));
         Assert.Equal(new LeaseTtl(10, 10), clock.Query(Lease, later));
 
         var change = Assert.Single(_store.Apply(new StandbyRequest.ForcePromotion(Attempt)).LeaseChanges);

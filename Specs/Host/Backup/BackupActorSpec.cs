@@ -1,9 +1,11 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using ActorEtcd.Backup;
 using ActorEtcd.Host.Backup;
 using ActorEtcd.Host.Backup.Format;
 using ActorEtcd.Host.Backup.Writing;
 using ActorEtcd.Host.Member.Backup;
+using ActorEtcd.Host.Member.Lifecycle;
 using ActorEtcd.Specs.Actors.Client;
 using ActorEtcd.Specs.Support;
 using Xunit;
@@ -22,8 +24,15 @@ public sealed class BackupActorSpec : NodeSpecBase
         var (status, log) = (new BackupStatus(TimeProvider.System), new ConcurrentQueue<string>());
         var target = new MemoryTarget { After = static (_, _) => Invariant.Check(false, "planted") };
         using var archive = new BackupArchive(target, key: null);
-        var uploader = new BackupUploader(
-            new(archive, new NodeSource(node, feed, Sys), status, TimeSpan.Zero, (_, line) => log.Enqueue(line)));
+        var startup = new StartupSettings
+        {
+            DataDirectory = "unused",
+            Name = "m1",
+            PeerUrls = [],
+            InitialCluster = new Dictionary<string, ImmutableArray<string>>(),
+        };
+        var source = new NodeSource(node, feed, startup, clientUrls: [], Sys);
+        var uploader = new BackupUploader(new(archive, source, status, TimeSpan.Zero, (_, line) => log.Enqueue(line)));
         Sys.ActorOf(BackupActor.Props(uploader));
 
         await Poll.UntilAsync("the assertion to be logged", WaitTimeout, () => Task.FromResult(
