@@ -38,29 +38,11 @@ internal sealed class FolderMembers
     public void Update(string retired)
     {
         ReplaceFolders(retired);
+        _folder.UpdateAddresses();
         foreach (var member in All)
         {
-            var settings = SettingsOf(member)
-                .With("ETCD_INITIAL_CLUSTER", InitialCluster)
-                .With("ETCD_INITIAL_CLUSTER_STATE", "existing")
-                .Without("ETCD_FORCE_NEW_CLUSTER")
-                .Without("ETCD_STANDBY_");
+            var settings = SettingsOf(member).Without("ETCD_FORCE_NEW_CLUSTER").Without("ETCD_STANDBY_");
             DurableFiles.Replace(SettingsPathOf(member), settings.Encode());
-        }
-
-        // Otherwise they may name a load balancer.
-        if (_present.Length != All.Length || !All.All(IsPresent))
-        {
-            var endpoints = string.Join(',', All.Select(static member => member.ClientUrl));
-            var files = new[] { ClusterFolder.Admin, ClusterFolder.Clients }
-                .Select(name => Path.Combine(_root, name))
-                .Where(Directory.Exists)
-                .SelectMany(static folder => Directory.GetFiles(folder, "env", SearchOption.AllDirectories));
-            foreach (var path in files)
-            {
-                var variables = SettingsText.Read(path).With("export ETCDCTL_ENDPOINTS", endpoints);
-                DurableFiles.Replace(path, variables.Encode());
-            }
         }
     }
 

@@ -21,7 +21,7 @@ internal sealed record RecoveryReport(SourceFacts[] Sources, RecoveryPlan Plan, 
     public RecoveryStep[] Steps { get; init; } = [];
 
     public string PlanText() => new CtlTable(Headings, [.. Sources.Select(RowOf)]).Draw(withBoxes: false)
-        + Lines(Sources.SelectMany(DefectsOf, static (source, defect) => $"{source.Name}: {defect}"))
+        + Lines(Sources.SelectMany(NotesOf, static (source, note) => $"{source.Name}: {note}"))
         + Lines(Plan.Chosen is null ? CandidateLines() : ChoiceLines(Plan.Chosen, State!));
 
     public string ResultText() => Lines(Steps
@@ -61,8 +61,8 @@ internal sealed record RecoveryReport(SourceFacts[] Sources, RecoveryPlan Plan, 
     private static string Lines(IEnumerable<string> lines)
         => string.Concat(lines.Select(static line => Printable(line) + "\n"));
 
-    private static IEnumerable<string> DefectsOf(SourceFacts source)
-        => source.Damage.Append(source.Unusable).OfType<string>();
+    private static IEnumerable<string> NotesOf(SourceFacts source)
+        => source.Damage.Append(source.Unusable).Append(source.Origin).OfType<string>();
 
     private static string KindOf(SourceFacts source) => (source.IsStandby ? "standby " : "") + source.Kind switch
     {
@@ -104,7 +104,7 @@ internal sealed record RecoveryReport(SourceFacts[] Sources, RecoveryPlan Plan, 
         .Field(IsRevisionBound(source) ? "revisionAtMost" : "revision", source.Revision)
         .Field("keys", source.Keys ?? 0, always: source.Keys is not null)
         .Field("status", StatusOf(source))
-        .Field("defects", DefectsOf(source))
+        .Field("notes", NotesOf(source))
         .End();
 
     private IEnumerable<string> WarningsOf(Applier state)

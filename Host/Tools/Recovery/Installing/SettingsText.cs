@@ -21,15 +21,6 @@ internal sealed class SettingsText(IEnumerable<string> lines)
 
     public static SettingsText Decode(byte[] content) => new(Encoding.UTF8.GetString(content).Split('\n'));
 
-    /// <param name="value">It must need no escapes.</param>
-    public SettingsText With(string name, string value)
-    {
-        var changed = $"{name}=\"{value}\"";
-        return new(Names.Contains(name)
-            ? _lines.Select(line => NameIn(line) == name ? changed : line)
-            : _lines.Append(changed));
-    }
-
     /// <summary>Turns the variables that begin with the prefix into comments.</summary>
     public SettingsText Without(string prefix) => new(_lines.Select(
         line => NameIn(line)?.StartsWith(prefix, StringComparison.Ordinal) == true ? $"#{line}" : line));

@@ -105,7 +105,9 @@ internal sealed class RecoveryPlanner
 
         var hasOtherVoters = !later.Voters.IsEmpty && !IsQuorum(later.Voters, of: earlier);
         var wasCommitted = later.Log.CommitIndex > later.Log.SharedWith(earlier.Log);
-        var isNewTimeline = history.Count(static source => source.Kind == SourceKind.Timeline) > 1
+        var hasPredecessor = later.Origin is not null
+            || history.Count(static source => source.Kind == SourceKind.Timeline) > 1;
+        var isNewTimeline = hasPredecessor
             && history.All(source => source.Kind != SourceKind.Directory
                 || later.FirstIndex > later.Log.SharedWith(source.Log));
         var sign = hasOtherVoters ? "with other members, as a forced copy would"

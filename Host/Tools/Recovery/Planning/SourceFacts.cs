@@ -39,6 +39,9 @@ internal sealed record SourceFacts(string Name, SourceKind Kind)
     /// <summary>Timelines with the same value are branches of one fork.</summary>
     public string? ArchiveDirectory { get; init; }
 
+    /// <summary>How a timeline came about, if its cluster noticed that it was a copy or was rolled back.</summary>
+    public string? Origin { get; init; }
+
     public bool IsStandby { get; init; }
 
     /// <summary>What the source had, or may have had, and cannot give.</summary>

@@ -54,6 +54,12 @@ internal sealed class TimelineSource(
             Time = end.Time,
             FirstIndex = timeline.Slices[0].Run.Start.Index,
             ArchiveDirectory = $"{url}/{timeline.Directory}",
+            Origin = timeline.Incident switch
+            {
+                { Kind: IncidentKind.Copied } copy => $"it began with data of {copy.Other}, at other addresses",
+                { Kind: IncidentKind.Reverted } back => $"it began without the last entries of {back.Other}",
+                _ => null,
+            },
             HasLostEnd = timeline.Slices[^1].Break is not null,
         };
     }

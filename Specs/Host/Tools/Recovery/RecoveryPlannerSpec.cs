@@ -47,6 +47,10 @@ public sealed class RecoveryPlannerSpec
         => AssertAsks("forced copy", Member(1, "aa"), Timeline(1, "aaabb") with { Voters = [new(1)] });
 
     [Fact]
+    public void Timeline_that_began_as_a_copy_needs_a_choice_even_without_the_original()
+        => AssertAsks("in a new timeline", Member(1, "aa"), Timeline(2, "aabb") with { Origin = "a copy" });
+
+    [Fact]
     public void Branches_of_a_fork_with_one_nonce_need_a_choice() => AssertAsks(
         "forks",
         Member(1, "aaa"),
