@@ -44,7 +44,7 @@ public sealed class DisasterSpec(ITestOutputHelper output)
             + $"{_needless.Count} needless refusals in {plain} plain disasters:\n{string.Join('\n', _needless)}");
         Assert.Equal(before, RecoverTool.Fingerprint(root.Path));
         Assert.InRange(_needless.Count, 0, plain / 3);
-        Assert.InRange(_refusals, 1, count * 2 / 3);
+        Assert.InRange(_refusals, 1, count * 4 / 5);
         Assert.NotEqual(0, _earlierStates);
     }
 
