@@ -6,7 +6,7 @@ using ActorEtcd.Host.Backup.Targets;
 using ActorEtcd.Host.Backup.Writing;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Member.Backup;
-using ActorEtcd.Host.Member.Runtime;
+using ActorEtcd.Host.Member.Lifecycle;
 using ActorEtcd.Persistence.Files;
 using Akka.Actor;
 using Akka.Event;
@@ -60,7 +60,7 @@ internal sealed class BackupPlugin : IBackupPlugin
         }
     }
 
-    public void Start(EtcdNode node, BackupFeed feed, MemberSettings member)
+    public void Start(EtcdNode node, BackupFeed feed, StartupSettings startup, IReadOnlyList<string> clientUrls)
     {
         if (_settings.Url.Bucket is null)
         {
@@ -69,8 +69,8 @@ internal sealed class BackupPlugin : IBackupPlugin
 
         // An embedded node stops within one phase of CoordinatedShutdown, which also has to drain its listeners.
         _stopTimeout = TimeSpan.FromSeconds(node.Settings.HasClusterOfMembers ? 4 : 2);
-        var marker = Path.GetFullPath(Path.Combine(member.Startup.DataDirectory, "member", TargetMarker.FileName));
-        var source = new NodeSource(node, feed, member.Startup, member.AdvertiseClientUrls, _system);
+        var marker = Path.GetFullPath(Path.Combine(startup.DataDirectory, "member", TargetMarker.FileName));
+        var source = new NodeSource(node, feed, startup, clientUrls, _system);
         var uploader = new BackupUploader(new BackupContext(_archive, source, _status, _settings.Retention, _log)
         {
             Host = Environment.MachineName,

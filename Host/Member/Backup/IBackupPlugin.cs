@@ -1,6 +1,6 @@
 using ActorEtcd.Backup;
 using ActorEtcd.Client;
-using ActorEtcd.Host.Member.Runtime;
+using ActorEtcd.Host.Member.Lifecycle;
 
 namespace ActorEtcd.Host.Member.Backup;
 
@@ -13,7 +13,7 @@ internal interface IBackupPlugin
     /// <summary>Fails the start if the target shows that the key file is missing or wrong. An unreachable target does not.</summary>
     Task CheckKeyAsync(ulong clusterId, CancellationToken cancellation);
 
-    void Start(EtcdNode node, BackupFeed feed, MemberSettings member);
+    void Start(EtcdNode node, BackupFeed feed, StartupSettings startup, IReadOnlyList<string> clientUrls);
 
     /// <summary>A graceful stop first uploads what is missing. Never throws.</summary>
     Task StopAsync(bool isGraceful);

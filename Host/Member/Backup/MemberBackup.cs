@@ -1,7 +1,7 @@
 using System.Reflection;
 using ActorEtcd.Backup;
 using ActorEtcd.Client;
-using ActorEtcd.Host.Member.Runtime;
+using ActorEtcd.Host.Member.Lifecycle;
 using ActorEtcd.Nodes;
 using ActorEtcd.Persistence;
 using Akka.Actor;
@@ -55,8 +55,8 @@ internal sealed class MemberBackup(BackupSettings? settings, ActorSystem system,
     }
 
     /// <summary>Called once the node has loaded its data, before the client listeners open.</summary>
-    public void Start(EtcdNode node, MemberSettings member) =>
-        _plugin?.Start(node, node.Settings.Apply.BackupFeed!, member);
+    public void Start(EtcdNode node, StartupSettings startup, IReadOnlyList<string> clientUrls) =>
+        _plugin?.Start(node, node.Settings.Apply.BackupFeed!, startup, clientUrls);
 
     /// <summary>Called once, even without a start: before the actors stop if the stop is graceful, otherwise after.</summary>
     public Task StopAsync(bool isGraceful) => _plugin?.StopAsync(isGraceful) ?? Task.CompletedTask;

@@ -55,7 +55,7 @@ internal sealed partial class MemberRun(MemberRuntime member, ActorSystem system
             await _backup.PrepareAsync(member.Start.ClusterId, member.Settings.Startup.DataDirectory, _stopping.Token).ConfigureAwait(false);
             _stopping.Token.ThrowIfCancellationRequested();
             _node = await StartActorsAsync().ConfigureAwait(false);
-            _backup.Start(_node, member.Settings);
+            _backup.Start(_node, member.Settings.Startup, member.Settings.AdvertiseClientUrls);
             _standby.Start(_node, failure => member.Fail(this, failure));
             await ServeAsync(_node).ConfigureAwait(false);
         }
