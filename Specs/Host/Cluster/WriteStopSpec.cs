@@ -169,7 +169,6 @@ public sealed class WriteStopSpec(Browser browser) : IClassFixture<Browser>, IAs
             var page = await browser.OpenAsync(Asked.Endpoint);
             await HasAsync("The cluster is unhealthy", () => page.InnerTextAsync(".verdict"));
             await HasAsync(signs.Dashboard, () => page.InnerTextAsync(".verdict"));
-            await page.CloseAsync();
         }
     }
 
