@@ -197,9 +197,9 @@ internal sealed class EmbeddedBackend : IEtcdBackend
         }
     }
 
-    public async Task<LeaseGrantResult> GrantAsync(LeaseId id, long ttlSeconds, CancellationToken cancellationToken)
+    public async Task<LeaseGrantResult> GrantAsync(long ttlSeconds, CancellationToken cancellationToken)
         => await (await LeasesAsync(cancellationToken).ConfigureAwait(false))
-            .GrantAsync(id, ttlSeconds, cancellationToken).ConfigureAwait(false);
+            .GrantAsync(ttlSeconds, cancellationToken).ConfigureAwait(false);
 
     public async Task<int?> CountKeysAsync(LeaseId lease, CancellationToken cancellationToken)
     {

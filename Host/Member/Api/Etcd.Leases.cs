@@ -16,7 +16,8 @@ public sealed partial class Etcd
     private static readonly TimeSpan WithdrawalGrace = TimeSpan.FromMilliseconds(500);
 
     private readonly CancellationTokenSource _terminated = new();
-    private ExpiringKeys? _expiring;
+
+    internal LeaseSweeper Sweeper { get; set; } = new(TimeProvider.System);
 
     /// <summary>Not Akka's scheduler: a holder's deadline must also fire when that has stopped.</summary>
     internal TimeProvider SessionTime { get; set; } = TimeProvider.System;
@@ -43,8 +44,8 @@ public sealed partial class Etcd
 
     /// <summary>Writes a key that expires, under a new lease that nobody renews.</summary>
     /// <remarks>
-    /// The next such write of the key, by any client, revokes that lease unless other keys have it by then. So share it
-    /// only if no other task refreshes the key meanwhile.
+    /// Later calls revoke this client's leases that have no keys left, if they are 30 seconds old or it has over 1,000.
+    /// For a lease that other clients attach keys to, use <see cref="GrantLeaseAsync"/>.
     /// </remarks>
     /// <param name="timeToLive">Rounded up to whole seconds and to the cluster's minimum.</param>
     /// <returns>The lease. It is also the key's <see cref="EtcdEntry.Lease"/>, and other puts can share it.</returns>
@@ -54,8 +55,28 @@ public sealed partial class Etcd
     {
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(timeToLive, TimeSpan.Zero);
         var seconds = (long)Math.Ceiling(timeToLive.TotalSeconds);
-        var keys = LazyInitializer.EnsureInitialized(ref _expiring, () => new(DirectStore));
-        return await keys.PutAsync(key, value, seconds, cancellationToken).ConfigureAwait(false);
+        DirectStore.Sweeper = Sweeper;
+        var sweep = Sweeper.SweepAsync(DirectStore, cancellationToken);
+        var lease = (await DirectStore.GrantAsync(seconds, cancellationToken).ConfigureAwait(false)).Id;
+        try
+        {
+            await PutAsync(key, value, lease, cancellationToken).ConfigureAwait(false);
+
+            // Waiting keeps a fast caller from piling up leases.
+            await sweep.ConfigureAwait(false);
+            return lease;
+        }
+        catch (EtcdException refusal) when (refusal.Error
+            is EtcdError.PermissionDenied or EtcdError.PrefixQuotaExceeded or EtcdError.RequestTooLarge)
+        {
+            // Other failures leave the lease to the sweeper: if the put was applied, revoking would delete the key.
+            await RevokeLeaseAsync(lease, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw;
+        }
+        finally
+        {
+            Sweeper.Add(lease, key);
+        }
     }
 
     /// <summary>Asks how long a lease lasts unless it is renewed.</summary>

@@ -37,7 +37,8 @@ public sealed partial class Etcd : IExtension, ILiveHandle
     private IEtcdBackend Backend => Volatile.Read(ref _backend) ?? throw new ConfigurationException(RemoteSettings.NeitherIsSet);
 
     /// <summary>Sends each request once, apart from the retries that the back end knows to be safe.</summary>
-    private BackendStore DirectStore => _directStore ??= new BackendStore(Backend, new StoreTelemetry(_system.Name, Backend.Kind));
+    private BackendStore DirectStore => _directStore ?? LazyInitializer.EnsureInitialized(
+        ref _directStore, () => new BackendStore(Backend, new StoreTelemetry(_system.Name, Backend.Kind)));
 
     /// <summary>Returns the store of an actor system, and starts it at the first call.</summary>
     /// <exception cref="ConfigurationException">

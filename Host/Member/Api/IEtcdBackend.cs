@@ -31,12 +31,6 @@ internal interface IEtcdBackend : ILeaseStore, IStoreSpace
     /// <param name="cancellationToken">Ends the watch.</param>
     IAsyncEnumerable<ImmutableArray<WatchEvent>> WatchAsync(WatchRange range, long fromRevision, bool withPrevious, CancellationToken cancellationToken);
 
-    /// <param name="id">None lets the cluster choose.</param>
-    Task<LeaseGrantResult> GrantAsync(LeaseId id, long ttlSeconds, CancellationToken cancellationToken);
-
-    Task<LeaseGrantResult> ILeaseStore.GrantAsync(long ttlSeconds, CancellationToken cancellationToken)
-        => GrantAsync(LeaseId.None, ttlSeconds, cancellationToken);
-
     /// <returns>The number of keys that have the lease; null if it does not exist.</returns>
     Task<int?> CountKeysAsync(LeaseId lease, CancellationToken cancellationToken);
 

@@ -11,11 +11,8 @@ namespace ActorEtcd.Host.Member.Api;
 /// <param name="credentials">On whose behalf the requests are made. Their grant, if any, must cover all watched keys.</param>
 internal sealed class NodeStore(EtcdNode node, Credentials credentials) : ILeaseStore, IKeyStore
 {
-    public Task<LeaseGrantResult> GrantAsync(long ttlSeconds, CancellationToken cancellationToken)
-        => GrantAsync(LeaseId.None, ttlSeconds, cancellationToken);
-
-    public async Task<LeaseGrantResult> GrantAsync(LeaseId id, long ttlSeconds, CancellationToken cancellationToken)
-        => (LeaseGrantResult)await CallAsync(user => node.LeaseGrantAsync(new(id, ttlSeconds), user), cancellationToken)
+    public async Task<LeaseGrantResult> GrantAsync(long ttlSeconds, CancellationToken cancellationToken)
+        => (LeaseGrantResult)await CallAsync(client => node.LeaseGrantAsync(new LeaseGrantRequest(LeaseId.None, ttlSeconds), client), cancellationToken)
             .ConfigureAwait(false);
 
     public async Task<long> RenewAsync(LeaseId lease, TimeSpan timeout, CancellationToken cancellationToken)

@@ -57,9 +57,9 @@ internal sealed partial class RemoteBackend : IEtcdBackend
     }
 
     // A duplicate lease has no keys and expires.
-    public async Task<LeaseGrantResult> GrantAsync(LeaseId id, long ttlSeconds, CancellationToken cancellationToken)
+    public async Task<LeaseGrantResult> GrantAsync(long ttlSeconds, CancellationToken cancellationToken)
     {
-        var request = new Rpc.LeaseGrantRequest { ID = id.Value, TTL = ttlSeconds };
+        var request = new Rpc.LeaseGrantRequest { TTL = ttlSeconds };
         var granted = await CallAsync(EtcdMethods.LeaseGrant, request, isIdempotent: true, cancellationToken)
             .ConfigureAwait(false);
         return new LeaseGrantResult(granted.Header.Revision, new LeaseId(granted.ID), granted.TTL);

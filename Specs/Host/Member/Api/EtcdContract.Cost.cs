@@ -1,4 +1,6 @@
+using System.Diagnostics;
 using ActorEtcd.Client;
+using ActorEtcd.Host.Member.Api;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Member.Api;
@@ -7,32 +9,50 @@ namespace ActorEtcd.Specs.Host.Member.Api;
 public abstract partial class EtcdContract
 {
     [Fact]
-    public async Task Expiring_key_refreshed_by_many_tasks_keeps_one_lease()
+    public async Task Expiring_key_refreshed_by_many_tasks_lets_each_share_its_lease()
     {
-        var leases = await Task.WhenAll(Enumerable.Range(1, 50).Select(n => Etcd.PutExpiringAsync("a", "1", n * Hour)));
+        Etcd.Sweeper = new(new SweepClock());
+        var leases = await Task.WhenAll(Enumerable.Range(1, 20).Select(n => Etcd.PutExpiringAsync("a", "1", n * Hour)));
+        await Etcd.PutExpiringAsync("a", "2", Hour);
 
-        Assert.Equal((await Etcd.GetAsync("a"))!.Lease, Assert.Single(await LiveAsync(leases)));
+        await Task.WhenAll(leases.Select((lease, n) => Etcd.PutAsync($"companions/{n}", "1", lease)));
+
+        Assert.Equal(20, await Etcd.CountAsync(EtcdRange.Prefix("companions/")));
     }
 
     [Fact]
-    public async Task Expiring_key_that_is_deleted_or_shares_its_lease_leaves_no_empty_leases()
+    public async Task Expiring_keys_that_are_refreshed_or_deleted_leave_few_leases()
     {
-        List<LeaseId> leases = [];
-        for (var round = 0; round < 4; round++)
+        Etcd.Sweeper = new(new SweepClock()) { SparedMax = 4 };
+        List<LeaseId> leases = [await Etcd.PutExpiringAsync("shared", "1", Hour)];
+        await Etcd.PutAsync("companion", "1", leases[0]);
+        for (var round = 0; round < 10; round++)
         {
-            leases.Add(await Etcd.PutExpiringAsync("deleted", "1", Hour));
-            await Etcd.DeleteAsync("deleted");
             leases.Add(await Etcd.PutExpiringAsync("shared", "1", Hour));
-            Assert.Equal(round > 0, await Etcd.GetAsync("companion") is not null);
-            await Etcd.PutAsync("companion", "1", leases[^1]);
+            leases.Add(await Etcd.PutExpiringAsync($"deleted/{round}", "1", Hour));
+            await Etcd.DeleteAsync($"deleted/{round}");
         }
 
-        Assert.Equal(leases[^3..], await LiveAsync(leases));
+        Assert.InRange((await LiveAsync(leases)).Count, 2, 7);
+        Assert.Equal(2, await Etcd.CountAsync(EtcdRange.All));
     }
+
+    [Fact]
+    public async Task Expiring_lease_that_gets_a_key_during_its_check_is_spared()
+    {
+        await AttachDuringAsync("lease_ttl", isAtEnd: true);
+
+        Assert.NotNull(await Etcd.GetAsync("companion"));
+    }
+
+    [Fact]
+    public Task Expiring_lease_that_is_being_revoked_refuses_a_key()
+        => RefusedAsync(EtcdError.LeaseNotFound, () => AttachDuringAsync("lease_revoke", isAtEnd: false));
 
     [Fact]
     public async Task Expiring_put_over_a_foreign_lease_does_not_revoke_it()
     {
+        Etcd.Sweeper = new(new SweepClock());
         await using var kept = await Etcd.GrantLeaseAsync(Hour);
         var another = await Etcd.PutExpiringAsync("another", "1", Hour);
         await Etcd.DeleteAsync("another");
@@ -72,4 +92,46 @@ public abstract partial class EtcdContract
 
     private async Task<List<LeaseId>> LiveAsync(IEnumerable<LeaseId> leases) => await leases.ToAsyncEnumerable()
         .Where(async (lease, stop) => await Etcd.TimeToLiveAsync(lease, stop) is not null).ToListAsync();
+
+    /// <summary>Holds the sweep of an empty lease at one of its requests, and attaches a key meanwhile.</summary>
+    private async Task AttachDuringAsync(string operation, bool isAtEnd)
+    {
+        var clock = new SweepClock();
+        Etcd.Sweeper = new(clock);
+        var lease = await Etcd.PutExpiringAsync("a", "1", Hour);
+        await Etcd.DeleteAsync("a");
+        clock.Now += LeaseSweeper.Grace;
+        var isSweep = new AsyncLocal<bool> { Value = true };
+        Task? attached = null;
+        using var listener = new ActivityListener
+        {
+            ShouldListenTo = static source => source.Name == EtcdTelemetry.ActivitySourceName,
+            Sample = (ref _) => isSweep.Value ? ActivitySamplingResult.AllData : ActivitySamplingResult.None,
+            ActivityStarted = isAtEnd ? null : Attach,
+            ActivityStopped = isAtEnd ? Attach : null,
+        };
+        ActivitySource.AddActivityListener(listener);
+
+        await Etcd.PutExpiringAsync("a", "2", Hour);
+        await attached!;
+
+        void Attach(Activity span)
+        {
+            if (isSweep.Value && span.OperationName == operation)
+            {
+                isSweep.Value = false;
+                attached = Task.Run(() => Etcd.Transaction().ThenPut("companion", "1", lease).CommitAsync());
+                Task.WaitAny(attached);
+            }
+        }
+    }
+
+    private sealed class SweepClock : TimeProvider
+    {
+        public TimeSpan Now { get; set; }
+
+        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
+
+        public override long GetTimestamp() => Now.Ticks;
+    }
 }

@@ -147,9 +147,13 @@ public sealed class RemoteClusterSpec
         var list = await server.Channel.UnaryAsync(EtcdMethods.LeaseLeases, new(), metadata: root);
         Assert.Empty(list.Leases);
 
-        await client.Etcd.PutExpiringAsync("writable/a", "1", TimeSpan.FromDays(1));
-        await client.Etcd.PutExpiringAsync("writable/a", "2", TimeSpan.FromDays(1));
-        Assert.Single((await server.Channel.UnaryAsync(EtcdMethods.LeaseLeases, new(), metadata: root)).Leases);
+        client.Etcd.Sweeper = new(TimeProvider.System) { SparedMax = 1 };
+        var replaced = await client.Etcd.PutExpiringAsync("writable/a", "1", TimeSpan.FromDays(1));
+        var current = await client.Etcd.PutExpiringAsync("writable/a", "2", TimeSpan.FromDays(1));
+        await client.Etcd.PutExpiringAsync("writable/b", "1", TimeSpan.FromDays(1));
+        await client.Etcd.PutExpiringAsync("writable/c", "1", TimeSpan.FromDays(1));
+        Assert.Null(await client.Etcd.TimeToLiveAsync(replaced));
+        Assert.NotNull(await client.Etcd.TimeToLiveAsync(current));
     }
 
     /// <summary>Writes two keys in one revision, once, however many attempts have an unknown outcome.</summary>
