@@ -4,23 +4,42 @@ using System.Text.Json.Nodes;
 namespace ActorEtcd.Host.Member.Hosting;
 
 /// <summary>Carries the stored properties that a type lacks over to the value that replaces them.</summary>
-internal static class UnknownProperties
+internal sealed class UnknownProperties
 {
     private const string Discriminator = "$type";
 
+    /// <summary>The known objects that have a successor, and those successors.</summary>
+    private readonly HashSet<JsonNode> _matched = [];
+
     /// <param name="known">The stored value as the type writes it back.</param>
-    /// <exception cref="JsonException">It is not certain which item of a list a property belongs to.</exception>
+    /// <exception cref="JsonException">It is not certain which object a property belongs to.</exception>
     public static void Copy(JsonNode? stored, JsonNode? known, JsonNode? updated)
+    {
+        var copy = new UnknownProperties();
+        var after = HasAny(stored, known) ? ObjectsIn(updated, updated).ToLookup(IdentityOfPair) : null;
+        copy.CopyInPlace(stored, known, updated);
+        if (after is not null)
+        {
+            foreach (var before in ObjectsIn(stored, known).GroupBy(IdentityOfPair))
+            {
+                copy.CopyMoved(before, after[before.Key].Select(static pair => pair.Known));
+            }
+        }
+
+        static string? IdentityOfPair((JsonObject Stored, JsonObject Known) pair) => IdentityOf(pair.Known);
+    }
+
+    private void CopyInPlace(JsonNode? stored, JsonNode? known, JsonNode? updated)
     {
         switch (stored, known, updated)
         {
-            case (JsonObject before, JsonObject read, JsonObject after)
-                when JsonNode.DeepEquals(read[Discriminator], after[Discriminator]):
+            case (JsonObject before, JsonObject read, JsonObject after) when IsSuccessor(read, after):
+                _matched.UnionWith([read, after]);
                 foreach (var (name, value) in before)
                 {
                     if (read.ContainsKey(name))
                     {
-                        Copy(value, read[name], after[name]);
+                        CopyInPlace(value, read[name], after[name]);
                     }
                     else
                     {
@@ -47,7 +66,7 @@ internal static class UnknownProperties
     };
 
     // Positions prove nothing: a replaced item would inherit the properties of its predecessor.
-    private static void CopyItems(JsonArray stored, JsonArray known, JsonArray updated)
+    private void CopyItems(JsonArray stored, JsonArray known, JsonArray updated)
     {
         var before = stored.Zip(known).ToLookup(static item => IdentityOf(item.Second));
         var after = updated.ToLookup(IdentityOf);
@@ -60,17 +79,60 @@ internal static class UnknownProperties
                 || !items.Select(static item => item.Second).Zip(successors, JsonNode.DeepEquals).Contains(false));
             if (!isRemoved && !isMatched)
             {
-                throw new JsonException(
-                    $"An item of {stored.GetPath()} has properties that its type lacks, and cannot be recognized after "
-                    + "the update. Give the type a unique Id property, or one with [JsonExtensionData].");
+                throw Unrecognized($"An item of {stored.GetPath()}");
             }
 
             foreach (var (item, successor) in items.Zip(successors))
             {
-                Copy(item.First, item.Second, successor);
+                CopyInPlace(item.First, item.Second, successor);
             }
         }
     }
+
+    // An object that has left its place may have moved to another list or key.
+    private void CopyMoved(IEnumerable<(JsonObject Stored, JsonObject Known)> before, IEnumerable<JsonObject> after)
+    {
+        var departed = before.Where(pair => !_matched.Contains(pair.Known)).ToList();
+        var arrived = after.Where(one => !_matched.Contains(one)).ToList();
+        var plain = departed.Count(static pair => !HasAny(pair.Stored, pair.Known));
+        if (plain == departed.Count || arrived.Count <= plain)
+        {
+            return;
+        }
+
+        // Objects of different types can have the same Id.
+        var (stored, known) = departed[0];
+        var isCertain = departed.All(pair => JsonNode.DeepEquals(pair.Stored, stored))
+            && arrived.All(one => one.Count == known.Count && one.All(property => known.ContainsKey(property.Key)));
+        if (!isCertain)
+        {
+            throw Unrecognized($"The object {stored.GetPath()}");
+        }
+
+        arrived.ForEach(one => CopyInPlace(stored, known, one));
+    }
+
+    /// <summary>Parents come before their children.</summary>
+    private static IEnumerable<(JsonObject Stored, JsonObject Known)> ObjectsIn(JsonNode? stored, JsonNode? known)
+        => (stored, known) switch
+        {
+            (JsonObject before, JsonObject read)
+                => before.SelectMany(property => ObjectsIn(property.Value, read[property.Key])).Prepend((before, read)),
+            (JsonArray before, JsonArray read)
+                => (HasAny(before, read) ? before : read).Zip(read, ObjectsIn).SelectMany(static objects => objects),
+            _ => [],
+        };
+
+    // The key identifies the root, whatever its Id.
+    private static bool IsSuccessor(JsonObject read, JsonObject after)
+    {
+        var hasOtherId = (IdOf(read), IdOf(after)) is ({ } former, { } id) && !JsonNode.DeepEquals(former, id);
+        return JsonNode.DeepEquals(read[Discriminator], after[Discriminator]) && (read.Parent is null || !hasOtherId);
+    }
+
+    private static JsonException Unrecognized(string subject) => new(
+        $"{subject} has properties that its type lacks, and cannot be recognized after the update. Give the type a "
+        + "unique Id property, or one with [JsonExtensionData].");
 
     private static JsonNode? IdOf(JsonNode? item) => (item as JsonObject)
         ?.FirstOrDefault(static property => property.Key.Equals("id", StringComparison.OrdinalIgnoreCase)).Value;

@@ -20,6 +20,12 @@ public sealed class JsonUpdateSpec
     [InlineData("{'List':[{'Id':1,'X':1}]}", "{'List':[{'Id':1,'N':2}]}", "{'List':[{'Id':1,'N':2,'X':1}]}")]
     [InlineData("{'List':[{'Id':1,'X':1}]}", "{'List':[{'Id':2}]}", "{'List':[{'Id':2}]}")]
     [InlineData("{'List':[{'N':1,'X':null}]}", "{'List':[{'N':2}]}", "{'List':[{'N':2}]}")]
+    [InlineData("{'Id':1,'X':1}", "{'Id':2}", "{'Id':2,'X':1}")]
+    [InlineData("{'Map':{'a':{'Id':1,'X':1}}}", "{'Map':{'a':{'Id':2}}}", "{'Map':{'a':{'Id':2}}}")]
+    [InlineData("{'Map':{'a':{'N':1,'X':1}}}", "{'Map':{'b':{'N':1}}}", "{'Map':{'b':{'N':1,'X':1}}}")]
+    [InlineData(
+        "{'List':[{'Id':1,'N':1,'X':1}]}", "{'Map':{'a':{'Id':1,'N':2}}}", "{'Map':{'a':{'Id':1,'N':2,'X':1}}}")]
+    [InlineData("{'List':[{'Id':1}],'Map':{'a':{'Id':1,'X':1}}}", "{'List':[{'Id':1}]}", "{'List':[{'Id':1}]}")]
     public void Unknown_property_stays_with_its_object(string stored, string updated, string expected)
         => Assert.Equal(expected, Update(stored, updated));
 
@@ -28,6 +34,8 @@ public sealed class JsonUpdateSpec
     [InlineData("{'List':[{'X':1},{'X':2}]}", "{'List':[{}]}")]
     [InlineData("{'FormerN':1}", "{'N':2}")]
     [InlineData("{'X':1,'X':2}", "{}")]
+    [InlineData("{'Map':{'a':{'X':1},'b':{'X':2}}}", "{'Map':{'c':{}}}")]
+    [InlineData("{'List':[{'Id':1,'X':1}]}", "{'Map':{'a':{'Id':1,'N':2}}}")]
     public void Update_that_would_have_to_guess_is_refused(string stored, string updated)
         => Assert.ThrowsAny<JsonException>(() => Update(stored, updated));
 
