@@ -8,6 +8,7 @@ Name: actor-etcd
 Version: %{release_version}
 Release: 1
 Summary: Distributed key-value store that speaks etcd's protocols
+Group: Applications/Databases
 License: Apache-2.0
 AutoReqProv: no
 Requires: glibc >= %{glibc}, openssl-libs, shadow-utils
