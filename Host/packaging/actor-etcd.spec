@@ -30,7 +30,7 @@ cp -a "%{tree}/usr" "%{buildroot}"
 %dir /usr/share/doc/actor-etcd
 %doc /usr/share/doc/actor-etcd/*.md
 %license /usr/share/doc/actor-etcd/LICENSE
-/usr/share/man/man1/*
+%doc /usr/share/man/man1/*
 /usr/share/bash-completion/completions/*
 /usr/share/fish/vendor_completions.d/*
 /usr/share/zsh/site-functions/*
