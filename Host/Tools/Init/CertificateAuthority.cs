@@ -18,6 +18,9 @@ internal sealed class CertificateAuthority(
 
     public string Certificate => own.Pem;
 
+    /// <summary>Whether the certificate names this CA as its issuer, and is not the CA's own.</summary>
+    public bool IsIssuerOf(CertificateFile file) => file.Issuer == own.Issuer && file.Serial != own.Serial;
+
     /// <summary>Whether the ledger has all that this CA has signed.</summary>
     public bool IsFullyRecorded => ledger.IsCompleteFor(own);
 

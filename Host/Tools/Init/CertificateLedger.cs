@@ -8,6 +8,9 @@ namespace ActorEtcd.Host.Tools.Init;
 /// </summary>
 internal sealed class CertificateLedger(string folder)
 {
+    /// <summary>The revoked serial numbers as text, by which a host recognizes an outdated folder.</summary>
+    public const string SerialsFile = "revoked.txt";
+
     private const string Issued = "issued";
     private const string Revoked = "revoked";
 
@@ -16,7 +19,14 @@ internal sealed class CertificateLedger(string folder)
 
     public IEnumerable<CertificateFile> All => Read(Issued).Concat(Read(Found));
 
-    public IEnumerable<string> RevokedSerials => Read(Revoked).Select(static one => one.Serial);
+    public IEnumerable<string> RevokedSerials => Read(Revoked).Select(static one => one.Serial).Union(Adopted);
+
+    public string SerialsText => string.Join('\n', RevokedSerials.Prepend("# Revoked serial numbers")) + "\n";
+
+    // What a lost copy of the folder has revoked. The operator fetches it from a host.
+    private IEnumerable<string> Adopted => Path.Combine(folder, SerialsFile) is var path && File.Exists(path)
+        ? File.ReadAllLines(path).Select(static line => line.Trim()).Where(IsSerial)
+        : [];
 
     public void Record(string pem) => Add(Issued, pem);
 
@@ -30,10 +40,14 @@ internal sealed class CertificateLedger(string folder)
 
     public void Revoke(CertificateFile certificate) => Add(Revoked, certificate.Pem);
 
-    public bool IsRevoked(CertificateFile certificate) => Has(Revoked, certificate);
+    public bool IsRevoked(CertificateFile certificate)
+        => Has(Revoked, certificate) || Adopted.Contains(certificate.Serial);
 
     public bool IsCompleteFor(CertificateFile authority)
         => Has(Issued, authority) && Read(Found).All(one => one.Issuer != authority.Issuer);
+
+    private static bool IsSerial(string line)
+        => line.Length > 0 && int.IsEvenInteger(line.Length) && line.All(char.IsAsciiHexDigitUpper);
 
     private bool Has(string state, CertificateFile one)
         => File.Exists(Path.Combine(folder, state, $"{one.Serial}.pem"));

@@ -91,7 +91,8 @@ internal sealed class CertificateSteps(TrustDomain domain)
 
     private static string Aftermath(Holder holder, string cluster) => holder switch
     {
-        { IsMember: true } => "Clients read no list, so the old key can pose as a server to them until 'init rotate'.",
+        { IsMember: true } => "Clients read no list, so the old key can pose as a server to them until 'init rotate'."
+            + "\n   It could also change any data, user and member, so review those.",
         _ when holder == Holder.Root => """
             The folder admin has a new key; give it to the administrators. The old one could change any user and member,
                so review those, and run 'etcdctl user passwd root'.

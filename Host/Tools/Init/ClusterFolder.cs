@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.RegularExpressions;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Persistence.Files;
@@ -78,7 +79,14 @@ internal sealed partial class ClusterFolder(string root, DateTimeOffset now, int
     {
         CheckFree([member], replaced: member.Name);
         Domain.Authority(TrustKind.Client).CheckLifetime();
-        new Revocation(Domain).List(new Holder(member.Name, IsMember: true));
+        var (revocation, holder) = (new Revocation(Domain), new Holder(member.Name, IsMember: true));
+        var isKnown = Domain.NamedMembers.Contains(member.Name) || Domain.Ledger.All.Any(one => one.Holder == holder);
+        if (!isKnown && revocation.IsCertain)
+        {
+            throw new ConfigException($"{root} never had a member {member.Name}; check the name, or use 'init member'");
+        }
+
+        revocation.List(holder);
         WriteJoiner(member, MemberFolder.In(root).OrderBy(one => one.Name != member.Name).FirstOrDefault());
     }
 
@@ -169,6 +177,7 @@ internal sealed partial class ClusterFolder(string root, DateTimeOffset now, int
     {
         // Everything is read first, so that an unreadable file leaves no partial folder.
         var files = TrustKind.Both.ToDictionary(static kind => kind.ListFile, Domain.RevocationLists);
+        files[CertificateLedger.SerialsFile] = Encoding.ASCII.GetBytes(Domain.Ledger.SerialsText);
         if (model is not null)
         {
             settings = Inheritance.Settings(member, settings, model.Member, model.Lines, model.Cluster != root);

@@ -6,13 +6,24 @@ namespace ActorEtcd.Host.Tools.Init;
 internal static class HostCommands
 {
     // Renamed into place, because a member could take half of a bundle or list for all of it.
-    private const string DefineUpdate =
-        "update='cd /etc/etcd && new=$(mktemp -d .new.XXXXXX) && tar -C $new -xf - && mv $new/* . && rmdir $new'";
+    private const string Unpack = "cd /etc/etcd && new=$(mktemp -d .new.XXXXXX) && tar -C $new -xf -";
+    private const string MoveIntoPlace = "mv $new/* . && rmdir $new";
+    private const string DefineUpdate = $"update='{Unpack} && {MoveIntoPlace}'";
+    private const string Serials = CertificateLedger.SerialsFile;
+
+    // The lists of an outdated copy of the folder would admit the keys that were revoked since.
+    private const string DefineRevoke = $"""
+        revoke='{Unpack} &&
+              if grep -qsvxFf $new/{Serials} {Serials}; then rm -r $new
+                echo "NOT REVOKED here: your folder lacks earlier revocations. Use its current copy. If that is lost,"
+                ! echo "append /etc/etcd/{Serials} to ca/{Serials}, run init again, and then rotate the CAs."
+              else {MoveIntoPlace}; fi'
+        """;
 
     // Replacing a list that only the host knows of would let its certificates in again.
     private const string DefineUse = """
         use='use() { grep -q "^ *$1=" etcd.conf || printf "\n%s\n" "$1=/etc/etcd/$2" >> etcd.conf
-              grep "^ *$1=" etcd.conf | tail -n 1 | grep -qF "/etc/etcd/$2" ||
+              grep "^ *$1=" etcd.conf | tail -n 1 | grep -q "/etc/etcd/$2[^[:alnum:]]*$" ||
                 ! echo "NOT REVOKED here. Copy $1 and its file to the folder of this member, and run init again."; }'
         """;
 
@@ -35,7 +46,7 @@ internal static class HostCommands
     }
 
     public static string CopyLists(IEnumerable<MemberFolder> members)
-        => Lines([DefineUpdate, DefineUse, .. members.Select(CopyListsOf)]);
+        => Lines([DefineRevoke, DefineUse, .. members.Select(CopyListsOf)]);
 
     public static string Restart(IEnumerable<MemberFolder> members)
         => Lines(members.GroupBy(static member => member.Cluster).Select(RestartCluster));
@@ -65,10 +76,11 @@ internal static class HostCommands
     private static string CopyListsOf(MemberFolder member)
     {
         var uses = TrustKind.Both.Select(kind => $" && use ETCD_{kind.ListSetting} {member.ListOf(kind)}");
-        return Copy(member, TrustKind.Both.Select(member.ListOf).Distinct(), " && ${use:?}" + string.Concat(uses));
+        var files = TrustKind.Both.Select(member.ListOf).Append(Serials).Distinct();
+        return Copy(member, files, "${revoke:?} && ${use:?}" + string.Concat(uses));
     }
 
-    private static string Copy(MemberFolder member, IEnumerable<string> files, string then = "")
+    private static string Copy(MemberFolder member, IEnumerable<string> files, string receiver = "${update:?}")
         => $"{Pack} -C {Quote(member.Location)} -cf - {string.Join(' ', files.Where(member.Has))} |\n"
-            + $"      ssh root@{member.Member.Host} \"${{update:?}}{then}\"";
+            + $"      ssh root@{member.Member.Host} \"{receiver}\"";
 }

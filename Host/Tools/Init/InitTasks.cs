@@ -36,14 +36,18 @@ internal sealed class InitTasks(ClusterFolder folder)
         PlannedMember[] lost = [.. listed.Where(one => !known.Contains(one.Name))];
         folder.CheckFree([member, .. lost], replaced: replaces ? member.Name : null);
         Check([member, .. lost], present);
+        var former = present.FirstOrDefault(one => one.Name == member.Name)?.Member;
+        var moves = former is not null && former.PeerUrl != member.PeerUrl;
         (replaces ? (Action<PlannedMember>)folder.ReplaceMember : folder.AddMember)(member);
         Array.ForEach(lost, folder.AddMember);
+        var skipped = replaces ? NoteOnMissingFolders(new Holder(member.Name, IsMember: true)) : "";
         folder.UpdateAddresses();
         folder.EnsureAdmin();
         var note = present.Length > 0
             ? ""
             : "The folders have the default settings. First add your later settings and files, such as a backup's.\n\n";
-        return note + (replaces ? Next.AfterReplacement(member, folder.Domain) : Next.AfterMember(member));
+        var steps = replaces ? Next.AfterReplacement(member, folder.Domain, moves) : Next.AfterMember(member);
+        return skipped + note + steps;
     }
 
     public string Client(string user, bool hasPassword)
@@ -68,7 +72,7 @@ internal sealed class InitTasks(ClusterFolder folder)
 
     public string Revoke(Holder holder)
     {
-        var note = NoteOnMissingFolders();
+        var note = NoteOnMissingFolders(holder);
         var count = new Revocation(folder.Domain).Revoke(holder);
         folder.EnsureAdmin();
         return note + Steps.AfterRevocation(holder, count, folder.Root);
@@ -96,16 +100,25 @@ internal sealed class InitTasks(ClusterFolder folder)
     }
 
     // Without folders, the printed commands would skip hosts and still succeed.
-    private string NoteOnMissingFolders()
+    private string NoteOnMissingFolders(Holder? revoked = null)
     {
         if (MemberFolder.In(folder.Root) is [])
         {
             throw MemberFolder.NoneIn(folder.Root);
         }
 
-        var missing = string.Join(", ", folder.Domain.WithoutFolder);
+        // Of the clients, only proxies have a list.
+        var holders = folder.Domain.WithoutFolder()
+            .Where(one => revoked is null || one.Hosts.Length > 0)
+            .Select(static one => one.Holder)
+            .Union(folder.Domain.NamedMembers.Select(static name => new Holder(name, IsMember: true)))
+            .Except(folder.Domain.Members.Select(static one => new Holder(one.Name, IsMember: true)))
+            .Where(one => one != revoked)
+            .Select(static one => one.IsMember ? one.Name : one.ToString());
+        var missing = string.Join(", ", holders.Order(StringComparer.Ordinal));
         return missing.Length == 0 ? "" : $"Warning: these steps skip {missing}, for lack of a folder.\n"
-            + "If such a member still runs, copy its /etc/etcd back to its folder, and run init again.\n\n";
+            + "Put back the folder of each that is in use (a member's is its /etc/etcd), and run init again.\n"
+            + "The keys of the others work until 'init revoke'.\n\n";
     }
 
     private void Check(PlannedMember[] added, MemberFolder[] present)

@@ -73,13 +73,15 @@ internal sealed class NextSteps(string root)
 
     public string AfterMember(PlannedMember member) => Numbered(JoinSteps(member));
 
-    public string AfterReplacement(PlannedMember member, TrustDomain domain)
+    public string AfterReplacement(PlannedMember member, TrustDomain domain, bool moves)
     {
+        // If the step is done late or again, the new member has that name too.
+        var exceptNew = moves ? $" && ${PeerUrlColumn} != \"{member.PeerUrl}\"" : "";
         var steps = new CertificateSteps(domain);
         var remove = $"""
             Remove the old member, unless you have. Without a quorum, use 'actor-etcd recover' instead of these steps:
                 {AsRoot}
-                etcdctl member remove {IdOf(NameColumn, member.Name)}
+                etcdctl member remove {IdOf(NameColumn, member.Name, exceptNew)}
             """;
         return Numbered([
             remove,
@@ -108,9 +110,9 @@ internal sealed class NextSteps(string root)
         """;
 
     // A member has no name in that list until it has started.
-    private static string IdOf(int column, string value)
+    private static string IdOf(int column, string value, string condition = "")
         => $$"""
-            "$(etcdctl member list | awk -F ', ' '${{column}} == "{{value}}" { print $1 }')"
+            "$(etcdctl member list | awk -F ', ' '${{column}} == "{{value}}"{{condition}} { print $1 }')"
             """;
 
     private string StartStep(IReadOnlyList<PlannedMember> members) => $"""

@@ -66,6 +66,9 @@ internal sealed class Revocation(TrustDomain domain)
             member.Set(kind.ListSetting, MemberFolder.OnHost + name);
         }
 
+        var serials = (CertificateLedger.SerialsFile, domain.Ledger.SerialsText);
+        Array.ForEach(domain.Members, member => FolderFiles.Write(member.Location, serials));
+
         foreach (var path in domain.Proxies.Select(static proxy => Path.Combine(proxy, TrustKind.Client.ListFile)))
         {
             DurableFiles.Replace(path, WithEarlier(path, lists[TrustKind.Client]));

@@ -31,12 +31,10 @@ internal sealed class TrustDomain(string home, DateTimeOffset now, int days)
 
     public string[] Folders => [.. Members.Select(static member => member.Location), .. ClientFolders];
 
-    /// <summary>Members that the settings of others name, and clusters, for which there is no folder.</summary>
-    public IEnumerable<string> WithoutFolder => Members
-        .SelectMany(static member => (member.Find("INITIAL_CLUSTER") ?? member.Name).Split(','))
-        .Select(static entry => entry.Split('=')[0])
-        .Except(Members.Select(static member => member.Name))
-        .Concat(Clusters.Where(static one => MemberFolder.In(one) is []).Select(static one => $"the members of {one}"));
+    /// <summary>The members that have a folder, or that the settings of others name.</summary>
+    public IEnumerable<string> NamedMembers => Members
+        .SelectMany(static member => (member.Find("INITIAL_CLUSTER") ?? member.Name).Split(',').Append(member.Name))
+        .Select(static entry => entry.Split('=')[0]);
 
     private IEnumerable<string> Clusters => FolderFiles.Subfolders(home).Where(IsStandby).Prepend(home);
 
@@ -89,6 +87,16 @@ internal sealed class TrustDomain(string home, DateTimeOffset now, int days)
             .Where(File.Exists)
             .Select(CertificateFile.Read),
     ];
+
+    /// <summary>The unrevoked certificates of trusted CAs whose holders' folders were moved or deleted.</summary>
+    public IEnumerable<CertificateFile> WithoutFolder()
+    {
+        var present = Certificates().Select(static one => one.Holder).ToHashSet();
+        CertificateAuthority[] trusted = [.. TrustKind.Both.SelectMany(Trusted)];
+        return Ledger.All
+            .Where(one => !present.Contains(one.Holder) && !Ledger.IsRevoked(one))
+            .Where(one => trusted.Any(authority => authority.IsIssuerOf(one)));
+    }
 
     /// <summary>All certificates, if each of them may be issued again.</summary>
     public CertificateFile[] Reissuable()

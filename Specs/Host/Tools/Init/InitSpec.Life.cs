@@ -53,6 +53,26 @@ public sealed partial class InitSpec
         Assert.Contains("skip m2,", Init("revoke root"), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("dr", "revoke root", "s1", "member s1")]
+    [InlineData("m2", "replace m1=e", "m2", "member m2")]
+    [InlineData("clients/edge", "revoke root", "client edge", "proxy edge")]
+    [InlineData("clients/app", "rotate trust", "client app", "client app")]
+    [InlineData("clients/app", "renew", "client app", "client app")]
+    public void Holder_of_a_moved_folder_is_named_until_it_is_revoked(
+        string folder, string command, string name, string holder)
+    {
+        Init("--member m1=a --member m2=b");
+        Init("standby dr --member s1=c");
+        Init("proxy edge=d");
+        Init("client app");
+        Directory.Move(Path.Combine(Root, folder), Path.Combine(_dir.Path, "moved"));
+
+        Assert.Contains($"skip {name}, for", Init(command), StringComparison.Ordinal);
+        Assert.Contains($"skip {name}, for", Init(command), StringComparison.Ordinal);
+        Assert.DoesNotContain("Warning", Init($"revoke {holder}") + Init(command), StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Revoked_folder_that_returns_is_not_renewed()
     {

@@ -149,6 +149,7 @@ public sealed partial class InitSpec : IDisposable
     [InlineData("member m4=localhost", "cannot reach")]
     [InlineData("member m4=10.0.0.4", "mix IPv4 and IPv6")]
     [InlineData("replace m1=db.example.com", "taken")]
+    [InlineData("replace m9=host", "check the name")]
     [InlineData("standby dr --member m1=host", "taken")]
     [InlineData("renew --san m9=host", "no member")]
     [InlineData("renew --san host:443", "invalid --san")]

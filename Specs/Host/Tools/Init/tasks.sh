@@ -89,6 +89,7 @@ clients() {
   (cd cluster/clients/proxy && cp ../../../printed . && follow 0) &
   at=https://own:23790 retry as leaked put /web/k proxied
 
+  cp -r cluster outdated
   init revoke client web; follow 1 2 4
   locked_out leaked db1.test
   admits laptop db1.test
@@ -97,6 +98,13 @@ clients() {
   locked_out leaked db1.test
   add_web
   as cluster/clients/web get /web/k | grep -x proxied
+
+  out=outdated init revoke proxy proxy
+  if follow 1; then return 1; fi
+  locked_out laptop db1.test
+  cat hosts/db1.test/etc/revoked.txt >> outdated/ca/revoked.txt
+  out=outdated init revoke proxy proxy; follow 1
+  for folder in laptop leaked cluster/clients/proxy; do locked_out $folder db1.test; done
 }
 
 # Writes at each member without a retry, with whichever files the application has at that moment.
@@ -149,6 +157,7 @@ members() {
   crash db_2
   init replace 'm2=[fd00::4]'; follow 1 2 3 4 5
   at='https://[fd00::4]:2379' retry as cluster/admin get k | grep -x v
+  if eval "$(grep 'etcdctl member remove' printed)"; then return 1; fi
   grep -F 'm2=https://[fd00::4]:2380' hosts/db1.test/etc/etcd.conf
   if as_peer stolen; then return 1; fi
 
