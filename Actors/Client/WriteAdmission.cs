@@ -31,9 +31,13 @@ internal sealed class WriteAdmission(EtcdNode node, NodeActors actors)
     private readonly TenantCharges _tenants = new(node);
     private readonly UserShares _growth = new("transactions");
     private long _pendingGrowth;
+    private long _pendingDeletedKeys;
 
     private long MemoryBytesMaxUnderAlarm
         => Math.Max(SpaceUse.WithTombstones(node.MemoryQuota.ConfiguredBytes), node.MemoryQuota.EnforcedBytes);
+
+    private long DeletedKeysMax
+        => Math.Max(DeletedKeysMin, ((node.MemoryQuota.HeapBytes / 8 * 7) - node.MemoryBytes) / MemoryCost.Deletion);
 
     public ValueTask<OpResult> SubmitAsync(EncodedWrite write)
     {
@@ -134,33 +138,46 @@ internal sealed class WriteAdmission(EtcdNode node, NodeActors actors)
             throw EtcdException.WithReason(EtcdError.NoSpace, "the memory quota is exhausted; raise the memory limit");
         }
 
-        if (command is DeleteRangeRequest or TxnRequest)
-        {
-            RefuseDeleteBeyondHeap((RequestOp)command, write.Payload);
-        }
-
+        var keys = command is DeleteRangeRequest or TxnRequest ? KeysToReserve((RequestOp)command, write.Payload) : 0;
         var growth = GrowthOf(command, pending.Payload.Length);
-        return growth < ReservedGrowthMin ? SendAsync(pending) : SendReservedAsync(pending, growth);
+        return keys > DeletedKeysMin ? SendLargeDeleteAsync(pending, growth, keys) : SendAsync(pending, growth);
     }
 
     // The configured quota leaves room to delete every key at once. Above it, such an entry could exhaust the heap of
     // every member, and again at each replay.
-    private void RefuseDeleteBeyondHeap(RequestOp request, ReadOnlyMemory<byte> payload)
+    private long KeysToReserve(RequestOp request, ReadOnlyMemory<byte> payload)
     {
         var memory = node.MemoryQuota;
         if (memory.HeapBytes == 0 || memory.UsedBytes <= SpaceUse.WithOvershoot(memory.ConfiguredBytes))
         {
-            return;
+            return 0;
         }
 
         // Apply refuses a request without permission, whose sender must not learn how many keys a range has.
         var isPermitted = AuthGuard.CheckRead(node.Auth, CommandCodec.RequesterOf(payload), request) == EtcdError.None;
-        var keysMax = Math.Max(DeletedKeysMin, ((memory.HeapBytes / 8 * 7) - memory.UsedBytes) / MemoryCost.Deletion);
-        if (isPermitted && DeletedKeysOf(request) > keysMax)
+        var (keys, keysMax) = (isPermitted ? DeletedKeysOf(request) : 0, DeletedKeysMax);
+        if (keys > keysMax)
         {
             throw EtcdException.WithReason(
                 EtcdError.RequestTooLarge,
                 $"the memory suffices to delete {keysMax} keys at once; delete smaller ranges, and compact after each");
+        }
+
+        return keys;
+    }
+
+    // Concurrent deletes are applied in one batch, so they must fit together.
+    private async ValueTask<OpResult> SendLargeDeleteAsync(PendingCommand pending, long growth, long keys)
+    {
+        var together = Interlocked.Add(ref _pendingDeletedKeys, keys);
+        try
+        {
+            Refuse(together > DeletedKeysMax ? EtcdError.TooManyRequests : EtcdError.None);
+            return await SendAsync(pending, growth).ConfigureAwait(false);
+        }
+        finally
+        {
+            Interlocked.Add(ref _pendingDeletedKeys, -keys);
         }
     }
 
@@ -171,6 +188,9 @@ internal sealed class WriteAdmission(EtcdNode node, NodeActors actors)
         TxnRequest txn => Math.Max(txn.Success.Sum(DeletedKeysOf), txn.Failure.Sum(DeletedKeysOf)),
         _ => 0,
     };
+
+    private ValueTask<OpResult> SendAsync(PendingCommand pending, long growth)
+        => growth < ReservedGrowthMin ? SendAsync(pending) : SendReservedAsync(pending, growth);
 
     private ValueTask<OpResult> SendAsync(PendingCommand pending)
     {

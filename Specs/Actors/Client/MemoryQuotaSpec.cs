@@ -205,6 +205,20 @@ public sealed class MemoryQuotaSpec : NodeSpecBase
     }
 
     [Fact]
+    public async Task Deletes_that_fit_the_heap_only_alone_are_not_admitted_together()
+    {
+        var node = await InheritAsync(400, static number => $"{number:d4}");
+
+        await Assert.ThrowsAsync<EtcdException>(
+            () => Task.WhenAll(DeleteAsync("0000", "0180"), DeleteAsync("0180", "0360")));
+
+        Assert.Equal(220, node.View.KeyCount);
+        await DeleteAsync("0180", "0300");
+
+        async Task DeleteAsync(string from, string to) => await node.DeleteRangeAsync(new DeleteRangeRequest(from, to));
+    }
+
+    [Fact]
     public async Task Restart_with_more_memory_clears_the_alarm()
     {
         var node = await StartAsync();
