@@ -22,6 +22,8 @@ internal sealed class RevocationLists
         _lists = [.. (blocks.Length > 0 ? blocks.Select(Decode) : [content]).SelectMany(ParseAll)];
     }
 
+    public IEnumerable<BigInteger> Serials => _lists.SelectMany(static list => list.Serials);
+
     /// <summary>A list revokes the certificates of its issuer. etcd applies the first list to all that a peer sends, so that holds too.</summary>
     public bool Revokes(X509Certificate2 certificate, bool wasSent)
     {

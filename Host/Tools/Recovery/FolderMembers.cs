@@ -25,12 +25,21 @@ internal sealed class FolderMembers
         All = wanted.Length > 0 ? wanted : _present;
         ClusterFolder.CheckDistinct(All);
         Array.ForEach(_present, CheckSettings);
+        CheckJoining([.. All.Where(member => !IsPresent(member))]);
         InitialCluster = string.Join(',', All.SelectMany(PeerUrlsOf, static (member, url) => $"{member.Name}={url}"));
     }
 
     public PlannedMember[] All { get; }
 
     public string InitialCluster { get; }
+
+    /// <summary>The members that the settings name, and that the new cluster lacks.</summary>
+    public string[] LeftOut =>
+    [
+        .. _present.SelectMany(member => (SettingsOf(member)["ETCD_INITIAL_CLUSTER"] ?? member.Name).Split(','))
+            .Select(static entry => entry.Split('=')[0])
+            .Except(All.Select(static member => member.Name)),
+    ];
 
     public bool HasSetting(string name) => _present.Any(member => SettingsOf(member)[name] is not null);
 
@@ -56,6 +65,12 @@ internal sealed class FolderMembers
         List<PlannedMember> leaving = [.. _present.Where(present => !All.Any(member => AreSame(present, member)))];
         List<PlannedMember> joining = [.. All.Where(member => !IsPresent(member))];
 
+        // A folder of 0.4.0 has no other record, and 'init revoke' must still find the lost hosts' certificates.
+        if (leaving.Count > 0 && Directory.Exists(_folder.Domain.Current))
+        {
+            _folder.Domain.Ledger.RecordIfUnknown(_folder.Domain.Certificates());
+        }
+
         // A new folder inherits the settings of an existing one, so one has to stay until then.
         var model = leaving.Count == _present.Length ? leaving[0] : null;
         leaving.Where(member => member != model).ToList().ForEach(member => Retire(member.Name, member.Name));
@@ -77,6 +92,30 @@ internal sealed class FolderMembers
             DurableFiles.CreateDirectory(retired);
             DurableFiles.Rename(Path.Combine(_root, folder), Path.Combine(retired, name));
         }
+    }
+
+    // A later failure would leave the folder without the members that have made way for these.
+    private void CheckJoining(PlannedMember[] joining)
+    {
+        if (joining.Length == 0)
+        {
+            return;
+        }
+
+        foreach (var kind in TrustKind.Both)
+        {
+            _folder.Domain.Authority(kind).CheckLifetime();
+        }
+
+        var ofOtherClusters = _folder.Domain.Members.Select(static one => one.Member).Except(_present);
+        ClusterFolder.CheckDistinct([.. ofOtherClusters, .. All]);
+        foreach (var member in joining.Where(one => _present.All(present => present.Name != one.Name)))
+        {
+            FolderFiles.CheckAbsent(Path.Combine(_root, member.Name));
+        }
+
+        var staying = MemberFolder.In(_root).Where(one => All.Any(member => AreSame(member, one.Member)));
+        PeerReachability.Check(joining, [.. staying], FurtherNames.None);
     }
 
     private void CheckSettings(PlannedMember member)

@@ -15,7 +15,7 @@ namespace ActorEtcd.Host.Tools.Recovery;
 /// <summary>The folder of <c>init</c>: it gets the new cluster's settings, and a bundle for each host.</summary>
 internal sealed class FolderOutput : IRecoveryOutput
 {
-    private const string Install = "'actor-etcd recover install && systemctl enable --now --no-block actor-etcd'";
+    private const string Start = "systemctl enable --now --no-block actor-etcd";
 
     private readonly string _root;
     private readonly FolderMembers _members;
@@ -39,7 +39,8 @@ internal sealed class FolderOutput : IRecoveryOutput
     }
 
     public string Description => "the data and settings of "
-        + $"{string.Join(", ", _members.All.Select(static member => $"{member.Name}={member.Host}"))} to {_root}";
+        + $"{string.Join(", ", _members.All.Select(static member => $"{member.Name}={member.Host}"))} to {_root}"
+        + (_members.LeftOut is [] ? "" : $", WITHOUT {string.Join(", ", _members.LeftOut)}");
 
     public MemberTable Members { get; }
 
@@ -67,12 +68,18 @@ internal sealed class FolderOutput : IRecoveryOutput
             progress.Say($"writing {path}");
             new MemberBundle(member.Name, IdentityOf(member.Name).Self, FilesOf(member), cluster)
                 .Write(path, progress, cancellation);
-            commands.Add($"ssh root@{member.Host} {Install} < {ShellWord.Of(path)}");
+            commands.Add($"ssh root@{member.Host} actor-etcd recover install < {ShellWord.Of(path)}");
         }
 
+        // Once a new quorum serves, the later writes that another host turns out to have can no longer be added.
+        var hosts = string.Join(' ', _members.All.Select(static member => member.Host));
+        commands.Add($"for host in {hosts}; do ssh root@$host {Start} < /dev/null; done");
         return
         [
-            new("With all old members stopped and the package on each host, install the members:", [.. commands]),
+            new("With all old members stopped and the package on each host, install and start:", [.. commands])
+            {
+                IsChained = true,
+            },
             new(
                 "Check the cluster, its authentication and your keys:",
                 $". {ShellWord.Of(Path.Combine(_root, ClusterFolder.Admin, "env"))}",

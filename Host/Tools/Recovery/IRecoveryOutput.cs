@@ -5,7 +5,14 @@ using ActorEtcd.Members;
 namespace ActorEtcd.Host.Tools.Recovery;
 
 /// <summary>Something that remains to do, and its commands.</summary>
-internal sealed record RecoveryStep(string Text, params string[] Commands);
+internal sealed record RecoveryStep(string Text, params string[] Commands)
+{
+    /// <summary>Whether a command may run only if those before it have succeeded.</summary>
+    public bool IsChained { get; init; }
+
+    public IEnumerable<string> Lines
+        => Commands.Select((command, at) => IsChained && at < Commands.Length - 1 ? $"{command} &&" : command);
+}
 
 /// <summary>Where a recovery puts its result. Only <see cref="Write"/> changes anything.</summary>
 internal interface IRecoveryOutput

@@ -25,7 +25,7 @@ internal sealed record RecoveryReport(SourceFacts[] Sources, RecoveryPlan Plan, 
         + Lines(Plan.Chosen is null ? CandidateLines() : ChoiceLines(Plan.Chosen, State!));
 
     public string ResultText() => Lines(Steps
-        .SelectMany(static (step, at) => step.Commands
+        .SelectMany(static (step, at) => step.Lines
             .Select(static command => $"    {command}")
             .Prepend($"{at + 1}. {step.Text}")
             .Prepend(""))

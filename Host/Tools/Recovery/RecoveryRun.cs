@@ -89,6 +89,7 @@ internal sealed class RecoveryRun(UtlArguments arguments, CtlConsole console, Re
         var cluster = RecoveredCluster.Of(selection.State, selection.Storage, output.Members, report.Revision) with
         {
             KnownRevision = report.Sources.Max(static source => source.Revision),
+            SourceLogs = [report.Plan.Chosen.Log, .. report.Sources.Select(static source => source.Log)],
             EarlierRevisions = output.EarlierRevisions,
             GoesBack = isEarlierState || report.Plan.Chosen.Kind == SourceKind.Snapshot,
         };

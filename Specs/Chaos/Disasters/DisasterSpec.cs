@@ -1,3 +1,6 @@
+using ActorEtcd.Host.Tools.Init;
+using ActorEtcd.Host.Tools.Recovery.Planning;
+using ActorEtcd.Specs.Host.Cluster;
 using ActorEtcd.Specs.Host.Tools.Recovery;
 using ActorEtcd.Specs.Support;
 using Xunit;
@@ -40,6 +43,12 @@ public sealed class DisasterSpec(ITestOutputHelper output)
             }
         }
 
+        Remnant[] directories = [.. remnants.Where(static remnant => remnant.Kind == SourceKind.Directory)];
+        foreach (var fetched in directories.Where(static remnant => remnant.Eras.Max() <= Era.Production))
+        {
+            await CheckInstallAsync(fetched, directories);
+        }
+
         output.WriteLine($"{count} disasters, {_refusals} refusals, {_earlierStates} earlier states; "
             + $"{_needless.Count} needless refusals in {plain} plain disasters:\n{string.Join('\n', _needless)}");
         Assert.Equal(before, RecoverTool.Fingerprint(root.Path));
@@ -50,6 +59,30 @@ public sealed class DisasterSpec(ITestOutputHelper output)
 
     private static Task<EtcdctlResult> RecoverAsync(Disaster disaster, string directory, params string[] flags)
         => RecoverTool.RunAsync([.. disaster.Flags, "--yes", "-wjson", "--data-dir", directory, .. flags]);
+
+    /// <summary>No host loses a write that no source had, although a copy among them has higher revisions.</summary>
+    private static async Task CheckInstallAsync(Remnant fetched, Remnant[] hosts)
+    {
+        using var scratch = new TempDir();
+        var folder = Path.Combine(scratch.Path, "cluster");
+        var copy = hosts.Single(static host => host.Eras.Contains(Era.Staging));
+        InitCommand.Run(["--member=m1=10.0.0.1", "--out", folder], DateTimeOffset.UtcNow);
+        string[] sources = ["--from", fetched.Path, "--from", copy.Path, "--choose", fetched.Path];
+        (await RecoverTool.RunAsync([.. sources, "--yes", "--out", folder])).Succeeded();
+        var file = Directory.GetFiles(folder, "*.bundle", SearchOption.AllDirectories).Single();
+        var bundle = await File.ReadAllBytesAsync(file);
+        var seen = fetched.Holds.SetItems(copy.Holds);
+        foreach (var host in hosts.Where(host => host == fetched || !host.Holds.Keys.All(seen.ContainsKey)))
+        {
+            var data = Path.Combine(scratch.Path, Path.GetFileName(host.Path));
+            await DirectoryCopy.MakeAsync(host.Path, data);
+            var result = await RecoverTool.RunAsync(
+                bundle, "install", "--user=", "--data-dir", data, "--config-dir", $"{data}.etc");
+            var expected = host == fetched ? "is installed" : "did not know of";
+            var isRight = result.All.Contains(expected, StringComparison.Ordinal);
+            Assert.True(isRight, $"{fetched.Path} over {host.Path}: {result.All}");
+        }
+    }
 
     private async Task CheckLatestAsync(Disaster disaster, string directory)
     {

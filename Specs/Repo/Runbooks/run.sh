@@ -133,8 +133,9 @@ quorum() {
 
   # The first attempt ends after one host, and the second gives a member another address.
   step 'Recover from a lost quorum' 2; printed Chosen
-  first=$(grep -m 1 '^    ssh' output)
+  first=$(grep -m 1 '^    ssh' output | sed 's/ &&$//')
   eval "$first"
+  ssh root@127.10.0.1 systemctl enable --now --no-block actor-etcd
   crash 127.10.0.1
   flags="--member m1=127.10.0.1:$port,m2=127.10.0.2:$port,m3=127.10.0.9:$port" step 'Recover from a lost quorum' 2
   paste_commands

@@ -38,9 +38,8 @@ internal sealed class HostInstall(
         CheckSameDirectories(paths);
         using var asMember = account.Impersonate();
         DanglingLinkException.ThrowIfAny(paths.Snap, paths.Segments, paths.Wal);
-        DurableFiles.CreateDirectory(paths.Member);
-        using var stopped = Lock(paths);
-        using var stoppedEtcd = EtcdMemberDirectory.LockDatabase(paths.Data);
+
+        // Even if it runs, so that repeated commands go on to the other hosts.
         var old = new SalvageSource(paths.Member, paths.Wal);
         if (old.ReadMetadata() is { } metadata && metadata.ClusterId == bundle.Cluster.ClusterId)
         {
@@ -49,6 +48,10 @@ internal sealed class HostInstall(
                 : throw new EtcdDataException($"this host has {metadata.Name} of this recovery, not {bundle.Name}");
         }
 
+        DurableFiles.CreateDirectory(paths.Member);
+        using var stopped = Lock(paths);
+        using var stoppedEtcd = EtcdMemberDirectory.LockDatabase(paths.Data);
+        account.AsCaller(() => new ReplacedRevocations(bundle, settingsDirectory).Check(_former, _settings));
         CheckIsOlder(old, paths);
         var staged = Stage(paths, cancellation);
         var kept = Enumerable.Range(1, int.MaxValue)
@@ -109,16 +112,15 @@ internal sealed class HostInstall(
     private void CheckIsOlder(SalvageSource old, ImportPaths paths)
     {
         var cluster = bundle.Cluster;
-        var limit = AcceptsLoss || cluster.GoesBack ? cluster.Revision - 1 : cluster.KnownRevision;
-        if (ReplacedData.RevisionAbove(limit, old, paths.Data, progress) is { } revision
-            && !cluster.EarlierRevisions.Contains(revision))
+        if (ReplacedData.UnseenRevision(cluster, AcceptsLoss, old, paths.Data, progress) is { } revision)
         {
             var alternative = revision < cluster.Revision
                 ? "to give up its later writes, run 'recover install --accept-loss'"
                 : "if you have recovered again since, paste those commands";
             throw new EtcdDataException(
-                $"{old.Member} has reached revision {revision}, which this recovery did not know of; nothing was "
-                + $"changed. Stop all members, fetch that directory, and recover again with it. Or, {alternative}");
+                $"{old.Member} has reached revision {revision}, with writes that this recovery did not know of; "
+                + "nothing was changed. Stop all members, fetch that directory, and recover again with it. "
+                + $"Or, {alternative}");
         }
     }
 
@@ -148,9 +150,9 @@ internal sealed class HostInstall(
             Write(path, content);
         }
 
-        if (_former.Names.Where(name => _former[name] is not null && _settings[name] is null).ToArray() is [_, ..] gone)
+        if (_former.Names.Where(IsOverridden).ToArray() is [_, ..] gone)
         {
-            progress.Warn($"the new settings lack this host's {string.Join(", ", gone)}; "
+            progress.Warn($"the new settings lack or change this host's {string.Join(", ", gone)}; "
                 + $"the previous ones are in {Path.Combine(settingsDirectory, kept)}");
         }
 
@@ -161,6 +163,10 @@ internal sealed class HostInstall(
             account.LetRead(path);
         }
     }
+
+    private bool IsOverridden(string name) => _former[name] is { } value
+        && value != _settings[name]
+        && !name.StartsWith("ETCD_INITIAL_CLUSTER", StringComparison.Ordinal);
 
     private void CreateReadable(string directory)
     {

@@ -1,4 +1,6 @@
+using ActorEtcd.Host.Tools.Recovery.Planning;
 using ActorEtcd.Host.Tools.Restore;
+using ActorEtcd.Log;
 using ActorEtcd.Persistence.EtcdData;
 using ActorEtcd.Persistence.Files;
 using ActorEtcd.Persistence.Platform;
@@ -38,6 +40,7 @@ internal sealed record MemberBundle(
         var (clusterId, revision) = (header.ReadUInt64(), header.ReadInt64());
         var (known, goesBack) = (header.ReadInt64(), header.ReadBoolean());
         long[] earlier = [.. Enumerable.Range(0, header.ReadInt32()).Select(_ => header.ReadInt64())];
+        SourceLog[] logs = [.. Enumerable.Range(0, header.ReadInt32()).Select(_ => ReadLog(header))];
         var checkpoint = CheckpointManifestCodec.Decode(header.ReadBytes(header.ReadInt32()));
         Dictionary<string, byte[]> settings = [];
         while (header.BaseStream.Position < bytes.Length)
@@ -52,6 +55,7 @@ internal sealed record MemberBundle(
             KnownRevision = known,
             GoesBack = goesBack,
             EarlierRevisions = earlier,
+            SourceLogs = logs,
         };
         return new(name, self, settings, cluster);
 
@@ -79,6 +83,32 @@ internal sealed record MemberBundle(
         DurableFiles.Rename(temporary, path);
     }
 
+    private static SourceLog ReadLog(BinaryReader header)
+    {
+        var starts = Enumerable.Range(0, header.ReadInt32())
+            .Select(_ => new TermStart(header.ReadInt64(), header.ReadInt64(), header.ReadUInt32()))
+            .ToArray();
+        var terms = starts.Length == 0 ? null : new TermHistory([.. starts]);
+        return new(header.ReadUInt64(), terms, header.ReadInt64(), header.ReadInt64(), header.ReadInt64());
+    }
+
+    private static void WriteLog(BinaryWriter header, SourceLog log)
+    {
+        var starts = log.Terms?.Starts ?? [];
+        header.Write(starts.Length);
+        foreach (var start in starts)
+        {
+            header.Write(start.Index);
+            header.Write(start.Term);
+            header.Write(start.Nonce);
+        }
+
+        header.Write(log.ClusterId);
+        header.Write(log.LastTerm);
+        header.Write(log.LastIndex);
+        header.Write(log.CommitIndex);
+    }
+
     private static byte[] Take(Stream input, int count)
     {
         var bytes = new byte[count];
@@ -101,6 +131,8 @@ internal sealed record MemberBundle(
         header.Write(Cluster.GoesBack);
         header.Write(Cluster.EarlierRevisions.Length);
         Array.ForEach(Cluster.EarlierRevisions, header.Write);
+        header.Write(Cluster.SourceLogs.Length);
+        Array.ForEach(Cluster.SourceLogs, log => WriteLog(header, log));
         WriteWithLength(CheckpointManifestCodec.Encode(Cluster.Checkpoint));
         foreach (var (path, content) in Settings)
         {

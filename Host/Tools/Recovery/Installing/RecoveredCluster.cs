@@ -1,6 +1,7 @@
 using ActorEtcd.Apply;
 using ActorEtcd.Host.Member.Import;
 using ActorEtcd.Host.Tools.Output;
+using ActorEtcd.Host.Tools.Recovery.Planning;
 using ActorEtcd.Host.Tools.Restore;
 using ActorEtcd.Log;
 using ActorEtcd.Members;
@@ -18,6 +19,9 @@ internal sealed record RecoveredCluster(
 {
     /// <summary>The highest revision of the sources.</summary>
     public long KnownRevision { get; init; }
+
+    /// <summary>Those of all sources, the chosen one first. The plan has said what is lost of them.</summary>
+    public SourceLog[] SourceLogs { get; init; } = [];
 
     /// <summary>Where earlier recoveries began. A member that is still there has had no write since.</summary>
     public long[] EarlierRevisions { get; init; } = [];

@@ -1,4 +1,5 @@
 using ActorEtcd.Host.Tools.Import;
+using ActorEtcd.Host.Tools.Recovery.Planning;
 using ActorEtcd.Host.Tools.Recovery.Sources;
 using ActorEtcd.Host.Tools.Restore;
 using ActorEtcd.Persistence.EtcdData;
@@ -12,12 +13,23 @@ namespace ActorEtcd.Host.Tools.Recovery.Installing;
 /// </summary>
 internal static class ReplacedData
 {
-    /// <summary>The revision of the member's data if it is above the limit, and otherwise null.</summary>
-    public static long? RevisionAbove(long limit, SalvageSource old, string scratchParent, RestoreProgress progress)
+    private const long EmptyRevision = 1;
+
+    /// <summary>The revision of the member's data if it has such writes, and otherwise null.</summary>
+    public static long? UnseenRevision(
+        RecoveredCluster cluster, bool acceptsLoss, SalvageSource old, string scratchParent, RestoreProgress progress)
     {
         // A WAL alone may be this recovery's own, from an interrupted attempt.
-        var hasData = old.ReadMetadata() is not null || old.ManifestFiles.Any();
-        if (!hasData || new DirectorySource("", old, RestoreTarget.Latest, static _ => { }).Facts.Revision <= limit)
+        if (old.ReadMetadata() is null && !old.ManifestFiles.Any())
+        {
+            return null;
+        }
+
+        var host = new DirectorySource("", old, RestoreTarget.Latest, static _ => { });
+        var limit = acceptsLoss || cluster.GoesBack ? cluster.Revision - 1
+            : IsInSources(host, cluster.SourceLogs) ? cluster.KnownRevision
+            : EmptyRevision;
+        if (host.Facts.Revision <= limit)
         {
             return null;
         }
@@ -27,12 +39,21 @@ internal static class ReplacedData
         try
         {
             var revision = new MemberSalvage(old, scratch.Import, static _ => { }).Run().Store.Revision;
-            return revision > limit ? revision : null;
+            return revision > limit && !cluster.EarlierRevisions.Contains(revision) ? revision : null;
         }
         catch (EtcdDataException unreadable)
         {
             progress.Warn(unreadable.Message);
             return null;
         }
+    }
+
+    // Revisions cannot tell: a copy's may be higher than the cluster's, and a change of users makes none.
+    private static bool IsInSources(DirectorySource host, SourceLog[] sources)
+    {
+        var log = host.Facts.Log.WithCommitsOf(sources);
+        return sources[0].Covers(log) || sources.Any(source => source.SharedWith(log) is { } shared
+            ? shared >= host.LastWriteIndex
+            : source.ClusterId == log.ClusterId && source.LastIndex >= host.LastWriteIndex);
     }
 }

@@ -19,7 +19,7 @@ internal sealed class RecoveryPlanner
         [
             .. sources
                 .Select(source => source with { Log = source.Log.WithCommitsOf(logs) })
-                .OrderBy(static source => (!source.IsComplete, source.Kind)),
+                .OrderBy(static source => (!source.IsComplete, source.Kind, source.Member.Value)),
         ];
     }
 

@@ -45,7 +45,20 @@ internal sealed class DirectorySource : RecoverySource
             HasLostEnd = !replay.Losses.IsEmpty || files.WasRecovering,
             Unusable = RefusalOfTime(target),
         };
+        LastWriteIndex = log.Entries
+            .Where(static entry => entry.Kind == EntryKind.Command)
+            .Select(static entry => entry.Index)
+            .LastOrDefault(log.BaseIndex);
+
+        // A checkpoint can end with the no-ops of elections.
+        while (terms.At(LastWriteIndex) is { Nonce: not 0 } start && start.Index == LastWriteIndex)
+        {
+            LastWriteIndex--;
+        }
     }
+
+    /// <summary>No later entry of the log is a command.</summary>
+    public long LastWriteIndex { get; }
 
     public override Task<Applier> ReplayAsync(
         Func<StateImport> newStore, RestoreTarget target, CancellationToken cancellation)

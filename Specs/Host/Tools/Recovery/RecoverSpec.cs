@@ -121,6 +121,7 @@ public sealed class RecoverSpec : IAsyncLifetime, IDisposable
         using (DirectoryLock.Acquire(At("host/data/member")))
         {
             (await InstallAsync(third)).Failed("a member is running");
+            (await InstallAsync(second)).Succeeded();
         }
 
         Assert.Equal(before, Fingerprint(At("host")));
@@ -167,6 +168,48 @@ public sealed class RecoverSpec : IAsyncLifetime, IDisposable
 
         HashSet<string> Contents() => [.. Fingerprint(At("host")).Select(static file => Path.GetFileName(file))];
     }
+
+    [Fact]
+    public async Task Install_that_would_undo_a_revocation_changes_nothing()
+    {
+        var outdated = await BundleAsync();
+        InitCommand.Run(["revoke", "client", "root", "--out", At("cluster")], DateTimeOffset.UtcNow);
+        Directory.CreateDirectory(At("host/etc"));
+        File.Copy(At("cluster/m1/etcd.conf"), At("host/etc/etcd.conf"));
+        File.Copy(At("cluster/m1/revoked.crl"), At("host/etc/revoked.crl"));
+        var before = Fingerprint(At("host/etc"));
+        (await InstallAsync(outdated, "--accept-loss")).Failed("revokes certificates");
+        Assert.Equal(before, Fingerprint(At("host/etc")));
+        (await InstallAsync(await BundleAsync())).Succeeded();
+    }
+
+    [Theory]
+    [InlineData("m1=10.0.0.1,m2=10.0.0.9", "ca", "has no CA")]
+    [InlineData("m1=10.0.0.1,notes=10.0.0.9", "admin", "notes exists")]
+    [InlineData("m1=10.0.0.1,m2=[fd00::2]", "admin", "mix IPv4 and IPv6")]
+    public async Task Members_that_cannot_be_added_leave_the_folder_as_it_is(string members, string moved, string cause)
+    {
+        Directory.Move(At($"cluster/{moved}"), At("cluster/notes"));
+        var before = Fingerprint(At("cluster"));
+        var result = await RunAsync(From, "--yes", "--out", At("cluster"), "--member", members);
+        Assert.Contains(cause, result.Errors, StringComparison.Ordinal);
+        Assert.Equal(before, Fingerprint(At("cluster")));
+    }
+
+    [Fact]
+    public async Task Member_that_is_left_out_is_named_and_can_be_revoked_without_an_earlier_record()
+    {
+        Directory.Delete(At("cluster/ca/issued"), recursive: true);
+        var result = await RunAsync("yes\n"u8.ToArray(), From, "--out", At("cluster"), "--member=m1=10.0.0.1");
+        Assert.Contains("WITHOUT m2", result.All, StringComparison.Ordinal);
+        InitCommand.Run(["revoke", "member", "m2", "--out", At("cluster")], DateTimeOffset.UtcNow);
+        Assert.Equal(2, Directory.GetFiles(At("cluster/ca/revoked")).Length);
+    }
+
+    [Fact]
+    public async Task Printed_commands_start_no_member_before_all_are_installed() => Assert.Matches(
+        @":\n(    ssh \S+ actor-etcd recover install < .* &&\n){2}    for host in .* systemctl enable ",
+        (await RunAsync(From, "--yes", "--out", At("cluster"))).Succeeded());
 
     private string At(string name) => Path.Combine(_dir.Path, name);
 
