@@ -21,9 +21,6 @@ EFFECT_SECONDS = 45
 class Application:
     package = None
 
-    # A watch that requires no leader stays at an isolated member, as with etcd.
-    waits_out_isolation = False
-
     def __init__(self, cluster):
         self.cluster = cluster
         self.start()
@@ -38,6 +35,9 @@ class Application:
 
     def never_logged(self, name, text):
         require(text not in self.cluster.log(name).lower(), f"{name} logged '{text}'")
+
+    def works_during_isolation(self, n):
+        self.works(n)
 
     def is_undisturbed(self):
         pass
@@ -69,8 +69,12 @@ class Patroni(Application):
             self.cluster.spawn(f"patroni{n}", "/usr/bin/patroni", settings, user="postgres", group="postgres")
             until(f"Patroni's {role}", lambda: send(api, "GET", f"/{role}"))
 
-    def works(self, n):
+    def works_during_isolation(self, n):
+        """Patroni cannot end its watch when it moves on: it passes an argument that pyOpenSSL's shutdown lacks."""
         until("Patroni to write", lambda: send("127.0.0.1:8008", "PATCH", "/config", {"change": n}), EFFECT_SECONDS)
+
+    def works(self, n):
+        self.works_during_isolation(n)
         until(
             "Patroni's replica to see the change",
             lambda: json.load(send("127.0.0.1:8009", "GET", "/config")).get("change") == n, EFFECT_SECONDS)
@@ -117,7 +121,6 @@ class Vault(Application):
 
 class Traefik(Application):
     package = "traefik=3.7"
-    waits_out_isolation = True
 
     def start(self):
         user = self.cluster.add_user("traefik", "traefik")
@@ -127,6 +130,9 @@ class Traefik(Application):
             *(f"--providers.etcd.tls.{file}={getattr(user, file)}" for file in ("ca", "cert", "key")),
             "--api.insecure", "--entrypoints.traefik.address=127.0.0.1:8080", "--entrypoints.web.address=127.0.0.1:80",
             "--global.checknewversion=false", "--global.sendanonymoususage=false")
+
+    def works_during_isolation(self, n):
+        """A watch that requires no leader stays at an isolated member, as with etcd."""
 
     def works(self, n):
         rule = f"Path(`/{n}`)"

@@ -64,23 +64,23 @@ def check_libraries(cluster, names):
 def check_applications(cluster, applications, faults):
     changes = itertools.count(1)
 
-    def check(working):
+    def check(is_isolated=False):
         change = next(changes)
         with ThreadPoolExecutor() as pool:
-            list(pool.map(lambda application: application.works(change), working))
+            list(pool.map(lambda one: (one.works_during_isolation if is_isolated else one.works)(change), applications))
         for application in applications:
             application.is_undisturbed()
 
-    check(applications)
+    check()
     for fault in faults:
         for member in [cluster.leader()] if fault == "kill-leader" else range(len(HOSTS)):
             print(f"{time.strftime('%X')} {fault}: m{member}, while m{cluster.leader()} leads")
             FAULTS[fault](cluster, member)
             if fault != "restart":
                 time.sleep(FAULT_SECONDS)
-                check([one for one in applications if not (fault == "isolate" and one.waits_out_isolation)])
+                check(is_isolated=fault == "isolate")
             cluster.heal()
-            check(applications)
+            check()
     print("every application kept working")
 
 
