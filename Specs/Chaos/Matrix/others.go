@@ -63,7 +63,6 @@ func putThrough(client etcdserverpb.KVClient, options ...grpc.CallOption) func(r
 	}
 }
 
-// Its window makes it another library to the members, which would otherwise also keep out this host's Go clients.
 func dialPickFirst(urls []string) etcdserverpb.KVClient {
 	var state resolver.State
 	for _, url := range urls {
@@ -71,8 +70,7 @@ func dialPickFirst(urls []string) etcdserverpb.KVClient {
 	}
 	members := manual.NewBuilderWithScheme("members")
 	members.InitialState(state)
-	connection, err := grpc.Dial(
-		"members:///etcd", grpc.WithInsecure(), grpc.WithResolvers(members), grpc.WithInitialWindowSize(1<<20))
+	connection, err := grpc.Dial("members:///etcd", grpc.WithInsecure(), grpc.WithResolvers(members))
 	must(err)
 	return etcdserverpb.NewKVClient(connection)
 }

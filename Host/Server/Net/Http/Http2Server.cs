@@ -14,7 +14,7 @@ internal sealed class Http2Server(IRequestHandler requests, ClientListenerOption
     private readonly ConnectionLimits _limits =
         new(options.MaxConcurrentStreams, options.KeepAliveMinTime, options.KeepAliveInterval, options.KeepAliveTimeout);
 
-    private readonly DismissedClients _dismissed = new();
+    private readonly DismissedClients _dismissed = new(TimeProvider.System);
 
     /// <summary>Takes over the connections of a listener.</summary>
     /// <param name="listen">The listener.</param>

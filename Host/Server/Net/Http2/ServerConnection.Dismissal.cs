@@ -30,7 +30,7 @@ internal sealed partial class ServerConnection
     private void Screen(ReadOnlySpan<byte> settings)
     {
         _settingsHash ??= Crc32C.Compute(settings);
-        if (_isScreening && Dismissed!.Contains(Address, _settingsHash.Value))
+        if (_isScreening && Dismissed!.TryRefuse(Address, _settingsHash.Value))
         {
             throw new IOException("the client was dismissed");
         }
