@@ -88,6 +88,7 @@ public sealed class RecoverSpec : IAsyncLifetime, IDisposable
     public async Task Other_members_get_folders_with_the_former_settings(string members)
     {
         await File.AppendAllLinesAsync(At("cluster/m1/etcd.conf"), ["ETCD_METRICS=extensive", "ETCD_STANDBY_OF=x:1"]);
+        await File.AppendAllLinesAsync(At("cluster/m1/etcd.conf"), ["ETCD_FORCE_NEW_CLUSTER=true"]);
         await BundleAsync($"--member={members}");
         PlannedMember[] wanted = [.. members.Split(',').Select(PlannedMember.Parse)];
         var cluster = string.Join(',', wanted.Select(static member => $"{member.Name}={member.PeerUrl}"));
@@ -99,6 +100,7 @@ public sealed class RecoverSpec : IAsyncLifetime, IDisposable
             Assert.Equal("existing", settings["ETCD_INITIAL_CLUSTER_STATE"]);
             Assert.Equal("extensive", settings["ETCD_METRICS"]);
             Assert.Null(settings["ETCD_STANDBY_OF"]);
+            Assert.Null(settings["ETCD_FORCE_NEW_CLUSTER"]);
         }
 
         Assert.Equal(
@@ -193,6 +195,18 @@ public sealed class RecoverSpec : IAsyncLifetime, IDisposable
         var before = Fingerprint(At("cluster"));
         var result = await RunAsync(From, "--yes", "--out", At("cluster"), "--member", members);
         Assert.Contains(cause, result.Errors, StringComparison.Ordinal);
+        Assert.Equal(before, Fingerprint(At("cluster")));
+    }
+
+    [Theory]
+    [InlineData("ETCD_CONFIG_FILE=/etc/etcd/etcd.yaml")]
+    [InlineData("DAEMON_ARGS=--force-new-cluster")]
+    public async Task Setting_that_would_override_the_recovery_is_refused(string setting)
+    {
+        await File.AppendAllLinesAsync(At("cluster/m2/etcd.conf"), [setting]);
+        var before = Fingerprint(At("cluster"));
+        var result = await RunAsync(From, "--yes", "--out", At("cluster"));
+        Assert.Contains("overrides the recovery's settings", result.Errors, StringComparison.Ordinal);
         Assert.Equal(before, Fingerprint(At("cluster")));
     }
 
