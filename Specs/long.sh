@@ -10,6 +10,7 @@
 #   mutation     a new sample of mutants of Raft, the WAL, the store and the permission checks
 #   deployment   the alert rules, the image's commands and the Helm chart
 #   guest        the packages, the image and the runbooks under systemd and a kubelet, in qemu; needs root
+#   buckets      the backup's runbooks on MinIO and SeaweedFS, with and without versioning
 #   tenants      two Kubernetes API servers under prefix quotas
 #   isolation    a Kubernetes API server while a member is cut off; needs root
 #   applications client libraries, and Patroni, Vault, Traefik, CoreDNS and Kubernetes through faults; needs root
@@ -34,6 +35,9 @@ part_model() { "$root/Specs/Model/run.sh" long; }
 part_mutation() { "$root/Specs/Mutation/run.sh"; }
 part_deployment() { "$root/Specs/Deployment/run.sh"; }
 part_guest() { "$root/Specs/Deployment/guest/run.sh"; }
+part_buckets() {
+  "$root/Specs/Repo/Runbooks/buckets.sh" "${ACTOR_ETCD_BINARY:-$root/Host/bin/Release/net10.0/actor-etcd}"
+}
 part_tenants() { "$root/Specs/Benchmarks/tenants.py" --ours "${ACTOR_ETCD_BINARY:-$root/Host/bin/Release/net10.0/actor-etcd}"; }
 part_isolation() { "$root/Specs/Benchmarks/isolation.py" --ours "${ACTOR_ETCD_BINARY:-$root/Host/bin/Release/net10.0/actor-etcd}"; }
 part_site() { "$root/docs/site/build.py"; }
@@ -74,7 +78,7 @@ part_disk-errors() (
   "$root/test.sh" --filter FullyQualifiedName~DiskErrorSpec "$@"
 )
 
-all=(specs contract trimmed model mutation deployment guest tenants isolation applications matrix arm64 portable site disk-errors)
+all=(specs contract trimmed model mutation deployment guest buckets tenants isolation applications matrix arm64 portable site disk-errors)
 parts=()
 while [ $# -gt 0 ] && [[ $1 != -* ]]; do
   if ! declare -F "part_$1" >/dev/null; then

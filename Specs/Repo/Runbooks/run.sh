@@ -1,7 +1,8 @@
 #!/bin/bash
 # Runs the commands of a runbook on stand-ins for its hosts, with mutual TLS and auth.
-# Usage, in a directory that has only the programs in bin: run.sh backup|migration|disaster|quorum|growth PORT
+# Usage, in a directory that has only the programs in bin: run.sh backup|incident|migration|disaster|quorum|growth PORT
 # The host 10.0.A.B becomes 127.10.A.B. Its clients use PORT, and its peers the next one.
+# BACKUP_URL replaces the backup's directory.
 set -Eeuo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 port=$2
@@ -87,12 +88,7 @@ backup() {
   step 'Free space' 2; printed 'compacted revision'; printed 'Finished defragmenting' 3
   step 'Free space' 3; printed OK
 
-  page=continuous-backup
-  step 'Continuous backup' 1
-  step 'Set up' 1
-  step 'Set up' 2; printed 'is set up' 3
-  retry etcdctl endpoint health
-  retry step 'Set up' 3; printed 'is intact, and equals the cluster'
+  set_up_backup
   step Monitor 1; printed 'keys of timeline'
 
   page=undo
@@ -164,6 +160,48 @@ growth() {
   printed 'added as learner'; printed 'promoted in cluster'
   retry step 'Add a member' 2
   cut -d , -f 2 output | uniq -c | grep '^ *4 '
+}
+
+set_up_backup() {
+  page=continuous-backup
+  step 'Continuous backup' 1
+  url=${BACKUP_URL:-$url}
+  step 'Set up' 1
+  step 'Set up' 2; printed 'is set up' 3
+  retry etcdctl endpoint health
+  retry step 'Set up' 3; printed 'is intact, and equals the cluster'
+}
+
+# Runs the command $1 on each host while all members are down.
+while_down() {
+  crash hosts/*
+  for number in 1 2 3; do ssh root@127.10.0.$number "$1 && systemctl restart actor-etcd"; done
+  retry etcdctl endpoint health
+}
+
+incident() {
+  deploy actor-etcd
+  set_up_backup
+  while_down 'cp -a data last-night'
+  retry etcdctl put /app/colour red
+  retry step 'Set up' 3
+  while_down 'rm -r data && mv last-night data'
+  has /app/colour blue
+
+  while ! step 'Set up' 3 && ! grep -q 'backup accept' output; do sleep 0.5; done
+  printed 'it lacks the last entries' 1
+  timeline=$(grep -oP 'began timeline \K\w+' output)
+  recover=$(grep -oP 'actor-etcd recover .* --out' output)
+  step 'Resolve an incident' 1; printed 'accepted the incident' 1
+  retry step 'Set up' 3
+  retry grep -q 'was accepted' hosts/*/log
+
+  # Accepting has deleted nothing, and the recovered cluster has no incident.
+  crash hosts/*
+  eval "$recover cluster" <<< yes > output 2>&1
+  page=restore paste_commands
+  has /app/colour red
+  retry step 'Set up' 3
 }
 
 follow() {
