@@ -112,9 +112,18 @@ internal sealed partial class BackupOracle
             timeline.Ranges.Any(range => range.First.Index <= index && index <= range.Last.Index);
     }
 
-    /// <summary>The revision at which a clone was copied lasts until its first put.</summary>
-    private bool IsInherited(TrueState state) => ExemptIf(
-        _clones.Values.Any(clone => clone.Revision == state.Revision && clone.History.Has(state)), InheritedExemption);
+    /// <summary>
+    /// The revision at which a clone was copied lasts until its first put. That excuses only a clone that has continued
+    /// the original's directory, where the original has archived no later revision.
+    /// </summary>
+    private bool IsInherited(BackupTimeline timeline, TrueState state)
+    {
+        var archived = _uploads
+            .Where(one => one.Value.Cluster == rig && one.Key.StartsWith(timeline.Directory, StringComparison.Ordinal))
+            .Max(static one => (long?)one.Value.Position.Revision);
+        var isOfClone = _clones.Values.Any(clone => clone.Revision == state.Revision && clone.History.Has(state));
+        return ExemptIf(isOfClone && archived == state.Revision, InheritedExemption);
+    }
 
     /// <summary>A follower that is cut off knows no commit times, and may have uploaded an owed one.</summary>
     private bool IsDatedByCutOffFollower(DateTimeOffset time)

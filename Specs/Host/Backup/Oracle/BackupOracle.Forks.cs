@@ -52,7 +52,7 @@ internal sealed partial class BackupOracle
 
             // A clone that nothing tells from a restart applies its own retention to what it has inherited.
             _prunedRuns[run] = true;
-            if (_uploads.Values.Any(upload => upload.Run == run && upload.Cluster != cluster))
+            if (cluster != rig && _uploads.Values.Any(upload => upload.Run == run && upload.Cluster == rig))
             {
                 Exempt(CloneRetentionExemption);
                 WasCorrupted = WasDeleted = true;

@@ -199,9 +199,10 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
             var revision = HadGap || timelines.Length > 1 ? kept[random.Next(kept.Length)].Revision : random.NextInt64(kept[0].Revision, kept.Max(static promise => promise.Revision) + 1);
             var attempts = await AttemptsAsync(timelines, new RestoreTarget(Revision: revision));
             var restored = timelines.Zip(attempts).Where(pair => pair.Second.State?.Revision == revision)
-                .Select(pair => HistoryOf(pair.First)[pair.Second.State!.Index]).ToList();
+                .Select(pair => (Of: pair.First, State: HistoryOf(pair.First)[pair.Second.State!.Index])).ToList();
             Assert.True(
-                restored.Exists(Present.Has) || restored.Exists(IsInherited),
+                restored.Exists(one => Present.Has(one.State))
+                    || restored.Exists(one => IsInherited(one.Of, one.State)),
                 $"the metric has called revision {revision} restorable: {string.Join("; ", attempts.AsEnumerable())}");
         }
     }
