@@ -34,21 +34,32 @@ internal sealed record BackupIncident(IncidentKind Kind, long Revision, string O
     /// <summary>What was found, and the commands that resolve it.</summary>
     /// <param name="timeline">The timeline that began with the incident.</param>
     /// <param name="source">The backup's URL and key flag, quoted for a shell.</param>
-    public string Describe(string timeline, string source)
+    /// <param name="hasOtherGrown">Whether the other timeline has new revisions, so that its cluster lived on.</param>
+    public string Describe(string timeline, string source, bool hasOtherGrown = false)
     {
         var accept = $"etcdutl backup accept {source} --timeline {timeline}";
+        var recover = "To recover them in place of the writes since, unless you already have, stop all members and "
+            + $"run: actor-etcd recover --from {source} --choose {Other} --out FOLDER_OF_INIT. ";
+        var mayHaveLoss = OtherRevision > Revision && !hasOtherGrown;
         return Kind switch
         {
+            IncidentKind.Reverted when hasOtherGrown =>
+                $"a cluster began timeline {timeline} at revision {Revision} with data of timeline {Other}, which has "
+                + $"since grown beyond revision {OtherRevision}. So a cluster and its copy have both used this URL. "
+                + $"Stop the copy, or give it another backup URL. Then run: {accept}",
             IncidentKind.Reverted =>
                 $"the cluster began timeline {timeline} at revision {Revision}, because it lacks the last entries of "
-                + $"timeline {Other}, which reaches revision {OtherRevision}. Its data was put back to an earlier "
-                + "state, or a copy of it wrote those entries. To recover them in place of the writes since, run: "
-                + $"actor-etcd recover --from {source} --choose {Other} --out FOLDER_OF_INIT. "
-                + $"To accept their loss, run: {accept}",
+                + $"timeline {Other}, which reaches revision {OtherRevision}. If one of the two belongs to a copy, "
+                + "give the copy another backup URL. Otherwise the data was put back to a state before those entries. "
+                + $"{recover}After either step, or to accept their loss, run: {accept}",
             IncidentKind.Copied =>
                 $"a cluster began timeline {timeline} at revision {Revision} with data of timeline {Other}, which "
                 + $"reached revision {OtherRevision}, but with other addresses. If it is a copy, give it another "
-                + $"backup URL. After that, or if the cluster has only moved, run: {accept}",
+                + "backup URL. "
+                + (mayHaveLoss
+                    ? $"If it replaces the original, it has lost writes. {recover}"
+                        + $"After either step, or to accept their loss, run: {accept}"
+                    : $"After that, or if the cluster has only moved, run: {accept}"),
             _ =>
                 $"the cluster began timeline {timeline} at revision {Revision}, because its earlier backup at this URL "
                 + "was gone. If the backup's volume is not mounted, mount it. "

@@ -237,8 +237,9 @@ internal sealed class BackupUploader(BackupContext context)
             : trees.Length == 0 || incident is not null
                 ? $"backup: starting timeline {runs.Timeline} in {context.Archive.Location}"
             : $"backup: starting timeline {runs.Timeline} in {context.Archive.Location}, because this cluster is not known to continue one of those"
-                + " with its id; revisions since their end are missing. Retention leaves them alone,"
-                + " so delete their directories once they have expired");
+                + " with its id; revisions since their end are missing. If this cluster has lost its data,"
+                + " 'actor-etcd recover' can restore it from them. Retention leaves them alone,"
+                + " so delete their directories once you no longer need them");
         return _writer = new TimelineWriter(context, runs);
     }
 

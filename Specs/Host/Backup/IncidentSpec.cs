@@ -37,19 +37,35 @@ public sealed class IncidentSpec
     [Fact]
     public async Task Verify_fails_with_both_revisions_until_the_command_that_it_prints_has_run()
     {
-        using var dir = new TempDir();
-        foreach (var (name, content) in (await RevertedAsync(earlyPuts: 0)).Target.Objects)
-        {
-            var file = new FileInfo(Path.Combine(dir.Path, name));
-            file.Directory!.Create();
-            await File.WriteAllBytesAsync(file.FullName, content);
-        }
+        using var dir = await SaveAsync(await RevertedAsync(earlyPuts: 0));
 
         var message = (await BackupTool.RunAsync("verify", dir.Path)).Failed("actor-etcd recover --from");
         Assert.Matches("at revision 5, .* reaches revision 9", message);
         (await BackupTool.RunAsync("accept", dir.Path)).Failed("--timeline");
         (await BackupTool.RunAsync(BackupTool.CommandIn(message))).Succeeded();
         (await BackupTool.RunAsync("verify", dir.Path)).Succeeded();
+    }
+
+    [Theory]
+    [InlineData("member0", 0)]
+    [InlineData("member0", 1)]
+    [InlineData("moved", 0)]
+    [InlineData("moved", 1)]
+    public async Task Verify_offers_to_recover_missing_writes_unless_their_cluster_lives_on(string host, int laterPuts)
+    {
+        var original = new BackupRig().Start();
+        await original.RunAsync(puts: 1);
+        var copy = original.Clone();
+        copy.Leader.Urls = [$"http://{host}:2379"];
+        await original.RunAsync(puts: 1);
+        await original.RunAsync();
+        await copy.RunAsync();
+        await original.RunAsync(puts: laterPuts);
+        using var dir = await SaveAsync(original);
+
+        var message = (await BackupTool.RunAsync("verify", dir.Path)).Failed("another backup URL");
+
+        Assert.Equal(laterPuts == 0, message.Contains("actor-etcd recover", StringComparison.Ordinal));
     }
 
     [Theory]
@@ -125,6 +141,19 @@ public sealed class IncidentSpec
         Assert.False(new TargetMarker(path, url).IsSet(8));
         Assert.False(new TargetMarker(path, url with { Endpoint = "http://localhost" }).IsSet(7));
         Assert.NotNull(new TargetMarker(Path.Combine(path, "unwritable"), url).Set(7));
+    }
+
+    private static async Task<TempDir> SaveAsync(BackupRig rig)
+    {
+        var dir = new TempDir();
+        foreach (var (name, content) in rig.Target.Objects)
+        {
+            var file = new FileInfo(Path.Combine(dir.Path, name));
+            file.Directory!.Create();
+            await File.WriteAllBytesAsync(file.FullName, content);
+        }
+
+        return dir;
     }
 
     // The cluster goes back from revision 9 to 5, and may write before its first upload.

@@ -8,7 +8,8 @@ namespace ActorEtcd.Host.Tools.Utl.Backup;
 internal static class BackupIncidents
 {
     /// <summary>Describes the open incidents of these timelines.</summary>
-    public static async Task<List<string>> OpenAsync(BackupInvocation invocation, IEnumerable<BackupTimeline> timelines)
+    public static async Task<List<string>> OpenAsync(
+        BackupInvocation invocation, BackupCatalog catalog, IEnumerable<BackupTimeline> timelines)
     {
         var keyFile = invocation.Arguments.Given("backup-key-file");
         var source = ShellWord.Of(invocation.Arguments.Positional[0])
@@ -18,7 +19,10 @@ internal static class BackupIncidents
         {
             if (await IsOpenAsync(invocation, timeline))
             {
-                open.Add(timeline.Incident!.Describe(timeline.Id, source));
+                var incident = timeline.Incident!;
+                var hasOtherGrown = catalog.Timelines.Any(
+                    other => other.Id == incident.Other && other.End.Revision > incident.OtherRevision);
+                open.Add(incident.Describe(timeline.Id, source, hasOtherGrown));
             }
         }
 

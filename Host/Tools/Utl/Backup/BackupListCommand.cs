@@ -27,7 +27,7 @@ internal static class BackupListCommand
             timelines.Add(await TimelineCheck.RunAsync(invocation.Archive, timeline, readsAll: false, null, invocation.Interrupted));
         }
 
-        (await BackupIncidents.OpenAsync(invocation, timelines)).ForEach(invocation.Progress.Warn);
+        (await BackupIncidents.OpenAsync(invocation, catalog, timelines)).ForEach(invocation.Progress.Warn);
         if (format == "json")
         {
             invocation.Console.Out.Write(Json(catalog, timelines).WrittenSpan);

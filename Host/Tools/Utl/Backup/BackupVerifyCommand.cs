@@ -55,7 +55,7 @@ internal static class BackupVerifyCommand
                 .Where(problem => (cluster is null && !isNamed) || verdicts.Any(verdict => TimelineChoice.Concerns(problem, verdict.Timeline)))
                 .Select(static problem => problem.ToString()),
             .. verdicts.SelectMany(static verdict => verdict.Failures.Select(failure => $"timeline {verdict.Timeline.Id}: {failure}")),
-            .. await BackupIncidents.OpenAsync(invocation, verified.UnionBy(offshoots, static one => one.Id)),
+            .. await BackupIncidents.OpenAsync(invocation, catalog, verified.UnionBy(offshoots, static one => one.Id)),
         ];
         failures.SkipLast(1).ToList().ForEach(failure => invocation.Progress.Say($"Error: {failure}"));
         return failures is [.., var last] ? throw new CtlException(CtlExit.Error, last) : CtlExit.Success;
