@@ -64,6 +64,10 @@ mc rm --recursive --force store/backups/incident/
 if verify; then exit 1; fi
 if [[ $1 == *-versioned ]]; then
   mc ls --recursive --versions store/backups/incident/ | awk '$(NF - 1) == "DEL" { print $(NF - 3), $NF }' |
-    while read -r version name; do mc rm --version-id "$version" "store/backups/incident/$name"; done
+    while read -r version name; do
+      # On SeaweedFS, mc does not find a delete marker to remove.
+      curl -fsS -X DELETE --aws-sigv4 aws:amz:us-east-1:s3 -u specs:specs-secret \
+        -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' "http://127.0.0.1:9000/backups/incident/$name?versionId=$version"
+    done
   verify
 fi
