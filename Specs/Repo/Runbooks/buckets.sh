@@ -48,7 +48,11 @@ case $1 in
     ;;
   *) echo "unknown case $1" >&2; exit 2 ;;
 esac
-until mc mb --ignore-existing store/backups; do kill -0 $!; sleep 1; done
+# SeaweedFS has reported a new, empty bucket as missing.
+until mc mb --ignore-existing store/backups && mc pipe store/backups/probe <<< probe && mc ls store/backups/; do
+  kill -0 $!
+  sleep 1
+done
 [[ $1 == *-plain ]] || mc version enable store/backups
 
 for runbook in backup incident; do
