@@ -2,7 +2,9 @@ using ActorEtcd.Host.Tools.Import;
 using ActorEtcd.Host.Tools.Recovery.Planning;
 using ActorEtcd.Host.Tools.Recovery.Sources;
 using ActorEtcd.Host.Tools.Restore;
+using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Persistence.EtcdData;
+using ActorEtcd.Persistence.Import;
 using ActorEtcd.Persistence.Salvage;
 
 namespace ActorEtcd.Host.Tools.Recovery.Installing;
@@ -19,8 +21,7 @@ internal static class ReplacedData
     public static long? UnseenRevision(
         RecoveredCluster cluster, bool acceptsLoss, SalvageSource old, string scratchParent, RestoreProgress progress)
     {
-        // A WAL alone may be this recovery's own, from an interrupted attempt.
-        if (old.ReadMetadata() is null && !old.ManifestFiles.Any())
+        if (!HasData(old))
         {
             return null;
         }
@@ -38,8 +39,11 @@ internal static class ReplacedData
         using var scratch = new ScratchStore(scratchParent, progress);
         try
         {
-            var revision = new MemberSalvage(old, scratch.Import, static _ => { }).Run().Store.Revision;
-            return revision > limit && !cluster.EarlierRevisions.Contains(revision) ? revision : null;
+            var state = new MemberSalvage(old, scratch.Import, static _ => { }).Run();
+            var (revision, auth) = (state.Store.Revision, host.AuthAtCheckpoint());
+            var isUnusedAttempt = cluster.EarlierRevisions.Contains(revision)
+                && (state.Auth.Revision, state.Auth.IsEnabled) == (auth.Revision, auth.IsEnabled);
+            return revision > limit && !isUnusedAttempt ? revision : null;
         }
         catch (EtcdDataException unreadable)
         {
@@ -48,12 +52,21 @@ internal static class ReplacedData
         }
     }
 
+    // A separate WAL alone may be left from an interrupted install, which has checked it.
+    private static bool HasData(SalvageSource old) => File.Exists(Path.Combine(old.Member, MetadataFile.FileName))
+        || old.ManifestFiles.Any()
+        || (Path.GetDirectoryName(old.Wal) == old.Member && old.WalFiles.Any(ImportPaths.IsOurs));
+
     // Revisions cannot tell: a copy's may be higher than the cluster's, and a change of users makes none.
     private static bool IsInSources(DirectorySource host, SourceLog[] sources)
     {
         var log = host.Facts.Log.WithCommitsOf(sources);
         return sources[0].Covers(log) || sources.Any(source => source.SharedWith(log) is { } shared
             ? shared >= host.LastWriteIndex
-            : source.ClusterId == log.ClusterId && source.LastIndex >= host.LastWriteIndex);
+            : MayBeSameHistory(source) && source.LastIndex >= host.LastWriteIndex);
+
+        // A cluster that has restarted empty has the same id.
+        bool MayBeSameHistory(SourceLog source)
+            => source.ClusterId == log.ClusterId && !(source.HasNonces && log.HasNonces);
     }
 }

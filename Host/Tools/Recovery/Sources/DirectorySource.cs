@@ -1,4 +1,5 @@
 using ActorEtcd.Apply;
+using ActorEtcd.Auth;
 using ActorEtcd.Host.Member.Import;
 using ActorEtcd.Host.Tools.Import;
 using ActorEtcd.Host.Tools.Recovery.Planning;
@@ -15,6 +16,7 @@ internal sealed class DirectorySource : RecoverySource
     private readonly SalvageSource _files;
     private readonly SegmentSalvage _segments;
     private readonly Action<string> _warn;
+    private readonly CheckpointManifest? _checkpoint;
 
     /// <summary>Reads the log and verifies the segments, but builds no store.</summary>
     public DirectorySource(string name, SalvageSource files, RestoreTarget target, Action<string> warn)
@@ -23,6 +25,7 @@ internal sealed class DirectorySource : RecoverySource
         (_files, _segments, _warn) = (files, new SegmentSalvage(files), warn);
         var replay = LogSalvage.Best(files, _segments, warn);
         var (log, metadata) = (replay.Log, files.ReadMetadata());
+        _checkpoint = log.Manifest;
         var store = log.Manifest?.Store ?? StoreManifest.Empty;
         var self = new MemberId(metadata?.MemberId ?? 0);
         var group = log.Entries
@@ -59,6 +62,10 @@ internal sealed class DirectorySource : RecoverySource
 
     /// <summary>No later entry of the log is a command.</summary>
     public long LastWriteIndex { get; }
+
+    /// <summary>The users and roles before the entries of the log.</summary>
+    public AuthState AuthAtCheckpoint()
+        => _checkpoint is null ? AuthState.Initial : ReplicatedStateCodec.DecodeHead(_checkpoint.State.Memory).Auth;
 
     public override Task<Applier> ReplayAsync(
         Func<StateImport> newStore, RestoreTarget target, CancellationToken cancellation)

@@ -172,6 +172,34 @@ public sealed class RecoverSpec : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task Install_over_an_earlier_attempt_whose_access_was_changed_needs_it_as_a_source()
+    {
+        var settings = MemberSettings.Alone(_dir.Path, "m1") with { DataDir = At("host/data") };
+        await File.AppendAllLinesAsync(
+            At("cluster/m1/etcd.conf"), [$"ETCD_INITIAL_ADVERTISE_PEER_URLS={settings.PeerUrl}"]);
+        (await InstallAsync(await BundleAsync("--member=m1=10.0.0.1"))).Succeeded();
+        await ServeAsync(settings, "role add reader");
+        (await InstallAsync(await BundleAsync())).Failed("did not know of");
+        (await InstallAsync(await BundleAsync("--from", settings.DataDir))).Succeeded();
+    }
+
+    [Fact]
+    public async Task Install_over_writes_after_an_empty_restart_is_refused_even_without_metadata()
+    {
+        var settings = MemberSettings.Alone(_dir.Path, "m1");
+        await ServeAsync(settings, "put a 1", "put a 2", "put a 3", "put a 4");
+        await ServeAsync(settings with { DataDir = At("host/data") }, "put b 1");
+        string[] original = ["--from", settings.DataDir, "--choose", settings.DataDir];
+        var bundle = await BundleAsync(original);
+        (await InstallAsync(bundle)).Failed("did not know of");
+        await File.WriteAllTextAsync(At("host/data/member/metadata.json"), "corrupt");
+        (await InstallAsync(bundle)).Failed("did not know of");
+        File.Delete(At("host/data/member/metadata.json"));
+        (await InstallAsync(bundle)).Failed("did not know of");
+        (await InstallAsync(await BundleAsync([.. original, "--from", At("host/data")]))).Succeeded();
+    }
+
+    [Fact]
     public async Task Install_that_would_undo_a_revocation_changes_nothing()
     {
         var outdated = await BundleAsync();
@@ -224,6 +252,18 @@ public sealed class RecoverSpec : IAsyncLifetime, IDisposable
     public async Task Printed_commands_start_no_member_before_all_are_installed() => Assert.Matches(
         @":\n(    ssh \S+ actor-etcd recover install < .* &&\n){2}    for host in .* systemctl enable ",
         (await RunAsync(From, "--yes", "--out", At("cluster"))).Succeeded());
+
+    private static async Task ServeAsync(MemberSettings settings, params string[] commands)
+    {
+        await using var member = new ActorEtcdProcess(settings);
+        await member.StartAndWaitAsync();
+        foreach (var command in commands)
+        {
+            (await Etcdctl.RunAsync(member.Endpoint, command.Split(' '))).Succeeded();
+        }
+
+        await member.KillAsync();
+    }
 
     private string At(string name) => Path.Combine(_dir.Path, name);
 
