@@ -18,7 +18,7 @@ public sealed class BackupOracleSpec(ITestOutputHelper output)
     public async Task Seed_replays_the_same_history_and_archive()
     {
         var first = SpecEnvironment.Seed ?? 1;
-        for (var seed = first; seed < first + SpecEnvironment.Length(brief: 4, full: 40); seed++)
+        for (var seed = first; seed < first + SpecEnvironment.Length(brief: 4, full: 100); seed++)
         {
             output.WriteLine($"ACTOR_ETCD_SPECS_SEED={seed}");
             Assert.Equal(await TraceAsync(seed), await TraceAsync(seed));
