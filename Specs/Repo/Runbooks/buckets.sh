@@ -7,7 +7,7 @@ tools=$here/../../../.cache/buckets
 program=$(realpath "${1:?usage: buckets.sh PROGRAM [CASE...]}")
 shift
 
-# Each case has namespaces of its own: it can reach only its own servers, and they end with it.
+# Each case has a network of its own, and its servers end with it. SeaweedFS puts sockets into /tmp: run one at a time.
 if [ $$ != 1 ]; then
   [ -d "$tools/bin" ] || micromamba create -y -q -p "$tools" -c conda-forge minio-server minio-client seaweedfs
   [ $# -gt 0 ] || set -- {minio,seaweedfs}-{plain,versioned}
