@@ -4,7 +4,7 @@ using System.Collections.Immutable;
 namespace ActorEtcd.Log;
 
 /// <summary>The first entry of a term that a log has known. The entries up to the next start have the same term.</summary>
-/// <param name="Nonce">That of the leader's run, from its no-op; 0 if it is unknown.</param>
+/// <param name="Nonce">That of the leader's launch, from its no-op; 0 if it is unknown.</param>
 internal readonly record struct TermStart(long Index, long Term, uint Nonce = 0);
 
 /// <summary>
@@ -50,7 +50,7 @@ internal sealed record TermHistory(ImmutableArray<TermStart> Starts)
     /// <summary>Whether two logs that both have the index are known to have different terms there.</summary>
     public bool DiffersAt(long index, TermHistory other) => At(index) is { } own && other.At(index) is { } others && own.Term != others.Term;
 
-    /// <summary>Whether another run has led this term in this log.</summary>
+    /// <summary>Whether another launch has led this term in this log.</summary>
     public bool HasOtherLeader(long term, uint nonce) => nonce != 0 && StartOf(term) is { Nonce: not 0 } own && own.Nonce != nonce;
 
     public TermStart? StartOf(long term)

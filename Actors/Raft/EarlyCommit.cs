@@ -4,7 +4,7 @@ namespace ActorEtcd.Raft;
 /// With three voters, an entry of the current term is committed once it is durable at the leader and at one follower.
 /// The leader announces its durable index, so a follower knows that before its acknowledgement has arrived.
 /// <para>
-/// An announcement holds only in its term, and for the follower's <i>ticket</i>. That changes with each run, and with
+/// An announcement holds only in its term, and for the follower's <i>ticket</i>. That changes with each launch, and with
 /// each report to a recovering member, which may be the leader without its copy. Since a follower can commit first,
 /// <see cref="Reads"/> must cover what was announced.
 /// </para>
@@ -53,7 +53,7 @@ internal static class EarlyCommit
 
     public static void OnHeartbeatReply(Progress progress, PeerMessage.HeartbeatReply m)
     {
-        // After a restart, the member's commit index says nothing about what its last run has served.
+        // After a restart, the member's commit index says nothing about what its last launch has served.
         var served = m.Ticket == progress.Ticket ? Math.Min(m.CommitIndex, progress.Announced) : progress.Announced;
         (progress.CommittedEarly, progress.Ticket) = (Math.Max(progress.CommittedEarly, served), m.Ticket);
     }

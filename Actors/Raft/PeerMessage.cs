@@ -96,8 +96,8 @@ internal abstract record PeerMessage(MemberId From, MemberId To, long Term) : IN
     public sealed record TimeoutNow(MemberId From, MemberId To, long Term, bool IsChoice = false) : PeerMessage(From, To, Term);
 
     /// <summary>
-    /// Proposals from a follower's clients. <paramref name="Origin"/> identifies the follower's run and <paramref name="Sequence"/>
-    /// increases within it, for deduplication. <paramref name="LeaderTerm"/> is the intended leader's term; only the run that led in
+    /// Proposals from a follower's clients. <paramref name="Origin"/> identifies the follower's launch and <paramref name="Sequence"/>
+    /// increases within it, for deduplication. <paramref name="LeaderTerm"/> is the intended leader's term; only the launch that led in
     /// that term knows whether they were appended. Release 0.1.0 ignores <paramref name="IsReserved"/>.
     /// </summary>
     public sealed record ForwardProposals(

@@ -35,7 +35,7 @@ internal static class Proposing
         else
         {
             fx.Add(new RaftEffect.Send(new PeerMessage.ForwardProposals(
-                s.Id, s.Leader, s.Term, s.RunId, NextForward(s), payloads, isReserved)));
+                s.Id, s.Leader, s.Term, s.LaunchId, NextForward(s), payloads, isReserved)));
         }
     }
 
@@ -85,7 +85,7 @@ internal static class Proposing
         if (s.Leading is null && !s.Leader.IsNone)
         {
             fx.Add(new RaftEffect.Send(new PeerMessage.ForwardConfigurationChange(
-                s.Id, s.Leader, s.Term, s.RunId, NextForward(s), change)));
+                s.Id, s.Leader, s.Term, s.LaunchId, NextForward(s), change)));
             return;
         }
 
@@ -125,7 +125,7 @@ internal static class Proposing
     /// <summary>A refusal causes a retry, so a duplicate refusal must be ignored.</summary>
     public static void OnRefused(RaftState s, PeerMessage.ForwardedProposalsRefused m, List<RaftEffect> fx)
     {
-        if (m.Origin == s.RunId && s.RefusedForwards.TryTake(m.Sequence))
+        if (m.Origin == s.LaunchId && s.RefusedForwards.TryTake(m.Sequence))
         {
             fx.Add(new RaftEffect.RefuseProposals(m.Payloads, m.Reason));
         }
@@ -149,16 +149,16 @@ internal static class Proposing
         leading.CommitLimit = s.Log.LastIndex;
         if (s.Configuration.IsSoleVoter(s.Id) && s.Incarnations is { } known)
         {
-            // A copy from when this member was alone would serve without its new peers, so they must be able to tell it from this run.
+            // A copy from when this member was alone would serve without its new peers, so they must be able to tell it from this launch.
             known.IsRenewed = false;
         }
     }
 
     /// <summary>The entry that opens a leader's term: committing it commits everything before it.</summary>
     public static void AppendNoOp(RaftState s, Leadership leading, List<RaftEffect> fx) =>
-        Append(s, leading, EntryKind.NoOp, [s.Settings.Incarnations is { } run ? TermHistory.Encode(run.Nonce) : ReadOnlyMemory<byte>.Empty], fx);
+        Append(s, leading, EntryKind.NoOp, [s.Settings.Incarnations is { } launch ? TermHistory.Encode(launch.Nonce) : ReadOnlyMemory<byte>.Empty], fx);
 
-    // An earlier run of this member may have appended the batch, so a batch for one of its terms is neither appended nor refused.
+    // An earlier launch of this member may have appended the batch, so a batch for one of its terms is neither appended nor refused.
     private static bool IsNewBatch(
         RaftState s,
         PeerMessage m,
@@ -168,7 +168,7 @@ internal static class Proposing
         List<RaftEffect> fx)
     {
         var (origin, sequence) = batch;
-        if (leaderTerm <= s.EarlierRunsTerm)
+        if (leaderTerm <= s.EarlierLaunchesTerm)
         {
             fx.Add(new RaftEffect.Ignore(m, $"batch {sequence} is for the leader of term {leaderTerm}, which may have been an earlier run of this member"));
             return false;

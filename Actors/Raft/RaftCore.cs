@@ -12,7 +12,7 @@ namespace ActorEtcd.Raft;
 /// </summary>
 internal static class RaftCore
 {
-    /// <summary>The first input of a run. A sole voter campaigns immediately; other members wait for a leader.</summary>
+    /// <summary>The first input of a launch. A sole voter campaigns immediately; other members wait for a leader.</summary>
     public static void Start(RaftState s, List<RaftEffect> fx)
     {
         s.StartupGuard = s.Incarnations is null ? null : new StartupGuard(s.Now, s.Settings.ElectionTimeout);

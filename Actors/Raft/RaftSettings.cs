@@ -89,7 +89,7 @@ public sealed record RaftSettings
     /// </summary>
     public RaftConfiguration? LostLogGroup { get; init; }
 
-    /// <summary>This run began with <c>--force-new-cluster</c>, which has declared its log to be the cluster's.</summary>
+    /// <summary>This launch began with <c>--force-new-cluster</c>, which has declared its log to be the cluster's.</summary>
     internal bool IsForced { get; init; }
 
     /// <summary>Lets the member and its peers detect a wiped or rolled-back data directory; null for a node without one.</summary>
@@ -103,6 +103,6 @@ public sealed record RaftSettings
 
     public ICheckpointObserver Checkpoints { get; init; } = SilentCheckpointObserver.Instance;
 
-    /// <summary>Seeds election timeouts and the ids of requests to peers, so each run needs its own.</summary>
+    /// <summary>Seeds election timeouts and the ids of requests to peers, so each launch needs its own.</summary>
     public int RandomSeed { get; init; }
 }

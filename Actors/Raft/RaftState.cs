@@ -30,14 +30,14 @@ internal sealed class RaftState
         InitialLastIndex = Log.LastIndex;
         StartedEmpty = Log.IsEmpty;
         _random = new Random(settings.RandomSeed);
-        RunId = _random.NextInt64(1, long.MaxValue / 4);
-        NextContext = Ticket = RunId;
+        LaunchId = _random.NextInt64(1, long.MaxValue / 4);
+        NextContext = Ticket = LaunchId;
         Incarnations = settings.Incarnations is { } store ? new IncarnationState(store.Initial, store.Nonce) : null;
         Recovery = settings.LostLogGroup is { } group ? new LogRecoveryState(Id, group, TakeContext()) : null;
         Invariant.Check(
             Incarnations is null || Incarnations.Table.Status == (Recovery is null ? IncarnationStatus.Current : IncarnationStatus.Recovering),
             $"the incarnation status {Incarnations?.Table.Status} contradicts the log recovery setting");
-        EarlierRunsTerm = Recovery is null ? Term : long.MaxValue;
+        EarlierLaunchesTerm = Recovery is null ? Term : long.MaxValue;
         RandomizedTimeout = settings.ShortFirstElection ? DrawFirstTimeout() : DrawElectionTimeout();
     }
 
@@ -60,10 +60,10 @@ internal sealed class RaftState
 
     public RaftLog Log { get; }
 
-    /// <summary>Where the log ended when this run began.</summary>
+    /// <summary>Where the log ended when this launch began.</summary>
     public long InitialLastIndex { get; }
 
-    /// <summary>Whether <see cref="RaftLog.IsEmpty"/> held when this run began.</summary>
+    /// <summary>Whether <see cref="RaftLog.IsEmpty"/> held when this launch began.</summary>
     public bool StartedEmpty { get; }
 
     public PersistPipeline Persist { get; } = new();
@@ -156,14 +156,14 @@ internal sealed class RaftState
     /// <summary>Read index requests that were forwarded to the leader, and their indexes while uncommitted.</summary>
     public Dictionary<long, (TimeSpan AskedAt, long? Index)> ForwardedReads { get; } = [];
 
-    /// <summary>The highest term in which an earlier run of this member can have led or voted.</summary>
-    public long EarlierRunsTerm { get; internal set; }
+    /// <summary>The highest term in which an earlier launch of this member can have led or voted.</summary>
+    public long EarlierLaunchesTerm { get; internal set; }
 
-    /// <summary>Forwarded batches that this run has accepted.</summary>
+    /// <summary>Forwarded batches that this launch has accepted.</summary>
     public ForwardedBatches ForwardedFrom { get; } = new();
 
-    /// <summary>A random id of this run.</summary>
-    public long RunId { get; }
+    /// <summary>A random id of this launch.</summary>
+    public long LaunchId { get; }
 
     public long ForwardSequence { get; internal set; }
 
@@ -183,7 +183,7 @@ internal sealed class RaftState
     /// <summary>What was last announced.</summary>
     public (MemberId Leader, long Term, RaftRole Role) Announced { get; internal set; } = (default, -1, default);
 
-    /// <summary>The next request context. It starts at a random value so that runs do not share contexts.</summary>
+    /// <summary>The next request context. It starts at a random value so that launches do not share contexts.</summary>
     public long NextContext { get; internal set; }
 
     /// <summary>The number for the next read request of this member.</summary>

@@ -8,8 +8,8 @@ namespace ActorEtcd.Persistence.DataDir;
 /// <summary>
 /// <c>member/incarnations</c>: a CRC-32C of the rest, the status, a byte that only 0.2.0 uses, the member's own incarnation, and then the id
 /// and incarnation of each peer. A missing or corrupt file counts as the oldest possible one, so peers that know a later one start
-/// a log recovery. A record with the id 0 holds the lineage and the nonce of its run. Release 0.2.0 keeps that record as a peer's while
-/// it counts further runs, so the lineage is valid only with that nonce.
+/// a log recovery. A record with the id 0 holds the lineage and the nonce of its launch. Release 0.2.0 keeps that record as a peer's while
+/// it counts further launches, so the lineage is valid only with that nonce.
 /// </summary>
 internal sealed class IncarnationFile : IIncarnationStore
 {
@@ -29,8 +29,8 @@ internal sealed class IncarnationFile : IIncarnationStore
 
     public uint Nonce { get; }
 
-    /// <summary>Reads the table for a run, and clears a <see cref="IncarnationStatus.Forked"/> mark that start-up let pass.</summary>
-    public static IncarnationFile BeginRun(DataDirectory data, uint nonce)
+    /// <summary>Reads the table for a launch, and clears a <see cref="IncarnationStatus.Forked"/> mark that start-up let pass.</summary>
+    public static IncarnationFile BeginLaunch(DataDirectory data, uint nonce)
     {
         var stored = Read(data);
         var table = IncarnationTable.New(data.Metadata!.DirectoryId);

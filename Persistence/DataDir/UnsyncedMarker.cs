@@ -3,15 +3,15 @@ using ActorEtcd.Persistence.Files;
 namespace ActorEtcd.Persistence.DataDir;
 
 /// <summary>
-/// The file <c>member/unsynced</c>, which records that a run skipped its fsyncs. Its files may then be only in the page cache, so the
-/// next normal run fsyncs them all before it acknowledges a write that depends on them.
+/// The file <c>member/unsynced</c>, which records that a launch skipped its fsyncs. Its files may then be only in the page cache, so the
+/// next normal launch fsyncs them all before it acknowledges a write that depends on them.
 /// </summary>
 internal static class UnsyncedMarker
 {
     public const string FileName = "unsynced";
 
-    /// <summary>Call it before each run, while <see cref="DataDirectory.Files"/> still fsyncs.</summary>
-    public static void BeginRun(DataDirectory data, bool skipsFsync)
+    /// <summary>Call it before each launch, while <see cref="DataDirectory.Files"/> still fsyncs.</summary>
+    public static void BeginLaunch(DataDirectory data, bool skipsFsync)
     {
         var (files, marker) = (data.Files, data.PathOf(FileName));
         if (skipsFsync)

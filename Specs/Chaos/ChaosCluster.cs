@@ -129,7 +129,7 @@ internal sealed class ChaosCluster : IAsyncDisposable
             }
 
             int exitCode = await member.WaitForExitAsync();
-            string said = LastRunOf(member);
+            string said = LastLaunchOf(member);
             if (!JoinRefusals.Any(refusal => said.Contains(refusal, StringComparison.Ordinal)) && isForgiven?.Invoke(exitCode, said) != true)
             {
                 throw new ServerExitedException($"{member.Settings.Name} exited with {exitCode}\n{member.Log}");
@@ -287,7 +287,7 @@ internal sealed class ChaosCluster : IAsyncDisposable
             : throw new ServerExitedException($"{member.Settings.Name} exited\n{member.Log}"));
 
     /// <summary>What it wrote since its last start.</summary>
-    private static string LastRunOf(MemberProcess member) => member.Log[Math.Max(0, member.Log.LastIndexOf("--- start of", StringComparison.Ordinal))..];
+    private static string LastLaunchOf(MemberProcess member) => member.Log[Math.Max(0, member.Log.LastIndexOf("--- start of", StringComparison.Ordinal))..];
 
     private static string InitialCluster(IEnumerable<MemberSettings> members) =>
         string.Join(',', members.Select(member => $"{member.Name}={member.PeerUrl}"));

@@ -2,7 +2,7 @@ namespace ActorEtcd.Raft.Recovery;
 
 /// <summary>
 /// Keeps apart two histories of one cluster, which exist once a quorum has served after losing data. Two logs are of different histories if they
-/// differ at an index that both have committed, or if different runs have led one term in them. Raft alone would overwrite or mix them.
+/// differ at an index that both have committed, or if different launches have led one term in them. Raft alone would overwrite or mix them.
 /// </summary>
 internal static class HistoryCheck
 {

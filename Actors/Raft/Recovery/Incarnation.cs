@@ -4,19 +4,19 @@ using ActorEtcd.Wire;
 namespace ActorEtcd.Raft.Recovery;
 
 /// <summary>
-/// Identifies one run of a member on one data directory. Peers remember the latest that they saw, so a member that starts from an
+/// Identifies one launch of a member on one data directory. Peers remember the latest that they saw, so a member that starts from an
 /// empty directory or from an older copy presents an incarnation that does not follow it.
 /// </summary>
 /// <param name="DirectoryId">Random, drawn when the data directory was created; 0 for a directory created by release 0.1.</param>
-/// <param name="Recoveries">Completed log recoveries. A recovered member supersedes all its earlier directories and runs.</param>
-/// <param name="Starts">Runs from this directory that a peer has accepted; 0 during a recovery that began with an empty log.</param>
-/// <param name="Nonce">Random for each such run. Distinguishes two runs that started from copies of the same directory.</param>
+/// <param name="Recoveries">Completed log recoveries. A recovered member supersedes all its earlier directories and launches.</param>
+/// <param name="Starts">Launches from this directory that a peer has accepted; 0 during a recovery that began with an empty log.</param>
+/// <param name="Nonce">Random for each such launch. Distinguishes two launches that started from copies of the same directory.</param>
 internal readonly record struct Incarnation(ulong DirectoryId, uint Recoveries, uint Starts, uint Nonce)
 {
     /// <summary>The encoded size: the four fields in order, little endian.</summary>
     public const int Size = 20;
 
-    /// <summary>Whether this is <paramref name="earlier"/> itself, or a later run that can have all of its data.</summary>
+    /// <summary>Whether this is <paramref name="earlier"/> itself, or a later launch that can have all of its data.</summary>
     public bool Follows(Incarnation earlier) => Recoveries == earlier.Recoveries
         ? this == earlier || (DirectoryId == earlier.DirectoryId && Starts > earlier.Starts)
         : Recoveries > earlier.Recoveries;

@@ -25,10 +25,10 @@ internal sealed class IncarnationState(IncarnationTable initial, uint nonce)
     /// <summary>The peer that knows this member with unrelated data; none unless the member is stopping for that reason.</summary>
     public MemberId ConflictWith { get; set; }
 
-    /// <summary>Whether this run has its own incarnation, so that no earlier copy of the directory presents the same.</summary>
+    /// <summary>Whether this launch has its own incarnation, so that no earlier copy of the directory presents the same.</summary>
     public bool IsRenewed { get; set; }
 
-    /// <summary>Takes the next incarnation. Peers see it once it is durable, or the run after it would look like a rollback.</summary>
+    /// <summary>Takes the next incarnation. Peers see it once it is durable, or the launch after it would look like a rollback.</summary>
     public void Renew(uint recoveries, List<RaftEffect> fx)
     {
         IsRenewed = true;

@@ -15,11 +15,11 @@ internal sealed record IncarnationTable(Incarnation Own, IncarnationStatus Statu
     public static IncarnationTable New(ulong directoryId) =>
         new(new Incarnation(directoryId, 0, 0, 0), IncarnationStatus.Current, ImmutableSortedDictionary<MemberId, Incarnation>.Empty);
 
-    /// <summary>Whether this directory can have all the data of that run of its member.</summary>
-    public bool Continues(Incarnation run) => !Lineage.Excludes(Own, run);
+    /// <summary>Whether this directory can have all the data of that launch of its member.</summary>
+    public bool Continues(Incarnation launch) => !Lineage.Excludes(Own, launch);
 
     /// <summary>Null for a peer that is unknown or dismissed.</summary>
-    public Incarnation? RunOf(MemberId peer) => Peers.TryGetValue(peer, out var run) && run != Dismissed ? run : null;
+    public Incarnation? IncarnationOf(MemberId peer) => Peers.TryGetValue(peer, out var launch) && launch != Dismissed ? launch : null;
 
     public bool HasDismissed(MemberId peer) => Peers.GetValueOrDefault(peer) == Dismissed;
 
@@ -42,10 +42,10 @@ internal enum IncarnationStatus : byte
 /// <summary>Where a member's <see cref="IncarnationTable"/> is stored.</summary>
 internal interface IIncarnationStore
 {
-    /// <summary>The durable table that this run starts with.</summary>
+    /// <summary>The durable table that this launch starts with.</summary>
     IncarnationTable Initial { get; }
 
-    /// <summary>Random for this run; see <see cref="Incarnation.Nonce"/>.</summary>
+    /// <summary>Random for this launch; see <see cref="Incarnation.Nonce"/>.</summary>
     uint Nonce { get; }
 
     /// <summary>Replaces the table atomically. Blocks until it is durable.</summary>

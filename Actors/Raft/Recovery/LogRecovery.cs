@@ -22,14 +22,14 @@ internal static class LogRecovery
     public static void Begin(RaftState s, string reason, List<RaftEffect> fx)
     {
         s.Recovery = new LogRecoveryState(s.Id, s.Configuration, s.TakeContext());
-        s.EarlierRunsTerm = long.MaxValue;
+        s.EarlierLaunchesTerm = long.MaxValue;
         s.CampaignIsDeferred = false;
         Elections.BecomeFollower(s, MemberId.None, fx);
         fx.Add(new RaftEffect.RecoveryStarted(reason));
         Resume(s, fx);
     }
 
-    /// <summary>Records a pending recovery and asks the peers. An empty log continues no run, which a restart must still know.</summary>
+    /// <summary>Records a pending recovery and asks the peers. An empty log continues no launch, which a restart must still know.</summary>
     public static void Resume(RaftState s, List<RaftEffect> fx)
     {
         if (s is { Recovery: not null, Incarnations: { } known })
@@ -107,7 +107,7 @@ internal static class LogRecovery
         {
             // The floor may rest on a report from a member that had lost data without knowing it, or has lost it since.
             recovery.Floor = null;
-            s.EarlierRunsTerm = long.MaxValue;
+            s.EarlierLaunchesTerm = long.MaxValue;
             s.CampaignIsDeferred = false;
             Elections.BecomeFollower(s, MemberId.None, fx);
         }
@@ -121,7 +121,7 @@ internal static class LogRecovery
             }
 
             recovery.Floor = floor;
-            s.EarlierRunsTerm = Math.Min(s.EarlierRunsTerm, s.Term);
+            s.EarlierLaunchesTerm = Math.Min(s.EarlierLaunchesTerm, s.Term);
         }
 
         if (m.Status == RecoveryStatus.Leading && m.MemberTerm == s.Term)
@@ -133,7 +133,8 @@ internal static class LogRecovery
 
     /// <summary>Whether rule 2 lets this member support a candidate, itself included, whose log ends like this.</summary>
     public static bool Allows(RaftState s, long term, LogEnd end) =>
-        s.Recovery is not { } recovery || (recovery.Floor is { } floor && term > s.EarlierRunsTerm && end.Reaches(floor));
+        s.Recovery is not { } recovery
+        || (recovery.Floor is { } floor && term > s.EarlierLaunchesTerm && end.Reaches(floor));
 
     /// <summary>Applies rule 3. A vote in the current term becomes durable first, and then the new incarnation.</summary>
     public static void CompleteIfCaughtUp(RaftState s, List<RaftEffect> fx)

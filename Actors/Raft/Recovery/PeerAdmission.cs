@@ -57,8 +57,8 @@ internal static class PeerAdmission
             case PeerVerdict.Ask:
                 Probing.Ask(s, peer, fx);
                 break;
-            case PeerVerdict.RejectRun when message is PeerMessage.Probe probe:
-                RejectRun(s, probe, isMutual: facts.ShowsOurLoss, fx);
+            case PeerVerdict.RejectIncarnation when message is PeerMessage.Probe probe:
+                RejectIncarnation(s, probe, isMutual: facts.ShowsOurLoss, fx);
                 break;
             case PeerVerdict.RejectHistory:
                 RejectHistory(s, message, facts, fx);
@@ -83,7 +83,7 @@ internal static class PeerAdmission
     }
 
     /// <param name="isMutual">Neither member can tell which has the wanted history, so both only report it.</param>
-    private static void RejectRun(RaftState s, PeerMessage.Probe probe, bool isMutual, List<RaftEffect> fx)
+    private static void RejectIncarnation(RaftState s, PeerMessage.Probe probe, bool isMutual, List<RaftEffect> fx)
     {
         // Just after the peer has taken its next incarnation, an earlier message may arrive on another connection.
         var mayBeOvertaken = s.Incarnations!.AdvancedAt.TryGetValue(probe.From, out var advanced)

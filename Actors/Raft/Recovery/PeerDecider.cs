@@ -28,7 +28,7 @@ internal static class PeerDecider
         { IsDismissed: true } => PeerVerdict.Ignore,
         { HasOtherHistory: true } => OnOtherHistory(facts),
         { IsMatchOutdated: true } => PeerVerdict.Ask,
-        { IsStale: true } => PeerVerdict.RejectRun,
+        { IsStale: true } => PeerVerdict.RejectIncarnation,
         _ => null,
     };
 
@@ -43,7 +43,7 @@ internal static class PeerDecider
         _ => PeerVerdict.Handle,
     };
 
-    /// <summary>Two histories count their runs independently, so the sender's memory of ours proves little.</summary>
+    /// <summary>Two histories count their launches independently, so the sender's memory of ours proves little.</summary>
     private static PeerVerdict OnOtherHistory(in PeerFacts facts) => facts switch
     {
         { MayBeIntact: false } => PeerVerdict.RejectHistory,

@@ -17,19 +17,19 @@ internal readonly record struct PeerFacts
     /// <summary>An earlier verdict was to dismiss the sender.</summary>
     public bool WasDismissed { get; init; }
 
-    /// <summary>This member remembers a run of the sender.</summary>
+    /// <summary>This member remembers a launch of the sender.</summary>
     public bool HasMet { get; init; }
 
-    /// <summary>The sender names its run. One that recovers its log claims nothing, nor does release 0.1.</summary>
-    public bool NamesRun { get; init; }
+    /// <summary>The sender names its launch. One that recovers its log claims nothing, nor does release 0.1.</summary>
+    public bool NamesIncarnation { get; init; }
 
-    /// <summary>That run does not continue the one remembered here: the sender has lost data.</summary>
+    /// <summary>That launch does not continue the one remembered here: the sender has lost data.</summary>
     public bool IsStale { get; init; }
 
-    /// <summary>The sender remembers a run of this member that this directory does not continue.</summary>
-    public bool KnowsLostRun { get; init; }
+    /// <summary>The sender remembers a launch of this member that this directory does not continue.</summary>
+    public bool KnowsLostIncarnation { get; init; }
 
-    /// <summary>The run that the sender remembers was in this data directory.</summary>
+    /// <summary>The launch that the sender remembers was in this data directory.</summary>
     public bool KnowsThisDirectory { get; init; }
 
     /// <summary>See <see cref="HistoryCheck"/>.</summary>
@@ -65,9 +65,9 @@ internal readonly record struct PeerFacts
     /// <summary>A dismissal lapses if the sender is listed after all, or if this member has lost data.</summary>
     public bool IsDismissed => WasDismissed && !IsListed && !WeAreRecovering;
 
-    public bool MayBeIntact => NamesRun && !IsStale && !WasDismissed;
+    public bool MayBeIntact => NamesIncarnation && !IsStale && !WasDismissed;
 
-    public bool ShowsOurLoss => NamesRun && KnowsLostRun && !WeAreRecovering;
+    public bool ShowsOurLoss => NamesIncarnation && KnowsLostIncarnation && !WeAreRecovering;
 
     public bool WeWereRecreated => !HasMet && !KnowsThisDirectory;
 
@@ -77,9 +77,9 @@ internal readonly record struct PeerFacts
     public static PeerFacts Of(RaftState s, IncarnationState known, PeerMessage message, bool contradictsLog = false)
     {
         var (peer, stamp, table) = (message.From, message.Stamp, known.Table);
-        var latest = table.RunOf(peer);
+        var latest = table.IncarnationOf(peer);
         var hasOtherHistory = contradictsLog || (stamp is not null && HistoryCheck.IsOther(s.Log, stamp));
-        var knowsLostRun = stamp?.Receiver is { } seen && !table.Continues(seen);
+        var knowsLostIncarnation = stamp?.Receiver is { } seen && !table.Continues(seen);
         var isListed = s.Configuration.Contains(peer);
         return new PeerFacts
         {
@@ -89,9 +89,9 @@ internal readonly record struct PeerFacts
             IsForeign = !isListed && stamp is not null && UnlistedPeers.IsForeign(s),
             WasDismissed = latest is null && table.HasDismissed(peer),
             HasMet = latest is not null,
-            NamesRun = stamp?.Sender is not null,
-            IsStale = stamp?.Sender is { } run && latest is { } earlier && stamp.Lineage.Excludes(run, earlier),
-            KnowsLostRun = knowsLostRun,
+            NamesIncarnation = stamp?.Sender is not null,
+            IsStale = stamp?.Sender is { } launch && latest is { } earlier && stamp.Lineage.Excludes(launch, earlier),
+            KnowsLostIncarnation = knowsLostIncarnation,
             KnowsThisDirectory = stamp?.Receiver?.DirectoryId == table.Own.DirectoryId,
             HasOtherHistory = hasOtherHistory,
             OmitsSummary = stamp?.Matched is not null,
@@ -106,7 +106,7 @@ internal readonly record struct PeerFacts
             WeKnowAllMembers = known.HasCurrentMembers || s.Settings.IsForced,
 
             // It scans the log, and matters only in a conflict.
-            WeAwaitChange = (hasOtherHistory || knowsLostRun) && Membership.HasUnappliedChange(s),
+            WeAwaitChange = (hasOtherHistory || knowsLostIncarnation) && Membership.HasUnappliedChange(s),
         };
     }
 }

@@ -15,7 +15,7 @@ internal enum PeerVerdict
     Ask,
 
     /// <summary>Shows the sender that it has lost data.</summary>
-    RejectRun,
+    RejectIncarnation,
 
     /// <summary>Shows the sender that the histories differ.</summary>
     RejectHistory,

@@ -12,7 +12,7 @@ internal static class Stamps
         {
             Stamp = new IncarnationStamp(
                 s.Recovery is null ? known.Durable.Own : null,
-                known.Table.RunOf(message.To))
+                known.Table.IncarnationOf(message.To))
             {
                 Lineage = known.Durable.Lineage,
                 Matched = matched,
@@ -32,21 +32,21 @@ internal static class Stamps
         }
 
         known.SeenBy[peer] = stamp.Receiver;
-        if (stamp.Sender is not { } run)
+        if (stamp.Sender is not { } launch)
         {
             return;
         }
 
-        if (known.Table.RunOf(peer) is var latest && run != latest)
+        if (known.Table.IncarnationOf(peer) is var latest && launch != latest)
         {
-            known.Update(known.Table with { Peers = known.Table.Peers.SetItem(peer, run) }, fx);
+            known.Update(known.Table with { Peers = known.Table.Peers.SetItem(peer, launch) }, fx);
             if (latest is not null)
             {
                 known.AdvancedAt[peer] = s.Now;
             }
         }
 
-        // Only after a peer has accepted it, so that a copy cannot count past a lost run by restarting out of reach.
+        // Only after a peer has accepted it, so that a copy cannot count past a lost launch by restarting out of reach.
         if (!known.IsRenewed && s.Recovery is null && stamp.Receiver == known.Table.Own)
         {
             known.Renew(known.Table.Own.Recoveries, fx);
@@ -73,7 +73,7 @@ internal static class Stamps
         }
     }
 
-    /// <summary>The peers that have seen a run of this member which its directory does not continue.</summary>
+    /// <summary>The peers that have seen a launch of this member which its directory does not continue.</summary>
     public static IEnumerable<MemberId> InformedPeersOf(RaftState s) => s.Incarnations is { } known
         ? known.SeenBy.Where(peer => peer.Value is { } seen && !known.Table.Continues(seen)).Select(static peer => peer.Key)
         : [];

@@ -3,7 +3,7 @@ namespace ActorEtcd.Raft.Recovery;
 /// <summary>
 /// Keeps a member that has just started from electing a leader with a shorter log than a reachable voter has.
 /// <para>
-/// A volume snapshot taken during a member's last run looks like a crash of that run, so <see cref="PeerDecider"/> accepts it.
+/// A volume snapshot taken during a member's last launch looks like a crash of that launch, so <see cref="PeerDecider"/> accepts it.
 /// Together with a follower that lags, such a member would be a quorum that lacks acknowledged writes, even with the third member
 /// running. Withholding a vote is always safe, and the member with the longest log is never refused. Every wait is bounded, so a
 /// peer that is down or only partly connected delays the first election and cannot prevent it.

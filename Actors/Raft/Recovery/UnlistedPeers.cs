@@ -7,7 +7,7 @@ namespace ActorEtcd.Raft.Recovery;
 /// </summary>
 internal static class UnlistedPeers
 {
-    /// <summary>Notes when this run has committed all that a leader of several voters had, and so every addition of a member.</summary>
+    /// <summary>Notes when this launch has committed all that a leader of several voters had, and so every addition of a member.</summary>
     public static void Track(RaftState s)
     {
         if (s.Incarnations is { HasCurrentMembers: false } known && s.Configuration.Voters.Length > 1 && s.Recovery is null && !s.Leader.IsNone)

@@ -5,13 +5,13 @@ namespace ActorEtcd.Raft.Serving;
 /// <para>
 /// A member publishes its name through the log at each start. A state that contains that entry contains everything committed before
 /// the start, including the users. The name therefore also records, in the log itself, that the first catch-up is complete: a member
-/// that crashes earlier does not find it at its next start. An emptied member can receive the name of its earlier runs sooner, but its
+/// that crashes earlier does not find it at its next start. An emptied member can receive the name of its earlier launches sooner, but its
 /// peers then put it into log recovery, which is durable.
 /// </para>
 /// </summary>
-/// <param name="IsReplayed">See <see cref="HasReplayed"/>. It stays true for the rest of the run.</param>
-/// <param name="WasPublished">The log that this run started with contains the member's name.</param>
-/// <param name="IsPublished">This run has published the name and applied that entry.</param>
+/// <param name="IsReplayed">See <see cref="HasReplayed"/>. It stays true for the rest of the launch.</param>
+/// <param name="WasPublished">The log that this launch started with contains the member's name.</param>
+/// <param name="IsPublished">This launch has published the name and applied that entry.</param>
 /// <param name="HasLostData">See <see cref="IsDataLost"/>. It can become true at any time.</param>
 internal readonly record struct ServingFacts(bool IsReplayed, bool WasPublished, bool IsPublished, bool HasLostData)
 {

@@ -3,7 +3,7 @@ using ActorEtcd.Raft.Health;
 
 namespace ActorEtcd.Raft.Serving;
 
-/// <summary>Collects the <see cref="MemberCondition"/> of one run. Any thread reads or awaits its verdicts.</summary>
+/// <summary>Collects the <see cref="MemberCondition"/> of one launch. Any thread reads or awaits its verdicts.</summary>
 internal sealed class ServingTracker
 {
     private readonly Lock _gate = new();
@@ -26,7 +26,7 @@ internal sealed class ServingTracker
     /// <summary>Independent of <see cref="State"/>: a member with an outage still serves what needs no quorum. A change wakes the waiters.</summary>
     public Outage Outage => _outage;
 
-    /// <summary>Whether the member has served at any time in this run.</summary>
+    /// <summary>Whether the member has served at any time in this launch.</summary>
     public bool HasServed => _hasServed;
 
     public ServingFacts Facts
@@ -72,7 +72,7 @@ internal sealed class ServingTracker
             return;
         }
 
-        // By now the leader may have filled an empty log with the name of an earlier run.
+        // By now the leader may have filled an empty log with the name of an earlier launch.
         var wasPublished = observed.IsReplayed && !_observed.IsReplayed && !s.StartedEmpty && IsNameApplied();
         _observed = observed;
         lock (_gate)
@@ -96,7 +96,7 @@ internal sealed class ServingTracker
         }
     }
 
-    /// <summary>The entry with which this run published the member's name is applied.</summary>
+    /// <summary>The entry with which this launch published the member's name is applied.</summary>
     public void Published()
     {
         lock (_gate)

@@ -24,7 +24,7 @@ internal sealed class OtherClusterCheck(PeerMemberList[] claimants)
         : null;
 
     /// <summary>For a member that has data, but has never served it.</summary>
-    public StartDecision? BeforeFirstRun(StartupSettings settings, DirectoryState state)
+    public StartDecision? BeforeFirstLaunch(StartupSettings settings, DirectoryState state)
     {
         // A cluster of one that never served has no peers, even if a repeated restore gave it their cluster id.
         // They can elect a leader at any time.

@@ -76,7 +76,7 @@ internal sealed class StartDecider
         _ when FindReplacement() is { } listing => Enter(listing, $"member {_state.Self} was removed, and its peer URLs now belong to member {listing.Member.Id}"),
         _ when KnowsItIsRemoved => new StartDecision.Removed(),
         _ when _state.IsForked && !IsNewlyForced => new StartDecision.Refuse(HistoryConflict.ForkedReason),
-        _ when HasNeverServed(_state) && OtherClusters.BeforeFirstRun(_settings, _state) is { } refusal => refusal,
+        _ when HasNeverServed(_state) && OtherClusters.BeforeFirstLaunch(_settings, _state) is { } refusal => refusal,
         DirectoryCondition.Intact => Restart(),
         DirectoryCondition.Repairable when _peers.Length > 0 => Restart(),
         _ => RecoverFromCorruption(),

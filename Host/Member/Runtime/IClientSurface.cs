@@ -7,7 +7,7 @@ using ActorEtcd.Persistence.Journal;
 
 namespace ActorEtcd.Host.Member.Runtime;
 
-/// <summary>What the package ActorEtcd.Server adds to one run of a node: metrics and client listeners.</summary>
+/// <summary>What the package ActorEtcd.Server adds to one launch of a node: metrics and client listeners.</summary>
 internal interface IClientSurface : IAsyncDisposable
 {
     IWalObserver WalObserver { get; }

@@ -9,7 +9,7 @@ internal interface IMemberHost
     /// <summary>Handles a failed write or fsync of the log; null to fail the node and leave the process running.</summary>
     IFatalHandler? FatalHandler { get; }
 
-    /// <summary>Creates the metrics and listeners of one run of the node; null if there are none.</summary>
+    /// <summary>Creates the metrics and listeners of one launch of the node; null if there are none.</summary>
     IClientSurface? CreateClientSurface();
 
     /// <summary>The node is about to start or restart. <see cref="OnServing"/> or <see cref="OnFailed"/> follows.</summary>

@@ -35,18 +35,18 @@ internal static class MemberHocon
         => $"\"{text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";
 
     /// <summary>
-    /// The journal and snapshot store of a run, counted from 1. Akka.Persistence creates each plug-in once per actor system, so a later
-    /// run, which has to read the files again, gets the same configuration under new ids.
+    /// The journal and snapshot store of a launch, counted from 1. Akka.Persistence creates each plug-in once per actor system, so a later
+    /// launch, which has to read the files again, gets the same configuration under new ids.
     /// </summary>
-    public static LogPlugins PluginsFor(ActorSystem system, int run)
+    public static LogPlugins PluginsFor(ActorSystem system, int launch)
     {
         var first = new LogPlugins(PersistenceConfig.JournalPluginId, PersistenceConfig.SnapshotPluginId);
-        if (run == 1)
+        if (launch == 1)
         {
             return first;
         }
 
-        var plugins = new LogPlugins($"etcd-wal-{run}", $"etcd-snap-{run}");
+        var plugins = new LogPlugins($"etcd-wal-{launch}", $"etcd-snap-{launch}");
         var sections = new HoconObject();
         sections.GetOrCreateKey(plugins.Journal).AppendValue(system.Settings.Config.GetConfig(first.Journal).Root.GetObject());
         sections.GetOrCreateKey(plugins.Snapshots).AppendValue(system.Settings.Config.GetConfig(first.Snapshots).Root.GetObject());

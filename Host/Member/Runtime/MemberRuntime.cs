@@ -15,7 +15,7 @@ namespace ActorEtcd.Host.Member.Runtime;
 
 /// <summary>
 /// One member, in a server or in an application. It holds what lasts as long as the actor system (identity, data directory, peer
-/// addresses) and runs the node as a sequence of <see cref="MemberRun"/>s, each of which starts after the previous one has stopped.
+/// addresses) and runs the node as a sequence of <see cref="MemberLaunch"/>s, each of which starts after the previous one has stopped.
 /// <code>
 /// OpenAsync      before the actor system exists, because remoting needs the identity
 /// Run            starts the node; the host is notified of the outcome
@@ -31,7 +31,7 @@ internal sealed class MemberRuntime : IFatalHandler, IAsyncDisposable
     private readonly TaskCompletionSource _systemEnded = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private ActorSystem? _system;
     private IMemberHost? _host;
-    private volatile MemberRun? _run;
+    private volatile MemberLaunch? _launch;
     private volatile string? _permanentFailure;
     private bool _isStopping;
 
@@ -57,12 +57,12 @@ internal sealed class MemberRuntime : IFatalHandler, IAsyncDisposable
     public PeerBook Peers { get; }
 
     /// <summary>Null while the node is starting or stopped.</summary>
-    public EtcdNode? Node => _run is { IsStopping: false } run ? run.Node : null;
+    public EtcdNode? Node => _launch is { IsStopping: false } launch ? launch.Node : null;
 
     /// <summary>The latest known member list, also while the node is not running or is still applying older lists.</summary>
-    public MemberTable Members => _run?.Node is { Serving.HasServed: true } node ? node.Members : Start.Known;
+    public MemberTable Members => _launch?.Node is { Serving.HasServed: true } node ? node.Members : Start.Known;
 
-    public bool HasRestarted => _run is { Number: > 1 };
+    public bool HasRestarted => _launch is { Number: > 1 };
 
     /// <summary>Completes when all actors have stopped. Unlike <see cref="ActorSystem.WhenTerminated"/>, a termination callback can await it.</summary>
     public Task SystemEnded => _systemEnded.Task;
@@ -85,33 +85,33 @@ internal sealed class MemberRuntime : IFatalHandler, IAsyncDisposable
 
         // An application's pool threads never wait for the disk.
         wal.Threads = new WalThreads(() => !Settings.IsEmbedded && Peers.IsAlone);
-        StartNextRun(static _ => Task.CompletedTask, mayRecover: true);
+        StartNextLaunch(static _ => Task.CompletedTask, mayRecover: true);
     }
 
     /// <exception cref="InvalidOperationException">The node cannot run in this actor system any more.</exception>
     public void Restart()
     {
-        if (!StartNextRun(ReopenAsync, mayRecover: true))
+        if (!StartNextLaunch(ReopenAsync, mayRecover: true))
         {
             throw new InvalidOperationException($"the node cannot restart in this actor system: {_permanentFailure ?? "it is shutting down"}");
         }
     }
 
     /// <summary>Replaces this member's data with that of its peers, or fails the node if they have no quorum without it. Does not block.</summary>
-    public void Recover(string reason) => StartNextRun(
+    public void Recover(string reason) => StartNextLaunch(
         async stopping => Start = await LifecycleOf(Settings, Log).RecoverFromCorruptionAsync(Start, reason, stopping).ConfigureAwait(false),
         mayRecover: false);
 
-    public Task<MemberReadiness> ReadinessAsync() => _run?.ReadinessAsync() ?? Task.FromResult(MemberReadiness.NotReady(Start.Self, "is starting"));
+    public Task<MemberReadiness> ReadinessAsync() => _launch?.ReadinessAsync() ?? Task.FromResult(MemberReadiness.NotReady(Start.Self, "is starting"));
 
-    public Task DrainAsync() => LastRun()?.DrainAsync() ?? Task.CompletedTask;
+    public Task DrainAsync() => LastLaunch()?.DrainAsync() ?? Task.CompletedTask;
 
     /// <summary>Stops the node after pending writes have reached the disk, and releases the data directory.</summary>
     public async Task StopAsync()
     {
         try
         {
-            await (LastRun()?.StopAsync(isGraceful: true) ?? Task.CompletedTask).ConfigureAwait(false);
+            await (LastLaunch()?.StopAsync(isGraceful: true) ?? Task.CompletedTask).ConfigureAwait(false);
         }
         finally
         {
@@ -134,19 +134,19 @@ internal sealed class MemberRuntime : IFatalHandler, IAsyncDisposable
     {
         if (cause is DirectoryReplacedException)
         {
-            // No write has failed, and MemberStorage stops the run that the directory belonged to.
+            // No write has failed, and MemberStorage stops the launch that the directory belonged to.
             return;
         }
 
         _permanentFailure = $"{message}: {FileFailure.ReasonOf(cause)}";
-        Fail(_run!, new NodeFailedException(_permanentFailure));
+        Fail(_launch!, new NodeFailedException(_permanentFailure));
     }
 
-    /// <summary>Stops a run and reports why, unless it is stopping already.</summary>
-    internal void Fail(MemberRun run, Exception failure) => Notify(run, host =>
+    /// <summary>Stops a launch and reports why, unless it is stopping already.</summary>
+    internal void Fail(MemberLaunch launch, Exception failure) => Notify(launch, host =>
     {
-        _ = run.StopAsync(isGraceful: false);
-        if (failure is NodeFailedException { IsCorruption: true } && run.MayRecover)
+        _ = launch.StopAsync(isGraceful: false);
+        if (failure is NodeFailedException { IsCorruption: true } && launch.MayRecover)
         {
             Recover(failure.Message);
         }
@@ -156,12 +156,12 @@ internal sealed class MemberRuntime : IFatalHandler, IAsyncDisposable
         }
     });
 
-    /// <summary>Notifies the host, unless the run has failed or been replaced in the meantime.</summary>
-    internal void Notify(MemberRun run, Action<IMemberHost> notification)
+    /// <summary>Notifies the host, unless the launch has failed or been replaced in the meantime.</summary>
+    internal void Notify(MemberLaunch launch, Action<IMemberHost> notification)
     {
         lock (_gate)
         {
-            if (!run.IsStopping)
+            if (!launch.IsStopping)
             {
                 notification(_host!);
             }
@@ -175,16 +175,16 @@ internal sealed class MemberRuntime : IFatalHandler, IAsyncDisposable
         Log = (level, message) => log(level, message),
     };
 
-    private MemberRun? LastRun()
+    private MemberLaunch? LastLaunch()
     {
         lock (_gate)
         {
             _isStopping = true;
-            return _run;
+            return _launch;
         }
     }
 
-    private bool StartNextRun(Func<CancellationToken, Task> prepare, bool mayRecover)
+    private bool StartNextLaunch(Func<CancellationToken, Task> prepare, bool mayRecover)
     {
         lock (_gate)
         {
@@ -193,23 +193,23 @@ internal sealed class MemberRuntime : IFatalHandler, IAsyncDisposable
                 return false;
             }
 
-            if (_run?.Node is not null && Settings.Startup.ForceNewCluster)
+            if (_launch?.Node is not null && Settings.Startup.ForceNewCluster)
             {
                 // Forcing again would remove the members that were added since.
                 Settings = Settings with { Startup = Settings.Startup with { ForceNewCluster = false, WasForced = true } };
             }
 
-            var stopped = _run?.StopAsync(isGraceful: true) ?? Task.CompletedTask;
+            var stopped = _launch?.StopAsync(isGraceful: true) ?? Task.CompletedTask;
             _host!.OnStarting();
-            _run = new MemberRun(this, _system!, _host.CreateClientSurface()) { Number = (_run?.Number ?? 0) + 1, MayRecover = mayRecover };
-            _run.Start(async cancellationToken =>
+            _launch = new MemberLaunch(this, _system!, _host.CreateClientSurface()) { Number = (_launch?.Number ?? 0) + 1, MayRecover = mayRecover };
+            _launch.Start(async cancellationToken =>
             {
                 await stopped.ConfigureAwait(false);
                 await prepare(cancellationToken).ConfigureAwait(false);
                 await LifecycleOf(Settings, Log).ConfirmForcedStartAsync(Start, cancellationToken).ConfigureAwait(false);
                 Peers.Follow(Start.Known);
 
-                // Peer connections outlive a run, while the directory may have been wiped or replaced.
+                // Peer connections outlive a launch, while the directory may have been wiped or replaced.
                 Peers.Levels.Raise(Start.Directory.Metadata!.FeatureLevel);
                 Start.Directory.RaiseFeatureLevel(Peers.Levels.InUse);
             });

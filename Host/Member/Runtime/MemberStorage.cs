@@ -7,7 +7,7 @@ using ActorEtcd.Persistence.Segments;
 namespace ActorEtcd.Host.Member.Runtime;
 
 /// <summary>
-/// One run's access to the data directory: pinned directories, segments and the disk reserve. It is disposed after the journal has
+/// One launch's access to the data directory: pinned directories, segments and the disk reserve. It is disposed after the journal has
 /// stopped, and before any directory is quarantined.
 /// </summary>
 internal sealed class MemberStorage : IDisposable
@@ -20,7 +20,7 @@ internal sealed class MemberStorage : IDisposable
     /// <param name="fail">Stops the member.</param>
     public MemberStorage(DataDirectory directory, Action<string> fail, bool skipsFsync = false)
     {
-        UnsyncedMarker.BeginRun(directory, skipsFsync);
+        UnsyncedMarker.BeginLaunch(directory, skipsFsync);
         (_directory, _unpinned) = (directory, directory.Files);
         _pinned = new PinnedDirectories([directory.MemberPath, directory.WalPath, directory.SnapPath, directory.SegmentsPath], reason =>
         {
@@ -38,7 +38,7 @@ internal sealed class MemberStorage : IDisposable
 
     public FileSegmentStorage Segments { get; }
 
-    /// <summary>The only writer of the journal's services, which outlive a run.</summary>
+    /// <summary>The only writer of the journal's services, which outlive a launch.</summary>
     public void Connect(EtcdSettings settings, WalServices wal, MemberLog log, IClientSurface? surface)
     {
         var space = settings.Apply.Space;

@@ -20,13 +20,13 @@ internal static class NodeSettingsBuilder
     /// <summary>By how much a gRPC message may exceed the request limit (etcd: <c>grpcOverheadBytes</c>).</summary>
     private const int GrpcOverheadBytes = 512 * 1024;
 
-    /// <summary>Also begins a new incarnation on disk, so it blocks and is called once per run.</summary>
+    /// <summary>Also begins a new incarnation on disk, so it blocks and is called once per launch.</summary>
     public static EtcdSettings Build(
         MemberSettings member, MemberStart start, PeerBook peers, ISegmentStorage segments, Akka.Configuration.Config config, Action<string> onFatal)
     {
         var nonce = BitConverter.ToUInt32(RandomNumberGenerator.GetBytes(sizeof(uint)));
         var settings = Derive(member, start, peers, segments, config, onFatal);
-        var incarnations = IncarnationFile.BeginRun(start.Directory, nonce);
+        var incarnations = IncarnationFile.BeginLaunch(start.Directory, nonce);
         return settings with { Raft = settings.Raft with { Incarnations = incarnations } };
     }
 

@@ -39,20 +39,20 @@ public sealed class ForwardedBatchesSpec
     public void Run_that_is_heard_of_again_outlives_later_ones()
     {
         var batches = new ForwardedBatches();
-        for (var later = 1; later <= ForwardedBatches.RunsKept; later++)
+        for (var later = 1; later <= ForwardedBatches.LaunchesKept; later++)
         {
             Assert.True(batches.TryTake(Second, origin: 0, sequence: later, out _));
             Assert.True(batches.TryTake(Second, origin: later, sequence: 1, out _));
         }
 
-        Assert.False(batches.TryTake(Second, origin: 0, ForwardedBatches.RunsKept, out _));
+        Assert.False(batches.TryTake(Second, origin: 0, ForwardedBatches.LaunchesKept, out _));
     }
 
     [Fact]
     public void Run_that_was_not_heard_of_for_many_later_ones_is_forgotten()
     {
         var batches = new ForwardedBatches();
-        for (var origin = 0; origin <= ForwardedBatches.RunsKept; origin++)
+        for (var origin = 0; origin <= ForwardedBatches.LaunchesKept; origin++)
         {
             Assert.True(batches.TryTake(Second, origin, sequence: 1, out _));
             Assert.False(batches.TryTake(Second, origin, sequence: 1, out _));

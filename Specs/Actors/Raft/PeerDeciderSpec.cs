@@ -55,7 +55,7 @@ public sealed class PeerDeciderSpec
             verdict is PeerVerdict.Stop or PeerVerdict.StopForLeader or PeerVerdict.StopAsFork,
             verdict == PeerVerdict.Recover || facts.WeAreRecovering,
             dismisses || facts.WasDismissed,
-            isBelieved && facts.NamesRun && !dismisses,
+            isBelieved && facts.NamesIncarnation && !dismisses,
         ];
     }
 
@@ -67,9 +67,9 @@ public sealed class PeerDeciderSpec
             IsListed = Has(1),
             WasDismissed = Has(2),
             HasMet = Has(3),
-            NamesRun = Has(4),
+            NamesIncarnation = Has(4),
             IsStale = Has(5),
-            KnowsLostRun = Has(6),
+            KnowsLostIncarnation = Has(6),
             KnowsThisDirectory = Has(7),
             HasOtherHistory = Has(8),
             WeAreRecovering = Has(9),

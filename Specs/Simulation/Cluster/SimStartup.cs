@@ -49,7 +49,7 @@ internal sealed class SimStartup(SimWorld world, SimMember member)
                 disk.Emptied();
             }
 
-            var incarnations = IncarnationFile.BeginRun(data, (uint)world.Random.Next());
+            var incarnations = IncarnationFile.BeginLaunch(data, (uint)world.Random.Next());
             disk.Files.EndAfter(int.MaxValue);
             return (start, incarnations);
         }

@@ -16,11 +16,11 @@ using Akka.Event;
 namespace ActorEtcd.Host.Member.Runtime;
 
 /// <summary>
-/// One run of a member's node: its actors, its journal and its client listeners. Once it has stopped, no part of it touches the
+/// One launch of a member's node: its actors, its journal and its client listeners. Once it has stopped, no part of it touches the
 /// data directory.
 /// </summary>
 [SuppressMessage("Reliability", "CA1001", Justification = "StopAsync releases everything; a token source without a timer holds no resources.")]
-internal sealed partial class MemberRun(MemberRuntime member, ActorSystem system, IClientSurface? surface)
+internal sealed partial class MemberLaunch(MemberRuntime member, ActorSystem system, IClientSurface? surface)
 {
     private static readonly Backoff Retry = Backoff.Constant(TimeSpan.FromSeconds(1));
     private static readonly TimeSpan LeaveDelayMin = TimeSpan.FromSeconds(1);
@@ -37,10 +37,10 @@ internal sealed partial class MemberRun(MemberRuntime member, ActorSystem system
     private Task _running = Task.CompletedTask;
     private volatile EtcdNode? _node;
 
-    /// <summary>Counts the runs in this actor system, from 1.</summary>
+    /// <summary>Counts the launches in this actor system, from 1.</summary>
     public required int Number { get; init; }
 
-    /// <summary>Whether corruption found at the start leads to recovery. False for a run that is itself a recovery, to avoid a loop.</summary>
+    /// <summary>Whether corruption found at the start leads to recovery. False for a launch that is itself a recovery, to avoid a loop.</summary>
     public required bool MayRecover { get; init; }
 
     /// <summary>Null until the actors have loaded the last checkpoint. The node may not serve yet.</summary>
@@ -65,7 +65,7 @@ internal sealed partial class MemberRun(MemberRuntime member, ActorSystem system
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
         {
-            // The run is stopping.
+            // The launch is stopping.
         }
         catch (Exception failure)
         {
@@ -107,7 +107,7 @@ internal sealed partial class MemberRun(MemberRuntime member, ActorSystem system
         _storage = new MemberStorage(start.Directory, Fail, member.Settings.UnsafeNoFsync);
         _membersWriter = new MembersWriter(start.Directory, member.Log, _time);
 
-        // With the seed of an earlier run, the leader would drop this run's proposals as duplicates.
+        // With the seed of an earlier launch, the leader would drop this launch's proposals as duplicates.
         var ofRun = member.Settings with { RandomSeed = member.Settings.RandomSeed ^ (Number - 1) };
         var config = system.Settings.Config;
         var settings = NodeSettingsBuilder.Build(ofRun, start, member.Peers, _storage.Segments, config, Fail) with

@@ -10,7 +10,7 @@ namespace ActorEtcd.Host.Member.Runtime;
 /// Readiness: whether the cluster can rely on this member right now. Each check makes a linearizable read, which proves that the member
 /// reaches a leader with a quorum and has applied everything committed before the check. No cached state can be that fresh.
 /// </content>
-internal sealed partial class MemberRun
+internal sealed partial class MemberLaunch
 {
     /// <summary>Election timeouts for which a member must have served, so that one in a crash loop does not count.</summary>
     private const int StableTimeouts = 3;

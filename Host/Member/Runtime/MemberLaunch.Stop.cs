@@ -6,7 +6,7 @@ using PersistenceProvider = Akka.Persistence.Persistence;
 namespace ActorEtcd.Host.Member.Runtime;
 
 /// <content>Stopping, in this order: leadership, client listeners, standby and backup, actors, journal, background file writes.</content>
-internal sealed partial class MemberRun
+internal sealed partial class MemberLaunch
 {
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(4);
 
@@ -128,7 +128,7 @@ internal sealed partial class MemberRun
         }
     }
 
-    // No timeout: the next run must not open files that this actor may still write.
+    // No timeout: the next launch must not open files that this actor may still write.
     private Task StopActorAsync(Func<IActorRef> find)
     {
         IActorRef actor;
