@@ -1,5 +1,3 @@
-using ActorEtcd.Log;
-
 namespace ActorEtcd.Members;
 
 /// <summary>
@@ -17,27 +15,27 @@ internal sealed class ReconfigurationCheck(MemberTable table, MemberId self, Fun
 
     public EtcdError Check(MemberChange change) => change switch
     {
-        MemberChange.Add add => CheckAdd(add.Member.IsLearner),
+        MemberChange.Add add => CheckAdd(add.Member),
         MemberChange.Remove => CheckRemove(change.Id),
         MemberChange.Promote => CheckPromote(change.Id),
         _ => EtcdError.None,
     };
 
-    private EtcdError CheckAdd(bool isLearner)
+    private EtcdError CheckAdd(Member added)
     {
+        // A new voter may never start, so it is neither started nor healthy here.
         var voters = table.Voters.ToArray();
-        var started = voters.Count(IsStarted);
+        Member[] after = [.. voters, added with { Id = MemberId.None, Name = "" }];
 
         // The second member of a cluster is let in although it cannot have started yet: that is how a cluster of one grows.
-        var isSecond = voters.Length == 1 && started == 1;
-        if (!isLearner && !isSecond && started < Majority(voters.Length + 1))
+        var isSecond = voters is [var first] && IsStarted(first);
+        if (!added.IsLearner && !isSecond && !after.HasQuorum(IsStarted))
         {
             return EtcdError.MemberNotEnoughStarted;
         }
 
-        // A learner does not change the quorum size. A new voter does, and may never start.
-        var needed = isLearner ? Majority(voters.Length) : Majority(voters.Length + 1);
-        return voters.Length == 1 || voters.Count(voter => IsHealthy(voter.Id)) >= needed ? EtcdError.None : EtcdError.Unhealthy;
+        var isHealthy = voters.Length == 1 || after.HasQuorum(voter => !voter.Id.IsNone && IsHealthy(voter.Id));
+        return isHealthy ? EtcdError.None : EtcdError.Unhealthy;
     }
 
     private EtcdError CheckRemove(MemberId id)
@@ -60,27 +58,27 @@ internal sealed class ReconfigurationCheck(MemberTable table, MemberId self, Fun
             return left.HasQuorum(voter => Counts(voter.Id)) ? EtcdError.None : EtcdError.Unhealthy;
         }
 
-        var healthy = left.Count(voter => IsHealthy(voter.Id)) + (IsHealthy(id) || unready.Contains(id) ? 1 : 0);
-        return healthy - 1 < Majority(voters.Length - 1) ? EtcdError.Unhealthy : EtcdError.None;
+        // As in etcd, removing a member that has only just connected needs one healthy voter to spare.
+        var isSettled = IsHealthy(id) || unready.Contains(id);
+        var spare = isSettled ? null : left.FirstOrDefault(voter => IsHealthy(voter.Id));
+        return left.HasQuorum(voter => voter != spare && IsHealthy(voter.Id)) ? EtcdError.None : EtcdError.Unhealthy;
     }
 
     private EtcdError CheckPromote(MemberId id)
     {
-        if (table.Find(id) is not { IsLearner: true })
+        if (table.Find(id) is not { IsLearner: true } learner)
         {
             // An unknown member or an existing voter is rejected when the change is applied.
             return EtcdError.None;
         }
 
-        var voters = table.Voters.ToArray();
-        return voters.Count(IsStarted) + 1 < Majority(voters.Length + 1) ? EtcdError.MemberNotEnoughStarted
+        var after = table.Voters.Append(learner with { IsLearner = false });
+        return !after.HasQuorum(voter => voter.Id == id || IsStarted(voter)) ? EtcdError.MemberNotEnoughStarted
             : Counts(id) ? EtcdError.None
             : EtcdError.LearnerNotReady;
     }
 
     private static bool IsStarted(Member member) => member.Name.Length > 0;
-
-    private static int Majority(int voters) => RaftConfiguration.Majority(voters);
 
     private bool Counts(MemberId id) => id == self || (activeFor(id) is not null && !unready.Contains(id));
 

@@ -1,5 +1,3 @@
-using ActorEtcd.Log;
-
 namespace ActorEtcd.Raft.Health;
 
 /// <summary>
@@ -90,9 +88,12 @@ internal sealed class Placement
     private static bool IsQuick(RaftState s, TimeSpan? step) => step < s.Settings.ElectionTimeout / 2;
 
     /// <summary>The flush time of the fastest quorum with this many voters to spare; null if there is none.</summary>
-    private static TimeSpan? Slowest(RaftState s, IEnumerable<TimeSpan?> flushes, int spare) => flushes
-        .Where(static flush => flush is not null).Order().Skip(spare)
-        .ElementAtOrDefault(RaftConfiguration.Majority(s.Configuration.Voters.Length) - 1);
+    private static TimeSpan? Slowest(RaftState s, IEnumerable<(MemberId Id, TimeSpan? Flush)> voters, int spare)
+    {
+        var usable = voters.Where(static v => v.Flush is not null).OrderBy(static v => v.Flush).Skip(spare).ToList();
+        return usable.Select(static v => v.Flush)
+            .FirstOrDefault(bar => s.Configuration.IsQuorum(id => usable.Exists(v => v.Id == id && v.Flush <= bar)));
+    }
 
     /// <summary>Lower is better.</summary>
     private static (int Unreached, bool IsSlow, int Priority) RankOf(RaftState s, Progress progress)
@@ -131,7 +132,7 @@ internal sealed class Placement
             return null;
         }
 
-        var present = Slowest(s, s.Leading!.Members.Select(voter => FlushOf(s, voter)), spare: 0);
+        var present = Slowest(s, s.Leading!.Members.Select(voter => (voter.Id, FlushOf(s, voter))), spare: 0);
         return QuorumFlush(s, successor, countsHidden: !IsQuick(s, present));
     }
 
@@ -142,8 +143,8 @@ internal sealed class Placement
         var flushes = s.Leading!.Members
             .Where(voter => (unreached & FollowerReport.BitOf(s.Configuration, voter.Id)) == 0)
             .Select(voter => countsHidden && successor.Report is not null && IsHidden(s, voter)
-                ? TimeSpan.Zero
-                : FlushOf(s, voter));
+                ? (voter.Id, TimeSpan.Zero)
+                : (voter.Id, FlushOf(s, voter)));
         var (quorum, own) = (Slowest(s, flushes, successor.Report?.Unnamed ?? 0), successor.Report?.FlushTime);
         return own > quorum ? own : quorum;
     }

@@ -94,10 +94,13 @@ internal sealed class ClusterReadiness
         // The new quorum must not depend on the learner, except that a cluster of one has no other way to grow.
         var problems = voters.Where(static voter => voter.Problem.Length > 0)
             .Select(static voter => $"{NameOf(voter.Member)} {voter.Problem}");
-        return ReadyVoters >= Math.Min(Voters, RaftConfiguration.Majority(Voters + 1))
+        var promoted = voters.Select(static voter => voter.Member).Append(learner with { IsLearner = false });
+        return ReadyVoters == Voters || promoted.HasQuorum(voter => voter.Id != id && IsReady(voter))
             ? null
             : $"{string.Join("; ", problems)}; repair or remove the voters that stay unready";
     }
+
+    private bool IsReady(ActorEtcd.Members.Member member) => Members.Contains((member, ""));
 
     private bool HasWarning(MemberId id) => Warnings.GetValueOrDefault(id) is { Length: > 0 };
 
@@ -111,7 +114,8 @@ internal sealed class ClusterReadiness
             return new(StopOutcome.Safe, member, $"{name} is a learner and not part of the quorum");
         }
 
-        if (Voters - 1 < Quorum)
+        var all = Members.Select(static entry => entry.Member).ToArray();
+        if (!all.HasQuorum(voter => voter.Id != member.Id))
         {
             return new(StopOutcome.Unsafe, member, $"the quorum needs every voter, so stopping {name} interrupts the service; run at least three voters to avoid that");
         }
@@ -120,7 +124,7 @@ internal sealed class ClusterReadiness
         string[] problems = [.. others.Where(static entry => entry.Problem.Length > 0).Select(static entry => $"{NameOf(entry.Member)} {entry.Problem}")];
         var ready = others.Length - problems.Length;
         var count = $"without {name}, {ready} of {Voters} voters {(ready == 1 ? "is" : "are")} ready and the quorum is {Quorum}";
-        return ready >= Quorum
+        return all.HasQuorum(voter => voter.Id != member.Id && IsReady(voter))
             ? new(StopOutcome.Safe, member, count)
             : new(StopOutcome.Unsafe, member, $"{count}: {string.Join("; ", problems)}");
     }
