@@ -48,6 +48,7 @@ public sealed class AbandonedRequestsSpec
         ];
         await Task.WhenAll(calls).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         await other.UntilDoneAsync(EtcdMethods.Put, new PutRequest { Key = Text("newer") });
+        await AssertReadWaitsAsync(http);
         await HealAsync(cluster, apart);
 
         Assert.Equal(["healed", "kept", "newer"], await KeysAsync(other, "\0", "\0"));
@@ -125,6 +126,16 @@ public sealed class AbandonedRequestsSpec
         }
 
         await Poll.UntilAsync("the member to lose its leader", WaitTimeout, async () => (await apart.UnaryAsync(EtcdMethods.Status, new StatusRequest())).Leader == 0);
+    }
+
+    // The member learns of a disconnect after its client, and shows that nowhere. This read gives it the time, and ends
+    // long before the abandoned writes would time out.
+    private static async Task AssertReadWaitsAsync(HttpClient http)
+    {
+        using var cancel = new CancellationTokenSource(4 * ShortTimeout);
+        using var json = new StringContent("""{"key":"a2VwdA=="}""");
+        var read = http.PostAsync(new Uri("/v3/kv/range", UriKind.Relative), json, cancel.Token);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => read);
     }
 
     // The member proposes in order, so whatever it still held is applied before this write.
