@@ -19,6 +19,7 @@ public sealed class AuthDifferentialSpec(ITestOutputHelper output)
     private const int DifferencesMax = 8;
 
     private readonly StringBuilder _differences = new();
+    private readonly VersionDifference _versions = new();
     private readonly SortedDictionary<string, int> _outcomes = new(StringComparer.Ordinal);
     private readonly Dictionary<string, string> _passwords = [];
     private int _differenceCount;
@@ -95,7 +96,7 @@ public sealed class AuthDifferentialSpec(ITestOutputHelper output)
     {
         string expectedText = expected is null ? expectedError : sides[0].Text(expected);
         string actualText = actual is null ? actualError : sides[1].Text(actual);
-        if (expectedText != actualText && !VersionDifference.Explains(request, expectedError, actual, actualError))
+        if (expectedText != actualText && !_versions.Explains(step, request, expectedError, actual, actualError))
         {
             _differenceCount++;
             _differences.AppendLine($"request {step} of {session ?? "nobody"}: {request.Descriptor.Name} {request}");

@@ -14,6 +14,7 @@ internal sealed class Differential(EtcdChannel reference, EtcdChannel other)
     private readonly Normaliser _referenceView = new();
     private readonly Normaliser _otherView = new();
     private readonly StringBuilder _differences = new();
+    private readonly VersionDifference _versions = new();
     private int _step;
 
     public int Differences { get; private set; }
@@ -44,7 +45,7 @@ internal sealed class Differential(EtcdChannel reference, EtcdChannel other)
         Outcomes[outcome] = Outcomes.GetValueOrDefault(outcome) + 1;
         string expectedText = expected != null ? _referenceView.Text(expected) : expectedError;
         string actualText = actual != null ? _otherView.Text(actual) : actualError;
-        if (expectedText != actualText && !VersionDifference.Explains(message, expectedError, actual, actualError))
+        if (expectedText != actualText && !_versions.Explains(_step, message, expectedError, actual, actualError))
         {
             Differences++;
             _differences.AppendLine($"request {_step}: {Shortened(request.ToString())}");

@@ -1,15 +1,22 @@
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using Google.Protobuf;
+using Xunit;
 
 namespace ActorEtcd.Specs.Conformance;
 
 /// <summary>Where etcd itself responds differently since 3.4, and the server under test follows the later versions.</summary>
-internal static class VersionDifference
+internal sealed class VersionDifference
 {
+    /// <summary>Beyond the first few, at most one in this many requests may be excused.</summary>
+    private const int RequestsPerUse = 25;
+    private const int FirstUses = 10;
+
     private const string KeyNotFound = "InvalidArgument: etcdserver: key not found";
     private const string LeaseNotFound = "NotFound: etcdserver: requested lease not found";
     private const string Compacted = "OutOfRange: etcdserver: mvcc: required revision has been compacted";
     private const string FutureRevision = "OutOfRange: etcdserver: mvcc: required revision is a future revision";
+
+    private int _uses;
 
     private static string? Unmapped(string error) => error switch
     {
@@ -20,12 +27,13 @@ internal static class VersionDifference
         _ => null,
     };
 
+    /// <param name="step">How many requests have been sent.</param>
     /// <param name="expectedError">etcd 3.4's error, or empty.</param>
     /// <param name="actual">The other response, or null if it was an error.</param>
     /// <param name="actualError">The other error, or empty.</param>
-    public static bool Explains(IMessage request, string expectedError, IMessage? actual, string actualError)
+    public bool Explains(int step, IMessage request, string expectedError, IMessage? actual, string actualError)
     {
-        return request switch
+        bool hasCause = request switch
         {
             // 3.4 checks all puts of a transaction, then all ranges; later versions take them in their order.
             TxnRequest => (expectedError is KeyNotFound or LeaseNotFound) && (actualError is Compacted or FutureRevision),
@@ -38,5 +46,8 @@ internal static class VersionDifference
             HashKVRequest => expectedError == Unmapped(actualError),
             _ => false,
         };
+        _uses += hasCause ? 1 : 0;
+        Assert.True(_uses <= FirstUses + (step / RequestsPerUse), $"{_uses} of {step} responses differ by version");
+        return hasCause;
     }
 }

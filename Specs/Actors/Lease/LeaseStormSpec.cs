@@ -17,6 +17,7 @@ public sealed class LeaseStormSpec(ITestOutputHelper output) : NodeSpecBase
     private const int Leases = 100_000;
     private const int Keys = 20_000;
     private const int TtlSeconds = 6;
+    private const int ExcusedMax = 20;
 
     private static readonly TimeSpan LatencyMax = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ExpiredWithin = TimeSpan.FromSeconds(120);
@@ -41,6 +42,7 @@ public sealed class LeaseStormSpec(ITestOutputHelper output) : NodeSpecBase
         using var stalls = new StallDetector();
         var start = Stopwatch.GetTimestamp();
         var worst = TimeSpan.Zero;
+        var excused = 0;
         TimeSpan? began = null;
         for (var requests = 0; node.View.KeyCount > 1 || requests == 0 || await LeftAsync(node) > 0; requests++)
         {
@@ -51,6 +53,7 @@ public sealed class LeaseStormSpec(ITestOutputHelper output) : NodeSpecBase
 
             // Everything is in memory: only the processor can have held it up.
             var isOfTheMachine = took > LatencyMax && stalls.Explains(DateTimeOffset.UtcNow, LatencyMax / 4, TimeSpan.MaxValue, took);
+            Assert.True(!isOfTheMachine || ++excused <= ExcusedMax, $"too many waits were excused; {stalls}");
             worst = took > worst && !isOfTheMachine ? took : worst;
             var now = Stopwatch.GetElapsedTime(start);
             began ??= node.View.KeyCount < Keys ? now : null;

@@ -32,6 +32,7 @@ public sealed class GatewayRandomSpec(ITestOutputHelper output)
         var testedView = new Normaliser();
         var generator = new RequestGenerator(seed, comparesHashes: false);
         var random = new Random(seed);
+        var versions = new VersionDifference();
         for (int i = 1; i <= Requests; i++)
         {
             IMessage request = generator.Next();
@@ -48,7 +49,8 @@ public sealed class GatewayRandomSpec(ITestOutputHelper output)
             string expectedText = TextOf(request, expected, expectedError, referenceView);
             string text = TextOf(request, actual, error, testedView);
             Assert.True(
-                (expectedStatus, expectedText) == (status, text) || VersionDifference.Explains(request, expectedError, actual, error),
+                (expectedStatus, expectedText) == (status, text)
+                    || versions.Explains(i, request, expectedError, actual, error),
                 $"seed {seed}, request {i}: {request}\nexpected {expectedStatus} {expectedText}\nactual   {status} {text}");
             generator.Learn(request, expected);
         }

@@ -23,6 +23,9 @@ public sealed class WatchLoadSpec(ITestOutputHelper output)
     /// <summary>Tolerates isolated delays from a shared disk; blocking on stalled clients would delay every put.</summary>
     private const int SlowMax = 2;
 
+    /// <summary>How many slow puts a stall of the machine may excuse.</summary>
+    private const int ExcusedMax = Puts / 20;
+
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(120);
     private static readonly TimeSpan LatencyMax = TimeSpan.FromSeconds(1);
     private static readonly ByteString Key = ByteString.CopyFromUtf8("k");
@@ -132,6 +135,7 @@ public sealed class WatchLoadSpec(ITestOutputHelper output)
             waits[i] = isOfTheMachine ? TimeSpan.Zero : wait;
         }
 
+        Assert.InRange(waits.Count(static wait => wait == TimeSpan.Zero), 0, ExcusedMax);
         return (MemoryOf(server.Process.ProcessId), waits);
     }
 
