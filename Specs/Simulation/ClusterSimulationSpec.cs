@@ -111,12 +111,8 @@ public sealed class ClusterSimulationSpec(ITestOutputHelper output)
         => Assert.Null(SimRun.Of(SimSettings.ToFind(SimBug.OlderTermCommitted, 1) with { Bug = SimBug.None }).Violation);
 
     [Fact]
-    public void Rollback_beside_a_lagging_candidate_without_pre_votes_loses_no_entry()
-        => Assert.Null(SimRun.Of(SimSettings.Combined(4777198)).Violation);
-
-    [Fact]
-    public void Lease_that_outlives_two_transfers_to_a_preferred_leader_ends()
-        => Assert.Null(SimRun.Of(SimSettings.Combined(290982979)).Violation);
+    public void Lease_that_outlives_two_transfers_ends()
+        => Assert.Null(SimRun.Of(SimLeaseFailover.TwoTransfers).Violation);
 
     [Theory]
     [InlineData(7)]

@@ -19,6 +19,9 @@ internal sealed class SimLeaseFailover(SimWorld world)
     private readonly List<(LeaseId Id, TimeSpan Ttl, TimeSpan EndsAt)> _abandoned = [];
     private readonly List<LeaseId> _punctual = [];
 
+    public static SimSettings TwoTransfers
+        => Settings(seed: 1) with { Script = static world => new SimLeaseFailover(world).TransferTwice() };
+
     private SimMember? Leader => world.Members
         .Where(static member => member is { IsUp: true, Raft.Role: RaftRole.Leader })
         .MaxBy(static member => member.Raft!.Term);
@@ -67,6 +70,24 @@ internal sealed class SimLeaseFailover(SimWorld world)
             var added = (world.Leases.EndOf(id) ?? world.Now) - endsAt - allowed;
             world.Check(added <= addedMax, $"the failover added {added} to lease {id} of {ttl}, with {left} s left");
         }
+    }
+
+    private void TransferTwice()
+    {
+        const int TtlSeconds = 16;
+        world.RunUntil(TimeSpan.FromMinutes(1), () => world.Members.All(static member => member.IsServing));
+        _ = HoldAsync(Leader!, TtlSeconds, Habit.Dead, world.Now + TimeSpan.FromSeconds(TtlSeconds));
+        world.RunUntil(world.Now + TimeSpan.FromMinutes(1), () => _abandoned.Count > 0);
+        var ((id, ttl, endsAt), term) = (_abandoned[0], Leader!.Raft!.Term);
+        foreach (var secondsLeft in (int[])[3, 1])
+        {
+            world.RunUntil(endsAt - TimeSpan.FromSeconds(secondsLeft));
+            Leader!.Tell("raft", new TransferLeadership(MemberId.None));
+        }
+
+        world.RunUntil(endsAt + (ttl / 2));
+        world.Check(Leader!.Raft!.Term == term + 2, "the leadership has not moved twice");
+        world.Check(world.Leases.IsGone(id), "the transfers have restarted the lease");
     }
 
     private void Depose(SimMember leader)
