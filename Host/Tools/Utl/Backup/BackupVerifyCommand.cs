@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using ActorEtcd.Host.Backup.Format;
 using ActorEtcd.Host.Backup.Reading;
 using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Client.GrpcClient;
@@ -48,7 +49,14 @@ internal static class BackupVerifyCommand
         // A cluster's check also reports a copy that has begun a timeline beside its own.
         var verified = verdicts.ConvertAll(static verdict => verdict.Timeline);
         var offshoots = catalog.Timelines.Where(other => cluster is not null
-            && verified.Exists(own => other.Incident?.Other == own.Slices[^1].Run.Timeline));
+            && verified.Exists(own => other.Incident?.Other == own.Slices[^1].Run.Timeline)).ToList();
+
+        // What a copy took for a rollback is none if this cluster has carried on, and its backup is sound.
+        var disproved = offshoots.FindAll(other => other.Incident is { Kind: IncidentKind.Reverted } incident
+            && verified.Exists(own => own.Id == incident.Other && own.End.Revision > incident.OtherRevision));
+        var current = disproved.Count == 0 ? catalog : await invocation.ReadCatalogAsync();
+        (await BackupIncidents.OpenAsync(invocation, current, disproved)).ForEach(invocation.Progress.Warn);
+        offshoots.RemoveAll(disproved.Contains);
         string[] failures =
         [
             .. catalog.Problems

@@ -1,5 +1,6 @@
 using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Specs.Host.Cluster;
 using ActorEtcd.Specs.Host.Member.Standby;
 using ActorEtcd.Specs.Host.Member.Standby.Promotion;
 using ActorEtcd.Specs.Support;
@@ -122,6 +123,37 @@ public sealed class ForeignTimelineSpec : IDisposable
         await member.CallAsync(EtcdMethods.Alarm, alarm);
         await member.CallAsync(EtcdMethods.LeaseRevoke, new LeaseRevokeRequest { ID = 1 });
         (await BackupTool.RunAsync("verify", stopped, "--endpoints", member.Endpoint)).Failed("the cluster's lease ids, alarms cannot be restored");
+    }
+
+    [LongFact]
+    [Trait("Speed", "Slow")]
+    public async Task Verify_of_a_cluster_that_has_outlived_the_rollback_of_its_copy_only_warns()
+    {
+        var settings = Settings;
+        await using var original = new ActorEtcdProcess(settings);
+        await using var copy = new ActorEtcdProcess(settings with { DataDir = Path.Combine(_dir.Path, "copy") });
+        await PutAndCrashAsync(original, revision: 2);
+        await DirectoryCopy.MakeAsync(settings.DataDir, copy.Settings.DataDir);
+        await PutAndCrashAsync(original, revision: 3);
+        await PutAndCrashAsync(copy, revision: 3);
+
+        await original.StartAndWaitAsync();
+        string[] verify = ["verify", Url, "--endpoints", original.Endpoint];
+        (await BackupTool.RunAsync(verify)).Failed("it lacks the last entries");
+        await original.PutAsync("/a", "later");
+        await BackupTool.UntilArchivedAsync(original, 4);
+        var result = await BackupTool.RunAsync(verify);
+        result.Succeeded();
+        Assert.Contains("another backup URL", result.Errors, StringComparison.Ordinal);
+        (await BackupTool.RunAsync("verify", Url)).Failed("a cluster and its copy");
+
+        static async Task PutAndCrashAsync(ActorEtcdProcess member, long revision)
+        {
+            await member.StartAndWaitAsync();
+            await member.PutAsync("/a", member.Settings.DataDir);
+            await BackupTool.UntilArchivedAsync(member, revision);
+            await member.KillAsync();
+        }
     }
 
     private async Task<string> TimelineAsync() => Assert.Single(await BackupTool.TimelinesAsync(Url)).GetProperty("id").GetString()!;
