@@ -26,6 +26,16 @@ internal sealed record SalvageSource(string Member, string Wal)
     public bool WasRecovering
         => File.Exists(Path.Combine(Member, LostLogFile.FileName)) || ReadMetadata() is { HasLostLog: true };
 
+    public IEnumerable<string> DataFiles => ManifestFiles.Concat(SegmentFiles).Concat(WalFiles);
+
+    /// <summary>Whether there is at most the empty WAL of a member that has waited for its peers.</summary>
+    public bool IsBlank => !ManifestFiles.Any() && !SegmentFiles.Any()
+        && WalFiles.All(static file => Read(file).AsSpan().LastIndexOfAnyExcept((byte)0) < WalSegmentHeader.Size);
+
+    /// <summary>Whether etcd's database, or a quarantine that the peers have not made up for, lies here too.</summary>
+    public bool HasOtherData => File.Exists(Path.Combine(Member, "snap", "db"))
+        || (WasRecovering && Directory.EnumerateDirectories(Member).Any(IsQuarantine));
+
     private bool HoldsOurFiles => File.Exists(Path.Combine(Member, MetadataFile.FileName))
         || ManifestFiles.Any() || SegmentFiles.Any() || WalFiles.Any(ImportPaths.IsOurs);
 

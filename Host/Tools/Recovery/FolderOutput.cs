@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Globalization;
 using System.Text;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Server.Startup;
@@ -32,10 +31,8 @@ internal sealed class FolderOutput : IRecoveryOutput
         _cluster = InitialMember.ParseCluster(_members.InitialCluster);
         Members = IdentityOf(_cluster[0].Name).Members;
         var recorded = File.Exists(RevisionFile) ? File.ReadAllLines(RevisionFile) : [];
-        EarlierRevisions = Array.ConvertAll(recorded, line =>
-            long.TryParse(line, CultureInfo.InvariantCulture, out var revision)
-                ? revision
-                : throw new ConfigException($"{RevisionFile} is corrupt; each of its lines must be a revision"));
+        Attempts = Array.ConvertAll(recorded, line => RecoveryAttempt.Parse(line) ?? throw new ConfigException(
+            $"{RevisionFile} is corrupt; delete it, and give a --bump-revision above that of every earlier recovery"));
     }
 
     public string Description => "the data and settings of "
@@ -44,7 +41,10 @@ internal sealed class FolderOutput : IRecoveryOutput
 
     public MemberTable Members { get; }
 
-    public long[] EarlierRevisions { get; }
+    public RecoveryAttempt[] Attempts { get; }
+
+    /// <summary>Whether the printed commands replace data that no source has.</summary>
+    public bool ReplacesUnseen { get; init; }
 
     public string ScratchParent => _root;
 
@@ -55,12 +55,13 @@ internal sealed class FolderOutput : IRecoveryOutput
     public RecoveryStep[] Write(RecoveredCluster cluster, RestoreProgress progress, CancellationToken cancellation)
     {
         // Recorded first, so that no two attempts get one revision, however they end.
-        var revisions = string.Join('\n', EarlierRevisions.Append(cluster.Revision));
-        DurableFiles.Replace(RevisionFile, Encoding.ASCII.GetBytes($"{revisions}\n"));
+        var all = Attempts.Append(new(cluster.Revision, cluster.ClusterId, cluster.Checkpoint.Index, cluster.Source));
+        DurableFiles.Replace(RevisionFile, Encoding.ASCII.GetBytes($"{string.Join('\n', all)}\n"));
         var directory = Path.Combine(_root, $"recovery-{cluster.Revision}");
         DurableFiles.CreateDirectory(directory);
         _members.Update(retired: Path.Combine(directory, "former"));
 
+        var install = ReplacesUnseen ? "install --replace-unseen" : "install";
         List<string> commands = [];
         foreach (var member in _members.All)
         {
@@ -68,7 +69,7 @@ internal sealed class FolderOutput : IRecoveryOutput
             progress.Say($"writing {path}");
             new MemberBundle(member.Name, IdentityOf(member.Name).Self, FilesOf(member), cluster)
                 .Write(path, progress, cancellation);
-            commands.Add($"ssh root@{member.Host} actor-etcd recover install < {ShellWord.Of(path)}");
+            commands.Add($"ssh root@{member.Host} actor-etcd recover {install} < {ShellWord.Of(path)}");
         }
 
         // Once a new quorum serves, the later writes that another host turns out to have can no longer be added.
@@ -86,6 +87,8 @@ internal sealed class FolderOutput : IRecoveryOutput
                 "ETCDCTL_DIAL_TIMEOUT=60s ETCDCTL_COMMAND_TIMEOUT=60s etcdctl endpoint health",
                 "etcdctl auth status && etcdctl get '' --prefix --keys-only --limit 20"),
             new("Empty the data directories of lost hosts before they return: together they revive the old cluster."),
+            new("The keys on lost or replaced hosts are still valid. For each, run this and the steps that it prints: "
+                + $"actor-etcd init revoke member NAME --out {ShellWord.Of(_root)}"),
         ];
     }
 

@@ -23,8 +23,8 @@ internal interface IRecoveryOutput
     /// <summary>The members of the new cluster.</summary>
     MemberTable Members { get; }
 
-    /// <summary>The revisions at which earlier recoveries began, as far as they are known.</summary>
-    long[] EarlierRevisions { get; }
+    /// <summary>The earlier recoveries, as far as they are known.</summary>
+    RecoveryAttempt[] Attempts { get; }
 
     /// <summary>An existing directory on the volume of the result.</summary>
     string ScratchParent { get; }

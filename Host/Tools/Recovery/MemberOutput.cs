@@ -27,7 +27,7 @@ internal sealed class MemberOutput : IRecoveryOutput
 
     public MemberTable Members { get; }
 
-    public long[] EarlierRevisions => [];
+    public RecoveryAttempt[] Attempts => [];
 
     public string ScratchParent => NearestDirectory(_paths.Data);
 

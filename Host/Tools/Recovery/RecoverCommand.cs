@@ -55,7 +55,7 @@ internal static class RecoverCommand
         var install = new HostInstall(MemberBundle.Read(console.In), directory, account, progress)
         {
             DataDirectory = arguments.Given("data-dir"),
-            AcceptsLoss = arguments.Flags.Switch("accept-loss"),
+            ReplacesUnseen = arguments.Flags.Switch("replace-unseen"),
         };
         console.Out.WriteLine(install.Run(console.Terminated));
         return Task.CompletedTask;

@@ -27,6 +27,7 @@ internal static class RecoverFlags
         new("scratch-dir", FlagKind.Text, "", Own, "Holds a temporary copy of the data; by default beside the result."),
         new("out", FlagKind.Text, "", All, "The folder of 'actor-etcd init'."),
         new("member", FlagKind.List, "", All, "NAME=HOST[:PORT] of every member, if they differ from the folder's."),
+        new("replace-unseen", FlagKind.Switch, "false", All, "Give up data on the hosts that no source has."),
         .. UtlFlags.Restore.Where(static flag => OfOneMember.Contains(flag.Name)).Select(static flag => flag with
         {
             Section = "To write one member",
@@ -38,7 +39,7 @@ internal static class RecoverFlags
     [
         new("config-dir", FlagKind.Text, "/etc/etcd", Own, "Where the settings and certificates go."),
         new("data-dir", FlagKind.Text, "", Own, "Where the data goes, if not to the ETCD_DATA_DIR of the settings."),
-        new("accept-loss", FlagKind.Switch, "false", Own, "Replace data that has later writes than all sources."),
+        new("replace-unseen", FlagKind.Switch, "false", Own, "Give up data on this host that no source had."),
         new("user", FlagKind.Text, "etcd", Own, "The account of the member, if root runs this; empty for root."),
     ];
 }

@@ -50,12 +50,13 @@ internal sealed class RecoveryRun(UtlArguments arguments, CtlConsole console, Re
         var scratch = arguments.Given("scratch-dir") ?? output?.ScratchParent ?? Path.GetTempPath();
         using var selection = new SourceSelection(sources, target, Path.GetFullPath(scratch), progress);
         var plan = await selection.PlanAsync(request, console.Interrupted);
-        var known = sources.Facts.Select(static source => source.Revision).Concat(output?.EarlierRevisions ?? []).Max();
+        var earlier = output?.Attempts.Select(static attempt => attempt.Revision) ?? [];
+        var known = sources.Facts.Select(static source => source.Revision).Concat(earlier).Max();
         var state = plan.Chosen is null ? null : selection.State;
         var report = new RecoveryReport(sources.Facts, plan, state, checked(known + bump));
         try
         {
-            report = await CarryOutAsync(report, selection, output, request.IsEarlierState);
+            report = await CarryOutAsync(report, selection, output, sources);
         }
         finally
         {
@@ -64,7 +65,7 @@ internal sealed class RecoveryRun(UtlArguments arguments, CtlConsole console, Re
     }
 
     private async Task<RecoveryReport> CarryOutAsync(
-        RecoveryReport report, SourceSelection selection, IRecoveryOutput? output, bool isEarlierState)
+        RecoveryReport report, SourceSelection selection, IRecoveryOutput? output, SourceSet sources)
     {
         (IsJson ? console.Error : console.Out).Write(report.PlanText());
         if (report.Plan.Chosen is null)
@@ -88,10 +89,8 @@ internal sealed class RecoveryRun(UtlArguments arguments, CtlConsole console, Re
 
         var cluster = RecoveredCluster.Of(selection.State, selection.Storage, output.Members, report.Revision) with
         {
-            KnownRevision = report.Sources.Max(static source => source.Revision),
-            SourceLogs = [report.Plan.Chosen.Log, .. report.Sources.Select(static source => source.Log)],
-            EarlierRevisions = output.EarlierRevisions,
-            GoesBack = isEarlierState || report.Plan.Chosen.Kind == SourceKind.Snapshot,
+            Seen = SeenData.Of(sources, output.Attempts),
+            Source = report.Plan.Chosen.Identity,
         };
         var steps = output.Write(cluster, progress, console.Interrupted);
         return report with { ClusterId = cluster.ClusterId, Steps = steps };
@@ -99,6 +98,9 @@ internal sealed class RecoveryRun(UtlArguments arguments, CtlConsole console, Re
 
     private IRecoveryOutput? OpenOutput() => arguments.Given("out") is { } root
         ? new FolderOutput(root, [.. arguments.Flags.List("member").Select(PlannedMember.Parse)])
+        {
+            ReplacesUnseen = arguments.Flags.Switch("replace-unseen"),
+        }
         : arguments.Given("data-dir") is null ? null : new MemberOutput(UtlCommands.RestoreOptionsOf(arguments, ""));
 
     private void CheckFlags()
@@ -117,6 +119,7 @@ internal sealed class RecoveryRun(UtlArguments arguments, CtlConsole console, Re
             (flags.IsGiven("out") && memberFlag is not null, $"--out writes all members; leave out --{memberFlag}"),
             (!flags.IsGiven("data-dir") && memberFlag is not null, $"--{memberFlag} needs --data-dir"),
             (flags.IsGiven("member") && !flags.IsGiven("out"), "--member needs --out"),
+            (flags.IsGiven("replace-unseen") && !flags.IsGiven("out"), "--replace-unseen needs --out"),
             (flags.Switch("accept-loss") && !flags.IsGiven("choose"), "--accept-loss needs --choose"),
             (!flags.Switch("mark-compacted"), "a recovery always marks its revision as compacted"),
         ];

@@ -78,7 +78,7 @@ public sealed class DisasterSpec(ITestOutputHelper output)
             await DirectoryCopy.MakeAsync(host.Path, data);
             var result = await RecoverTool.RunAsync(
                 bundle, "install", "--user=", "--data-dir", data, "--config-dir", $"{data}.etc");
-            var expected = host == fetched ? "is installed" : "did not know of";
+            var expected = host == fetched ? "is installed" : "has not seen";
             var isRight = result.All.Contains(expected, StringComparison.Ordinal);
             Assert.True(isRight, $"{fetched.Path} over {host.Path}: {result.All}");
         }

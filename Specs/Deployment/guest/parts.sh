@@ -192,7 +192,7 @@ part_cluster() {
   page backup 'Save a snapshot' 1
   etcdctl put hello mistake
   systemctl stop host-10.0.0.{1,2,3}
-  follow_recover 'Restore a snapshot' 1
+  follow_recover 'Restore a snapshot' 2
   expect world "$(value hello)"
 
   # One survivor. The recovery also brings the hosts the settings of a backup.

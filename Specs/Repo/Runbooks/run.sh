@@ -138,9 +138,11 @@ quorum() {
   has /app/colour green
   refuses 'a member is running' eval "$first"
   crash hosts/*
-  refuses 'this recovery did not know of' eval "$first"
+  refuses 'this recovery has not seen' eval "$first"
 
   step 'Restore a snapshot' 1
+  refuses 'this recovery has not seen' eval "$(grep -m 1 '^    ssh' output | sed 's/ &&$//')"
+  step 'Restore a snapshot' 2
   paste_commands
   has /app/colour blue
 }
@@ -202,6 +204,16 @@ incident() {
   page=restore paste_commands
   has /app/colour red
   retry step 'Set up' 3
+
+  # A working cluster goes back in time. Its backup has everything that the hosts have.
+  timeline=$(grep -oP 'timeline \K\w+(?=.*equals the cluster)' output)
+  before=$(date -u +%Y-%m-%dT%H:%M:%S.%NZ)
+  retry etcdctl put /app/colour mistake
+  for number in 1 2 3; do ssh root@127.10.0.$number systemctl stop actor-etcd; done
+  page=restore
+  flags="--to-time $before --choose $timeline" step 'Restore the continuous backup' 1
+  paste_commands
+  has /app/colour red
 }
 
 follow() {

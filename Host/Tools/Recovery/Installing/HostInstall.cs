@@ -1,4 +1,5 @@
 using ActorEtcd.Host.Tools.Platform;
+using ActorEtcd.Host.Tools.Recovery.Sources;
 using ActorEtcd.Host.Tools.Restore;
 using ActorEtcd.Persistence.EtcdData;
 using ActorEtcd.Persistence.Files;
@@ -14,8 +15,6 @@ namespace ActorEtcd.Host.Tools.Recovery.Installing;
 internal sealed class HostInstall(
     MemberBundle bundle, string settingsDirectory, ServiceAccount account, RestoreProgress progress)
 {
-    private const string Staging = "recovering";
-
     /// <summary>That of the systemd unit.</summary>
     private const string WorkingDirectory = "/var/lib/etcd";
 
@@ -26,7 +25,7 @@ internal sealed class HostInstall(
     public string? DataDirectory { get; init; }
 
     /// <summary>Whether the host may have writes that no source of the recovery had.</summary>
-    public bool AcceptsLoss { get; init; }
+    public bool ReplacesUnseen { get; init; }
 
     /// <summary>Called before each change that replaces something; specs inject failures here.</summary>
     public Action? BeforeStep { get; init; }
@@ -52,20 +51,30 @@ internal sealed class HostInstall(
         using var stopped = Lock(paths);
         using var stoppedEtcd = EtcdMemberDirectory.LockDatabase(paths.Data);
         account.AsCaller(() => new ReplacedRevocations(bundle, settingsDirectory).Check(_former, _settings));
-        CheckIsOlder(old, paths);
-        var staged = Stage(paths, cancellation);
+        var swap = new MemberSwap(paths, BeforeStep);
+
+        // An interrupted install has checked the member before it moved it, and may have left its separate WAL.
+        var staged = new SalvageSource(swap.Staged.Member, swap.Staged.Wal).ReadMetadata();
+        if (paths.IsCommitted || staged?.ClusterId != bundle.Cluster.ClusterId)
+        {
+            CheckWasSeen(old);
+        }
+
+        if (MemberSwap.TargetOf(paths.Member) is { } target)
+        {
+            progress.Warn($"the link {paths.Member} becomes a directory, and the previous data stays in {target}");
+        }
+
+        swap.Prepare();
+        bundle.Cluster.CreateMember(swap.Staged, bundle.Self, bundle.Name, progress, cancellation);
         var kept = Enumerable.Range(1, int.MaxValue)
             .Select(static number => ImportPaths.Numbered("before-recovery", number))
-            .First(name => !new[] { paths.Data, paths.Wal, settingsDirectory }.Any(
-                parent => Path.Exists(Path.Combine(parent, name))));
+            .First(name => !swap.Volumes.Append(settingsDirectory).Any(at => Path.Exists(Path.Combine(at, name))));
         account.AsCaller(() => WriteSettings(kept));
-        Swap(paths, staged, kept);
+        swap.Run(kept);
         return $"{bundle.Name} is installed at revision {bundle.Cluster.Revision}; "
             + $"any previous data is in {Path.Combine(paths.Data, kept)}";
     }
-
-    private static bool HasSeparateWal(ImportPaths paths)
-        => !paths.Wal.StartsWith(paths.Member + Path.DirectorySeparatorChar, StringComparison.Ordinal);
 
     private static DirectoryLock Lock(ImportPaths paths)
     {
@@ -79,14 +88,6 @@ internal sealed class HostInstall(
                 $"a member is running on {paths.Data}; nothing was changed. If it belongs to the old cluster, "
                     + "run 'systemctl stop actor-etcd' on every old member, and repeat this command",
                 running);
-        }
-    }
-
-    private static void DeleteStaging(ImportPaths staged)
-    {
-        foreach (var directory in new[] { staged.Wal, staged.Data }.Where(Directory.Exists))
-        {
-            Directory.Delete(directory, recursive: true);
         }
     }
 
@@ -109,31 +110,24 @@ internal sealed class HostInstall(
         }
     }
 
-    private void CheckIsOlder(SalvageSource old, ImportPaths paths)
+    private void CheckWasSeen(SalvageSource old)
     {
-        var cluster = bundle.Cluster;
-        if (ReplacedData.UnseenRevision(cluster, AcceptsLoss, old, paths.Data, progress) is { } revision)
-        {
-            var alternative = revision < cluster.Revision
-                ? "to give up its later writes, run 'recover install --accept-loss'"
-                : "if you have recovered again since, paste those commands";
-            throw new EtcdDataException(
-                $"{old.Member} has reached revision {revision}, with writes that this recovery did not know of; "
-                + "nothing was changed. Stop all members, fetch that directory, and recover again with it. "
-                + $"Or, {alternative}");
-        }
-    }
+        progress.Say($"checking {old.Member}");
+        var host = new DirectorySource(old.Member, old, RestoreTarget.Latest, static _ => { });
 
-    // Each part is staged inside its target, which may be a volume of its own. No member has served what is left there.
-    private ImportPaths Stage(ImportPaths paths, CancellationToken cancellation)
-    {
-        var data = Path.Combine(paths.Data, Staging);
-        var staged = new ImportPaths(data, HasSeparateWal(paths)
-            ? Path.Combine(paths.Wal, $"{Staging}-wal")
-            : Path.Combine(data, Path.GetRelativePath(paths.Data, paths.Wal)));
-        DeleteStaging(staged);
-        bundle.Cluster.CreateMember(staged, bundle.Self, bundle.Name, progress, cancellation);
-        return staged;
+        // No flag lets revisions repeat.
+        var isBelow = host.Facts.Revision < bundle.Cluster.Revision;
+        if ((ReplacesUnseen && isBelow) || bundle.Cluster.Seen.Includes(host))
+        {
+            return;
+        }
+
+        var alternative = isBelow
+            ? "Or, to give up whatever only it has, add --replace-unseen to this command or to 'actor-etcd recover'"
+            : $"It may have reached revision {host.Facts.Revision}: if you have recovered again, paste those commands";
+        throw new EtcdDataException(
+            $"{old.Member} has data that this recovery has not seen; nothing was changed. Stop all members, "
+            + $"fetch that directory, and recover again with one more --from. {alternative}");
     }
 
     private void WriteSettings(string kept)
@@ -175,29 +169,6 @@ internal sealed class HostInstall(
             CreateReadable(Path.GetDirectoryName(directory)!);
             DurableFiles.CreateDirectory(directory);
             account.LetRead(directory);
-        }
-    }
-
-    private void Swap(ImportPaths paths, ImportPaths staged, string kept)
-    {
-        Move([paths.Member], Path.Combine(paths.Data, kept));
-        if (HasSeparateWal(paths))
-        {
-            Move([.. paths.WalFiles], Path.Combine(paths.Wal, kept));
-            Move([.. staged.WalFiles], paths.Wal);
-        }
-
-        Move([staged.Member], paths.Data);
-        DeleteStaging(staged);
-    }
-
-    private void Move(string[] entries, string directory)
-    {
-        foreach (var entry in entries)
-        {
-            BeforeStep?.Invoke();
-            DurableFiles.CreateDirectory(directory);
-            DurableFiles.Rename(entry, Path.Combine(directory, Path.GetFileName(entry)));
         }
     }
 }

@@ -38,8 +38,7 @@ internal sealed record MemberBundle(
         using var header = new BinaryReader(new MemoryStream(bytes));
         var (name, self) = (header.ReadString(), new MemberId(header.ReadUInt64()));
         var (clusterId, revision) = (header.ReadUInt64(), header.ReadInt64());
-        var (known, goesBack) = (header.ReadInt64(), header.ReadBoolean());
-        long[] earlier = [.. Enumerable.Range(0, header.ReadInt32()).Select(_ => header.ReadInt64())];
+        string[] hashes = [.. Enumerable.Range(0, header.ReadInt32()).Select(_ => header.ReadString())];
         SourceLog[] logs = [.. Enumerable.Range(0, header.ReadInt32()).Select(_ => ReadLog(header))];
         var checkpoint = CheckpointManifestCodec.Decode(header.ReadBytes(header.ReadInt32()));
         Dictionary<string, byte[]> settings = [];
@@ -50,13 +49,7 @@ internal sealed record MemberBundle(
             settings[path] = isInside ? header.ReadBytes(header.ReadInt32()) : throw Invalid("names an outside file");
         }
 
-        var cluster = new RecoveredCluster(checkpoint, clusterId, revision, ReadSegment)
-        {
-            KnownRevision = known,
-            GoesBack = goesBack,
-            EarlierRevisions = earlier,
-            SourceLogs = logs,
-        };
+        var cluster = new RecoveredCluster(checkpoint, clusterId, revision, ReadSegment) { Seen = new(logs, hashes) };
         return new(name, self, settings, cluster);
 
         byte[] ReadSegment(SegmentInfo info)
@@ -127,12 +120,10 @@ internal sealed record MemberBundle(
         header.Write(Self.Value);
         header.Write(Cluster.ClusterId);
         header.Write(Cluster.Revision);
-        header.Write(Cluster.KnownRevision);
-        header.Write(Cluster.GoesBack);
-        header.Write(Cluster.EarlierRevisions.Length);
-        Array.ForEach(Cluster.EarlierRevisions, header.Write);
-        header.Write(Cluster.SourceLogs.Length);
-        Array.ForEach(Cluster.SourceLogs, log => WriteLog(header, log));
+        header.Write(Cluster.Seen.Hashes.Length);
+        Array.ForEach(Cluster.Seen.Hashes, header.Write);
+        header.Write(Cluster.Seen.Logs.Length);
+        Array.ForEach(Cluster.Seen.Logs, log => WriteLog(header, log));
         WriteWithLength(CheckpointManifestCodec.Encode(Cluster.Checkpoint));
         foreach (var (path, content) in Settings)
         {

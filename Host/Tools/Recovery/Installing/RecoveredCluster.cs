@@ -1,7 +1,6 @@
 using ActorEtcd.Apply;
 using ActorEtcd.Host.Member.Import;
 using ActorEtcd.Host.Tools.Output;
-using ActorEtcd.Host.Tools.Recovery.Planning;
 using ActorEtcd.Host.Tools.Restore;
 using ActorEtcd.Log;
 using ActorEtcd.Members;
@@ -17,17 +16,10 @@ namespace ActorEtcd.Host.Tools.Recovery.Installing;
 internal sealed record RecoveredCluster(
     CheckpointManifest Checkpoint, ulong ClusterId, long Revision, Func<SegmentInfo, byte[]> ReadSegment)
 {
-    /// <summary>The highest revision of the sources.</summary>
-    public long KnownRevision { get; init; }
+    public SeenData Seen { get; init; } = new([], []);
 
-    /// <summary>Those of all sources, the chosen one first. The plan has said what is lost of them.</summary>
-    public SourceLog[] SourceLogs { get; init; } = [];
-
-    /// <summary>Where earlier recoveries began. A member that is still there has had no write since.</summary>
-    public long[] EarlierRevisions { get; init; } = [];
-
-    /// <summary>Whether the operator has asked for an earlier state, so that later writes are expected.</summary>
-    public bool GoesBack { get; init; }
+    /// <summary>The identity of the chosen source. A bundle does not hold it.</summary>
+    public string Source { get; init; } = "";
 
     public static RecoveredCluster Of(Applier applier, ISegmentStorage storage, MemberTable members, long revision)
     {

@@ -53,6 +53,10 @@ internal sealed record SourceFacts(string Name, SourceKind Kind)
     /// <summary>Why it cannot give the requested state, even with losses.</summary>
     public string? Unusable { get; init; }
 
+    /// <summary>One word by which a later recovery recognizes the unchanged source.</summary>
+    public string Identity => $"{Kind}/{Log.ClusterId:x}/{Log.Terms?.At(Log.LastIndex)?.Nonce:x}/"
+        + $"{(Kind == SourceKind.Snapshot ? Revision : Log.LastIndex)}/{Time?.UtcTicks}/{Damage.IsEmpty}";
+
     public bool IsComplete => Damage.IsEmpty && Unusable is null;
 
     public bool IsReplayed => Keys is not null || Unusable is not null;

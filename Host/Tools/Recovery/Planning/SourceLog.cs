@@ -11,9 +11,6 @@ internal sealed record SourceLog(ulong ClusterId, TermHistory? Terms, long LastT
 {
     public static readonly SourceLog Unknown = new(0, null, 0, 0, 0);
 
-    /// <summary>False for a log from an older release, whose history cannot be told from another.</summary>
-    public bool HasNonces => Terms is not null && Terms.Starts.Any(static start => start.Nonce != 0);
-
     // No leader has written to it, so the cluster id determines its content.
     private bool IsInitial => LastTerm == 1;
 

@@ -1,12 +1,14 @@
+using System.Security.Cryptography;
 using ActorEtcd.Apply;
-using ActorEtcd.Auth;
 using ActorEtcd.Host.Member.Import;
 using ActorEtcd.Host.Tools.Import;
 using ActorEtcd.Host.Tools.Recovery.Planning;
 using ActorEtcd.Host.Tools.Restore;
 using ActorEtcd.Log;
+using ActorEtcd.Messages;
 using ActorEtcd.Persistence.Salvage;
 using ActorEtcd.Store;
+using ActorEtcd.Wire;
 
 namespace ActorEtcd.Host.Tools.Recovery.Sources;
 
@@ -16,7 +18,6 @@ internal sealed class DirectorySource : RecoverySource
     private readonly SalvageSource _files;
     private readonly SegmentSalvage _segments;
     private readonly Action<string> _warn;
-    private readonly CheckpointManifest? _checkpoint;
 
     /// <summary>Reads the log and verifies the segments, but builds no store.</summary>
     public DirectorySource(string name, SalvageSource files, RestoreTarget target, Action<string> warn)
@@ -25,7 +26,6 @@ internal sealed class DirectorySource : RecoverySource
         (_files, _segments, _warn) = (files, new SegmentSalvage(files), warn);
         var replay = LogSalvage.Best(files, _segments, warn);
         var (log, metadata) = (replay.Log, files.ReadMetadata());
-        _checkpoint = log.Manifest;
         var store = log.Manifest?.Store ?? StoreManifest.Empty;
         var self = new MemberId(metadata?.MemberId ?? 0);
         var group = log.Entries
@@ -48,24 +48,23 @@ internal sealed class DirectorySource : RecoverySource
             HasLostEnd = !replay.Losses.IsEmpty || files.WasRecovering,
             Unusable = RefusalOfTime(target),
         };
-        LastWriteIndex = log.Entries
-            .Where(static entry => entry.Kind == EntryKind.Command)
-            .Select(static entry => entry.Index)
-            .LastOrDefault(log.BaseIndex);
+        LastWriteIndex = files.HasOtherData ? null
+            : replay.Losses.IsEmpty ? log.Entries.Reverse().Where(IsWrite).Select(IndexOf).FirstOrDefault(log.BaseIndex)
+            : files.IsBlank ? 0
+            : null;
 
-        // A checkpoint can end with the no-ops of elections.
-        while (terms.At(LastWriteIndex) is { Nonce: not 0 } start && start.Index == LastWriteIndex)
-        {
-            LastWriteIndex--;
-        }
+        static long IndexOf(LogEntry entry) => entry.Index;
     }
 
-    /// <summary>No later entry of the log is a command.</summary>
-    public long LastWriteIndex { get; }
+    /// <summary>No later entry changes data. It is 0 without any data, and null if the log cannot tell.</summary>
+    public long? LastWriteIndex { get; }
 
-    /// <summary>The users and roles before the entries of the log.</summary>
-    public AuthState AuthAtCheckpoint()
-        => _checkpoint is null ? AuthState.Initial : ReplicatedStateCodec.DecodeHead(_checkpoint.State.Memory).Auth;
+    /// <summary>Identifies the content of the files, whatever their damage.</summary>
+    public string Hash()
+    {
+        var ofFiles = _files.DataFiles.SelectMany(static file => SHA256.HashData(SalvageSource.Read(file)));
+        return $"{Facts.Member}/{Convert.ToHexString(SHA256.HashData(ofFiles.ToArray()))}";
+    }
 
     public override Task<Applier> ReplayAsync(
         Func<StateImport> newStore, RestoreTarget target, CancellationToken cancellation)
@@ -88,5 +87,20 @@ internal sealed class DirectorySource : RecoverySource
         applier = earlier.RunTo(revision) ?? throw Lacks($"its checkpoints and log do not lead to {target}");
         Facts = Facts with { Damage = [.. earlier.Losses] };
         return Task.FromResult(applier);
+    }
+
+    // Restarts, logins and health checks go through the log too, and a backup may not have them yet.
+    private static bool IsWrite(LogEntry entry)
+    {
+        try
+        {
+            return entry.Kind == EntryKind.Command
+                && CommandCodec.Decode(entry.Data).Command is not LeaseCheckpointRequest and var command
+                && (command is StandbyRequest || StandbyGuard.IsWrite(command));
+        }
+        catch (MalformedMessageException)
+        {
+            return true;
+        }
     }
 }

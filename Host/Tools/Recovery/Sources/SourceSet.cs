@@ -24,6 +24,8 @@ internal sealed class SourceSet(RestoreTarget target, RestoreProgress progress) 
 
     public SourceFacts[] Facts => [.. _sources.Select(static source => source.Facts), .. _unreadable];
 
+    public IEnumerable<DirectorySource> Directories => _sources.OfType<DirectorySource>();
+
     public RecoverySource this[string name] => _sources.Single(source => source.Facts.Name == name);
 
     public async Task AddAsync(string given, CancellationToken cancellation)
@@ -47,7 +49,7 @@ internal sealed class SourceSet(RestoreTarget target, RestoreProgress progress) 
             return;
         }
 
-        if (WalDirectory is not null && _sources.OfType<DirectorySource>().Any())
+        if (WalDirectory is not null && Directories.Any())
         {
             throw CtlException.BadArguments(
                 "--source-wal-dir fits only one data directory; copy each WAL to member/wal in its directory instead");

@@ -4,6 +4,7 @@ using ActorEtcd.Host.Tools.Platform;
 using ActorEtcd.Host.Tools.Recovery.Installing;
 using ActorEtcd.Host.Tools.Restore;
 using ActorEtcd.Persistence.Files;
+using ActorEtcd.Specs.Host.Cluster;
 using ActorEtcd.Specs.Host.Tools.Restore;
 using ActorEtcd.Specs.Support;
 using Xunit;
@@ -15,6 +16,7 @@ namespace ActorEtcd.Specs.Host.Tools.Recovery;
 public sealed class RecoverSpec : IAsyncLifetime, IDisposable
 {
     private const long Billion = 1_000_000_000;
+    private const string Unseen = "has not seen";
 
     private readonly TempDir _dir = new();
     private string _lastObject = "";
@@ -116,7 +118,7 @@ public sealed class RecoverSpec : IAsyncLifetime, IDisposable
         (await InstallAsync(second)).Succeeded();
         var before = Fingerprint(At("host"));
         Assert.Contains("already installed", (await InstallAsync(second)).Succeeded(), StringComparison.Ordinal);
-        (await InstallAsync(first, "--accept-loss")).Failed($"has reached revision {(2 * Billion) + 4}");
+        (await InstallAsync(first, "--replace-unseen")).Failed($"reached revision {(2 * Billion) + 4}");
         (await InstallAsync(third[..^1])).Failed("ends early");
         (await InstallAsync([.. third[..^1], (byte)~third[^1]])).Failed("is corrupt");
         (await InstallAsync([.. third[..99], (byte)~third[99], .. third[100..]])).Failed("is corrupt");
@@ -130,20 +132,70 @@ public sealed class RecoverSpec : IAsyncLifetime, IDisposable
     }
 
     [Theory]
-    [InlineData("--yes", "--accept-loss")]
-    [InlineData("--to-revision=3", "--accept-loss=false")]
-    public async Task Install_over_revisions_that_no_source_had_must_be_asked_for(string recover, string install)
+    [InlineData("--yes")]
+    [InlineData("--to-revision=3")]
+    public async Task Install_over_data_that_was_no_source_must_be_asked_for(string recover)
     {
         (await RunAsync(From, "--yes", "--bump-revision=1", "--data-dir", At("host/data"))).Succeeded();
-        (await InstallAsync(await BundleAsync())).Failed("has reached revision 5");
-        (await InstallAsync(await BundleAsync())).Failed("has reached revision 5");
-        (await InstallAsync(await BundleAsync(recover), install)).Succeeded();
+        (await InstallAsync(await BundleAsync(recover))).Failed(Unseen);
+        (await InstallAsync(await BundleAsync(recover))).Failed(Unseen);
+        (await InstallAsync(await BundleAsync(recover), "--replace-unseen")).Succeeded();
+        var printed = (await RunAsync(From, "--yes", "--out", At("cluster"), "--replace-unseen")).Succeeded();
+        Assert.Contains("install --replace-unseen <", printed, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("snap/db")]
+    [InlineData("segments/0000000000000001.seg")]
+    [InlineData("wal/0000000000000000-0000000000000000.wal")]
+    public async Task Install_over_files_that_it_cannot_read_must_be_asked_for(string name)
+    {
+        var file = new FileInfo(At($"host/data/member/{name}"));
+        file.Directory!.Create();
+        await File.WriteAllTextAsync(file.FullName, new string('x', 999));
+        var bundle = await BundleAsync();
+        (await InstallAsync(bundle)).Failed(Unseen);
+        (await InstallAsync(bundle, "--replace-unseen")).Succeeded();
+    }
+
+    [Fact]
+    public async Task Install_from_a_damaged_copy_replaces_only_data_with_the_same_damage()
+    {
+        (await RunAsync(From, "--yes", "--data-dir", At("host/data"))).Succeeded();
+        await DirectoryCopy.MakeAsync(At("host/data"), At("copy"));
+        Directory.Delete(At("copy/member/segments"), recursive: true);
+        var bundle = await BundleAsync("--from", At("copy"), "--choose", At("copy"), "--accept-loss");
+        (await InstallAsync(bundle)).Failed(Unseen);
+        Directory.Delete(At("host/data/member/segments"), recursive: true);
+        (await InstallAsync(bundle)).Succeeded();
+    }
+
+    [Fact]
+    public async Task Install_over_an_earlier_attempt_needs_the_source_of_that_attempt()
+    {
+        (await RunAsync(From, "--yes", "--data-dir", At("survivor"))).Succeeded();
+        (await InstallAsync(await BundleAsync("--from", At("survivor")))).Succeeded();
+        (await InstallAsync(await BundleAsync())).Failed(Unseen);
+        (await InstallAsync(await BundleAsync("--from", At("survivor")))).Succeeded();
+    }
+
+    [Fact]
+    public async Task Install_over_a_source_that_has_since_only_restarted_and_answered_reads_succeeds()
+    {
+        var settings = MemberSettings.Alone(_dir.Path, "m1") with { DataDir = At("host/data") };
+        await ServeAsync(settings, "role add reader");
+        (await InstallAsync(await BundleAsync())).Failed(Unseen);
+        var bundle = await BundleAsync("--from", settings.DataDir, "--choose", settings.DataDir);
+        await ServeAsync(settings, "role list", "auth status", "alarm list");
+        (await InstallAsync(bundle)).Succeeded();
     }
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Install_that_fails_at_any_step_can_be_repeated_and_keeps_every_old_file(bool hasSeparateWal)
+    [InlineData(false, "wal", "snap", "segments")]
+    public async Task Install_that_fails_at_any_step_can_be_repeated_and_keeps_every_old_file_and_link(
+        bool hasSeparateWal, params string[] links)
     {
         var wal = hasSeparateWal ? At("host/wal") : null;
         await File.AppendAllLinesAsync(At("cluster/m1/etcd.conf"), [$"ETCD_WAL_DIR={wal}"]);
@@ -151,6 +203,12 @@ public sealed class RecoverSpec : IAsyncLifetime, IDisposable
         for (var (failAt, hasFailed) = (0, true); hasFailed; failAt++)
         {
             (await InstallAsync(old)).Succeeded();
+            foreach (var link in links)
+            {
+                Directory.Move(At($"host/data/member/{link}"), At($"host/{link}"));
+                Directory.CreateSymbolicLink(At($"host/data/member/{link}"), $"../../{link}");
+            }
+
             var before = Contents();
             var left = failAt;
             using var input = new MemoryStream(next);
@@ -165,6 +223,9 @@ public sealed class RecoverSpec : IAsyncLifetime, IDisposable
             (await InstallAsync(next)).Succeeded();
             Assert.Equal(3, Read(At("host/data"), wal).Keys.Length);
             Assert.Superset(before, Contents());
+            Assert.All(links, link => Assert.EndsWith(
+                $"host/{link}", new FileInfo(At($"host/data/member/{link}")).LinkTarget, StringComparison.Ordinal));
+            Assert.True(hasFailed || hasSeparateWal || Read(At("host/data/before-recovery.2")).Keys.Length == 1);
             Directory.Delete(At("host"), recursive: true);
         }
 
@@ -179,7 +240,7 @@ public sealed class RecoverSpec : IAsyncLifetime, IDisposable
             At("cluster/m1/etcd.conf"), [$"ETCD_INITIAL_ADVERTISE_PEER_URLS={settings.PeerUrl}"]);
         (await InstallAsync(await BundleAsync("--member=m1=10.0.0.1"))).Succeeded();
         await ServeAsync(settings, "role add reader");
-        (await InstallAsync(await BundleAsync())).Failed("did not know of");
+        (await InstallAsync(await BundleAsync())).Failed(Unseen);
         (await InstallAsync(await BundleAsync("--from", settings.DataDir))).Succeeded();
     }
 
@@ -191,11 +252,11 @@ public sealed class RecoverSpec : IAsyncLifetime, IDisposable
         await ServeAsync(settings with { DataDir = At("host/data") }, "put b 1");
         string[] original = ["--from", settings.DataDir, "--choose", settings.DataDir];
         var bundle = await BundleAsync(original);
-        (await InstallAsync(bundle)).Failed("did not know of");
+        (await InstallAsync(bundle)).Failed(Unseen);
         await File.WriteAllTextAsync(At("host/data/member/metadata.json"), "corrupt");
-        (await InstallAsync(bundle)).Failed("did not know of");
+        (await InstallAsync(bundle)).Failed(Unseen);
         File.Delete(At("host/data/member/metadata.json"));
-        (await InstallAsync(bundle)).Failed("did not know of");
+        (await InstallAsync(bundle)).Failed(Unseen);
         (await InstallAsync(await BundleAsync([.. original, "--from", At("host/data")]))).Succeeded();
     }
 
@@ -208,7 +269,7 @@ public sealed class RecoverSpec : IAsyncLifetime, IDisposable
         File.Copy(At("cluster/m1/etcd.conf"), At("host/etc/etcd.conf"));
         File.Copy(At("cluster/m1/revoked.crl"), At("host/etc/revoked.crl"));
         var before = Fingerprint(At("host/etc"));
-        (await InstallAsync(outdated, "--accept-loss")).Failed("revokes certificates");
+        (await InstallAsync(outdated, "--replace-unseen")).Failed("revokes certificates");
         Assert.Equal(before, Fingerprint(At("host/etc")));
         (await InstallAsync(await BundleAsync())).Succeeded();
     }

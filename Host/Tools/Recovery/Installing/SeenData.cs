@@ -1,0 +1,27 @@
+using ActorEtcd.Host.Tools.Recovery.Planning;
+using ActorEtcd.Host.Tools.Recovery.Sources;
+
+namespace ActorEtcd.Host.Tools.Recovery.Installing;
+
+/// <summary>
+/// What a recovery has seen, so that its plan has said what is lost of it. An install replaces nothing else unasked.
+/// Revisions prove nothing here: a copy's may be higher than the cluster's, and a change of users makes none.
+/// </summary>
+/// <param name="Logs">Those of the undamaged sources, and the first states of earlier attempts from a source.</param>
+/// <param name="Hashes">Those of the source directories that no log accounts for.</param>
+internal sealed record SeenData(SourceLog[] Logs, string[] Hashes)
+{
+    public static SeenData Of(SourceSet sources, RecoveryAttempt[] earlier)
+    {
+        var intact = sources.Facts.Where(static source => source.Damage.IsEmpty).Select(static source => source.Log);
+        var repeated = earlier.Where(attempt => sources.Facts.Any(source => source.Identity == attempt.Source));
+        var seen = new SeenData([.. intact, .. repeated.Select(static attempt => attempt.FirstLog)], []);
+        var others = sources.Directories.Where(directory => !seen.HasWritesOf(directory));
+        return seen with { Hashes = [.. others.Select(static directory => directory.Hash())] };
+    }
+
+    public bool Includes(DirectorySource host) => HasWritesOf(host) || Hashes.Contains(host.Hash());
+
+    private bool HasWritesOf(DirectorySource directory) => directory.LastWriteIndex is 0
+        || Logs.Any(log => log.SharedWith(directory.Facts.Log) >= directory.LastWriteIndex);
+}
