@@ -10,7 +10,7 @@ namespace ActorEtcd.Host.ServiceDiscovery;
 /// A copy of all registrations below a prefix. One watch serves any number of names, also those that are first called
 /// during an outage. It outlives the providers, which the resolver disposes while YARP still waits for their tokens.
 /// </summary>
-internal sealed class ServiceDirectory : RetryingService
+internal sealed partial class ServiceDirectory : RetryingService
 {
     private static readonly TimeSpan FirstListingTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan SweepInterval = TimeSpan.FromMinutes(1);
@@ -31,6 +31,7 @@ internal sealed class ServiceDirectory : RetryingService
         (_etcd, _prefix) = (services.GetRequiredService<IEtcd>(), prefix);
         _ready = WaitForListingAsync();
         _sweeps = Time.CreateTimer(_ => Sweep(), state: null, SweepInterval, SweepInterval);
+        _ = BridgeOutagesAsync(services.GetService<ListenerProbe>() ?? ListenerProbe.Tcp);
 
         // YARP resolves its destinations before the host starts.
         Start();
@@ -40,11 +41,19 @@ internal sealed class ServiceDirectory : RetryingService
     public async ValueTask<(EndpointRecord[] Addresses, IChangeToken Changed)> FindAsync(
         string name, Func<EndpointRecord, bool> isUsable, CancellationToken cancellationToken)
     {
+        lock (_gate)
+        {
+            // A stale listing is checked for those who wait for it.
+            ServiceOf(name).IsCalled = true;
+        }
+
         await _ready.WaitAsync(cancellationToken).ConfigureAwait(false);
         lock (_gate)
         {
             var service = ServiceOf(name);
-            return (service.Find(isUsable), service.Changed);
+            var registered = service.Find(isUsable);
+            EndpointRecord[] listening = [.. registered.Where(address => !_unreachable.Contains(address))];
+            return (listening.Length > 0 ? listening : registered, service.Changed);
         }
     }
 
@@ -54,6 +63,7 @@ internal sealed class ServiceDirectory : RetryingService
     public override void Dispose()
     {
         _sweeps.Dispose();
+        _isDisposed = true;
         _listed.TrySetResult();
         base.Dispose();
     }
@@ -147,7 +157,7 @@ internal sealed class ServiceDirectory : RetryingService
     {
         try
         {
-            return _etcd.Health.IsHealthy;
+            return Etcd.KnownHealthOf(_etcd).IsHealthy;
         }
         catch (Exception)
         {

@@ -15,6 +15,9 @@ internal sealed class ServiceInstances
 
     public bool IsEmpty => _entries.Count == 0;
 
+    /// <summary>Whether this application has looked the service up.</summary>
+    public bool IsCalled { get; set; }
+
     public IChangeToken Changed => new CancellationChangeToken((_changed ??= new()).Token);
 
     /// <summary>

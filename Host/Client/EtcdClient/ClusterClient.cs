@@ -410,6 +410,7 @@ internal sealed partial class ClusterClient : IAsyncDisposable
             KeepAliveTime = _options.KeepAliveTime <= TimeSpan.Zero ? Timeout.InfiniteTimeSpan
                 : _options.KeepAliveTime > KeepAliveTimeMin ? _options.KeepAliveTime : KeepAliveTimeMin,
             KeepAliveTimeout = _options.KeepAliveTimeout,
+            OnClosed = _options.OnConnectionClosed,
         };
         return blocks
             ? Task.FromResult(GrpcChannel.Connect(endpoint.Address, endpoint.Authority, options))

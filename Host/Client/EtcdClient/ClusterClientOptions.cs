@@ -40,6 +40,8 @@ internal sealed record ClusterClientOptions
     /// <summary>The process exits when the client is disposed, so connections need no graceful close.</summary>
     public bool EndsWithProcess { get; init; }
 
+    public Action? OnConnectionClosed { get; init; }
+
     /// <summary>Receives a warning for each call that failed until its deadline.</summary>
     public Action<string> Warn { get; init; } = static _ => { };
 }

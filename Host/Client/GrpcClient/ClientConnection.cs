@@ -275,6 +275,7 @@ internal sealed partial class ClientConnection : Http2Connection, IDisposable
         }
 
         _socket.Dispose();
+        Options.OnClosed?.Invoke();
         _settingsReceived.TrySetException(reason);
         foreach (ClientCall call in failed)
         {

@@ -43,6 +43,9 @@ internal sealed record GrpcChannelOptions
     /// </summary>
     public bool ProbesBandwidth { get; init; }
 
+    /// <summary>Called once when the connection has closed, for whatever reason.</summary>
+    public Action? OnClosed { get; init; }
+
     /// <summary>Null: the connection is in clear text.</summary>
     public SslClientAuthenticationOptions? Tls { get; init; }
 

@@ -29,7 +29,7 @@ public sealed partial class Etcd : IExtension, ILiveHandle
     public Task<EtcdNode> Node => Backend is EmbeddedBackend embedded ? embedded.Node : Task.FromException<EtcdNode>(NotEmbedded(nameof(Node)));
 
     /// <summary>Whether the store can serve requests, and the reason if not.</summary>
-    /// <remarks>A remote cluster is probed every two seconds, or every ten while the client is unused.</remarks>
+    /// <remarks>A remote cluster is probed every two seconds, and less often while the client is idle.</remarks>
     public EtcdHealth Health => Backend.Health;
 
     internal IStoreSpace Space => Backend;
@@ -78,6 +78,21 @@ public sealed partial class Etcd : IExtension, ILiveHandle
 
     /// <summary>The back end for a node that its host starts in this actor system, such as a server's.</summary>
     internal static EmbeddedBackend HostedIn(ActorSystem system) => system.WithExtension<Etcd, EtcdExtension>().Embed();
+
+    /// <summary>The health for background checks, which should not keep an idle client probing.</summary>
+    internal static EtcdHealth KnownHealthOf(IEtcd etcd)
+        => etcd is Etcd { Backend: RemoteBackend remote } ? remote.KnownHealth : etcd.Health;
+
+    /// <summary>Completes when that health may have changed: at once, unless the cluster is remote.</summary>
+    internal static Task NextHealthOf(IEtcd etcd)
+        => etcd is Etcd { Backend: RemoteBackend remote } ? remote.NextProbe : Task.CompletedTask;
+
+    /// <summary>Lists a range at the members of a remote cluster that may have no quorum; null if that fails.</summary>
+    internal async Task<EtcdUpdate?> ListStaleAsync(EtcdRange range) => Backend is RemoteBackend remote
+        && await remote.ReadStaleAsync(new() { Key = range.Start, RangeEnd = range.End }).ConfigureAwait(false)
+            is { } read
+        ? new(read.Revision, IsListing: true, [.. EntriesOf(read).Select(static entry => new EtcdEvent(false, entry))])
+        : null;
 
     internal EmbeddedBackend Embed()
         => LazyInitializer.EnsureInitialized(ref _backend, () => new EmbeddedBackend(_system, _terminated.Token)) as EmbeddedBackend

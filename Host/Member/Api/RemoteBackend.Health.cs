@@ -1,5 +1,4 @@
 using ActorEtcd.Client;
-using ActorEtcd.Concurrency;
 using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Client.GrpcClient;
 using Akka.Event;
@@ -11,10 +10,10 @@ namespace ActorEtcd.Host.Member.Api;
 internal sealed partial class RemoteBackend
 {
     private const string Connecting = "connecting to akka.etcd.endpoints";
+    private const int IdleSecondsMax = 30;
 
-    private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(2);
-
-    private readonly ProbeDemand _demand = new();
+    private readonly ProbeDemand _demand;
+    private volatile TaskCompletionSource _probed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Empty while the cluster is healthy.</summary>
     private volatile string _fault = Connecting;
@@ -24,10 +23,20 @@ internal sealed partial class RemoteBackend
         get
         {
             _demand.OnHealthCheck();
+            return KnownHealth;
+        }
+    }
+
+    public EtcdHealth KnownHealth
+    {
+        get
+        {
             var fault = _fault;
             return _terminated.IsCancellationRequested ? EtcdHealth.Terminated : new(fault.Length == 0, fault);
         }
     }
+
+    public Task NextProbe => _probed.Task;
 
     public async Task<(long Used, long Quota)> SizeAsync(CancellationToken cancellationToken)
     {
@@ -44,14 +53,13 @@ internal sealed partial class RemoteBackend
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         while (!_terminated.IsCancellationRequested)
         {
-            if (_demand.Tick() || _fault.Length > 0 || _settings.SyncsEndpoints)
-            {
-                Report(await ProbeAsync().ConfigureAwait(false));
-            }
-
-            await TimeProvider.System.DelayAsync(ProbeInterval, _terminated).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            Report(await ProbeAsync().ConfigureAwait(false));
+            Interlocked.Exchange(ref _probed, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+            var mayIdle = _fault.Length == 0 && !_settings.SyncsEndpoints;
+            await _demand.WaitAsync(mayIdle, _terminated).ConfigureAwait(false);
         }
 
+        _probed.SetResult();
         await _client.DisposeAsync().ConfigureAwait(false);
     }
 

@@ -44,7 +44,7 @@ internal sealed partial class RemoteBackend
     private async Task RunWatchAsync(
         Rpc.WatchCreateRequest request, ChannelWriter<ImmutableArray<WatchEvent>> batches, CancellationToken stop, CancellationToken callers)
     {
-        _demand.AddWatches(1);
+        _demand.OnActivity();
         try
         {
             // Also for a watch of old revisions, whose events must not pass for the cluster's first known revision.
@@ -68,7 +68,6 @@ internal sealed partial class RemoteBackend
         }
         finally
         {
-            _demand.AddWatches(-1);
             batches.Complete();
         }
     }
@@ -93,6 +92,7 @@ internal sealed partial class RemoteBackend
             {
                 request.StartRevision = last + 1;
                 Observe(last);
+                _demand.OnActivity();
                 await batches.WriteAsync([.. response.Events.Select(KvMapping.EventOf)], stop).ConfigureAwait(false);
             }
             else if (WatchSession.IsProgress(response))

@@ -24,7 +24,11 @@ internal sealed partial class RemoteBackend : IEtcdBackend
 
     public RemoteBackend(RemoteSettings settings, ILoggingAdapter log, CancellationToken terminated)
     {
-        _client = ClusterClient.Create(settings.Client);
+        var idleSeconds = Math.Min(3 * settings.RequestTimeout.TotalSeconds, IdleSecondsMax);
+        _demand = new(TimeProvider.System, TimeSpan.FromSeconds(idleSeconds));
+
+        // A watch closes the connection when its member loses the leader or misses a keepalive ping.
+        _client = ClusterClient.Create(settings.Client with { OnConnectionClosed = _demand.OnActivity });
         _settings = settings;
         _leases = new RemoteStore(_client);
         _timeout = settings.RequestTimeout;
@@ -40,7 +44,7 @@ internal sealed partial class RemoteBackend : IEtcdBackend
     public async ValueTask<OpResult> ExecuteAsync(RequestOp request, CancellationToken cancellationToken)
     {
         var isRead = request is RangeRequest || (request is TxnRequest reads && TxnReads.IsReadOnly(reads));
-        _demand.OnRequest();
+        _demand.OnActivity();
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _terminated);
         try
         {
@@ -67,7 +71,7 @@ internal sealed partial class RemoteBackend : IEtcdBackend
 
     public async Task<long> RenewAsync(LeaseId lease, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        _demand.OnRequest();
+        _demand.OnActivity();
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _terminated);
         try
         {
@@ -171,7 +175,7 @@ internal sealed partial class RemoteBackend : IEtcdBackend
     private async Task<TResponse> CallAsync<TRequest, TResponse>(
         GrpcMethod<TRequest, TResponse> method, TRequest request, bool isIdempotent, CancellationToken cancellationToken)
     {
-        _demand.OnRequest();
+        _demand.OnActivity();
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _terminated);
         try
         {

@@ -183,7 +183,8 @@ internal sealed class EtcdConfigurationProvider(EtcdConfigurationSource source, 
         while (true)
         {
             await Retry.WaitAsync(time, stop).ConfigureAwait(false);
-            var health = EtcdHosting.Check(etcd.Health);
+            var nextHealth = Etcd.NextHealthOf(etcd);
+            var health = EtcdHosting.Check(Etcd.KnownHealthOf(etcd));
             var outage = health.Status == HealthStatus.Unhealthy ? health.Description : null;
             if (_outage is not null && outage is null)
             {
@@ -204,6 +205,7 @@ internal sealed class EtcdConfigurationProvider(EtcdConfigurationSource source, 
             }
 
             hasWarned = problem is not null;
+            await (hasWarned ? Task.CompletedTask : nextHealth).WaitAsync(stop).ConfigureAwait(false);
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using ActorEtcd.Client;
+using ActorEtcd.Host.ServiceDiscovery;
 using ActorEtcd.Specs.Host.Member.Api;
 using ActorEtcd.Specs.Host.Member.Embedding;
 using ActorEtcd.Specs.Host.Member.Hosting;
@@ -94,6 +95,39 @@ public sealed class DiscoveryUnderLoadSpec : IAsyncLifetime
         link.Heal();
         await ServedByAsync(instances: 3);
         Assert.Empty(_failures);
+    }
+
+    [Theory]
+    [InlineData(ServerKind.ActorEtcd)]
+    [LongInlineData(ServerKind.Etcd)]
+    public async Task Caller_that_starts_without_a_quorum_finds_the_instances_and_drops_one_that_stops(ServerKind kind)
+    {
+        await using var cluster = await ThreeNodeCluster.StartAsync(kind);
+        await using var client = await Instance.ConnectAsync(cluster.Members[0].Endpoint);
+        for (var index = 0; index < _carts.Length; index++)
+        {
+            _carts[index] = await WebHosts.NewBuilder().ServeAsync($"{index}");
+            var address = EndpointRecord.FromAddress(_carts[index].Urls.Single())!;
+            await Poll.UntilAsync("the registration", Application.WaitTimeout, async () =>
+                await client.Etcd.PutAsync(address.KeyBelow("services/cart"), address.ToJson()) > 0);
+        }
+
+        await Task.WhenAll(cluster.Members.Skip(1).Select(static member => member.KillAsync()));
+        var endpoints = string.Join(',', cluster.Members.Select(static member => member.Endpoint));
+        await StartAsync(endpoints, index => Task.FromResult(_carts[index]));
+
+        await _carts[0].StopAsync();
+
+        await Poll.UntilAsync("a series of requests without a failure", Application.WaitTimeout, async () =>
+        {
+            for (var request = 0; request < 30; request++)
+            {
+                await _gateway!.Client("cart").GetStringAsync("http://cart");
+                await _gateway!.Client().GetStringAsync(_gateway!.Urls.Single());
+            }
+
+            return true;
+        });
     }
 
     private async Task StartAsync(string endpoints, Func<int, Task<WebApplication>> startCart)

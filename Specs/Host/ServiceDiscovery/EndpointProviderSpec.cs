@@ -1,8 +1,10 @@
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using ActorEtcd.Client;
+using ActorEtcd.Host.ServiceDiscovery;
 using ActorEtcd.Specs.Host.Member.Embedding;
 using ActorEtcd.Specs.Host.Member.Hosting;
+using ActorEtcd.Specs.Support;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -22,9 +24,11 @@ public sealed class EndpointProviderSpec : IAsyncLifetime, IDisposable
     private readonly RecordedLog _log = new();
     private readonly ServiceCollection _services = [];
     private ServiceProvider? _provider;
+    private volatile int[] _closedPorts = [];
 
     private ServiceEndpointResolver Resolver => (_provider ??= _services
         .AddSingleton<IEtcd>(_etcd).AddSingleton<TimeProvider>(_time).AddSingleton<ILoggerFactory>(_log)
+        .AddSingleton(new ListenerProbe(address => Task.FromResult(!_closedPorts.Contains(address.Port))))
         .AddEtcdServiceDiscovery().BuildServiceProvider()).GetRequiredService<ServiceEndpointResolver>();
 
     public Task InitializeAsync() => Task.CompletedTask;
@@ -145,6 +149,27 @@ public sealed class EndpointProviderSpec : IAsyncLifetime, IDisposable
 
         _time.Advance(Minute);
         Assert.Equal("", await FoundAsync());
+    }
+
+    [Fact]
+    public async Task Instance_that_stops_during_an_outage_is_left_out_until_it_listens_again()
+    {
+        await ListAsync(Put("cart/1", "a:1"), Put("cart/2", "a:2"));
+
+        (_etcd.IsHealthy, _closedPorts) = (false, [1]);
+        await UntilFoundAsync("http://a:2/");
+        _closedPorts = [1, 2];
+        await UntilFoundAsync("http://a:1/ http://a:2/");
+        (_etcd.IsHealthy, _closedPorts) = (true, [2]);
+        await UntilFoundAsync("http://a:1/");
+        _closedPorts = [];
+        await UntilFoundAsync("http://a:1/ http://a:2/");
+
+        Task UntilFoundAsync(string expected) => Poll.UntilAsync(expected, Application.WaitTimeout, async () =>
+        {
+            _time.Advance(TimeSpan.FromSeconds(2));
+            return await FoundAsync() == expected;
+        });
     }
 
     [Fact]
