@@ -71,7 +71,6 @@ class Cluster:
         self.folder = home / "cluster"
         run(tools, "init", *(f"--member=m{n}={host}" for n, host in enumerate(HOSTS)), "--out", self.folder)
         self.root = User("root", self.folder / "admin")
-        (home / "jwt.key").write_text(os.urandom(32).hex())
         run("ip", "link", "set", "lo", "up")
         for member, host in enumerate(HOSTS):
             run("ip", "address", "add", f"{host}/32", "dev", "lo")
@@ -151,7 +150,4 @@ class Cluster:
         return {
             **{name: value.strip('"') for name, value in lines},
             "ETCD_DATA_DIR": f"{self.home}/m{member}/data",
-
-            # Patroni 3.0.2 does not log in again when a renewal is refused, so its token must hold at every member.
-            "ETCD_AUTH_TOKEN": "jwt,sign-method=HS256,priv-key=jwt.key,ttl=24h",
         }

@@ -127,7 +127,8 @@ internal sealed class JsonGateway
     private async ValueTask CallAsync(HttpCall http, MethodDescriptor method, IMessage? first, JsonBodyReader requests)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(http.Aborted);
-        var call = new LoopbackCall(method, MetadataOf(http), http.Connection, http.Account, ended.Token);
+        var call = new LoopbackCall(
+            method, MetadataOf(http), http.Connection, http.Account, ended.Token, http.ClientKey);
         using var leaving = ended.Token.Register(call.Cancel);
         var running = call.RunAsync(_methods, _options, _logger);
         var sending = SendAsync(call, method, first, requests, ended.Token);

@@ -4,6 +4,7 @@ using System.IO.Pipelines;
 using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Server.Api.Grpc;
 using ActorEtcd.Host.Server.Net.Budgets;
+using ActorEtcd.Host.Server.Net.Http;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Microsoft.AspNetCore.Http;
@@ -31,7 +32,12 @@ internal sealed class LoopbackCall
     private GrpcStatus? _refusal;
 
     public LoopbackCall(
-        MethodDescriptor method, IHeaderDictionary metadata, IHttpConnectionFeature? connection, ClientAccount? account, CancellationToken aborted)
+        MethodDescriptor method,
+        IHeaderDictionary metadata,
+        IHttpConnectionFeature? connection,
+        ClientAccount? account,
+        CancellationToken aborted,
+        ClientKey? clientKey = null)
     {
         _method = method;
         var pipes = new LoopbackFeatures(_requests.Reader, _responses.Writer, aborted);
@@ -50,7 +56,7 @@ internal sealed class LoopbackCall
         features.Set<IHttpResponseTrailersFeature>(pipes);
         features.Set(connection);
         features.Set(account);
-        _call = new GrpcCall(features) { WholeBytesMax = WholeBytesMax };
+        _call = new GrpcCall(features) { WholeBytesMax = WholeBytesMax, JsonClientKey = clientKey };
 
         // The messages of a stream are transcoded whole, so they are charged like requests.
         _frames = new GrpcFrameReader(method.IsServerStreaming ? new BufferCharge(account) : null);

@@ -47,6 +47,7 @@ internal sealed class WebSocketBridge
         features.Set<IHttpRequestLifetimeFeature>(pipes);
         features.Set(handshake.Connection);
         features.Set(handshake.Account);
+        features.Set(handshake.ClientKey);
         _call = new HttpCall(features);
     }
 

@@ -4,6 +4,7 @@ using System.Net;
 using ActorEtcd.Client;
 using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Server.Net.Budgets;
+using ActorEtcd.Host.Server.Net.Http;
 using ActorEtcd.Host.Server.Observability.Audit;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
@@ -107,6 +108,9 @@ internal sealed partial class GrpcCall : IRemoteCaller
 
     /// <summary>The common name of a client that was verified by its certificate; null otherwise.</summary>
     public string? VerifiedClientName => _features.Get<IVerifiedClient>()?.CommonName;
+
+    /// <summary>Set only by the JSON gateway, because all clients of a gRPC proxy share the proxy's key.</summary>
+    public ClientKey? JsonClientKey { get; init; }
 
     private bool DeadlinePassed => _deadlineAt != 0 && Environment.TickCount64 >= _deadlineAt;
 

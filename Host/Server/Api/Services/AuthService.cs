@@ -83,8 +83,14 @@ internal sealed class AuthService(EtcdNode node, ResponseHeaders headers, Bcrypt
             var auth = node.Auth;
             await CheckPasswordAsync(auth, request, call);
             var tokens = node.Settings.AuthTokens;
+            var prefix = tokens.NewPrefix();
+            if (prefix.Length > 0 && call.JsonClientKey is { } key)
+            {
+                prefix = BoundTokens.Bind(prefix, auth.Users[request.Name], key);
+            }
+
             var given = (AuthResult.Token)await node.AuthAsync(
-                new AuthRequest.Authenticate(request.Name, tokens.NewPrefix()), Credentials.Internal with { Caller = call.Caller });
+                new AuthRequest.Authenticate(request.Name, prefix), Credentials.Internal with { Caller = call.Caller });
             if (node.Auth.Revision == auth.Revision)
             {
                 var token = given.Value.Length > 0 ? given.Value : tokens.Sign(request.Name, given.AuthRevision);

@@ -82,7 +82,7 @@ internal sealed class LeaseService(EtcdNode node, ResponseHeaders headers, Servi
         {
             // The header has the revision before the renewal, so that it is not ahead of the lease's state.
             var header = headers.Message();
-            var renewal = node.LeaseRenewAsync(id, credentials);
+            var renewal = node.LeaseRenewAsync(id, ForRenewal(credentials, call));
             if (await previous is { } earlier)
             {
                 return earlier;
@@ -113,6 +113,21 @@ internal sealed class LeaseService(EtcdNode node, ResponseHeaders headers, Servi
         {
             charged?.Add(ClientResource.BufferedBytes, -RenewalBytes);
         }
+    }
+
+    // A member forgets a simple token when it restarts, and while the client uses other members.
+    private ActorEtcd.Auth.Credentials ForRenewal(ActorEtcd.Auth.Credentials credentials, GrpcCall call)
+    {
+        if (call.JsonClientKey is not { } key || credentials.Token is not { } token)
+        {
+            return credentials;
+        }
+
+        var auth = node.Auth;
+        var isForgotten = node.Settings.AuthTokens is SimpleTokens tokens && tokens.Find(token, auth.Revision) is null;
+        return isForgotten && BoundTokens.UserOf(token, key, auth) is { } user
+            ? credentials with { Token = null, CommonName = user }
+            : credentials;
     }
 
     private async ValueTask<LeaseTimeToLiveResponse> TimeToLiveAsync(LeaseTimeToLiveRequest request, GrpcCall call)

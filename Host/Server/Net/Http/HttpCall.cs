@@ -88,6 +88,8 @@ internal sealed class HttpCall : IRemoteCaller
     /// <summary>The name in the client's certificate, when the server verified it; null otherwise.</summary>
     internal string? VerifiedClientName => _features.Get<IVerifiedClient>()?.CommonName;
 
+    internal ClientKey? ClientKey => _features.Get<ClientKey>();
+
     /// <summary>The raw path. The request target may be an absolute URL, as proxies send it.</summary>
     internal string RawPath
     {

@@ -33,10 +33,16 @@ internal static class TlsClients
             TlsServer.EndHandshake();
             ConnectionAddress.Current = null;
             if (tls.AuthenticatesUsers
-                && connection.Features.Get<ITlsConnectionFeature>()?.ClientCertificate is { } certificate
-                && VerifiedClient.Of(certificate) is { } client)
+                && connection.Features.Get<ITlsConnectionFeature>()?.ClientCertificate is { } certificate)
             {
-                connection.Features.Set<IVerifiedClient>(client);
+                if (VerifiedClient.Of(certificate) is { } client)
+                {
+                    connection.Features.Set<IVerifiedClient>(client);
+                }
+                else
+                {
+                    connection.Features.Set(new ClientKey(certificate.GetPublicKey()));
+                }
             }
 
             if (connection is PolledConnection polled && !SpeaksHttp2(connection))
