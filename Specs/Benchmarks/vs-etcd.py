@@ -14,7 +14,8 @@ from contender import Contender
 CASES = {case.__name__: case for case in (
     loads.requests, loads.lists, loads.watch, loads.light, loads.memory, kubernetes.kubernetes, failover.failover,
     zones.zones, onset.onset, stability.saturated, stability.throttled, stability.distant,
-    scale.start, scale.keys, scale.burst, scale.watchers, scale.leases, stalls.join, stalls.checkpoint, stalls.maintenance)}
+    scale.start, scale.keys, scale.burst, scale.watchers, scale.leases, scale.expiry,
+    stalls.join, stalls.checkpoint, stalls.maintenance)}
 
 
 def program(name):

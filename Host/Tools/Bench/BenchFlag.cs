@@ -34,6 +34,7 @@ internal sealed record BenchFlag(string Name, string Placeholder, string Default
         new("put-rate", "N", "", "the same as --rate, for watch", static (o, v) => o with { Rate = v.Number() }),
         new("put-total", "N", "", "the same as --total, for watch", static (o, v) => o with { Total = v.Number() }),
         new("existing", "", "", "renew existing leases instead of granting one per client", static (o, v) => o with { Existing = v.Switch() }),
+        new("ttl", "N", "3600", "TTL of lease-grant, in seconds", static (o, v) => o with { TtlSeconds = v.Small() }),
         new("precise", "", "", "accepted for compatibility: figures are always precise", static (o, _) => o),
         new("server-pid", "LIST", "", "local server processes whose CPU time and memory are reported", static (o, v) => o with { ServerProcessIds = v.ProcessIds() }),
         new("seed", "N", "1", "seed of the random keys", static (o, v) => o with { Seed = v.Small() }),

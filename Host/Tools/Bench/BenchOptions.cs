@@ -82,6 +82,8 @@ internal sealed record BenchOptions
     /// <summary>Whether to renew existing leases instead of granting one per client.</summary>
     public bool Existing { get; init; }
 
+    public int TtlSeconds { get; init; } = 3600;
+
     public int[] ServerProcessIds { get; init; } = [];
 
     public int Seed { get; init; } = 1;

@@ -7,9 +7,6 @@ namespace ActorEtcd.Host.Tools.Bench;
 /// <summary>An encoded request of one client, in which only the keys, and optionally the values, change from call to call.</summary>
 internal sealed class RequestTemplate
 {
-    /// <summary>Long enough for the granted leases to be used by later benchmark runs.</summary>
-    private const long GrantedSeconds = 3600;
-
     private readonly byte[] _bytes;
     private readonly int[] _keyOffsets;
     private readonly int _keySize;
@@ -57,7 +54,8 @@ internal sealed class RequestTemplate
 
                 return new RequestTemplate(methods.Txn, txn, mark, options.TxnOps) { RandomValueSize = randomValueSize };
             case "lease-grant":
-                return new RequestTemplate(methods.LeaseGrant, new LeaseGrantRequest { TTL = GrantedSeconds }, mark, keys: 0);
+                var grant = new LeaseGrantRequest { TTL = options.TtlSeconds };
+                return new RequestTemplate(methods.LeaseGrant, grant, mark, keys: 0);
             default:
                 var range = new RangeRequest
                 {

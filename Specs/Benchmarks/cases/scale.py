@@ -1,4 +1,5 @@
 """One member with no data, and with many keys, watchers or leases. Clients use clear text."""
+import math
 import time
 
 from cases.loads import MANY
@@ -72,3 +73,27 @@ def leases(contender):
             yield title, what, cluster.bench(f"{command} {MANY} --total {count}")["requests_per_second"]
         yield title, "Anonymous memory, MB", cluster.resident_mb("RssAnon")
         yield title, "Restart after SIGKILL, s", seconds_to_start(cluster)
+
+
+def expiry(contender):
+    """One member with 100,000 leases of 60 s, which are renewed every 20 s for a minute, and then expire."""
+    count, ttl = contender.scaled(100_000), 60
+    pace = f"--conns 4 --clients 200 --rate {math.ceil(3 * count / ttl)}"
+    with contender.cluster(1, client_tls=False) as cluster:
+        def index():
+            return int(cluster.post(0, "maintenance/status", {}, timeout=60)["raftIndex"])
+
+        def renew():
+            cluster.bench(f"lease --existing {pace} --total {3 * count}")
+
+        def expire():
+            time.sleep(ttl)
+            while cluster.post(0, "lease/leases", {}, timeout=60).get("leases"):
+                time.sleep(1)
+
+        cluster.bench(f"lease-grant --ttl {ttl} {pace} --total {count}")
+        for title, work in ((f"{count:,} leases, renewed", renew), (f"{count:,} leases, expiring", expire)):
+            before = index()
+            yield title, "CPU time, s", cluster.cpu_seconds_of(work)[0]
+            yield title, "Log entries", index() - before
+            yield title, "Peak resident memory, MB", cluster.resident_mb("VmHWM")
