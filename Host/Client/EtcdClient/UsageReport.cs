@@ -19,6 +19,11 @@ internal sealed record UsageReport(ByteString Prefix, IReadOnlyList<UsageRespons
 
     public UsageResponse Sizes => Responses[0];
 
+    /// <summary>The member whose memory quota will stop puts first; null if none reports one.</summary>
+    public UsageResponse? FullestMemory => Responses
+        .Where(static response => response.MemoryQuotaBytes > 0)
+        .MaxBy(static response => (double)response.MemoryUsedBytes / response.MemoryQuotaBytes);
+
     public static async Task<UsageReport> CollectAsync(
         ByteString prefix, IReadOnlyList<(string Name, Func<UsageRequest, Task<UsageResponse>> Call)> sources)
     {
@@ -81,6 +86,8 @@ internal sealed record UsageReport(ByteString Prefix, IReadOnlyList<UsageRespons
         json.WriteNumber("quota_bytes", Sizes.QuotaBytes);
         json.WriteNumber("used_bytes", Sizes.UsedBytes);
         json.WriteNumber("v2_bytes", Sizes.V2Bytes);
+        json.WriteNumber("memory_quota_bytes", FullestMemory?.MemoryQuotaBytes ?? 0);
+        json.WriteNumber("memory_used_bytes", FullestMemory?.MemoryUsedBytes ?? 0);
         json.WriteNumber("sizes_age_seconds", Sizes.SizesAgeSeconds);
         json.WriteStartArray("members");
         foreach (var response in Responses)

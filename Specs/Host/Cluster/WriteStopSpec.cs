@@ -91,6 +91,7 @@ public sealed class WriteStopSpec(Browser browser) : IClassFixture<Browser>, IAs
     {
         await PutUntilRefusedAsync(static round => Enumerable.Range(0, 1000).Select(key => Put($"{round}/{key}", 0)));
         await AssertShowsAsync(NoSpace with { Dashboard = "memory quota is used on infra2" });
+        await PrintsAsync("of 2.6 MiB used", "top", "--once", "--cluster");
         await using var channel = await Asked.ConnectAsync();
         var alarm = Assert.Single((await channel.UntilDoneAsync(EtcdMethods.Alarm, new AlarmRequest())).Alarms);
         await PrintsAsync("removed", "member", "remove", $"{alarm.MemberID:x}");

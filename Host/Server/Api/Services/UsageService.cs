@@ -49,6 +49,8 @@ internal sealed class UsageService(EtcdNode node, ResponseHeaders headers, SizeC
         response.QuotaBytes = node.Settings.QuotaBytes < NoQuota ? node.Settings.QuotaBytes : 0;
         response.UsedBytes = SpaceUse.LiveBytes(node.View, node.V2.State);
         response.V2Bytes = node.V2.State.Sum.Bytes;
+        response.MemoryQuotaBytes = node.MemoryQuota.EnforcedBytes;
+        response.MemoryUsedBytes = node.MemoryBytes;
         return response;
     }
 }

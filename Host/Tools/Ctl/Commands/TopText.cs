@@ -55,10 +55,15 @@ internal static class TopText
         string age = sizes.SizesAgeSeconds > 0 ? $" Sizes by prefix are {sizes.SizesAgeSeconds} s old." : "";
         string members = report.Responses.Count == 1 ? "1 member" : $"{report.Responses.Count} members";
         string use = sizes.QuotaBytes > 0
-            ? $"{Size(sizes.UsedBytes)} of {Size(sizes.QuotaBytes)} used ({100 * sizes.UsedBytes / sizes.QuotaBytes}%)"
+            ? Use(sizes.UsedBytes, sizes.QuotaBytes)
             : $"none, {Size(sizes.UsedBytes)} used";
-        return $"Quota: {use}{v2}.{age}\nLoad: {members}, average of the last 10 s.\n";
+        string memory = report.FullestMemory is { } one
+            ? $"Memory quota: {Use(one.MemoryUsedBytes, one.MemoryQuotaBytes)} on member {one.Header.MemberId:x}.\n"
+            : "";
+        return $"Quota: {use}{v2}.{age}\n{memory}Load: {members}, average of the last 10 s.\n";
     }
+
+    private static string Use(long used, long quota) => $"{Size(used)} of {Size(quota)} used ({100 * used / quota}%)";
 
     private static CtlTable PrefixTable(UsageReport report, UsageRanking ranking) => new(
         ["live", "history", "keys", "req/s", "watchers", "prefix"],

@@ -134,6 +134,7 @@ public sealed class TopSpec(GuardedFixture guarded) : IClassFixture<GuardedFixtu
         Assert.Contains("small/", line, StringComparison.Ordinal);
         string table = (await TopAsync(full, "--cluster", "-w", "table")).Succeeded();
         Assert.Contains("of 977 KiB used", table, StringComparison.Ordinal);
+        Assert.Matches("Memory quota: [1-9].* of [1-9].* on member [0-9a-f]+", table);
         Assert.Contains("""large\x1b\n/""", table, StringComparison.Ordinal);
         Assert.Contains("use at most 192 bytes", (await TopAsync(full, new string('k', 193))).Errors, StringComparison.Ordinal);
     }
