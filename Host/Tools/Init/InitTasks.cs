@@ -36,8 +36,7 @@ internal sealed class InitTasks(ClusterFolder folder)
         PlannedMember[] lost = [.. listed.Where(one => !known.Contains(one.Name))];
         folder.CheckFree([member, .. lost], replaced: replaces ? member.Name : null);
         Check([member, .. lost], present);
-        var former = present.FirstOrDefault(one => one.Name == member.Name)?.Member;
-        var moves = former is not null && former.PeerUrl != member.PeerUrl;
+        var former = present.FirstOrDefault(one => one.Name == member.Name)?.Member ?? member;
         (replaces ? (Action<PlannedMember>)folder.ReplaceMember : folder.AddMember)(member);
         Array.ForEach(lost, folder.AddMember);
         var skipped = replaces ? NoteOnMissingFolders(new Holder(member.Name, IsMember: true)) : "";
@@ -46,7 +45,7 @@ internal sealed class InitTasks(ClusterFolder folder)
         var note = present.Length > 0
             ? ""
             : "The folders have the default settings. First add your later settings and files, such as a backup's.\n\n";
-        var steps = replaces ? Next.AfterReplacement(member, folder.Domain, moves) : Next.AfterMember(member);
+        var steps = replaces ? Next.AfterReplacement(member, folder.Domain, former.PeerUrl) : Next.AfterMember(member);
         return skipped + note + steps;
     }
 

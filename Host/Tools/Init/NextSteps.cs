@@ -5,8 +5,8 @@ internal sealed class NextSteps(string root)
 {
     // Root owns the files, so that the service's account cannot change what root and systemd read.
     public const string Pack = "tar --owner=root --group=etcd --mode=u=rwX,g=rX,o=";
-    private const int NameColumn = 3;
-    private const int PeerUrlColumn = 4;
+    private const string NameColumn = "$3";
+    private const string PeerUrlColumn = "$4";
     private const string MarkFormed = "sed -i /^ETCD_INITIAL_CLUSTER_STATE=/s/new/existing/";
 
     // A host with data would lose its keys and stay a cluster of its own.
@@ -73,15 +73,18 @@ internal sealed class NextSteps(string root)
 
     public string AfterMember(PlannedMember member) => Numbered(JoinSteps(member));
 
-    public string AfterReplacement(PlannedMember member, TrustDomain domain, bool moves)
+    public string AfterReplacement(PlannedMember member, TrustDomain domain, string formerUrl)
     {
         // If the step is done late or again, the new member has that name too.
-        var exceptNew = moves ? $" && ${PeerUrlColumn} != \"{member.PeerUrl}\"" : "";
+        var exceptNew = formerUrl != member.PeerUrl ? $" && {PeerUrlColumn} != \"{member.PeerUrl}\"" : "";
+        var hasStarted = Is(NameColumn, member.Name) + exceptNew;
+        var neverStarted = $"{Is(NameColumn, "")} && {Is(PeerUrlColumn, formerUrl)}";
         var steps = new CertificateSteps(domain);
         var remove = $"""
-            Remove the old member, unless you have. Without a quorum, use 'actor-etcd recover' instead of these steps:
+            Remove the old member, if it is listed. Without a quorum, use 'actor-etcd recover' instead of these steps:
                 {AsRoot}
-                etcdctl member remove {IdOf(NameColumn, member.Name, exceptNew)}
+                old={IdOf($"{hasStarted} ||\n      {neverStarted}")}
+                [ -z "$old" ] || etcdctl member remove "$old"
             """;
         return Numbered([
             remove,
@@ -110,10 +113,10 @@ internal sealed class NextSteps(string root)
         """;
 
     // A member has no name in that list until it has started.
-    private static string IdOf(int column, string value, string condition = "")
-        => $$"""
-            "$(etcdctl member list | awk -F ', ' '${{column}} == "{{value}}"{{condition}} { print $1 }')"
-            """;
+    private static string IdOf(string condition)
+        => $"\"$(etcdctl member list | awk -F ', ' '{condition} {{ print $1 }}')\"";
+
+    private static string Is(string column, string value) => $"{column} == \"{value}\"";
 
     private string StartStep(IReadOnlyList<PlannedMember> members) => $"""
         Install the package on each host. Then copy its folder and start it:
@@ -140,7 +143,7 @@ internal sealed class NextSteps(string root)
         """,
         $"""
         Make it a voter. Repeat this until it has caught up, and you see "promoted in cluster":
-            etcdctl member promote {IdOf(PeerUrlColumn, member.PeerUrl)}
+            etcdctl member promote {IdOf(Is(PeerUrlColumn, member.PeerUrl))}
         """,
         $"""
         Give clients and standbys {member.ClientUrl}, and let a member that loses its disk find it:

@@ -15,6 +15,7 @@ public sealed class InitTasksSpec
     [InlineData("clients")]
     [LongInlineData("rotation")]
     [LongInlineData("members")]
+    [LongInlineData("unstarted")]
     [LongInlineData("standby")]
     [LongInlineData("loopback")]
     public Task Task_in_network_namespaces_succeeds(string task) => RunAsync(task);

@@ -115,9 +115,22 @@ load() {
     for host in "${three[@]}"; do json_put "$(readlink application)" "$host" "$token" >> writes; done
   done
 }
-has_written() { (($(wc -l < writes) >= $1)); }
-await_writes() { retry has_written $(($(wc -l < writes) + 4)); }
-hand_out() { cp -r cluster/clients/web "$1"; ln -s "$1" link; mv -T link application; }
+
+# The same over gRPC, as root: 300 puts a second, on new connections after each 600.
+grpc_load() {
+  local files
+  until [ -e stop ]; do
+    files=$(readlink application)/admin
+    actor-etcd bench put --endpoints "$ETCDCTL_ENDPOINTS" --conns 3 --clients 12 --rate 300 --total 600 \
+      --cacert "$files/ca.pem" --cert "$files/client.pem" --key "$files/client-key.pem" > round
+    if grep -F 'error[' round; then return 1; fi
+    echo >> rounds
+  done
+}
+has_lines() { (($(wc -l < "$1") >= $2)); }
+await_lines() { retry has_lines "$1" $(($(wc -l < "$1") + $2)); }
+await_writes() { await_lines writes 4; await_lines rounds 2; }
+hand_out() { cp -r cluster/clients/web "$1"; cp -r cluster/admin "$1"; ln -s "$1" link; mv -T link application; }
 
 rotation() {
   if [ "$first" = actor-etcd ]; then deploy_three; else deploy_three db1.test; fi
@@ -126,16 +139,19 @@ rotation() {
   cp -r cluster/m2 stolen
   as_peer stolen
   hand_out before
-  touch writes
+  touch writes rounds
   load &
   local writer=$!
+  grpc_load &
+  local grpc_writer=$!
   for phase in trust issue retire; do
     init rotate $phase; follow 1; await_writes
     hand_out $phase; await_writes
   done
   touch stop
   wait $writer
-  echo "$(wc -l < writes) writes"
+  wait $grpc_writer
+  echo "$(wc -l < writes) JSON writes, and $(($(wc -l < rounds) * 600)) over gRPC"
   locked_out laptop "${three[@]}"
   if as_peer stolen; then return 1; fi
   follow 2
@@ -157,7 +173,8 @@ members() {
   crash db_2
   init replace 'm2=[fd00::4]'; follow 1 2 3 4 5
   at='https://[fd00::4]:2379' retry as cluster/admin get k | grep -x v
-  if eval "$(grep 'etcdctl member remove' printed)"; then return 1; fi
+  follow 1
+  etcdctl member list | grep -F 'm2, https://[fd00::4]:2380'
   grep -F 'm2=https://[fd00::4]:2380' hosts/db1.test/etc/etcd.conf
   if as_peer stolen; then return 1; fi
 
@@ -167,6 +184,14 @@ members() {
   init renew; follow 0
   retry etcdctl endpoint health
   at='https://[fd00::4]:2379' retry as cluster/admin get k | grep -x v
+}
+
+unstarted() {
+  deploy --member m1=db1.test
+  init member m2=db_2
+  etcdctl member add m2 --learner --peer-urls https://db_2:2380
+  init replace 'm2=[fd00::4]'; follow 1 1
+  [ "$(etcdctl member list | cut -d , -f 3)" = ' m1' ]
 }
 
 standby() {
