@@ -31,5 +31,8 @@ internal static class MemoryCost
     public const string OutOfMemory
         = "the keys do not fit in memory; raise the memory limit, to about 1 GiB for each 900,000 keys, and try again";
 
+    public const string FullHeap = "the heap is full; raise the memory limit or DOTNET_GCHeapHardLimit, "
+        + "and start this member again with its data";
+
     public static long OfNewKey(int length) => length + Key + Change;
 }

@@ -5,10 +5,11 @@ namespace ActorEtcd.Alarms;
 
 /// <summary>
 /// The memory quota that one run enforces. A store may have grown under another release or with more memory, so the
-/// state that a member finds when it has caught up may always grow by a quarter. Any thread reads it.
+/// state that a member finds when it has caught up may grow by a quarter. Any thread reads it.
 /// <para>
 /// Invariants: the quota is never below the configured one, is never extended beyond five eighths of the heap,
-/// and does not change once it is settled. Under a NOSPACE alarm, a restart extends nothing.
+/// and does not change once it is settled. A restart extends nothing under a NOSPACE alarm, and does not add to an
+/// extension that the store still fits.
 /// </para>
 /// </summary>
 internal sealed class MemoryQuota(long configuredBytes, ViewSource views, ReplicatedSource replicated)
@@ -24,6 +25,13 @@ internal sealed class MemoryQuota(long configuredBytes, ViewSource views, Replic
 
     /// <summary>Whether this member compacts near its quota.</summary>
     public bool MayCompact { get; init; }
+
+    /// <summary>The latest extended quota of an earlier run; 0 if there was none.</summary>
+    public long EarlierBytes { get; init; }
+
+    /// <summary>What one large delete or its events may take. An eighth of the heap is left for the rest.</summary>
+    public long SpareBytes
+        => HeapBytes == 0 ? long.MaxValue : Math.Max(HeapBytes / 64, (HeapBytes / 8 * 7) - UsedBytes);
 
     public long ConfiguredBytes => configuredBytes;
 
@@ -43,6 +51,9 @@ internal sealed class MemoryQuota(long configuredBytes, ViewSource views, Replic
         && UsedBytes > configuredBytes;
 
     private bool IsSettled => Volatile.Read(ref _settledBytes) > 0;
+
+    /// <summary>Whether <see cref="EnforcedBytes"/> is final from now on.</summary>
+    public bool TrySettle() => EnforcedBytes == Volatile.Read(ref _settledBytes);
 
     /// <summary>This member has applied everything that was committed before its start.</summary>
     public void CaughtUp()
@@ -78,7 +89,9 @@ internal sealed class MemoryQuota(long configuredBytes, ViewSource views, Replic
         var isFinal = Volatile.Read(ref _startRevision) != NotCaughtUp
             && !NeedsCompaction
             && !views.Current.IsCompacting;
-        var bytes = Extend(configuredBytes, UsedBytes);
+        var used = UsedBytes;
+        var bytesMax = used < EarlierBytes ? Math.Max(configuredBytes, EarlierBytes) : long.MaxValue;
+        var bytes = Math.Min(Extend(configuredBytes, used), bytesMax);
         var earlier = isFinal ? Interlocked.CompareExchange(ref _settledBytes, bytes, 0) : 0;
         return earlier > 0 ? earlier : bytes;
     }

@@ -64,7 +64,7 @@ internal sealed class Applier : ILeaseSet
 
         if (_leases.Count > 0)
         {
-            AttachStoredKeys();
+            _store.VisitLeasedKeys(_leases.Attach);
         }
     }
 
@@ -289,6 +289,7 @@ internal sealed class Applier : ILeaseSet
         for (; _attachedChanges < _store.Changes.Count; _attachedChanges++)
         {
             var change = _store.Changes[_attachedChanges];
+            change.Deleted?.ForEach(deleted => _leases.Detach(deleted.Lease, deleted.Key));
             if (!change.PreviousLease.IsNone)
             {
                 _leases.Detach(change.PreviousLease, change.Key);
@@ -301,19 +302,6 @@ internal sealed class Applier : ILeaseSet
         }
 
         return result;
-    }
-
-    private void AttachStoredKeys()
-    {
-        var all = new RangeRequest { Key = new byte[1], RangeEnd = new byte[1] };
-        foreach (var record in _store.View.Range(all).Kvs)
-        {
-            var kv = KeyValue.Parse(record.Span);
-            if (!kv.Lease.IsNone)
-            {
-                _leases.Attach(kv.Lease, kv.Key.ToArray());
-            }
-        }
     }
 
     private (OpResult? Result, EtcdError Error) Compact(CompactionRequest compaction)
@@ -348,8 +336,9 @@ internal sealed class Applier : ILeaseSet
             return (null, EtcdError.LeaseNotFound);
         }
 
-        WithLeases(_store.DeleteKeys(_leases.KeysOf(revoke.Id)));
+        var deleted = _store.DeleteKeys(_leases.KeySetOf(revoke.Id) ?? []);
         _leases.Remove(revoke.Id);
+        WithLeases(deleted);
         _leaseChanges.Add(new LeaseChange.Removed(revoke.Id));
         return (new LeaseRevokeResult(_store.Revision), EtcdError.None);
     }

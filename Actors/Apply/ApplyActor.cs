@@ -232,7 +232,7 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
                 continue;
             }
 
-            if (_applier.Store.Changes.Count >= PartChanges)
+            if (_applier.Store.ChangedKeys >= PartChanges)
             {
                 PublishPart();
                 begun = clock.HighResMonotonicClock;
@@ -281,7 +281,7 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
     private void PublishPart()
     {
         var store = _applier.Store;
-        var goal = store.CompactedChanges + (4L * store.Changes.Count);
+        var goal = store.CompactedChanges + (4L * store.ChangedKeys);
         Announce(_applier.Publish(_index, _term));
         try
         {
@@ -335,7 +335,7 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
 
         if (!batch.Changes.IsEmpty)
         {
-            _listeners.Watch.Tell(new EventsApplied(batch.View, EventsOf(batch.Changes)));
+            AnnounceChanges(batch);
         }
 
         if (_applier.Store.IsCompacting)
@@ -352,18 +352,17 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
         }
     }
 
-    private ImmutableArray<WatchEvent> EventsOf(ImmutableArray<StoreChange> changes)
+    private void AnnounceChanges(AppliedBatch batch)
     {
-        var events = ImmutableArray.CreateBuilder<WatchEvent>(changes.Length);
-        var putBytes = 0L;
-        foreach (var change in changes)
+        foreach (var change in batch.Changes)
         {
-            events.Add(WatchEvents.Of(change));
-            putBytes += change.IsTombstone ? 0 : change.Record.Length;
+            _replicated.Counters.CountPutBytes(change.IsTombstone ? 0 : change.Record.Length);
         }
 
-        _replicated.Counters.CountPutBytes(putBytes);
-        return events.MoveToImmutable();
+        // Without the memory for all events, each watcher reads only its own from the store.
+        _listeners.Watch.Tell(WatchEvents.OfBatch(batch.Changes, _settings.SpareBytes) is { } events
+            ? new EventsApplied(batch.View, events)
+            : (object)new StoreReplaced(batch.View));
     }
 
     private void Replace(ReplaceState replace)

@@ -33,6 +33,9 @@ public sealed record ApplySettings(long SnapshotCount)
     /// <summary>Receives the applied entries; null without continuous backup.</summary>
     internal BackupFeed? BackupFeed { get; init; }
 
+    /// <summary>The memory that the events of one revision may take now.</summary>
+    internal Func<long> SpareBytes { get; init; } = static () => long.MaxValue;
+
     /// <summary>Seeds the <see cref="CheckpointJitter"/>.</summary>
     internal MemberId Member { get; init; }
 

@@ -36,8 +36,7 @@ internal sealed class WriteAdmission(EtcdNode node, NodeActors actors)
     private long MemoryBytesMaxUnderAlarm
         => Math.Max(SpaceUse.WithTombstones(node.MemoryQuota.ConfiguredBytes), node.MemoryQuota.EnforcedBytes);
 
-    private long DeletedKeysMax
-        => Math.Max(DeletedKeysMin, ((node.MemoryQuota.HeapBytes / 8 * 7) - node.MemoryBytes) / MemoryCost.Deletion);
+    private long DeletedKeysMax => Math.Max(DeletedKeysMin, node.MemoryQuota.SpareBytes / MemoryCost.Deletion);
 
     public ValueTask<OpResult> SubmitAsync(EncodedWrite write)
     {

@@ -81,7 +81,7 @@ internal sealed class LeaseTable
         }
     }
 
-    /// <summary>The keys to delete when the lease ends, in key order so that every member deletes them alike.</summary>
+    /// <summary>A copy of the lease's keys, in key order.</summary>
     public IReadOnlyList<Bytes> KeysOf(LeaseId id) => KeySetOf(id)?.ToArray() ?? [];
 
     /// <summary>The lease's own set, which the caller must not change. It may be null if there are no keys.</summary>
@@ -122,10 +122,10 @@ internal sealed class LeaseTable
         }
     }
 
+    /// <summary>Keeps the key's memory, which must be the index's own and no slice of a request or segment.</summary>
     public void Attach(LeaseId id, Bytes key)
     {
-        // A copy, since the key may be a slice of a request or a segment that should not live as long as the lease.
-        if (_leases.TryGetValue(id, out var held) && (held.Keys ??= []).Add(key.ToArray()))
+        if (_leases.TryGetValue(id, out var held) && (held.Keys ??= []).Add(key))
         {
             Use.AddKey(key);
         }

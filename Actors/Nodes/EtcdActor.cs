@@ -241,7 +241,15 @@ internal sealed class EtcdActor : UntypedActor
         _requests = Context.ActorOf(
             RequestBatcherActor.Props(_settings.Requests, _counters, opened.Manifest.Index, _settings.AuthTokens as ICommitObserver).WithDispatcher(Dispatcher),
             "requests");
-        var watch = Context.ActorOf(WatchHubActor.Props(views, _settings.Watch).WithDispatcher(Dispatcher), "watch");
+        var memory = new MemoryQuota(_settings.MemoryQuotaBytes, views, replicated)
+        {
+            HeapBytes = _settings.HeapBytes,
+            EarlierBytes = _settings.EarlierMemoryQuotaBytes,
+            MayCompact = _settings.AutoCompaction.CompactsNearQuota,
+        };
+        var watchSettings = _settings.Watch with { SpareBytes = () => memory.SpareBytes };
+        var applySettings = _settings.Apply with { Member = _settings.Raft.Id, SpareBytes = watchSettings.SpareBytes };
+        var watch = Context.ActorOf(WatchHubActor.Props(views, watchSettings).WithDispatcher(Dispatcher), "watch");
         _lease = Context.ActorOf(
             LeaseActor.Props(
                 _settings.Lease with { MayCheckpoint = MayCheckpointLeases },
@@ -253,11 +261,6 @@ internal sealed class EtcdActor : UntypedActor
         _compaction = Context.ActorOf(
             AutoCompactionActor.Props(_settings.AutoCompaction, _settings.Raft.Id, _requests, _settings.RequestIds, views),
             "compaction");
-        var memory = new MemoryQuota(_settings.MemoryQuotaBytes, views, replicated)
-        {
-            HeapBytes = _settings.HeapBytes,
-            MayCompact = _settings.AutoCompaction.CompactsNearQuota,
-        };
         _space = Context.ActorOf(
             SpaceAlarmActor.Props(
                 new SpaceAlarmSettings(_settings.Raft.Id, _settings.QuotaBytes)
@@ -276,7 +279,8 @@ internal sealed class EtcdActor : UntypedActor
         var checkpoint = Context.ActorOf(CheckpointActor.Props(_settings.Segments, _logActor, _settings.Apply, opened.Manifest), "checkpoint");
         var listeners = new ApplyListeners(_requests, watch, _lease, checkpoint) { V2Watch = v2Watch };
         _apply = Context.ActorOf(
-            ApplyActor.Props(applier, opened.Manifest, listeners, views, replicated, _settings.Apply with { Member = _settings.Raft.Id }).WithDispatcher(Dispatcher),
+            ApplyActor.Props(applier, opened.Manifest, listeners, views, replicated, applySettings)
+                .WithDispatcher(Dispatcher),
             "apply");
         var segments = Context.ActorOf(SegmentsActor.Props(_settings.Segments, _settings.SegmentTransfer, views), "segments");
         _status.Serving.Space = _settings.Apply.Space;
@@ -400,7 +404,9 @@ internal sealed class EtcdActor : UntypedActor
 
     // Akka.NET wraps a constructor failure in a generic exception; the inner one has the cause.
     private static string ReasonOf(Exception failure)
-        => failure.InnerException is null ? failure.Message : $"{failure.Message}: {failure.GetBaseException().Message}";
+        => failure is OutOfMemoryException and not InsufficientMemoryException ? MemoryCost.FullHeap
+            : failure.InnerException is null ? failure.Message
+            : $"{failure.Message}: {failure.GetBaseException().Message}";
 
     private void Fail(string reason, Exception? cause, bool isCorruption = false)
     {

@@ -122,6 +122,9 @@ public sealed record EtcdSettings
     /// <summary>The heap limit; 0 if it is unknown.</summary>
     internal long HeapBytes { get; init; }
 
+    /// <inheritdoc cref="MemoryQuota.EarlierBytes"/>
+    internal long EarlierMemoryQuotaBytes { get; init; }
+
     internal long V2HistoryBytesMax { get; init; } = V2.V2History.BytesMax;
 
     /// <summary>The most live bytes in the store (etcd: <c>--quota-backend-bytes</c>).</summary>

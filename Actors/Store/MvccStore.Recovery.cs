@@ -34,6 +34,13 @@ internal sealed partial class MvccStore
         return store;
     }
 
+    /// <summary>Reports each live key that has a lease, in the index's own memory.</summary>
+    public void VisitLeasedKeys(Action<LeaseId, Bytes> found)
+    {
+        var visitor = new LeasedKeyVisitor(found);
+        _index.Tree.Visit(KeyBounds.All, ref visitor, skipsDeleted: true);
+    }
+
     private void Load(SegmentInfo info, int capacity, bool isStaged)
     {
         var segment = _storage.Open(info, capacity);
@@ -131,6 +138,19 @@ internal sealed partial class MvccStore
         else if (frame.IsTombstone)
         {
             KeepTombstone(new Garbage(frame.Main, key));
+        }
+    }
+
+    private readonly struct LeasedKeyVisitor(Action<LeaseId, Bytes> found) : IKeyVisitor
+    {
+        public bool Visit(Bytes key, RevisionNode head)
+        {
+            if (StateOf(head).Lease is { IsNone: false } lease)
+            {
+                found(lease, key);
+            }
+
+            return true;
         }
     }
 }

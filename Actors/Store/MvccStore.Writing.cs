@@ -8,6 +8,9 @@ internal sealed partial class MvccStore
 {
     private const ulong HistoryFactor = 0x9E3779B97F4A7C15;
 
+    /// <summary>Beyond this many changes, a request reports deletes as <see cref="StoreChange.Deleted"/>.</summary>
+    private const int SingleChangesMax = 1024;
+
     private PutResult ApplyPut(PutRequest request, bool isWholeRequest)
     {
         _index.Seek(request.Key.Span);
@@ -60,19 +63,25 @@ internal sealed partial class MvccStore
         }
         else
         {
-            var collector = new LiveKeyCollector { Keys = [] };
-            _index.Tree.Visit(new KeyBounds(request.Key, request.RangeEnd), ref collector, skipsDeleted: true);
-            ReserveChanges(collector.Keys.Count);
-            foreach (var key in collector.Keys)
-            {
-                deleted += ApplyDelete(key, prevKvs) ? 1 : 0;
-            }
+            var range = new KeyBounds(request.Key, request.RangeEnd);
+            var count = _index.Tree.CountLive(range);
+            prevKvs?.EnsureCapacity(count);
+            var deleter = new Deleter(this, prevKvs, PrepareDelete(count));
+            _index.Tree.Visit(range, ref deleter, skipsDeleted: true);
+            deleted = count;
         }
 
         return new DeleteRangeResult(VisibleRevision, deleted, prevKvs is null ? [] : [.. prevKvs]);
     }
 
-    private bool ApplyDelete(Bytes key, List<ReadOnlyMemory<byte>>? prevKvs)
+    // No member can refuse a committed delete, so it must take little more memory than its tombstones.
+    private List<(byte[], LeaseId)>? PrepareDelete(int keys)
+    {
+        _garbage.EnsureCapacity(_garbage.Count + keys);
+        return _sub + keys > SingleChangesMax ? new(keys) : null;
+    }
+
+    private bool ApplyDelete(Bytes key, List<ReadOnlyMemory<byte>>? prevKvs, List<(byte[], LeaseId)>? many = null)
     {
         _index.Seek(key.Span);
         if (_index.Head is not { IsTombstone: false } head)
@@ -96,7 +105,16 @@ internal sealed partial class MvccStore
         var ownKey = _index.Key;
         _garbage.Enqueue(new Garbage(_revision + 1, ownKey));
         var (revision, record) = AppendFrame(segment, frame, ownKey, tombstone: true, default);
-        _changes.Add(new StoreChange(revision, ownKey, record, previousLease, LeaseId.None, IsTombstone: true));
+        if (many is null)
+        {
+            _changes.Add(new StoreChange(revision, ownKey, record, previousLease, LeaseId.None, IsTombstone: true));
+        }
+        else if (many.Count == 0)
+        {
+            _changes.Add(new StoreChange { Revision = revision, IsTombstone = true, Deleted = many });
+        }
+
+        many?.Add((ownKey, previousLease));
         return true;
     }
 
@@ -144,11 +162,10 @@ internal sealed partial class MvccStore
         _sizeOfOlder = null;
         for (; _sub > 0; _sub--)
         {
-            var change = _changes[^1];
-            _changes.RemoveAt(_changes.Count - 1);
-            _index.Seek(change.Key.Span);
-            var isNewest = _index.Head is { } head && head.Revision == change.Revision;
-            Invariant.Check(isNewest, $"change {change.Revision} is not the newest of its key");
+            var revision = new Revision(_revision + 1, _sub - 1);
+            _index.Seek(RemoveLastChange().Span);
+            var isNewest = _index.Head is { } head && head.Revision == revision;
+            Invariant.Check(isNewest, $"change {revision} is not the newest of its key");
             var (segment, offset) = _index.Head!.Value.Place();
             segment.CountDead(segment.UncheckedFrameAt(offset).Length);
             segment.TakeBack(offset, _before.MaxRevision);
@@ -156,6 +173,23 @@ internal sealed partial class MvccStore
         }
 
         (_historyHash, WrittenSum, _) = _before;
+    }
+
+    private Bytes RemoveLastChange()
+    {
+        var (key, many) = (_changes[^1].Key, _changes[^1].Deleted);
+        if (many is not null)
+        {
+            key = many[^1].Key;
+            many.RemoveAt(many.Count - 1);
+        }
+
+        if (many is null or [])
+        {
+            _changes.RemoveAt(_changes.Count - 1);
+        }
+
+        return key;
     }
 
     internal static ulong NextHistoryHash(ulong hash, uint crc)
@@ -189,15 +223,15 @@ internal sealed partial class MvccStore
         _index.Segments = new SegmentTable(segments, _rewrite?.Output);
     }
 
-    private struct LiveKeyCollector : IKeyVisitor
+    // A tombstone moves no key in the tree, so the visit can go on, whether its nodes are changed in place or copied.
+    private readonly struct Deleter(MvccStore store, List<ReadOnlyMemory<byte>>? prevKvs, List<(byte[], LeaseId)>? many)
+        : IKeyVisitor
     {
-        public List<Bytes> Keys;
-
-        public readonly bool Visit(Bytes key, RevisionNode head)
+        public bool Visit(Bytes key, RevisionNode head)
         {
             if (!head.IsTombstone)
             {
-                Keys.Add(key);
+                store.ApplyDelete(key, prevKvs, many);
             }
 
             return true;

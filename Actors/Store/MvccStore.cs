@@ -78,6 +78,9 @@ internal sealed partial class MvccStore
     /// </summary>
     public IReadOnlyList<StoreChange> Changes => _changes;
 
+    /// <summary>How many changes of single keys the <see cref="Changes"/> stand for.</summary>
+    public long ChangedKeys { get; private set; }
+
     /// <summary>Prefetches the index for keys that are about to be put.</summary>
     public void LookAhead(KeyLookahead keys) => _index.LookAhead(keys);
 
@@ -98,10 +101,13 @@ internal sealed partial class MvccStore
     }
 
     /// <summary>Deletes keys in one main revision, in key order, for a lease revocation.</summary>
-    public DeleteRangeResult DeleteKeys(IEnumerable<Bytes> keys)
+    public DeleteRangeResult DeleteKeys(SortedSet<Bytes> keys)
     {
-        ReserveChanges(keys.TryGetNonEnumeratedCount(out var count) ? count : 0);
-        var deleted = Whole(keys, static (store, keys) => keys.Order().Count(key => store.ApplyDelete(key, prevKvs: null)));
+        var deleted = Whole(keys, static (store, keys) =>
+        {
+            var many = store.PrepareDelete(keys.Count);
+            return keys.Count(key => store.ApplyDelete(key, prevKvs: null, many));
+        });
         var result = new DeleteRangeResult(VisibleRevision, deleted, []);
         EndRequest();
         return result;
@@ -140,6 +146,7 @@ internal sealed partial class MvccStore
         _newCompactions = [];
         var changes = _changes.Capacity > SpareItemsMax ? _changes.DrainToImmutable() : _changes.ToImmutable();
         _changes.Clear();
+        ChangedKeys = 0;
         Volatile.Write(ref _view, view);
         return new PublishedBatch(view, changes);
     }
@@ -208,20 +215,12 @@ internal sealed partial class MvccStore
         }
     }
 
-    // A list of the exact size is published without a copy. Doubling and copying would take three times the memory.
-    private void ReserveChanges(int count)
-    {
-        if (count > SpareItemsMax)
-        {
-            _changes.Capacity = _changes.Count + count;
-        }
-    }
-
     private void EndRequest()
     {
         if (_sub > 0)
         {
             _revision++;
+            ChangedKeys += _sub;
             _sub = 0;
             SettleQuotas();
         }

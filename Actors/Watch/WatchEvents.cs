@@ -14,6 +14,39 @@ internal static class WatchEvents
         change.IsTombstone ? DeletedKv(change.Key, change.Revision.Main) : change.Record,
         PrevKv: default);
 
+    /// <summary>Builds a batch's live events; null if those of its large deletes exceed the spare memory.</summary>
+    public static ImmutableArray<WatchEvent>? OfBatch(ImmutableArray<StoreChange> changes, Func<long> spareBytes)
+    {
+        var (count, bytes) = (0, 0L);
+        foreach (var change in changes)
+        {
+            count += change.Deleted?.Count ?? 1;
+            bytes += change.Deleted?.Sum(static deleted => (long)WatchHistory.EventBytes + deleted.Key.Length) ?? 0;
+        }
+
+        if (bytes > 0 && bytes > spareBytes())
+        {
+            return null;
+        }
+
+        var events = ImmutableArray.CreateBuilder<WatchEvent>(count);
+        foreach (var change in changes)
+        {
+            if (change.Deleted is null)
+            {
+                events.Add(Of(change));
+                continue;
+            }
+
+            foreach (var (key, _) in change.Deleted)
+            {
+                events.Add(Of(change with { Key = key }));
+            }
+        }
+
+        return events.MoveToImmutable();
+    }
+
     /// <summary>Adds the previous key-values to a batch of events.</summary>
     /// <param name="view">The store view published with the batch.</param>
     /// <exception cref="SegmentCorruptedException">A previous record is corrupt.</exception>

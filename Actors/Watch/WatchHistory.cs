@@ -17,6 +17,13 @@ internal sealed class WatchHistory(Action<Watcher, StoreView, ImmutableArray<Wat
     /// <summary>A client that is short of memory still advances, in small steps.</summary>
     private const int SmallSliceBytes = 4096;
 
+    /// <summary>The memory that the events of one revision may take now.</summary>
+    public Func<long> SpareBytes { get; init; } = static () => long.MaxValue;
+
+    /// <summary>Whether the watcher's next revision exceeds the member's memory, whatever other clients do.</summary>
+    public bool IsStuck(Watcher watcher)
+        => watcher.LargeRevision.Revision == watcher.NextRevision && watcher.LargeRevision.Bytes > SpareBytes();
+
     /// <summary>
     /// Sends the events from the watcher's cursor through <paramref name="last"/> and advances the cursor. Stops early after
     /// <see cref="WatchSettings.SliceBytes"/>, so that other watchers are not starved.
@@ -90,18 +97,20 @@ internal sealed class WatchHistory(Action<Watcher, StoreView, ImmutableArray<Wat
 
     private bool TryReserve(StoreView view, Watcher watcher, long revision)
     {
-        if (memory is null)
-        {
-            return true;
-        }
-
         // Remembered, so that a retry does not count again.
         if (watcher.LargeRevision.Revision != revision)
         {
-            watcher.LargeRevision = (revision, Covering(view, watcher, revision, revision).Count(record => Matches(watcher, record)));
+            var (events, bytes) = (0, 0L);
+            foreach (var record in Covering(view, watcher, revision, revision).Where(one => Matches(watcher, one)))
+            {
+                // The event of a delete has two copies of its key.
+                (events, bytes) = (events + 1, bytes + EventBytes + (2 * record.Key.Length));
+            }
+
+            watcher.LargeRevision = (revision, events, bytes);
         }
 
-        return memory.TryReserve(watcher.LargeRevision.Events);
+        return watcher.LargeRevision.Bytes <= SpareBytes() && memory?.TryReserve(watcher.LargeRevision.Events) != false;
     }
 
     private void SendBeforeLastRevision(Watcher watcher, StoreView view, ImmutableArray<WatchEvent>.Builder events)

@@ -20,5 +20,8 @@ public sealed record WatchSettings(TimeSpan ProgressNotifyInterval, int Fragment
     /// <summary>The maximum lag, in revisions, at which a watcher can join the live feed.</summary>
     public const int JoinGapRevisionsMax = 1024;
 
+    /// <summary>The memory that the events of one revision may take now.</summary>
+    internal Func<long> SpareBytes { get; init; } = static () => long.MaxValue;
+
     public WatchCounters Counters { get; init; } = new();
 }

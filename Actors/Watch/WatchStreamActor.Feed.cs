@@ -134,7 +134,11 @@ internal sealed partial class WatchStreamActor
         {
             var hasMemory = _history.Deliver(view, watcher, last);
             watcher.RetryBudget?.Pass();
-            if (!hasMemory)
+            if (!hasMemory && _history.IsStuck(watcher))
+            {
+                CancelOversized(watcher, view);
+            }
+            else if (!hasMemory)
             {
                 Wait(watcher, MemoryRetryInterval);
             }

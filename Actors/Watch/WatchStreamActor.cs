@@ -68,7 +68,7 @@ internal sealed partial class WatchStreamActor : UntypedActor, IWithTimers
         _views = views;
         _settings = settings;
         _sink = sink;
-        _history = new WatchHistory(Send, Memory);
+        _history = new WatchHistory(Send, Memory) { SpareBytes = settings.SpareBytes };
     }
 
     private IWatchMemory? Memory => _sink as IWatchMemory;
@@ -193,6 +193,14 @@ internal sealed partial class WatchStreamActor : UntypedActor, IWithTimers
             Write(new WatchUpdate(watcher.Watch.WatchId, _views.Current.Revision) { Canceled = true, Refusal = watcher.Refusal });
             End(watcher);
         }
+    }
+
+    private void CancelOversized(Watcher watcher, StoreView view)
+    {
+        var reason = $"this member lacks the memory for the {watcher.LargeRevision.Events} events of revision "
+            + $"{watcher.NextRevision}; read the keys again, and watch from a later revision";
+        Write(new WatchUpdate(watcher.Watch.WatchId, view.Revision) { Canceled = true, CancelReason = reason });
+        End(watcher);
     }
 
     private void CancelCompacted(Watcher watcher, StoreView view)

@@ -64,6 +64,8 @@ internal sealed class ClientSurface : IClientSurface
         SnapshotFileObserver = new SnapshotFileMetrics(_registry);
     }
 
+    public string? ListenerProblem => _listeners is { } listeners ? listeners.Problem : "the listeners are starting";
+
     public IWalObserver WalObserver { get; }
 
     public ISnapshotFileObserver SnapshotFileObserver { get; }
@@ -141,7 +143,7 @@ internal sealed class ClientSurface : IClientSurface
         var info = new NodeInfo(node, _options.CompatVersion)
         {
             Ended = _system.WhenTerminated,
-            ListenerProblem = () => _listeners is { } listeners ? listeners.Problem : "the listeners are starting",
+            ListenerProblem = () => ListenerProblem,
         };
         var safeToStop = new SafeToStopEndpoint(survey, node.Settings.Raft.Id, _registry);
         var router = safeToStop.Map(new HttpRouter(guard).MapStandard(info, _registry));

@@ -10,6 +10,9 @@ namespace ActorEtcd.Host.Member.Runtime;
 /// <summary>What the package ActorEtcd.Server adds to one launch of a node: metrics and client listeners.</summary>
 internal interface IClientSurface : IAsyncDisposable
 {
+    /// <summary>Why no client can connect at present; null if one may.</summary>
+    string? ListenerProblem { get; }
+
     IWalObserver WalObserver { get; }
 
     ISnapshotFileObserver SnapshotFileObserver { get; }

@@ -21,7 +21,7 @@ internal interface IMemberHost
     /// <summary>The node accepts requests.</summary>
     void OnServing(EtcdNode node);
 
-    /// <summary>The node accepts requests, and the cluster has committed its name and client URLs.</summary>
+    /// <summary>Clients can connect, and the cluster has committed the node's name and client URLs.</summary>
     void OnReady();
 
     /// <summary>The node could not start or cannot continue, and is stopping.</summary>

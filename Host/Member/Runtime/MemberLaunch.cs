@@ -113,6 +113,7 @@ internal sealed partial class MemberLaunch(MemberRuntime member, ActorSystem sys
         var settings = NodeSettingsBuilder.Build(ofRun, start, member.Peers, _storage.Segments, config, Fail) with
         {
             Log = _plugins,
+            EarlierMemoryQuotaBytes = ReadMemoryQuota(),
             MembersChanged = _membersWriter.Changed,
             OnLogRegained = () => member.Log(LogLevel.InfoLevel, "recovered the log from the other members; this member votes again"),
             OnRemoved = () => _ = LeaveAsync(),
@@ -139,9 +140,21 @@ internal sealed partial class MemberLaunch(MemberRuntime member, ActorSystem sys
 
         member.Notify(this, host => host.OnServing(node));
         await published.ConfigureAwait(false);
-        member.Notify(this, static host => host.OnReady());
+        var saving = SaveMemoryQuotaAsync(node.MemoryQuota);
+        var reporting = ReportReadyAsync();
         var compacting = node.Settings.AutoCompaction.CompactsNearQuota ? CompactNearQuotaAsync(node) : Task.CompletedTask;
-        await Task.WhenAll(PromoteLearnersAsync(node), compacting).ConfigureAwait(false);
+        await Task.WhenAll(saving, reporting, PromoteLearnersAsync(node), compacting).ConfigureAwait(false);
+    }
+
+    // Meanwhile the member votes, and its certificate can be replaced without a restart.
+    private async Task ReportReadyAsync()
+    {
+        while (surface?.ListenerProblem is not null)
+        {
+            await Task.Delay(UpkeepInterval, _time, _stopping.Token).ConfigureAwait(false);
+        }
+
+        member.Notify(this, static host => host.OnReady());
     }
 
     // Local writes check the quota themselves; this covers writes through other members.

@@ -109,6 +109,17 @@ public sealed class ApplierSpec
     }
 
     [Fact]
+    public void Keys_of_a_large_delete_leave_their_lease()
+    {
+        _store.Apply(new LeaseGrantRequest(Lease, 60));
+        _store.Apply([.. Enumerable.Range(0, 2001).Select(static key => AppliedStore.Put($"{key:d4}", "1", 9))]);
+
+        _store.Apply(new DeleteRangeRequest("0000", "2000"));
+
+        Assert.Equal(["2000"], _store.Applier.Leases.KeysOf(Lease).Select(static key => key.ToString()));
+    }
+
+    [Fact]
     public void Key_leaves_its_lease_when_it_is_put_without_it_or_with_another_or_deleted()
     {
         _store.Apply(new LeaseGrantRequest(Lease, 60), new LeaseGrantRequest(new LeaseId(10), 60));

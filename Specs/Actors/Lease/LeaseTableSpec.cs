@@ -30,15 +30,4 @@ public sealed class LeaseTableSpec
 
         Assert.Equal(["a", "b"], _table.KeysOf(new LeaseId(1)).Select(key => key.ToString()));
     }
-
-    [Fact]
-    public void Attached_key_outlives_the_buffer_it_came_in()
-    {
-        byte[] buffer = [1, 2, 3];
-        _table.Grant(new LeaseId(1), 10);
-        _table.Attach(new LeaseId(1), buffer);
-        buffer[0] = 9;
-
-        Assert.Equal([1, 2, 3], _table.KeysOf(new LeaseId(1)).Single().ToArray());
-    }
 }

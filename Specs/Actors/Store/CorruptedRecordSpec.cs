@@ -67,6 +67,28 @@ public sealed class CorruptedRecordSpec(ITestOutputHelper output)
         Assert.Equal(expected, Texts(view.Range(Everything with { KeysOnly = true }).Kvs));
     }
 
+    [Fact]
+    public void Large_delete_that_hits_a_corrupt_record_is_taken_back_and_then_reports_every_key()
+    {
+        var store = new MvccStore(_storage, new AllLeases(), new StoreSettings { SegmentCapacity = 30_000 });
+        string[] keys = [.. Enumerable.Range(0, 3000).Select(static key => $"{key:d4}")];
+        Array.ForEach(keys, key => store.Put(Apply.AppliedStore.Put(key, "value")));
+        var before = Texts(store.Publish(1, 1).View.Range(Everything).Kvs);
+        var txn = new TxnRequest(
+            [], [new DeleteRangeRequest("0000", "0002"), new DeleteRangeRequest("0", "9") { PrevKv = true }], []);
+        _storage.RotLastRecords();
+
+        Assert.Throws<SegmentCorruptedException>(() => store.Txn(txn));
+        _storage.Heal();
+        Assert.Empty(store.Changes);
+        Assert.Equal(before, Texts(store.Range(Everything).Kvs));
+
+        store.Txn(txn);
+        var events = ActorEtcd.Watch.WatchEvents.OfBatch(store.Publish(2, 1).Changes, static () => long.MaxValue);
+        Assert.Equal(keys, events!.Value.Select(static deleted => deleted.Key.ToString()));
+        Assert.Equal(0, store.View.KeyCount);
+    }
+
     private static object Next(Random random, RandomRequests requests, MvccStore store) => random.Next(10) switch
     {
         < 3 => requests.Put(),

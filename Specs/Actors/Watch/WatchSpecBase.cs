@@ -87,7 +87,7 @@ public abstract class WatchSpecBase : LongTimeoutTestKit
 
     private ImmutableArray<WatchEvent> Remember(AppliedBatch batch)
     {
-        ImmutableArray<WatchEvent> events = [.. batch.Changes.Select(WatchEvents.Of)];
+        var events = WatchEvents.OfBatch(batch.Changes, static () => long.MaxValue)!.Value;
         _history.AddRange(WatchEvents.WithPrevKv(batch.View, events));
         return events;
     }

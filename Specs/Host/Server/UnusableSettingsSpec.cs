@@ -1,3 +1,4 @@
+using ActorEtcd.Specs.Host.Member.Standby;
 using ActorEtcd.Specs.Support;
 using Xunit;
 
@@ -50,8 +51,10 @@ public sealed class UnusableSettingsSpec
         await SaysAsync("/health?serializable=true", "\"true\"");
         authority.Issue("server", isServer: false);
         await SaysAsync("/readyz", "incompatible key usage");
+        Assert.DoesNotContain("ready to serve", member.Log, StringComparison.Ordinal);
         authority.Issue("server");
         await SaysAsync("/health", "\"true\"");
+        await member.UntilLoggedAsync("ready to serve");
 
         Task SaysAsync(string path, string text) => Poll.UntilAsync(text, TimeSpan.FromMinutes(2), async () =>
         {
