@@ -26,7 +26,7 @@ internal sealed class MemoryQuota(long configuredBytes, ViewSource views, Replic
     /// <summary>Whether this member compacts near its quota.</summary>
     public bool MayCompact { get; init; }
 
-    /// <summary>The latest extended quota of an earlier run; 0 if there was none.</summary>
+    /// <summary>The latest extended quota of an earlier launch; 0 if there was none.</summary>
     public long EarlierBytes { get; init; }
 
     /// <summary>What one large delete or its events may take. An eighth of the heap is left for the rest.</summary>

@@ -7,10 +7,10 @@ internal sealed partial class MvccStore
 {
     // Keys with a superseded change or a tombstone, in revision order. Compaction visits only these, so its cost depends on the garbage
     // and not on the size of the store.
-    private readonly Queue<Garbage> _garbage = new();
+    private readonly ChunkedQueue<Garbage> _garbage = new();
 
     // A tombstone at the compact revision itself stays until the next compaction, since watchers may begin there.
-    private readonly Queue<Garbage> _tombstonesAtCompaction = new();
+    private readonly ChunkedQueue<Garbage> _tombstonesAtCompaction = new();
     private long _keptTombstoneBytes;
 
     // Unpublished compactions that have removed nothing yet.
@@ -47,17 +47,7 @@ internal sealed partial class MvccStore
             _keptTombstoneBytes -= queue == _tombstonesAtCompaction ? MemoryCost.OfNewKey(done.Key.Length) : 0;
         }
 
-        Shrink(_garbage);
-        Shrink(_tombstonesAtCompaction);
         return IsCompacting;
-    }
-
-    private static void Shrink(Queue<Garbage> queue)
-    {
-        if (queue.Capacity > SpareItemsMax && queue.Count < queue.Capacity / 8)
-        {
-            queue.TrimExcess(Math.Max(SpareItemsMax, 2 * queue.Count));
-        }
     }
 
     private void KeepTombstone(Garbage tombstone)

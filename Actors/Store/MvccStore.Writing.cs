@@ -75,11 +75,7 @@ internal sealed partial class MvccStore
     }
 
     // No member can refuse a committed delete, so it must take little more memory than its tombstones.
-    private List<(byte[], LeaseId)>? PrepareDelete(int keys)
-    {
-        _garbage.EnsureCapacity(_garbage.Count + keys);
-        return _sub + keys > SingleChangesMax ? new(keys) : null;
-    }
+    private List<(byte[], LeaseId)>? PrepareDelete(int keys) => _sub + keys > SingleChangesMax ? new(keys) : null;
 
     private bool ApplyDelete(Bytes key, List<ReadOnlyMemory<byte>>? prevKvs, List<(byte[], LeaseId)>? many = null)
     {

@@ -10,7 +10,7 @@ namespace ActorEtcd.Store;
 /// </summary>
 internal sealed partial class MvccStore
 {
-    /// <summary>A list that grew beyond this, as in a large delete, releases its memory afterwards.</summary>
+    /// <summary>A list that grew beyond this releases its memory afterwards.</summary>
     private const int SpareItemsMax = 1 << 16;
 
     private readonly ISegmentStorage _storage;

@@ -2,7 +2,10 @@ using ActorEtcd.Apply;
 using ActorEtcd.Auth;
 using ActorEtcd.Client;
 using ActorEtcd.Messages;
+using ActorEtcd.Specs.Actors.Watch;
 using ActorEtcd.Specs.Support;
+using ActorEtcd.Watch;
+using Akka.Actor;
 using Xunit;
 
 namespace ActorEtcd.Specs.Actors.Client;
@@ -216,6 +219,26 @@ public sealed class MemoryQuotaSpec : NodeSpecBase
         await DeleteAsync("0180", "0300");
 
         async Task DeleteAsync(string from, string to) => await node.DeleteRangeAsync(new DeleteRangeRequest(from, to));
+    }
+
+    [Theory]
+    [InlineData(700_000, true)]
+    [InlineData(2_000_000, false)]
+    public async Task Large_delete_cancels_only_a_watch_whose_events_do_not_fit(int heap, bool cancels)
+    {
+        Settings = Settings with { MemoryQuotaBytes = heap, HeapBytes = heap };
+        var (node, sink) = (await StartAsync(), new RecordingSink());
+        await Task.WhenAll(Enumerable.Range(0, 1500).Select(key => node.PutAsync(PutOf($"{key:d4}", "")).AsTask()));
+        var stream = await node.OpenWatchStreamAsync(sink);
+        stream.Tell(new CreateWatch(new WatchRange("0", "9")));
+        stream.Tell(new CreateWatch(new WatchRange("0", "0500")));
+        sink.WaitUntil(static updates => updates.Count == 2, "both watchers");
+
+        await node.DeleteRangeAsync(new DeleteRangeRequest("0", "9"));
+
+        var wide = sink.WaitFor(static update => update is { WatchId: 0, Created: false }, "the wide watcher");
+        var narrow = sink.WaitFor(static update => update is { WatchId: 1, Created: false }, "the narrow watcher");
+        Assert.Equal((cancels, cancels ? 0 : 1500, 500), (wide.Canceled, wide.Events.Length, narrow.Events.Length));
     }
 
     [Fact]

@@ -7,7 +7,7 @@ using Akka.Event;
 namespace ActorEtcd.Host.Member.Runtime;
 
 /// <content>Remembers an extended memory quota, so that restarts do not extend it again and again.</content>
-internal sealed partial class MemberRun
+internal sealed partial class MemberLaunch
 {
     private string MemoryQuotaFile => member.Start.Directory.PathOf("memory-quota");
 
