@@ -16,9 +16,12 @@ internal sealed class CompactionHashes
     /// <summary>A larger store is not hashed: that reads all of it, while a compaction costs only as much as it removes.</summary>
     public long LiveBytesMax { get; init; } = 256L << 20;
 
-    public static CompactionHashes Of(ViewSource views)
+    /// <summary>A hash keeps the old index beside the one that the compaction builds, so it must fit in this.</summary>
+    public Func<long> SpareBytes { get; init; } = static () => long.MaxValue;
+
+    public static CompactionHashes Of(ViewSource views, Func<long> spareBytes)
     {
-        var hashes = new CompactionHashes();
+        var hashes = new CompactionHashes { SpareBytes = spareBytes };
         views.Compacted = hashes.Add;
         return hashes;
     }
@@ -30,7 +33,8 @@ internal sealed class CompactionHashes
         {
             // A waiting hash keeps its view's memory and files, so the backlog is bounded.
             var hashes = _hashes;
-            if (view.Size.LiveBytes > LiveBytesMax || (hashes.Count == CountMax && !hashes[0].Hash.IsCompleted))
+            var isTooLarge = view.Size.LiveBytes > LiveBytesMax || view.IndexBytes > SpareBytes();
+            if (isTooLarge || (hashes.Count == CountMax && !hashes[0].Hash.IsCompleted))
             {
                 return;
             }

@@ -14,7 +14,8 @@ internal sealed class MaintenanceService(EtcdNode node, ResponseHeaders headers,
     /// <summary>etcd serves downgrades since this version.</summary>
     private static readonly Version DowngradeSince = new(3, 5);
 
-    private readonly CompactionHashes _compactionHashes = CompactionHashes.Of(node.Views);
+    private readonly CompactionHashes _compactionHashes
+        = CompactionHashes.Of(node.Views, () => node.MemoryQuota.SpareBytes);
 
     public void Register(GrpcMethodTable table)
     {

@@ -37,10 +37,12 @@ public sealed class CompactionHashesSpec
 
     [Theory]
     [InlineData(1, false)]
+    [InlineData(long.MaxValue, false, 1)]
     [InlineData(long.MaxValue, true)]
-    public async Task Store_that_is_too_large_or_has_lost_the_records_is_not_hashed(long liveBytesMax, bool removesRecords)
+    public async Task Store_that_is_too_large_or_has_lost_the_records_is_not_hashed(
+        long liveBytesMax, bool removesRecords, long spareBytes = long.MaxValue)
     {
-        var hashes = new CompactionHashes { LiveBytesMax = liveBytesMax };
+        var hashes = new CompactionHashes { LiveBytesMax = liveBytesMax, SpareBytes = () => spareBytes };
         Write(_store);
         _store.Compact(_store.Revision);
         if (removesRecords)
