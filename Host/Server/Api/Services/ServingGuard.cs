@@ -58,7 +58,9 @@ internal sealed class ServingGuard(EtcdNode node, IGrpcGuard next) : IGrpcGuard
     {
         { Action: ServingAction.Wait } or { Reason: Outage.Backlog or Outage.Lagging } => true,
         { Refuses: true } => IsWatch(call) && AreWatchesMoving,
-        _ => false,
+
+        // During an election. If that fails, the outage moves the watch.
+        _ => IsWatch(call),
     };
 
     /// <summary>

@@ -140,6 +140,21 @@ public sealed class ServingGuardSpec
         Assert.Equal(NoLeader, await MessageAsync(client, Rpcs.Watch, headers));
     }
 
+    [Theory]
+    [InlineData(0, Handled)]
+    [InlineData(2, NoLeader)]
+    public async Task Watch_that_requires_a_leader_outlasts_an_election_if_it_can_be_moved(int kind, string message)
+    {
+        await using var leader = new LeaderRequirement(static () => false, TimeSpan.FromHours(1))
+        {
+            IsRedirected = _guard.Redirects,
+        };
+        await using var server = await StartAsync(Rpcs.Watch, HandleAsync, leader);
+        using var client = new GrpcTestClient(server.EndPoint);
+        (string, string)[] headers = [.. GoOwnAndOtherClient[kind], ("hasleader", "true")];
+        Assert.Equal(message, await MessageAsync(client, Rpcs.Watch, headers));
+    }
+
     [Fact]
     public async Task Renewal_that_is_pending_when_an_outage_begins_ends_the_stream_of_known_clients()
     {
