@@ -2,6 +2,7 @@ using ActorEtcd.Client;
 using ActorEtcd.Specs.Host.Member.Api;
 using ActorEtcd.Specs.Host.Member.Embedding;
 using ActorEtcd.Specs.Support;
+using Akka.Actor;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
@@ -62,16 +63,12 @@ public sealed class StoreInterruptionSpec : IDisposable
         await using var watch = etcd.WatchAsync("a").GetAsyncEnumerator();
         await etcd.PutAsync("a", "1");
         await watch.NextAsync();
+
+        // A compaction ends a watch that has yet to join the live feed, and a restart drops unsent progress.
+        await SettleWatchAsync(application.System);
         await etcd.PutAsync("other", "1");
         await etcd.CompactAllAsync();
-
-        // These watches pass through the same actors as the idle one's progress, and after it.
-        for (var round = 0; round < 5; round++)
-        {
-            var later = etcd.WatchAsync("other");
-            await etcd.PutAsync("other", "2");
-            await later.NextAsync();
-        }
+        await SettleWatchAsync(application.System);
 
         await etcd.RestartAsync();
         await etcd.PutAsync("a", "2");
@@ -103,6 +100,17 @@ public sealed class StoreInterruptionSpec : IDisposable
         var next = etcd.WatchAsync("c/a");
         await etcd.PutAsync("c/a", "next");
         Assert.Contains((await next.NextAsync()).Value.ToString(), new[] { "current", "next" });
+    }
+
+    /// <summary>Follows what the only watch stream asks of the hub, until the stream has handled the reply.</summary>
+    private static async Task SettleWatchAsync(ActorSystem system)
+    {
+        var hub = await system.ActorSelection("/user/etcd/watch").ResolveOne(Application.WaitTimeout);
+        var stream = Assert.Single(((ActorRefWithCell)hub).Children);
+        foreach (var actor in new[] { stream, hub, stream })
+        {
+            await actor.Ask<ActorIdentity>(new Identify(1), Application.WaitTimeout);
+        }
     }
 
     private static Task[] CallsOf(IEtcd etcd, CancellationToken stop) =>
