@@ -92,7 +92,8 @@ internal sealed class SimOperator(StandbyHistory world, SimMember member) : IPro
     {
         var loss = Cluster.KeysText != Source.KeysText ? $"keys {Cluster.KeysText} instead of {Source.KeysText}"
             : Cluster.LeasesText != Source.LeasesText ? $"leases {Cluster.LeasesText} instead of {Source.LeasesText}"
-            : Successors.Any(other => !SharesAttemptWith(other)) ? "another standby has taken over"
+            : Successors.Any(other => !world.Excuses(SharesAttemptWith(other), Exemption.SharedAttempt))
+                ? "another standby has taken over"
             : string.Empty;
 
         // Nothing reveals what happens to a source after its last response.
@@ -101,11 +102,14 @@ internal sealed class SimOperator(StandbyHistory world, SimMember member) : IPro
         world.Require(QuotaModel.Miscounted(Cluster.Data.Apply().View) is null, "quota use differs from a recount", Cluster.Name);
         long[] lengthened = [.. Cluster.Data.Applier.Leases.Records.Where(static lease => lease.TtlSeconds == StandbyLeases.PlaceholderTtlSeconds).Select(static lease => lease.Id.Value)];
         _atPromotion = (loss, Source.IsFenced, isUnknowable, Source == world.Source ? lengthened : []);
-        if (!Options.Force && !IsDetaching && !isUnknowable)
+        var hasQuotas = Cluster.View.Quotas.Digest == Source.View.Quotas.Digest;
+        var isExact = loss.Length == 0 && Source.IsFenced && hasQuotas;
+        if (!Options.Force && !IsDetaching && !isExact && !world.Excuses(isUnknowable, Exemption.UnseenDisarm))
         {
             world.Require(loss.Length == 0, loss.StartsWith("leases", StringComparison.Ordinal) ? "promotion changes a lease" : "promotion loses writes", loss);
             world.Require(Source.IsFenced, "both sides accept writes", Cluster.Name);
-            world.Require(Source.IsBehindProxy || Cluster.View.Quotas.Digest == Source.View.Quotas.Digest, "promotion changes a quota", Cluster.Name);
+            var keepsQuotas = hasQuotas || world.Excuses(Source.IsBehindProxy, Exemption.HiddenQuotas);
+            world.Require(keepsQuotas, "promotion changes a quota", Cluster.Name);
         }
     }
 
@@ -120,12 +124,13 @@ internal sealed class SimOperator(StandbyHistory world, SimMember member) : IPro
 
         if (kind == Kind.Done && _atPromotion is var (loss, isFenced, isUnknowable, lengthened))
         {
+            bool IsExcused() => world.Excuses(isUnknowable, Exemption.UnseenDisarm);
             var hasEvidence = SawFenceAt is not null;
-            world.Require(!ClaimsFence(text) || (hasEvidence && (isFenced || isUnknowable)), "promotion calls a writable source fenced", text);
+            world.Require(!ClaimsFence(text) || (hasEvidence && (isFenced || IsExcused())), "promotion calls a writable source fenced", text);
             var deniesLoss = Said("No v3 write was lost") || Said("No v3 key or lease was lost");
             var claimsUsers = world.Source.Restores == 0 && (Options.Force ? Said("No v3 write was lost") : Said("Copying users"));
             world.Require(!claimsUsers || HasDueUsers(), "promotion loses users", text);
-            world.Require(!deniesLoss || (hasEvidence && (loss.Length == 0 || isUnknowable)), "promotion denies a loss", $"{loss}: {text}");
+            world.Require(!deniesLoss || (hasEvidence && (loss.Length == 0 || IsExcused())), "promotion denies a loss", $"{loss}: {text}");
             world.Require(!Options.Force || deniesLoss || Cluster.View.Revision > Options.BumpRevision, "revisions are used again", text);
             world.Require(lengthened.All(id => Said(id.ToString("x16", CultureInfo.InvariantCulture))), "lease is lengthened without notice", Cluster.LeasesText);
         }
@@ -206,7 +211,9 @@ internal sealed class SimOperator(StandbyHistory world, SimMember member) : IPro
 
     // etcd 3.4 shows no auth revision, so changes that cancel each other are not copied.
     private bool HasDueUsers()
-        => Cluster.Auth.Revision >= _usersDue.Revision || (Source.IsOld && Source.Timeline.HadSince(_usersDue.At, Cluster.Auth, withPasswords: true));
+        => Cluster.Auth.Revision >= _usersDue.Revision || world.Excuses(
+            Source.IsOld && Source.Timeline.HadSince(_usersDue.At, Cluster.Auth, withPasswords: true),
+            Exemption.UndoneUserChange);
 
     private bool Said(string text) => _output.Exists(line => line.Contains(text, StringComparison.Ordinal));
 

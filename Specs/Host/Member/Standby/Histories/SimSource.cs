@@ -77,6 +77,8 @@ internal sealed class SimSource(StandbyHistory world) : SimCluster("source", wor
         }
     }
 
+    public void Administer(AuthRequest request) => Write(request, Now.Keys, Now.Ttls);
+
     public void AddUser() => Administer(new AuthRequest.UserAdd($"user{++_values}", NewHash()));
 
     public void ChangeUsers()
@@ -160,8 +162,6 @@ internal sealed class SimSource(StandbyHistory world) : SimCluster("source", wor
         => Now.Keys.SetItem(key, new TrueKey(value, lease, Now.Keys.TryGetValue(key, out var old) ? old.Created : Now.Revision + 1, Now.Revision + 1));
 
     private string NewHash() => Convert.ToBase64String(BitConverter.GetBytes(++_values));
-
-    private void Administer(AuthRequest request) => Write(request, Now.Keys, Now.Ttls);
 
     private void Beat() => Write(AppliedStore.Put("heartbeat", "alive"), With("heartbeat", "alive", 0), Now.Ttls);
 

@@ -57,7 +57,7 @@ internal sealed class SimStandby(StandbyHistory world, string name, SimCluster s
     /// </summary>
     public void Mislead(long revision)
     {
-        _wasMisled = true;
+        _wasMisled |= world.Excuses(source.IsOld, Exemption.OmittedDeletes);
         world.Trace($"{Name} is not sent the deletes of revision {revision}");
     }
 
@@ -127,7 +127,7 @@ internal sealed class SimStandby(StandbyHistory world, string name, SimCluster s
         {
             var (ours, theirs) = (Truth.KeysOf(View), Truth.KeysOf(source.View, revision));
             var repeatsLastPut = ours.Any(key => key.Value.Modified == revision && theirs.Contains(key));
-            _wasMisled |= repeatsLastPut && !ours.SequenceEqual(theirs);
+            _wasMisled |= !ours.SequenceEqual(theirs) && world.Excuses(repeatsLastPut, Exemption.RepeatedPut);
         }
 
         _isJustCopied = false;
@@ -153,7 +153,8 @@ internal sealed class SimStandby(StandbyHistory world, string name, SimCluster s
         if (Phase == StandbyPhase.Diverged && phase != StandbyPhase.Diverged)
         {
             MayLackRecord = true;
-            var hasCause = world.Source.Restores > 0 || _sawAmbiguousGap || WasMisled || source.ClusterId != ClusterId;
+            var hasCause = world.Source.Restores > 0 || WasMisled || source.ClusterId != ClusterId
+                || world.Excuses(_sawAmbiguousGap, Exemption.AmbiguousGap);
             world.Require(hasCause, "diverged without a cause", $"{Name}: {View.Standby!.Divergence}");
         }
 
@@ -185,8 +186,11 @@ internal sealed class SimStandby(StandbyHistory world, string name, SimCluster s
         var writtenAt = source is SimStandby ? source.Timeline.ReachedAt(View.Revision)
             : world.Find(View.Revision, Truth.KeysOf(View)).Select(static state => state.At).DefaultIfEmpty().Min();
         var isDrained = _log.OfType<StandbyRequest.BeginPromotion>().Any(begin => world.FencedRevisions.GetValueOrDefault(begin.Attempt) >= View.Revision);
+        bool HadUsers(bool withPasswords) => source.Timeline.HadSince(writtenAt - UsersWindow, Auth, withPasswords);
         world.Require(
-            isDrained || source.Timeline.HadSince(writtenAt - UsersWindow, Auth, SeesPasswords),
+            HadUsers(withPasswords: true)
+                || world.Excuses(!SeesPasswords && HadUsers(withPasswords: false), Exemption.UnseenPassword)
+                || world.Excuses(isDrained, Exemption.DrainedKeys),
             $"keys are ahead of the users{(LoginRefusal is not null ? " after a refused login" : Phase == StandbyPhase.Promoting ? " during a promotion" : "")}",
             $"{Name}: revision {View.Revision} of {writtenAt.TotalSeconds:F3} with {UsersTimeline.Describe(Auth, SeesPasswords)}");
     }
@@ -205,7 +209,7 @@ internal sealed class SimStandby(StandbyHistory world, string name, SimCluster s
 
         // Another branch. Only a compacted gap can hide that, and only if the restore has left no marker.
         var isHidden = isFromSnapshot && View.CompactRevision > revisionBefore && (source is SimStandby || states.Any(state => state.Marker <= revisionBefore));
-        world.Require(isHidden, "follows another history", change);
+        world.Require(world.Excuses(isHidden, Exemption.HiddenRestore), "follows another history", change);
         foreach (var (key, dropped) in before.Where(key => !keys.ContainsKey(key.Key)))
         {
             var wasDeleted = past.Any(state => state.Keys.TryGetValue(key, out var had) && (had.Created == dropped.Created || had.Modified > revisionBefore));

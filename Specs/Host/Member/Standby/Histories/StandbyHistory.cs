@@ -9,7 +9,7 @@ namespace ActorEtcd.Specs.Host.Member.Standby.Histories;
 /// One generated history of a source, its standbys and their operators, on one thread and in virtual time. Faults happen for a while. Then
 /// all are healed, and each standby must equal its source or be diverged, stop downloading, and be promotable.
 /// </summary>
-internal sealed class StandbyHistory
+internal sealed partial class StandbyHistory
 {
     private const int Steps = 120;
     private const int StandbysMax = 4;
@@ -33,6 +33,14 @@ internal sealed class StandbyHistory
         Remember(Truth.Empty);
     }
 
+    /// <summary>For a script, which brings its own faults.</summary>
+    public StandbyHistory(bool isOldEtcd, string directory)
+    {
+        (Random, _directory) = (new Random(0), directory);
+        Source = new SimSource(this) { IsOld = isOldEtcd, MemberVersion = isOldEtcd ? "3.4.23" : "3.7.1" };
+        Remember(Truth.Empty);
+    }
+
     public Random Random { get; }
 
     public EventClock Clock { get; } = new();
@@ -53,6 +61,8 @@ internal sealed class StandbyHistory
 
     /// <summary>The first violation of each kind.</summary>
     public Dictionary<string, string> Violations { get; } = [];
+
+    public HashSet<Exemption> Exemptions { get; } = [];
 
     public void Run()
     {
@@ -85,15 +95,18 @@ internal sealed class StandbyHistory
             StartOnData();
         }
 
-        Heal();
-        Settle();
-        foreach (var member in Standbys.SelectMany(static standby => standby.Members))
+        Finish();
+    }
+
+    /// <summary>Counts the exemption if it has its cause. Ask only once the check has failed.</summary>
+    public bool Excuses(bool hasCause, Exemption exemption)
+    {
+        if (hasCause && Exemptions.Add(exemption))
         {
-            Require(!member.Running.IsFaulted, "standby stops", $"{member.Running.Exception}");
-            member.Kill();
+            Trace($"EXEMPT: {exemption.Cause}");
         }
 
-        _commands.ForEach(command => Require(command.IsCompletedSuccessfully, "command hangs or crashes", $"{command.Exception}"));
+        return hasCause;
     }
 
     public bool IsEnabled(Faults fault) => _faults.HasFlag(fault);
@@ -132,6 +145,19 @@ internal sealed class StandbyHistory
         {
             Trace($"VIOLATION {kind}: {detail}");
         }
+    }
+
+    private void Finish()
+    {
+        Heal();
+        Settle();
+        foreach (var member in Standbys.SelectMany(static standby => standby.Members))
+        {
+            Require(!member.Running.IsFaulted, "standby stops", $"{member.Running.Exception}");
+            member.Kill();
+        }
+
+        _commands.ForEach(command => Require(command.IsCompletedSuccessfully, "command hangs or crashes", $"{command.Exception}"));
     }
 
     private void Write(int count)
@@ -369,7 +395,7 @@ internal sealed class StandbyHistory
             if (standby.View.Standby is not { IsActive: false, IsDetached: false }
                 && Await(new SimOperator(this, standby.Members[0]).AbortAsync()) is { } error && error.Contains("alarm disarm", StringComparison.Ordinal))
             {
-                Require(standby.MayLackRecord, "abort disowns its fence", error);
+                Require(Excuses(standby.MayLackRecord, Exemption.UnrecordedFence), "abort disowns its fence", error);
                 isDisarmAdvised = true;
             }
         }
@@ -389,6 +415,8 @@ internal sealed class StandbyHistory
 
         Require(Clock.RunUntil(() => Standbys.TrueForAll(HasUsers), SettleTimeout), "standby keeps other users", UsersTimeline.Describe(Source.Auth, withPasswords: false));
 
+        Excuses(!Standbys.TrueForAll(HasPasswords), Exemption.UnseenPassword);
+
         // One hash check may need a snapshot.
         Clock.Run(TimeSpan.FromSeconds(6));
         var downloads = Standbys.Select(static standby => standby.Downloads).ToArray();
@@ -406,8 +434,12 @@ internal sealed class StandbyHistory
             Require(error is not null || candidate.Members.TrueForAll(static member => member.AcceptsWrites), "promoted standby refuses writes", string.Empty);
         }
 
-        static bool HasUsers(SimStandby standby) => standby.Phase != StandbyPhase.Following
-            || UsersTimeline.Describe(standby.Auth, standby.SeesPasswords) == UsersTimeline.Describe(standby.Source.Auth, standby.SeesPasswords);
+        static bool HasUsers(SimStandby standby) => HasAuth(standby, standby.SeesPasswords);
+
+        static bool HasPasswords(SimStandby standby) => HasAuth(standby, passwords: true);
+
+        static bool HasAuth(SimStandby copy, bool passwords) => copy.Phase != StandbyPhase.Following
+            || UsersTimeline.Describe(copy.Auth, passwords) == UsersTimeline.Describe(copy.Source.Auth, passwords);
 
         static bool IsSettled(SimStandby standby) => standby.Phase is StandbyPhase.Promoted or StandbyPhase.Diverged
             || (standby.Phase == StandbyPhase.Following && (standby.KeysText, standby.LeasesText) == (standby.Source.KeysText, standby.Source.LeasesText));

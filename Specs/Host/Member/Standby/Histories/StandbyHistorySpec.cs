@@ -16,8 +16,6 @@ public sealed class StandbyHistorySpec(ITestOutputHelper output)
 
     [Theory]
     [InlineData(1, 100)]
-    [InlineData(1324, 1)]
-    [InlineData(2980, 1)]
     [LongInlineData(1000, 1000)]
     [LongInlineData(2000, 1000)]
     [LongInlineData(NewSeeds, 1000)]
@@ -25,6 +23,14 @@ public sealed class StandbyHistorySpec(ITestOutputHelper output)
         => CheckAsync(SpecEnvironment.Seed is { } seed
             ? [seed]
             : [.. Enumerable.Range(first == NewSeeds ? Random.Shared.Next(1 << 30) : first, count)]);
+
+    [Fact]
+    public Task Standby_misled_by_a_restore_just_after_its_snapshot_ends_up_equal_or_diverged()
+        => CheckAsync(isOldEtcd: false, static run => run.RestoreBetweenSnapshotAndWatch(), Exemption.RepeatedPut);
+
+    [Fact]
+    public Task Promotion_after_an_undone_change_of_users_at_an_old_etcd_keeps_the_users()
+        => CheckAsync(isOldEtcd: true, static run => run.PromoteAfterUndoneUserChange(), Exemption.UndoneUserChange);
 
     [Fact]
     public async Task Seed_gives_the_same_history_again()
@@ -47,14 +53,26 @@ public sealed class StandbyHistorySpec(ITestOutputHelper output)
         return history;
     });
 
+    private Task CheckAsync(bool isOldEtcd, Action<StandbyHistory> script, Exemption needed) => Task.Run(() =>
+    {
+        using var dir = new TempDir();
+        var history = new StandbyHistory(isOldEtcd, dir.Path);
+        script(history);
+        history.Log.ForEach(output.WriteLine);
+        Assert.Empty(history.Violations);
+        Assert.Equal(needed, Assert.Single(history.Exemptions));
+    });
+
     private async Task CheckAsync(int[] seeds)
     {
         using var dir = new TempDir();
         output.WriteLine($"seeds {seeds[0]} to {seeds[^1]}");
         var found = new List<(string Kind, int Seed, string Detail)>();
+        var exemptions = new List<Exemption>();
         foreach (var seed in seeds)
         {
             var history = await RunAsync(seed, dir);
+            exemptions.AddRange(history.Exemptions);
             found.AddRange(history.Violations.Select(violation => (violation.Key, seed, violation.Value)));
             if (seeds.Length == 1)
             {
@@ -65,5 +83,8 @@ public sealed class StandbyHistorySpec(ITestOutputHelper output)
         var kinds = found.GroupBy(static violation => violation.Kind)
             .Select(static kind => $"{kind.Key}: {kind.Count()} seeds ({string.Join(' ', kind.Take(8).Select(static violation => violation.Seed))}): {kind.First().Detail}");
         Assert.True(found.Count == 0, string.Join('\n', kinds));
+        var uses = exemptions.CountBy(static exemption => exemption).ToList();
+        uses.ForEach(use => output.WriteLine($"{use.Value} histories in which {use.Key.Cause}"));
+        Assert.DoesNotContain(uses, use => use.Value > 1 + (use.Key.Ceiling * seeds.Length / 1000));
     }
 }

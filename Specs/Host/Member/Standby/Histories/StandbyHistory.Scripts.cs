@@ -1,0 +1,46 @@
+using ActorEtcd.Messages;
+
+namespace ActorEtcd.Specs.Host.Member.Standby.Histories;
+
+/// <summary>Sequences that the generator reaches about once in a thousand histories.</summary>
+internal sealed partial class StandbyHistory
+{
+    public void RestoreBetweenSnapshotAndWatch()
+    {
+        var before = Source.Now;
+        Source.PutAndBeat();
+        StartAndLoad();
+        Source.Restore(before, bumps: false, keepsId: true);
+        Source.PutAndBeat();
+        Clock.Run(TimeSpan.FromSeconds(2));
+        Source.PutAndBeat();
+        Finish();
+    }
+
+    public void PromoteAfterUndoneUserChange()
+    {
+        Source.PutAndBeat();
+        var command = new SimOperator(this, StartAndLoad().Members[0]);
+        Clock.Run(TimeSpan.FromSeconds(10));
+        Source.Administer(new AuthRequest.RoleAdd("brief"));
+        Source.Administer(new AuthRequest.RoleDelete("brief"));
+        command.Options.Force = true;
+        var error = Await(command.PromoteAsync());
+        Require(error is null, "promotion is refused without a cause", $"{error}");
+        Finish();
+    }
+
+    /// <summary>Returns in the millisecond in which the first copy is complete.</summary>
+    private SimStandby StartAndLoad()
+    {
+        var standby = new SimStandby(this, "first", Source);
+        Standbys.Add(standby);
+        standby.Start();
+        while (standby.View.Revision < Source.View.Revision && Clock.Now < SettleTimeout)
+        {
+            Clock.Run(TimeSpan.FromMilliseconds(1));
+        }
+
+        return standby;
+    }
+}
