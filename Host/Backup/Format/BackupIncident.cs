@@ -50,7 +50,7 @@ internal sealed record BackupIncident(IncidentKind Kind, long Revision, string O
             IncidentKind.Reverted =>
                 $"the cluster began timeline {timeline} at revision {Revision}, because it lacks the last entries of "
                 + $"timeline {Other}, which reaches revision {OtherRevision}. If one of the two belongs to a copy, "
-                + "give the copy another backup URL. Otherwise the data was put back to a state before those entries. "
+                + "give the copy another backup URL. Otherwise the data was wiped, or put back to an earlier state. "
                 + $"{recover}After either step, or to accept their loss, run: {accept}",
             IncidentKind.Copied =>
                 $"a cluster began timeline {timeline} at revision {Revision} with data of timeline {Other}, which "

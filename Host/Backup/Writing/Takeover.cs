@@ -80,7 +80,12 @@ internal sealed class Takeover(BackupContext context)
             .Select(static rival => rival.Tip)
             .ToList();
         var origin = own ?? rivals.FirstOrDefault();
-        var incident = rivals.Find(IsLoss) is { } lost ? IncidentOf(IncidentKind.Reverted, lost)
+
+        // A cluster that has started empty shares no leader with its backup, but has its id and addresses.
+        var isStranger = origin is null && related[Relation.Foreign].Count() == tips.Length;
+        var beforeWipe = tips.Where(tip => isStranger && IsLoss(tip) && tip.End.Revision > context.Feed.Last.Revision)
+            .MaxBy(static tip => tip.End.Revision);
+        var incident = (rivals.Find(IsLoss) ?? beforeWipe) is { } lost ? IncidentOf(IncidentKind.Reverted, lost)
             : origin is not null && HasMoved(origin) ? IncidentOf(IncidentKind.Copied, origin)
             : null;
         return new Choice(own, own is not null && incident is null && !isForced && CanContinue(own), incident);

@@ -34,6 +34,24 @@ public sealed class IncidentSpec
         Assert.Equal(timeline.Id, (await rig.AssertRestorableAsync()).Id);
     }
 
+    [Theory]
+    [InlineData("member0", 1, true)]
+    [InlineData("member0", 0, false)]
+    [InlineData("other", 1, false)]
+    public async Task Empty_cluster_is_reported_if_its_own_backup_is_ahead(string host, int puts, bool isReported)
+    {
+        var lost = new BackupRig().Start();
+        await lost.RunAsync(puts: puts);
+        await lost.Leader.StopAsync(isGraceful: true);
+        var wiped = new BackupRig { Target = lost.Target, Clock = lost.Clock }.Start();
+        wiped.Leader.Urls = [$"http://{host}:2379"];
+
+        await wiped.RunAsync();
+
+        Assert.Equal(isReported, wiped.Leader.Status.HasIncident);
+        Assert.Equal(isReported, wiped.Leader.HasLogged("which reaches revision 5"));
+    }
+
     [Fact]
     public async Task Verify_fails_with_both_revisions_until_the_command_that_it_prints_has_run()
     {
