@@ -80,9 +80,17 @@ internal sealed class RecoveryPlanner
     private SourceFacts[] Anchors() =>
     [
         .. _sources
+            .Where(source => !IsContinued(source))
             .GroupBy(source => (HasNoLog: source.Log.LastIndex == 0, IsOfStandby(source), source.Kind))
             .MinBy(static group => group.Key)!,
     ];
+
+    // If the leader changes during the first upload, each leader begins a timeline.
+    private bool IsContinued(SourceFacts timeline) => !timeline.Addresses.IsEmpty && _sources.Any(later =>
+        later.Origin is null
+        && later.Log.LastIndex > timeline.Log.LastIndex
+        && Covers(later, timeline)
+        && timeline.Addresses.All(later.Addresses.Contains));
 
     private bool IsOfStandby(SourceFacts source) => _sources
         .Where(other => other.Keys is not null && other.Log.ClusterId == source.Log.ClusterId)
@@ -106,7 +114,7 @@ internal sealed class RecoveryPlanner
         var hasOtherVoters = !later.Voters.IsEmpty && !IsQuorum(later.Voters, of: earlier);
         var wasCommitted = later.Log.CommitIndex > later.Log.SharedWith(earlier.Log);
         var hasPredecessor = later.Origin is not null
-            || history.Count(static source => source.Kind == SourceKind.Timeline) > 1;
+            || history.Count(source => source.Kind == SourceKind.Timeline && !IsContinued(source)) > 1;
         var isNewTimeline = hasPredecessor
             && history.All(source => source.Kind != SourceKind.Directory
                 || later.FirstIndex > later.Log.SharedWith(source.Log));

@@ -42,6 +42,9 @@ internal sealed record SourceFacts(string Name, SourceKind Kind)
     /// <summary>How a timeline came about, if its cluster noticed that it was a copy or was rolled back.</summary>
     public string? Origin { get; init; }
 
+    /// <summary>The URLs of the members at the end of a timeline; empty if they are not recorded.</summary>
+    public ImmutableArray<string> Addresses { get; init; } = [];
+
     public bool IsStandby { get; init; }
 
     /// <summary>What the source had, or may have had, and cannot give.</summary>

@@ -54,6 +54,7 @@ internal sealed class TimelineSource(
             Time = end.Time,
             FirstIndex = timeline.Slices[0].Run.Start.Index,
             ArchiveDirectory = $"{url}/{timeline.Directory}",
+            Addresses = [.. timeline.Addresses.Select(static address => address.Url)],
             Origin = timeline.Incident switch
             {
                 { Kind: IncidentKind.Copied } copy => $"it began with data of {copy.Other}, at other addresses",

@@ -51,6 +51,18 @@ public sealed class RecoveryPlannerSpec
         => AssertAsks("in a new timeline", Member(1, "aa"), Timeline(2, "aabb") with { Origin = "a copy" });
 
     [Fact]
+    public void Timeline_that_continues_another_at_its_addresses_without_an_incident_wins()
+    {
+        var first = Timeline(1, "aa") with { Addresses = ["m1"] };
+        var second = Timeline(2, "aabb") with { Addresses = ["m1", "m2"] };
+        Assert.Equal("t2", Plan(first, second).Chosen?.Name);
+        Assert.Equal("t2", Plan(Member(1, "aa"), first, second).Chosen?.Name);
+        AssertAsks("no data directory", first, second with { Addresses = ["staging"] });
+        AssertAsks("no data directory", first, second with { Origin = "a rollback" });
+        AssertAsks("no data directory", first with { Log = Timeline(1, "aaa").Log }, second);
+    }
+
+    [Fact]
     public void Branches_of_a_fork_with_one_nonce_need_a_choice() => AssertAsks(
         "forks",
         Member(1, "aaa"),
