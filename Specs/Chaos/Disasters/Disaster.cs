@@ -21,6 +21,10 @@ internal sealed record Disaster(Era[] History, Remnant[] Sources)
     public bool IsPlain => Sources.All(source => !source.IsDamaged
         && source.Eras.All(era => era != Era.Recovered && History.Contains(era)));
 
+    /// <summary>Whether the sources are the intact directories and the backup that a single crash has left.</summary>
+    public bool IsOfOneCrash => IsPlain
+        && Sources.All(source => source.Kind != SourceKind.Snapshot && source.Eras.Max() == Sources[0].Eras.Max());
+
     public static async Task<Disaster> DrawAsync(List<Remnant> remnants, Random random, string scratch)
     {
         var history = Histories[random.Next(Histories.Length)];

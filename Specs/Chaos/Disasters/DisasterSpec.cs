@@ -52,9 +52,15 @@ public sealed class DisasterSpec(ITestOutputHelper output)
         output.WriteLine($"{count} disasters, {_refusals} refusals, {_earlierStates} earlier states; "
             + $"{_needless.Count} needless refusals in {plain} plain disasters:\n{string.Join('\n', _needless)}");
         Assert.Equal(before, RecoverTool.Fingerprint(root.Path));
-        Assert.InRange(_needless.Count, 0, plain / 3);
-        Assert.InRange(_refusals, 1, count * 4 / 5);
+        Assert.NotEqual(0, _refusals);
         Assert.NotEqual(0, _earlierStates);
+
+        // The shares depend on the timing of elections, which no seed repeats.
+        if (SpecEnvironment.IsLong)
+        {
+            Assert.InRange(_needless.Count, 0, plain / 3);
+            Assert.InRange(_refusals, 1, count * 3 / 4);
+        }
     }
 
     private static Task<EtcdctlResult> RecoverAsync(Disaster disaster, string directory, params string[] flags)
@@ -97,6 +103,8 @@ public sealed class DisasterSpec(ITestOutputHelper output)
 
         _refusals++;
         Assert.False(Path.Exists(directory) || report.TryGetProperty("chosen", out _), result.Errors);
+        var hasSeveralTimelines = report.GetProperty("sources").GetArrayLength() > disaster.Sources.Length;
+        Assert.False(disaster.IsOfOneCrash && !hasSeveralTimelines, $"{disaster} needs no choice\n{result.Errors}");
         if (disaster.IsPlain)
         {
             _needless.Add(report.GetProperty("reason").ToString());
