@@ -69,7 +69,7 @@ public sealed class PackagesSpec(PackagesSpec.Feed feed) : IClassFixture<Package
             </Project>
             """);
         string[] check = ["msbuild", project, "-p:PublishTrimmed=true"];
-        await feed.DotnetAsync(check);
+        await feed.DotnetAsync([.. check, "-p:PublishAot=true"]);
         var refusal = await Record.ExceptionAsync(() => feed.DotnetAsync([.. check, "-p:Also=ActorEtcd.Backup.dll"]));
         Assert.Contains("ActorEtcd.Backup cannot be trimmed", refusal?.Message, StringComparison.Ordinal);
     }

@@ -4,13 +4,14 @@ using ActorEtcd.Specs.Host.Member.Embedding;
 using ActorEtcd.Specs.Host.Member.Hosting;
 using ActorEtcd.Specs.Support;
 using Akka.Actor;
+using Medallion.Threading;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Xunit;
 
 namespace ActorEtcd.Specs.Trimmed;
 
-/// <summary>What the contract lacks: <c>AddEtcd</c>, peers, listeners, configuration and generated JSON code.</summary>
+/// <summary>What the contract lacks: <c>AddEtcd</c>, peers, listeners, the adapters and generated JSON code.</summary>
 internal static partial class Applications
 {
     public static async Task ClusterAsync()
@@ -26,6 +27,10 @@ internal static partial class Applications
         var builder = TestHosts.NewBuilder();
         builder.Services.AddEtcd(etcd => etcd.Endpoints = url);
         builder.AddEtcdConfiguration("stock", source => (source.Endpoints, source.IsJsonDocument) = (url, true));
+        builder.Services.AddEtcdLeaderService<Leader>("job").AddEtcdDistributedLocks()
+            .AddEtcdServiceRegistration("store", store => store.Urls.Add(url)).AddEtcdServiceDiscovery()
+            .AddHttpClient("store").AddServiceDiscovery()
+            .UseSocketsHttpHandler(static (handler, _) => handler.UseProxy = false);
         await builder.RunAsync(async services =>
         {
             var etcd = services.GetRequiredService<IEtcd>();
@@ -34,6 +39,11 @@ internal static partial class Applications
             Assert.Equal("new", builder.Configuration["Note"]);
             await etcd.PutJsonAsync("other", new Stock(3), options: Json.Default.Options);
             Assert.Equal(new Stock(3), await other.GetJsonAsync<Stock>("other", Json.Default.Options));
+
+            await using var held = await services.GetRequiredService<IDistributedLockProvider>().AcquireLockAsync("a");
+            using var caller = services.GetRequiredService<IHttpClientFactory>().CreateClient("store");
+            await Poll.UntilAsync("the leader and the registration", Application.WaitTimeout, async () =>
+                await other.GetAsync("term") is not null && await caller.GetStringAsync("http://store/version") != "");
         });
 
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
@@ -63,6 +73,12 @@ internal static partial class Applications
 
         static async Task RefusedAsync(string feature, Func<Task> use)
             => Assert.Matches($"{feature}.* cannot be trimmed", $"{await Assert.ThrowsAnyAsync<Exception>(use)}");
+    }
+
+    private sealed class Leader(IEtcd etcd) : IEtcdLeaderWorker
+    {
+        public Task RunAsync(IEtcdHeldKey term, CancellationToken stop)
+            => etcd.PutAsync("term", $"{term.FencingRevision}", cancellationToken: stop);
     }
 
     private sealed record Stock(int Count);

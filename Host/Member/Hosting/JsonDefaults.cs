@@ -29,14 +29,17 @@ internal static class JsonDefaults
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Guarded by the feature switch.")]
     public static JsonTypeInfo<T> TypeOf<T>(JsonSerializerOptions options)
     {
-        if (options.TypeInfoResolver is null && !JsonSerializer.IsReflectionEnabledByDefault)
+        try
+        {
+            options.MakeReadOnly(populateMissingResolver: true);
+        }
+        catch (InvalidOperationException) when (!JsonSerializer.IsReflectionEnabledByDefault)
         {
             throw new NotSupportedException(
                 "GetJsonAsync, PutJsonAsync and UpdateAsync cannot use reflection in a trimmed application; pass the "
                 + $"Options of a JsonSerializerContext that has {typeof(T).Name}");
         }
 
-        options.MakeReadOnly(populateMissingResolver: true);
         return (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T));
     }
 }
