@@ -30,7 +30,7 @@ internal static class Committing
     {
         var reached = Quorum.Reached(s.Configuration, leading, static (l, id) => l.Find(id)?.Match ?? 0);
         var index = leading.CommitLimit == 0 ? reached : Math.Min(reached, leading.CommitLimit);
-        if (index <= s.Log.CommitIndex || reached > s.Log.LastIndex || s.Log.TermAt(reached) != s.Term)
+        if (index <= s.Log.CommitIndex || s.Log.TermAt(reached) != s.Term)
         {
             return;
         }

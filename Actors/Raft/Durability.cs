@@ -20,12 +20,7 @@ internal static class Durability
     {
         s.Health.Disk.Flushed(s.Now);
         var wasWritingVote = s.IsWritingVote;
-        var lastIndex = s.Persist.Acknowledge(sequence, s.Now);
-        if (lastIndex > s.Log.DurableIndex)
-        {
-            s.Log.DurableTo(lastIndex);
-        }
-
+        s.Log.DurableTo(s.Persist.Acknowledge(sequence, s.Now));
         Release(s, fx);
         if (wasWritingVote && !s.IsWritingVote && s.Leader.IsNone)
         {

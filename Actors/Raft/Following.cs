@@ -136,6 +136,6 @@ internal static class Following
 
         var hint = s.Log.LastIndexOfTermAtMost(m.PrevIndex, m.PrevTerm);
         fx.Add(new RaftEffect.Send(new PeerMessage.AppendReply(
-            s.Id, m.From, s.Term, Accepted: false, m.PrevIndex, hint, Math.Max(s.Log.TermAt(hint), 0))));
+            s.Id, m.From, s.Term, Accepted: false, m.PrevIndex, hint, s.Log.TermAt(hint))));
     }
 }
