@@ -148,6 +148,30 @@ public sealed class AuthGuardSpec
         Assert.Equal(EtcdError.None, ErrorOf(new PutRequest(Foreign, default), null));
     }
 
+    [Fact]
+    public void Right_to_read_a_part_of_a_request_allows_no_write() => AssertDenied(
+        new PutRequest(Readable, default) { PrevKv = true },
+        new DeleteRangeRequest(Readable, PrevKv: true),
+        new TxnRequest([new Compare(default, default, Own)], [new PutRequest(Foreign, default)], []));
+
+    [Fact]
+    public void Quota_is_changed_only_by_root() => AssertDenied(new QuotaRequest.DeleteQuota(Own));
+
+    [Fact]
+    public void Anonymous_requester_is_refused_for_its_missing_user()
+    {
+        Assert.Equal(EtcdError.UserEmpty, ErrorOf(new LeaseRevokeRequest(new LeaseId(1)), null));
+        Assert.Equal(EtcdError.UserEmpty, _store.Applier.Auth.CheckAdmin(AuthInfo.Anonymous));
+        Assert.Equal(EtcdError.UserEmpty, _store.Applier.Auth.CheckRead(AuthInfo.Anonymous, Own, default));
+    }
+
+    [Fact]
+    public void Keys_of_a_lease_are_read_with_the_right_to_read_each()
+    {
+        Assert.Equal(EtcdError.None, _store.Applier.Auth.CheckAll(User, [Own, Readable], isWrite: false));
+        Assert.Equal(EtcdError.PermissionDenied, _store.Applier.Auth.CheckAll(User, [Own, Writable], isWrite: false));
+    }
+
     private static AuthRequest Grant(PermissionType type, Bytes key)
         => new AuthRequest.RoleGrantPermission("r", new Permission(type, key, default));
 

@@ -213,6 +213,93 @@ public sealed class AuthStoreSpec
         }
     }
 
+    [Fact]
+    public void Roles_are_listed_and_the_root_role_reports_every_key()
+    {
+        Do(new AuthRequest.RoleAdd("root"));
+        Do(new AuthRequest.RoleAdd("r"));
+        Assert.Equal(["r", "root"], Names(new AuthRequest.RoleList(), Root));
+        Assert.Equal([Permission.Everything], PermissionsOf("root"));
+        Assert.Empty(PermissionsOf("r"));
+    }
+
+    [Fact]
+    public void Grant_and_revocation_change_only_the_permission_with_the_same_range()
+    {
+        Do(new AuthRequest.RoleAdd("r"));
+        Do(Grant("r", PermissionType.ReadWrite, B, default));
+        Do(Grant("r", PermissionType.Write, A, default));
+        Do(Grant("r", PermissionType.Read, A, B));
+        Do(Grant("r", PermissionType.Read, B, default));
+        Permission[] kept = [new(PermissionType.Read, A, B), new(PermissionType.Read, B, default)];
+        Assert.Equal([new Permission(PermissionType.Write, A, default), .. kept], PermissionsOf("r"));
+        Do(new AuthRequest.RoleRevokePermission("r", A, default));
+        Assert.Equal(kept, PermissionsOf("r"));
+    }
+
+    [Fact]
+    public void Range_is_open_only_if_it_ends_with_a_single_zero_byte()
+    {
+        Do(new AuthRequest.RoleAdd("r"));
+        Do(Grant("r", PermissionType.Read, A, new byte[1]));
+        Assert.Equal(EtcdError.InvalidAuthMgmt, ErrorOf(Grant("r", PermissionType.Read, A, new byte[2])));
+    }
+
+    [Theory]
+    [InlineData(true, "", "")]
+    [InlineData(false, "old", "new")]
+    public void Hash_is_stored_unless_the_user_has_no_password(bool hasNoPassword, string first, string second)
+    {
+        Do(new AuthRequest.UserAdd("u", Convert.ToBase64String("old"u8), hasNoPassword));
+        Assert.Equal(Bytes.FromUtf8(first), _store.State.Users["u"].PasswordHash);
+        var login = Root with { User = "u" };
+        Do(new AuthRequest.UserChangePassword("u", Convert.ToBase64String("new"u8)));
+        Assert.Equal(Bytes.FromUtf8(second), _store.State.Users["u"].PasswordHash);
+        Assert.Equal(!hasNoPassword, _store.State.IsSuperseded(login));
+    }
+
+    [Fact]
+    public void Hash_that_is_not_base64_is_refused()
+        => Assert.Equal(EtcdError.NoPasswordUser, ErrorOf(new AuthRequest.UserAdd("u", "!")));
+
+    [Fact]
+    public void Root_role_can_be_taken_from_any_other_user()
+    {
+        EnableWithRoot();
+        Do(new AuthRequest.UserAdd("u", Hash));
+        Do(new AuthRequest.UserGrantRole("u", "root"));
+        Do(new AuthRequest.UserRevokeRole("u", "root"));
+        Assert.False(_store.State.Users["u"].IsRoot);
+    }
+
+    [Fact]
+    public void Anonymous_requester_sees_no_user_and_no_role()
+    {
+        EnableWithRoot();
+        Assert.Equal(EtcdError.UserEmpty, ErrorOf(new AuthRequest.UserGet("root"), null));
+        Assert.Equal(EtcdError.UserEmpty, ErrorOf(new AuthRequest.RoleGet("root"), null));
+    }
+
+    [Fact]
+    public void Login_for_a_signed_token_assigns_no_simple_one()
+    {
+        EnableWithRoot();
+        Do(new AuthRequest.Authenticate("root", string.Empty));
+        Assert.Empty(_tokens.Calls);
+    }
+
+    [Fact]
+    public void Standby_ends_all_tokens_once_when_its_source_disables_auth()
+    {
+        EnableWithRoot();
+        _store.Replace(_store.State.WithEnabled(false, 9));
+        _store.Replace(_store.State);
+        Assert.Equal(["clear"], _tokens.Calls);
+    }
+
+    private Permission[] PermissionsOf(string role)
+        => [.. Assert.IsType<AuthResult.Permissions>(_store.Execute(new AuthRequest.RoleGet(role), Root, 1, 1)).Values];
+
     private static AuthRequest Grant(string role, PermissionType type, Bytes key, Bytes end)
         => new AuthRequest.RoleGrantPermission(role, new Permission(type, key, end));
 

@@ -50,9 +50,12 @@ internal sealed class EdgeNode
         var batch = Store.Applier.Publish(Store.Index, AppliedStore.Term);
         _replicated.PublishAuth(Store.Applier.Auth, skipsChanges: false);
         _views.Current = batch.View;
+        _replicated.V2.State = Store.Applier.V2.State;
         _replicated.Alarms = Store.Applier.Alarms;
         _replicated.AppliedIndex = batch.Index;
     }
 
     public void Committed(long index) => _status.Current = RaftStatus.Unknown with { CommitIndex = index };
+
+    public void Follow(MemberId leader) => _status.Current = _status.Current with { Leader = leader };
 }

@@ -273,32 +273,4 @@ public sealed class EtcdNodeAuthSpec : LongTimeoutTestKit
 
     private static async Task RefusedAsync<T>(EtcdError error, ValueTask<T> reply)
         => Assert.Equal(error, (await Assert.ThrowsAsync<EtcdException>(async () => await reply)).Error);
-
-    /// <summary>Tokens that a spec gives; "new-token" is of an entry that is not applied yet.</summary>
-    private sealed class KnownTokens : IAuthTokens
-    {
-        public Dictionary<string, string> Users { get; } = new() { ["user-token"] = "u" };
-
-        public ulong? Revision { get; set; }
-
-        public string NewPrefix() => string.Empty;
-
-        public string Sign(string user, ulong authRevision) => string.Empty;
-
-        public AuthInfo? Find(string token, ulong authRevision)
-            => Users.TryGetValue(token, out var user) ? new AuthInfo(user, Revision ?? authRevision) : null;
-
-        public long IndexOf(string token) => token == "new-token" ? 1_000 : 0;
-
-        public void Assign(string token, string user) => Users[token] = user;
-
-        public void Invalidate(string user) => Users.Clear();
-
-        public void Clear() => Users.Clear();
-
-        public void PassOver(long index)
-        {
-            // None come from entries.
-        }
-    }
 }

@@ -21,6 +21,7 @@ public sealed class ConditionalCommandSpec
         [
             new PutRequest(new byte[1], new byte[1]), Grant, new AuthRequest.Authenticate("u", "t"),
             new V2Request(V2Request.Put, "/1/k"), new V2Request(V2Request.Sync, "/"),
+            new LeaseRevokeRequest(Grant.Id), new LeaseCheckpointRequest([new(Grant.Id, 1)]),
         ];
         var index = LastIndex;
         Assert.All(others, other => Assert.Equal(Grant, Append(CommandCodec.Encode(1, other), Wrap(Grant, index))));
@@ -60,6 +61,18 @@ public sealed class ConditionalCommandSpec
         var prefix = Proto.ConditionalPrefix.Parser.ParseFrom(bytes);
         Assert.Equal((5, 7), (prefix.Index, prefix.Command.LeaseGrant.ID));
         Assert.NotNull(Proto.Command.Parser.ParseFrom(bytes).AuthStatus);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("A20600")]
+    [InlineData("C23E002200")]
+    [InlineData("A206000801")]
+    public void Payload_that_is_not_a_header_and_a_known_command_counts_as_a_change_of_users(string hex)
+    {
+        var changedAt = 0L;
+        ConditionalCommand.Resolve(Convert.FromHexString(hex), index: 9, ref changedAt);
+        Assert.Equal(9, changedAt);
     }
 
     private static byte[] Wrap(RaftCommand command, long index)

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Text;
 using ActorEtcd.Log;
 using ActorEtcd.Raft;
+using ActorEtcd.Raft.Recovery;
 using ActorEtcd.Store;
 using Xunit;
 
@@ -29,12 +30,20 @@ internal sealed class CoreMember
 
     public static MemberId Third { get; } = new(3);
 
+    public static MemberId Fourth { get; } = new(4);
+
     public RaftState State { get; }
 
     public List<RaftEffect> Effects { get; } = [];
 
     public static LogEntry Entry(long index, long term, string data = "x") =>
         new(index, term, EntryKind.Command, Encoding.UTF8.GetBytes(data));
+
+    public static LogEntry AddsVoter(long index, long term) => new(
+        index,
+        term,
+        EntryKind.ConfigurationChange,
+        ConfigurationChangeCodec.Encode(new(ConfigurationChangeKind.AddVoter, Fourth, Bytes.Empty)));
 
     public static CheckpointManifest Manifest(long index, long term) =>
         new(index, term, RaftConfiguration.OfVoters(Me, Second, Third), StoreManifest.Empty, Bytes.Empty);
@@ -73,6 +82,18 @@ internal sealed class CoreMember
 
     public CoreMember Propose(params string[] payloads) => Do((s, fx) => RaftCore.Propose(
         s, [.. payloads.Select(text => (ReadOnlyMemory<byte>)Encoding.UTF8.GetBytes(text))], fx));
+
+    public CoreMember Applied(long index) => Do((s, fx) => RaftCore.Applied(s, index, fx));
+
+    public CoreMember WithLearner()
+        => Do(static (s, fx) => RaftCore.ConfigurationApplied(s, s.Configuration with { Learners = [Fourth] }, fx));
+
+    /// <summary>Is in a log recovery that lets it follow, and that needs entry 1 of term 1 for a vote.</summary>
+    public CoreMember Recovering()
+    {
+        State.Recovery = new LogRecoveryState(Me, State.Configuration, 1) { Floor = new LogEnd(1, 1) };
+        return this;
+    }
 
     /// <summary>Waits past any election timeout.</summary>
     public CoreMember TimeOut() => After(2500).Do(RaftCore.ElectionTimeout);

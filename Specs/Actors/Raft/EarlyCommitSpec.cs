@@ -36,6 +36,9 @@ public sealed class EarlyCommitSpec
     [InlineData("older release")]
     [InlineData("slow disk")]
     [InlineData("silence")]
+    [InlineData("unfit to lead")]
+    [InlineData("no report")]
+    [InlineData("lost log")]
     [InlineData("membership change")]
     [InlineData("revoke")]
     [InlineData("auth change")]
@@ -52,6 +55,9 @@ public sealed class EarlyCommitSpec
         {
             "older release" => leader.Receive(Reply(Third) with { Ticket = 0 }),
             "slow disk" => leader.Receive(Reply(Third) with { Report = slow }),
+            "unfit to lead" => leader.Receive(Reply(Third) with { Report = Healthy with { CanLead = false } }),
+            "no report" => leader.After(1000).Receive(Reply(Second)).Receive(Reply(Third) with { Report = null }),
+            "lost log" => leader.Receive(new PeerMessage.RequestRecoveryStatus(Third, Me, 1)).Receive(Reply(Third)),
             "silence" => leader.After(300).Receive(Reply(Second)),
             "membership change" => leader.Do((s, fx) => RaftCore.ProposeConfigurationChange(s, change, fx)),
             "revoke" => leader.Do((s, fx) => RaftCore.Propose(s, [revoke], fx)),
@@ -144,6 +150,73 @@ public sealed class EarlyCommitSpec
         Assert.Equal(isCommitted, Completed(follower) is [1]);
         Assert.Equal(!isCommitted, follower.Effects.OfType<RaftEffect.RefuseRead>().Any());
     }
+
+    [Theory]
+    [InlineData(Ticket, Ticket, 2)]
+    [InlineData(0, Ticket, 0)]
+    [InlineData(Ticket, 0, 0)]
+    public void Leader_with_the_highest_id_announces_only_if_both_followers_take_part(long first, long second, int told)
+    {
+        var leader = new CoreMember(adjust: static settings => settings with { Id = Third, PreVote = false });
+        leader.TimeOut().Flush().Receive(new PeerMessage.VoteReply(Second, Third, 1, Granted: true)).Flush();
+        foreach (var (follower, ticket) in new[] { (Me, first), (Second, second) })
+        {
+            leader.Receive(new PeerMessage.AppendReply(follower, Third, 1, Accepted: true, 1, 0, 0));
+            leader.Receive(Reply(follower) with { To = Third, Ticket = ticket });
+        }
+
+        Assert.Equal(told, Announced(leader.Propose("a").Flush()).Length);
+    }
+
+    [Fact]
+    public void Learner_gets_no_announcement_because_its_copy_makes_no_quorum()
+    {
+        var leader = Leading().WithLearner().Accept(Fourth, 1).Receive(Reply(Fourth)).Propose("a").Flush();
+        Assert.Equal([Second, Third], leader.Sent<PeerMessage.CommitNotice>().Select(static notice => notice.To));
+    }
+
+    [Fact]
+    public void Recovering_follower_offers_no_ticket_commits_nothing_early_and_confirms_no_term()
+    {
+        var follower = new CoreMember().Receive(Append(1, 0, 0, commit: 0, Entry(1, 1))).Flush();
+        var beat = new PeerMessage.Heartbeat(Second, Me, 1, 0, 0, 0);
+        Assert.Equal(follower.State.Ticket, follower.Receive(beat).SentOne<PeerMessage.HeartbeatReply>().Ticket);
+        Assert.Equal(0, follower.Recovering().Receive(beat).SentOne<PeerMessage.HeartbeatReply>().Ticket);
+        Assert.Equal(0, follower.Receive(NoticeFor(follower)).State.Log.CommitIndex);
+        Assert.Equal(0, Read(follower).SentOne<PeerMessage.RequestReadIndex>().ConfirmedTerm);
+    }
+
+    [Fact]
+    public void Read_of_a_follower_is_answered_once_and_with_the_commit_index_that_it_needs()
+    {
+        var request = new PeerMessage.RequestReadIndex(Third, Me, 9, ConfirmedTerm: 1);
+        var leader = new CoreMember().LeadOpenly().Accept(Third, 1).Propose("a").Flush().Accept(Second, 2);
+        Assert.Equal(
+            [new PeerMessage.ReadIndexReply(Me, Third, 9, 2), new PeerMessage.CommitNotice(Me, Third, 1, 2)],
+            leader.Receive(request).Sent<PeerMessage>());
+        Assert.Single(Leading().Propose("a").Flush().Receive(request).Sent<PeerMessage>());
+    }
+
+    [Theory]
+    [InlineData(true, 5)]
+    [InlineData(false, 0)]
+    public void Read_of_a_follower_that_would_wait_for_its_disk_gets_a_round_with_both(bool canLead, int flushTime)
+    {
+        var leader = Leading().Propose("a").Flush();
+        var report = Healthy with { CanLead = canLead, FlushTime = TimeSpan.FromMilliseconds(flushTime) };
+        leader.Receive(Reply(Third) with { Report = report, SentAtTicks = leader.State.Now.Ticks });
+        leader.Receive(new PeerMessage.RequestReadIndex(Third, Me, 9, ConfirmedTerm: 1));
+        Assert.Empty(leader.Sent<PeerMessage.ReadIndexReply>());
+        Assert.Equal(2, leader.Sent<PeerMessage.Heartbeat>().Count());
+    }
+
+    [Fact]
+    public void Read_at_the_leader_does_not_wait_for_a_later_announcement()
+        => Assert.Equal([1], Completed(Read(Leading()).Propose("a").Flush().Receive(Reply(Second, round: 1))));
+
+    [Fact]
+    public void Read_after_the_commit_of_all_that_was_announced_asks_one_follower()
+        => Assert.Single(Read(Leading().Propose("a").Flush().Accept(Second, 2)).Sent<PeerMessage.Heartbeat>());
 
     private static CoreMember Leading() =>
         new CoreMember().LeadOpenly().Accept(Third, 1).Receive(Reply(Second)).Receive(Reply(Third));

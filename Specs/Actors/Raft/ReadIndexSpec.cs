@@ -146,6 +146,74 @@ public sealed class ReadIndexSpec
         Assert.NotEqual(first.State.TakeContext(), second.State.TakeContext());
     }
 
+    [Fact]
+    public void Commit_during_a_round_neither_confirms_it_nor_starts_another()
+    {
+        var leader = Read(Read(new CoreMember().LeadOpenly().Propose("a").Flush(), 11), 12).Accept(Second, 2);
+        Assert.Empty(leader.Effects.OfType<RaftEffect.CompleteRead>());
+        Assert.Empty(leader.Sent<PeerMessage.Heartbeat>());
+    }
+
+    [Fact]
+    public void Membership_change_before_the_first_commit_of_the_term_starts_no_round()
+        => Assert.Empty(Read(new CoreMember().Lead(), 11).WithLearner().Sent<PeerMessage.Heartbeat>());
+
+    [Fact]
+    public void Sole_voter_answers_a_member_that_it_does_not_list()
+    {
+        var leader = new CoreMember(voters: 1).Flush().Flush();
+        leader.Receive(new PeerMessage.RequestReadIndex(Second, Me, 11, ConfirmedTerm: 1));
+        Assert.Equal(1, leader.SentOne<PeerMessage.ReadIndexReply>().Index);
+    }
+
+    [Fact]
+    public void Read_without_a_leader_is_refused_once()
+    {
+        var refusal = new RaftEffect.RefuseRead(11, ReadRefusal.NoLeader);
+        Assert.Equal([refusal], Read(new CoreMember(), 11).Effects);
+        var denial = Follower().Receive(new PeerMessage.RequestReadIndex(Third, Me, 11)).SentOne<PeerMessage>();
+        var member = Read(Follower(), 11);
+        Assert.Equal([refusal], member.Receive(denial with { From = Second, To = Me }).Effects);
+        Assert.DoesNotContain(refusal, member.Receive(denial with { From = Second, To = Me }).Effects);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Read_beyond_the_limit_is_refused(bool leads)
+    {
+        var member = new CoreMember(adjust: static settings => settings with { PendingReadsMax = 1 });
+        Read(leads ? member.Lead() : member.Receive(CoreMember.Append(1, 0, 0, commit: 0)), 11);
+        Assert.Equal([new RaftEffect.RefuseRead(12, ReadRefusal.Overloaded)], Read(member, 12).Effects);
+    }
+
+    [Fact]
+    public void Forwarded_read_completes_once_and_only_when_its_index_is_known_and_committed()
+    {
+        var entries = Enumerable.Range(1, 4).Select(static index => CoreMember.Entry(index, 1));
+        var member = Read(Read(Follower().Receive(CoreMember.Append(1, 0, 0, 0, [.. entries])), 11), 12);
+        long[] CompletedBy(PeerMessage message)
+            => [.. member.Receive(message).Effects.OfType<RaftEffect.CompleteRead>().Select(read => read.Context)];
+
+        Assert.Empty(CompletedBy(new PeerMessage.ReadIndexReply(Second, Me, 11, 2, IsUncommitted: true)));
+        Assert.Empty(CompletedBy(new PeerMessage.CommitNotice(Second, Me, 1, 1)));
+        Assert.Equal([11], CompletedBy(new PeerMessage.CommitNotice(Second, Me, 1, 2)));
+        Assert.Empty(CompletedBy(new PeerMessage.CommitNotice(Second, Me, 1, 3)));
+        Assert.Equal([12], CompletedBy(new PeerMessage.ReadIndexReply(Second, Me, 12, 3, IsUncommitted: true)));
+    }
+
+    [Fact]
+    public void Only_the_overdue_read_is_refused_and_only_once()
+    {
+        var member = Read(Read(Follower(), 11).After(990), 12).Receive(CoreMember.Append(1, 0, 0, commit: 0));
+        member.After(20).Do(RaftCore.ElectionTimeout);
+        Assert.Equal(11, Assert.Single(member.Effects.OfType<RaftEffect.RefuseRead>()).Context);
+        Assert.Empty(member.Do(RaftCore.ElectionTimeout).Effects.OfType<RaftEffect.RefuseRead>());
+    }
+
+    private static CoreMember Read(CoreMember member, long context)
+        => member.Do((s, fx) => RaftCore.ReadIndex(s, context, fx));
+
     private static CoreMember Follower()
     {
         var member = new CoreMember();

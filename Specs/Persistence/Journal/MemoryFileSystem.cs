@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using ActorEtcd.Persistence.Files;
 
 namespace ActorEtcd.Specs.Persistence.Journal;
@@ -16,6 +17,11 @@ internal sealed class MemoryFileSystem : IWalFileSystem
 
     /// <summary>Called before the named operation takes effect; may throw or block.</summary>
     public Action<string>? Before { get; set; }
+
+    public ConcurrentDictionary<IWalFile, string> OpenFiles { get; } = new();
+
+    /// <summary>Makes open files report that their path no longer leads to them.</summary>
+    public bool IsMoved { get; set; }
 
     public void Note(string operation)
     {
@@ -59,7 +65,7 @@ internal sealed class MemoryFileSystem : IWalFileSystem
         Note("create");
         lock (_gate)
         {
-            return new Handle(this, Files[path] = new MemoryFile());
+            return Opened(path, Files[path] = new MemoryFile());
         }
     }
 
@@ -67,7 +73,7 @@ internal sealed class MemoryFileSystem : IWalFileSystem
     {
         lock (_gate)
         {
-            return Files.TryGetValue(path, out var file) ? new Handle(this, file) : throw new FileNotFoundException(path);
+            return Files.TryGetValue(path, out var file) ? Opened(path, file) : throw new FileNotFoundException(path);
         }
     }
 
@@ -156,6 +162,13 @@ internal sealed class MemoryFileSystem : IWalFileSystem
         }
 
         return copy;
+    }
+
+    private Handle Opened(string path, MemoryFile file)
+    {
+        var handle = new Handle(this, file);
+        OpenFiles[handle] = path;
+        return handle;
     }
 
     internal sealed class MemoryFile
@@ -259,9 +272,9 @@ internal sealed class MemoryFileSystem : IWalFileSystem
 
         public void FlushAll() => Flush("flush all");
 
-        public void Dispose()
-        {
-        }
+        public void CheckIsAt(string path) => _ = owner.IsMoved ? throw new IOException($"{path} was moved") : 0;
+
+        public void Dispose() => owner.OpenFiles.TryRemove(this, out _);
 
         private void Flush(string operation)
         {

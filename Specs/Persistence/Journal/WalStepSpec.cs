@@ -1,3 +1,4 @@
+using System.Text;
 using ActorEtcd.Dispatch;
 using ActorEtcd.Persistence.Files;
 using ActorEtcd.Persistence.Journal;
@@ -7,7 +8,7 @@ using Xunit;
 namespace ActorEtcd.Specs.Persistence.Journal;
 
 /// <summary>A log without threads: the spec runs each turn of the writer, and so decides what a batch holds.</summary>
-public sealed class WalStepSpec
+public sealed partial class WalStepSpec
 {
     private const int IoError = 5;
     private const int NoSpaceError = 28;
@@ -28,7 +29,7 @@ public sealed class WalStepSpec
     [Fact]
     public void Batch_recovered_on_a_full_disk_is_durable_before_the_next_is_written()
     {
-        using var wal = OpenOnFullDiskAfterFailedFsync();
+        using var wal = OpenOnFullDiskAfterFailedFsync(_options);
         var beforeLastWrite = _files.DurableCopy();
         _files.Before = step => beforeLastWrite = step == "flush" ? beforeLastWrite : _files.DurableCopy();
         wal.Append("next");
@@ -40,7 +41,7 @@ public sealed class WalStepSpec
     [Fact]
     public void Batch_recovered_on_a_full_disk_is_durable_after_an_early_rotation()
     {
-        using var wal = OpenOnFullDiskAfterFailedFsync(availableBytes: 600);
+        using var wal = OpenOnFullDiskAfterFailedFsync(_options with { AvailableBytes = static () => 600 });
         _writer.Turn();
         Assert.Equal(2, wal.Segments.Count);
         Assert.Equal([Unflushed], RecordsOf(_files.DurableCopy()));
@@ -62,11 +63,7 @@ public sealed class WalStepSpec
     {
         using var wal = WalHarness.Open(_options);
         var pending = new SchedulingAppend();
-        using (var append = wal.BeginAppend())
-        {
-            append.Commit(pending);
-        }
-
+        Commit(wal, pending);
         var starts = _writer.Starts;
         _writer.Turn();
         Assert.Equal((Environment.CurrentManagedThreadId, starts), (pending.RanOn, _writer.Starts));
@@ -118,13 +115,160 @@ public sealed class WalStepSpec
         Assert.Throws<DirectoryLockedException>(() => WalHarness.Open(_options));
     }
 
+    [Fact]
+    public void Batch_recovered_on_a_full_disk_is_not_marked_and_survives_another_failed_fsync()
+    {
+        var mark = new RecordingMark();
+        var options = _options with { HighWaterMark = mark, SpaceRetry = TimeSpan.Zero };
+        using var wal = OpenOnFullDiskAfterFailedFsync(options);
+        Assert.Equal(default, mark.Reached);
+        DropPagesAtNextFsync(wal);
+        Write(wal, "a", "b");
+        Assert.Equal([Unflushed, "a", "b"], RecordsOf(_files.DurableCopy()));
+    }
+
+    [Fact]
+    public void Start_writes_the_whole_last_batch_again_and_nothing_before_it()
+    {
+        using (var wal = Write(WalHarness.Open(_options), "a"))
+        {
+            wal.Append("b", "c");
+        }
+
+        _files.Journal.Clear();
+        using var next = WalHarness.Open(_options);
+        Assert.Contains($"write {2 * WalFrame.SizeOf(1)}", _files.History());
+    }
+
+    [Fact]
+    public void First_batch_whose_fsync_finds_no_space_moves_to_a_file_of_full_size()
+    {
+        using var wal = WalHarness.Open(_options with { SpaceRetry = TimeSpan.Zero });
+        _writer.Turn();
+        RunOutOfSpaceAt("flush", "flush all");
+        Write(wal, "a");
+        Assert.Equal(["a"], RecordsOf(_files.DurableCopy()));
+        Assert.Equal(_options.SegmentBytes, FileOf(wal, 0).Durable.Length);
+        Assert.Contains("delete", _files.History());
+        Assert.Single(_files.OpenFiles);
+    }
+
+    [Fact]
+    public void Directory_fsync_without_space_is_fatal()
+    {
+        using var wal = WalHarness.Open(_options with { SpaceRetry = TimeSpan.Zero });
+        RunOutOfSpaceAt("flush", "flush directory");
+        AssertFatal(wal);
+        Assert.Empty(_files.OpenFiles);
+    }
+
+    [Fact]
+    public void Write_to_a_file_that_was_moved_away_is_fatal()
+    {
+        using var wal = WalHarness.Open(_options);
+        _files.IsMoved = true;
+        AssertFatal(wal);
+    }
+
+    [Fact]
+    public void New_log_on_a_full_disk_fails_to_open_and_releases_the_lock()
+    {
+        RunOutOfSpaceAt("rename");
+        Assert.Throws<IOException>(() => WalHarness.Open(_options));
+        Assert.Empty(RecordsOf(_files));
+    }
+
+    [Theory]
+    [InlineData(2000)]
+    [InlineData(456, 456)]
+    public void Records_that_fit_exactly_or_fit_no_file_stay_in_the_first(params int[] lengths)
+    {
+        using var wal = Write(WalHarness.Open(_options), [.. lengths.Select(static length => new string('x', length))]);
+        Assert.Single(wal.Segments);
+    }
+
+    [Fact]
+    public void Busy_writer_without_space_rotates_early_only_from_a_sole_file_that_is_nearly_full()
+    {
+        var (available, mark) = (long.MaxValue, new RecordingMark());
+        using var wal = WalHarness.Open(
+            _options with { AvailableBytes = () => available, SpaceRetry = TimeSpan.Zero, HighWaterMark = mark });
+        available = 600;
+        Assert.Single(Write(wal, new string('x', 552), "a").Segments);
+        Assert.Equal(2, Write(wal, "b").Segments.Count);
+        Assert.Equal((2, 0), (mark.Reached.Files, mark.Reached.ReservedBytes));
+        Assert.Equal(2, Write(wal, new string('x', 300), new string('x', 300), "c").Segments.Count);
+        Assert.Equal(_options.SegmentBytes, FileOf(wal, 1).Bytes.Length);
+    }
+
+    [Fact]
+    public void Copy_of_a_large_file_takes_nothing_from_the_pages_whose_fsync_failed()
+    {
+        var large = new string('x', 1 << 20);
+        using var wal = WalHarness.Open(_options with { SegmentBytes = large.Length + 4096, SpaceRetry = default });
+        Write(wal, large);
+        DropPagesAtNextFsync(wal);
+        Write(wal, "a");
+        Assert.Equal([large, "a"], RecordsOf(_files.DurableCopy()));
+    }
+
+    // The kernel may drop pages that it takes for clean.
+    private void DropPagesAtNextFsync(WalWriter wal) => _files.Before = step =>
+    {
+        if (step == "flush")
+        {
+            (_files.Before, FileOf(wal, 0).Bytes) = (null, [.. FileOf(wal, 0).Durable]);
+            throw new IOException("fsync failed", NoSpaceError);
+        }
+    };
+
+    private void AssertFatal(WalWriter wal)
+    {
+        var append = wal.Append("a");
+        _writer.Turn();
+        Assert.Throws<WalFailedException>(() => WalHarness.Finish(append, "the append to fail"));
+        Assert.Equal(1, ((RecordingFatalHandler)_options.FatalHandler).Count);
+    }
+
     private static List<string> RecordsOf(MemoryFileSystem disk)
         => WalHarness.ReadAll(WalHarness.Options(disk)).Records;
 
-    private void FailFsyncs(int error)
-        => _files.Before = step => _ = step == "flush" ? throw new IOException("fsync failed", error) : 0;
+    private static List<string> Replay(WalWriter wal, long fromSegment = 0)
+    {
+        List<string> records = [];
+        wal.Read(fromSegment, (in record) => records.Add(Encoding.UTF8.GetString(record.Payload)));
+        return records;
+    }
 
-    private WalWriter OpenOnFullDiskAfterFailedFsync(long availableBytes = long.MaxValue)
+    /// <summary>Writes each record as a batch of its own.</summary>
+    private WalWriter Write(WalWriter wal, params string[] records)
+    {
+        foreach (var record in records)
+        {
+            wal.Append(record);
+            Assert.True(_writer.Turn());
+        }
+
+        return wal;
+    }
+
+    private MemoryFileSystem.MemoryFile FileOf(WalWriter wal, Index segment)
+        => _files.Files[wal.Segments[segment].Path];
+
+    private void FailFsyncs(int error) => Fail("flush", error);
+
+    private void Fail(string failing, int error)
+        => _files.Before = step => _ = step == failing ? throw new IOException($"{step} failed", error) : 0;
+
+    /// <summary>Each of these steps finds the disk full once, in this order.</summary>
+    private void RunOutOfSpaceAt(params string[] steps)
+    {
+        var left = new Queue<string>(steps);
+        _files.Before = step
+            => _ = step == left.FirstOrDefault() ? throw new IOException(left.Dequeue(), NoSpaceError) : 0;
+    }
+
+    private WalWriter OpenOnFullDiskAfterFailedFsync(WalOptions options)
     {
         using (var failing = WalHarness.Open(_options))
         {
@@ -134,13 +278,13 @@ public sealed class WalStepSpec
         }
 
         FailFsyncs(NoSpaceError);
-        var wal = WalHarness.Open(_options with { AvailableBytes = () => availableBytes });
+        var wal = WalHarness.Open(options);
         _files.Before = null;
         Assert.Empty(RecordsOf(_files.DurableCopy()));
         return wal;
     }
 
-    private sealed class RecordingMark : IHighWaterMark
+    private sealed class RecordingMark(Action<string>? note = null) : IHighWaterMark
     {
         public WalPosition Reached { get; private set; }
 
@@ -148,7 +292,7 @@ public sealed class WalStepSpec
 
         public void WalReached(WalPosition position) => Reached = position;
 
-        public void BeforeTruncate() => throw new NotSupportedException();
+        public void BeforeTruncate() => note?.Invoke("lower mark");
 
         public void CheckpointSaved(string path, ReadOnlySpan<byte> content) => throw new NotSupportedException();
     }
@@ -157,8 +301,13 @@ public sealed class WalStepSpec
     {
         public int RanOn { get; private set; }
 
+        public (long First, long Last)? Segments { get; private set; }
+
         protected internal override void Completed(long firstSegment, long lastSegment)
-            => InlineExecutor.Execute(new ActionRunnable(() => RanOn = Environment.CurrentManagedThreadId));
+        {
+            Segments = (firstSegment, lastSegment);
+            InlineExecutor.Execute(new ActionRunnable(() => RanOn = Environment.CurrentManagedThreadId));
+        }
 
         protected internal override void Failed(Exception cause) => Assert.Fail(cause.Message);
     }
@@ -166,6 +315,8 @@ public sealed class WalStepSpec
     private sealed class Stepper : IWalThreads, IWalObserver
     {
         public Func<bool> Turn { get; private set; } = static () => false;
+
+        public IRunnable? ActorTurn { get; private set; }
 
         public int Starts { get; private set; }
 
@@ -175,7 +326,11 @@ public sealed class WalStepSpec
 
         public void StartWriter(Func<bool> turn) => (Turn, Starts) = (turn, Starts + 1);
 
-        public bool TryWriteNext(IRunnable turn) => false;
+        public bool TryWriteNext(IRunnable turn)
+        {
+            ActorTurn = turn;
+            return false;
+        }
 
         public Task Run(Action work)
         {

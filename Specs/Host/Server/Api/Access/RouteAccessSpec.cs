@@ -257,6 +257,21 @@ public sealed partial class RouteAccessSpec(GuardedMember member, JwtMember jwtM
         Assert.Contains(fault, (await member.SendAsync("POST", "/dashboard/api/yaml", member.UserToken, request)).Body, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Every_request_of_a_user_for_alarms_is_refused_unless_it_lists_them()
+    {
+        var method = RawMethod.Of("etcdserverpb.Maintenance", "Alarm");
+        byte[] deactivate = [0x08, 0x02], malformed = [0x08];
+        foreach (var request in new[] { deactivate, malformed })
+        {
+            await using var call = member.Channel.Duplex(method, metadata: [new("token", member.UserToken)]);
+            await Task.WhenAny(call.WriteAsync(request));
+            await Task.WhenAny(call.CompleteRequestsAsync());
+            var refusal = await Assert.ThrowsAsync<GrpcCallException>(async () => await call.TryReadAsync());
+            Assert.Matches(Refusal(), refusal.Detail);
+        }
+    }
+
     private static bool IsOpen(string path)
         => Open.Any(open => open == path || (open.EndsWith('*') && path.StartsWith(open[..^1], StringComparison.Ordinal)));
 
