@@ -7,7 +7,7 @@
 #   contract     the application API's contract, with a compaction and a restart before each spec
 #   trimmed      that contract in a trimmed application, and in a NativeAOT one
 #   model        the model of recovery and membership, within larger bounds
-#   mutation     a new sample of mutants of Raft, the WAL, the store and the permission checks
+#   mutation     all mutants of the code that decides safety, and a new sample of others
 #   deployment   the alert rules, the image's commands and the Helm chart
 #   guest        the packages, the image and the runbooks under systemd and a kubelet, in qemu; needs root
 #   buckets      the backup's runbooks on MinIO and SeaweedFS, with and without versioning
@@ -32,7 +32,7 @@ publish() {
 part_specs() { "$root/test.sh" --filter Speed=Slow "$@"; }
 part_contract() { "$root/test.sh" --filter FullyQualifiedName~EtcdContractOf "$@"; }
 part_model() { "$root/Specs/Model/run.sh" long; }
-part_mutation() { "$root/Specs/Mutation/run.sh"; }
+part_mutation() { "$root/Specs/Mutation/run.sh" && "$root/Specs/Mutation/run.sh" --no-build --sample $RANDOM; }
 part_deployment() { "$root/Specs/Deployment/run.sh"; }
 part_guest() { "$root/Specs/Deployment/guest/run.sh"; }
 part_buckets() {

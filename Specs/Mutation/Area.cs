@@ -1,4 +1,7 @@
 namespace ActorEtcd.Specs.Mutation;
 
-/// <summary>An entry of areas.json: its share of the sample, and patterns for its source files and specs.</summary>
-internal sealed record Area(string Name, int Percent, string Files, string Specs);
+/// <summary>An entry of areas.json. Apart from the name, its texts are regular expressions.</summary>
+/// <param name="Code">Matches the start of "path/File.cs Method".</param>
+/// <param name="Simulations">Specs that run once for each seed, against what the other specs have missed.</param>
+/// <param name="Sample">How many mutants are drawn. Without it, the area decides safety, and all of them run.</param>
+internal sealed record Area(string Name, string[] Code, string[] Specs, string[] Simulations, int? Sample);

@@ -7,40 +7,57 @@ using Mono.Cecil.Rocks;
 
 namespace ActorEtcd.Specs.Mutation;
 
-/// <summary>Writes all sampled mutants into the assemblies at once, each behind <see cref="MutantSwitch"/>.</summary>
+/// <summary>Writes all mutants into the assemblies at once, each behind <see cref="MutantSwitch"/>.</summary>
 internal sealed class Instrumenter(Area[] areas)
 {
+    /// <summary>Assertions, messages, metrics and audit records.</summary>
+    private static readonly Regex Skipped = new(
+        @"^(=> )?($|Invariant\.|Debug\.|throw\b|call\.Audit|context\.(Log|Status)|_options\.Observer|Tell\()"
+        + @"|^if \(call\.Audit|^record\.User|^fx\.Add\(new RaftEffect\.Ignore");
+
+    private readonly (Area Area, Regex Code)[] _patterns =
+        [.. areas.SelectMany(area => area.Code.Select(pattern => (area, new Regex(pattern))))];
+
+    private readonly HashSet<Regex> _matched = [];
     private readonly Dictionary<string, int> _occurrences = [];
     private readonly Dictionary<string, string[]> _sources = [];
 
-    public Mutant[] Instrument(string directory, string seed, int count, string[] ids)
+    /// <param name="seed">Draws from the sampled areas; null for all mutants of the others.</param>
+    public Mutant[] Instrument(string directory, string? seed, IEnumerable<string> accepted)
     {
         using var resolver = new DefaultAssemblyResolver();
         resolver.AddSearchDirectory(directory);
         var reading = new ReaderParameters { ReadSymbols = true, InMemory = true, AssemblyResolver = resolver };
         ModuleDefinition[] modules = Array.ConvertAll(
-            ["Core", "Storage"], name => ModuleDefinition.ReadModule($"{directory}/ActorEtcd.{name}.dll", reading));
+            ["Core", "Storage", "Server", "Backup"],
+            name => ModuleDefinition.ReadModule($"{directory}/ActorEtcd.{name}.dll", reading));
         Site[] all = [.. modules.SelectMany(m => m.GetTypes()).SelectMany(type => type.Methods).SelectMany(SitesIn)];
-        Site[] sample =
-        [
-            .. all.OrderBy(site => Hash(seed + site.Mutant.Id), StringComparer.Ordinal)
-                .GroupBy(site => site.Mutant.Area)
-                .SelectMany(area => area.Take(count * area.Key.Percent / 100))
-                .Union(all.Where(site => ids.Contains(site.Mutant.Id))),
-        ];
-        Console.WriteLine($"seed {seed}: {sample.Length} of {all.Length} mutants");
-        foreach (string id in ids.Except(sample.Select(site => site.Mutant.Id)))
+        if (_patterns.Select(pattern => pattern.Code).Except(_matched).FirstOrDefault() is { } unused)
         {
-            Console.WriteLine($"there is no mutant {id}; its statement may have changed");
+            throw new InvalidOperationException($"no code matches {unused}; correct areas.json");
         }
 
-        foreach (var sites in sample.Index().GroupBy(site => site.Item.At))
+        Site[] chosen =
+        [
+            .. areas.Where(area => area.Sample.HasValue == (seed is not null)).SelectMany(area => all
+                .Where(site => site.Mutant.Area == area.Name)
+                .OrderBy(site => Hash(seed + site.Mutant.Id), StringComparer.Ordinal)
+                .Take(area.Sample ?? all.Length)
+                .OrderBy(site => (site.Mutant.File, site.Mutant.Line, site.At.Offset))),
+        ];
+        Console.WriteLine(seed is null ? $"{chosen.Length} mutants" : $"{chosen.Length} mutants of --sample {seed}");
+        foreach (string id in accepted.Except(all.Select(site => site.Mutant.Id)))
+        {
+            Console.WriteLine($"there is no mutant {id} any more; remove it from accepted.txt");
+        }
+
+        foreach (var sites in chosen.Index().GroupBy(site => site.Item.At))
         {
             Insert(sites.Key, [.. sites]);
         }
 
         Array.ForEach(modules, module => module.Write(Path.Combine(directory, module.Name)));
-        return [.. sample.Select(site => site.Mutant)];
+        return [.. chosen.Select(site => site.Mutant)];
     }
 
     private static void Insert(Instruction at, (int Number, Site Site)[] sites)
@@ -53,6 +70,7 @@ internal sealed class Instrumenter(Area[] areas)
         Instruction original = il.Create(OpCodes.Nop);
         (original.OpCode, original.Operand, at.OpCode, at.Operand) = (at.OpCode, at.Operand, OpCodes.Nop, null);
         il.InsertAfter(at, original);
+        Instruction next = original.Next;
         foreach ((int number, Site site) in sites)
         {
             Instruction off = il.Create(OpCodes.Nop);
@@ -60,16 +78,33 @@ internal sealed class Instrumenter(Area[] areas)
             Instruction[] code =
             [
                 il.Create(OpCodes.Ldc_I4, number), il.Create(OpCodes.Call, isOn), il.Create(OpCodes.Brfalse, off),
-                .. site.Code, .. leaves ? [] : new[] { il.Create(OpCodes.Br, original.Next) }, off,
+                .. site.Code, .. leaves ? [] : new[] { il.Create(OpCodes.Br, next) }, off,
             ];
-            Array.ForEach(code, instruction => il.InsertBefore(original, instruction));
+
+            // A forced branch lies on the edge that it reverses, so only specs that take this edge reach it.
+            Instruction before = original;
+            if (site.Mutant.Change.Contains(Operators.AlwaysJumps, StringComparison.Ordinal))
+            {
+                before = original.Next;
+            }
+            else if (site.Mutant.Change.Contains(Operators.NeverJumps, StringComparison.Ordinal))
+            {
+                var target = (Instruction)original.Operand;
+                (original.Operand, before) = (code[0], next);
+                code = [il.Create(OpCodes.Br, next), .. code, il.Create(OpCodes.Br, target)];
+            }
+
+            Array.ForEach(code, instruction => il.InsertBefore(before, instruction));
         }
     }
 
     private IEnumerable<Site> SitesIn(MethodDefinition method)
     {
+        // Lambdas, local functions and state machines count as the method that declares them.
         string path = method.DebugInformation.SequencePoints.FirstOrDefault()?.Document.Url ?? "";
-        Area? area = Array.Find(areas, area => Regex.IsMatch(path, area.Files));
+        Match outer = Regex.Match(method.Name + method.DeclaringType.Name, @"<([\w.]+)>");
+        string owner = outer.Success ? outer.Groups[1].Value : method.Name, subject = $"{path} {owner}";
+        (Area? area, Regex pattern) = Array.Find(_patterns, pattern => pattern.Code.IsMatch(subject));
 
         // A static constructor runs only once, before any mutant is on.
         if (area is null || method.Name is ".cctor" or "ToString")
@@ -77,26 +112,31 @@ internal sealed class Instrumenter(Area[] areas)
             yield break;
         }
 
+        _matched.Add(pattern);
         method.Body.SimplifyMacros();
-        (string statement, string place) = ("", "");
+        string file = path[pattern.Match(subject).Index..];
+        (string statement, int line, bool isHidden) = ("", 0, true);
         List<string> names = [];
         foreach (Instruction at in method.Body.Instructions)
         {
-            if (method.DebugInformation.GetSequencePoint(at) is { } point)
+            // What follows an await, and the tests of a switch, are hidden parts of the statement before them.
+            SequencePoint? point = method.DebugInformation.GetSequencePoint(at);
+            isHidden = point?.IsHidden ?? isHidden;
+            if (point is { IsHidden: false })
             {
-                string file = point.Document.Url[Regex.Match(point.Document.Url, area.Files).Index..];
-                statement = point.IsHidden ? "" : TextOf(file, point);
-                (place, names) = ($"{file}:{point.StartLine}", []);
+                (statement, line, names) = (TextOf(file, point), point.StartLine, []);
             }
 
-            bool isSkipped = Regex.IsMatch(statement, @"^($|(=> )?(Invariant\.|Debug\.|throw ))")
-                || at.Previous?.OpCode.OpCodeType == OpCodeType.Prefix;
+            bool isSkipped = Skipped.IsMatch(statement)
+                || at.Previous?.OpCode.OpCodeType == OpCodeType.Prefix
+                || (isHidden && IsPlumbing(at, method));
             foreach ((string name, Instruction[] code) in isSkipped ? [] : Operators.For(at, method))
             {
-                string key = $"{Path.GetFileName(path)} {statement} {name}";
+                string key = $"{Path.GetFileName(path)} {owner} {Regex.Replace(statement, @"\s", "")} {name}";
                 int nth = _occurrences[key] = _occurrences.GetValueOrDefault(key) + 1;
-                string description = $"{place} {name} (#{nth}, after {string.Join(' ', names.TakeLast(2))})";
-                yield return new Site(new Mutant(Hash(key + nth), area, description), method, at, code);
+                string change = $"{name} (#{nth}, after {string.Join(' ', names.TakeLast(2))})";
+                var mutant = new Mutant(Hash(key + nth), area.Name, file, line, owner, change);
+                yield return new Site(mutant, method, at, code);
             }
 
             if (at.Operand is MemberReference or ParameterReference or int)
@@ -105,6 +145,12 @@ internal sealed class Instrumenter(Area[] areas)
             }
         }
     }
+
+    /// <summary>The compiler's counters, and its handlers for using, lock, foreach and async.</summary>
+    private static bool IsPlumbing(Instruction hidden, MethodDefinition method)
+        => hidden.OpCode == OpCodes.Add || hidden.OpCode == OpCodes.Sub || method.Body.ExceptionHandlers.Any(handler =>
+            hidden.Offset >= (handler.FilterStart ?? handler.HandlerStart).Offset
+            && hidden.Offset < (handler.HandlerEnd?.Offset ?? int.MaxValue));
 
     private string TextOf(string file, SequencePoint point)
     {
@@ -115,7 +161,8 @@ internal sealed class Instrumenter(Area[] areas)
                 : throw new InvalidOperationException($"{file} has changed since the build; build the specs again");
         }
 
-        return string.Join(' ', lines[(point.StartLine - 1)..point.EndLine].Select(line => line.Trim()));
+        var text = lines[(point.StartLine - 1)..point.EndLine].Select(line => line.Trim());
+        return string.Join(' ', text.Where(line => !line.StartsWith("//", StringComparison.Ordinal)));
     }
 
     private static string Hash(string text)

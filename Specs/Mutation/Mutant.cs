@@ -1,13 +1,7 @@
 namespace ActorEtcd.Specs.Mutation;
 
-internal enum Outcome { Pending, Killed, Crashed, TimedOut, Survived, Uncovered }
-
-/// <summary>One changed instruction. Its id stays the same until its statement is edited.</summary>
-internal sealed record Mutant(string Id, Area Area, string Description)
+/// <summary>One changed instruction. Its id lasts until its statement is edited or leaves its method.</summary>
+internal sealed record Mutant(string Id, string Area, string File, int Line, string Method, string Change)
 {
-    public Outcome Outcome { get; set; }
-
-    public string Detail { get; set; } = "";
-
-    public bool IsDetected => Outcome is Outcome.Killed or Outcome.Crashed or Outcome.TimedOut;
+    public override string ToString() => $"{Id} {Area} {File}:{Line} {Method}: {Change}";
 }

@@ -5,9 +5,12 @@ using static Mono.Cecil.Cil.OpCodes;
 
 namespace ActorEtcd.Specs.Mutation;
 
-/// <summary>The mutation operators. Each replacement has the same effect on the stack as the original.</summary>
+/// <summary>The mutation operators. A replacement leaves the stack as the original does.</summary>
 internal static class Operators
 {
+    public const string NeverJumps = "never jumps";
+    public const string AlwaysJumps = "always jumps";
+
     private static readonly Dictionary<OpCode, OpCode> Boundaries =
         BothWays((Blt, Ble), (Bgt, Bge), (Blt_Un, Ble_Un), (Bgt_Un, Bge_Un));
 
@@ -19,14 +22,13 @@ internal static class Operators
         if (op.FlowControl == FlowControl.Cond_Branch && at.Operand is Instruction target)
         {
             // Forcing a loop's condition, or the null check of ?. and ??, would only add easy kills.
-            if (target.Offset > at.Offset && at.Previous.OpCode != Dup)
+            if (target.Offset > at.Offset && at.Previous.OpCode != Dup && !ResumesAwait(at, method))
             {
-                int operands = op == Brtrue || op == Brfalse ? 1 : 2;
-                yield return ($"{op} never jumps", Pops(operands));
-                yield return ($"{op} always jumps", [.. Pops(operands), Create(Br, target)]);
+                yield return ($"{op} {NeverJumps}", [Create(Br, at.Next)]);
+                yield return ($"{op} {AlwaysJumps}", [Create(Br, target)]);
             }
 
-            if (Boundaries.TryGetValue(op, out OpCode boundary))
+            if (Boundaries.TryGetValue(op, out OpCode boundary) && !ResumesAwait(at, method))
             {
                 yield return ($"{op} becomes {boundary}", [Create(boundary, target)]);
             }
@@ -56,15 +58,38 @@ internal static class Operators
             {
                 yield return ($"{callee.Name} returns its first argument", Pops(1));
             }
-            else if (callee.ReturnType.MetadataType == MetadataType.Void)
+            else if (WithoutResult(at, callee.ReturnType) is { } rest)
             {
-                yield return ($"{callee.Name} is not called", Pops(callee.Parameters.Count + (callee.HasThis ? 1 : 0)));
+                int arguments = callee.Parameters.Count + (callee.HasThis ? 1 : 0);
+                yield return ($"{callee.Name} is not called", [.. Pops(arguments), .. rest]);
             }
         }
     }
 
+    /// <summary>How to go on without a call; null if its result is needed.</summary>
+    private static Instruction[]? WithoutResult(Instruction call, TypeReference result) => result switch
+    {
+        { MetadataType: MetadataType.Void } => [],
+        { Name: "Task" or "ValueTask" } => [Create(Call, new MethodReference("get_CompletedTask", result, result))],
+        _ => call.Next.OpCode == Pop ? [Create(Br, call.Next.Next)] : null,
+    };
+
+    // The first local of a state machine is its state.
+    private static bool ResumesAwait(Instruction branch, MethodDefinition method)
+    {
+        Instruction tested = branch.Previous;
+        while (tested.OpCode == Ldc_I4 || tested.OpCode == Sub)
+        {
+            tested = tested.Previous;
+        }
+
+        return method.Name == "MoveNext"
+            && tested.Operand is VariableDefinition { Index: 0 } or MethodReference { Name: "get_IsCompleted" };
+    }
+
     private static bool IsGenerated(MemberReference member) => member.Name is ".ctor" or ['<', ..]
-        || member.DeclaringType is { Name: ['<', ..] or "Monitor" } or { Namespace: "System.Runtime.CompilerServices" };
+        || member.DeclaringType.Name is ['<', ..] or "Monitor"
+        || member.DeclaringType.FullName.StartsWith("System.Runtime.CompilerServices", StringComparison.Ordinal);
 
     private static Instruction[] Pops(int count) => [.. Enumerable.Range(0, count).Select(_ => Create(Pop))];
 

@@ -1,47 +1,63 @@
 using System.Globalization;
+using System.Runtime.InteropServices;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using ActorEtcd.Specs.Mutation;
 
-const string Assemblies = ".cache/mutation/bin";
+// Enough to put the reason for accepting a mutant to the test.
+const double AcceptedBudget = 3;
 
-switch (args)
+if (args is not [var work, var seed, var only, .. var command])
 {
-    case ["sample", var seed, var count, .. var ids]:
-        var areas = JsonSerializer.Deserialize<Area[]>(File.ReadAllText("Specs/Mutation/areas.json"))!;
-        new Campaign(new Instrumenter(areas).Instrument(Assemblies, seed, Number(count), ids), []).Save();
+    Console.Error.WriteLine("Run Specs/Mutation/run.sh.");
+    return 2;
+}
+
+bool isSample = seed.Length > 0;
+var progress = new Progress(work);
+var areas = JsonSerializer.Deserialize<Area[]>(File.ReadAllText($"{work}/areas.json"))!;
+HashSet<string> accepted =
+    [.. Regex.Matches(File.ReadAllText($"{work}/accepted.txt"), @"\b[0-9a-f]{10}\b").Select(id => id.Value)];
+Mutant[] chosen = [.. progress.Mutants.Items.Where(mutant => Regex.IsMatch($"{mutant}", only))];
+
+switch (command)
+{
+    case ["prepare", var changedSpecs]:
+        progress.Forget(new Regex(changedSpecs));
+        progress.Mutants.Replace(new Instrumenter(areas).Instrument($"{work}/bin", isSample ? seed : null, accepted));
         return 0;
-    case ["test", var budget]:
+    case ["test", var budget, var simulationBudget]:
+        Test(budget, simulationBudget);
+
         // Returning would wait for the threads that failed specs leave behind.
-        Environment.Exit(Campaign.Load().Continue(new SpecRunner(Assemblies), Number(budget)) ? 0 : 1);
+        Environment.Exit(0);
         return 0;
-    case ["report", var minimum]:
-        return Report(Campaign.Load(), Number(minimum)) ? 0 : 1;
     default:
-        Console.Error.WriteLine("Run Specs/Mutation/run.sh.");
-        return 2;
+        return Report.Print(progress, chosen, accepted, isSample) ? 0 : 1;
 }
 
-static int Number(string text) => int.Parse(text, CultureInfo.InvariantCulture);
-
-static bool Report(Campaign campaign, int minimum)
+void Test(string budget, string simulationBudget)
 {
-    Mutant[] all = campaign.Mutants;
-    var accepted = File.ReadLines("Specs/Mutation/accepted.txt").Select(line => line.Split(' ')[0]).ToHashSet();
-    foreach (Mutant mutant in all.Where(mutant => !mutant.IsDetected).OrderBy(mutant => mutant.Description))
+    // The actor systems that failed specs leave behind would hold up an orderly exit.
+    AppDomain.CurrentDomain.ProcessExit += (_, _) => ExitNow(Environment.ExitCode);
+    using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, _ => ExitNow(130));
+    using var end = PosixSignalRegistration.Create(PosixSignal.SIGTERM, _ => ExitNow(130));
+    MutantSwitch.Reached = new bool[progress.Mutants.Items.Count];
+    var campaign = new Campaign(progress, new SpecRunner());
+    foreach (Area area in areas)
     {
-        string verdict = accepted.Contains(mutant.Id) ? "accepted" : $"survived {mutant.Detail}";
-        Console.WriteLine($"{mutant.Id} {mutant.Description}: {verdict}");
+        (string[] specs, string[] simulations) = (campaign.SpecsOf(area), campaign.SimulationsOf(area));
+        foreach (Mutant mutant in chosen.Where(mutant => mutant.Area == area.Name))
+        {
+            campaign.Test(mutant, specs, Seconds(budget, mutant));
+            campaign.Test(mutant, simulations, Seconds(simulationBudget, mutant));
+        }
     }
-
-    foreach (var area in all.GroupBy(mutant => mutant.Area.Name))
-    {
-        var counts = area.CountBy(mutant => mutant.Outcome).OrderBy(count => count.Key);
-        Console.WriteLine($"{area.Key}: {string.Join(", ", counts.Select(count => $"{count.Value} {count.Key}"))}");
-    }
-
-    var broken = campaign.Specs.Where(spec => !spec.Value.Passed).ToList();
-    broken.ForEach(spec => Console.WriteLine($"{spec.Key} fails without a mutant; see .cache/mutation/log"));
-    int detected = all.Count(mutant => mutant.IsDetected);
-    Console.WriteLine($"{detected} of {all.Length} mutants detected; {minimum} % are required");
-    return broken.Count == 0 && all.Length > 0 && 100 * detected >= minimum * all.Length;
 }
+
+[DllImport("libc", EntryPoint = "_exit")]
+static extern void ExitNow(int status);
+
+double Seconds(string given, Mutant mutant) => given.Length > 0
+    ? double.Parse(given, CultureInfo.InvariantCulture)
+    : accepted.Contains(mutant.Id) ? AcceptedBudget : double.PositiveInfinity;

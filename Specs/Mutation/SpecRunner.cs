@@ -1,6 +1,5 @@
-using System.Diagnostics;
 using System.Reflection;
-using System.Runtime.Loader;
+using System.Runtime.ExceptionServices;
 using Xunit;
 using Xunit.Abstractions;
 using Xunit.Sdk;
@@ -10,15 +9,21 @@ namespace ActorEtcd.Specs.Mutation;
 /// <summary>Runs single specs in this process, so that the product is JIT-compiled once for many mutants.</summary>
 internal sealed class SpecRunner
 {
-    private readonly Dictionary<string, MethodInfo> _specs;
+    /// <summary>Separates the name of a simulation from its seed.</summary>
+    public const char SeedMark = '#';
 
-    public SpecRunner(string directory)
+    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100);
+
+    private readonly Dictionary<string, MethodInfo> _specs;
+    private volatile bool _hasThreadFailed;
+
+    public SpecRunner()
     {
-        AssemblyLoadContext.Default.Resolving += (context, name) =>
+        ExceptionHandling.SetUnhandledExceptionHandler(failure =>
         {
-            string file = Path.GetFullPath($"{directory}/{name.Name}.dll");
-            return File.Exists(file) ? context.LoadFromAssemblyPath(file) : null;
-        };
+            Console.WriteLine($"UNHANDLED {failure}");
+            return _hasThreadFailed = true;
+        });
         _specs = Assembly.Load("ActorEtcd.Specs").GetExportedTypes()
             .Where(type => !type.IsAbstract && !StartsProcesses(type))
             .SelectMany(type => type.GetMethods())
@@ -26,27 +31,58 @@ internal sealed class SpecRunner
             .ToDictionary(method => $"{method.ReflectedType}.{method.Name}");
     }
 
-    public static double CpuSeconds => Environment.CpuUsage.TotalTime.TotalSeconds;
-
     public IEnumerable<string> Names => _specs.Keys;
 
-    /// <summary>Null after a timeout. The spec is then still running, so the process must end.</summary>
-    public bool? Passes(string name, double cpuLimit, double waitLimit)
+    private static double CpuSeconds => Environment.CpuUsage.TotalTime.TotalSeconds;
+
+    /// <summary>Neither limit counts the time in which the spec waits for a busy CPU or disk.</summary>
+    public Result Run(string name, int mutant, double cpuLimit, double idleLimit)
     {
-        double start = CpuSeconds;
-        var watch = Stopwatch.StartNew();
-        Task<RunSummary> run = Task.Run(() => RunAsync(_specs[name]));
-        while (!run.Wait(100))
+        string[] parts = name.Split(SeedMark);
+        Environment.SetEnvironmentVariable("ACTOR_ETCD_SPECS_SEED", parts.ElementAtOrDefault(1));
+        (MutantSwitch.Active, _hasThreadFailed) = (mutant, false);
+
+        // A spec that hangs keeps its thread, so that must not be one of the pool.
+        Task<RunSummary> run = Task.Factory.StartNew(
+            () => RunAsync(_specs[parts[0]]), default, TaskCreationOptions.LongRunning, TaskScheduler.Default).Unwrap();
+        (double cpu, double idle) = Await(run, cpuLimit, idleLimit);
+        Outcome outcome = !run.IsCompleted ? Outcome.TimedOut
+            : run.Result.Failed > 0 || _hasThreadFailed ? Outcome.Failed
+            : Outcome.Passed;
+
+        // Most endless loops end with their mutant. Any other would use up the limits of later specs.
+        MutantSwitch.Active = MutantSwitch.None;
+        if (Await(run, cpuLimit + 15, idleLimit: 0.2).Cpu >= cpuLimit + 15)
         {
-            // On a loaded machine, a second of CPU time can take ten.
-            double used = CpuSeconds - start;
-            if (used > cpuLimit || watch.Elapsed.TotalSeconds > waitLimit + (10 * used))
-            {
-                return null;
-            }
+            Environment.Exit(1);
         }
 
-        return run.Result.Failed == 0;
+        return new Result(name, outcome, cpu, idle);
+    }
+
+    private static (double Cpu, double Idle) Await(Task run, double cpuLimit, double idleLimit)
+    {
+        (double start, double idle) = (CpuSeconds, 0);
+        while (CpuSeconds - start < cpuLimit && idle < idleLimit && !run.Wait(Tick))
+        {
+            // This thread is always one of them.
+            idle += Directory.EnumerateDirectories("/proc/self/task").Count(HasWork) > 1 ? 0 : Tick.TotalSeconds;
+        }
+
+        return (CpuSeconds - start, idle);
+    }
+
+    private static bool HasWork(string thread)
+    {
+        try
+        {
+            return File.ReadAllText($"{thread}/stat").Split(") ")[^1] is ['R' or 'D', ..];
+        }
+        catch (IOException)
+        {
+            // It has ended just now.
+            return true;
+        }
     }
 
     private static bool StartsProcesses(MemberInfo member)
@@ -63,11 +99,12 @@ internal sealed class SpecRunner
             : new XunitTestCase(sink, TestMethodDisplay.Method, TestMethodDisplayOptions.None, test);
         using var output = new FailureOutput();
         using var cancellation = new CancellationTokenSource();
-        object[] arguments = [.. type.GetConstructors()[0].GetParameters().Select(_ => output)];
-        return await spec.RunAsync(sink, output, arguments, new ExceptionAggregator(), cancellation);
+        return await new XunitTestClassRunner(
+            test.TestClass, Reflector.Wrap(type), [spec], sink, output, new DefaultTestCaseOrderer(sink),
+            new ExceptionAggregator(), cancellation, new Dictionary<Type, object>()).RunAsync();
     }
 
-    private sealed class FailureOutput : IMessageBus, ITestOutputHelper
+    private sealed class FailureOutput : IMessageBus
     {
         public bool QueueMessage(IMessageSinkMessage message)
         {
@@ -78,10 +115,6 @@ internal sealed class SpecRunner
 
             return message is not ITestFailed;
         }
-
-        public void WriteLine(string message) { }
-
-        public void WriteLine(string format, params object[] args) { }
 
         public void Dispose() { }
     }
