@@ -7,12 +7,14 @@ namespace ActorEtcd.Host.Tools.Init;
 
 /// <summary>A certificate in the folder of <c>init</c>.</summary>
 internal sealed record CertificateFile(
-    string Location, string Pem, string Serial, string Issuer, Holder Holder, string[] Hosts)
+    string Location, string Pem, string Serial, string Issuer, Holder Holder, string[] Hosts, string PublicKey)
 {
     public string Folder => Path.GetDirectoryName(Location)!;
 
     /// <summary>Such as <c>peer</c>, for <c>peer.pem</c> and <c>peer-key.pem</c>.</summary>
     public string Kind => Path.GetFileNameWithoutExtension(Location);
+
+    public bool IsAuthority => Issuer == $"CN={Holder.Name}";
 
     public static CertificateFile Read(string path)
     {
@@ -21,8 +23,8 @@ internal sealed record CertificateFile(
             using var one = X509Certificate2.CreateFromPem(File.ReadAllText(path));
             var addresses = CertificateNames.Addresses(one).Select(static address => address.ToString());
             string[] hosts = [.. CertificateNames.DnsNames(one), .. addresses];
-            var holder = Holder.Of(one.SubjectName);
-            return new(path, one.ExportCertificatePem(), one.SerialNumber, one.Issuer, holder, hosts);
+            var (holder, key) = (Holder.Of(one.SubjectName), one.GetPublicKeyString());
+            return new(path, one.ExportCertificatePem(), one.SerialNumber, one.Issuer, holder, hosts, key);
         }
         catch (CryptographicException)
         {

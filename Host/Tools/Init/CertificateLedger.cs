@@ -8,9 +8,10 @@ namespace ActorEtcd.Host.Tools.Init;
 /// </summary>
 internal sealed class CertificateLedger(string folder)
 {
-    /// <summary>The revoked serial numbers as text, by which a host recognizes an outdated folder.</summary>
-    public const string SerialsFile = "revoked.txt";
+    /// <summary>All serial numbers as text, by which a host recognizes an outdated folder.</summary>
+    public const string SerialsFile = "ledger.txt";
 
+    private const string Authority = "authority";
     private const string Issued = "issued";
     private const string Revoked = "revoked";
 
@@ -19,14 +20,21 @@ internal sealed class CertificateLedger(string folder)
 
     public IEnumerable<CertificateFile> All => Read(Issued).Concat(Read(Found));
 
-    public IEnumerable<string> RevokedSerials => Read(Revoked).Select(static one => one.Serial).Union(Adopted);
+    public IEnumerable<string> RevokedSerials => Read(Revoked).Select(static one => one.Serial).Union(Adopted(Revoked));
 
-    public string SerialsText => string.Join('\n', RevokedSerials.Prepend("# Revoked serial numbers")) + "\n";
+    /// <summary>An outdated copy of the folder may have renewed these under other serial numbers.</summary>
+    public IEnumerable<string> RevokedKeys
+        => All.IntersectBy(RevokedSerials, static one => one.Serial).Select(static one => one.PublicKey);
 
-    // What a lost copy of the folder has revoked. The operator fetches it from a host.
-    private IEnumerable<string> Adopted => Path.Combine(folder, SerialsFile) is var path && File.Exists(path)
-        ? File.ReadAllLines(path).Select(static line => line.Trim()).Where(IsSerial)
-        : [];
+    public string SerialsText => string.Join('\n', All
+        .Select(static one => $"{(one.IsAuthority ? Authority : Issued)} {one.Serial}")
+        .Union(Adopted(Issued).Select(static serial => $"{Issued} {serial}"))
+        .Union(RevokedSerials.Select(static serial => $"{Revoked} {serial}"))
+        .Order(StringComparer.Ordinal));
+
+    public bool HasAdoptedRevocations => Adopted(Revoked).Any();
+
+    public bool HasMissedRotation => Adopted(Authority).Except(All.Select(static one => one.Serial)).Any();
 
     public void Record(string pem) => Add(Issued, pem);
 
@@ -41,13 +49,22 @@ internal sealed class CertificateLedger(string folder)
     public void Revoke(CertificateFile certificate) => Add(Revoked, certificate.Pem);
 
     public bool IsRevoked(CertificateFile certificate)
-        => Has(Revoked, certificate) || Adopted.Contains(certificate.Serial);
+        => Has(Revoked, certificate) || Adopted(Revoked).Contains(certificate.Serial);
 
     public bool IsCompleteFor(CertificateFile authority)
         => Has(Issued, authority) && Read(Found).All(one => one.Issuer != authority.Issuer);
 
     private static bool IsSerial(string line)
         => line.Length > 0 && int.IsEvenInteger(line.Length) && line.All(char.IsAsciiHexDigitUpper);
+
+    // What a lost copy of the folder has done. The operator fetches it from a host.
+    private IEnumerable<string> Adopted(string state)
+    {
+        var path = Path.Combine(folder, SerialsFile);
+        return (File.Exists(path) ? File.ReadAllLines(path) : [])
+            .Select(line => line.Trim().Split(' ') is [var word, var serial] && word == state ? serial : "")
+            .Where(IsSerial);
+    }
 
     private bool Has(string state, CertificateFile one)
         => File.Exists(Path.Combine(folder, state, $"{one.Serial}.pem"));

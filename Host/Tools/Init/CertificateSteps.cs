@@ -13,8 +13,6 @@ internal sealed class CertificateSteps(TrustDomain domain)
         deleted, stay valid. Only a rotation is certain: see 'actor-etcd init --help'.
         """;
 
-    private string Out => $"--out {Quote(domain.Home)}";
-
     private string Clients => string.Join('\n', domain.ClientFolders.Select(static folder => $"   - {folder}"));
 
     public string AfterRenewal(string[] files) => $"""
@@ -50,7 +48,7 @@ internal sealed class CertificateSteps(TrustDomain domain)
         ? null
         : $"Give each proxy its {TrustKind.Client.ListFile}, and restart it: {string.Join(", ", domain.Proxies)}";
 
-    public string AfterTrust() => $"""
+    public string AfterTrust(string cluster) => $"""
         Phase 1 of 3: members and clients trust new CAs beside the old ones.
 
         1. Copy the CAs, and expect "Every member has the files":
@@ -60,11 +58,11 @@ internal sealed class CertificateSteps(TrustDomain domain)
         {Clients}
 
         3. A client without it cannot connect after the next phase. Once all have it, run:
-           actor-etcd init rotate issue {Out}
+           actor-etcd init rotate issue --out {Quote(cluster)}
         """;
 
     // The later phases repeat the copy of the one before, for a host that missed it.
-    public string AfterIssue() => $"""
+    public string AfterIssue(string cluster) => $"""
         Phase 2 of 3: members and clients get new keys from the new CAs.
 
         1. Copy the keys, and expect "Every member has the files":
@@ -74,7 +72,7 @@ internal sealed class CertificateSteps(TrustDomain domain)
         {Clients}
 
         3. A client without them cannot connect after the next phase. Once all have them, run:
-           actor-etcd init rotate retire {Out}
+           actor-etcd init rotate retire --out {Quote(cluster)}
         """;
 
     public string AfterRetire() => $"""

@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.RegularExpressions;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Persistence.Files;
@@ -177,7 +176,6 @@ internal sealed partial class ClusterFolder(string root, DateTimeOffset now, int
     {
         // Everything is read first, so that an unreadable file leaves no partial folder.
         var files = TrustKind.Both.ToDictionary(static kind => kind.ListFile, Domain.RevocationLists);
-        files[CertificateLedger.SerialsFile] = Encoding.ASCII.GetBytes(Domain.Ledger.SerialsText);
         if (model is not null)
         {
             settings = Inheritance.Settings(member, settings, model.Member, model.Lines, model.Cluster != root);
@@ -198,7 +196,7 @@ internal sealed partial class ClusterFolder(string root, DateTimeOffset now, int
             DurableFiles.Replace(path, content);
         }
 
-        FolderFiles.Write(folder, (MemberFolder.SettingsFile, settings));
+        FolderFiles.Write(folder, Domain.Serials, (MemberFolder.SettingsFile, settings));
     }
 
     private List<(string Name, string Text)> IssueKeys(PlannedMember member, MemberFolder? model)

@@ -8,15 +8,18 @@ internal static class HostCommands
     // Renamed into place, because a member could take half of a bundle or list for all of it.
     private const string Unpack = "cd /etc/etcd && new=$(mktemp -d .new.XXXXXX) && tar -C $new -xf -";
     private const string MoveIntoPlace = "mv $new/* . && rmdir $new";
-    private const string DefineUpdate = $"update='{Unpack} && {MoveIntoPlace}'";
     private const string Serials = CertificateLedger.SerialsFile;
 
-    // The lists of an outdated copy of the folder would admit the keys that were revoked since.
-    private const string DefineRevoke = $"""
-        revoke='{Unpack} &&
+    private const string RefuseOutdated = $"""
+        echo "NOT COPIED: your folder is outdated. Use its current copy. If that is lost, append"
+                ! echo "/etc/etcd/{Serials} of each host to ca/{Serials}, run init again, and then rotate the CAs."
+        """;
+
+    // An outdated copy of the folder would bring back revoked keys and retired CAs, and revoke too little.
+    private const string DefineUpdate = $"""
+        update='{Unpack} &&
               if grep -qsvxFf $new/{Serials} {Serials}; then rm -r $new
-                echo "NOT REVOKED here: your folder lacks earlier revocations. Use its current copy. If that is lost,"
-                ! echo "append /etc/etcd/{Serials} to ca/{Serials}, run init again, and then rotate the CAs."
+                {RefuseOutdated}
               else {MoveIntoPlace}; fi'
         """;
 
@@ -46,7 +49,15 @@ internal static class HostCommands
     }
 
     public static string CopyLists(IEnumerable<MemberFolder> members)
-        => Lines([DefineRevoke, DefineUse, .. members.Select(CopyListsOf)]);
+        => Lines([DefineUpdate, DefineUse, .. members.Select(CopyListsOf)]);
+
+    /// <summary>A new host has no ledger to compare, so the others are asked. One that is down is skipped.</summary>
+    public static string GuardStart(string folder, IEnumerable<MemberFolder> others) => $"""
+        for host in {string.Join(' ', others.Select(static member => member.Member.Host))}; do
+              ! ssh root@$host grep -qsvxFf - /etc/etcd/{Serials} < {Quote(Path.Combine(folder, Serials))} ||
+                start='{RefuseOutdated}'
+            done
+        """;
 
     public static string Restart(IEnumerable<MemberFolder> members)
         => Lines(members.GroupBy(static member => member.Cluster).Select(RestartCluster));
@@ -76,11 +87,11 @@ internal static class HostCommands
     private static string CopyListsOf(MemberFolder member)
     {
         var uses = TrustKind.Both.Select(kind => $" && use ETCD_{kind.ListSetting} {member.ListOf(kind)}");
-        var files = TrustKind.Both.Select(member.ListOf).Append(Serials).Distinct();
-        return Copy(member, files, "${revoke:?} && ${use:?}" + string.Concat(uses));
+        var files = TrustKind.Both.Select(member.ListOf).Distinct();
+        return Copy(member, files, " && ${use:?}" + string.Concat(uses));
     }
 
-    private static string Copy(MemberFolder member, IEnumerable<string> files, string receiver = "${update:?}")
-        => $"{Pack} -C {Quote(member.Location)} -cf - {string.Join(' ', files.Where(member.Has))} |\n"
-            + $"      ssh root@{member.Member.Host} \"{receiver}\"";
+    private static string Copy(MemberFolder member, IEnumerable<string> files, string then = "")
+        => $"{Pack} -C {Quote(member.Location)} -cf - {string.Join(' ', files.Where(member.Has))} {Serials} |\n"
+            + $"      ssh root@{member.Member.Host} \"${{update:?}}{then}\"";
 }

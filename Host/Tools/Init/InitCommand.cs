@@ -88,7 +88,7 @@ internal static class InitCommand
             (["client", var user], 0) => tasks.Client(user, flags.Switch("password-login")),
             (["proxy", var text], 0) => tasks.Proxy(PlannedMember.Parse(text, "proxy", ProxyPort)),
             (["renew"], 0) => tasks.Renew(),
-            (["revoke", "root" or "admin"], 0) => tasks.Revoke(Holder.Root),
+            (["revoke", "root"], 0) => tasks.Revoke(Holder.Root),
             (["revoke", "client" or "proxy", var name], 0) => tasks.Revoke(new(name, IsMember: false)),
             (["revoke", "member", var name], 0) => tasks.Revoke(new(name, IsMember: true)),
             (["rotate"] or ["rotate", _], 0) => tasks.Rotate(words.ElementAtOrDefault(1)),

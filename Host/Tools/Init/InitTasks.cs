@@ -19,6 +19,7 @@ internal sealed class InitTasks(ClusterFolder folder)
     public string Standby(string name, PlannedMember[] members)
     {
         Check(members, present: []);
+        AdoptLedger();
         var standby = folder.AddStandby(name, members);
         return new NextSteps(standby.Root).AfterStandby(folder.Root, ClusterFolder.StandbyUser(name), members);
     }
@@ -36,6 +37,7 @@ internal sealed class InitTasks(ClusterFolder folder)
         PlannedMember[] lost = [.. listed.Where(one => !known.Contains(one.Name))];
         folder.CheckFree([member, .. lost], replaced: replaces ? member.Name : null);
         Check([member, .. lost], present);
+        AdoptLedger();
         var former = present.FirstOrDefault(one => one.Name == member.Name)?.Member ?? member;
         (replaces ? (Action<PlannedMember>)folder.ReplaceMember : folder.AddMember)(member);
         Array.ForEach(lost, folder.AddMember);
@@ -46,7 +48,7 @@ internal sealed class InitTasks(ClusterFolder folder)
             ? ""
             : "The folders have the default settings. First add your later settings and files, such as a backup's.\n\n";
         var steps = replaces ? Next.AfterReplacement(member, folder.Domain, former.PeerUrl) : Next.AfterMember(member);
-        return skipped + note + steps;
+        return WithSerials(skipped + note + steps);
     }
 
     public string Client(string user, bool hasPassword)
@@ -65,36 +67,61 @@ internal sealed class InitTasks(ClusterFolder folder)
 
     public string Renew()
     {
+        AdoptLedger();
         var note = NoteOnMissingFolders();
-        return note + Steps.AfterRenewal(folder.Domain.Renew(folder.Names));
+        return WithSerials(note + Steps.AfterRenewal(folder.Domain.Renew(folder.Names)));
     }
 
     public string Revoke(Holder holder)
     {
+        AdoptLedger();
         var note = NoteOnMissingFolders(holder);
         var count = new Revocation(folder.Domain).Revoke(holder);
         folder.EnsureAdmin();
-        return note + Steps.AfterRevocation(holder, count, folder.Root);
+        return WithSerials(note + Steps.AfterRevocation(holder, count, folder.Root));
     }
 
     public string Rotate(string? phase)
     {
+        AdoptLedger();
         var note = NoteOnMissingFolders();
         var rotation = new Rotation(folder.Domain);
         switch (phase)
         {
             case "trust":
                 rotation.Trust();
-                return note + Steps.AfterTrust();
+                return WithSerials(note + Steps.AfterTrust(folder.Root));
             case "issue":
                 rotation.Issue();
-                return note + Steps.AfterIssue();
+                return WithSerials(note + Steps.AfterIssue(folder.Root));
             case "retire":
                 rotation.Retire();
-                return note + Steps.AfterRetire();
+                return WithSerials(note + Steps.AfterRetire());
             default:
                 throw new ConfigException(
                     $"the phases are trust, issue and retire; the next is 'init rotate {rotation.DuePhase}'");
+        }
+    }
+
+    private string WithSerials(string steps)
+    {
+        folder.Domain.WriteSerials();
+        return steps;
+    }
+
+    // The hosts accept an outdated folder once it has their ledger, so its lists must then have their revocations.
+    private void AdoptLedger()
+    {
+        if (folder.Domain.Ledger.HasMissedRotation)
+        {
+            throw new ConfigException("this folder lacks the CAs of a later rotation; use its current copy. If that is "
+                + $"lost, delete the lines with 'authority' from {CertificateLedger.SerialsFile} in ca/ and on each "
+                + "host, and rotate. New connections then fail until phase 2, and the old CAs work until phase 3");
+        }
+
+        if (folder.Domain.Ledger.HasAdoptedRevocations)
+        {
+            new Revocation(folder.Domain).List(holder: null);
         }
     }
 

@@ -36,7 +36,7 @@ internal sealed class NextSteps(string root)
     public string AfterCreate(IReadOnlyList<PlannedMember> members) => $"""
         Wrote {root}. Keep it secret: it has root's key, and the CA keys in {ClusterFolder.Authorities}/.
 
-        1. {StartStep(members)}
+        1. {StartStep(members, DefineStart)}
 
         2. Enable users. Until then, every client certificate has full access. The password is for the dashboard:
             {AsRoot}
@@ -60,7 +60,7 @@ internal sealed class NextSteps(string root)
             {AsRootOf(source)}
             etcdctl user add {user} --no-password && etcdctl user grant-role {user} root
 
-        2. {StartStep(members)}
+        2. {StartStep(members, DefineGuardedStart(members[0], source))}
 
         3. Repeat this until it prints "Phase: following":
             {AsRoot}
@@ -118,9 +118,15 @@ internal sealed class NextSteps(string root)
 
     private static string Is(string column, string value) => $"{column} == \"{value}\"";
 
-    private string StartStep(IReadOnlyList<PlannedMember> members) => $"""
+    private string DefineGuardedStart(PlannedMember member, string cluster)
+    {
+        var others = MemberFolder.In(cluster).Where(one => one.Name != member.Name);
+        return Lines([DefineStart, HostCommands.GuardStart(Path.Combine(root, member.Name), others)]);
+    }
+
+    private string StartStep(IReadOnlyList<PlannedMember> members, string defineStart) => $"""
         Install the package on each host. Then copy its folder and start it:
-            {DefineStart}
+            {defineStart}
             {Lines(members.Select(Start))}
         """;
 
@@ -138,7 +144,7 @@ internal sealed class NextSteps(string root)
         Install the package on {member.Host}. Then add the member, copy its folder and start it:
             {AsRoot}
             etcdctl member add {member.Name} --learner --peer-urls '{member.PeerUrl}'
-            {DefineStart}
+            {DefineGuardedStart(member, root)}
             {Start(member)}
         """,
         $"""

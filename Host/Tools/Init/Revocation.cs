@@ -49,7 +49,8 @@ internal sealed class Revocation(TrustDomain domain)
     }
 
     /// <summary>Changes only the ledger, the lists and the settings that name them.</summary>
-    public int List(Holder holder)
+    /// <param name="holder">Null to list only what is revoked already.</param>
+    public int List(Holder? holder)
     {
         var files = domain.Members
             .SelectMany(static one => TrustKind.Both.Select(kind => (Member: one, Kind: kind, Name: one.ListOf(kind))))
@@ -65,9 +66,6 @@ internal sealed class Revocation(TrustDomain domain)
             DurableFiles.Replace(path, WithEarlier(path, lists[kind]));
             member.Set(kind.ListSetting, MemberFolder.OnHost + name);
         }
-
-        var serials = (CertificateLedger.SerialsFile, domain.Ledger.SerialsText);
-        Array.ForEach(domain.Members, member => FolderFiles.Write(member.Location, serials));
 
         foreach (var path in domain.Proxies.Select(static proxy => Path.Combine(proxy, TrustKind.Client.ListFile)))
         {

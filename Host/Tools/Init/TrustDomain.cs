@@ -23,6 +23,8 @@ internal sealed class TrustDomain(string home, DateTimeOffset now, int days)
 
     public CertificateLedger Ledger => new(Current);
 
+    public (string Name, string Text) Serials => (CertificateLedger.SerialsFile, Ledger.SerialsText);
+
     public MemberFolder[] Members => [.. Clusters.SelectMany(MemberFolder.In)];
 
     public string[] ClientFolders => [.. Clusters.SelectMany(ClientFolder.In)];
@@ -102,6 +104,7 @@ internal sealed class TrustDomain(string home, DateTimeOffset now, int days)
     public CertificateFile[] Reissuable()
     {
         var certificates = Certificates();
+        var revokedKeys = Ledger.RevokedKeys.ToHashSet();
         foreach (var one in certificates)
         {
             if (!Trusted(TrustKind.Of(one)).Any(authority => authority.HasSigned(one)))
@@ -109,7 +112,7 @@ internal sealed class TrustDomain(string home, DateTimeOffset now, int days)
                 throw new ConfigException($"{one.Location} is from another CA; move it away. Nothing was changed");
             }
 
-            if (Ledger.IsRevoked(one))
+            if (Ledger.IsRevoked(one) || revokedKeys.Contains(one.PublicKey))
             {
                 throw new ConfigException($"{one.Location} is revoked; first run 'init revoke {one.Holder}' again");
             }
@@ -138,6 +141,13 @@ internal sealed class TrustDomain(string home, DateTimeOffset now, int days)
         }
 
         return [.. certificates.Select(static one => one.Location).Order(StringComparer.Ordinal)];
+    }
+
+    /// <summary>Precedes every printed copy to a running host, which compares the file with its own.</summary>
+    public void WriteSerials()
+    {
+        var serials = Serials;
+        Array.ForEach(Members, member => FolderFiles.Write(member.Location, serials));
     }
 
     /// <summary>Moves a folder to where no command uses it. It may hold files of the operator's.</summary>

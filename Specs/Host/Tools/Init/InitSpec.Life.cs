@@ -87,6 +87,35 @@ public sealed partial class InitSpec
     }
 
     [Fact]
+    public void Revocation_of_a_lost_copy_holds_for_new_members_and_renewed_keys()
+    {
+        Init("--member m1=a");
+        var leaked = CertificateFile.Read(Path.Combine(Root, "admin/client.pem"));
+        Init("renew");
+        File.WriteAllText(Path.Combine(Root, "ca", CertificateLedger.SerialsFile), $"revoked {leaked.Serial}\n");
+
+        Init("member m2=b");
+
+        Assert.False(Admits("m2", ("admin/client", leaked.Pem)));
+        var refusal = Assert.Throws<ConfigException>(() => Init("renew"));
+        Assert.Contains("is revoked", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Rotation_of_a_standby_without_its_source_goes_on_in_the_same_folder()
+    {
+        Init("--member m1=a");
+        Init("standby dr --member s1=b");
+        Directory.Delete(Path.Combine(Root, "m1"), recursive: true);
+
+        foreach (string phase in "trust issue".Split(' '))
+        {
+            string steps = InitCommand.Run(["rotate", phase, "--out", $"{Root}/dr"], DateTimeOffset.UtcNow);
+            Assert.EndsWith("/dr'", steps, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
     public void Revocation_without_a_ledger_is_doubtful_until_a_rotation()
     {
         Init("--member m1=a");

@@ -117,7 +117,11 @@ public sealed partial class InitSpec : IDisposable
 
         Init("renew");
 
-        string[] changed = [.. before.Except(Files()).Select(static file => file.Key)];
+        string[] changed =
+        [
+            .. before.Except(Files()).Select(static file => file.Key)
+                .Where(static file => Path.GetFileName(file) != CertificateLedger.SerialsFile),
+        ];
         Assert.Equal(8, changed.Length);
         Assert.All(changed, file =>
         {
@@ -154,6 +158,7 @@ public sealed partial class InitSpec : IDisposable
     [InlineData("renew --san m9=host", "no member")]
     [InlineData("renew --san host:443", "invalid --san")]
     [InlineData("client other --san host", "does not apply")]
+    [InlineData("revoke admin", "either")]
     [InlineData("revoke client ap", "check the name")]
     [InlineData("revoke root --days 3650", "the CA expires")]
     [InlineData("rotate issue", "init rotate trust")]

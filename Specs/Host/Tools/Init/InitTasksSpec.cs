@@ -14,6 +14,7 @@ public sealed class InitTasksSpec
     [InlineData("wildcards")]
     [InlineData("clients")]
     [LongInlineData("rotation")]
+    [LongInlineData("outdated")]
     [LongInlineData("members")]
     [LongInlineData("unstarted")]
     [LongInlineData("standby")]

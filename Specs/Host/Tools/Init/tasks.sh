@@ -99,12 +99,38 @@ clients() {
   add_web
   as cluster/clients/web get /web/k | grep -x proxied
 
+  out=outdated init renew
+  if follow 0; then return 1; fi
+  out=outdated init standby dr --member 's1=[fd00::4]'
+  if follow 2; then return 1; fi
+  rm -r outdated/dr
   out=outdated init revoke proxy proxy
   if follow 1; then return 1; fi
   locked_out laptop db1.test
-  cat hosts/db1.test/etc/revoked.txt >> outdated/ca/revoked.txt
+  cat hosts/db1.test/etc/ledger.txt >> outdated/ca/ledger.txt
   out=outdated init revoke proxy proxy; follow 1
   for folder in laptop leaked cluster/clients/proxy; do locked_out $folder db1.test; done
+}
+
+# Copies of the folder from before a renewal and a rotation.
+outdated() {
+  deploy --member m1=db1.test
+  for copy in revoking joining rotating; do cp -r cluster $copy; done
+  init renew; follow 0
+  out=revoking init revoke root
+  if follow 1; then return 1; fi
+  out=joining init member m2=db_2
+  if follow 1; then return 1; fi
+  for phase in trust issue retire; do init rotate $phase; follow 1; done
+  out=rotating init rotate trust
+  if follow 1; then return 1; fi
+  locked_out joining/admin db1.test
+
+  cat hosts/db1.test/etc/ledger.txt >> rotating/ca/ledger.txt
+  if out=rotating init rotate trust; then return 1; fi
+  sed -i /authority/d hosts/db1.test/etc/ledger.txt rotating/ca/ledger.txt
+  for phase in trust issue retire; do out=rotating init rotate $phase; follow 1; done
+  admits rotating/admin db1.test
 }
 
 # Writes at each member without a retry, with whichever files the application has at that moment.
