@@ -1,4 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
+using System.Text;
 
 namespace ActorEtcd.Host.Tools.Init;
 
@@ -54,6 +55,14 @@ internal sealed class CertificateLedger(string folder)
     public bool IsCompleteFor(CertificateFile authority)
         => Has(Issued, authority) && Read(Found).All(one => one.Issuer != authority.Issuer);
 
+    /// <summary>The serial numbers of the CAs in a <see cref="SerialsFile"/>.</summary>
+    public static HashSet<string> AuthoritiesIn(byte[]? file)
+        => [.. SerialsIn(Encoding.ASCII.GetString(file ?? []), Authority)];
+
+    private static IEnumerable<string> SerialsIn(string text, string state) => text.Split('\n')
+        .Select(line => line.Trim().Split(' ') is [var word, var serial] && word == state ? serial : "")
+        .Where(IsSerial);
+
     private static bool IsSerial(string line)
         => line.Length > 0 && int.IsEvenInteger(line.Length) && line.All(char.IsAsciiHexDigitUpper);
 
@@ -61,9 +70,7 @@ internal sealed class CertificateLedger(string folder)
     private IEnumerable<string> Adopted(string state)
     {
         var path = Path.Combine(folder, SerialsFile);
-        return (File.Exists(path) ? File.ReadAllLines(path) : [])
-            .Select(line => line.Trim().Split(' ') is [var word, var serial] && word == state ? serial : "")
-            .Where(IsSerial);
+        return SerialsIn(File.Exists(path) ? File.ReadAllText(path) : "", state);
     }
 
     private bool Has(string state, CertificateFile one)

@@ -8,13 +8,23 @@ namespace ActorEtcd.Host.Tools.Recovery.Installing;
 
 /// <summary>
 /// Keeps a recovery from letting revoked certificates in again. A host can have a list of its own, and a folder or a
-/// bundle can be older than a revocation.
+/// bundle can be older than a revocation or a rotation.
 /// </summary>
 internal sealed class ReplacedRevocations(MemberBundle bundle, string settingsDirectory)
 {
     /// <exception cref="EtcdDataException">The host refuses a certificate that the new settings do not.</exception>
     public void Check(SettingsText former, SettingsText next)
     {
+        // A folder with CAs of its own is a new one, and brings no retired CA back.
+        var known = CertificateLedger.AuthoritiesIn(InBundle(CertificateLedger.SerialsFile));
+        if (known.IsProperSubsetOf(CertificateLedger.AuthoritiesIn(OnHost(CertificateLedger.SerialsFile))))
+        {
+            throw new EtcdDataException(
+                "this host has the CAs of a later rotation; nothing was changed. Recover again with the current folder "
+                + "of init. To trust the old CAs instead, delete "
+                + Path.Combine(settingsDirectory, CertificateLedger.SerialsFile));
+        }
+
         foreach (var setting in TrustKind.Both.Select(static kind => $"ETCD_{kind.ListSetting}"))
         {
             var kept = next[setting] is { } list ? SerialsIn(InBundle(list) ?? OnHost(list)) : [];

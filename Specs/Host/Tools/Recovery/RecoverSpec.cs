@@ -261,7 +261,7 @@ public sealed class RecoverSpec : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Install_that_would_undo_a_revocation_changes_nothing()
+    public async Task Install_that_would_undo_a_revocation_or_rotation_changes_nothing()
     {
         var outdated = await BundleAsync();
         InitCommand.Run(["revoke", "client", "root", "--out", At("cluster")], DateTimeOffset.UtcNow);
@@ -271,6 +271,11 @@ public sealed class RecoverSpec : IAsyncLifetime, IDisposable
         var before = Fingerprint(At("host/etc"));
         (await InstallAsync(outdated, "--replace-unseen")).Failed("revokes certificates");
         Assert.Equal(before, Fingerprint(At("host/etc")));
+
+        outdated = await BundleAsync();
+        InitCommand.Run(["rotate", "trust", "--out", At("cluster")], DateTimeOffset.UtcNow);
+        File.Copy(At("cluster/m1/ledger.txt"), At("host/etc/ledger.txt"));
+        (await InstallAsync(outdated, "--replace-unseen")).Failed("later rotation");
         (await InstallAsync(await BundleAsync())).Succeeded();
     }
 
