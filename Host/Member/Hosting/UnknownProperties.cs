@@ -11,22 +11,31 @@ internal sealed class UnknownProperties
     /// <summary>The known objects that have a successor, and those successors.</summary>
     private readonly HashSet<JsonNode> _matched = [];
 
+    /// <summary>Those of them that have changed, so that another object may have taken the place.</summary>
+    private readonly HashSet<JsonNode> _assumed = [];
+
     /// <param name="known">The stored value as the type writes it back.</param>
     /// <exception cref="JsonException">It is not certain which object a property belongs to.</exception>
     public static void Copy(JsonNode? stored, JsonNode? known, JsonNode? updated)
     {
         var copy = new UnknownProperties();
-        var after = HasAny(stored, known) ? ObjectsIn(updated, updated).ToLookup(IdentityOfPair) : null;
+        var before = ObjectsIn(HasAny(stored, known) ? stored : null, known).ToList();
+        var after = before is [] ? [] : ObjectsIn(updated, updated).Select(static pair => pair.Known).ToList();
+
+        // Copying changes the content, so these come first.
+        var (byIdentity, byContent) = (after.ToLookup(IdentityOf), after.ToLookup(static one => one.ToJsonString()));
         copy.CopyInPlace(stored, known, updated);
-        if (after is not null)
+        foreach (var same in before.GroupBy(static pair => IdentityOf(pair.Known)))
         {
-            foreach (var before in ObjectsIn(stored, known).GroupBy(IdentityOfPair))
-            {
-                copy.CopyMoved(before, after[before.Key].Select(static pair => pair.Known));
-            }
+            copy.CopyMoved(same, byIdentity[same.Key]);
         }
 
-        static string? IdentityOfPair((JsonObject Stored, JsonObject Known) pair) => IdentityOf(pair.Known);
+        foreach (var same in before.GroupBy(static pair => pair.Known.ToJsonString()))
+        {
+            copy.CheckAssumed(same, byContent[same.Key]);
+        }
+
+        copy.CheckRemoved(before, after);
     }
 
     private void CopyInPlace(JsonNode? stored, JsonNode? known, JsonNode? updated)
@@ -35,6 +44,11 @@ internal sealed class UnknownProperties
         {
             case (JsonObject before, JsonObject read, JsonObject after) when IsSuccessor(read, after):
                 _matched.UnionWith([read, after]);
+                if (read.Parent is not null && !JsonNode.DeepEquals(read, after))
+                {
+                    _assumed.UnionWith([read, after]);
+                }
+
                 foreach (var (name, value) in before)
                 {
                     if (read.ContainsKey(name))
@@ -48,8 +62,8 @@ internal sealed class UnknownProperties
                 }
 
                 break;
-            case (JsonArray before, JsonArray read, JsonArray after) when HasAny(before, read):
-                CopyItems(before, read, after);
+            case (JsonArray before, JsonArray read, JsonArray after):
+                CopyItems(HasAny(before, read) ? before : read, read, after);
                 break;
         }
     }
@@ -71,13 +85,13 @@ internal sealed class UnknownProperties
         var before = stored.Zip(known).ToLookup(static item => IdentityOf(item.Second));
         var after = updated.ToLookup(IdentityOf);
         var hasNewItems = after.Any(items => items.Count() > before[items.Key].Count());
-        foreach (var items in before.Where(static items => items.Any(static item => HasAny(item.First, item.Second))))
+        foreach (var items in before)
         {
             JsonNode?[] successors = [.. after[items.Key]];
             var isRemoved = successors is [] && (!hasNewItems || IdOf(items.First().Second) is not null);
             var isMatched = successors.Length == items.Count() && (successors is [_]
                 || !items.Select(static item => item.Second).Zip(successors, JsonNode.DeepEquals).Contains(false));
-            if (!isRemoved && !isMatched)
+            if (!isRemoved && !isMatched && items.Any(static item => HasAny(item.First, item.Second)))
             {
                 throw Unrecognized($"An item of {stored.GetPath()}");
             }
@@ -94,8 +108,7 @@ internal sealed class UnknownProperties
     {
         var departed = before.Where(pair => !_matched.Contains(pair.Known)).ToList();
         var arrived = after.Where(one => !_matched.Contains(one)).ToList();
-        var plain = departed.Count(static pair => !HasAny(pair.Stored, pair.Known));
-        if (plain == departed.Count || arrived.Count <= plain)
+        if (arrived is [] || !departed.Any(static pair => HasAny(pair.Stored, pair.Known)))
         {
             return;
         }
@@ -110,6 +123,38 @@ internal sealed class UnknownProperties
         }
 
         arrived.ForEach(one => CopyInPlace(stored, known, one));
+    }
+
+    // What looks like a change under one name may be a move, as in a swap. Both readings must give the same result.
+    private void CheckAssumed(IEnumerable<(JsonObject Stored, JsonObject Known)> before, IEnumerable<JsonObject> after)
+    {
+        var departed = before.Where(pair => IsUncertain(pair.Known)).ToList();
+        var arrived = after.Where(IsUncertain).ToList();
+        var isIntact = departed is [] || arrived is []
+            || (departed.All(pair => IsCopy(pair, arrived[0])) && arrived.All(one => IsCopy(departed[0], one)));
+        if (!isIntact)
+        {
+            throw Unrecognized($"The object {departed[0].Stored.GetPath()}, or the one that it replaces,");
+        }
+
+        bool IsUncertain(JsonObject one) => _assumed.Contains(one) || !_matched.Contains(one);
+
+        static bool IsCopy((JsonObject Stored, JsonObject Known) pair, JsonObject one)
+            => JsonNode.DeepEquals(pair.Stored, one) || !(HasAny(pair.Stored, pair.Known) || HasAny(one, pair.Known));
+    }
+
+    // What looks like a removal may be a move with a change, if a similar object is new.
+    private void CheckRemoved(List<(JsonObject Stored, JsonObject Known)> before, List<JsonObject> after)
+    {
+        var newNames = after.Where(one => !_matched.Contains(one))
+            .SelectMany(static one => one, static (_, property) => property.Key).ToHashSet();
+        foreach (var (stored, known) in before.Where(pair => !_matched.Contains(pair.Known)))
+        {
+            if (IdOf(known) is null && HasAny(stored, known) && known.Any(property => newNames.Contains(property.Key)))
+            {
+                throw Unrecognized($"The object {stored.GetPath()}");
+            }
+        }
     }
 
     /// <summary>Parents come before their children.</summary>

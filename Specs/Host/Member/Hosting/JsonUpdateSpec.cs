@@ -26,6 +26,15 @@ public sealed class JsonUpdateSpec
     [InlineData(
         "{'List':[{'Id':1,'N':1,'X':1}]}", "{'Map':{'a':{'Id':1,'N':2}}}", "{'Map':{'a':{'Id':1,'N':2,'X':1}}}")]
     [InlineData("{'List':[{'Id':1}],'Map':{'a':{'Id':1,'X':1}}}", "{'List':[{'Id':1}]}", "{'List':[{'Id':1}]}")]
+    [InlineData("{'List':[{'N':1}],'Map':{'a':{'N':2,'X':1}}}", "{'List':[{'N':1}]}", "{'List':[{'N':1}]}")]
+    [InlineData(
+        "{'Map':{'a':{'N':1,'X':1},'b':{'N':2,'X':2}}}",
+        "{'Map':{'a':{'N':2},'b':{'N':2}}}",
+        "{'Map':{'a':{'N':2,'X':1},'b':{'N':2,'X':2}}}")]
+    [InlineData(
+        "{'Map':{'a':{'N':1,'X':1},'b':{'N':2,'X':1}}}",
+        "{'Map':{'a':{'N':2},'b':{'N':1}}}",
+        "{'Map':{'a':{'N':2,'X':1},'b':{'N':1,'X':1}}}")]
     public void Unknown_property_stays_with_its_object(string stored, string updated, string expected)
         => Assert.Equal(expected, Update(stored, updated));
 
@@ -36,6 +45,14 @@ public sealed class JsonUpdateSpec
     [InlineData("{'X':1,'X':2}", "{}")]
     [InlineData("{'Map':{'a':{'X':1},'b':{'X':2}}}", "{'Map':{'c':{}}}")]
     [InlineData("{'List':[{'Id':1,'X':1}]}", "{'Map':{'a':{'Id':1,'N':2}}}")]
+    [InlineData("{'Map':{'a':{'N':1,'X':1},'b':{'N':2,'X':2}}}", "{'Map':{'a':{'N':2},'b':{'N':1}}}")]
+    [InlineData("{'Map':{'a':{'N':1,'X':1},'b':{'N':2,'X':2}}}", "{'Map':{'a':{'N':2}}}")]
+    [InlineData("{'Map':{'a':{'N':1,'X':1},'b':{'N':2}}}", "{'Map':{'a':{'N':2}}}")]
+    [InlineData("{'Map':{'a':{'N':1,'X':1}}}", "{'Map':{'a':{'N':2},'b':{'N':1}}}")]
+    [InlineData("{'Map':{'a':{'N':1},'b':{'N':1,'X':1}}}", "{'Map':{'c':{'N':1}}}")]
+    [InlineData("{'List':[{'N':1,'X':1}]}", "{'Map':{'a':{'N':2}}}")]
+    [InlineData("{'Map':{'id':{'N':1,'X':1}}}", "{'Map':{'id':{'N':2}}}")]
+    [InlineData("{'Map':{'a':{'Id':1,'X':1},'b':{'Id':1,'N':2,'X':2}}}", "{'Map':{'a':{'Id':1,'N':2}}}")]
     public void Update_that_would_have_to_guess_is_refused(string stored, string updated)
         => Assert.ThrowsAny<JsonException>(() => Update(stored, updated));
 
