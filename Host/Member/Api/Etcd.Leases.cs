@@ -44,8 +44,8 @@ public sealed partial class Etcd
 
     /// <summary>Writes a key that expires, under a lease that is not kept alive.</summary>
     /// <remarks>
-    /// The lease is new, unless this client's refreshes have left 1,000 leases behind. Then it may be an empty one
-    /// that an earlier call returned for the same key.
+    /// The lease is new, unless this client's refreshes have left 1,000 leases behind, and the key has five. Then it
+    /// may be an empty one that an earlier call returned for the same key.
     /// </remarks>
     /// <param name="timeToLive">Rounded up to whole seconds and to the cluster's minimum.</param>
     /// <returns>The lease. It is also the key's <see cref="EtcdEntry.Lease"/>, and other puts can share it.</returns>

@@ -9,6 +9,10 @@ namespace ActorEtcd.Host.Member.Api;
 internal sealed class ExpiringLeases(TimeProvider time)
 {
     private const double LateSecondsMax = 2;
+
+    /// <summary>Protects a writer that revokes its key's earlier leases from what other keys leave behind.</summary>
+    private const int SparedPerKey = 4;
+
     private static readonly TimeSpan RenewalTimeout = TimeSpan.FromSeconds(5);
 
     private readonly long _startedAt = time.GetTimestamp();
@@ -127,7 +131,7 @@ internal sealed class ExpiringLeases(TimeProvider time)
         }
     }
 
-    /// <summary>Removes the oldest fitting lease of the key, so that only one put uses it. The newest stays.</summary>
+    /// <summary>Removes the oldest fitting lease of the key, so that only one put uses it. The newest stay.</summary>
     private Lease? Take(Lease wanted)
     {
         lock (_gate)
@@ -139,7 +143,8 @@ internal sealed class ExpiringLeases(TimeProvider time)
 
             var hasMany = _byId.Count - _byKey.Count >= ReplacedMax;
             var found = hasMany && _byKey.TryGetValue(wanted.Key, out var ofKey)
-                ? ofKey.SkipLast(1).FirstOrDefault(lease => lease.Seconds == wanted.Seconds || lease.EndsWith(wanted))
+                ? ofKey.SkipLast(Math.Min(SparedPerKey, ReplacedMax))
+                    .FirstOrDefault(lease => lease.Seconds == wanted.Seconds || lease.EndsWith(wanted))
                 : null;
             Forget(found?.Id ?? LeaseId.None);
             return found;

@@ -89,6 +89,11 @@ public abstract partial class EtcdContract
     public async Task Expiring_key_whose_writer_revokes_the_earlier_leases_is_never_deleted()
     {
         ReuseLeasesAfter(2);
+        for (var round = 0; round < 3; round++)
+        {
+            await Etcd.PutExpiringAsync("never revoked", "1", Hour);
+        }
+
         Queue<LeaseId> leases = [];
         for (var round = 0; round < 6; round++)
         {
