@@ -45,10 +45,13 @@ internal sealed class RecoveryRun(UtlArguments arguments, CtlConsole console, Re
         var request = new RecoveryRequest(
             arguments.Given("choose") is { } choice ? sources.Resolve(choice) : null,
             arguments.Flags.Switch("accept-loss"),
-            IsEarlierState: target != RestoreTarget.Latest,
+            sources.IsForEarlierState,
             target.Time);
         var scratch = arguments.Given("scratch-dir") ?? output?.ScratchParent ?? Path.GetTempPath();
-        using var selection = new SourceSelection(sources, target, Path.GetFullPath(scratch), progress);
+        using var selection = new SourceSelection(sources, target, Path.GetFullPath(scratch), progress)
+        {
+            IsForInstall = output is FolderOutput { ReplacesUnseen: false },
+        };
         var plan = await selection.PlanAsync(request, console.Interrupted);
         var earlier = output?.Attempts.Select(static attempt => attempt.Revision) ?? [];
         var known = sources.Facts.Select(static source => source.Revision).Concat(earlier).Max();

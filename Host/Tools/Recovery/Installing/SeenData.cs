@@ -13,11 +13,16 @@ internal sealed record SeenData(SourceLog[] Logs, string[] Hashes)
 {
     public static SeenData Of(SourceSet sources, RecoveryAttempt[] earlier)
     {
-        var intact = sources.Facts.Where(static source => source.Damage.IsEmpty).Select(static source => source.Log);
+        var intact = sources.Facts.Where(IsIntact).Select(static source => source.Log);
         var repeated = earlier.Where(attempt => sources.Facts.Any(source => source.Identity == attempt.Source));
         var seen = new SeenData([.. intact, .. repeated.Select(static attempt => attempt.FirstLog)], []);
         var others = sources.Directories.Where(directory => !seen.HasWritesOf(directory));
         return seen with { Hashes = [.. others.Select(static directory => directory.Hash())] };
+
+        // A timeline's headers say what was uploaded. Only a replay shows that it is still there.
+        bool IsIntact(SourceFacts source) => source.Kind == SourceKind.Timeline && !sources.IsForEarlierState
+            ? source.IsReplayed && source.IsComplete
+            : source.Damage.IsEmpty;
     }
 
     public bool Includes(DirectorySource host) => HasWritesOf(host) || Hashes.Contains(host.Hash());

@@ -17,6 +17,9 @@ internal sealed class SourceSelection(
     private ScratchStore? _scratch;
     private (string Name, Applier Applier)? _replayed;
 
+    /// <summary>Whether an install will compare the hosts' data with the sources.</summary>
+    public bool IsForInstall { get; init; }
+
     /// <summary>The state of the chosen source.</summary>
     public Applier State => _replayed!.Value.Applier;
 
@@ -30,6 +33,7 @@ internal sealed class SourceSelection(
             var plan = RecoveryPlanner.Plan(sources.Facts, request);
             var next = sources.Facts.Where(source => IsInexact(source, plan))
                 .Concat(plan.Candidates)
+                .Concat(PassedOver(request, plan))
                 .FirstOrDefault(static source => !source.IsReplayed) ?? plan.Chosen;
             if (next is null || next.Name == _replayed?.Name)
             {
@@ -47,6 +51,14 @@ internal sealed class SourceSelection(
     {
         var isOfOtherCluster = plan.Chosen is { } chosen && chosen.Log.ClusterId != source.Log.ClusterId;
         return source.HasLostEnd || (source.Kind == SourceKind.Directory && isOfOtherCluster);
+    }
+
+    // The hosts usually hold the newest timeline, and an install replaces its writes only if the backup can give them.
+    private SourceFacts[] PassedOver(RecoveryRequest request, RecoveryPlan plan)
+    {
+        var newest = sources.Facts.Where(static one => one.Kind == SourceKind.Timeline).MaxBy(static one => one.Time);
+        var needsProof = IsForInstall && request is { Choice: not null, IsEarlierState: false };
+        return needsProof && newest is not null && plan.Chosen?.Log.Covers(newest.Log) == false ? [newest] : [];
     }
 
     private async Task ReplayAsync(RecoverySource source, CancellationToken cancellation)

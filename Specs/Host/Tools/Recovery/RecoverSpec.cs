@@ -171,6 +171,33 @@ public sealed class RecoverSpec : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task Install_over_the_writes_of_a_timeline_that_was_passed_over_needs_that_timeline_intact()
+    {
+        var backup = Directory.CreateDirectory(At("later")).FullName;
+        var settings = MemberSettings.Alone(_dir.Path, "m1") with { DataDir = At("host/data") };
+        await ServeAsync(settings, "put a 1");
+        await DirectoryCopy.MakeAsync(settings.DataDir, At("old"));
+        await ServeAsync(settings, "put b 1");
+        await using (var member = new ActorEtcdProcess(settings with { ExtraArguments = ["--backup-url", backup] }))
+        {
+            await member.StartAndWaitAsync();
+            await Poll.UntilAsync("the backup", TimeSpan.FromMinutes(1), async () =>
+                (await RunAsync("--from", backup)).Output.Contains("2 keys at", StringComparison.Ordinal));
+            await member.KillAsync();
+        }
+
+        string[] flags = ["--from", backup, "--from", At("old"), "--choose", At("old")];
+        var whileIntact = await BundleAsync(flags);
+        foreach (var pieces in Directory.GetDirectories(backup, "segments", SearchOption.AllDirectories))
+        {
+            Array.ForEach(Directory.GetFiles(pieces), static piece => File.WriteAllText(piece, "corrupt"));
+        }
+
+        (await InstallAsync(await BundleAsync(flags))).Failed(Unseen);
+        (await InstallAsync(whileIntact)).Succeeded();
+    }
+
+    [Fact]
     public async Task Install_over_an_earlier_attempt_needs_the_source_of_that_attempt()
     {
         (await RunAsync(From, "--yes", "--data-dir", At("survivor"))).Succeeded();
