@@ -26,7 +26,7 @@ internal sealed class CertificateSteps(TrustDomain domain)
     {
         MemberFolder[] own = [.. domain.Members.Where(member => holder.IsMember && member.Name == holder.Name)];
         var newKeys = own.Length == 0 ? null : $"""
-            If its host is lost or no longer trusted, stop here and use 'init replace'. Otherwise give it new keys:
+            If its present host is lost or untrusted, stop here and use 'init replace'. Otherwise give it new keys:
                 {CopyKeys(own)}
             """;
         var restart = RestartStep("Restart the members, to close open connections and read a first list.");
