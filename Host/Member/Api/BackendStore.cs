@@ -16,6 +16,9 @@ internal sealed class BackendStore(IEtcdBackend backend, StoreTelemetry telemetr
 {
     public StoreTelemetry Telemetry => telemetry;
 
+    /// <summary>Null before the first expiring put.</summary>
+    public LeaseSweeper? Sweeper { get; set; }
+
     /// <summary>Whether the error comes from an election, an overload or a lost connection.</summary>
     public static bool IsOutage(EtcdError error) => error is EtcdError.NoLeader or EtcdError.LeaderChanged or EtcdError.TooManyRequests
         or EtcdError.Timeout or EtcdError.TimeoutDueToLeaderFail or EtcdError.TimeoutDueToConnectionLost or EtcdError.TimeoutWaitAppliedIndex;
@@ -31,7 +34,9 @@ internal sealed class BackendStore(IEtcdBackend backend, StoreTelemetry telemetr
     public BackendStore Retrying(Func<CancellationToken, Task> pause) => new(backend, telemetry, pause);
 
     public ValueTask<OpResult> ExecuteAsync(RequestOp request, CancellationToken cancellationToken)
-        => StoreTelemetry.IsObserved ? ObservedAsync(request, cancellationToken) : backend.ExecuteAsync(request, cancellationToken);
+        => Sweeper is { } sweeper && request is PutRequest { Lease.IsNone: false } or TxnRequest
+            ? GuardAsync(sweeper, request, cancellationToken)
+            : SendAsync(request, cancellationToken);
 
     public async Task<RangeResult> RangeAsync(RangeRequest request, CancellationToken cancellationToken)
         => (RangeResult)await RetryAsync(request, cancellationToken).ConfigureAwait(false);
@@ -42,8 +47,8 @@ internal sealed class BackendStore(IEtcdBackend backend, StoreTelemetry telemetr
     public Task<LeaseGrantResult> GrantAsync(long ttlSeconds, CancellationToken cancellationToken)
         => telemetry.RunAsync<LeaseGrantResult>("lease_grant", () => new(backend.GrantAsync(ttlSeconds, cancellationToken))).AsTask();
 
-    public ValueTask<(long SecondsLeft, int Keys)> InspectAsync(LeaseId lease, CancellationToken cancellationToken)
-        => telemetry.RunAsync<(long, int)>("lease_ttl", () => new(backend.InspectAsync(lease, cancellationToken)));
+    public ValueTask<int?> CountKeysAsync(LeaseId lease, CancellationToken cancellationToken)
+        => telemetry.RunAsync<int?>("lease_ttl", () => new(backend.CountKeysAsync(lease, cancellationToken)));
 
     public Task<long> RenewAsync(LeaseId lease, TimeSpan timeout, CancellationToken cancellationToken)
         => telemetry.RunAsync<long>("lease_renew", () => new(backend.RenewAsync(lease, timeout, cancellationToken)), isTraced: false).AsTask();
@@ -94,6 +99,12 @@ internal sealed class BackendStore(IEtcdBackend backend, StoreTelemetry telemetr
             // The caller reads again.
         }
     }
+
+    private ValueTask<OpResult> GuardAsync(LeaseSweeper sweeper, RequestOp request, CancellationToken cancellationToken)
+        => sweeper.GuardAsync(this, request, () => SendAsync(request, cancellationToken), cancellationToken);
+
+    private ValueTask<OpResult> SendAsync(RequestOp request, CancellationToken stop)
+        => StoreTelemetry.IsObserved ? ObservedAsync(request, stop) : backend.ExecuteAsync(request, stop);
 
     private ValueTask<OpResult> ObservedAsync(RequestOp request, CancellationToken cancellationToken) => telemetry.RunAsync(
         request switch { RangeRequest => "range", PutRequest => "put", DeleteRangeRequest => "delete", _ => "txn" },

@@ -201,12 +201,12 @@ internal sealed class EmbeddedBackend : IEtcdBackend
         => await (await LeasesAsync(cancellationToken).ConfigureAwait(false))
             .GrantAsync(ttlSeconds, cancellationToken).ConfigureAwait(false);
 
-    public async Task<(long SecondsLeft, int Keys)> InspectAsync(LeaseId lease, CancellationToken cancellationToken)
+    public async Task<int?> CountKeysAsync(LeaseId lease, CancellationToken cancellationToken)
     {
         var node = await NodeAsync(cancellationToken).ConfigureAwait(false);
         var (ttl, keys) = await node.LeaseTimeToLiveAsync(lease, withKeys: true, Credentials.Internal)
             .WaitAsync(cancellationToken).ConfigureAwait(false);
-        return (ttl.RemainingSeconds, ttl.RemainingSeconds < 0 ? 0 : keys.Length);
+        return ttl.RemainingSeconds < 0 ? null : keys.Length;
     }
 
     public async Task<long> RenewAsync(LeaseId lease, TimeSpan timeout, CancellationToken cancellationToken)

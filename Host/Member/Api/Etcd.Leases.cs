@@ -17,7 +17,7 @@ public sealed partial class Etcd
 
     private readonly CancellationTokenSource _terminated = new();
 
-    internal ExpiringLeases ExpiringLeases { get; set; } = new(TimeProvider.System);
+    internal LeaseSweeper Sweeper { get; set; } = new(TimeProvider.System);
 
     /// <summary>Not Akka's scheduler: a holder's deadline must also fire when that has stopped.</summary>
     internal TimeProvider SessionTime { get; set; } = TimeProvider.System;
@@ -42,10 +42,10 @@ public sealed partial class Etcd
     public async Task<EtcdKeptLease> GrantLeaseAsync(TimeSpan timeToLive, CancellationToken cancellationToken = default)
         => new(await Session.OpenAsync(DirectStore, timeToLive, SessionOptions, cancellationToken).ConfigureAwait(false));
 
-    /// <summary>Writes a key that expires, under a lease that is not kept alive.</summary>
+    /// <summary>Writes a key that expires, under a new lease that nobody renews.</summary>
     /// <remarks>
-    /// The lease is new, unless this client's refreshes have left 1,000 leases behind, and the key has five. Then it
-    /// may be an empty one that an earlier call returned for the same key.
+    /// Later calls revoke this client's leases that have no keys left, if they are 30 seconds old or it has over 1,000.
+    /// For a lease that other clients attach keys to, use <see cref="GrantLeaseAsync"/>.
     /// </remarks>
     /// <param name="timeToLive">Rounded up to whole seconds and to the cluster's minimum.</param>
     /// <returns>The lease. It is also the key's <see cref="EtcdEntry.Lease"/>, and other puts can share it.</returns>
@@ -54,10 +54,29 @@ public sealed partial class Etcd
         Bytes key, Bytes value, TimeSpan timeToLive, CancellationToken cancellationToken = default)
     {
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(timeToLive, TimeSpan.Zero);
-        return await ExpiringLeases.PutAsync(DirectStore, key, timeToLive.TotalSeconds, PutWithAsync, cancellationToken)
-            .ConfigureAwait(false);
+        var seconds = (long)Math.Ceiling(timeToLive.TotalSeconds);
+        DirectStore.Sweeper = Sweeper;
+        var sweep = Sweeper.SweepAsync(DirectStore, cancellationToken);
+        var lease = (await DirectStore.GrantAsync(seconds, cancellationToken).ConfigureAwait(false)).Id;
+        try
+        {
+            await PutAsync(key, value, lease, cancellationToken).ConfigureAwait(false);
 
-        Task PutWithAsync(LeaseId lease) => PutAsync(key, value, lease, cancellationToken);
+            // Waiting keeps a fast caller from piling up leases.
+            await sweep.ConfigureAwait(false);
+            return lease;
+        }
+        catch (EtcdException refusal) when (refusal.Error
+            is EtcdError.PermissionDenied or EtcdError.PrefixQuotaExceeded or EtcdError.RequestTooLarge)
+        {
+            // Other failures leave the lease to the sweeper: if the put was applied, revoking would delete the key.
+            await RevokeLeaseAsync(lease, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw;
+        }
+        finally
+        {
+            Sweeper.Add(lease, key);
+        }
     }
 
     /// <summary>Asks how long a lease lasts unless it is renewed.</summary>
@@ -74,10 +93,7 @@ public sealed partial class Etcd
     /// <summary>Revokes any client's lease, which deletes its keys. Succeeds if the lease does not exist.</summary>
     /// <inheritdoc cref="PutAsync" path="/exception"/>
     public Task RevokeLeaseAsync(LeaseId lease, CancellationToken cancellationToken = default)
-    {
-        ExpiringLeases.Forget(lease);
-        return DirectStore.RevokeAsync(lease, cancellationToken);
-    }
+        => DirectStore.RevokeAsync(lease, cancellationToken);
 
     /// <summary>Acquires the lock of <see cref="LockAsync"/> if it is free, without waiting for a holder.</summary>
     /// <returns>The held lock, or null if it has a holder. Disposing it releases it.</returns>

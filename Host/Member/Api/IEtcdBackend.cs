@@ -31,8 +31,8 @@ internal interface IEtcdBackend : ILeaseStore, IStoreSpace
     /// <param name="cancellationToken">Ends the watch.</param>
     IAsyncEnumerable<ImmutableArray<WatchEvent>> WatchAsync(WatchRange range, long fromRevision, bool withPrevious, CancellationToken cancellationToken);
 
-    /// <returns>As <see cref="TimeToLiveAsync"/>, with the number of keys that have the lease.</returns>
-    Task<(long SecondsLeft, int Keys)> InspectAsync(LeaseId lease, CancellationToken cancellationToken);
+    /// <returns>The number of keys that have the lease; null if it does not exist.</returns>
+    Task<int?> CountKeysAsync(LeaseId lease, CancellationToken cancellationToken);
 
     /// <returns>The remaining seconds; negative if the lease does not exist.</returns>
     Task<long> TimeToLiveAsync(LeaseId lease, CancellationToken cancellationToken);

@@ -90,12 +90,12 @@ internal sealed partial class RemoteBackend : IEtcdBackend
             .ConfigureAwait(false)).TTL;
     }
 
-    public async Task<(long SecondsLeft, int Keys)> InspectAsync(LeaseId lease, CancellationToken cancellationToken)
+    public async Task<int?> CountKeysAsync(LeaseId lease, CancellationToken cancellationToken)
     {
         var request = new Rpc.LeaseTimeToLiveRequest { ID = lease.Value, Keys = true };
         var found = await CallAsync(EtcdMethods.LeaseTimeToLive, request, isIdempotent: true, cancellationToken)
             .ConfigureAwait(false);
-        return (found.TTL, found.Keys.Count);
+        return found.TTL < 0 ? null : found.Keys.Count;
     }
 
     public async Task RevokeAsync(LeaseId lease, CancellationToken cancellationToken)

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using ActorEtcd.Client;
-using ActorEtcd.Specs.Host.Member.Embedding;
-using ActorEtcd.Specs.Support;
+using ActorEtcd.Host.Member.Api;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Member.Api;
@@ -12,7 +11,7 @@ public abstract partial class EtcdContract
     [Fact]
     public async Task Expiring_key_refreshed_by_many_tasks_lets_each_share_its_lease()
     {
-        ReuseLeasesAfter(1);
+        Etcd.Sweeper = new(new SweepClock());
         var leases = await Task.WhenAll(Enumerable.Range(1, 20).Select(n => Etcd.PutExpiringAsync("a", "1", n * Hour)));
         await Etcd.PutExpiringAsync("a", "2", Hour);
 
@@ -22,88 +21,46 @@ public abstract partial class EtcdContract
     }
 
     [Fact]
-    public async Task Expiring_keys_that_are_refreshed_reuse_only_their_own_leases_and_end_none()
+    public async Task Expiring_keys_that_are_refreshed_or_deleted_leave_few_leases()
     {
-        ReuseLeasesAfter(1);
-        HashSet<LeaseId> ofA = [], ofB = [];
-        for (var round = 0; round < 6; round++)
-        {
-            ofA.Add(await Etcd.PutExpiringAsync("a", "1", Hour));
-            ofB.Add(await Etcd.PutExpiringAsync("b", "1", Hour));
-        }
-
-        Assert.All([ofA, ofB], static leases => Assert.InRange(leases.Count, 2, 3));
-        Assert.False(ofA.Overlaps(ofB));
-        await Task.WhenAll(ofA.Union(ofB).Select((lease, n) => Etcd.PutAsync($"companions/{n}", "1", lease)));
-    }
-
-    [Fact]
-    public async Task Expiring_key_on_a_reused_lease_gets_its_whole_time()
-    {
-        ReuseLeasesAfter(1);
-        var first = await Etcd.PutExpiringAsync("a", "1", Hour);
-        await Etcd.PutExpiringAsync("a", "2", Hour);
-        var second = TimeSpan.FromSeconds(1);
-        await Poll.UntilAsync("the lease to age", Application.WaitTimeout, async () =>
-            await Etcd.TimeToLiveAsync(first) < Hour - second);
-        var elapsed = Stopwatch.StartNew();
-
-        var lease = await Etcd.PutExpiringAsync("a", "3", Hour);
-
-        Assert.InRange((await Etcd.TimeToLiveAsync(lease))!.Value, Hour - second - elapsed.Elapsed, Hour);
-    }
-
-    [Fact]
-    public async Task Expiring_key_with_a_fixed_deadline_reuses_a_lease_that_ends_then()
-    {
-        var clock = new ManualClock();
-        Etcd.ExpiringLeases = new(clock) { ReplacedMax = 1 };
-        HashSet<LeaseId> leases = [];
-        for (; clock.Now < Hour; clock.Now += Hour / 6)
-        {
-            leases.Add(await Etcd.PutExpiringAsync("a", "1", Hour - clock.Now));
-        }
-
-        Assert.Equal(2, leases.Count);
-    }
-
-    [Fact]
-    public async Task Expiring_put_reuses_no_lease_that_has_a_key_or_another_time_or_is_gone()
-    {
-        ReuseLeasesAfter(1);
-        List<LeaseId> leases = [await Etcd.PutExpiringAsync("a", "1", Hour)];
+        Etcd.Sweeper = new(new SweepClock()) { SparedMax = 4 };
+        List<LeaseId> leases = [await Etcd.PutExpiringAsync("shared", "1", Hour)];
         await Etcd.PutAsync("companion", "1", leases[0]);
-        leases.Add(await Etcd.PutExpiringAsync("a", "2", 2 * Hour));
-        await Etcd.RetryingStore.RevokeAsync(leases[1], CancellationToken.None);
-
-        foreach (var hours in (int[])[3, 1, 2, 4])
+        for (var round = 0; round < 10; round++)
         {
-            leases.Add(await Etcd.PutExpiringAsync("a", "3", hours * Hour));
+            leases.Add(await Etcd.PutExpiringAsync("shared", "1", Hour));
+            leases.Add(await Etcd.PutExpiringAsync($"deleted/{round}", "1", Hour));
+            await Etcd.DeleteAsync($"deleted/{round}");
         }
 
-        Assert.Equal(leases, leases.Distinct());
+        Assert.InRange((await LiveAsync(leases)).Count, 2, 7);
         Assert.Equal(2, await Etcd.CountAsync(EtcdRange.All));
     }
 
     [Fact]
-    public async Task Expiring_key_whose_writer_revokes_the_earlier_leases_is_never_deleted()
+    public async Task Expiring_lease_that_gets_a_key_during_its_check_is_spared()
     {
-        ReuseLeasesAfter(2);
-        for (var round = 0; round < 3; round++)
-        {
-            await Etcd.PutExpiringAsync("never revoked", "1", Hour);
-        }
+        await AttachDuringAsync("lease_ttl", isAtEnd: true);
 
-        Queue<LeaseId> leases = [];
-        for (var round = 0; round < 6; round++)
-        {
-            leases.Enqueue(await Etcd.PutExpiringAsync("a", "1", Hour));
-            if (leases.Count > 2)
-            {
-                await Etcd.RevokeLeaseAsync(leases.Dequeue());
-            }
+        Assert.NotNull(await Etcd.GetAsync("companion"));
+    }
 
-            Assert.NotNull(await Etcd.GetAsync("a"));
+    [Fact]
+    public Task Expiring_lease_that_is_being_revoked_refuses_a_key()
+        => RefusedAsync(EtcdError.LeaseNotFound, () => AttachDuringAsync("lease_revoke", isAtEnd: false));
+
+    [Fact]
+    public async Task Expiring_put_over_a_foreign_lease_does_not_revoke_it()
+    {
+        Etcd.Sweeper = new(new SweepClock());
+        await using var kept = await Etcd.GrantLeaseAsync(Hour);
+        var another = await Etcd.PutExpiringAsync("another", "1", Hour);
+        await Etcd.DeleteAsync("another");
+        foreach (var lease in new[] { kept.Id, another })
+        {
+            await Etcd.PutAsync("a", "1", lease);
+            await Etcd.PutExpiringAsync("a", "2", Hour);
+            Assert.NotNull(await Etcd.TimeToLiveAsync(lease));
         }
     }
 
@@ -133,10 +90,43 @@ public abstract partial class EtcdContract
         Assert.Equal((11, 11), (updated, await Etcd.GetJsonAsync<int>("count")));
     }
 
-    private void ReuseLeasesAfter(int replaced)
-        => Etcd.ExpiringLeases = new(TimeProvider.System) { ReplacedMax = replaced };
+    private async Task<List<LeaseId>> LiveAsync(IEnumerable<LeaseId> leases) => await leases.ToAsyncEnumerable()
+        .Where(async (lease, stop) => await Etcd.TimeToLiveAsync(lease, stop) is not null).ToListAsync();
 
-    private sealed class ManualClock : TimeProvider
+    /// <summary>Holds the sweep of an empty lease at one of its requests, and attaches a key meanwhile.</summary>
+    private async Task AttachDuringAsync(string operation, bool isAtEnd)
+    {
+        var clock = new SweepClock();
+        Etcd.Sweeper = new(clock);
+        var lease = await Etcd.PutExpiringAsync("a", "1", Hour);
+        await Etcd.DeleteAsync("a");
+        clock.Now += LeaseSweeper.Grace;
+        var isSweep = new AsyncLocal<bool> { Value = true };
+        Task? attached = null;
+        using var listener = new ActivityListener
+        {
+            ShouldListenTo = static source => source.Name == EtcdTelemetry.ActivitySourceName,
+            Sample = (ref _) => isSweep.Value ? ActivitySamplingResult.AllData : ActivitySamplingResult.None,
+            ActivityStarted = isAtEnd ? null : Attach,
+            ActivityStopped = isAtEnd ? Attach : null,
+        };
+        ActivitySource.AddActivityListener(listener);
+
+        await Etcd.PutExpiringAsync("a", "2", Hour);
+        await attached!;
+
+        void Attach(Activity span)
+        {
+            if (isSweep.Value && span.OperationName == operation)
+            {
+                isSweep.Value = false;
+                attached = Task.Run(() => Etcd.Transaction().ThenPut("companion", "1", lease).CommitAsync());
+                Task.WaitAny(attached);
+            }
+        }
+    }
+
+    private sealed class SweepClock : TimeProvider
     {
         public TimeSpan Now { get; set; }
 

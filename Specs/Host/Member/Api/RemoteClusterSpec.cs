@@ -133,7 +133,7 @@ public sealed class RemoteClusterSpec
     }
 
     [Fact]
-    public async Task Expiring_put_that_is_denied_or_may_only_write_piles_up_no_leases()
+    public async Task Expiring_put_that_is_denied_or_may_only_write_leaves_no_empty_lease()
     {
         await using var server = await SingleServer.StartAsync(ServerKind.ActorEtcd, GuardedServer.CheapHashes);
         await GuardedServer.EnableWithUserAsync(server.Channel);
@@ -147,14 +147,13 @@ public sealed class RemoteClusterSpec
         var list = await server.Channel.UnaryAsync(EtcdMethods.LeaseLeases, new(), metadata: root);
         Assert.Empty(list.Leases);
 
-        client.Etcd.ExpiringLeases = new(TimeProvider.System) { ReplacedMax = 1 };
-        HashSet<LeaseId> leases = [];
-        for (var round = 0; round < 6; round++)
-        {
-            leases.Add(await client.Etcd.PutExpiringAsync("writable/a", "1", TimeSpan.FromDays(1)));
-        }
-
-        Assert.InRange(leases.Count, 2, 3);
+        client.Etcd.Sweeper = new(TimeProvider.System) { SparedMax = 1 };
+        var replaced = await client.Etcd.PutExpiringAsync("writable/a", "1", TimeSpan.FromDays(1));
+        var current = await client.Etcd.PutExpiringAsync("writable/a", "2", TimeSpan.FromDays(1));
+        await client.Etcd.PutExpiringAsync("writable/b", "1", TimeSpan.FromDays(1));
+        await client.Etcd.PutExpiringAsync("writable/c", "1", TimeSpan.FromDays(1));
+        Assert.Null(await client.Etcd.TimeToLiveAsync(replaced));
+        Assert.NotNull(await client.Etcd.TimeToLiveAsync(current));
     }
 
     /// <summary>Writes two keys in one revision, once, however many attempts have an unknown outcome.</summary>
