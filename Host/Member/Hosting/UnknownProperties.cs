@@ -4,60 +4,51 @@ using System.Text.Json.Nodes;
 namespace ActorEtcd.Host.Member.Hosting;
 
 /// <summary>Carries the stored properties that a type lacks over to the value that replaces them.</summary>
-internal sealed class UnknownProperties
+/// <remarks>
+/// JSON does not say which object became which, so no move is inferred. An object keeps its properties only in its
+/// place, and after a change only if no other object could be taken for it. Any other case is a removal or refused.
+/// </remarks>
+internal sealed class UnknownProperties(JsonNode? knownRoot, JsonNode? updatedRoot)
 {
     private const string Discriminator = "$type";
 
-    /// <summary>The known objects that have a successor, and those successors.</summary>
-    private readonly HashSet<JsonNode> _matched = [];
+    private readonly ILookup<string, JsonObject> _byMark = ObjectsIn(knownRoot).Concat(ObjectsIn(updatedRoot))
+        .Where(static one => one.Parent is not null)
+        .SelectMany(MarksOf, static (one, mark) => (one, mark))
+        .ToLookup(static pair => pair.mark, static pair => pair.one);
 
-    /// <summary>Those of them that have changed, so that another object may have taken the place.</summary>
-    private readonly HashSet<JsonNode> _assumed = [];
+    /// <summary>The objects with unknown properties that are no longer in their place.</summary>
+    private readonly List<JsonObject> _departed = [];
+
+    /// <summary>The ids of the objects without a predecessor; null for those that have no id.</summary>
+    private readonly HashSet<string?> _arrived = [];
 
     /// <param name="known">The stored value as the type writes it back.</param>
     /// <exception cref="JsonException">It is not certain which object a property belongs to.</exception>
     public static void Copy(JsonNode? stored, JsonNode? known, JsonNode? updated)
     {
-        var copy = new UnknownProperties();
-        var before = ObjectsIn(HasAny(stored, known) ? stored : null, known).ToList();
-        var after = before is [] ? [] : ObjectsIn(updated, updated).Select(static pair => pair.Known).ToList();
-
-        // Copying changes the content, so these come first.
-        var (byIdentity, byContent) = (after.ToLookup(IdentityOf), after.ToLookup(static one => one.ToJsonString()));
+        var copy = new UnknownProperties(known, updated);
         copy.CopyInPlace(stored, known, updated);
-        foreach (var same in before.GroupBy(static pair => IdentityOf(pair.Known)))
+        if (copy._departed.Find(copy.MayHaveArrived) is { } lost)
         {
-            copy.CopyMoved(same, byIdentity[same.Key]);
+            throw new JsonException(
+                $"The object {lost.GetPath()} has properties that its type lacks, and cannot be recognized after the "
+                + "update. Keep it in its place and give it a unique Id property, or use [JsonExtensionData].");
         }
-
-        foreach (var same in before.GroupBy(static pair => pair.Known.ToJsonString()))
-        {
-            copy.CheckAssumed(same, byContent[same.Key]);
-        }
-
-        copy.CheckRemoved(before, after);
     }
+
+    private bool MayHaveArrived(JsonObject one) => IdOf(one) is { } id ? _arrived.Contains(id) : _arrived.Count > 0;
 
     private void CopyInPlace(JsonNode? stored, JsonNode? known, JsonNode? updated)
     {
         switch (stored, known, updated)
         {
-            case (JsonObject before, JsonObject read, JsonObject after) when IsSuccessor(read, after):
-                _matched.UnionWith([read, after]);
-                if (read.Parent is not null && !JsonNode.DeepEquals(read, after))
+            case (JsonObject before, JsonObject read, JsonObject after) when IsSame(read, after):
+                foreach (var name in before.Concat(after).Select(static property => property.Key).Distinct().ToList())
                 {
-                    _assumed.UnionWith([read, after]);
-                }
-
-                foreach (var (name, value) in before)
-                {
-                    if (read.ContainsKey(name))
+                    if (read.ContainsKey(name) || !after.TryAdd(name, before[name]?.DeepClone()))
                     {
-                        CopyInPlace(value, read[name], after[name]);
-                    }
-                    else
-                    {
-                        after.TryAdd(name, value?.DeepClone());
+                        CopyInPlace(before[name], read[name], after[name]);
                     }
                 }
 
@@ -65,122 +56,68 @@ internal sealed class UnknownProperties
             case (JsonArray before, JsonArray read, JsonArray after):
                 CopyItems(HasAny(before, read) ? before : read, read, after);
                 break;
+            default:
+                _departed.AddRange(HoldersIn(stored, known));
+                _arrived.UnionWith(ObjectsIn(updated).Select(IdOf));
+                break;
         }
     }
-
-    // A null reads like a missing property, so it is no reason to refuse an update.
-    private static bool HasAny(JsonNode? stored, JsonNode? known) => (stored, known) switch
-    {
-        (JsonObject before, JsonObject read) => before.Any(property => read.ContainsKey(property.Key)
-            ? HasAny(property.Value, read[property.Key])
-            : property.Value is not null),
-        (JsonArray before, JsonArray read)
-            => before.Zip(read, HasAny).Contains(true) && !JsonRoundTrip.HaveSameItems(before, read),
-        _ => false,
-    };
 
     // Positions prove nothing: a replaced item would inherit the properties of its predecessor.
     private void CopyItems(JsonArray stored, JsonArray known, JsonArray updated)
     {
         var before = stored.Zip(known).ToLookup(static item => IdentityOf(item.Second));
         var after = updated.ToLookup(IdentityOf);
-        var hasNewItems = after.Any(items => items.Count() > before[items.Key].Count());
-        foreach (var items in before)
+        foreach (var identity in before.Select(static same => same.Key).Union(after.Select(static same => same.Key)))
         {
-            JsonNode?[] successors = [.. after[items.Key]];
-            var isRemoved = successors is [] && (!hasNewItems || IdOf(items.First().Second) is not null);
-            var isMatched = successors.Length == items.Count() && (successors is [_]
-                || !items.Select(static item => item.Second).Zip(successors, JsonNode.DeepEquals).Contains(false));
-            if (!isRemoved && !isMatched && items.Any(static item => HasAny(item.First, item.Second)))
+            var (items, successors) = (before[identity].ToList(), after[identity].ToList());
+            var isPaired = items.Count == successors.Count;
+            foreach (var (at, item) in items.Index())
             {
-                throw Unrecognized($"An item of {stored.GetPath()}");
+                CopyInPlace(item.First, item.Second, isPaired ? successors[at] : null);
             }
 
-            foreach (var (item, successor) in items.Zip(successors))
-            {
-                CopyInPlace(item.First, item.Second, successor);
-            }
+            _arrived.UnionWith(isPaired ? [] : successors.SelectMany(ObjectsIn).Select(IdOf));
         }
     }
-
-    // An object that has left its place may have moved to another list or key.
-    private void CopyMoved(IEnumerable<(JsonObject Stored, JsonObject Known)> before, IEnumerable<JsonObject> after)
-    {
-        var departed = before.Where(pair => !_matched.Contains(pair.Known)).ToList();
-        var arrived = after.Where(one => !_matched.Contains(one)).ToList();
-        if (arrived is [] || !departed.Any(static pair => HasAny(pair.Stored, pair.Known)))
-        {
-            return;
-        }
-
-        // Objects of different types can have the same Id.
-        var (stored, known) = departed[0];
-        var isCertain = departed.All(pair => JsonNode.DeepEquals(pair.Stored, stored))
-            && arrived.All(one => one.Count == known.Count && one.All(property => known.ContainsKey(property.Key)));
-        if (!isCertain)
-        {
-            throw Unrecognized($"The object {stored.GetPath()}");
-        }
-
-        arrived.ForEach(one => CopyInPlace(stored, known, one));
-    }
-
-    // What looks like a change under one name may be a move, as in a swap. Both readings must give the same result.
-    private void CheckAssumed(IEnumerable<(JsonObject Stored, JsonObject Known)> before, IEnumerable<JsonObject> after)
-    {
-        var departed = before.Where(pair => IsUncertain(pair.Known)).ToList();
-        var arrived = after.Where(IsUncertain).ToList();
-        var isIntact = departed is [] || arrived is []
-            || (departed.All(pair => IsCopy(pair, arrived[0])) && arrived.All(one => IsCopy(departed[0], one)));
-        if (!isIntact)
-        {
-            throw Unrecognized($"The object {departed[0].Stored.GetPath()}, or the one that it replaces,");
-        }
-
-        bool IsUncertain(JsonObject one) => _assumed.Contains(one) || !_matched.Contains(one);
-
-        static bool IsCopy((JsonObject Stored, JsonObject Known) pair, JsonObject one)
-            => JsonNode.DeepEquals(pair.Stored, one) || !(HasAny(pair.Stored, pair.Known) || HasAny(one, pair.Known));
-    }
-
-    // What looks like a removal may be a move with a change, if a similar object is new.
-    private void CheckRemoved(List<(JsonObject Stored, JsonObject Known)> before, List<JsonObject> after)
-    {
-        var newNames = after.Where(one => !_matched.Contains(one))
-            .SelectMany(static one => one, static (_, property) => property.Key).ToHashSet();
-        foreach (var (stored, known) in before.Where(pair => !_matched.Contains(pair.Known)))
-        {
-            if (IdOf(known) is null && HasAny(stored, known) && known.Any(property => newNames.Contains(property.Key)))
-            {
-                throw Unrecognized($"The object {stored.GetPath()}");
-            }
-        }
-    }
-
-    /// <summary>Parents come before their children.</summary>
-    private static IEnumerable<(JsonObject Stored, JsonObject Known)> ObjectsIn(JsonNode? stored, JsonNode? known)
-        => (stored, known) switch
-        {
-            (JsonObject before, JsonObject read)
-                => before.SelectMany(property => ObjectsIn(property.Value, read[property.Key])).Prepend((before, read)),
-            (JsonArray before, JsonArray read)
-                => (HasAny(before, read) ? before : read).Zip(read, ObjectsIn).SelectMany(static objects => objects),
-            _ => [],
-        };
 
     // The key identifies the root, whatever its Id.
-    private static bool IsSuccessor(JsonObject read, JsonObject after)
+    private bool IsSame(JsonObject read, JsonObject after)
+        => JsonNode.DeepEquals(read[Discriminator], after[Discriminator])
+            && (read.Parent is null || JsonNode.DeepEquals(read, after) || IsUnmistakable(read, after));
+
+    private bool IsUnmistakable(JsonObject read, JsonObject after) => IdOf(read) == IdOf(after)
+        && MarksOf(read).Concat(MarksOf(after)).All(mark => _byMark[mark].All(one => one == read || one == after));
+
+    /// <summary>Two objects can be confused if they share a mark: their id, or without one a property name.</summary>
+    private static IEnumerable<string> MarksOf(JsonObject one) => IdOf(one) is { } id
+        ? [$"id {id}"]
+        : one.Select(static property => $"name {property.Key}").DefaultIfEmpty("empty");
+
+    private static bool HasAny(JsonNode? stored, JsonNode? known) => HoldersIn(stored, known).Any();
+
+    // A null reads like a missing property, so it is no reason to refuse an update.
+    private static IEnumerable<JsonObject> HoldersIn(JsonNode? stored, JsonNode? known) => (stored, known) switch
     {
-        var hasOtherId = (IdOf(read), IdOf(after)) is ({ } former, { } id) && !JsonNode.DeepEquals(former, id);
-        return JsonNode.DeepEquals(read[Discriminator], after[Discriminator]) && (read.Parent is null || !hasOtherId);
-    }
+        (JsonObject before, JsonObject read) => before.SelectMany(property => read.ContainsKey(property.Key)
+            ? HoldersIn(property.Value, read[property.Key])
+            : property.Value is null ? [] : [read]),
+        (JsonArray before, JsonArray read) when !JsonRoundTrip.HaveSameItems(before, read)
+            => before.Zip(read, HoldersIn).SelectMany(static holders => holders),
+        _ => [],
+    };
 
-    private static JsonException Unrecognized(string subject) => new(
-        $"{subject} has properties that its type lacks, and cannot be recognized after the update. Give the type a "
-        + "unique Id property, or one with [JsonExtensionData].");
+    private static IEnumerable<JsonObject> ObjectsIn(JsonNode? node) => node switch
+    {
+        JsonObject one => one.SelectMany(static property => ObjectsIn(property.Value)).Prepend(one),
+        JsonArray items => items.SelectMany(ObjectsIn),
+        _ => [],
+    };
 
-    private static JsonNode? IdOf(JsonNode? item) => (item as JsonObject)
-        ?.FirstOrDefault(static property => property.Key.Equals("id", StringComparison.OrdinalIgnoreCase)).Value;
+    private static string? IdOf(JsonNode? item) => (item as JsonObject)?.FirstOrDefault(IsId).Value?.ToJsonString();
 
-    private static string? IdentityOf(JsonNode? item) => (IdOf(item) ?? item)?.ToJsonString();
+    private static bool IsId(KeyValuePair<string, JsonNode?> property)
+        => property.Value is JsonValue && property.Key.Equals("id", StringComparison.OrdinalIgnoreCase);
+
+    private static string? IdentityOf(JsonNode? item) => IdOf(item) ?? item?.ToJsonString();
 }

@@ -14,7 +14,9 @@ public sealed class JsonUpdateSpec
     [InlineData("{'N':1,'X':null}", "{'N':2}", "{'N':2,'X':null}")]
     [InlineData("{'N':1,'X':[1.10,1e400]}", "{}", "{'X':[1.10,1e400]}")]
     [InlineData("{'N':0}", "{'N':2}", "{'N':2}")]
-    [InlineData("{'Map':{'a':{'X':1},'b':{'X':2}}}", "{'Map':{'b':{'N':1}}}", "{'Map':{'b':{'N':1,'X':2}}}")]
+    [InlineData("{'Map':{'a':{'N':1,'X':1}}}", "{'Map':{'a':{'N':2}}}", "{'Map':{'a':{'N':2,'X':1}}}")]
+    [InlineData("{'Map':{'id':{'N':1,'X':1}}}", "{'Map':{'id':{'N':2}}}", "{'Map':{'id':{'N':2,'X':1}}}")]
+    [InlineData("{'Map':{'a':{'X':1},'b':{'X':2}}}", "{'Map':{'b':{}}}", "{'Map':{'b':{'X':2}}}")]
     [InlineData("{'List':[{'N':1,'X':1},{'N':2,'X':2}]}", "{'List':[{'N':2}]}", "{'List':[{'N':2,'X':2}]}")]
     [InlineData("{'List':[{'N':1,'X':1}]}", "{'List':[{'N':2},{'N':1}]}", "{'List':[{'N':2},{'N':1,'X':1}]}")]
     [InlineData("{'List':[{'Id':1,'X':1}]}", "{'List':[{'Id':1,'N':2}]}", "{'List':[{'Id':1,'N':2,'X':1}]}")]
@@ -22,19 +24,8 @@ public sealed class JsonUpdateSpec
     [InlineData("{'List':[{'N':1,'X':null}]}", "{'List':[{'N':2}]}", "{'List':[{'N':2}]}")]
     [InlineData("{'Id':1,'X':1}", "{'Id':2}", "{'Id':2,'X':1}")]
     [InlineData("{'Map':{'a':{'Id':1,'X':1}}}", "{'Map':{'a':{'Id':2}}}", "{'Map':{'a':{'Id':2}}}")]
-    [InlineData("{'Map':{'a':{'N':1,'X':1}}}", "{'Map':{'b':{'N':1}}}", "{'Map':{'b':{'N':1,'X':1}}}")]
-    [InlineData(
-        "{'List':[{'Id':1,'N':1,'X':1}]}", "{'Map':{'a':{'Id':1,'N':2}}}", "{'Map':{'a':{'Id':1,'N':2,'X':1}}}")]
     [InlineData("{'List':[{'Id':1}],'Map':{'a':{'Id':1,'X':1}}}", "{'List':[{'Id':1}]}", "{'List':[{'Id':1}]}")]
     [InlineData("{'List':[{'N':1}],'Map':{'a':{'N':2,'X':1}}}", "{'List':[{'N':1}]}", "{'List':[{'N':1}]}")]
-    [InlineData(
-        "{'Map':{'a':{'N':1,'X':1},'b':{'N':2,'X':2}}}",
-        "{'Map':{'a':{'N':2},'b':{'N':2}}}",
-        "{'Map':{'a':{'N':2,'X':1},'b':{'N':2,'X':2}}}")]
-    [InlineData(
-        "{'Map':{'a':{'N':1,'X':1},'b':{'N':2,'X':1}}}",
-        "{'Map':{'a':{'N':2},'b':{'N':1}}}",
-        "{'Map':{'a':{'N':2,'X':1},'b':{'N':1,'X':1}}}")]
     public void Unknown_property_stays_with_its_object(string stored, string updated, string expected)
         => Assert.Equal(expected, Update(stored, updated));
 
@@ -51,10 +42,47 @@ public sealed class JsonUpdateSpec
     [InlineData("{'Map':{'a':{'N':1,'X':1}}}", "{'Map':{'a':{'N':2},'b':{'N':1}}}")]
     [InlineData("{'Map':{'a':{'N':1},'b':{'N':1,'X':1}}}", "{'Map':{'c':{'N':1}}}")]
     [InlineData("{'List':[{'N':1,'X':1}]}", "{'Map':{'a':{'N':2}}}")]
-    [InlineData("{'Map':{'id':{'N':1,'X':1}}}", "{'Map':{'id':{'N':2}}}")]
+    [InlineData("{'Map':{'a':{'X':1},'b':{'X':2}}}", "{'Map':{'b':{'N':1}}}")]
+    [InlineData("{'Map':{'a':{'N':1,'X':1}}}", "{'Map':{'b':{'N':1}}}")]
+    [InlineData("{'Map':{'a':{'N':1,'X':1},'b':{'N':2,'X':2}}}", "{'Map':{'a':{'N':3}}}")]
+    [InlineData("{'Map':{'a':{'N':1,'X':1},'b':{'N':2,'X':2}}}", "{'Map':{'a':{'N':2},'b':{'N':2}}}")]
     [InlineData("{'Map':{'a':{'Id':1,'X':1},'b':{'Id':1,'N':2,'X':2}}}", "{'Map':{'a':{'Id':1,'N':2}}}")]
     public void Update_that_would_have_to_guess_is_refused(string stored, string updated)
         => Assert.ThrowsAny<JsonException>(() => Update(stored, updated));
+
+    /// <summary>Each name loses its object, or gets one of the three, changed or not. X names the object.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Any_rearrangement_is_refused_or_keeps_each_property_with_its_object(bool hasIds)
+    {
+        var stored = MapOf([1, 2, 3], withX: true);
+        var accepted = 0;
+        foreach (var code in Enumerable.Range(0, 7 * 7 * 7))
+        {
+            int[] objects = [(code % 7) - 3, (code / 7 % 7) - 3, (code / 49) - 3];
+            var hasCopy = objects.Where(static one => one != 0).CountBy(Math.Abs).Any(static same => same.Value > 1);
+            string? result = null;
+            if (!hasCopy && Record.Exception(() => result = Update(stored, MapOf(objects))) is not JsonException)
+            {
+                Assert.Equal(MapOf(objects, withX: true), result);
+                accepted++;
+            }
+        }
+
+        // All removals, and with ids all changes in place too.
+        Assert.Equal(hasIds ? 27 : 8, accepted);
+
+        string MapOf(int[] objects, bool withX = false)
+        {
+            var entries = from entry in objects.Index()
+                          where entry.Item != 0
+                          let id = hasIds ? $"'Id':{Math.Abs(entry.Item)}," : ""
+                          let unknown = withX ? $",'X':{Math.Abs(entry.Item)}" : ""
+                          select $"'k{entry.Index}':{{{id}'N':{entry.Item + 10}{unknown}}}";
+            return $"{{'Map':{{{string.Join(',', entries)}}}}}";
+        }
+    }
 
     [Fact]
     public async Task Waiting_updates_share_an_outage_and_can_be_cancelled()
