@@ -12,11 +12,14 @@ internal static class JsonRoundTrip
     {
         var stored = Parse(json);
 
+        // From the instance that the update gets, because a default such as a new Guid differs at each read.
+        var old = JsonSerializer.Deserialize(json, type);
+        var known = Parse(JsonSerializer.SerializeToUtf8Bytes(old!, type));
+
         // A set's order may differ between processes. A stack's order flips at every trip.
-        var known = ReadAndWrite(stored);
         Require(Keeps(stored, known, type) && JsonNode.DeepEquals(known, ReadAndWrite(known)));
 
-        var value = update(JsonSerializer.Deserialize(json, type));
+        var value = update(old);
         var written = JsonSerializer.SerializeToUtf8Bytes(value, type);
         var (updated, merged) = (Parse(written), Parse(written));
         UnknownProperties.Copy(stored, known, merged);

@@ -5,8 +5,8 @@ namespace ActorEtcd.Host.Member.Hosting;
 
 /// <summary>Carries the stored properties that a type lacks over to the value that replaces them.</summary>
 /// <remarks>
-/// JSON does not say which object became which, so no move is inferred. An object keeps its properties only in its
-/// place, and after a change only if no other object could be taken for it. Any other case is a removal or refused.
+/// Invariant: no such property is dropped or moved. JSON does not say which object became which, so its object must
+/// stay in its place, and may change only if no other object could be taken for it. Everything else is refused.
 /// </remarks>
 internal sealed class UnknownProperties(JsonNode? knownRoot, JsonNode? updatedRoot)
 {
@@ -17,67 +17,57 @@ internal sealed class UnknownProperties(JsonNode? knownRoot, JsonNode? updatedRo
         .SelectMany(MarksOf, static (one, mark) => (one, mark))
         .ToLookup(static pair => pair.mark, static pair => pair.one);
 
-    /// <summary>The objects with unknown properties that are no longer in their place.</summary>
-    private readonly List<JsonObject> _departed = [];
-
-    /// <summary>The ids of the objects without a predecessor; null for those that have no id.</summary>
-    private readonly HashSet<string?> _arrived = [];
-
     /// <param name="known">The stored value as the type writes it back.</param>
     /// <exception cref="JsonException">It is not certain which object a property belongs to.</exception>
     public static void Copy(JsonNode? stored, JsonNode? known, JsonNode? updated)
-    {
-        var copy = new UnknownProperties(known, updated);
-        copy.CopyInPlace(stored, known, updated);
-        if (copy._departed.Find(copy.MayHaveArrived) is { } lost)
-        {
-            throw new JsonException(
-                $"The object {lost.GetPath()} has properties that its type lacks, and cannot be recognized after the "
-                + "update. Keep it in its place and give it a unique Id property, or use [JsonExtensionData].");
-        }
-    }
-
-    private bool MayHaveArrived(JsonObject one) => IdOf(one) is { } id ? _arrived.Contains(id) : _arrived.Count > 0;
+        => new UnknownProperties(known, updated).CopyInPlace(stored, known, updated);
 
     private void CopyInPlace(JsonNode? stored, JsonNode? known, JsonNode? updated)
     {
         switch (stored, known, updated)
         {
             case (JsonObject before, JsonObject read, JsonObject after) when IsSame(read, after):
-                foreach (var name in before.Concat(after).Select(static property => property.Key).Distinct().ToList())
-                {
-                    if (read.ContainsKey(name) || !after.TryAdd(name, before[name]?.DeepClone()))
-                    {
-                        CopyInPlace(before[name], read[name], after[name]);
-                    }
-                }
+                CopyProperties(before, read, after);
+                break;
+            case (JsonArray before, JsonArray read, JsonArray after) when HasAny(before, read):
+                CopyItems(before, read, after);
+                break;
+            case var _ when HasAny(stored, known):
+                throw new JsonException(
+                    $"{stored!.GetPath()} has properties that the type lacks, and the update could lose them. To "
+                    + "change such an object, give it a unique Id. To move or remove it, use [JsonExtensionData].");
+        }
+    }
 
-                break;
-            case (JsonArray before, JsonArray read, JsonArray after):
-                CopyItems(HasAny(before, read) ? before : read, read, after);
-                break;
-            default:
-                _departed.AddRange(HoldersIn(stored, known));
-                _arrived.UnionWith(ObjectsIn(updated).Select(IdOf));
-                break;
+    private void CopyProperties(JsonObject stored, JsonObject known, JsonObject updated)
+    {
+        // Metadata, such as a base class's discriminator, is read only if it comes first.
+        var leading = stored.TakeWhile(property => !known.ContainsKey(property.Key)).Count();
+        foreach (var (at, (name, value)) in stored.Index())
+        {
+            if (known.ContainsKey(name))
+            {
+                CopyInPlace(value, known[name], updated[name]);
+            }
+            else if (!updated.ContainsKey(name))
+            {
+                updated.Insert(at < leading ? at : updated.Count, name, value?.DeepClone());
+            }
         }
     }
 
     // Positions prove nothing: a replaced item would inherit the properties of its predecessor.
     private void CopyItems(JsonArray stored, JsonArray known, JsonArray updated)
     {
-        var before = stored.Zip(known).ToLookup(static item => IdentityOf(item.Second));
         var after = updated.ToLookup(IdentityOf);
-        foreach (var identity in before.Select(static same => same.Key).Union(after.Select(static same => same.Key)))
+        foreach (var items in stored.Zip(known).ToLookup(static item => IdentityOf(item.Second)))
         {
-            var (items, successors) = (before[identity].ToList(), after[identity].ToList());
-            var isPaired = items.Count == successors.Count;
+            var successors = after[items.Key].ToList();
+            var isPaired = items.Count() == successors.Count;
             foreach (var (at, item) in items.Index())
             {
                 CopyInPlace(item.First, item.Second, isPaired ? successors[at] : null);
             }
-
-            _arrived.UnionWith(isPaired ? [] : successors.SelectMany(ObjectsIn).Select(IdOf));
         }
     }
 
@@ -94,17 +84,15 @@ internal sealed class UnknownProperties(JsonNode? knownRoot, JsonNode? updatedRo
         ? [$"id {id}"]
         : one.Select(static property => $"name {property.Key}").DefaultIfEmpty("empty");
 
-    private static bool HasAny(JsonNode? stored, JsonNode? known) => HoldersIn(stored, known).Any();
-
     // A null reads like a missing property, so it is no reason to refuse an update.
-    private static IEnumerable<JsonObject> HoldersIn(JsonNode? stored, JsonNode? known) => (stored, known) switch
+    private static bool HasAny(JsonNode? stored, JsonNode? known) => (stored, known) switch
     {
-        (JsonObject before, JsonObject read) => before.SelectMany(property => read.ContainsKey(property.Key)
-            ? HoldersIn(property.Value, read[property.Key])
-            : property.Value is null ? [] : [read]),
-        (JsonArray before, JsonArray read) when !JsonRoundTrip.HaveSameItems(before, read)
-            => before.Zip(read, HoldersIn).SelectMany(static holders => holders),
-        _ => [],
+        (JsonObject before, JsonObject read) => before.Any(property => read.ContainsKey(property.Key)
+            ? HasAny(property.Value, read[property.Key])
+            : property.Value is not null),
+        (JsonArray before, JsonArray read)
+            => before.Zip(read, HasAny).Contains(true) && !JsonRoundTrip.HaveSameItems(before, read),
+        _ => false,
     };
 
     private static IEnumerable<JsonObject> ObjectsIn(JsonNode? node) => node switch

@@ -16,16 +16,12 @@ public sealed class JsonUpdateSpec
     [InlineData("{'N':0}", "{'N':2}", "{'N':2}")]
     [InlineData("{'Map':{'a':{'N':1,'X':1}}}", "{'Map':{'a':{'N':2}}}", "{'Map':{'a':{'N':2,'X':1}}}")]
     [InlineData("{'Map':{'id':{'N':1,'X':1}}}", "{'Map':{'id':{'N':2}}}", "{'Map':{'id':{'N':2,'X':1}}}")]
-    [InlineData("{'Map':{'a':{'X':1},'b':{'X':2}}}", "{'Map':{'b':{}}}", "{'Map':{'b':{'X':2}}}")]
-    [InlineData("{'List':[{'N':1,'X':1},{'N':2,'X':2}]}", "{'List':[{'N':2}]}", "{'List':[{'N':2,'X':2}]}")]
     [InlineData("{'List':[{'N':1,'X':1}]}", "{'List':[{'N':2},{'N':1}]}", "{'List':[{'N':2},{'N':1,'X':1}]}")]
     [InlineData("{'List':[{'Id':1,'X':1}]}", "{'List':[{'Id':1,'N':2}]}", "{'List':[{'Id':1,'N':2,'X':1}]}")]
-    [InlineData("{'List':[{'Id':1,'X':1}]}", "{'List':[{'Id':2}]}", "{'List':[{'Id':2}]}")]
     [InlineData("{'List':[{'N':1,'X':null}]}", "{'List':[{'N':2}]}", "{'List':[{'N':2}]}")]
     [InlineData("{'Id':1,'X':1}", "{'Id':2}", "{'Id':2,'X':1}")]
-    [InlineData("{'Map':{'a':{'Id':1,'X':1}}}", "{'Map':{'a':{'Id':2}}}", "{'Map':{'a':{'Id':2}}}")]
-    [InlineData("{'List':[{'Id':1}],'Map':{'a':{'Id':1,'X':1}}}", "{'List':[{'Id':1}]}", "{'List':[{'Id':1}]}")]
-    [InlineData("{'List':[{'N':1}],'Map':{'a':{'N':2,'X':1}}}", "{'List':[{'N':1}]}", "{'List':[{'N':1}]}")]
+    [InlineData("{'kind':'dog','N':1}", "{'N':2}", "{'kind':'dog','N':2}")]
+    [InlineData("{'List':[{'N':1},{'N':2,'X':2}]}", "{'List':[{'N':2}]}", "{'List':[{'N':2,'X':2}]}")]
     public void Unknown_property_stays_with_its_object(string stored, string updated, string expected)
         => Assert.Equal(expected, Update(stored, updated));
 
@@ -47,6 +43,12 @@ public sealed class JsonUpdateSpec
     [InlineData("{'Map':{'a':{'N':1,'X':1},'b':{'N':2,'X':2}}}", "{'Map':{'a':{'N':3}}}")]
     [InlineData("{'Map':{'a':{'N':1,'X':1},'b':{'N':2,'X':2}}}", "{'Map':{'a':{'N':2},'b':{'N':2}}}")]
     [InlineData("{'Map':{'a':{'Id':1,'X':1},'b':{'Id':1,'N':2,'X':2}}}", "{'Map':{'a':{'Id':1,'N':2}}}")]
+    [InlineData("{'Map':{'a':{'X':1},'b':{'X':2}}}", "{'Map':{'b':{}}}")]
+    [InlineData("{'List':[{'N':1,'X':1},{'N':2,'X':2}]}", "{'List':[{'N':2}]}")]
+    [InlineData("{'List':[{'Id':1,'X':1}]}", "{'List':[{'Id':2}]}")]
+    [InlineData("{'Map':{'a':{'Id':1,'X':1}}}", "{'Map':{'a':{'Id':2}}}")]
+    [InlineData("{'List':[{'Id':1}],'Map':{'a':{'Id':1,'X':1}}}", "{'List':[{'Id':1}]}")]
+    [InlineData("{'List':[{'N':1}],'Map':{'a':{'N':2,'X':1}}}", "{'List':[{'N':1}]}")]
     public void Update_that_would_have_to_guess_is_refused(string stored, string updated)
         => Assert.ThrowsAny<JsonException>(() => Update(stored, updated));
 
@@ -70,8 +72,8 @@ public sealed class JsonUpdateSpec
             }
         }
 
-        // All removals, and with ids all changes in place too.
-        Assert.Equal(hasIds ? 27 : 8, accepted);
+        // With ids, every change in place is accepted.
+        Assert.Equal(hasIds ? 8 : 1, accepted);
 
         string MapOf(int[] objects, bool withX = false)
         {
@@ -82,6 +84,15 @@ public sealed class JsonUpdateSpec
                           select $"'k{entry.Index}':{{{id}'N':{entry.Item + 10}{unknown}}}";
             return $"{{'Map':{{{string.Join(',', entries)}}}}}";
         }
+    }
+
+    [Fact]
+    public void Item_whose_id_is_generated_at_each_read_keeps_its_unknown_property()
+    {
+        var type = JsonDefaults.TypeOf<Generated[]>(Sparse);
+        var (_, json) = JsonRoundTrip.Update("""[{"X":1}]"""u8, static old => [.. old!, new Generated()], type);
+
+        Assert.Contains("\"X\":1", json.ToString(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -110,6 +121,11 @@ public sealed class JsonUpdateSpec
         var value = JsonSerializer.Deserialize(updated.Replace('\'', '"'), type)!;
         var (_, json) = JsonRoundTrip.Update(Bytes.FromUtf8(stored.Replace('\'', '"')).Span, _ => value, type);
         return json.ToString().Replace('"', '\'');
+    }
+
+    private sealed record Generated
+    {
+        public Guid Id { get; init; } = Guid.NewGuid();
     }
 
     private sealed record Item(int Id, int N, Item[]? List, Dictionary<string, Item>? Map)
