@@ -129,8 +129,11 @@ internal sealed class MatrixFaults(ChaosCluster cluster, ChaosLog log, string na
             await ChangeLinks(Target, ByRole, static link => link.LossPercent = 100);
             Target.Pause();
             await Task.Delay(TimeSpan.FromSeconds(seconds));
-            cluster.Links.HealAll();
             Target.Resume();
+
+            // The proxies accept every connection, whereas a lost SYN is repeated only after a second.
+            await Task.Delay(TimeSpan.FromSeconds(0.8));
+            cluster.Links.HealAll();
             await Task.Delay(TimeSpan.FromSeconds(4));
         }
     }
