@@ -209,5 +209,5 @@ class Kubernetes(Application):
         require(self.watching.is_alive(), "kube-apiserver ended its watch")
 
 
-# Patroni starts last, because a restarted member can refuse a token that predates a new user.
-APPLICATIONS = {kind.__name__.lower(): kind for kind in (Vault, Traefik, CoreDns, Kubernetes, Patroni)}
+# Patroni starts first, so that the users change after it has logged in.
+APPLICATIONS = {kind.__name__.lower(): kind for kind in (Patroni, Vault, Traefik, CoreDns, Kubernetes)}

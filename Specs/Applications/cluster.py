@@ -11,6 +11,7 @@ from pathlib import Path
 HOSTS = ["10.0.0.1", "10.0.0.2", "10.0.0.3"]
 ADDRESSES = [f"{host}:2379" for host in HOSTS]
 URLS = [f"https://{address}" for address in ADDRESSES]
+FIRST_GROUP = 5000
 
 # The caller's proxies and ETCD_ settings must not reach the programs.
 ENVIRONMENT = {name: value for name, value in os.environ.items() if name == "PATH" or name.startswith("DOTNET_")}
@@ -75,6 +76,10 @@ class Cluster:
         for member, host in enumerate(HOSTS):
             run("ip", "address", "add", f"{host}/32", "dev", "lo")
             run("mount", "--mkdir", "-t", "tmpfs", "-o", "size=400m", "volume", home / f"m{member}")
+
+            # etcd does not dial from its own address, which its certificate and an isolation depend on.
+            rule = f"meta skgid {FIRST_GROUP + member} tcp dport 2380 snat to {host};"
+            run("nft", f"table ip peers {{ chain out {{ type nat hook postrouting priority 0; {rule} }}; }}")
         self.heal()
         self.ctl("user", "add", "root", "--no-password")
         self.ctl("user", "grant-role", "root", "root")
@@ -119,7 +124,8 @@ class Cluster:
         for member in range(len(HOSTS)):
             (self.home / f"m{member}/filler").unlink(missing_ok=True)
             if member not in self.members or self.members[member].poll() is not None:
-                self.members[member] = self.spawn(f"m{member}", self.server, env=self._settings(member))
+                self.members[member] = self.spawn(
+                    f"m{member}", self.server, env=self._settings(member), group=FIRST_GROUP + member)
         for member in self.members:
             until(f"m{member} to serve", lambda: self.get(member, "/health"))
 
@@ -131,7 +137,7 @@ class Cluster:
         rules = "".join(
             f"ip {address} {HOSTS[member]} tcp {port} 2380 drop;"
             for address in ("saddr", "daddr") for port in ("sport", "dport"))
-        run("nft", f"table ip cut {{ chain in {{ type filter hook input priority 0; {rules} }}; }}")
+        run("nft", f"table ip cut {{ chain in {{ type filter hook prerouting priority raw; {rules} }}; }}")
 
     def fill_disk(self, member):
         """Another program takes the space, and writes use up what the member had allocated."""
