@@ -263,9 +263,9 @@ internal sealed class Applier : ILeaseSet
                 DeleteRangeRequest delete => (WithLeases(_store.DeleteRange(delete)), EtcdError.None),
                 RangeRequest range => (_store.Range(range), EtcdError.None),
                 CompactionRequest compaction => Compact(compaction),
-                LeaseGrantRequest grant => Grant(grant, requester),
+                LeaseGrantRequest grant => Grant(grant, requester, entry.Index),
                 LeaseRevokeRequest revoke => Revoke(revoke, entry.Term),
-                LeaseCheckpointRequest checkpoint => Checkpoint(checkpoint, entry.Term),
+                LeaseCheckpointRequest checkpoint => Checkpoint(checkpoint, entry.Term, entry.Index),
                 AlarmRequest alarm => (Alarm(alarm), EtcdError.None),
                 MemberAttributesRequest attributes => SetAttributes(attributes),
                 AuthRequest auth => (_auth.Execute(auth, requester, entry.Index, _store.Revision), EtcdError.None),
@@ -310,11 +310,11 @@ internal sealed class Applier : ILeaseSet
         return (new CompactionResult(_store.Revision), EtcdError.None);
     }
 
-    private (OpResult? Result, EtcdError Error) Grant(LeaseGrantRequest grant, AuthInfo? requester)
+    private (OpResult? Result, EtcdError Error) Grant(LeaseGrantRequest grant, AuthInfo? requester, long index)
     {
         // The stored name, so that a user's leases share one string.
         var user = requester is null ? null : Auth.FindUser(requester.User)?.Name;
-        var error = _leases.Grant(grant.Id, grant.TtlSeconds, user);
+        var error = _leases.Grant(grant.Id, grant.TtlSeconds, user, index);
         if (error != EtcdError.None)
         {
             return (null, error);
@@ -343,7 +343,7 @@ internal sealed class Applier : ILeaseSet
         return (new LeaseRevokeResult(_store.Revision), EtcdError.None);
     }
 
-    private (OpResult? Result, EtcdError Error) Checkpoint(LeaseCheckpointRequest request, long entryTerm)
+    private (OpResult? Result, EtcdError Error) Checkpoint(LeaseCheckpointRequest request, long entryTerm, long index)
     {
         // A deposed leader has not seen the latest renewals.
         if (request.FenceTerm != 0 && request.FenceTerm != entryTerm)
@@ -351,10 +351,16 @@ internal sealed class Applier : ILeaseSet
             return (null, EtcdError.NotLeader);
         }
 
-        foreach (var checkpoint in request.Checkpoints)
+        foreach (var (id, proposed) in request.Checkpoints)
         {
-            _leases.Checkpoint(checkpoint.Id, checkpoint.RemainingTtlSeconds);
-            _leaseChanges.Add(new LeaseChange.Checkpointed(checkpoint.Id, checkpoint.RemainingTtlSeconds));
+            // A grant beyond this entry is from the log before a restore.
+            var lease = _leases.Find(id);
+            var isReused = request.KnownIndex > 0 && lease?.GrantIndex > request.KnownIndex && lease.GrantIndex < index;
+
+            // The whole TTL shortens nothing, and still makes a renewal clear what other releases have recorded.
+            var remaining = isReused && proposed > 0 ? lease!.TtlSeconds : proposed;
+            _leases.Checkpoint(id, remaining);
+            _leaseChanges.Add(new LeaseChange.Checkpointed(id, remaining));
         }
 
         return (new AppliedResult(_store.Revision), EtcdError.None);

@@ -97,7 +97,7 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
 
     protected override void PreStart()
     {
-        _listeners.Lease.Tell(new LeasesRestored([.. _applier.Leases.Records]));
+        _listeners.Lease.Tell(new LeasesRestored([.. _applier.Leases.Records], _index));
         Timers.StartPeriodicTimer(MaintenanceDue.Instance, MaintenanceDue.Instance, ApplySettings.UpkeepInterval);
         RequestReserve(afterGrowthOf: 0);
     }
@@ -313,7 +313,7 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
         _replicated.AppliedIndex = batch.Index;
         if (!batch.LeaseChanges.IsEmpty)
         {
-            _listeners.Lease.Tell(new LeasesChanged(batch.LeaseChanges));
+            _listeners.Lease.Tell(new LeasesChanged(batch.LeaseChanges, batch.Index));
         }
 
         if (!ReferenceEquals(v2, _applier.V2.State))
@@ -385,7 +385,7 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
         _listeners.V2Watch.Tell(new V2Replaced(_applier.V2.State));
         _listeners.Watch.Tell(new StoreReplaced(_views.Current));
         AnnounceAuthSince(auth);
-        _listeners.Lease.Tell(new LeasesRestored([.. _applier.Leases.Records]));
+        _listeners.Lease.Tell(new LeasesRestored([.. _applier.Leases.Records], _index));
         Sender.Tell(new StateReplaced(replace.Manifest));
         EndCompaction();
         EndRewriting();

@@ -15,7 +15,7 @@ internal static class ReplicatedStateCodec
     /// <summary>A v2 store of more bytes is deflated, since it travels between members in one message.</summary>
     private const int DeflatedFrom = 64 * 1024;
 
-    /// <summary>The maximum encoded size of a lease, without its user.</summary>
+    /// <summary>A generous estimate of the encoded size of a lease, without its user.</summary>
     private const long LeaseBytes = 36;
 
     /// <summary>The whole state in one message.</summary>
@@ -149,7 +149,11 @@ internal static class ReplicatedStateCodec
             user = users.TryAdd(user, user) ? user : users[user];
         }
 
-        return new LeaseRecord(new LeaseId(fields.Int64(1)), fields.Int64(2), fields.Int64(3)) { User = user };
+        return new LeaseRecord(new LeaseId(fields.Int64(1)), fields.Int64(2), fields.Int64(3))
+        {
+            User = user,
+            GrantIndex = users is null ? 0 : fields.Int64(5),
+        };
     }
 
     /// <summary>Decodes an alarm without validating it. The format is etcd's <c>AlarmMember</c>.</summary>
@@ -157,8 +161,9 @@ internal static class ReplicatedStateCodec
     public static AlarmMember DecodeAlarm(ProtoFields fields)
         => new(new MemberId(fields.UInt64(1)), (AlarmType)fields.Int32(2));
 
-    /// <summary>As etcd's <c>leasepb.Lease</c>, which has no user.</summary>
-    public static byte[] EncodeLease(LeaseRecord lease) => ProtoBuffer.Encode(lease with { User = "" }, Write);
+    /// <summary>As etcd's <c>leasepb.Lease</c>, which has no user and no index.</summary>
+    public static byte[] EncodeLease(LeaseRecord lease)
+        => ProtoBuffer.Encode(lease with { User = "", GrantIndex = 0 }, Write);
 
     public static byte[] EncodeAlarm(AlarmMember alarm) => ProtoBuffer.Encode(alarm, Write);
 
@@ -198,6 +203,7 @@ internal static class ReplicatedStateCodec
         writer.Int64(2, lease.TtlSeconds);
         writer.Int64(3, lease.RemainingTtlSeconds);
         writer.String(4, lease.User);
+        writer.Int64(5, lease.GrantIndex);
     }
 
     private static void Write(ProtoBuffer writer, AlarmMember alarm)

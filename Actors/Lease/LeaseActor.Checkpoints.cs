@@ -16,23 +16,26 @@ internal sealed partial class LeaseActor
 
     /// <summary>The current round, by proposal number.</summary>
     private readonly Dictionary<long, PendingCommand> _checkpointsInFlight = [];
-    private readonly ReusedLeaseIds _reused = new();
     private long _checkpointProposals;
+
+    /// <summary>The log index at which the leases were last reported.</summary>
+    private long _knownIndex;
 
     /// <summary>Overdue leases are collected once per tick, so that they share entries.</summary>
     private bool _isBatchDue;
 
     private void NoteCheckpoint(LeaseRecord lease, long remainingSeconds)
     {
-        // The whole TTL shortens nothing, and still makes a renewal clear what the log holds.
-        var isDoubtful = _reused.Contains(lease.Id);
-        _records[lease.Id] = lease with { RemainingTtlSeconds = isDoubtful ? lease.TtlSeconds : remainingSeconds };
+        _records[lease.Id] = lease with { RemainingTtlSeconds = remainingSeconds };
         if (remainingSeconds > 0 && _isPrimary)
         {
             _clock.Recorded(lease.Id, remainingSeconds);
 
+            // Members of earlier releases have recorded the time of the id's former lease instead.
+            var wasForFormerLease = remainingSeconds == lease.TtlSeconds;
+
             // Too short if it came unfenced from a deposed 0.1.0 leader.
-            if (isDoubtful || remainingSeconds < _clock.Query(lease.Id, Now).RemainingSeconds)
+            if (wasForFormerLease || remainingSeconds < _clock.Query(lease.Id, Now).RemainingSeconds)
             {
                 _clearing.TryAdd(lease.Id, []);
             }
@@ -83,7 +86,11 @@ internal sealed partial class LeaseActor
         foreach (var chunk in checkpoints.Chunk(LeaseSettings.CheckpointsPerEntryMax))
         {
             var applied = new CheckpointsApplied(++_checkpointProposals, [.. chunk]);
-            var request = new LeaseCheckpointRequest(applied.Checkpoints) { FenceTerm = _term };
+            var request = new LeaseCheckpointRequest(applied.Checkpoints)
+            {
+                FenceTerm = _term,
+                KnownIndex = _knownIndex,
+            };
             _checkpointsInFlight[applied.Proposal] = _proposer.Propose(request, Self, applied);
         }
     }

@@ -83,8 +83,8 @@ internal sealed partial class LeaseActor : UntypedActor, IWithTimers
     {
         switch (message)
         {
-            case LeasesChanged changed: Fold(changed.Changes); break;
-            case LeasesRestored restored: Restore(restored.Leases); break;
+            case LeasesChanged changed: Fold(changed.Changes, changed.Index); break;
+            case LeasesRestored restored: Restore(restored.Leases, restored.Index); break;
             case LeadershipChanged changed: Follow(changed); break;
             case BarrierReached reached: Promote(reached.Term); break;
             case RenewLease renew: Ask(NewCall(renew.Id, isRenewal: true, renew.Reply)); break;
@@ -106,11 +106,11 @@ internal sealed partial class LeaseActor : UntypedActor, IWithTimers
         }
     }
 
-    private void Fold(ImmutableArray<LeaseChange> changes)
+    private void Fold(ImmutableArray<LeaseChange> changes, long index)
     {
+        _knownIndex = index;
         foreach (var change in changes)
         {
-            _reused.Observe(change);
             switch (change)
             {
                 case LeaseChange.Granted granted:
@@ -155,8 +155,9 @@ internal sealed partial class LeaseActor : UntypedActor, IWithTimers
         }
     }
 
-    private void Restore(ImmutableArray<LeaseRecord> leases)
+    private void Restore(ImmutableArray<LeaseRecord> leases, long index)
     {
+        _knownIndex = index;
         _records.Clear();
         foreach (var record in leases)
         {

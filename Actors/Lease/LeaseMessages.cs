@@ -14,10 +14,10 @@ internal abstract record LeaseChange(LeaseId Id)
 }
 
 /// <summary>Apply actor to lease actor: what a batch changed.</summary>
-internal sealed record LeasesChanged(ImmutableArray<LeaseChange> Changes) : INodeMessage;
+internal sealed record LeasesChanged(ImmutableArray<LeaseChange> Changes, long Index = 0) : INodeMessage;
 
 /// <summary>Apply actor to lease actor: the complete lease table, replacing the previous one.</summary>
-internal sealed record LeasesRestored(ImmutableArray<LeaseRecord> Leases) : INodeMessage;
+internal sealed record LeasesRestored(ImmutableArray<LeaseRecord> Leases, long Index = 0) : INodeMessage;
 
 /// <summary>The remaining and the granted time to live in seconds; remaining is -1 when there is no such lease.</summary>
 public readonly record struct LeaseTtl(long RemainingSeconds, long GrantedSeconds)

@@ -19,4 +19,7 @@ public sealed record LeaseRecord(LeaseId Id, long TtlSeconds, long RemainingTtlS
     /// differ, and it must decide no log entry and enter no hash.
     /// </summary>
     internal string User { get; init; } = string.Empty;
+
+    /// <summary>The log index of the grant; 0 if unknown. Earlier releases drop it, so it must enter no hash.</summary>
+    internal long GrantIndex { get; init; }
 }

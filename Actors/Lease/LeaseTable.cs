@@ -32,10 +32,12 @@ internal sealed class LeaseTable
     /// <summary>All leases, in no order.</summary>
     public IEnumerable<LeaseRecord> Records => _leases.Values.Select(static held => held.Record);
 
+    public LeaseRecord? Find(LeaseId id) => _leases.GetValueOrDefault(id)?.Record;
+
     public bool Exists(LeaseId id) => _leases.ContainsKey(id);
 
     /// <returns><see cref="EtcdError.None"/>, or why the lease is refused.</returns>
-    public EtcdError Grant(LeaseId id, long ttlSeconds, string? user = null)
+    public EtcdError Grant(LeaseId id, long ttlSeconds, string? user = null, long index = 0)
     {
         if (id.IsNone)
         {
@@ -47,7 +49,7 @@ internal sealed class LeaseTable
             return EtcdError.LeaseTTLTooLarge;
         }
 
-        var record = new LeaseRecord(id, ttlSeconds) { User = user ?? string.Empty };
+        var record = new LeaseRecord(id, ttlSeconds) { User = user ?? string.Empty, GrantIndex = index };
         if (!_leases.TryAdd(id, new Held(record)))
         {
             return EtcdError.LeaseExist;

@@ -15,6 +15,7 @@ internal static class CommandCodec
     private const int TxnField = 6;
     private const int LeaseGrantField = 8;
     private const int FenceTermField = 100;
+    private const int KnownIndexField = 101;
     private const int ServerVersionField = 100;
 
     /// <summary>The first bytes of every command.</summary>
@@ -272,6 +273,7 @@ internal static class CommandCodec
                     nested.Int64(2, checkpoint.RemainingTtlSeconds);
                 });
                 writer.Int64(FenceTermField, c.FenceTerm);
+                writer.Int64(KnownIndexField, c.KnownIndex);
                 break;
             case MemberAttributesRequest m:
                 writer.UInt64(1, m.Member.Value);
@@ -310,7 +312,11 @@ internal static class CommandCodec
         => new((AlarmAction)fields.Int32(1), new MemberId(fields.UInt64(2)), (AlarmType)fields.Int32(3));
 
     private static LeaseCheckpointRequest ReadLeaseCheckpoint(ProtoFields fields)
-        => new(fields.Messages(1, ReadCheckpoint)) { FenceTerm = fields.Int64(FenceTermField) };
+        => new(fields.Messages(1, ReadCheckpoint))
+        {
+            FenceTerm = fields.Int64(FenceTermField),
+            KnownIndex = fields.Int64(KnownIndexField),
+        };
 
     private static LeaseCheckpoint ReadCheckpoint(ProtoFields fields)
         => new(new LeaseId(fields.Int64(1)), fields.Int64(2));

@@ -24,6 +24,9 @@ public sealed record LeaseCheckpointRequest(ImmutableArray<LeaseCheckpoint> Chec
 {
     /// <summary>The proposing leader's term. In an entry of another term the request does nothing; 0 disables the check.</summary>
     internal long FenceTerm { get; init; }
+
+    /// <summary>The leader knew the grants up to this index. Later leases keep their TTL; 0 disables that.</summary>
+    internal long KnownIndex { get; init; }
 }
 
 /// <summary>The remaining time to live of one lease, in seconds.</summary>

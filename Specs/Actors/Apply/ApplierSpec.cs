@@ -1,3 +1,4 @@
+using ActorEtcd.Apply;
 using ActorEtcd.Lease;
 using ActorEtcd.Log;
 using ActorEtcd.Messages;
@@ -179,6 +180,22 @@ public sealed class ApplierSpec
 
         _store.Apply(_store.EntryOf(checkpoint));
         Assert.Single(_store.Apply().LeaseChanges);
+    }
+
+    [Theory]
+    [InlineData(1, 2, 60)]
+    [InlineData(1, 0, 0)]
+    [InlineData(3, 2, 2)]
+    [InlineData(0, 2, 2)]
+    public void Lease_checkpoint_spares_a_later_grant_of_its_id_across_restarts(long known, long proposed, long kept)
+    {
+        _store.Apply(new LeaseGrantRequest(Lease, 5), new LeaseRevokeRequest(Lease), new LeaseGrantRequest(Lease, 60));
+        var restarted = new AppliedStore(_store.Storage, _store.Checkpoint());
+
+        var batch = restarted.Apply(new LeaseCheckpointRequest([new(Lease, proposed)]) { KnownIndex = known });
+
+        Assert.Equal(new LeaseChange.Checkpointed(Lease, kept), Assert.Single(batch.LeaseChanges));
+        Assert.Equal(kept, Assert.Single(ReplicatedStateCodec.Decode(restarted.StateBytes).Leases).RemainingTtlSeconds);
     }
 
     [Fact]

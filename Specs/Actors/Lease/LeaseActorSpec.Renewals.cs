@@ -116,36 +116,21 @@ public sealed partial class LeaseActorSpec
         ExpectCheckpoint(5);
     }
 
-    [Theory]
-    [InlineData(false, 61)]
-    [InlineData(true, 3)]
-    public void Checkpoint_of_a_reused_id_counts_only_after_one_was_cleared(bool wasCleared, int remaining)
-    {
-        Restore(ttl: 5);
-        Follow(Other, Term);
-        Tell(new LeasesChanged([new LeaseChange.Removed(Id), new LeaseChange.Granted(new LeaseRecord(Id, 60))]));
-        Tell(new LeasesChanged([new LeaseChange.Checkpointed(Id, wasCleared ? 0 : 3)]));
-        Tell(new LeasesChanged([new LeaseChange.Checkpointed(Id, 2)]));
-
-        Lead(Term + 1);
-        PassBarrier();
-
-        Assert.Equal(new LeaseTtl(remaining, 60), Confirmed(Query()));
-    }
-
     [Fact]
-    public void First_checkpoint_of_a_reused_id_is_cleared_and_written_again()
+    public void Checkpoint_that_met_a_later_grant_of_its_id_is_cleared_and_written_again()
     {
         _mayCheckpoint = true;
         Promote(ttl: 10);
-        Tell(new LeasesChanged([new LeaseChange.Removed(Id), new LeaseChange.Granted(new LeaseRecord(Id, 10))]));
-        Pass(TimeSpan.FromSeconds(5));
+        Pass(TimeSpan.FromSeconds(6));
+        var overtaken = ExpectCheckpoint(5);
+        Tell(new LeasesChanged([new LeaseChange.Removed(Id), new LeaseChange.Granted(new LeaseRecord(Id, 8))]));
 
-        Apply(ExpectCheckpoint(5), 5);
-        Apply(ExpectCheckpoint(0), 0);
-        Pass(LeaseSettings.TickInterval);
+        Apply(overtaken, 8);
+        Apply(ExpectCheckpoint(0), 0, index: 42);
+        Pass(TimeSpan.FromSeconds(4));
 
-        ExpectCheckpoint(5);
+        var request = (LeaseCheckpointRequest)CommandCodec.Decode(ExpectCheckpoint(4).Payload).Command;
+        Assert.Equal(42, request.KnownIndex);
     }
 
     private PendingCommand ExpectCheckpoint(long remaining)
@@ -156,9 +141,9 @@ public sealed partial class LeaseActorSpec
         return command;
     }
 
-    private void Apply(PendingCommand checkpoint, long remaining)
+    private void Apply(PendingCommand checkpoint, long remaining, long index = 0)
     {
-        Tell(new LeasesChanged([new LeaseChange.Checkpointed(Id, remaining)]));
+        Tell(new LeasesChanged([new LeaseChange.Checkpointed(Id, remaining)], index));
         checkpoint.TryComplete(new AppliedResult(1));
         Settle();
     }

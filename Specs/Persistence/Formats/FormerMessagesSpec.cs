@@ -27,6 +27,7 @@ public sealed class FormerMessagesSpec : LongTimeoutTestKit
             [new TxnRequest([], [new PutRequest(Bytes.FromUtf8("x"), Bytes.FromUtf8("y"))], []), new RangeRequest { Key = Bytes.FromUtf8("r") }],
             [new DeleteRangeRequest(Bytes.FromUtf8("d"))]),
         new LeaseCheckpointRequest([new LeaseCheckpoint(new LeaseId(7), 30)]),
+        new LeaseCheckpointRequest([new LeaseCheckpoint(new LeaseId(7), 30)]) { FenceTerm = 2, KnownIndex = 9 },
         new MemberAttributesRequest(new MemberId(5), "one", ["http://a:1", "http://b:2"]) { ServerVersion = new Version(3, 7, 0) },
         new DowngradeRequest(new Version(3, 6)),
         new V2Request(V2Request.Put, "/a/b")

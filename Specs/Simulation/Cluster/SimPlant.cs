@@ -22,9 +22,9 @@ internal static class SimPlant
             SimBug.ReadWithoutRound => RespondAtOnce(member, message, sender),
             SimBug.LeaseExpiredByDeposed => TakeFenceAway(message),
             SimBug.LeaseRestarted when message is LeasesChanged m =>
-                [new LeasesChanged(m.Changes.RemoveAll(static change => change is LeaseChange.Checkpointed))],
+                [m with { Changes = m.Changes.RemoveAll(static change => change is LeaseChange.Checkpointed) }],
             SimBug.LeaseCheckpointKept when message is LeasesChanged m =>
-                [new LeasesChanged(m.Changes.RemoveAll(IsClearing))],
+                [m with { Changes = m.Changes.RemoveAll(IsClearing) }],
             SimBug.RetriedEarly when message is TermEnded m => [m with { Term = m.Term - 1 }],
             SimBug.CallerForgotten when message is Submit { Command: { Caller: not null } command } =>
                 [new Submit(new PendingCommand(command.RequestId, command.Payload))],
