@@ -30,8 +30,13 @@ internal static class JsonRoundTrip
 
         // A property that the type reads but never writes, such as a former name, could undo the update.
         var readBack = ReadAndWrite(merged);
-        Require(JsonNode.DeepEquals(readBack, updated) || JsonNode.DeepEquals(readBack, ReadAndWrite(updated)));
-        return (value, merged!.ToJsonString(type.Options));
+        if (JsonNode.DeepEquals(readBack, updated) || JsonNode.DeepEquals(readBack, ReadAndWrite(updated)))
+        {
+            return (value, merged!.ToJsonString(type.Options));
+        }
+
+        Require(!UnknownProperties.HasAny(stored, known));
+        return (value, written);
 
         JsonNode? ReadAndWrite(JsonNode? node)
             => Parse(JsonSerializer.SerializeToUtf8Bytes(node.Deserialize(type)!, type));
@@ -42,7 +47,7 @@ internal static class JsonRoundTrip
     private static JsonNode? Parse(ReadOnlySpan<byte> json)
         => JsonNode.Parse(json, documentOptions: JsonDefaults.AnySyntax with { AllowDuplicateProperties = false });
 
-    private static void Require(bool isLossless)
+    public static void Require(bool isLossless)
     {
         if (!isLossless)
         {

@@ -5,8 +5,8 @@ namespace ActorEtcd.Host.Member.Hosting;
 
 /// <summary>Carries the stored properties that a type lacks over to the value that replaces them.</summary>
 /// <remarks>
-/// Invariant: no such property is dropped or moved. JSON does not say which object became which, so its object must
-/// stay in its place, and may change only if no other object could be taken for it. Everything else is refused.
+/// Invariant: a stored value that the type has not read is kept under the same names and ids, or the update is refused.
+/// JSON does not say which object became which, so its object may change only if no other could be taken for it.
 /// </remarks>
 internal sealed class UnknownProperties(JsonNode? knownRoot, JsonNode? updatedRoot)
 {
@@ -22,11 +22,22 @@ internal sealed class UnknownProperties(JsonNode? knownRoot, JsonNode? updatedRo
     public static void Copy(JsonNode? stored, JsonNode? known, JsonNode? updated)
         => new UnknownProperties(known, updated).CopyInPlace(stored, known, updated);
 
+    // A null reads like a missing property, so it is no reason to refuse an update.
+    public static bool HasAny(JsonNode? stored, JsonNode? known) => (stored, known) switch
+    {
+        (JsonObject before, JsonObject read) => before.Any(property => read.ContainsKey(property.Key)
+            ? HasAny(property.Value, read[property.Key])
+            : property.Value is not null),
+        (JsonArray before, JsonArray read)
+            => before.Zip(read, HasAny).Contains(true) && !JsonRoundTrip.HaveSameItems(before, read),
+        _ => false,
+    };
+
     private void CopyInPlace(JsonNode? stored, JsonNode? known, JsonNode? updated)
     {
         switch (stored, known, updated)
         {
-            case (JsonObject before, JsonObject read, JsonObject after) when IsSame(read, after):
+            case (JsonObject before, JsonObject read, JsonObject after) when IsSame(before, read, after):
                 CopyProperties(before, read, after);
                 break;
             case (JsonArray before, JsonArray read, JsonArray after) when HasAny(before, read):
@@ -43,15 +54,21 @@ internal sealed class UnknownProperties(JsonNode? knownRoot, JsonNode? updatedRo
     {
         // Metadata, such as a base class's discriminator, is read only if it comes first.
         var leading = stored.TakeWhile(property => !known.ContainsKey(property.Key)).Count();
+        var written = updated.Select(static property => property.Key).ToHashSet(StringComparer.OrdinalIgnoreCase);
         foreach (var (at, (name, value)) in stored.Index())
         {
             if (known.ContainsKey(name))
             {
                 CopyInPlace(value, known[name], updated[name]);
             }
-            else if (!updated.ContainsKey(name))
+            else if (!written.Contains(name))
             {
                 updated.Insert(at < leading ? at : updated.Count, name, value?.DeepClone());
+            }
+            else
+            {
+                // The options may leave out default values. Any other value would be overwritten unread.
+                JsonRoundTrip.Require(value?.ToJsonString() is null or "0" or "false");
             }
         }
     }
@@ -72,28 +89,17 @@ internal sealed class UnknownProperties(JsonNode? knownRoot, JsonNode? updatedRo
     }
 
     // The key identifies the root, whatever its Id.
-    private bool IsSame(JsonObject read, JsonObject after)
+    private bool IsSame(JsonObject stored, JsonObject read, JsonObject after)
         => JsonNode.DeepEquals(read[Discriminator], after[Discriminator])
-            && (read.Parent is null || JsonNode.DeepEquals(read, after) || IsUnmistakable(read, after));
+            && (read.Parent is null || JsonNode.DeepEquals(read, after) || IsUnmistakable(stored, read, after));
 
-    private bool IsUnmistakable(JsonObject read, JsonObject after) => IdOf(read) == IdOf(after)
+    private bool IsUnmistakable(JsonObject stored, JsonObject read, JsonObject after) => IdOf(stored) == IdOf(after)
         && MarksOf(read).Concat(MarksOf(after)).All(mark => _byMark[mark].All(one => one == read || one == after));
 
     /// <summary>Two objects can be confused if they share a mark: their id, or without one a property name.</summary>
     private static IEnumerable<string> MarksOf(JsonObject one) => IdOf(one) is { } id
         ? [$"id {id}"]
         : one.Select(static property => $"name {property.Key}").DefaultIfEmpty("empty");
-
-    // A null reads like a missing property, so it is no reason to refuse an update.
-    private static bool HasAny(JsonNode? stored, JsonNode? known) => (stored, known) switch
-    {
-        (JsonObject before, JsonObject read) => before.Any(property => read.ContainsKey(property.Key)
-            ? HasAny(property.Value, read[property.Key])
-            : property.Value is not null),
-        (JsonArray before, JsonArray read)
-            => before.Zip(read, HasAny).Contains(true) && !JsonRoundTrip.HaveSameItems(before, read),
-        _ => false,
-    };
 
     private static IEnumerable<JsonObject> ObjectsIn(JsonNode? node) => node switch
     {

@@ -95,6 +95,13 @@ public sealed class JsonUpdateSpec
         Assert.Contains("\"X\":1", json.ToString(), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("""{"Count":100}""")]
+    [InlineData("""{"count":100}""")]
+    public void Value_that_the_type_writes_but_has_not_read_is_not_overwritten(string stored)
+        => Assert.Throws<JsonException>(() => JsonRoundTrip.Update(
+            Bytes.FromUtf8(stored).Span, static old => old!.Next(), JsonDefaults.TypeOf<Counter>(Sparse)));
+
     [Fact]
     public async Task Waiting_updates_share_an_outage_and_can_be_cancelled()
     {
@@ -121,6 +128,13 @@ public sealed class JsonUpdateSpec
         var value = JsonSerializer.Deserialize(updated.Replace('\'', '"'), type)!;
         var (_, json) = JsonRoundTrip.Update(Bytes.FromUtf8(stored.Replace('\'', '"')).Span, _ => value, type);
         return json.ToString().Replace('"', '\'');
+    }
+
+    private sealed record Counter
+    {
+        public int Count { get; private init; }
+
+        public Counter Next() => new() { Count = Count + 1 };
     }
 
     private sealed record Generated
