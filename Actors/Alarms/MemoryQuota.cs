@@ -4,7 +4,7 @@ using ActorEtcd.Store;
 namespace ActorEtcd.Alarms;
 
 /// <summary>
-/// The memory quota that one run enforces. A store may have grown under another release or with more memory, so the
+/// The memory quota that one launch enforces. A store may have grown under another release or with more memory, so the
 /// state that a member finds when it has caught up may grow by a quarter. Any thread reads it.
 /// <para>
 /// Invariants: the quota is never below the configured one, is never extended beyond five eighths of the heap,

@@ -17,7 +17,7 @@ add_host() {
 ssh() {
   HOST=${1#root@} unshare --mount bash -c '
     mount --bind /hosts/$HOST/etc /etc/etcd && mount --bind /hosts/$HOST/data /var/lib/etcd && cd /hosts/$HOST || exit
-    systemctl() { command systemctl "${@/#actor-etcd/host-$HOST}"; }
+    systemctl() { command systemctl --no-reload "${@/#actor-etcd/host-$HOST}"; }
     unset "${!ETCD@}"
     eval "$*"' ssh "${@:2}"
 }

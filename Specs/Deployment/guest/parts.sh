@@ -56,7 +56,9 @@ follow_init() {
 # Runs the recover command in block $2 below the heading $1, and then the commands that it prints.
 follow_recover() {
   page restore "$1" "$2" <<< yes | tee printed
-  sed -n 's/^    //p' printed > steps
+
+  # Emulated members can take longer to start than the printed check waits.
+  sed -n 's/etcdctl endpoint health/retry &/; s/^    //p' printed > steps
   . ./steps
   expect '' "$(find /hosts/*/etc ! -user root -o -perm /022 -o -type f -perm /007; find /hosts/*/data ! -user etcd)"
 }
@@ -154,12 +156,22 @@ as_app() (. cluster/clients/app/env && etcdctl "$@")
 pids() { systemctl show --property MainPID --value host-10.0.0.{1,2,3} | grep . | sort; }
 served_certificate() { curl -fs --cacert "$ETCDCTL_CACERT" --cert "$ETCDCTL_CERT" --key "$ETCDCTL_KEY" https://10.0.0.2:2379/metrics | grep '"cert-file"'; }
 
-part_cluster() {
-  local before
+form_cluster() {
   install_deb
   for host in 10.0.0.{1..4}; do add_host "$host"; done
   follow_init 'Form the cluster'
   page deploy 'Form the cluster' 2
+}
+
+remove_hosts() {
+  systemctl disable --now host-10.0.0.{1..4}
+  rm -r /hosts cluster
+  unset "${!ETCD@}"
+}
+
+part_cluster() {
+  local before
+  form_cluster
   expect world "$(value hello)"
   curl -s -H 'Dashboard-Request: 1' --json '{"name":"root","password":"secret"}' 127.0.0.1:23800/dashboard/v3/auth/authenticate |
     grep -c '"token"'
@@ -189,6 +201,12 @@ part_cluster() {
   page upgrade Upgrade 1 2 3
   expect '' "$(pids | comm -12 - pids)"
 
+  remove_hosts
+}
+
+part_recovery() {
+  form_cluster
+  follow_init 'Add an application'
   page backup 'Save a snapshot' 1
   etcdctl put hello mistake
   systemctl stop host-10.0.0.{1,2,3}
@@ -220,8 +238,7 @@ part_cluster() {
   etcdctl member safe-to-stop m1 --wait 5m
   follow_init 'Add a member' cluster
   ETCDCTL_ENDPOINTS=https://10.0.0.4:2379 retry value hello | grep -x latest
-  systemctl disable --now host-10.0.0.{1..4}
-  unset "${!ETCD@}"
+  remove_hosts
 }
 
 import_image() {

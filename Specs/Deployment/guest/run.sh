@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Tests the packages, the image and the pages' runbooks in a qemu guest without a network. It needs root, on Debian 12 for x64.
 #
-#   Specs/Deployment/guest/run.sh [deb] [rpm] [services] [cluster] [image] [pod] [power]      # default: all; keep this order
+#   Specs/Deployment/guest/run.sh [deb] [rpm] [services] [cluster] [recovery] [image] [pod] [power]  # default: all; keep this order
 #
 #   RELEASE    a directory with the deb, the rpm and the image (default: pack them)
 #   PUBLISHED  the output of 'dotnet publish' to pack (default: publish the working tree)
@@ -11,7 +11,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 root=$(cd "$here/../../.." && pwd)
 cache=$root/.cache
 [ "$(id -u)" -eq 0 ] || fail "building the guest needs root"
-(($# > 0)) || set -- deb rpm services cluster image pod power
+(($# > 0)) || set -- deb rpm services cluster recovery image pod power
 for part; do grep -q "^part_$part()" "$here/parts.sh" || fail "unknown part '$part'; the top of this script lists them"; done
 
 if ! type mmdebstrap qemu-system-x86_64 rpmbuild umoci mke2fs &> /dev/null; then
