@@ -18,6 +18,8 @@ internal sealed class CertificateAuthority(
 
     public string Certificate => own.Pem;
 
+    public string Serial => own.Serial;
+
     /// <summary>Whether the certificate names this CA as its issuer, and is not the CA's own.</summary>
     public bool IsIssuerOf(CertificateFile file) => file.Issuer == own.Issuer && file.Serial != own.Serial;
 

@@ -13,6 +13,7 @@ internal sealed class CertificateLedger(string folder)
     public const string SerialsFile = "ledger.txt";
 
     private const string Authority = "authority";
+    private const string Retired = "retired-authority";
     private const string Issued = "issued";
     private const string Revoked = "revoked";
 
@@ -31,9 +32,12 @@ internal sealed class CertificateLedger(string folder)
         .Select(static one => $"{(one.IsAuthority ? Authority : Issued)} {one.Serial}")
         .Union(Adopted(Issued).Select(static serial => $"{Issued} {serial}"))
         .Union(RevokedSerials.Select(static serial => $"{Revoked} {serial}"))
+        .Union(Read(Retired).Select(static one => $"{Retired} {one.Serial}"))
         .Order(StringComparer.Ordinal));
 
     public bool HasAdoptedRevocations => Adopted(Revoked).Any();
+
+    public IEnumerable<string> RetiredSerials => Read(Retired).Select(static one => one.Serial).Union(Adopted(Retired));
 
     public bool HasMissedRotation => Adopted(Authority).Except(All.Select(static one => one.Serial)).Any();
 
@@ -49,15 +53,20 @@ internal sealed class CertificateLedger(string folder)
 
     public void Revoke(CertificateFile certificate) => Add(Revoked, certificate.Pem);
 
+    public void Retire(CertificateAuthority authority) => Add(Retired, authority.Certificate);
+
     public bool IsRevoked(CertificateFile certificate)
         => Has(Revoked, certificate) || Adopted(Revoked).Contains(certificate.Serial);
 
     public bool IsCompleteFor(CertificateFile authority)
         => Has(Issued, authority) && Read(Found).All(one => one.Issuer != authority.Issuer);
 
-    /// <summary>The serial numbers of the CAs in a <see cref="SerialsFile"/>.</summary>
+    /// <summary>The lines about new and retired CAs in a <see cref="SerialsFile"/>.</summary>
     public static HashSet<string> AuthoritiesIn(byte[]? file)
-        => [.. SerialsIn(Encoding.ASCII.GetString(file ?? []), Authority)];
+    {
+        var lines = Encoding.ASCII.GetString(file ?? []).Split('\n', StringSplitOptions.TrimEntries);
+        return [.. lines.Where(static line => line.Split(' ') is [Authority or Retired, _])];
+    }
 
     private static IEnumerable<string> SerialsIn(string text, string state) => text.Split('\n')
         .Select(line => line.Trim().Split(' ') is [var word, var serial] && word == state ? serial : "")

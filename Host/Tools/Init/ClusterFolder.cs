@@ -74,7 +74,8 @@ internal sealed partial class ClusterFolder(string root, DateTimeOffset now, int
     }
 
     /// <summary>Revokes the keys of the member's former machine. Its folder, if any, keeps its settings.</summary>
-    public void ReplaceMember(PlannedMember member)
+    /// <param name="lost">Other members, whose folders are written first so that it can inherit their names.</param>
+    public void ReplaceMember(PlannedMember member, params PlannedMember[] lost)
     {
         CheckFree([member], replaced: member.Name);
         Domain.Authority(TrustKind.Client).CheckLifetime();
@@ -86,6 +87,7 @@ internal sealed partial class ClusterFolder(string root, DateTimeOffset now, int
         }
 
         revocation.List(holder);
+        Array.ForEach(lost, AddMember);
         WriteJoiner(member, MemberFolder.In(root).OrderBy(one => one.Name != member.Name).FirstOrDefault());
     }
 
@@ -203,6 +205,9 @@ internal sealed partial class ClusterFolder(string root, DateTimeOffset now, int
     {
         var holder = new Holder(member.Name, IsMember: true);
         var (shared, own) = model is null ? ([], []) : Inheritance.Hosts(member, model);
+        CertificateFile[] lost = Directory.Exists(Path.Combine(root, member.Name))
+            ? []
+            : [.. Domain.Ledger.All.Where(one => one.Holder == holder && one.Hosts.Contains(member.Host))];
         List<(string, string)> files = [];
         Add(TrustKind.Client, "server", user: null, [member.Host, "localhost", "127.0.0.1", .. shared, .. own]);
         Add(TrustKind.Peer, "peer", user: null, [.. member.SourceHosts, .. own]);
@@ -215,7 +220,9 @@ internal sealed partial class ClusterFolder(string root, DateTimeOffset now, int
 
         void Add(TrustKind issuer, string kind, string? user, string[] hosts)
         {
-            var pair = Domain.Authority(issuer).Issue(holder.Subject(user), [.. hosts, .. Names.Of(holder, kind)]);
+            var authority = Domain.Authority(issuer);
+            var former = lost.Where(one => user is null && authority.IsIssuerOf(one)).SelectMany(one => one.Hosts);
+            var pair = authority.Issue(holder.Subject(user), [.. hosts, .. former, .. Names.Of(holder, kind)]);
             files.AddRange(FolderFiles.Pair(kind, pair));
         }
     }

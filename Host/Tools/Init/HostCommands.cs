@@ -41,6 +41,10 @@ internal static class HostCommands
     public static string CopyKeys(IEnumerable<MemberFolder> members)
         => Lines([DefineUpdate, .. members.Select(static member => Copy(member, Keys))]);
 
+    /// <summary>Outdates the copies of the folder that lack a new host, which their revocations would skip.</summary>
+    public static string CopyLedger(IEnumerable<MemberFolder> members)
+        => Lines([DefineUpdate, .. members.Select(static member => Copy(member, []))]);
+
     /// <summary>No host gets a round's files before all have those of the round before.</summary>
     public static string CopyInRounds(MemberFolder[] members, params IReadOnlyList<string>[] rounds)
     {
@@ -92,6 +96,6 @@ internal static class HostCommands
     }
 
     private static string Copy(MemberFolder member, IEnumerable<string> files, string then = "")
-        => $"{Pack} -C {Quote(member.Location)} -cf - {string.Join(' ', files.Where(member.Has))} {Serials} |\n"
+        => $"{Pack} -C {Quote(member.Location)} -cf - {string.Join(' ', files.Where(member.Has).Append(Serials))} |\n"
             + $"      ssh root@{member.Member.Host} \"${{update:?}}{then}\"";
 }

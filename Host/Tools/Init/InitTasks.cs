@@ -19,9 +19,10 @@ internal sealed class InitTasks(ClusterFolder folder)
     public string Standby(string name, PlannedMember[] members)
     {
         Check(members, present: []);
-        AdoptLedger();
+        AdoptLedger(inheritsLists: true);
         var standby = folder.AddStandby(name, members);
-        return new NextSteps(standby.Root).AfterStandby(folder.Root, ClusterFolder.StandbyUser(name), members);
+        var user = ClusterFolder.StandbyUser(name);
+        return WithSerials(new NextSteps(standby.Root).AfterStandby(folder.Root, user, members));
     }
 
     /// <param name="listed">Members of the cluster, whose folders are written again if they are gone.</param>
@@ -37,10 +38,17 @@ internal sealed class InitTasks(ClusterFolder folder)
         PlannedMember[] lost = [.. listed.Where(one => !known.Contains(one.Name))];
         folder.CheckFree([member, .. lost], replaced: replaces ? member.Name : null);
         Check([member, .. lost], present);
-        AdoptLedger();
+        AdoptLedger(inheritsLists: true);
         var former = present.FirstOrDefault(one => one.Name == member.Name)?.Member ?? member;
-        (replaces ? (Action<PlannedMember>)folder.ReplaceMember : folder.AddMember)(member);
-        Array.ForEach(lost, folder.AddMember);
+        if (replaces)
+        {
+            folder.ReplaceMember(member, lost);
+        }
+        else
+        {
+            Array.ForEach([.. lost, member], folder.AddMember);
+        }
+
         var skipped = replaces ? NoteOnMissingFolders(new Holder(member.Name, IsMember: true)) : "";
         folder.UpdateAddresses();
         folder.EnsureAdmin();
@@ -61,8 +69,9 @@ internal sealed class InitTasks(ClusterFolder folder)
     {
         var (endpoints, path) = (folder.Endpoints, Path.Combine(folder.Root, ClusterFolder.Clients, proxy.Name));
         folder.Names.CheckMembers([]);
+        AdoptLedger();
         ClientFolder.WriteProxy(folder.Domain, path, proxy, folder.Names);
-        return Next.AfterProxy(proxy, endpoints);
+        return WithSerials(Next.AfterProxy(proxy, endpoints));
     }
 
     public string Renew()
@@ -83,7 +92,7 @@ internal sealed class InitTasks(ClusterFolder folder)
 
     public string Rotate(string? phase)
     {
-        AdoptLedger();
+        AdoptLedger(isRetiring: phase == "retire" && Directory.Exists(folder.Domain.Previous));
         var note = NoteOnMissingFolders();
         var rotation = new Rotation(folder.Domain);
         switch (phase)
@@ -110,7 +119,7 @@ internal sealed class InitTasks(ClusterFolder folder)
     }
 
     // The hosts accept an outdated folder once it has their ledger, so its lists must then have their revocations.
-    private void AdoptLedger()
+    private void AdoptLedger(bool isRetiring = false, bool inheritsLists = false)
     {
         if (folder.Domain.Ledger.HasMissedRotation)
         {
@@ -119,7 +128,14 @@ internal sealed class InitTasks(ClusterFolder folder)
                 + "host, and rotate. New connections then fail until phase 2, and the old CAs work until phase 3");
         }
 
-        if (folder.Domain.Ledger.HasAdoptedRevocations)
+        if (!isRetiring && folder.Domain.TrustsRetiredAuthority)
+        {
+            throw new ConfigException("this folder trusts CAs that were retired; use its current copy, or finish its "
+                + "rotation with 'init rotate retire'");
+        }
+
+        // A member's folder may have been put back from an old copy, or from a host that missed a revocation.
+        if (folder.Domain.Ledger.HasAdoptedRevocations || (inheritsLists && folder.Domain.Ledger.RevokedSerials.Any()))
         {
             new Revocation(folder.Domain).List(holder: null);
         }

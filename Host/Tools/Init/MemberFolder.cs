@@ -15,12 +15,14 @@ internal sealed record MemberFolder(string Cluster, string Name)
     public PlannedMember Member
         => PlannedMember.Parse($"{Name}={Setting("ADVERTISE_CLIENT_URLS").Split(',')[0].Split("://")[^1]}");
 
-    public static MemberFolder[] In(string cluster) =>
-    [
-        .. FolderFiles.Subfolders(cluster)
-            .Where(static folder => File.Exists(Path.Combine(folder, SettingsFile)))
-            .Select(folder => new MemberFolder(cluster, Path.GetFileName(folder))),
-    ];
+    public IEnumerable<MemberFolder> Copies => WithCopiesIn(Cluster).Where(one => one.IsCopyOf(this));
+
+    /// <summary>Leaves out a copy such as <c>m2.old</c>, whose host may no longer be trusted with keys.</summary>
+    public static MemberFolder[] In(string cluster)
+    {
+        var all = WithCopiesIn(cluster);
+        return [.. all.Where(one => !all.Any(one.IsCopyOf))];
+    }
 
     public static ConfigException NoneIn(string cluster) => new(
         $"{cluster} has no member's folder; check --out, or copy /etc/etcd of each host back to its member's folder. "
@@ -58,6 +60,16 @@ internal sealed record MemberFolder(string Cluster, string Name)
             $"cannot add to {Name}'s list {path}; copy it to {Path.Combine(Location, kind.ListFile)}, "
             + $"and set ETCD_{kind.ListSetting}={OnHost}{kind.ListFile} in that folder and on the host");
     }
+
+    private static MemberFolder[] WithCopiesIn(string cluster) =>
+    [
+        .. FolderFiles.Subfolders(cluster)
+            .Where(static folder => File.Exists(Path.Combine(folder, SettingsFile)))
+            .Select(folder => new MemberFolder(cluster, Path.GetFileName(folder))),
+    ];
+
+    private bool IsCopyOf(MemberFolder other)
+        => other != this && Find("NAME") == other.Name && other.Find("NAME") == other.Name;
 
     private static bool Sets(string line, string name)
         => line.TrimStart().StartsWith($"ETCD_{name}=", StringComparison.Ordinal);

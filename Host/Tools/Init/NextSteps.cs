@@ -96,7 +96,10 @@ internal sealed class NextSteps(string root)
     }
 
     public string AfterProxy(PlannedMember proxy, string endpoints) => $"""
-        Copy {Quoted(ClusterFolder.Clients, proxy.Name)} to {proxy.Host}, and run this in it as a service:
+        1. Record the proxy at the members. Stop if one says that your folder is outdated:
+            {HostCommands.CopyLedger(MemberFolder.In(root))}
+
+        2. Copy {Quoted(ClusterFolder.Clients, proxy.Name)} to {proxy.Host}, and run this in it as a service:
             actor-etcd grpc-proxy start --endpoints {Quote(endpoints)} \
               --listen-addr {Quote(proxy.ListenUrl.Split("://")[1])} --advertise-client-url {Quote(proxy.ClientUrl)} \
               --cacert ca.pem --cert client.pem --key client-key.pem --cert-file server.pem --key-file server-key.pem \
@@ -120,8 +123,9 @@ internal sealed class NextSteps(string root)
 
     private string DefineGuardedStart(PlannedMember member, string cluster)
     {
-        var others = MemberFolder.In(cluster).Where(one => one.Name != member.Name);
-        return Lines([DefineStart, HostCommands.GuardStart(Path.Combine(root, member.Name), others)]);
+        MemberFolder[] others = [.. MemberFolder.In(cluster).Where(one => one.Name != member.Name)];
+        var guard = HostCommands.GuardStart(Path.Combine(root, member.Name), others);
+        return Lines([HostCommands.CopyLedger(others), DefineStart, guard]);
     }
 
     private string StartStep(IReadOnlyList<PlannedMember> members, string defineStart) => $"""

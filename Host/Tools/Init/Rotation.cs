@@ -59,6 +59,11 @@ internal sealed class Rotation(TrustDomain domain)
         if (HasPrevious)
         {
             UpdateBundles(retiring: domain.Previous);
+            foreach (var kind in TrustKind.Both)
+            {
+                domain.Ledger.Retire(domain.Authority(kind, domain.Previous));
+            }
+
             domain.Retire(domain.Previous);
         }
     }

@@ -38,6 +38,9 @@ internal sealed class TrustDomain(string home, DateTimeOffset now, int days)
         .SelectMany(static member => (member.Find("INITIAL_CLUSTER") ?? member.Name).Split(',').Append(member.Name))
         .Select(static entry => entry.Split('=')[0]);
 
+    public bool TrustsRetiredAuthority
+        => Ledger.RetiredSerials.Any(serial => Trusted(TrustKind.Client).Any(one => one.Serial == serial));
+
     private IEnumerable<string> Clusters => FolderFiles.Subfolders(home).Where(IsStandby).Prepend(home);
 
     /// <param name="root">The folder of a cluster, or of a standby within it.</param>

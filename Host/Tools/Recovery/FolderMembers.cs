@@ -71,6 +71,10 @@ internal sealed class FolderMembers
             _folder.Domain.Ledger.RecordIfUnknown(_folder.Domain.Certificates());
         }
 
+        // Without its original, a copy would count as a member.
+        var copies = leaving.SelectMany(member => new MemberFolder(_root, member.Name).Copies).ToList();
+        copies.ForEach(copy => Retire(copy.Name, copy.Name));
+
         // A new folder inherits the settings of an existing one, so one has to stay until then.
         var model = leaving.Count == _present.Length ? leaving[0] : null;
         leaving.Where(member => member != model).ToList().ForEach(member => Retire(member.Name, member.Name));

@@ -102,6 +102,58 @@ public sealed partial class InitSpec
     }
 
     [Fact]
+    public void New_member_does_not_inherit_an_outdated_list()
+    {
+        Init("--member m1=a");
+        string list = Path.Combine(Root, "m1", TrustKind.Client.ListFile);
+        var (leaked, outdated) = (Read("admin/client.pem"), File.ReadAllBytes(list));
+        Init("revoke root");
+        File.WriteAllBytes(list, outdated);
+
+        Init("member m2=b");
+
+        Assert.False(Admits("m2", ("admin/client", leaked)));
+    }
+
+    [Fact]
+    public void Folder_that_missed_the_last_phase_must_finish_its_rotation()
+    {
+        Init("--member m1=a");
+        string serial = CertificateFile.Read(Path.Combine(Root, "ca/ca.pem")).Serial;
+        Init("rotate trust");
+        Init("rotate issue");
+        File.WriteAllText(Path.Combine(Root, "ca", CertificateLedger.SerialsFile), $"retired-authority {serial}");
+
+        Assert.Throws<ConfigException>(() => Init("member m2=b"));
+        Init("rotate retire");
+        Init("member m2=b");
+
+        Assert.Contains($"retired-authority {serial}", Read("m2/ledger.txt"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Copy_of_a_member_folder_sends_no_keys_to_the_former_host()
+    {
+        Init("--member m1=a --member m2=former");
+        Directory.Move(Path.Combine(Root, "m2"), Path.Combine(Root, "m2.old"));
+
+        Assert.DoesNotContain("root@former", Init("replace m2=c") + Init("renew"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Member_folders_that_are_written_again_keep_their_names()
+    {
+        Init("--member m1=a --member m2=b --san lb --san m1=nat");
+        Array.ForEach(MemberFolder.In(Root), static one => Directory.Delete(one.Location, recursive: true));
+
+        Init("replace m2=c --member m1=a");
+
+        using X509Certificate2 kept = Load("m1/server"), moved = Load("m2/server");
+        Assert.True(kept.MatchesHostname("lb") && kept.MatchesHostname("nat") && moved.MatchesHostname("lb"));
+        Assert.False(moved.MatchesHostname("nat") || moved.MatchesHostname("b"));
+    }
+
+    [Fact]
     public void Rotation_of_a_standby_without_its_source_goes_on_in_the_same_folder()
     {
         Init("--member m1=a");

@@ -85,8 +85,8 @@ clients() {
   init renew --san LB.test. --san m1=fd00::1; follow 0
   json_put cluster/clients/web lb.test "$(log_in leaked '[fd00::1]')"
 
-  init proxy proxy=own
-  (cd cluster/clients/proxy && cp ../../../printed . && follow 0) &
+  init proxy proxy=own; follow 1
+  (cd cluster/clients/proxy && cp ../../../printed . && follow 2) &
   at=https://own:23790 retry as leaked put /web/k proxied
 
   cp -r cluster outdated
@@ -112,6 +112,14 @@ clients() {
   for folder in laptop leaked cluster/clients/proxy; do locked_out $folder db1.test; done
 }
 
+# After the steps $2 of the task $1, the hosts refuse the task $3 of an earlier copy of the folder.
+outdates() {
+  cp -r cluster earlier
+  init $1; follow $2
+  (out=earlier init $3 && ! follow 1)
+  rm -r earlier
+}
+
 # Copies of the folder from before a renewal and a rotation.
 outdated() {
   deploy --member m1=db1.test
@@ -121,7 +129,8 @@ outdated() {
   if follow 1; then return 1; fi
   out=joining init member m2=db_2
   if follow 1; then return 1; fi
-  for phase in trust issue retire; do init rotate $phase; follow 1; done
+  for phase in trust issue; do init rotate $phase; follow 1; done
+  outdates 'rotate retire' 1 'rotate issue'
   out=rotating init rotate trust
   if follow 1; then return 1; fi
   locked_out joining/admin db1.test
@@ -224,7 +233,7 @@ standby() {
   deploy --member m1=db1.test
   add_web
   cp -r cluster/admin laptop
-  init standby dr --member 's1=[fd00::4]'; follow 1 2 3 4
+  outdates 'standby dr --member s1=[fd00::4]' '1 2 3 4' 'revoke root'
   admits laptop '[fd00::4]'
   init revoke root; follow 1 2
   locked_out laptop db1.test '[fd00::4]'
