@@ -19,7 +19,8 @@ internal static class JsonRoundTrip
         // A set's order may differ between processes. A stack's order flips at every trip.
         Require(Keeps(stored, known, type) && JsonNode.DeepEquals(known, ReadAndWrite(known)));
 
-        var value = update(old);
+        // Writing that instance may have filled its caches, so a fresh one is better where no id has to match.
+        var value = update(UnknownProperties.HasAny(stored, known) ? old : JsonSerializer.Deserialize(json, type));
         var written = JsonSerializer.SerializeToUtf8Bytes(value, type);
         var (updated, merged) = (Parse(written), Parse(written));
         UnknownProperties.Copy(stored, known, merged);

@@ -67,8 +67,8 @@ internal sealed class UnknownProperties(JsonNode? knownRoot, JsonNode? updatedRo
             }
             else
             {
-                // The options may leave out default values. Any other value would be overwritten unread.
-                JsonRoundTrip.Require(value?.ToJsonString() is null or "0" or "false");
+                // The value would be overwritten unread.
+                JsonRoundTrip.Require(value is null);
             }
         }
     }
