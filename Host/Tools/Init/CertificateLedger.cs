@@ -61,11 +61,19 @@ internal sealed class CertificateLedger(string folder)
     public bool IsCompleteFor(CertificateFile authority)
         => Has(Issued, authority) && Read(Found).All(one => one.Issuer != authority.Issuer);
 
-    /// <summary>The lines about new and retired CAs in a <see cref="SerialsFile"/>.</summary>
-    public static HashSet<string> AuthoritiesIn(byte[]? file)
+    /// <summary>The rule of the printed copies: a <see cref="SerialsFile"/> must have the host's lines.</summary>
+    public static bool IsOutdated(byte[]? ofFolder, byte[]? ofHost)
+    {
+        var (known, installed) = (LinesOf(ofFolder), LinesOf(ofHost));
+        var isOfOtherAuthorities = known.Count > 0 && !known.Overlaps(installed);
+        return !isOfOtherAuthorities && !known.IsSupersetOf(installed);
+    }
+
+    // A disaster may have damaged the host's file.
+    private static HashSet<string> LinesOf(byte[]? file)
     {
         var lines = Encoding.ASCII.GetString(file ?? []).Split('\n', StringSplitOptions.TrimEntries);
-        return [.. lines.Where(static line => line.Split(' ') is [Authority or Retired, _])];
+        return [.. lines.Where(static line => line.Split(' ') is [Authority or Retired or Issued or Revoked, _])];
     }
 
     private static IEnumerable<string> SerialsIn(string text, string state) => text.Split('\n')

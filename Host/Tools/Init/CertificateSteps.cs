@@ -18,8 +18,10 @@ internal sealed class CertificateSteps(TrustDomain domain)
     public string AfterRenewal(string[] files) => $"""
         {string.Join('\n', files.Select(static file => $"Renewed {file}"))}
 
-        Give each client and proxy its certificates, and copy those of the members. No member needs a restart:
+        Copy the members' certificates. No member needs a restart:
             {CopyKeys(domain.Members)}
+
+        If the members accept them, give each client and proxy its certificates.
         """;
 
     public string AfterRevocation(Holder holder, int count, string cluster)

@@ -11,7 +11,8 @@ internal static class HostCommands
     private const string Serials = CertificateLedger.SerialsFile;
 
     private const string RefuseOutdated = $"""
-        echo "NOT COPIED: your folder is outdated. Use its current copy. If that is lost, append"
+        echo "NOT COPIED: your folder is outdated. Stop here, and give its files to no client or proxy."
+                echo "Use its current copy. If that is lost, append"
                 ! echo "/etc/etcd/{Serials} of each host to ca/{Serials}, run init again, and then rotate the CAs."
         """;
 

@@ -15,14 +15,13 @@ internal sealed class ReplacedRevocations(MemberBundle bundle, string settingsDi
     /// <exception cref="EtcdDataException">The host refuses a certificate that the new settings do not.</exception>
     public void Check(SettingsText former, SettingsText next)
     {
-        // A folder with CAs of its own is a new one, and brings no retired CA back.
-        var known = CertificateLedger.AuthoritiesIn(InBundle(CertificateLedger.SerialsFile));
-        if (known.IsProperSubsetOf(CertificateLedger.AuthoritiesIn(OnHost(CertificateLedger.SerialsFile))))
+        const string Ledger = CertificateLedger.SerialsFile;
+        if (CertificateLedger.IsOutdated(InBundle(Ledger), OnHost(Ledger)))
         {
             throw new EtcdDataException(
-                "this host has the CAs of a later rotation; nothing was changed. Recover again with the current folder "
-                + "of init. To trust the old CAs instead, delete "
-                + Path.Combine(settingsDirectory, CertificateLedger.SerialsFile));
+                "this file is from an outdated folder of init; nothing was changed. Recover again with its current "
+                + $"copy. If that is lost, delete {Path.Combine(settingsDirectory, Ledger)}, and rotate the CAs after "
+                + "the recovery: until then, retired keys can work again, and a revocation can miss certificates");
         }
 
         foreach (var setting in TrustKind.Both.Select(static kind => $"ETCD_{kind.ListSetting}"))

@@ -299,10 +299,14 @@ public sealed class RecoverSpec : IAsyncLifetime, IDisposable
         (await InstallAsync(outdated, "--replace-unseen")).Failed("revokes certificates");
         Assert.Equal(before, Fingerprint(At("host/etc")));
 
-        outdated = await BundleAsync();
-        InitCommand.Run(["rotate", "trust", "--out", At("cluster")], DateTimeOffset.UtcNow);
-        File.Copy(At("cluster/m1/ledger.txt"), At("host/etc/ledger.txt"));
-        (await InstallAsync(outdated, "--replace-unseen")).Failed("later rotation");
+        foreach (var task in (string[])["renew", "rotate trust", "rotate issue", "rotate retire"])
+        {
+            outdated = await BundleAsync();
+            InitCommand.Run([.. task.Split(' '), "--out", At("cluster")], DateTimeOffset.UtcNow);
+            File.Copy(At("cluster/m1/ledger.txt"), At("host/etc/ledger.txt"), overwrite: true);
+            (await InstallAsync(outdated, "--replace-unseen")).Failed("outdated folder");
+        }
+
         (await InstallAsync(await BundleAsync())).Succeeded();
     }
 
