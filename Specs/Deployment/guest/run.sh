@@ -54,9 +54,10 @@ mke2fs -q -t ext4 -d "$cache/guest-root" root.img 12G > /dev/null
 mke2fs -q -t ext4 -d in in.img 1G > /dev/null
 
 # Runs the parts $@ until the guest reports its end, or has acknowledged enough writes for a power cut.
+# Its clock counts instructions. With real time, the members' timers alone can saturate an emulated processor.
 boot() {
   local line run="mount -r /dev/vdb /mnt && bash /mnt/parts.sh $* > /dev/ttyS1 2>&1"
-  exec 3< <(exec timeout --foreground 2h qemu-system-x86_64 -accel tcg -cpu Nehalem -m 3072 -nodefaults \
+  exec 3< <(exec timeout --foreground 2h qemu-system-x86_64 -accel tcg -cpu Nehalem -m 3072 -nodefaults -icount 1 \
     -nic none -display none -no-reboot -pidfile pid -serial "file:$cache/guest-console.log" -serial stdio \
     -kernel "$cache"/guest-root/boot/vmlinuz-* -initrd "$cache/guest-root/boot/small.img" \
     -drive file=root.img,format=raw,if=virtio,cache=unsafe -drive file=in.img,format=raw,if=virtio,readonly=on \
