@@ -209,6 +209,7 @@ incident() {
   timeline=$(grep -oP 'timeline \K\w+(?=.*equals the cluster)' output)
   before=$(date -u +%Y-%m-%dT%H:%M:%S.%NZ)
   retry etcdctl put /app/colour mistake
+  retry step 'Set up' 3
   for number in 1 2 3; do ssh root@127.10.0.$number systemctl stop actor-etcd; done
   page=restore
   flags="--to-time $before --choose $timeline" step 'Restore the continuous backup' 1
