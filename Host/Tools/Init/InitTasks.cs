@@ -77,6 +77,7 @@ internal sealed class InitTasks(ClusterFolder folder)
     public string Renew()
     {
         AdoptLedger();
+        RefuseRenamedFolders();
         var note = NoteOnMissingFolders();
         return WithSerials(note + Steps.AfterRenewal(folder.Domain.Renew(folder.Names)));
     }
@@ -84,6 +85,7 @@ internal sealed class InitTasks(ClusterFolder folder)
     public string Revoke(Holder holder)
     {
         AdoptLedger();
+        RefuseRenamedFolders();
         var note = NoteOnMissingFolders(holder);
         var count = new Revocation(folder.Domain).Revoke(holder);
         folder.EnsureAdmin();
@@ -93,6 +95,7 @@ internal sealed class InitTasks(ClusterFolder folder)
     public string Rotate(string? phase)
     {
         AdoptLedger(isRetiring: phase == "retire" && Directory.Exists(folder.Domain.Previous));
+        RefuseRenamedFolders();
         var note = NoteOnMissingFolders();
         var rotation = new Rotation(folder.Domain);
         switch (phase)
@@ -138,6 +141,19 @@ internal sealed class InitTasks(ClusterFolder folder)
         if (folder.Domain.Ledger.HasAdoptedRevocations || (inheritsLists && folder.Domain.Ledger.RevokedSerials.Any()))
         {
             new Revocation(folder.Domain).List(holder: null);
+        }
+    }
+
+    // Its member may have been removed, and then its host must get no keys.
+    private void RefuseRenamedFolders()
+    {
+        foreach (var member in folder.Domain.Members)
+        {
+            if (member.Find("NAME") is { } name && name != member.Name)
+            {
+                throw new ConfigException($"{member.Location} has the settings of {name}; if that is still a member, "
+                    + $"give the folder its name, and otherwise move it out of {member.Cluster}");
+            }
         }
     }
 

@@ -90,6 +90,11 @@ internal sealed class FolderMembers
         }
 
         joining.ForEach(member => _folder.AddMember(member));
+        if (!All.All(IsPresent))
+        {
+            // A copy of the folder without the new hosts would skip them in a revocation.
+            _folder.Domain.WriteSerials();
+        }
 
         void Retire(string folder, string name)
         {

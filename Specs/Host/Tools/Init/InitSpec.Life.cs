@@ -137,6 +137,8 @@ public sealed partial class InitSpec
         Init("--member m1=a --member m2=former");
         Directory.Move(Path.Combine(Root, "m2"), Path.Combine(Root, "m2.old"));
 
+        Assert.Throws<ConfigException>(() => Init("renew"));
+        Assert.Throws<ConfigException>(() => Init("revoke member m2"));
         Assert.DoesNotContain("root@former", Init("replace m2=c") + Init("renew"), StringComparison.Ordinal);
     }
 

@@ -336,6 +336,14 @@ public sealed class RecoverSpec : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task Member_that_joins_is_recorded_for_the_other_hosts()
+    {
+        var before = await File.ReadAllBytesAsync(At("cluster/m1/ledger.txt"));
+        (await RunAsync(From, "--yes", "--out", At("cluster"), "--member=m1=10.0.0.1,m9=10.0.0.9")).Succeeded();
+        Assert.True(CertificateLedger.IsOutdated(before, await File.ReadAllBytesAsync(At("cluster/m1/ledger.txt"))));
+    }
+
+    [Fact]
     public async Task Member_that_is_left_out_is_named_and_can_be_revoked_without_an_earlier_record()
     {
         Directory.Delete(At("cluster/ca/issued"), recursive: true);
