@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
 using ActorEtcd.Auth;
-using ActorEtcd.Host.Server.Net.Http;
+using ActorEtcd.Host.Server.Api.Grpc;
 
 namespace ActorEtcd.Host.Server.Api.Auth;
 

@@ -4,7 +4,6 @@ using System.IO.Pipelines;
 using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Server.Api.Grpc;
 using ActorEtcd.Host.Server.Net.Budgets;
-using ActorEtcd.Host.Server.Net.Http;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Microsoft.AspNetCore.Http;

@@ -4,7 +4,6 @@ using System.Net;
 using ActorEtcd.Client;
 using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Server.Net.Budgets;
-using ActorEtcd.Host.Server.Net.Http;
 using ActorEtcd.Host.Server.Observability.Audit;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;

@@ -4,6 +4,7 @@ using System.Text;
 using ActorEtcd.Auth;
 using ActorEtcd.Client;
 using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Server.Api.Grpc;
 using ActorEtcd.Host.Server.Net.Budgets;
 using ActorEtcd.Host.Server.Observability.Audit;
 using Microsoft.AspNetCore.Http;

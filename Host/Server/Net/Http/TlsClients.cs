@@ -1,5 +1,6 @@
 using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Client.Tls;
+using ActorEtcd.Host.Server.Api.Grpc;
 using ActorEtcd.Host.Server.Net.Polling;
 using ActorEtcd.Host.Server.Net.Tls;
 using Microsoft.AspNetCore.Connections;

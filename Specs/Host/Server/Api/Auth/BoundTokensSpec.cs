@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 using ActorEtcd.Auth;
 using ActorEtcd.Host.Server;
 using ActorEtcd.Host.Server.Api.Auth;
-using ActorEtcd.Host.Server.Net.Http;
+using ActorEtcd.Host.Server.Api.Grpc;
 using ActorEtcd.Specs.Support;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;

@@ -2,7 +2,7 @@ using System.Globalization;
 using ActorEtcd.Host.Tools.Recovery.Planning;
 using ActorEtcd.Log;
 
-namespace ActorEtcd.Host.Tools.Recovery;
+namespace ActorEtcd.Host.Tools.Recovery.Installing;
 
 /// <summary>Where a recovered cluster began, as a line in the folder of <c>init</c>.</summary>
 /// <param name="Source">The <see cref="SourceFacts.Identity"/> of its chosen source.</param>
