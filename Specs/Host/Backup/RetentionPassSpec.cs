@@ -41,6 +41,7 @@ public sealed class RetentionPassSpec : IAsyncLifetime
     [InlineData(2, 2, 2)]
     [InlineData(1, 2, 1)]
     [InlineData(2, 1, 1)]
+    [InlineData(0, 2, 0)]
     [InlineData(0, 0, 0)]
     public async Task Pass_deletes_nothing_from_the_base_that_the_uploader_builds_on(int run, int point, int oldest)
     {
