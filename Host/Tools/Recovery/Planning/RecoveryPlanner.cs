@@ -1,3 +1,5 @@
+using ActorEtcd.Log;
+
 namespace ActorEtcd.Host.Tools.Recovery.Planning;
 
 /// <summary>
@@ -40,7 +42,7 @@ internal sealed class RecoveryPlanner
         => sources.FirstOrDefault(one => sources.All(other => Covers(one, other)));
 
     private static bool IsQuorum(IEnumerable<MemberId> members, SourceFacts of)
-        => 2 * of.Voters.Intersect(members).Count() > of.Voters.Length;
+        => RaftConfiguration.OfVoters(of.Voters).IsQuorum(members.Contains);
 
     private RecoveryPlan Follow(string name) => _sources.Single(source => source.Name == name) switch
     {
