@@ -86,6 +86,10 @@ public sealed partial class WalStepSpec
             throw new IOException("write failed", IoError);
         };
         _writer.ActorTurn!.Run();
+        List<string> laterSteps = [];
+        _files.Before = laterSteps.Add;
+        _writer.ActorTurn.Run();
+        Assert.Empty(laterSteps);
         wal.Dispose();
         appends.ForEach(static append => Assert.Throws<WalFailedException>(() => WalHarness.Finish(append, "its end")));
         Assert.Equal(0, mark.Reached.Records);
