@@ -55,8 +55,12 @@ internal sealed record Disaster(Era[] History, Remnant[] Sources)
             => sources.AddRange(remnants.Where(fits).OrderBy(_ => random.Next()).Take(count));
     }
 
-    /// <summary>The writes of the history that an intact source holds.</summary>
-    public KeyValuePair<string, long>[] Required() => [.. Intact().Where(write => IsOwn(write.Key)).Distinct()];
+    /// <summary>The writes of the history that an intact source of it holds.</summary>
+    public KeyValuePair<string, long>[] Required() =>
+    [
+        .. Sources.Where(source => !source.IsDamaged && !IsForeignDirectory(source))
+            .SelectMany(static source => source.Holds).Where(write => IsOwn(write.Key)).Distinct(),
+    ];
 
     /// <summary>What is wrong with a recovered directory; null if nothing is.</summary>
     public string? FaultOf(string directory, long toRevision = long.MaxValue)
@@ -93,6 +97,10 @@ internal sealed record Disaster(Era[] History, Remnant[] Sources)
     }
 
     private bool IsOwn(string key) => History.Contains(Remnant.EraOf(key));
+
+    // It has the writes from before its fork only together with its own, which no right result has.
+    private bool IsForeignDirectory(Remnant source)
+        => source.Kind == SourceKind.Directory && !source.Holds.Keys.All(IsOwn);
 
     private IEnumerable<KeyValuePair<string, long>> Intact()
         => Sources.Where(static source => !source.IsDamaged).SelectMany(static source => source.Holds);
