@@ -87,6 +87,12 @@ internal sealed class Registration(
                 .AnyAsync(static update => update.Events is [] or [.., { IsDelete: true }], held.Token)
                 .ConfigureAwait(false);
         }
+        catch (EtcdException failure) when (failure.Error == EtcdError.PermissionDenied)
+        {
+            // The key is written, and writing it again would only wake every caller.
+            Log.LogWarning("grant read permission on {Key}, or its deletion goes unnoticed", address.KeyBelow(target));
+            await Task.Delay(Timeout.InfiniteTimeSpan, Time, held.Token).ConfigureAwait(false);
+        }
         finally
         {
             await held.CancelAsync().ConfigureAwait(false);

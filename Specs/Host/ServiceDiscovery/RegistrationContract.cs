@@ -61,6 +61,29 @@ public abstract class RegistrationContract(ContractStore store)
     }
 
     [Fact]
+    public async Task Instance_that_may_not_read_writes_its_key_once_for_each_lease()
+    {
+        using var loss = new CancellationTokenSource();
+        var etcd = new WriteOnlyEtcd(new LosingEtcd(Etcd, loss.Token));
+        var builder = WebHosts.NewBuilder();
+
+        // Time stands still, so a registration that pauses for a retry never gets a second lease.
+        builder.Services.AddSingleton<TimeProvider>(new FakeTimeProvider());
+        builder.Services.AddSingleton<IEtcd>(etcd).AddEtcdServiceRegistration("cart", cart
+            => (cart.Prefix, cart.TimeToLive, cart.DrainDelay) = (_prefix, TimeSpan.FromHours(1), TimeSpan.Zero));
+        await using var app = await builder.ServeAsync("hello");
+        await etcd.Refused.Task.WaitAsync(Application.WaitTimeout);
+        var first = await EntryAsync();
+
+        await loss.CancelAsync();
+
+        await Poll.UntilAsync("a new lease", Application.WaitTimeout, async () =>
+            (await EntryAsync()).Lease != first.Lease);
+        Assert.Equal(2, (await EntryAsync()).Version);
+        await app.StopAsync();
+    }
+
+    [Fact]
     public async Task Stopping_instance_withdraws_and_serves_until_the_drain_delay_has_passed()
     {
         var time = new FakeTimeProvider();
@@ -100,6 +123,18 @@ public abstract class RegistrationContract(ContractStore store)
         {
             var lease = await base.GrantLeaseAsync(timeToLive, cancellationToken);
             return loss.IsCancellationRequested ? lease : new LosableLease(lease, loss);
+        }
+    }
+
+    private sealed class WriteOnlyEtcd(IEtcd inner) : DelegatingEtcd(inner)
+    {
+        public TaskCompletionSource Refused { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public override IAsyncEnumerable<EtcdUpdate> ListAndWatchAsync(
+            EtcdRange range, CancellationToken cancellationToken = default)
+        {
+            Refused.TrySetResult();
+            throw new EtcdException(EtcdError.PermissionDenied);
         }
     }
 
