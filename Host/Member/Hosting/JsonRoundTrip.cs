@@ -5,84 +5,100 @@ using System.Text.Json.Serialization.Metadata;
 namespace ActorEtcd.Host.Member.Hosting;
 
 /// <summary>Updates JSON through a type, without losing what the type does not read and write back.</summary>
-internal static class JsonRoundTrip
+internal sealed class JsonRoundTrip(List<BoundObject> objects)
 {
-    /// <exception cref="JsonException">An update that changes nothing would still change a stored value.</exception>
+    private readonly Dictionary<JsonObject, BoundObject> _objects = objects.ToDictionary(static one => one.Json);
+    private readonly Dictionary<JsonNode, string> _storedTimes = [];
+
+    /// <exception cref="JsonException">The update could lose a stored value.</exception>
     public static (T Value, Bytes Json) Update<T>(ReadOnlySpan<byte> json, Func<T?, T> update, JsonTypeInfo<T> type)
     {
-        var stored = Parse(json);
+        var (stored, old) = (Parse(json), JsonSerializer.Deserialize(json, type));
+        var before = BoundObject.AllIn(stored, old, type);
+        var trip = new JsonRoundTrip(before);
 
-        // From the instance that the update gets, because a default such as a new Guid differs at each read.
-        var old = JsonSerializer.Deserialize(json, type);
-        var known = Parse(JsonSerializer.SerializeToUtf8Bytes(old!, type));
+        // Writing an instance may fill its caches, so these trips use their own. A stack's order flips at each.
+        var known = ReadAndWrite(stored);
+        var loss = trip.FirstLoss(stored, known)?.GetPath();
+        if (loss is not null || !JsonNode.DeepEquals(known, ReadAndWrite(known)))
+        {
+            throw new JsonException(
+                $"The type does not read back the stored JSON at {loss ?? "$"}, so an update would lose data. Give "
+                + "each property the stored letter case and a public setter, or [JsonIgnore] if it is computed. To "
+                + "accept the change, use PutJsonAsync once.");
+        }
 
-        // A set's order may differ between processes. A stack's order flips at every trip.
-        Require(Keeps(stored, known, type) && JsonNode.DeepEquals(known, ReadAndWrite(known)));
-
-        // Writing that instance may have filled its caches, so a fresh one is better where no id has to match.
-        var value = update(UnknownProperties.HasAny(stored, known) ? old : JsonSerializer.Deserialize(json, type));
+        var value = update(old);
         var written = JsonSerializer.SerializeToUtf8Bytes(value, type);
-        var (updated, merged) = (Parse(written), Parse(written));
-        UnknownProperties.Copy(stored, known, merged);
-        if (JsonNode.DeepEquals(updated, merged))
-        {
-            return (value, written);
-        }
-
-        // A property that the type reads but never writes, such as a former name, could undo the update.
-        var readBack = ReadAndWrite(merged);
-        if (JsonNode.DeepEquals(readBack, updated) || JsonNode.DeepEquals(readBack, ReadAndWrite(updated)))
-        {
-            return (value, merged!.ToJsonString(type.Options));
-        }
-
-        Require(!UnknownProperties.HasAny(stored, known));
-        return (value, written);
+        var merged = Parse(written);
+        var after = BoundObject.AllIn(merged, value, type);
+        merged = trip.WithStoredTimes(merged, known);
+        UnknownProperties.Copy(before, after);
+        var isAsWritten = JsonNode.DeepEquals(merged, Parse(written));
+        return (value, isAsWritten ? written : (Bytes)merged!.ToJsonString(type.Options));
 
         JsonNode? ReadAndWrite(JsonNode? node)
             => Parse(JsonSerializer.SerializeToUtf8Bytes(node.Deserialize(type)!, type));
     }
 
-    public static bool HaveSameItems(JsonArray left, JsonArray right) => Sorted(left).SequenceEqual(Sorted(right));
-
     private static JsonNode? Parse(ReadOnlySpan<byte> json)
         => JsonNode.Parse(json, documentOptions: JsonDefaults.AnySyntax with { AllowDuplicateProperties = false });
 
-    public static void Require(bool isLossless)
+    // The type may have gained or lack properties, leave out nulls, reorder a set, and spell times in its own way.
+    private JsonNode? FirstLoss(JsonNode? stored, JsonNode? written)
     {
-        if (!isLossless)
+        switch (stored, written)
         {
-            throw new JsonException(
-                "The type does not read back the stored JSON, so an update would lose data. Give each property the "
-                + "stored letter case and a public setter, or [JsonIgnore] if it is computed. To accept the change, "
-                + "use PutJsonAsync once.");
+            case (JsonObject before, JsonObject after):
+                return before
+                    .Where(one => after.ContainsKey(one.Key) || !IsUnknown(before, one.Key))
+                    .Select(one => FirstLoss(one.Value, after[one.Key])).OfType<JsonNode>().FirstOrDefault();
+            case (JsonArray before, JsonArray after) when before.Count == after.Count:
+                var loss = before.Zip(after, FirstLoss).OfType<JsonNode>().FirstOrDefault();
+                return loss is null || Sorted(before).SequenceEqual(Sorted(after)) ? null : loss;
+            case var _ when TimeOf(stored) is { } time && time == TimeOf(written):
+                _storedTimes[written!] = stored!.ToString();
+                return null;
+            default:
+                return JsonNode.DeepEquals(stored, written) ? null : stored ?? written;
         }
     }
 
-    // The type may have gained or lack properties, leave out nulls, and spell times in its own way.
-    private static bool Keeps(JsonNode? stored, JsonNode? written, JsonTypeInfo? type) => (stored, written) switch
-    {
-        (JsonObject before, JsonObject after) => before.All(property => IsUnknown(property.Key, after, type)
-            || Keeps(property.Value, after[property.Key], TypeOfChild(type, property.Key))),
-        (JsonArray before, JsonArray after) => before.Count == after.Count
-            && (before.Zip(after).All(item => Keeps(item.First, item.Second, TypeOfChild(type, name: null)))
-                || HaveSameItems(before, after)),
-        _ => JsonNode.DeepEquals(stored, written) || (TimeOf(stored) is { } time && time == TimeOf(written)),
-    };
+    private bool IsUnknown(JsonObject owner, string name)
+        => _objects.TryGetValue(owner, out var one) && one.Lacks(name);
 
-    private static bool IsUnknown(string name, JsonObject written, JsonTypeInfo? type) => !written.ContainsKey(name)
-        && type?.Kind != JsonTypeInfoKind.Dictionary
-        && !written.Any(property => property.Key.Equals(name, StringComparison.OrdinalIgnoreCase));
-
-    private static JsonTypeInfo? TypeOfChild(JsonTypeInfo? parent, string? name)
+    /// <summary>Gives unchanged times their stored text, since a DateTime has no offset or nanoseconds.</summary>
+    private JsonNode? WithStoredTimes(JsonNode? updated, JsonNode? known)
     {
-        var child = parent?.ElementType ?? parent?.Properties.FirstOrDefault(one => one.Name == name)?.PropertyType;
-        return child is not null && parent!.Options.TryGetTypeInfo(child, out var type) ? type : null;
+        var spellings = TimesIn(known, "", static _ => { }).Where(time => _storedTimes.ContainsKey(time.Node))
+            .ToLookup(static time => time.Key, time => _storedTimes[time.Node]);
+        foreach (var times in TimesIn(updated, "", text => updated = text).ToLookup(static time => time.Key))
+        {
+            var texts = spellings[times.Key].ToList();
+            if (texts.Count == times.Count() || texts.Distinct().Count() == 1)
+            {
+                foreach (var (at, time) in times.Index())
+                {
+                    time.Set(texts[at % texts.Count]);
+                }
+            }
+        }
+
+        return updated;
     }
+
+    private static IEnumerable<Time> TimesIn(JsonNode? node, string name, Action<string> set) => node switch
+    {
+        JsonObject all => all.SelectMany(one => TimesIn(one.Value, one.Key, text => all[one.Key] = text)),
+        JsonArray all => all.SelectMany((item, at) => TimesIn(item, name, text => all[at] = text)),
+        _ => TimeOf(node) is null ? [] : [new Time(node!, (name, node!.ToString()), set)],
+    };
 
     private static DateTimeOffset? TimeOf(JsonNode? node)
         => node is JsonValue value && value.TryGetValue(out DateTimeOffset time) ? time : null;
 
     private static IOrderedEnumerable<string?> Sorted(JsonArray items)
         => items.Select(static item => item?.ToJsonString()).Order(StringComparer.Ordinal);
+
+    private sealed record Time(JsonNode Node, (string Name, string Text) Key, Action<string> Set);
 }

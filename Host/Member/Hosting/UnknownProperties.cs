@@ -1,117 +1,106 @@
+using System.Collections;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 
 namespace ActorEtcd.Host.Member.Hosting;
 
-/// <summary>Carries the stored properties that a type lacks over to the value that replaces them.</summary>
+/// <summary>Carries the stored properties that a type lacks over to the result of an update.</summary>
 /// <remarks>
-/// Invariant: a stored value that the type has not read is kept under the same names and ids, or the update is refused.
-/// JSON does not say which object became which, so its object may change only if no other could be taken for it.
+/// They stay with the instance that was read, wherever it moves. A new instance takes them over only at the root, or in
+/// the place of the only one of its type that was replaced. They go with a removed instance if no new one could be its
+/// copy. Anything else is refused. Equal content never counts, because it does not say which object became which.
 /// </remarks>
-internal sealed class UnknownProperties(JsonNode? knownRoot, JsonNode? updatedRoot)
+internal static class UnknownProperties
 {
-    private const string Discriminator = "$type";
-
-    private readonly ILookup<string, JsonObject> _byMark = ObjectsIn(knownRoot).Concat(ObjectsIn(updatedRoot))
-        .Where(static one => one.Parent is not null)
-        .SelectMany(MarksOf, static (one, mark) => (one, mark))
-        .ToLookup(static pair => pair.mark, static pair => pair.one);
-
-    /// <param name="known">The stored value as the type writes it back.</param>
     /// <exception cref="JsonException">It is not certain which object a property belongs to.</exception>
-    public static void Copy(JsonNode? stored, JsonNode? known, JsonNode? updated)
-        => new UnknownProperties(known, updated).CopyInPlace(stored, known, updated);
-
-    // A null reads like a missing property, so it is no reason to refuse an update.
-    public static bool HasAny(JsonNode? stored, JsonNode? known) => (stored, known) switch
+    public static void Copy(List<BoundObject> before, List<BoundObject> after)
     {
-        (JsonObject before, JsonObject read) => before.Any(property => read.ContainsKey(property.Key)
-            ? HasAny(property.Value, read[property.Key])
-            : property.Value is not null),
-        (JsonArray before, JsonArray read)
-            => before.Zip(read, HasAny).Contains(true) && !JsonRoundTrip.HaveSameItems(before, read),
+        var survivors = SurvivorsOf(before, after);
+        var created = after.Except(survivors.SelectMany(static same => same)).ToList();
+        var createdOfType = created.Where(static one => !one.IsRoot).ToLookup(static one => one.Type);
+        var createdAt = created.ToLookup(static one => (one.Parent, one.Place));
+        var goneOfType = before.Where(one => !one.IsRoot && !survivors.Contains(one)).ToLookup(static one => one.Type);
+        var storedAt = before.ToLookup(static one => (one.Parent, one.Place));
+        var newRoot = created.Find(static one => one.IsRoot);
+
+        Dictionary<BoundObject, BoundObject[]> heirs = [];
+        foreach (var old in before)
+        {
+            heirs[old] = [.. survivors[old], .. InPlaceOf(old).Take(1).Where(one => Replaces(one, old))];
+        }
+
+        var strangers = created.Except(heirs.Values.SelectMany(static all => all)).ToHashSet();
+        var hasBareStranger = strangers.Any(static one => !one.Unknown.Any());
+        foreach (var old in before)
+        {
+            var unknown = old.Unknown.Where(property => !IsDeleted(property.Key, old.ExtensionData)).ToList();
+            var isVisible = old.ExtensionData is not null;
+            var mayHaveCopy = heirs[old] is []
+                ? (isVisible ? hasBareStranger : strangers.Count > 0) || newRoot?.Type == old.Type
+                : !isVisible && InPlaceOf(old).Any(strangers.Contains);
+
+            // A null reads like a missing property, so it is no reason to refuse an update.
+            Require(!mayHaveCopy || unknown.All(static property => property.Value is null), old);
+
+            // Extension data that the function has passed on or changed is written as it is.
+            foreach (var heir in heirs[old].Where(one => !isVisible || IsBareReplacement(one, old)))
+            {
+                Add(unknown, old, heir);
+            }
+        }
+
+        IEnumerable<BoundObject> InPlaceOf(BoundObject old) => old switch
+        {
+            { IsRoot: true } => newRoot is null ? [] : [newRoot],
+            _ when old.Place is null || storedAt[(old.Parent, old.Place)].Count() > 1 => [],
+            { Parent: null } => createdAt[(null, old.Place)],
+            _ => heirs[old.Parent].SelectMany(parent => createdAt[(parent, old.Place)]),
+        };
+
+        bool Replaces(BoundObject one, BoundObject old) => old.Type is not null && one.Type == old.Type
+            && (old.IsRoot || (goneOfType[old.Type].SequenceEqual([old]) && createdOfType[old.Type].Count() == 1));
+    }
+
+    // A copy by "with" shares the extension data, which therefore identifies an object too.
+    private static ILookup<BoundObject, BoundObject> SurvivorsOf(List<BoundObject> before, List<BoundObject> after)
+    {
+        return PairsBy(static one => one.Instance).Union(PairsBy(static one => one.ExtensionData ?? one.Instance))
+            .ToLookup(static pair => pair.Old, static pair => pair.New);
+
+        IEnumerable<(BoundObject Old, BoundObject New)> PairsBy(Func<BoundObject, object> identity)
+            => before.Join(after, identity, identity, ValueTuple.Create, ReferenceEqualityComparer.Instance);
+    }
+
+    private static bool IsBareReplacement(BoundObject heir, BoundObject old)
+        => !ReferenceEquals(heir.Instance, old.Instance) && !heir.Unknown.Any();
+
+    private static bool IsDeleted(string name, object? extensionData) => extensionData switch
+    {
+        IDictionary entries => !entries.Contains(name),
+        JsonObject entries => !entries.ContainsKey(name),
         _ => false,
     };
 
-    private void CopyInPlace(JsonNode? stored, JsonNode? known, JsonNode? updated)
+    private static void Add(List<KeyValuePair<string, JsonNode?>> unknown, BoundObject old, BoundObject heir)
     {
-        switch (stored, known, updated)
+        foreach (var (at, (name, value)) in unknown.Index())
         {
-            case (JsonObject before, JsonObject read, JsonObject after) when IsSame(before, read, after):
-                CopyProperties(before, read, after);
-                break;
-            case (JsonArray before, JsonArray read, JsonArray after) when HasAny(before, read):
-                CopyItems(before, read, after);
-                break;
-            case var _ when HasAny(stored, known):
-                throw new JsonException(
-                    $"{stored!.GetPath()} has properties that the type lacks, and the update could lose them. To "
-                    + "change such an object, give it a unique Id. To move or remove it, use [JsonExtensionData].");
+            Require(heir.Lacks(name) && !heir.Json.ContainsKey(name), old);
+
+            // Metadata, such as a base class's discriminator, is read only if it comes first.
+            var isLeading = old.Json.GetAt(at).Key == name && !heir.HasMetadata;
+            heir.Json.Insert(isLeading ? at : heir.Json.Count, name, value?.DeepClone());
         }
     }
 
-    private void CopyProperties(JsonObject stored, JsonObject known, JsonObject updated)
+    private static void Require(bool isCertain, BoundObject old)
     {
-        // Metadata, such as a base class's discriminator, is read only if it comes first.
-        var leading = stored.TakeWhile(property => !known.ContainsKey(property.Key)).Count();
-        var written = updated.Select(static property => property.Key).ToHashSet(StringComparer.OrdinalIgnoreCase);
-        foreach (var (at, (name, value)) in stored.Index())
+        if (!isCertain)
         {
-            if (known.ContainsKey(name))
-            {
-                CopyInPlace(value, known[name], updated[name]);
-            }
-            else if (!written.Contains(name))
-            {
-                updated.Insert(at < leading ? at : updated.Count, name, value?.DeepClone());
-            }
-            else
-            {
-                // The value would be overwritten unread.
-                JsonRoundTrip.Require(value is null);
-            }
+            throw new JsonException(
+                $"{old.Json.GetPath()} has the property '{old.Unknown.First().Key}', which {old.Type!.Type.Name} "
+                + "lacks, and it is unclear which object of the result should keep it. Change the object itself, or "
+                + "pass its [JsonExtensionData] on to its copy. To remove it, use an update that adds no object.");
         }
     }
-
-    // Positions prove nothing: a replaced item would inherit the properties of its predecessor.
-    private void CopyItems(JsonArray stored, JsonArray known, JsonArray updated)
-    {
-        var after = updated.ToLookup(IdentityOf);
-        foreach (var items in stored.Zip(known).ToLookup(static item => IdentityOf(item.Second)))
-        {
-            var successors = after[items.Key].ToList();
-            var isPaired = items.Count() == successors.Count;
-            foreach (var (at, item) in items.Index())
-            {
-                CopyInPlace(item.First, item.Second, isPaired ? successors[at] : null);
-            }
-        }
-    }
-
-    // The key identifies the root, whatever its Id.
-    private bool IsSame(JsonObject stored, JsonObject read, JsonObject after)
-        => JsonNode.DeepEquals(read[Discriminator], after[Discriminator])
-            && (read.Parent is null || JsonNode.DeepEquals(read, after) || IsUnmistakable(stored, read, after));
-
-    private bool IsUnmistakable(JsonObject stored, JsonObject read, JsonObject after) => IdOf(stored) == IdOf(after)
-        && MarksOf(read).Concat(MarksOf(after)).All(mark => _byMark[mark].All(one => one == read || one == after));
-
-    /// <summary>Two objects can be confused if they share a mark: their id, or without one a property name.</summary>
-    private static IEnumerable<string> MarksOf(JsonObject one) => IdOf(one) is { } id
-        ? [$"id {id}"]
-        : one.Select(static property => $"name {property.Key}").DefaultIfEmpty("empty");
-
-    private static IEnumerable<JsonObject> ObjectsIn(JsonNode? node) => node switch
-    {
-        JsonObject one => one.SelectMany(static property => ObjectsIn(property.Value)).Prepend(one),
-        JsonArray items => items.SelectMany(ObjectsIn),
-        _ => [],
-    };
-
-    private static string? IdOf(JsonNode? item) => (item as JsonObject)?.FirstOrDefault(IsId).Value?.ToJsonString();
-
-    private static bool IsId(KeyValuePair<string, JsonNode?> property)
-        => property.Value is JsonValue && property.Key.Equals("id", StringComparison.OrdinalIgnoreCase);
-
-    private static string? IdentityOf(JsonNode? item) => IdOf(item) ?? item?.ToJsonString();
 }

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using ActorEtcd.Host.Member.Hosting;
 using Xunit;
 
@@ -8,19 +9,17 @@ namespace ActorEtcd.Specs.Host.Member.Hosting;
 public sealed class JsonUpdateSpec
 {
     private static readonly JsonSerializerOptions Sparse
-        = new() { DefaultIgnoreCondition = System.Text.Json.Serialization.JsonIgnoreCondition.WhenWritingDefault };
+        = new() { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault };
 
     [Theory]
     [InlineData("{'N':1,'X':null}", "{'N':2}", "{'N':2,'X':null}")]
     [InlineData("{'N':1,'X':[1.10,1e400]}", "{}", "{'X':[1.10,1e400]}")]
     [InlineData("{'Map':{'a':{'N':1,'X':1}}}", "{'Map':{'a':{'N':2}}}", "{'Map':{'a':{'N':2,'X':1}}}")]
     [InlineData("{'Map':{'id':{'N':1,'X':1}}}", "{'Map':{'id':{'N':2}}}", "{'Map':{'id':{'N':2,'X':1}}}")]
-    [InlineData("{'List':[{'N':1,'X':1}]}", "{'List':[{'N':2},{'N':1}]}", "{'List':[{'N':2},{'N':1,'X':1}]}")]
     [InlineData("{'List':[{'Id':1,'X':1}]}", "{'List':[{'Id':1,'N':2}]}", "{'List':[{'Id':1,'N':2,'X':1}]}")]
     [InlineData("{'List':[{'N':1,'X':null}]}", "{'List':[{'N':2}]}", "{'List':[{'N':2}]}")]
     [InlineData("{'Id':1,'X':1}", "{'Id':2}", "{'Id':2,'X':1}")]
     [InlineData("{'kind':'dog','N':1}", "{'N':2}", "{'kind':'dog','N':2}")]
-    [InlineData("{'List':[{'N':1},{'N':2,'X':2}]}", "{'List':[{'N':2}]}", "{'List':[{'N':2,'X':2}]}")]
     public void Unknown_property_stays_with_its_object(string stored, string updated, string expected)
         => Assert.Equal(expected, Update(stored, updated));
 
@@ -52,39 +51,47 @@ public sealed class JsonUpdateSpec
     public void Update_that_would_have_to_guess_is_refused(string stored, string updated)
         => Assert.ThrowsAny<JsonException>(() => Update(stored, updated));
 
-    /// <summary>Each name loses its object, or gets one of the three, changed or not. X names the object.</summary>
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void Any_rearrangement_is_refused_or_keeps_each_property_with_its_object(bool hasIds)
+    [Fact]
+    public void Equal_items_keep_their_own_properties_when_they_move_or_one_is_removed()
     {
-        var stored = MapOf([1, 2, 3], withX: true);
-        var accepted = 0;
-        foreach (var code in Enumerable.Range(0, 7 * 7 * 7))
-        {
-            int[] objects = [(code % 7) - 3, (code / 7 % 7) - 3, (code / 49) - 3];
-            var hasCopy = objects.Where(static one => one != 0).CountBy(Math.Abs).Any(static same => same.Value > 1);
-            string? result = null;
-            if (!hasCopy && Record.Exception(() => result = Update(stored, MapOf(objects))) is not JsonException)
-            {
-                Assert.Equal(MapOf(objects, withX: true), result);
-                accepted++;
-            }
-        }
+        const string Stored = "[{'X':1},{'X':2}]";
 
-        // With ids, every change in place is accepted.
-        Assert.Equal(hasIds ? 8 : 1, accepted);
-
-        string MapOf(int[] objects, bool withX = false)
-        {
-            var entries = from entry in objects.Index()
-                          where entry.Item != 0
-                          let id = hasIds ? $"'Id':{Math.Abs(entry.Item)}," : ""
-                          let unknown = withX ? $",'X':{Math.Abs(entry.Item)}" : ""
-                          select $"'k{entry.Index}':{{{id}'N':{entry.Item + 10}{unknown}}}";
-            return $"{{'Map':{{{string.Join(',', entries)}}}}}";
-        }
+        Assert.Equal("[{'X':2},{},{'X':1}]", Update<Counter[]>(Stored, static old => [old[1], new(), old[0]]));
+        Assert.Equal("[{'X':2}]", Update<Counter[]>(Stored, static old => [old[1]]));
+        AssertRefused<Counter[]>("$[0]", Stored, static old => [old[1], new()]);
+        AssertRefused<Stack<Counter>>("$[0].X", Stored, static old => old);
     }
+
+    [Fact]
+    public void Object_that_moves_while_a_new_one_takes_its_place_is_refused()
+        => AssertRefused<Dictionary<string, Counter>>(
+            "$.a", "{'a':{'X':1}}", static old => new() { ["a"] = old["a"].Next(), ["b"] = old["a"] });
+
+    [Fact]
+    public void Extension_data_is_kept_unless_the_function_deletes_it()
+    {
+        Assert.Equal("{'N':2,'X':1}", Update<Open>("{'N':1,'X':1}", static _ => new(2)));
+        Assert.Equal("{'N':2}", Update<Open>("{'X':1}", static old => old.Rest!.Remove("X") ? new(2) : old));
+        Assert.Equal("[{},{'N':2,'X':1}]", Update<Open[]>("[{'X':1}]", static old => [new(0), old[0] with { N = 2 }]));
+        AssertRefused<Open[]>("$[0]", "[{'X':1}]", static _ => [new(2)]);
+    }
+
+    [Fact]
+    public void Cached_getter_is_first_called_after_the_update() => Assert.Equal(
+        "{'N':2,'All':[2],'X':1}", Update<Caching>("{'N':1,'All':[1],'X':1}", static old => old with { N = 2 }));
+
+    [Fact]
+    public void Unchanged_time_keeps_its_offset_and_digits() => Assert.Equal(
+        "['1970-01-01T00:00:00Z','2024-01-01T10:00:00.123456789-02:00']",
+        Update<DateTime[]>("['2024-01-01T10:00:00.123456789-02:00']", static old => [DateTime.UnixEpoch, .. old]));
+
+    [Fact]
+    public void Object_of_another_subclass_inherits_nothing()
+        => AssertRefused<Pet>("$", "{'kind':'cat','X':1}", static _ => new Dog());
+
+    [Fact]
+    public void Property_with_a_private_setter_is_not_taken_for_an_unknown_one()
+        => AssertRefused<Counter>("$.Count", "{'Count':1}", static _ => new());
 
     [Fact]
     public void Item_whose_id_is_generated_at_each_read_keeps_its_unknown_property()
@@ -123,11 +130,38 @@ public sealed class JsonUpdateSpec
     }
 
     private static string Update(string stored, string updated)
+        => Update<Item>(stored, _ => JsonSerializer.Deserialize<Item>(updated.Replace('\'', '"'))!);
+
+    private static string Update<T>(string stored, Func<T, T> update)
     {
-        var type = JsonDefaults.TypeOf<Item>(Sparse);
-        var value = JsonSerializer.Deserialize(updated.Replace('\'', '"'), type)!;
-        var (_, json) = JsonRoundTrip.Update(Bytes.FromUtf8(stored.Replace('\'', '"')).Span, _ => value, type);
-        return json.ToString().Replace('"', '\'');
+        var json = Bytes.FromUtf8(stored.Replace('\'', '"'));
+        var (_, written) = JsonRoundTrip.Update(json.Span, old => update(old!), JsonDefaults.TypeOf<T>(Sparse));
+        return written.ToString().Replace('"', '\'');
+    }
+
+    private static void AssertRefused<T>(string path, string stored, Func<T, T> update)
+        => Assert.Contains(path, Assert.Throws<JsonException>(() => Update(stored, update)).Message.Split(' ', ','));
+
+    [JsonPolymorphic(TypeDiscriminatorPropertyName = "kind")]
+    [JsonDerivedType(typeof(Cat), "cat")]
+    [JsonDerivedType(typeof(Dog), "dog")]
+    private abstract record Pet;
+
+    private sealed record Cat : Pet;
+
+    private sealed record Dog : Pet;
+
+    private sealed record Open(int N)
+    {
+        [JsonExtensionData]
+        public Dictionary<string, JsonElement>? Rest { get; set; }
+    }
+
+    private sealed record Caching(int N)
+    {
+        private int[]? _all;
+
+        public int[] All => _all ??= [N];
     }
 
     private sealed record Counter

@@ -1,0 +1,114 @@
+using System.Collections;
+using System.Globalization;
+using System.Text.Json.Nodes;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace ActorEtcd.Host.Member.Hosting;
+
+/// <summary>A JSON object, and the instance that it was read into or written from.</summary>
+internal sealed class BoundObject
+{
+    private readonly string? _discriminator;
+
+    private BoundObject(JsonObject json, object? instance, JsonTypeInfo? declared, BoundObject? parent, string? place)
+    {
+        (Json, Parent, Place) = (json, parent, place);
+        _discriminator = declared?.PolymorphismOptions?.TypeDiscriminatorPropertyName;
+        var isReference = declared?.Options.ReferenceHandler is not null && json.ContainsKey("$ref");
+        if (instance is not null && declared?.Kind == JsonTypeInfoKind.Object && !isReference)
+        {
+            Type = _discriminator is null ? declared : Resolve(declared, instance.GetType());
+        }
+
+        Instance = Type is null ? json : instance!;
+        ExtensionData = Type?.Properties.FirstOrDefault(static one => one.IsExtensionData)?.Get?.Invoke(Instance);
+    }
+
+    public JsonObject Json { get; }
+
+    /// <summary>Null where the instance cannot be seen, as behind a converter.</summary>
+    public JsonTypeInfo? Type { get; }
+
+    public object Instance { get; }
+
+    public object? ExtensionData { get; }
+
+    public BoundObject? Parent { get; }
+
+    /// <summary>The names and ids that lead here from the parent; null through a list item without an id.</summary>
+    public string? Place { get; }
+
+    public bool IsRoot => Json.Parent is null;
+
+    public bool HasMetadata => Json.Count > 0 && IsMetadata(Json.GetAt(0).Key);
+
+    public IEnumerable<KeyValuePair<string, JsonNode?>> Unknown => Json.Where(property => Lacks(property.Key));
+
+    /// <summary>Lists all objects but the dictionaries, parents first.</summary>
+    public static List<BoundObject> AllIn(JsonNode? json, object? value, JsonTypeInfo type)
+        => [.. Walk(json, value, type, parent: null, place: "")];
+
+    // Another letter case is a mistake rather than a new property. An ignored property has no accessors.
+    public bool Lacks(string name) => Type is not null && !IsMetadata(name) && !Type.Properties.Any(one
+        => one is { IsExtensionData: false } and not { Get: null, Set: null }
+            && one.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
+
+    private bool IsMetadata(string name)
+        => name == _discriminator || (name == "$id" && Type?.Options.ReferenceHandler is not null);
+
+    private static IEnumerable<BoundObject> Walk(
+        JsonNode? json, object? value, JsonTypeInfo? type, BoundObject? parent, string? place)
+    {
+        if (type is not null && Nullable.GetUnderlyingType(type.Type) is { } underlying)
+        {
+            type = Resolve(type, underlying);
+        }
+
+        var element = Resolve(type, type?.ElementType);
+        switch (json)
+        {
+            case JsonArray array:
+                var items = KeepsOrder(value) ? ((IEnumerable)value!).Cast<object?>().ToList() : [];
+                return array.SelectMany((item, at)
+                    => Walk(item, items.ElementAtOrDefault(at), element, parent, IdOf(item) is null ? null : place));
+            case JsonObject map when type?.Kind == JsonTypeInfoKind.Dictionary && value is IDictionary dictionary:
+                var values = dictionary.Keys.Cast<object>()
+                    .ToLookup(key => Convert.ToString(key, CultureInfo.InvariantCulture), key => dictionary[key]);
+                return map.SelectMany(entry
+                    => Walk(entry.Value, values[entry.Key].FirstOrDefault(), element, parent, Below(place, entry.Key)));
+            case JsonObject one:
+                var bound = new BoundObject(one, value, type, parent, Below(place, IdOf(one) ?? ""));
+                return one.Where(static child => child.Value is JsonObject or JsonArray)
+                    .SelectMany(child => bound.WalkProperty(child.Key, child.Value)).Prepend(bound);
+            default:
+                return [];
+        }
+    }
+
+    private IEnumerable<BoundObject> WalkProperty(string name, JsonNode? json)
+    {
+        var property = Type?.Properties.FirstOrDefault(one => one.Name == name && IsPlainData(one));
+        return Lacks(name)
+            ? []
+            : Walk(json, property?.Get?.Invoke(Instance), Resolve(Type, property?.PropertyType), this, Below("", name));
+    }
+
+    // A computed getter is never called, because it may cache what the update is about to change.
+    private static bool IsPlainData(JsonPropertyInfo property) => property is { CustomConverter: null }
+        and ({ Set: not null } or { AssociatedParameter: not null }
+            or { ObjectCreationHandling: JsonObjectCreationHandling.Populate });
+
+    // A stack reverses its items, and a query may yield others each time.
+    private static bool KeepsOrder(object? items) => items is IList
+        || (items?.GetType() is { IsGenericType: true } type && type.GetGenericTypeDefinition() is var kind
+            && (kind == typeof(Queue<>) || kind == typeof(HashSet<>)));
+
+    private static JsonTypeInfo? Resolve(JsonTypeInfo? context, Type? type)
+        => type is not null && context!.Options.TryGetTypeInfo(type, out var found) ? found : null;
+
+    private static string? Below(string? place, string name) => place is null ? null : $"{place}{name.Length}:{name}";
+
+    private static string? IdOf(JsonNode? item) => (item as JsonObject)?
+        .FirstOrDefault(static one => one.Key.Equals("id", StringComparison.OrdinalIgnoreCase)).Value?.ToJsonString();
+}
