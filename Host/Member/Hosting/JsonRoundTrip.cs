@@ -1,11 +1,12 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
+using System.Text.RegularExpressions;
 
 namespace ActorEtcd.Host.Member.Hosting;
 
 /// <summary>Updates JSON through a type, without losing what the type does not read and write back.</summary>
-internal sealed class JsonRoundTrip(List<BoundObject> objects)
+internal sealed partial class JsonRoundTrip(List<BoundObject> objects)
 {
     private readonly Dictionary<JsonObject, BoundObject> _objects = objects.ToDictionary(static one => one.Json);
     private readonly Dictionary<JsonNode, string> _storedTimes = [];
@@ -35,11 +36,15 @@ internal sealed class JsonRoundTrip(List<BoundObject> objects)
         merged = trip.WithStoredTimes(merged, known);
         UnknownProperties.Copy(before, after);
         var isAsWritten = JsonNode.DeepEquals(merged, Parse(written));
-        return (value, isAsWritten ? written : (Bytes)merged!.ToJsonString(type.Options));
+        return (value, isAsWritten ? written : (Bytes)EscapedPlus().Replace(merged!.ToJsonString(type.Options), "+"));
 
         JsonNode? ReadAndWrite(JsonNode? node)
             => Parse(JsonSerializer.SerializeToUtf8Bytes(node.Deserialize(type)!, type));
     }
+
+    // Unlike the serializer, a node escapes the sign of a time's offset, and Go does not unescape times.
+    [GeneratedRegex(@"(?<=\d)\\u002B(?=\d\d:\d\d"")")]
+    private static partial Regex EscapedPlus();
 
     private static JsonNode? Parse(ReadOnlySpan<byte> json)
         => JsonNode.Parse(json, documentOptions: JsonDefaults.AnySyntax with { AllowDuplicateProperties = false });

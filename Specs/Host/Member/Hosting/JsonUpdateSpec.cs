@@ -82,8 +82,8 @@ public sealed class JsonUpdateSpec
 
     [Fact]
     public void Unchanged_time_keeps_its_offset_and_digits() => Assert.Equal(
-        "['1970-01-01T00:00:00Z','2024-01-01T10:00:00.123456789-02:00']",
-        Update<DateTime[]>("['2024-01-01T10:00:00.123456789-02:00']", static old => [DateTime.UnixEpoch, .. old]));
+        "['1970-01-01T00:00:00Z','2024-01-01T10:00:00.123456789+02:00']",
+        Update<DateTime[]>("['2024-01-01T10:00:00.123456789+02:00']", static old => [DateTime.UnixEpoch, .. old]));
 
     [Fact]
     public void Object_of_another_subclass_inherits_nothing()
