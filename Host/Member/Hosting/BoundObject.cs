@@ -22,7 +22,10 @@ internal sealed class BoundObject
         }
 
         Instance = Type is null ? json : instance!;
-        ExtensionData = Type?.Properties.FirstOrDefault(static one => one.IsExtensionData)?.Get?.Invoke(Instance);
+
+        // The serializer fills extension data only if it has a setter.
+        ExtensionData = Type?.Properties.FirstOrDefault(static one => one is { IsExtensionData: true, Set: not null })
+            ?.Get?.Invoke(Instance);
     }
 
     public JsonObject Json { get; }
@@ -40,6 +43,8 @@ internal sealed class BoundObject
     public string? Place { get; }
 
     public bool IsRoot => Json.Parent is null;
+
+    public bool IsStruct => Instance is ValueType;
 
     public bool HasMetadata => Json.Count > 0 && IsMetadata(Json.GetAt(0).Key);
 
@@ -73,8 +78,7 @@ internal sealed class BoundObject
                 return array.SelectMany((item, at)
                     => Walk(item, items.ElementAtOrDefault(at), element, parent, IdOf(item) is null ? null : place));
             case JsonObject map when type?.Kind == JsonTypeInfoKind.Dictionary && value is IDictionary dictionary:
-                var values = dictionary.Keys.Cast<object>()
-                    .ToLookup(key => Convert.ToString(key, CultureInfo.InvariantCulture), key => dictionary[key]);
+                var values = dictionary.Keys.Cast<object>().ToLookup(NameOf, key => dictionary[key]);
                 return map.SelectMany(entry
                     => Walk(entry.Value, values[entry.Key].FirstOrDefault(), element, parent, Below(place, entry.Key)));
             case JsonObject one:
@@ -103,6 +107,10 @@ internal sealed class BoundObject
     private static bool KeepsOrder(object? items) => items is IList
         || (items?.GetType() is { IsGenericType: true } type && type.GetGenericTypeDefinition() is var kind
             && (kind == typeof(Queue<>) || kind == typeof(HashSet<>)));
+
+    private static string? NameOf(object key) => key is DateOnly date
+        ? date.ToString("O", CultureInfo.InvariantCulture)
+        : Convert.ToString(key, CultureInfo.InvariantCulture);
 
     private static JsonTypeInfo? Resolve(JsonTypeInfo? context, Type? type)
         => type is not null && context!.Options.TryGetTypeInfo(type, out var found) ? found : null;

@@ -30,6 +30,14 @@ internal static class UnknownProperties
         }
 
         var strangers = created.Except(heirs.Values.SelectMany(static all => all)).ToHashSet();
+
+        // Every struct looks new. Unless structs have something to lose, only a greater number of them counts.
+        if (!before.Any(static one => one.IsStruct && one.Unknown.Any()))
+        {
+            strangers.RemoveWhere(one => one is { IsStruct: true, IsRoot: false }
+                && createdOfType[one.Type].Count() <= goneOfType[one.Type].Count());
+        }
+
         var hasBareStranger = strangers.Any(static one => !one.Unknown.Any());
         foreach (var old in before)
         {

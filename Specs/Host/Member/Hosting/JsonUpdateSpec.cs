@@ -77,6 +77,31 @@ public sealed class JsonUpdateSpec
     }
 
     [Fact]
+    public void Extension_data_without_a_setter_loses_nothing()
+        => Assert.Equal("{'N':2,'X':1}", Update<Unfilled>("{'N':1,'X':1}", static old => old with { N = 2 }));
+
+    [Fact]
+    public void Property_that_extension_data_did_not_receive_is_not_taken_for_deleted()
+        => AssertRefused<Open>("$.Ignored", "{'Ignored':1,'X':1}", static old => old);
+
+    [Fact]
+    public void Object_under_a_date_keeps_its_unknown_property()
+    {
+        const string Stored = "{'2024-01-02':{'X':1}}";
+
+        Assert.Equal(Stored, Update<Dictionary<DateOnly, Counter>>(Stored, static old => old));
+    }
+
+    [Fact]
+    public void Struct_that_was_there_before_does_not_prevent_a_removal()
+    {
+        const string Stored = "[{'Price':{'N':1},'X':1},{'Price':{'N':2},'X':2}]";
+
+        Assert.Equal("[{'Price':{'N':2},'X':2}]", Update<Line[]>(Stored, static old => [old[1]]));
+        AssertRefused<Money[]>("$[1]", "[{'N':1},{'N':1,'X':1}]", static old => [old[1]]);
+    }
+
+    [Fact]
     public void Cached_getter_is_first_called_after_the_update() => Assert.Equal(
         "{'N':2,'All':[2],'X':1}", Update<Caching>("{'N':1,'All':[1],'X':1}", static old => old with { N = 2 }));
 
@@ -155,7 +180,20 @@ public sealed class JsonUpdateSpec
     {
         [JsonExtensionData]
         public Dictionary<string, JsonElement>? Rest { get; set; }
+
+        [JsonIgnore]
+        public int Ignored { get; set; }
     }
+
+    private sealed record Unfilled(int N)
+    {
+        [JsonExtensionData]
+        public Dictionary<string, JsonElement> Rest { get; } = [];
+    }
+
+    private readonly record struct Money(int N);
+
+    private sealed record Line(Money Price);
 
     private sealed record Caching(int N)
     {
