@@ -22,10 +22,6 @@ internal sealed class BoundObject
         }
 
         Instance = Type is null ? json : instance!;
-
-        // The serializer fills extension data only if it has a setter.
-        ExtensionData = Type?.Properties.FirstOrDefault(static one => one is { IsExtensionData: true, Set: not null })
-            ?.Get?.Invoke(Instance);
     }
 
     public JsonObject Json { get; }
@@ -34,8 +30,6 @@ internal sealed class BoundObject
     public JsonTypeInfo? Type { get; }
 
     public object Instance { get; }
-
-    public object? ExtensionData { get; }
 
     public BoundObject? Parent { get; }
 
@@ -54,8 +48,12 @@ internal sealed class BoundObject
     public static List<BoundObject> AllIn(JsonNode? json, object? value, JsonTypeInfo type)
         => [.. Walk(json, value, type, parent: null, place: "")];
 
+    // Extension data is the function's to keep, like any property. The serializer fills it only if it has a setter.
+    public bool Lacks(string name)
+        => IsUndeclared(name) && !Type!.Properties.Any(static one => one is { IsExtensionData: true, Set: not null });
+
     // Another letter case is a mistake rather than a new property. An ignored property has no accessors.
-    public bool Lacks(string name) => Type is not null && !IsMetadata(name) && !Type.Properties.Any(one
+    private bool IsUndeclared(string name) => Type is not null && !IsMetadata(name) && !Type.Properties.Any(one
         => one is { IsExtensionData: false } and not { Get: null, Set: null }
             && one.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
 
@@ -93,7 +91,7 @@ internal sealed class BoundObject
     private IEnumerable<BoundObject> WalkProperty(string name, JsonNode? json)
     {
         var property = Type?.Properties.FirstOrDefault(one => one.Name == name && IsPlainData(one));
-        return Lacks(name)
+        return IsUndeclared(name)
             ? []
             : Walk(json, property?.Get?.Invoke(Instance), Resolve(Type, property?.PropertyType), this, Below("", name));
     }

@@ -69,9 +69,7 @@ internal sealed partial class JsonRoundTrip(List<BoundObject> objects)
         }
     }
 
-    // What extension data has not received would later look as if the function had deleted it.
-    private bool IsUnknown(JsonObject owner, string name)
-        => _objects.TryGetValue(owner, out var one) && one.ExtensionData is null && one.Lacks(name);
+    private bool IsUnknown(JsonObject owner, string name) => _objects.GetValueOrDefault(owner)?.Lacks(name) == true;
 
     /// <summary>Gives unchanged times their stored text, since a DateTime has no offset or nanoseconds.</summary>
     private JsonNode? WithStoredTimes(JsonNode? updated, JsonNode? known)

@@ -1,4 +1,3 @@
-using System.Collections;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 
@@ -38,20 +37,16 @@ internal static class UnknownProperties
                 && createdOfType[one.Type].Count() <= goneOfType[one.Type].Count());
         }
 
-        var hasBareStranger = strangers.Any(static one => !one.Unknown.Any());
         foreach (var old in before)
         {
-            var unknown = old.Unknown.Where(property => !IsDeleted(property.Key, old.ExtensionData)).ToList();
-            var isVisible = old.ExtensionData is not null;
+            var unknown = old.Unknown.ToList();
             var mayHaveCopy = heirs[old] is []
-                ? (isVisible ? hasBareStranger : strangers.Count > 0) || newRoot?.Type == old.Type
-                : !isVisible && InPlaceOf(old).Any(strangers.Contains);
+                ? strangers.Count > 0 || newRoot?.Type == old.Type
+                : InPlaceOf(old).Any(strangers.Contains);
 
             // A null reads like a missing property, so it is no reason to refuse an update.
             Require(!mayHaveCopy || unknown.All(static property => property.Value is null), old);
-
-            // Extension data that the function has passed on or changed is written as it is.
-            foreach (var heir in heirs[old].Where(one => !isVisible || IsBareReplacement(one, old)))
+            foreach (var heir in heirs[old])
             {
                 Add(unknown, old, heir);
             }
@@ -69,25 +64,12 @@ internal static class UnknownProperties
             && (old.IsRoot || (goneOfType[old.Type].SequenceEqual([old]) && createdOfType[old.Type].Count() == 1));
     }
 
-    // A copy by "with" shares the extension data, which therefore identifies an object too.
     private static ILookup<BoundObject, BoundObject> SurvivorsOf(List<BoundObject> before, List<BoundObject> after)
     {
-        return PairsBy(static one => one.Instance).Union(PairsBy(static one => one.ExtensionData ?? one.Instance))
+        var byInstance = after.ToLookup(static one => one.Instance, ReferenceEqualityComparer.Instance);
+        return before.SelectMany(old => byInstance[old.Instance], static (old, same) => (Old: old, New: same))
             .ToLookup(static pair => pair.Old, static pair => pair.New);
-
-        IEnumerable<(BoundObject Old, BoundObject New)> PairsBy(Func<BoundObject, object> identity)
-            => before.Join(after, identity, identity, ValueTuple.Create, ReferenceEqualityComparer.Instance);
     }
-
-    private static bool IsBareReplacement(BoundObject heir, BoundObject old)
-        => !ReferenceEquals(heir.Instance, old.Instance) && !heir.Unknown.Any();
-
-    private static bool IsDeleted(string name, object? extensionData) => extensionData switch
-    {
-        IDictionary entries => !entries.Contains(name),
-        JsonObject entries => !entries.ContainsKey(name),
-        _ => false,
-    };
 
     private static void Add(List<KeyValuePair<string, JsonNode?>> unknown, BoundObject old, BoundObject heir)
     {
@@ -108,7 +90,7 @@ internal static class UnknownProperties
             throw new JsonException(
                 $"{old.Json.GetPath()} has the property '{old.Unknown.First().Key}', which {old.Type!.Type.Name} "
                 + "lacks, and it is unclear which object of the result should keep it. Change the object itself, or "
-                + "pass its [JsonExtensionData] on to its copy. To remove it, use an update that adds no object.");
+                + "give its type [JsonExtensionData] and copy it by `with`. To remove it, add no object in that update.");
         }
     }
 }

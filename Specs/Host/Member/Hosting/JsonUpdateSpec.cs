@@ -68,12 +68,11 @@ public sealed class JsonUpdateSpec
             "$.a", "{'a':{'X':1}}", static old => new() { ["a"] = old["a"].Next(), ["b"] = old["a"] });
 
     [Fact]
-    public void Extension_data_is_kept_unless_the_function_deletes_it()
+    public void Extension_data_is_written_as_the_function_returns_it()
     {
-        Assert.Equal("{'N':2,'X':1}", Update<Open>("{'N':1,'X':1}", static _ => new(2)));
-        Assert.Equal("{'N':2}", Update<Open>("{'X':1}", static old => old.Rest!.Remove("X") ? new(2) : old));
+        Assert.Equal("{'N':1}", Update<Open>("{'N':1,'X':1}", static old => old with { Rest = null }));
         Assert.Equal("[{},{'N':2,'X':1}]", Update<Open[]>("[{'X':1}]", static old => [new(0), old[0] with { N = 2 }]));
-        AssertRefused<Open[]>("$[0]", "[{'X':1}]", static _ => [new(2)]);
+        Assert.Equal("[{'N':2}]", Update<Open[]>("[{'X':1}]", static _ => [new(2)]));
     }
 
     [Fact]
