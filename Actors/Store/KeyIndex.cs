@@ -22,6 +22,10 @@ internal sealed class KeyIndex
     private int _index;
     private bool _isFound;
 
+    // The highest main revision of any tombstone so far, and its value at the latest Freeze.
+    private long _lastDelete;
+    private long _lastFrozenDelete;
+
     public KeyIndex() => _leaf = (LeafNode)_root;
 
     /// <summary>The segments that hold the records.</summary>
@@ -31,7 +35,7 @@ internal sealed class KeyIndex
     public long MemoryBytes { get; private set; }
 
     /// <summary>The tree as the writer sees it, until the next change.</summary>
-    public KeyTree Tree => new(_root, Segments);
+    public KeyTree Tree => new(_root, Segments, _lastDelete);
 
     /// <summary>The newest change of the sought key, or null.</summary>
     public RevisionNode? Head => _isFound ? new RevisionNode(Segments, _leaf.Revisions, _leaf.Slots[_index].Head) : null;
@@ -43,6 +47,7 @@ internal sealed class KeyIndex
     public KeyTree Freeze()
     {
         _epoch++;
+        _lastFrozenDelete = _lastDelete;
         return Tree;
     }
 
@@ -68,15 +73,18 @@ internal sealed class KeyIndex
 
     /// <summary>
     /// Adds a newer change to the sought key, which must exist. If the key stays live, the node is updated in place. That is safe
-    /// because readers skip changes after their revision and no count changes.
+    /// because readers skip changes after their revision and no count changes. A delete copies only the inner nodes, if
+    /// every frozen tree can tell that its tombstone is newer. Otherwise a large one would need a second index.
     /// </summary>
     public void Push(RevisionEntry change)
     {
         CheckFound();
         MemoryBytes += MemoryCost.Change;
-        if (change.IsTombstone || _leaf.Slots[_index].IsTombstone)
+        NoteDelete(change);
+        var wasDeleted = _leaf.Slots[_index].IsTombstone;
+        if (change.IsTombstone || wasDeleted)
         {
-            Own();
+            Own(sharesLeaf: !wasDeleted && change.Main > _lastFrozenDelete);
             _leaf.Push(_index, change);
             UpdatePath();
         }
@@ -120,6 +128,7 @@ internal sealed class KeyIndex
     {
         Invariant.Check(!_isFound, "inserted a key that the index holds");
         Own();
+        NoteDelete(change);
         MemoryBytes += MemoryCost.OfNewKey(key.Length);
         if (_leaf.Count == TreeNode.Width)
         {
@@ -166,7 +175,10 @@ internal sealed class KeyIndex
 
     private void CheckFound() => Invariant.Check(_isFound, "changed a key that the index does not hold");
 
-    private void Own()
+    private void NoteDelete(in RevisionEntry change)
+        => _lastDelete = Math.Max(_lastDelete, change.IsTombstone ? change.Main : 0);
+
+    private void Own(bool sharesLeaf = false)
     {
         for (var level = 0; level < _depth; level++)
         {
@@ -177,7 +189,7 @@ internal sealed class KeyIndex
             }
         }
 
-        if (_leaf.Epoch != _epoch)
+        if (!sharesLeaf && _leaf.Epoch != _epoch)
         {
             _leaf = _leaf.Clone(_epoch);
             Attach(_depth - 1, _leaf);

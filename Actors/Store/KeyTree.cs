@@ -3,12 +3,13 @@ namespace ActorEtcd.Store;
 /// <summary>The key index for readers, from any thread.</summary>
 /// <param name="root">A frozen root. Live keys in it may gain newer changes.</param>
 /// <param name="segments">The segments that hold the records.</param>
-internal readonly struct KeyTree(TreeNode root, SegmentTable segments)
+/// <param name="lastDelete">Tombstones after this main revision were added to shared leaves, and are hidden.</param>
+internal readonly struct KeyTree(TreeNode root, SegmentTable segments, long lastDelete)
 {
     public SegmentTable Segments => segments;
 
     /// <summary>The number of live keys.</summary>
-    public int Live => root.Live;
+    public int Live { get; } = root.Live;
 
     /// <summary>
     /// The newest change of the key, or null when it has none since the last compaction. It may be after the
@@ -46,7 +47,7 @@ internal readonly struct KeyTree(TreeNode root, SegmentTable segments)
         var leaf = (LeafNode)node;
         foreach (ref readonly var slot in leaf.Slots[..leaf.LowerBound(key)])
         {
-            rank += slot.IsTombstone ? 0 : 1;
+            rank += slot.IsTombstone && !IsHidden(leaf, slot.Head) ? 0 : 1;
         }
 
         return rank;
@@ -60,7 +61,7 @@ internal readonly struct KeyTree(TreeNode root, SegmentTable segments)
             return Find(range.Start) is { IsTombstone: false } ? 1 : 0;
         }
 
-        var end = range.IsUnbounded ? root.Live : Rank(range.End);
+        var end = range.IsUnbounded ? Live : Rank(range.End);
         return Math.Max(0, end - Rank(range.Start));
     }
 
@@ -133,5 +134,16 @@ internal readonly struct KeyTree(TreeNode root, SegmentTable segments)
         return last == leaf.Count;
     }
 
-    private RevisionNode NodeOf(LeafNode leaf, int index) => new(segments, leaf.Revisions, leaf.Slots[index].Head);
+    // A tombstone is the last change of its slot in a shared leaf. So the head is read before the flag, which only
+    // saves looking at the change.
+    private RevisionNode NodeOf(LeafNode leaf, int index)
+    {
+        ref readonly var slot = ref leaf.Slots[index];
+        var head = slot.Head;
+        var isHidden = slot.IsTombstone && IsHidden(leaf, head);
+        return new(segments, leaf.Revisions, isHidden ? leaf.Revisions[head].Prev : head);
+    }
+
+    private bool IsHidden(LeafNode leaf, int change)
+        => leaf.Revisions[change].IsTombstone && leaf.Revisions[change].Main > lastDelete;
 }
