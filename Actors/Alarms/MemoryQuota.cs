@@ -7,7 +7,7 @@ namespace ActorEtcd.Alarms;
 /// The memory quota that one launch enforces. A store may have grown under another release or with more memory, so the
 /// state that a member finds when it has caught up may grow by a quarter. Any thread reads it.
 /// <para>
-/// Invariants: the quota is never below the configured one, is never extended beyond five eighths of the heap,
+/// Invariants: the quota is never below the configured one, is never extended beyond three quarters of the heap,
 /// and does not change once it is settled. A restart extends nothing under a NOSPACE alarm, and does not add to an
 /// extension that the store still fits.
 /// </para>
@@ -76,7 +76,14 @@ internal sealed class MemoryQuota(long configuredBytes, ViewSource views, Replic
 
     private static long WithGrowth(long bytes) => bytes + (bytes / 4);
 
-    private long Extend(long limit, long used) => Math.Max(limit, Math.Min(WithGrowth(used), HeapBytes / 8 * 5));
+    // Near five eighths of the heap, a delete of every key ceases to fit. Refusing puts would not protect a larger
+    // store, so it may grow too, but so little that the critical alert fires at once. The last quarter is for clients.
+    private long Extend(long limit, long used)
+    {
+        var ample = Math.Min(WithGrowth(used), HeapBytes / 8 * 5);
+        var scant = Math.Min(used + (used / 20), HeapBytes / 4 * 3);
+        return Math.Max(limit, Math.Max(ample, scant));
+    }
 
     private long Settle()
     {

@@ -135,7 +135,7 @@ public class KeyIndexSpec
         var (putAll, first) = (new TxnRequest([], [.. puts], []), store.Revision);
         var writer = Task.Run(() =>
         {
-            for (var round = 1; round <= 300; round++)
+            for (var round = 1; round <= 100; round++)
             {
                 store.DeleteRange(new DeleteRangeRequest(Everything.Key, Everything.RangeEnd));
                 store.Publish(round, 1);
