@@ -14,6 +14,7 @@ using ActorEtcd.Host.Server.Api.Services;
 using ActorEtcd.Host.Server.Api.V2;
 using ActorEtcd.Host.Server.Dashboard;
 using ActorEtcd.Host.Server.Net.Http;
+using ActorEtcd.Host.Server.Net.Tls;
 using ActorEtcd.Host.Server.Observability.Audit;
 using ActorEtcd.Host.Server.Observability.Instruments;
 using ActorEtcd.Host.Server.Observability.Metrics;
@@ -24,6 +25,7 @@ using ActorEtcd.Nodes;
 using ActorEtcd.Persistence.Journal;
 using ActorEtcd.Persistence.Serialization;
 using Akka.Actor;
+using Microsoft.AspNetCore.Http;
 
 namespace ActorEtcd.Host.Server;
 
@@ -47,6 +49,8 @@ internal sealed class ClientSurface : IClientSurface
     private ServerTelemetry? _telemetry;
     private ClientListeners? _listeners;
     private AuditTrail? _audit;
+    private RevocationSources? _revocationSources;
+    private RevocationExchange? _revocations;
 
     public ClientSurface(ActorSystem system, ServerOptions options, LogWriter log)
     {
@@ -81,6 +85,7 @@ internal sealed class ClientSurface : IClientSurface
         var snapshots = new SnapshotMetrics(_registry);
         var members = new MemberMetrics(_registry, self, () => _node?.Status.Leader == self, snapshots.Know);
         members.Changed(known);
+        _revocationSources = new RevocationSources(_options, self, known);
         _registry.Gauge("actor_etcd_unsafe_no_fsync", "Whether this member runs with --unsafe-no-fsync: 1 or 0.").Set(_options.UnsafeNoFsync ? 1 : 0);
         return settings with
         {
@@ -90,7 +95,7 @@ internal sealed class ClientSurface : IClientSurface
             Apply = settings.Apply with { Compaction = new CompactionMetrics(_registry), Observer = new ApplyMetrics(_registry) },
             Reads = new ReadMetrics(_registry),
             SpaceAlarmRaised = () => _largestPrefixes?.Start(),
-            MembersChanged = settings.MembersChanged + members.Changed,
+            MembersChanged = settings.MembersChanged + members.Changed + _revocationSources.Changed,
             Reachability = new PeerReachability
             {
                 Changed = settings.Reachability.Changed + ((peer, isReachable) => _peers.ReachabilityChanged(self, peer, isReachable)),
@@ -177,6 +182,16 @@ internal sealed class ClientSurface : IClientSurface
         }
 
         var probes = safeToStop.Map(new HttpRouter(guard).MapProbes(info, _registry));
+        var revoked = (_options.ClientTls ?? _options.PeerTls)?.Revocations;
+        router.MapGet(
+            HttpRoutes.Revocations,
+            call => call.RespondAsync(StatusCodes.Status200OK, "text/plain; charset=utf-8", revoked?.Text ?? ""));
+        if (revoked is not null)
+        {
+            _revocations = new(revoked, _revocationSources!.Next, loggers.CreateLogger("server"), TimeProvider.System);
+            await _revocations.StartAsync();
+        }
+
         Registered = (methods, router, probes);
         _listeners = await ClientListeners.StartAsync(_options, grpc, methods, router, probes, _registry, loggers);
     }
@@ -206,6 +221,7 @@ internal sealed class ClientSurface : IClientSurface
             _system.EventStream.Unsubscribe(_unsent);
         }
 
+        await (_revocations?.DisposeAsync() ?? ValueTask.CompletedTask);
         await (_audit?.DisposeAsync() ?? ValueTask.CompletedTask);
         _telemetry?.Dispose();
         _stopping.Dispose();

@@ -7,6 +7,7 @@ internal sealed class CertificateVerifier
 {
     private readonly FileMonitor<X509Certificate2Collection>? _authorities;
     private readonly FileMonitor<RevocationLists>? _revoked;
+    private readonly KnownRevocations? _statements;
     private readonly IReadOnlyList<string> _hostnames;
     private readonly IReadOnlyList<string> _commonNames;
 
@@ -15,6 +16,7 @@ internal sealed class CertificateVerifier
     /// <exception cref="Config.ConfigException">A file is missing or invalid.</exception>
     public CertificateVerifier(TlsFiles files, Action<Exception> rejected)
     {
+        _statements = files.Revocations;
         _hostnames = files.AllowedHostnames ?? [];
         _commonNames = files.AllowedCommonNames ?? [];
         if (files.TrustedAuthorities is { } authorities)
@@ -50,6 +52,7 @@ internal sealed class CertificateVerifier
 
         var chain = CertificateChain.Verify(presented, sent, _authorities?.Current, use);
         CheckRevoked(chain, [presented, .. sent]);
+        _statements?.Check(presented, chain[^1]);
         if ((_hostnames.Count > 0 && !_hostnames.Any(name => CertificateNames.Mismatch(presented, name) is null))
             || (_commonNames.Count > 0 && !_commonNames.Contains(VerifiedClient.Of(presented)?.CommonName ?? string.Empty)))
         {

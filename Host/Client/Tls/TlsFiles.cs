@@ -24,6 +24,9 @@ internal sealed record TlsFiles(
     /// <summary>Whether a client certificate's common name is a user. Only <c>--client-cert-auth</c> says so; a CA file alone admits connections.</summary>
     public bool CommonNameIsUser { get; init; }
 
+    /// <summary>Null unless a CA of <c>init</c> is trusted.</summary>
+    public KnownRevocations? Revocations { get; init; }
+
     /// <summary>The files of the certificate and key that outgoing connections present.</summary>
     public (string Certificate, string Key) Outgoing => ClientCertificate ?? (Certificate, Key);
 

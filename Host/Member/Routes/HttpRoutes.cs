@@ -15,6 +15,7 @@ internal static class HttpRoutes
 
     // Client listeners. The debug routes show the command line, which can hold passwords.
     public static readonly Route Version = new("/version", Nothing) { RespondsEarly = true };
+    public static readonly Route Revocations = new("/revocations", Nothing) { RespondsEarly = true };
     public static readonly Route DebugVariables = new("/debug/vars", Root);
     public static readonly Route Profiles = new("/debug/pprof/", Root);
     public static readonly Route Gateway = new("/v3/", Delegated) { RespondsEarly = true };

@@ -54,6 +54,7 @@ public static class ServerOptionsReader
         var peerTls = PeerTlsOf(flags, protocol);
         var peerAutoTls = peerTls is null && flags.Switch("peer-auto-tls");
         var dataDirectory = flags.Text("data-dir") is { Length: > 0 } directory ? directory : $"{name}.etcd";
+        var revocations = KnownRevocations.For(DurableFiles.FullPath(dataDirectory), clientTls, peerTls);
         return new ServerOptions
         {
             Flags = flags,
@@ -115,9 +116,9 @@ public static class ServerOptionsReader
             Hocon = HoconFile.Read(flags.TextOrNull("hocon-file")),
             AutoCompaction = AutoCompaction.Parse(flags.Text("auto-compaction-mode"), flags.Text("auto-compaction-retention")),
             WatchProgressInterval = flags.Duration("watch-progress-notify-interval") is { Ticks: > 0 } progress ? progress : WatchProgressDefault,
-            ClientTls = clientTls,
+            ClientTls = clientTls is null ? null : clientTls with { Revocations = revocations },
             ClientAutoTls = clientAutoTls,
-            PeerTls = peerTls,
+            PeerTls = peerTls is null ? null : peerTls with { Revocations = revocations },
             PeerAutoTls = peerAutoTls,
             PeerSkipsAddresses = flags.Switch("peer-skip-client-san-verification"),
             TlsProtocol = protocol,

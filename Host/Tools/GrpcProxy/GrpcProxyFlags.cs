@@ -49,7 +49,7 @@ internal static class GrpcProxyFlags
         new("listen-cipher-suites", FlagKind.List, "", Security, "Cipher suites for the client listener."),
         new("tls-min-version", FlagKind.Text, "TLS1.2", Security, "Minimum TLS version for the client listener."),
         new("tls-max-version", FlagKind.Text, "", Security, "Maximum TLS version for the client listener."),
-        new("data-dir", FlagKind.Text, "default.proxy", Other, "Directory for the --auto-tls certificate."),
+        new("data-dir", FlagKind.Text, "default.proxy", Other, "Directory for --auto-tls files and revocations."),
         new("enable-pprof", FlagKind.Switch, "false", Other, "Serve /debug/pprof/."),
         new("experimental-enable-grpc-logging", FlagKind.Switch, "false", Other, "Log every call."),
         new("debug", FlagKind.Switch, "false", Other, "Log details."),

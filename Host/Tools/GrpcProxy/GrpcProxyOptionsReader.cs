@@ -129,8 +129,9 @@ internal static class GrpcProxyOptionsReader
                 Path.Combine(flags.Text("data-dir"), "fixtures", "proxy"), [host], years, TimeProvider.System);
         }
 
-        return TlsFiles.Of(
+        var files = TlsFiles.Of(
             certificate, key, flags.Text("trusted-ca-file"), flags.Text("client-crl-file"), requireCertificate: false, [], [], protocol);
+        return files is null ? null : files with { Revocations = KnownRevocations.For(flags.Text("data-dir"), files) };
     }
 
     private static ClientTls? ClusterTls(FlagValues flags, Action<string> warn)

@@ -5,6 +5,7 @@ using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Logging;
 using ActorEtcd.Host.Member.Routes;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Host.Server;
 using ActorEtcd.Host.Server.Api.Forwarding;
 using ActorEtcd.Host.Server.Api.Grpc;
 using ActorEtcd.Host.Server.Api.Services;
@@ -56,6 +57,7 @@ internal sealed class GrpcProxyServer : IAsyncDisposable
     private readonly Task _syncing;
     private LeasingSession? _leasing;
     private ProxyHttp? _http;
+    private RevocationExchange? _revocations;
 
     private GrpcProxyServer(GrpcProxyOptions options, LogWriter log)
     {
@@ -105,6 +107,7 @@ internal sealed class GrpcProxyServer : IAsyncDisposable
         await _leader.DisposeAsync();
         await _leaderMonitor.DisposeAsync();
         await _syncing;
+        await (_revocations?.DisposeAsync() ?? ValueTask.CompletedTask);
         await _system.Terminate();
         await _upstream.DisposeAsync();
         _http?.Dispose();
@@ -117,6 +120,16 @@ internal sealed class GrpcProxyServer : IAsyncDisposable
         var loggers = new HostLoggerFactory(_log);
         ProcessMetrics.Register(_registry);
         var tls = _options.ListenTls is { } files ? new TlsServer(files, loggers.CreateLogger(Caller)) : null;
+        if (_options.ListenTls?.Revocations is { } revoked)
+        {
+            _revocations = new(
+                revoked,
+                () => RevocationSources.Of(_upstream.Endpoints, _options.Tls),
+                loggers.CreateLogger(Caller),
+                TimeProvider.System);
+            await _revocations.StartAsync();
+        }
+
         var http = _http = new ProxyHttp(_options, _upstream, _space, _registry, OwnTls());
         var router = http.Map(new HttpRouter());
         if (_options.ServesProfiles)

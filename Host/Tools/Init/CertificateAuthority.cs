@@ -1,6 +1,7 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Host.Config;
 
 namespace ActorEtcd.Host.Tools.Init;
@@ -23,8 +24,8 @@ internal sealed class CertificateAuthority(
     /// <summary>Whether the certificate names this CA as its issuer, and is not the CA's own.</summary>
     public bool IsIssuerOf(CertificateFile file) => file.Issuer == own.Issuer && file.Serial != own.Serial;
 
-    /// <summary>Whether the ledger has all that this CA has signed.</summary>
-    public bool IsFullyRecorded => ledger.IsCompleteFor(own);
+    /// <summary>False for a CA of 0.4.0, which recorded no certificates.</summary>
+    public bool IsRecorded => ledger.Has(own);
 
     public static (string Certificate, string Key) CreateRoot(string name, DateTimeOffset now)
     {
@@ -61,7 +62,7 @@ internal sealed class CertificateAuthority(
     {
         using var old = X509Certificate2.CreateFromPem(file.Pem);
         string[] hosts = furtherHosts.Length > 0 ? [.. file.Hosts, .. furtherHosts] : [];
-        var renewed = Sign(old.SubjectName, old.PublicKey, old.Extensions, hosts);
+        var renewed = Sign(old.SubjectName, old.PublicKey, old.Extensions, hosts, KeyGeneration.Of(file.Serial));
         FolderFiles.Write(file.Folder, ($"{file.Kind}.pem", renewed));
     }
 
@@ -72,6 +73,13 @@ internal sealed class CertificateAuthority(
         var extensions = old.Extensions.Where(static one => one is not X509SubjectKeyIdentifierExtension);
         var certificate = Sign(old.SubjectName, new PublicKey(key), extensions, hosts: []);
         FolderFiles.Write(file.Folder, FolderFiles.Pair(file.Kind, (certificate, key.ExportPkcs8PrivateKeyPem())));
+    }
+
+    public void Revoke(string scope, long generation)
+    {
+        using var key = ECDsa.Create();
+        key.ImportFromPem(keyPem);
+        ledger.Record(RevocationStatement.Sign(scope, generation, key));
     }
 
     public bool HasSigned(CertificateFile file)
@@ -131,7 +139,13 @@ internal sealed class CertificateAuthority(
         return names.Build();
     }
 
-    private string Sign(X500DistinguishedName subject, PublicKey key, IEnumerable<X509Extension> kept, string[] hosts)
+    /// <param name="generation">Null for a new key.</param>
+    private string Sign(
+        X500DistinguishedName subject,
+        PublicKey key,
+        IEnumerable<X509Extension> kept,
+        string[] hosts,
+        long? generation = null)
     {
         using var root = X509Certificate2.CreateFromPem(own.Pem, keyPem);
         var request = new CertificateRequest(subject, key, HashAlgorithmName.SHA256);
@@ -144,7 +158,8 @@ internal sealed class CertificateAuthority(
         }
 
         var start = new[] { now - ClockSkew, new DateTimeOffset(root.NotBefore) }.Max();
-        using var certificate = request.Create(root, start, CheckLifetime(), RandomNumberGenerator.GetBytes(16));
+        var serial = KeyGeneration.NewSerial(generation ?? ledger.GenerationOf(Holder.Of(subject)));
+        using var certificate = request.Create(root, start, CheckLifetime(), serial);
         var pem = certificate.ExportCertificatePem();
         ledger.Record(pem);
         return pem;

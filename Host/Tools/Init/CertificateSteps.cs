@@ -1,3 +1,4 @@
+using ActorEtcd.Host.Client.Tls;
 using static ActorEtcd.Host.Tools.Init.HostCommands;
 using static ActorEtcd.Host.Tools.Init.NextSteps;
 
@@ -6,11 +7,11 @@ namespace ActorEtcd.Host.Tools.Init;
 /// <summary>What <c>init</c> prints after a renewal, a revocation and each phase of a rotation.</summary>
 internal sealed class CertificateSteps(TrustDomain domain)
 {
-    public string Doubt => new Revocation(domain).IsCertain ? "" : """
+    public const string OldReleaseNote = """
 
 
-        Release 0.4.0 recorded no serial numbers. Certificates that it replaced in a renewal, or whose folders were
-        deleted, stay valid. Only a rotation is certain: see 'actor-etcd init --help'.
+        A member or proxy that runs release 0.4.0 learns nothing from others, and refuses only the certificates that
+        this folder records. Until you upgrade it, only a rotation is certain.
         """;
 
     private string Clients => string.Join('\n', domain.ClientFolders.Select(static folder => $"   - {folder}"));
@@ -33,11 +34,12 @@ internal sealed class CertificateSteps(TrustDomain domain)
             """;
         var restart = RestartStep("Restart the members, to close open connections and read a first list.");
         var steps = Numbered(newKeys, ListsStep(domain.Members), restart, ProxyStep(), Aftermath(holder, cluster));
-        return $"Listed {count} certificate(s) of {holder}. They work until you have done this:\n\n{steps}{Doubt}";
+        return $"Revoked all certificates of {holder}, of which this folder records {count}. "
+            + $"They work until you have done this:\n\n{steps}{OldReleaseNote}";
     }
 
     public static string ListsStep(IEnumerable<MemberFolder> members) => $"""
-        Copy the revocation lists. Repeat this for any host at which it fails:
+        Copy the revocation. A host that is down learns it from the others when it starts:
             {CopyLists(members)}
         """;
 
@@ -48,7 +50,8 @@ internal sealed class CertificateSteps(TrustDomain domain)
 
     public string? ProxyStep() => domain.Proxies.Length == 0
         ? null
-        : $"Give each proxy its {TrustKind.Client.ListFile}, and restart it: {string.Join(", ", domain.Proxies)}";
+        : $"Give each proxy its {KnownRevocations.FileName} and {TrustKind.Client.ListFile}, and restart it: "
+            + string.Join(", ", domain.Proxies);
 
     public string AfterTrust(string cluster) => $"""
         Phase 1 of 3: members and clients trust new CAs beside the old ones.

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text.RegularExpressions;
+using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Persistence.Files;
 
 namespace ActorEtcd.Host.Tools.Init;

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Persistence.Files;
 
@@ -81,7 +82,7 @@ internal sealed partial class ClusterFolder(string root, DateTimeOffset now, int
         Domain.Authority(TrustKind.Client).CheckLifetime();
         var (revocation, holder) = (new Revocation(Domain), new Holder(member.Name, IsMember: true));
         var isKnown = Domain.NamedMembers.Contains(member.Name) || Domain.Ledger.All.Any(one => one.Holder == holder);
-        if (!isKnown && revocation.IsCertain)
+        if (!isKnown && Domain.Trusted(TrustKind.Client).All(static one => one.IsRecorded))
         {
             throw new ConfigException($"{root} never had a member {member.Name}; check the name, or use 'init member'");
         }
@@ -198,7 +199,7 @@ internal sealed partial class ClusterFolder(string root, DateTimeOffset now, int
             DurableFiles.Replace(path, content);
         }
 
-        FolderFiles.Write(folder, Domain.Serials, (MemberFolder.SettingsFile, settings));
+        FolderFiles.Write(folder, Domain.Statements, Domain.Serials, (MemberFolder.SettingsFile, settings));
     }
 
     private List<(string Name, string Text)> IssueKeys(PlannedMember member, MemberFolder? model)

@@ -1,3 +1,4 @@
+using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Host.Config;
 
 namespace ActorEtcd.Host.Tools.Init;

@@ -1,3 +1,4 @@
+using ActorEtcd.Host.Client.Tls;
 using static ActorEtcd.Host.Tools.Init.NextSteps;
 
 namespace ActorEtcd.Host.Tools.Init;
@@ -5,10 +6,14 @@ namespace ActorEtcd.Host.Tools.Init;
 /// <summary>The printed commands that bring changes of the members' folders to their running hosts.</summary>
 internal static class HostCommands
 {
+    /// <summary>Precedes a command that must not run unless <see cref="CheckFolder"/> has passed.</summary>
+    public const string IfCurrent = "${current:?} && ";
+
     // Renamed into place, because a member could take half of a bundle or list for all of it.
     private const string Unpack = "cd /etc/etcd && new=$(mktemp -d .new.XXXXXX) && tar -C $new -xf -";
     private const string MoveIntoPlace = "mv $new/* . && rmdir $new";
     private const string Serials = CertificateLedger.SerialsFile;
+    private const string Statements = KnownRevocations.FileName;
 
     private const string RefuseOutdated = $"""
         echo "NOT COPIED: your folder is outdated. Stop here, and give its files to no client or proxy."
@@ -16,7 +21,7 @@ internal static class HostCommands
                 ! echo "/etc/etcd/{Serials} of each host to ca/{Serials}, run init again, and then rotate the CAs."
         """;
 
-    // An outdated copy of the folder would bring back revoked keys and retired CAs, and revoke too little.
+    // An outdated copy of the folder would replace a host's keys and CAs with ones that the others refuse.
     private const string DefineUpdate = $"""
         update='{Unpack} &&
               if grep -qsvxFf $new/{Serials} {Serials}; then rm -r $new
@@ -40,29 +45,29 @@ internal static class HostCommands
 
     /// <summary>A host that is down does not hold up the others.</summary>
     public static string CopyKeys(IEnumerable<MemberFolder> members)
-        => Lines([DefineUpdate, .. members.Select(static member => Copy(member, Keys))]);
+        => Lines([DefineUpdate, .. members.Select(static member => Copy(member, [.. Keys, Statements]))]);
 
-    /// <summary>Outdates the copies of the folder that lack a new host, which their revocations would skip.</summary>
-    public static string CopyLedger(IEnumerable<MemberFolder> members)
-        => Lines([DefineUpdate, .. members.Select(static member => Copy(member, []))]);
+    /// <summary>
+    /// Also outdates the copies that lack a new host, which their rotations would skip. A host that is down, for which
+    /// ssh returns 255, is left out: the new one learns of revocations and retired CAs from the members.
+    /// </summary>
+    public static string CheckFolder(IEnumerable<MemberFolder> members) => Lines([
+        DefineUpdate,
+        "current=true",
+        .. members.Select(static member => $"{Copy(member, [])} || [ $? = 255 ] || current=false"),
+    ]);
 
     /// <summary>No host gets a round's files before all have those of the round before.</summary>
     public static string CopyInRounds(MemberFolder[] members, params IReadOnlyList<string>[] rounds)
     {
-        var copies = rounds.SelectMany(files => members.Select(member => Copy(member, files)));
+        // The statement that retires a CA spreads by itself, so it waits until every host has its new keys.
+        var copies = rounds[..^1].Append([.. rounds[^1], Statements])
+            .SelectMany(files => members.Select(member => Copy(member, files)));
         return Lines([DefineUpdate, string.Join(Then, copies.Append("echo Every member has the files."))]);
     }
 
     public static string CopyLists(IEnumerable<MemberFolder> members)
         => Lines([DefineUpdate, DefineUse, .. members.Select(CopyListsOf)]);
-
-    /// <summary>A new host has no ledger to compare, so the others are asked. One that is down is skipped.</summary>
-    public static string GuardStart(string folder, IEnumerable<MemberFolder> others) => $"""
-        for host in {string.Join(' ', others.Select(static member => member.Member.Host))}; do
-              ! ssh root@$host grep -qsvxFf - /etc/etcd/{Serials} < {Quote(Path.Combine(folder, Serials))} ||
-                start='{RefuseOutdated}'
-            done
-        """;
 
     public static string Restart(IEnumerable<MemberFolder> members)
         => Lines(members.GroupBy(static member => member.Cluster).Select(RestartCluster));
@@ -92,7 +97,7 @@ internal static class HostCommands
     private static string CopyListsOf(MemberFolder member)
     {
         var uses = TrustKind.Both.Select(kind => $" && use ETCD_{kind.ListSetting} {member.ListOf(kind)}");
-        var files = TrustKind.Both.Select(member.ListOf).Distinct();
+        var files = TrustKind.Both.Select(member.ListOf).Distinct().Append(Statements);
         return Copy(member, files, " && ${use:?}" + string.Concat(uses));
     }
 

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Persistence;
 

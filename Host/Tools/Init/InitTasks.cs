@@ -1,3 +1,4 @@
+using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Host.Config;
 
 namespace ActorEtcd.Host.Tools.Init;
@@ -128,7 +129,7 @@ internal sealed class InitTasks(ClusterFolder folder)
         {
             throw new ConfigException("this folder lacks the CAs of a later rotation; use its current copy. If that is "
                 + $"lost, delete the lines with 'authority' from {CertificateLedger.SerialsFile} in ca/ and on each "
-                + "host, and rotate. New connections then fail until phase 2, and the old CAs work until phase 3");
+                + "host, and rotate. New connections then fail until phase 2");
         }
 
         if (!isRetiring && folder.Domain.TrustsRetiredAuthority)

@@ -36,7 +36,7 @@ internal sealed class NextSteps(string root)
     public string AfterCreate(IReadOnlyList<PlannedMember> members) => $"""
         Wrote {root}. Keep it secret: it has root's key, and the CA keys in {ClusterFolder.Authorities}/.
 
-        1. {StartStep(members, DefineStart)}
+        1. {StartStep(members)}
 
         2. Enable users. Until then, every client certificate has full access. The password is for the dashboard:
             {AsRoot}
@@ -60,7 +60,7 @@ internal sealed class NextSteps(string root)
             {AsRootOf(source)}
             etcdctl user add {user} --no-password && etcdctl user grant-role {user} root
 
-        2. {StartStep(members, DefineGuardedStart(members[0], source))}
+        2. {StartStep(members, CheckFolder(members[0], source))}
 
         3. Repeat this until it prints "Phase: following":
             {AsRoot}
@@ -83,8 +83,9 @@ internal sealed class NextSteps(string root)
         var remove = $"""
             Remove the old member, if it is listed. Without a quorum, use 'actor-etcd recover' instead of these steps:
                 {AsRoot}
+                {CheckFolder(member, root)}
                 old={IdOf($"{hasStarted} ||\n      {neverStarted}")}
-                [ -z "$old" ] || etcdctl member remove "$old"
+                {HostCommands.IfCurrent}if [ -n "$old" ]; then etcdctl member remove "$old"; fi
             """;
         return Numbered([
             remove,
@@ -92,14 +93,11 @@ internal sealed class NextSteps(string root)
             .. JoinSteps(member),
             steps.RestartStep("If the old machine's keys may have leaked, restart the members."),
             steps.ProxyStep(),
-        ]) + steps.Doubt;
+        ]) + CertificateSteps.OldReleaseNote;
     }
 
     public string AfterProxy(PlannedMember proxy, string endpoints) => $"""
-        1. Record the proxy at the members. Stop if one says that your folder is outdated:
-            {HostCommands.CopyLedger(MemberFolder.In(root))}
-
-        2. Copy {Quoted(ClusterFolder.Clients, proxy.Name)} to {proxy.Host}, and run this in it as a service:
+        Copy {Quoted(ClusterFolder.Clients, proxy.Name)} to {proxy.Host}, and run this in it as a service:
             actor-etcd grpc-proxy start --endpoints {Quote(endpoints)} \
               --listen-addr {Quote(proxy.ListenUrl.Split("://")[1])} --advertise-client-url {Quote(proxy.ClientUrl)} \
               --cacert ca.pem --cert client.pem --key client-key.pem --cert-file server.pem --key-file server-key.pem \
@@ -121,17 +119,13 @@ internal sealed class NextSteps(string root)
 
     private static string Is(string column, string value) => $"{column} == \"{value}\"";
 
-    private string DefineGuardedStart(PlannedMember member, string cluster)
-    {
-        MemberFolder[] others = [.. MemberFolder.In(cluster).Where(one => one.Name != member.Name)];
-        var guard = HostCommands.GuardStart(Path.Combine(root, member.Name), others);
-        return Lines([HostCommands.CopyLedger(others), DefineStart, guard]);
-    }
+    private static string CheckFolder(PlannedMember added, string cluster)
+        => HostCommands.CheckFolder(MemberFolder.In(cluster).Where(one => one.Name != added.Name));
 
-    private string StartStep(IReadOnlyList<PlannedMember> members, string defineStart) => $"""
+    private string StartStep(IReadOnlyList<PlannedMember> members, string? check = null) => $"""
         Install the package on each host. Then copy its folder and start it:
-            {defineStart}
-            {Lines(members.Select(Start))}
+            {(check is null ? DefineStart : Lines([check, DefineStart]))}
+            {Lines(members.Select(member => (check is null ? "" : HostCommands.IfCurrent) + Start(member)))}
         """;
 
     private string FormedStep(IReadOnlyList<PlannedMember> members) => $"""
@@ -147,9 +141,10 @@ internal sealed class NextSteps(string root)
         $"""
         Install the package on {member.Host}. Then add the member, copy its folder and start it:
             {AsRoot}
-            etcdctl member add {member.Name} --learner --peer-urls '{member.PeerUrl}'
-            {DefineGuardedStart(member, root)}
-            {Start(member)}
+            {CheckFolder(member, root)}
+            {HostCommands.IfCurrent}etcdctl member add {member.Name} --learner --peer-urls '{member.PeerUrl}'
+            {DefineStart}
+            {HostCommands.IfCurrent}{Start(member)}
         """,
         $"""
         Make it a voter. Repeat this until it has caught up, and you see "promoted in cluster":

@@ -1,4 +1,5 @@
 using System.Net;
+using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Host.Config;
 
 namespace ActorEtcd.Host.Tools.Init;

@@ -1,29 +1,27 @@
 using System.Formats.Asn1;
 using System.Security.Cryptography;
 using System.Text;
+using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Persistence.Files;
 
 namespace ActorEtcd.Host.Tools.Init;
 
-/// <summary>Puts every certificate that a holder ever had on the lists of all members and proxies.</summary>
+/// <summary>Revokes a holder by a statement, and puts its known certificates on the standard lists too.</summary>
 internal sealed class Revocation(TrustDomain domain)
 {
     private const byte SequenceTag = 0x30;
 
-    /// <summary>False if a trusted CA may have signed certificates that the ledger lacks.</summary>
-    public bool IsCertain => TrustKind.Both.SelectMany(domain.Trusted).All(static one => one.IsFullyRecorded);
-
     /// <summary>Root and members get new keys, because the cluster needs them. A client's folder is retired.</summary>
-    /// <returns>The number of revoked certificates.</returns>
+    /// <returns>The number of listed certificates.</returns>
     public int Revoke(Holder holder)
     {
-        var isCertain = IsCertain;
         CertificateFile[] held = [.. domain.Certificates().Where(one => one.Holder == holder)];
         if (held.Length == 0 && domain.Ledger.All.All(one => one.Holder != holder))
         {
-            var advice = isCertain ? "check the name" : "if it had one, only 'init rotate' locks it out";
-            throw new ConfigException($"{domain.Home} records no certificate of that name; {advice}");
+            var add = holder.IsMember ? "init member" : "init client";
+            throw new ConfigException($"{domain.Home} records no certificate of that name; check the name. If 0.4.0 or "
+                + $"another copy of the folder issued it, run '{add}' for it without the printed steps, and try again");
         }
 
         var getsNewKeys = holder.IsMember || holder == Holder.Root;
@@ -56,6 +54,11 @@ internal sealed class Revocation(TrustDomain domain)
             .SelectMany(static one => TrustKind.Both.Select(kind => (Member: one, Kind: kind, Name: one.ListOf(kind))))
             .ToArray();
         domain.Ledger.RecordIfUnknown(domain.Certificates());
+        if (holder is not null)
+        {
+            domain.EndGeneration(holder);
+        }
+
         CertificateFile[] revoked = [.. domain.Ledger.All.Where(one => one.Holder == holder)];
         Array.ForEach(revoked, domain.Ledger.Revoke);
 

@@ -61,7 +61,9 @@ internal sealed class Rotation(TrustDomain domain)
             UpdateBundles(retiring: domain.Previous);
             foreach (var kind in TrustKind.Both)
             {
-                domain.Ledger.Retire(domain.Authority(kind, domain.Previous));
+                var previous = domain.Authority(kind, domain.Previous);
+                previous.Revoke(RevocationStatement.Everyone, generation: 0);
+                domain.Ledger.Retire(previous);
             }
 
             domain.Retire(domain.Previous);

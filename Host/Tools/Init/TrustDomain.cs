@@ -1,3 +1,4 @@
+using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Persistence.Files;
 
@@ -24,6 +25,9 @@ internal sealed class TrustDomain(string home, DateTimeOffset now, int days)
     public CertificateLedger Ledger => new(Current);
 
     public (string Name, string Text) Serials => (CertificateLedger.SerialsFile, Ledger.SerialsText);
+
+    public (string Name, string Text) Statements
+        => (KnownRevocations.FileName, RevocationStatement.TextOf(Ledger.Statements));
 
     public MemberFolder[] Members => [.. Clusters.SelectMany(MemberFolder.In)];
 
@@ -83,6 +87,18 @@ internal sealed class TrustDomain(string home, DateTimeOffset now, int days)
 
     public (string Name, string Text) Bundle(TrustKind kind)
         => (kind.Bundle, string.Join('\n', Trusted(kind).Select(static authority => authority.Certificate)));
+
+    /// <summary>Voids all keys that any copy of the folder has made for the holder so far.</summary>
+    public void EndGeneration(Holder holder)
+    {
+        // The clock only orders revocations of one holder by copies that know nothing of each other's.
+        var seen = Ledger.All.Where(one => one.Holder == holder).Select(static one => KeyGeneration.Of(one.Serial));
+        var next = Math.Max(now.ToUnixTimeMilliseconds(), seen.Append(Ledger.GenerationOf(holder)).Max() + 1);
+        foreach (var authority in holder.IsMember ? TrustKind.Both.SelectMany(Trusted) : Trusted(TrustKind.Client))
+        {
+            authority.Revoke(RevocationStatement.ScopeOf(holder), next);
+        }
+    }
 
     public byte[] RevocationLists(TrustKind kind) => [.. Trusted(kind).SelectMany(static one => one.RevocationList())];
 
@@ -149,8 +165,9 @@ internal sealed class TrustDomain(string home, DateTimeOffset now, int days)
     /// <summary>Precedes every printed copy to a running host, which compares the file with its own.</summary>
     public void WriteSerials()
     {
-        var serials = Serials;
-        Array.ForEach(Members, member => FolderFiles.Write(member.Location, serials));
+        var (serials, statements) = (Serials, Statements);
+        Array.ForEach(Members, member => FolderFiles.Write(member.Location, statements, serials));
+        Array.ForEach(Proxies, proxy => FolderFiles.Write(proxy, statements));
     }
 
     /// <summary>Moves a folder to where no command uses it. It may hold files of the operator's.</summary>

@@ -92,7 +92,7 @@ internal sealed class FolderMembers
         joining.ForEach(member => _folder.AddMember(member));
         if (!All.All(IsPresent))
         {
-            // A copy of the folder without the new hosts would skip them in a revocation.
+            // A copy of the folder without the new hosts would skip them in a rotation.
             _folder.Domain.WriteSerials();
         }
 

@@ -20,8 +20,8 @@ internal sealed class ReplacedRevocations(MemberBundle bundle, string settingsDi
         {
             throw new EtcdDataException(
                 "this file is from an outdated folder of init; nothing was changed. Recover again with its current "
-                + $"copy. If that is lost, delete {Path.Combine(settingsDirectory, Ledger)}, and rotate the CAs after "
-                + "the recovery: until then, retired keys can work again, and a revocation can miss certificates");
+                + $"copy. If that is lost, delete {Path.Combine(settingsDirectory, Ledger)}, run the three phases of "
+                + "'init rotate' without their printed steps, and recover again. Clients then need their new files");
         }
 
         foreach (var setting in TrustKind.Both.Select(static kind => $"ETCD_{kind.ListSetting}"))

@@ -10,8 +10,6 @@ namespace ActorEtcd.Specs.Host.Tools.Init;
 /// <summary>Revocation, rotation and replacement, judged by the verifier that members use.</summary>
 public sealed partial class InitSpec
 {
-    private const string Doubt = "Only a rotation is certain";
-
     [Theory]
     [InlineData("root", "admin/client dr/admin/client clients/root/client")]
     [InlineData("client m1", "clients/m1/client")]
@@ -30,7 +28,7 @@ public sealed partial class InitSpec
             all.AddRange(Certificates());
         }
 
-        Assert.DoesNotContain(Doubt, Init($"revoke {holder}"), StringComparison.Ordinal);
+        Init($"revoke {holder}");
 
         Init("member late=d");
         Init("renew");
@@ -170,21 +168,53 @@ public sealed partial class InitSpec
     }
 
     [Fact]
-    public void Revocation_without_a_ledger_is_doubtful_until_a_rotation()
+    public void Revocation_covers_unrecorded_certificates_whatever_the_clocks()
+    {
+        Init("--member m1=a", daysAgo: 9);
+        foreach (int daysAgo in (int[])[1, 2])
+        {
+            var unrecorded = ("admin/client", Read("admin/client.pem"));
+            Init("renew");
+            Directory.Delete(Path.Combine(Root, "ca/issued"), recursive: true);
+
+            Init("revoke root", daysAgo);
+
+            Assert.False(Admits("m1", unrecorded));
+            Assert.All(Certificates(), one => Assert.True(Admits("m1", one)));
+        }
+    }
+
+    [Theory]
+    [InlineData("revoke root")]
+    [InlineData("rotate trust,rotate issue,rotate retire")]
+    public void Member_whose_settings_are_put_back_remembers(string tasks)
     {
         Init("--member m1=a");
-        Directory.Delete(Path.Combine(Root, "ca/issued"), recursive: true);
-        var first = ("admin/client", Read("admin/client.pem"));
-        Init("renew");
+        var leaked = ("admin/client", Read("admin/client.pem"));
+        var before = Files();
+        Array.ForEach(tasks.Split(','), task => Init(task));
+        OptionsOf("m1").ClientTls!.Revocations!.Remember();
 
-        foreach (string phase in "trust issue retire".Split(' '))
+        foreach (string file in "ca.pem revocations.txt".Split(' ').Select(name => Path.Combine(Root, "m1", name)))
         {
-            Assert.Contains(Doubt, Init("revoke root"), StringComparison.Ordinal);
-            Assert.False(Admits("m1", first));
-            Init($"rotate {phase}");
+            File.WriteAllText(file, before[file]);
         }
 
-        Assert.DoesNotContain(Doubt, Init("revoke root"), StringComparison.Ordinal);
+        File.AppendAllText(Path.Combine(Root, "m1/etcd.conf"), "ETCD_CLIENT_CRL_FILE=\n");
+        Assert.False(Admits("m1", leaked));
+    }
+
+    [Fact]
+    public void Statement_that_its_CA_has_not_signed_is_neither_learned_nor_applied()
+    {
+        Init("--member m1=a");
+        Init("client app");
+        Init("revoke client app");
+        string altered = Read("m1/revocations.txt").Replace(":app/", ":root/", StringComparison.Ordinal);
+
+        Assert.Equal(0, OptionsOf("m1").ClientTls!.Revocations!.Learn(altered));
+        File.WriteAllText(Path.Combine(Root, "m1/revocations.txt"), altered);
+        Assert.True(Admits("m1", ("admin/client", Read("admin/client.pem"))));
     }
 
     [Theory]

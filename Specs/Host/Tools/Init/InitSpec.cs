@@ -193,6 +193,7 @@ public sealed partial class InitSpec : IDisposable
         var variables = Read($"{member}/etcd.conf").Split('\n')
             .Where(static line => line.StartsWith("ETCD_", StringComparison.Ordinal))
             .Select(line => line.Replace("/etc/etcd", Path.Combine(Root, member), StringComparison.Ordinal))
+            .Append($"ETCD_DATA_DIR={Path.Combine(_dir.Path, "data", Path.GetFileName(member))}")
             .Select(static line => line.Split('=', 2))
             .GroupBy(static pair => pair[0], static pair => pair[1].Trim('"'))
             .ToDictionary(static values => values.Key, static values => values.Last());

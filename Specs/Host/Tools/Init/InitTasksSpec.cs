@@ -15,6 +15,7 @@ public sealed class InitTasksSpec
     [InlineData("clients")]
     [LongInlineData("rotation")]
     [LongInlineData("outdated")]
+    [LongInlineData("missed")]
     [LongInlineData("members")]
     [LongInlineData("unstarted")]
     [LongInlineData("standby")]

@@ -27,6 +27,7 @@ done
 
 ssh() {
   local address
+  [[ " ${down:-} " != *" ${1#root@} "* ]] || return 255
   address=$(awk -v host="${1#root@}" '$2 == host { host = $1 } END { print host }' /etc/hosts)
   nsenter --net="/run/netns/$address" "$stand_ins/ssh" "$@"
 }
@@ -59,6 +60,8 @@ locked_out() {
   done
 }
 
+proxy_refuses() { ! https "$1" own:23790/health && https cluster/admin own:23790/health; }
+
 # Calls the peer port of the first host from the second, with the key of the folder $1.
 as_peer() {
   nsenter --net=/run/netns/fd00::2 curl -fsS -m 60 --cacert cluster/m1/peer-ca.pem --cert "$1/peer.pem" \
@@ -85,17 +88,22 @@ clients() {
   init renew --san LB.test. --san m1=fd00::1; follow 0
   json_put cluster/clients/web lb.test "$(log_in leaked '[fd00::1]')"
 
-  init proxy proxy=own; follow 1
-  (cd cluster/clients/proxy && cp ../../../printed . && follow 2) &
+  init proxy proxy=own
+  (cd cluster/clients/proxy && cp ../../../printed . && follow 0) &
   at=https://own:23790 retry as leaked put /web/k proxied
 
   cp -r cluster outdated
+  cp -r cluster colleague
+  out=colleague init client root
+  admits colleague/clients/root db1.test
   init revoke client web; follow 1 2 4
   locked_out leaked db1.test
   admits laptop db1.test
   init revoke root; follow 1
   locked_out laptop db1.test
   locked_out leaked db1.test
+  locked_out colleague/clients/root db1.test
+  retry proxy_refuses leaked
   add_web
   as cluster/clients/web get /web/k | grep -x proxied
 
@@ -129,6 +137,7 @@ outdated() {
   if follow 1; then return 1; fi
   out=joining init member m2=db_2
   if follow 1; then return 1; fi
+  if etcdctl member list | grep db_2; then return 1; fi
   for phase in trust issue; do init rotate $phase; follow 1; done
   outdates 'rotate retire' 1 'rotate issue'
   out=rotating init rotate trust
@@ -140,6 +149,33 @@ outdated() {
   sed -i /authority/d hosts/db1.test/etc/ledger.txt rotating/ca/ledger.txt
   for phase in trust issue retire; do out=rotating init rotate $phase; follow 1; done
   admits rotating/admin db1.test
+}
+
+# Hosts that are down during a revocation, or whose settings are put back.
+missed() {
+  deploy_three
+  init standby dr --member 's1=[fd00::4]'; follow 1 2 3 4
+  cp -r cluster/admin laptop
+  cp -r cluster earlier
+  cp -r hosts/db_2/etc settings
+  crash db_2
+  crash fd00::4
+  init revoke root
+  down='db_2 fd00::4' follow 1 || true
+  for host in db_2 fd00::4; do ssh root@$host systemctl restart actor-etcd; done
+  locked_out laptop "${three[@]}" '[fd00::4]'
+
+  cp cluster/admin/* earlier/admin
+  out=earlier init replace m2=db_2
+  if follow 1; then return 1; fi
+  retry as cluster/admin member list | grep ', m2,'
+
+  for host in db1.test db_2 fd00::3; do crash $host; done
+  cp settings/* hosts/db_2/etc
+  : > hosts/db_2/log
+  ssh root@db_2 systemctl restart actor-etcd
+  locked_out laptop db_2
+  retry grep 'cannot ask any member for revocations' hosts/db_2/log
 }
 
 # Writes at each member without a retry, with whichever files the application has at that moment.

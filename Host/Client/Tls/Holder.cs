@@ -1,8 +1,8 @@
 using System.Security.Cryptography.X509Certificates;
 
-namespace ActorEtcd.Host.Tools.Init;
+namespace ActorEtcd.Host.Client.Tls;
 
-/// <summary>The client or member that a certificate was issued to. Its subject says so, wherever its file is.</summary>
+/// <summary>The client or member that <c>init</c> issued a certificate to, as its subject says.</summary>
 internal sealed record Holder(string Name, bool IsMember)
 {
     private const string CommonName = "2.5.4.3";

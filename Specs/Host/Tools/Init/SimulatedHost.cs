@@ -1,0 +1,114 @@
+using System.Security.Cryptography.X509Certificates;
+using ActorEtcd.Host.Client.Tls;
+using ActorEtcd.Host.Tools.Init;
+
+namespace ActorEtcd.Specs.Host.Tools.Init;
+
+/// <summary>The files and certificate checks of a member or proxy. <c>tasks.sh</c> covers shell and network.</summary>
+internal sealed class SimulatedHost
+{
+    private readonly string _home;
+    private KnownRevocations _known = null!;
+    private Dictionary<TrustKind, CertificateVerifier> _verifiers = [];
+
+    public SimulatedHost(string home, string folder)
+    {
+        _home = home;
+        CopyFolder(folder, Settings);
+        BackUp();
+        Start();
+    }
+
+    public bool IsUp { get; private set; }
+
+    /// <summary>The revoked certificates that it has had the chance to learn of.</summary>
+    public HashSet<CertificateFile> MustRefuse { get; } = [];
+
+    public string Ledger => At(CertificateLedger.SerialsFile);
+
+    private string Settings => Path.Combine(_home, "etc");
+
+    private CertificateFile Own => CertificateFile.Read(At("server.pem"));
+
+    public static void CopyFolder(string from, string to)
+    {
+        if (Directory.Exists(to))
+        {
+            Directory.Delete(to, recursive: true);
+        }
+
+        foreach (string file in Directory.GetFiles(from, "*", SearchOption.AllDirectories))
+        {
+            string target = Path.Combine(to, Path.GetRelativePath(from, file));
+            Directory.CreateDirectory(Path.GetDirectoryName(target)!);
+            File.Copy(file, target);
+        }
+    }
+
+    public void Start()
+    {
+        var files = TrustKind.Both.Where(kind => File.Exists(At(kind.Bundle))).ToDictionary(
+            static kind => kind,
+            kind => new TlsFiles("", "", At(kind.Bundle), At(kind.ListFile)) { Protocol = TlsProtocol.Default });
+        _known = KnownRevocations.For(Path.Combine(_home, "data"), [.. files.Values])!;
+        _verifiers = files.ToDictionary(
+            static one => one.Key,
+            one => new CertificateVerifier(one.Value with { Revocations = _known }, static error => throw error));
+        IsUp = true;
+    }
+
+    public void Stop()
+    {
+        _known.Remember();
+        IsUp = false;
+    }
+
+    public void BackUp() => CopyFolder(Settings, Path.Combine(_home, "backup"));
+
+    public void PutBack()
+    {
+        Stop();
+        CopyFolder(Path.Combine(_home, "backup"), Settings);
+        Start();
+    }
+
+    public bool Receive(string folder, string[] files)
+    {
+        byte[] offered = File.ReadAllBytes(Path.Combine(folder, CertificateLedger.SerialsFile));
+        if (CertificateLedger.IsOutdated(offered, File.ReadAllBytes(Ledger)))
+        {
+            return false;
+        }
+
+        Array.ForEach(files, file => File.Copy(Path.Combine(folder, file), At(file), overwrite: true));
+        return true;
+    }
+
+    /// <returns>False if TLS fails between the two, of which the real host warns.</returns>
+    public bool LearnFrom(SimulatedHost other)
+    {
+        bool connects = other.Admits(Own) && Trusts(other.Own);
+        _known.Learn(connects ? other._known.Text : "");
+        return connects;
+    }
+
+    public bool Trusts(CertificateFile file) => _verifiers.ContainsKey(TrustKind.Of(file))
+        && CertificateFiles.ReadAuthorities(At(TrustKind.Of(file).Bundle)).Any(one => one.Subject == file.Issuer);
+
+    public bool Admits(CertificateFile file)
+    {
+        using var certificate = X509Certificate2.CreateFromPem(file.Pem);
+        try
+        {
+            _verifiers.GetValueOrDefault(TrustKind.Of(file), _verifiers[TrustKind.Client])
+                .Check(certificate, [], CertificateUse.Client);
+            return true;
+        }
+        catch (TlsRefusedException)
+        {
+            return false;
+        }
+    }
+
+    private string At(string file) => Path.Combine(Settings, file);
+}
