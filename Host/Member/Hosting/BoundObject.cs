@@ -9,11 +9,15 @@ namespace ActorEtcd.Host.Member.Hosting;
 /// <summary>A JSON object, and the instance that it was read into or written from.</summary>
 internal sealed class BoundObject
 {
+    // Marks a place in a list item without an id. Any other place begins with a digit.
+    private const char NoId = '*';
+
     private readonly string? _discriminator;
 
-    private BoundObject(JsonObject json, object? instance, JsonTypeInfo? declared, BoundObject? parent, string? place)
+    private BoundObject(JsonObject json, object? instance, JsonTypeInfo? declared, BoundObject? parent, string place)
     {
-        (Json, Parent, Place) = (json, parent, place);
+        (Json, Parent, Place) = (json, parent, place.StartsWith(NoId) ? null : place);
+        Path = IsRoot ? "" : parent?.Path + place;
         _discriminator = declared?.PolymorphismOptions?.TypeDiscriminatorPropertyName;
         var isReference = declared?.Options.ReferenceHandler is not null && json.ContainsKey("$ref");
         if (instance is not null && declared?.Kind == JsonTypeInfoKind.Object && !isReference)
@@ -35,6 +39,9 @@ internal sealed class BoundObject
 
     /// <summary>The names and ids that lead here from the parent; null through a list item without an id.</summary>
     public string? Place { get; }
+
+    /// <summary>The names and ids that lead here from the root. Items of a list without ids share it.</summary>
+    public string Path { get; }
 
     public bool IsRoot => Json.Parent is null;
 
@@ -61,7 +68,7 @@ internal sealed class BoundObject
         => name == _discriminator || (name == "$id" && Type?.Options.ReferenceHandler is not null);
 
     private static IEnumerable<BoundObject> Walk(
-        JsonNode? json, object? value, JsonTypeInfo? type, BoundObject? parent, string? place)
+        JsonNode? json, object? value, JsonTypeInfo? type, BoundObject? parent, string place)
     {
         if (type is not null && Nullable.GetUnderlyingType(type.Type) is { } underlying)
         {
@@ -73,8 +80,8 @@ internal sealed class BoundObject
         {
             case JsonArray array:
                 var items = KeepsOrder(value) ? ((IEnumerable)value!).Cast<object?>().ToList() : [];
-                return array.SelectMany((item, at)
-                    => Walk(item, items.ElementAtOrDefault(at), element, parent, IdOf(item) is null ? null : place));
+                return array.SelectMany((item, at) => Walk(
+                    item, items.ElementAtOrDefault(at), element, parent, IdOf(item) is null ? NoId + place : place));
             case JsonObject map when type?.Kind == JsonTypeInfoKind.Dictionary && value is IDictionary dictionary:
                 var values = dictionary.Keys.Cast<object>().ToLookup(NameOf, key => dictionary[key]);
                 return map.SelectMany(entry
@@ -113,7 +120,7 @@ internal sealed class BoundObject
     private static JsonTypeInfo? Resolve(JsonTypeInfo? context, Type? type)
         => type is not null && context!.Options.TryGetTypeInfo(type, out var found) ? found : null;
 
-    private static string? Below(string? place, string name) => place is null ? null : $"{place}{name.Length}:{name}";
+    private static string Below(string place, string name) => $"{place}{name.Length}:{name}";
 
     private static string? IdOf(JsonNode? item) => (item as JsonObject)?
         .FirstOrDefault(static one => one.Key.Equals("id", StringComparison.OrdinalIgnoreCase)).Value?.ToJsonString();

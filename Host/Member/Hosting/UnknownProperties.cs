@@ -37,12 +37,14 @@ internal static class UnknownProperties
                 && createdOfType[one.Type].Count() <= goneOfType[one.Type].Count());
         }
 
+        var strangerPaths = strangers.Select(static one => one.Path).ToHashSet();
         foreach (var old in before)
         {
             var unknown = old.Unknown.ToList();
+            var isDisplaced = strangerPaths.Contains(old.Path) && heirs[old].All(heir => heir.Path != old.Path);
             var mayHaveCopy = heirs[old] is []
                 ? strangers.Count > 0 || newRoot?.Type == old.Type
-                : InPlaceOf(old).Any(strangers.Contains);
+                : isDisplaced || InPlaceOf(old).Any(strangers.Contains);
 
             // A null reads like a missing property, so it is no reason to refuse an update.
             Require(!mayHaveCopy || unknown.All(static property => property.Value is null), old);

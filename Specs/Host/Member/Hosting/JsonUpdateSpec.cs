@@ -67,6 +67,27 @@ public sealed class JsonUpdateSpec
         => AssertRefused<Dictionary<string, Counter>>(
             "$.a", "{'a':{'X':1}}", static old => new() { ["a"] = old["a"].Next(), ["b"] = old["a"] });
 
+    [Theory]
+    [InlineData("{'now':{'List':[{'Id':1,'X':1}]}}")]
+    [InlineData("{'now':{'List':[{'X':1}]}}")]
+    public void Copy_of_a_nested_object_whose_original_is_archived_is_refused(string stored)
+        => AssertRefused<Dictionary<string, Item>>("$.now.List[0]", stored, static old => new()
+        {
+            ["then"] = old["now"],
+            ["now"] = old["now"] with { List = [old["now"].List![0] with { N = 2 }] },
+        });
+
+    [Fact]
+    public void Item_that_leaves_its_list_while_another_is_added_needs_an_id()
+    {
+        AssertRefused<Item>("$.List[0]", "{'List':[{'X':1}]}", Archive);
+        Assert.Equal(
+            "{'List':[{'N':2}],'Map':{'a':{'Id':1,'X':1}}}", Update<Item>("{'List':[{'Id':1,'X':1}]}", Archive));
+
+        static Item Archive(Item old)
+            => old with { List = [old.List![0] with { Id = 0, N = 2 }], Map = new() { ["a"] = old.List[0] } };
+    }
+
     [Fact]
     public void Extension_data_is_written_as_the_function_returns_it()
     {
