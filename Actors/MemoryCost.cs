@@ -13,7 +13,7 @@ internal static class MemoryCost
     /// <summary>A put or delete that is not compacted.</summary>
     public const int Change = 80;
 
-    /// <summary>A key while its delete is applied: the tombstone, the watch event and the response.</summary>
+    /// <summary>A key while its delete is applied: the tombstone, the watch event and the copied index.</summary>
     public const int Deletion = 400;
 
     /// <summary>A lease, with its timer on the leader.</summary>

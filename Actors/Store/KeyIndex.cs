@@ -22,10 +22,6 @@ internal sealed class KeyIndex
     private int _index;
     private bool _isFound;
 
-    // The highest main revision of any tombstone so far, and its value at the latest Freeze.
-    private long _lastDelete;
-    private long _lastFrozenDelete;
-
     public KeyIndex() => _leaf = (LeafNode)_root;
 
     /// <summary>The segments that hold the records.</summary>
@@ -35,7 +31,7 @@ internal sealed class KeyIndex
     public long MemoryBytes { get; private set; }
 
     /// <summary>The tree as the writer sees it, until the next change.</summary>
-    public KeyTree Tree => new(_root, Segments, _lastDelete);
+    public KeyTree Tree => new(_root, Segments);
 
     /// <summary>The newest change of the sought key, or null.</summary>
     public RevisionNode? Head => _isFound ? new RevisionNode(Segments, _leaf.Revisions, _leaf.Slots[_index].Head) : null;
@@ -47,7 +43,6 @@ internal sealed class KeyIndex
     public KeyTree Freeze()
     {
         _epoch++;
-        _lastFrozenDelete = _lastDelete;
         return Tree;
     }
 
@@ -73,18 +68,15 @@ internal sealed class KeyIndex
 
     /// <summary>
     /// Adds a newer change to the sought key, which must exist. If the key stays live, the node is updated in place. That is safe
-    /// because readers skip changes after their revision and no count changes. A delete copies only the inner nodes, if
-    /// every frozen tree can tell that its tombstone is newer. Otherwise a large one would need a second index.
+    /// because readers skip changes after their revision and no count changes.
     /// </summary>
     public void Push(RevisionEntry change)
     {
         CheckFound();
         MemoryBytes += MemoryCost.Change;
-        NoteDelete(change);
-        var wasDeleted = _leaf.Slots[_index].IsTombstone;
-        if (change.IsTombstone || wasDeleted)
+        if (change.IsTombstone || _leaf.Slots[_index].IsTombstone)
         {
-            Own(sharesLeaf: !wasDeleted && change.Main > _lastFrozenDelete);
+            Own();
             _leaf.Push(_index, change);
             UpdatePath();
         }
@@ -128,7 +120,6 @@ internal sealed class KeyIndex
     {
         Invariant.Check(!_isFound, "inserted a key that the index holds");
         Own();
-        NoteDelete(change);
         MemoryBytes += MemoryCost.OfNewKey(key.Length);
         if (_leaf.Count == TreeNode.Width)
         {
@@ -175,10 +166,7 @@ internal sealed class KeyIndex
 
     private void CheckFound() => Invariant.Check(_isFound, "changed a key that the index does not hold");
 
-    private void NoteDelete(in RevisionEntry change)
-        => _lastDelete = Math.Max(_lastDelete, change.IsTombstone ? change.Main : 0);
-
-    private void Own(bool sharesLeaf = false)
+    private void Own()
     {
         for (var level = 0; level < _depth; level++)
         {
@@ -189,7 +177,7 @@ internal sealed class KeyIndex
             }
         }
 
-        if (!sharesLeaf && _leaf.Epoch != _epoch)
+        if (_leaf.Epoch != _epoch)
         {
             _leaf = _leaf.Clone(_epoch);
             Attach(_depth - 1, _leaf);

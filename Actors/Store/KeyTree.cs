@@ -3,13 +3,12 @@ namespace ActorEtcd.Store;
 /// <summary>The key index for readers, from any thread.</summary>
 /// <param name="root">A frozen root. Live keys in it may gain newer changes.</param>
 /// <param name="segments">The segments that hold the records.</param>
-/// <param name="lastDelete">Tombstones after this main revision were added to shared leaves, and are hidden.</param>
-internal readonly struct KeyTree(TreeNode root, SegmentTable segments, long lastDelete)
+internal readonly struct KeyTree(TreeNode root, SegmentTable segments)
 {
     public SegmentTable Segments => segments;
 
     /// <summary>The number of live keys.</summary>
-    public int Live { get; } = root.Live;
+    public int Live => root.Live;
 
     /// <summary>
     /// The newest change of the key, or null when it has none since the last compaction. It may be after the
@@ -47,7 +46,7 @@ internal readonly struct KeyTree(TreeNode root, SegmentTable segments, long last
         var leaf = (LeafNode)node;
         foreach (ref readonly var slot in leaf.Slots[..leaf.LowerBound(key)])
         {
-            rank += slot.IsTombstone && !IsHidden(leaf, slot.Head) ? 0 : 1;
+            rank += slot.IsTombstone ? 0 : 1;
         }
 
         return rank;
@@ -61,7 +60,7 @@ internal readonly struct KeyTree(TreeNode root, SegmentTable segments, long last
             return Find(range.Start) is { IsTombstone: false } ? 1 : 0;
         }
 
-        var end = range.IsUnbounded ? Live : Rank(range.End);
+        var end = range.IsUnbounded ? root.Live : Rank(range.End);
         return Math.Max(0, end - Rank(range.Start));
     }
 
@@ -134,16 +133,5 @@ internal readonly struct KeyTree(TreeNode root, SegmentTable segments, long last
         return last == leaf.Count;
     }
 
-    // A tombstone is the last change of its slot in a shared leaf. So the head is read before the flag, which only
-    // saves looking at the change.
-    private RevisionNode NodeOf(LeafNode leaf, int index)
-    {
-        ref readonly var slot = ref leaf.Slots[index];
-        var head = slot.Head;
-        var isHidden = slot.IsTombstone && IsHidden(leaf, head);
-        return new(segments, leaf.Revisions, isHidden ? leaf.Revisions[head].Prev : head);
-    }
-
-    private bool IsHidden(LeafNode leaf, int change)
-        => leaf.Revisions[change].IsTombstone && leaf.Revisions[change].Main > lastDelete;
+    private RevisionNode NodeOf(LeafNode leaf, int index) => new(segments, leaf.Revisions, leaf.Slots[index].Head);
 }

@@ -106,68 +106,6 @@ public class KeyIndexSpec
         Assert.All(views, old => Assert.True(old.Content == ContentOf(old.View), $"seed {seed}: the view at {old.View.Revision} changed"));
     }
 
-    [Theory]
-    [InlineData(50)]
-    [InlineData(20000)]
-    public void Old_view_counts_and_lists_its_keys_after_they_are_deleted_and_put_again(int keys)
-    {
-        var store = DescendingStore(keys);
-        var names = Enumerable.Range(0, keys).Select(Name).ToList();
-        var full = store.View;
-        store.DeleteRange(new DeleteRangeRequest(Name(0), Name(keys / 2)));
-        var half = store.Publish(2, 1).View;
-        store.DeleteRange(new DeleteRangeRequest(Everything.Key, Everything.RangeEnd));
-        store.Put(new PutRequest(Name(7), Bytes.Empty));
-
-        Check(full, names, new Random(1), "full");
-        Check(half, names[(keys / 2)..], new Random(1), "half");
-        Check(store.Publish(3, 1).View, [Name(7)], new Random(1), "newest");
-        Assert.Equal(1, full.Range(new RangeRequest { Key = Name(7), CountOnly = true }).Count);
-        Assert.Equal(0, half.Range(new RangeRequest { Key = Name(7), CountOnly = true }).Count);
-    }
-
-    [Fact]
-    public async Task Reader_sees_all_keys_or_none_while_the_writer_deletes_and_puts_them()
-    {
-        const int keys = 300;
-        var store = DescendingStore(keys);
-        var puts = Enumerable.Range(0, keys).Select(static key => new PutRequest(Name(key), Bytes.Empty));
-        var (putAll, first) = (new TxnRequest([], [.. puts], []), store.Revision);
-        var writer = Task.Run(() =>
-        {
-            for (var round = 1; round <= 100; round++)
-            {
-                store.DeleteRange(new DeleteRangeRequest(Everything.Key, Everything.RangeEnd));
-                store.Publish(round, 1);
-                store.Txn(putAll);
-                store.Publish(round, 1);
-            }
-        });
-
-        while (!writer.IsCompleted)
-        {
-            var view = store.View;
-            var result = view.Range(new RangeRequest { Key = Name(30), RangeEnd = Name(280) });
-            var expected = (view.Revision - first) % 2 == 0 ? 250 : 0;
-            Assert.Equal((expected, expected), ((int)result.Count, result.Kvs.Length));
-        }
-
-        await writer;
-    }
-
-    [Fact]
-    public void Delete_of_all_keys_copies_no_leaf()
-    {
-        const int keys = 20000;
-        var store = DescendingStore(keys);
-
-        var before = GC.GetAllocatedBytesForCurrentThread();
-        store.DeleteRange(new DeleteRangeRequest(Everything.Key, Everything.RangeEnd));
-
-        // A tombstone with its places in two lists takes 72 bytes, and copied leaves would add 48.
-        Assert.InRange((GC.GetAllocatedBytesForCurrentThread() - before) / keys, 1, 100);
-    }
-
     [Fact]
     public void Leaf_whose_keys_come_and_go_drops_their_changes()
     {
@@ -213,20 +151,6 @@ public class KeyIndexSpec
         var reads = await Task.WhenAll(readers);
         Assert.All(reads, count => Assert.True(count > 0, "a reader never read"));
         Assert.True(storage.Ids.Length < 20, $"{storage.Ids.Length} segments are left after the rewrites");
-    }
-
-    // This order leaves the leaves half empty. One segment has room for the tombstones too.
-    private static MvccStore DescendingStore(int keys)
-    {
-        var settings = new StoreSettings { SegmentCapacity = 1 << 22 };
-        var store = new MvccStore(new MemorySegmentStorage(), new AllLeases(), settings);
-        for (var number = keys - 1; number >= 0; number--)
-        {
-            store.Put(new PutRequest(Name(number), Bytes.Empty));
-        }
-
-        store.Publish(1, 1);
-        return store;
     }
 
     private static int ReadUntil(MvccStore store, CancellationToken done)
