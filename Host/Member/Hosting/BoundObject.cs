@@ -19,8 +19,11 @@ internal sealed class BoundObject
         (Json, Parent, Place) = (json, parent, place.StartsWith(NoId) ? null : place);
         Path = IsRoot ? "" : parent?.Path + place;
         _discriminator = declared?.PolymorphismOptions?.TypeDiscriminatorPropertyName;
-        var isReference = declared?.Options.ReferenceHandler is not null && json.ContainsKey("$ref");
-        if (instance is not null && declared?.Kind == JsonTypeInfoKind.Object && !isReference)
+
+        // Writing renumbers preserved references, so those inside an unknown property would lead elsewhere.
+        var hasReferences = declared?.Options.ReferenceHandler is { } handler
+            && handler != ReferenceHandler.IgnoreCycles;
+        if (instance is not null && declared?.Kind == JsonTypeInfoKind.Object && !hasReferences)
         {
             Type = _discriminator is null ? declared : Resolve(declared, instance.GetType());
         }
@@ -59,13 +62,15 @@ internal sealed class BoundObject
     public bool Lacks(string name)
         => IsUndeclared(name) && !Type!.Properties.Any(static one => one is { IsExtensionData: true, Set: not null });
 
-    // Another letter case is a mistake rather than a new property. An ignored property has no accessors.
+    // Another naming policy is a mistake rather than a new property. An ignored property has no accessors.
     private bool IsUndeclared(string name) => Type is not null && !IsMetadata(name) && !Type.Properties.Any(one
         => one is { IsExtensionData: false } and not { Get: null, Set: null }
-            && one.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
+            && Unseparated(one.Name).Equals(Unseparated(name), StringComparison.OrdinalIgnoreCase));
 
-    private bool IsMetadata(string name)
-        => name == _discriminator || (name == "$id" && Type?.Options.ReferenceHandler is not null);
+    private bool IsMetadata(string name) => name == _discriminator;
+
+    private static string Unseparated(string name)
+        => name.AsSpan().IndexOfAny('_', '-') > 0 ? string.Concat(name.Split('_', '-')) : name;
 
     private static IEnumerable<BoundObject> Walk(
         JsonNode? json, object? value, JsonTypeInfo? type, BoundObject? parent, string place)

@@ -25,7 +25,7 @@ internal sealed partial class JsonRoundTrip(List<BoundObject> objects)
         {
             throw new JsonException(
                 $"The type does not read back the stored JSON at {loss ?? "$"}, so an update would lose data. Give "
-                + "each property the stored letter case and a public setter, or [JsonIgnore] if it is computed. To "
+                + "each property the stored spelling and a public setter, or [JsonIgnore] if it is computed. To "
                 + "accept the change, use PutJsonAsync once.");
         }
 

@@ -105,6 +105,19 @@ public sealed class JsonUpdateSpec
         => AssertRefused<Open>("$.Ignored", "{'Ignored':1,'X':1}", static old => old);
 
     [Fact]
+    public void Property_of_another_naming_policy_is_not_taken_for_an_unknown_one()
+        => AssertRefused<Item>("$.former_n", "{'former_n':1}", static old => old);
+
+    [Fact]
+    public void Unknown_property_among_preserved_references_is_refused()
+    {
+        var type = JsonDefaults.TypeOf<Counter>(new(Sparse) { ReferenceHandler = ReferenceHandler.Preserve });
+
+        Assert.Equal(1, JsonRoundTrip.Update("""{"$id":"1"}"""u8, static old => old!.Next(), type).Value.Count);
+        Assert.Throws<JsonException>(() => JsonRoundTrip.Update("""{"$id":"1","X":1}"""u8, static old => old!, type));
+    }
+
+    [Fact]
     public void Object_under_a_date_keeps_its_unknown_property()
     {
         const string Stored = "{'2024-01-02':{'X':1}}";
