@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Globalization;
+using System.Reflection;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -16,7 +17,7 @@ internal sealed class BoundObject
 
     private BoundObject(JsonObject json, object? instance, JsonTypeInfo? declared, BoundObject? parent, string place)
     {
-        (Json, Parent, Place) = (json, parent, place.StartsWith(NoId) ? null : place);
+        (Json, HasOwnPath) = (json, !place.StartsWith(NoId) && parent?.HasOwnPath != false);
         Path = IsRoot ? "" : parent?.Path + place;
         _discriminator = declared?.PolymorphismOptions?.TypeDiscriminatorPropertyName;
 
@@ -38,10 +39,8 @@ internal sealed class BoundObject
 
     public object Instance { get; }
 
-    public BoundObject? Parent { get; }
-
-    /// <summary>The names and ids that lead here from the parent; null through a list item without an id.</summary>
-    public string? Place { get; }
+    /// <summary>False at and below a list item without an id.</summary>
+    public bool HasOwnPath { get; }
 
     /// <summary>The names and ids that lead here from the root. Items of a list without ids share it.</summary>
     public string Path { get; }
@@ -62,10 +61,12 @@ internal sealed class BoundObject
     public bool Lacks(string name)
         => IsUndeclared(name) && !Type!.Properties.Any(static one => one is { IsExtensionData: true, Set: not null });
 
-    // Another naming policy is a mistake rather than a new property. An ignored property has no accessors.
-    private bool IsUndeclared(string name) => Type is not null && !IsMetadata(name) && !Type.Properties.Any(one
-        => one is { IsExtensionData: false } and not { Get: null, Set: null }
-            && Unseparated(one.Name).Equals(Unseparated(name), StringComparison.OrdinalIgnoreCase));
+    // Another naming policy, or options that leave out fields, are mistakes. An ignored property has no accessors.
+    private bool IsUndeclared(string name) => Type is not null && !IsMetadata(name) && !Type.Properties
+        .Where(static one => one is { IsExtensionData: false } and not { Get: null, Set: null })
+        .Select(static one => one.Name)
+        .Concat(Type.Type.GetFields(BindingFlags.Instance | BindingFlags.Public).Select(static one => one.Name))
+        .Any(declared => Unseparated(declared).Equals(Unseparated(name), StringComparison.OrdinalIgnoreCase));
 
     private bool IsMetadata(string name) => name == _discriminator;
 

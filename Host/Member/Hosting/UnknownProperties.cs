@@ -1,13 +1,14 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using System.Text.Json.Serialization.Metadata;
 
 namespace ActorEtcd.Host.Member.Hosting;
 
 /// <summary>Carries the stored properties that a type lacks over to the result of an update.</summary>
 /// <remarks>
-/// They stay with the instance that was read, wherever it moves. A new instance takes them over only at the root, or in
-/// the place of the only one of its type that was replaced. They go with a removed instance if no new one could be its
-/// copy. Anything else is refused. Equal content never counts, because it does not say which object became which.
+/// They stay with the instance that was read, wherever it moves. A new instance takes them over only at the root, or if
+/// the value has no other object of its type, so nothing guesses which of several it copies. They go with a removed
+/// instance if no new one could be its copy. Anything else is refused.
 /// </remarks>
 internal static class UnknownProperties
 {
@@ -16,55 +17,41 @@ internal static class UnknownProperties
     {
         var survivors = SurvivorsOf(before, after);
         var created = after.Except(survivors.SelectMany(static same => same)).ToList();
-        var createdOfType = created.Where(static one => !one.IsRoot).ToLookup(static one => one.Type);
-        var createdAt = created.ToLookup(static one => (one.Parent, one.Place));
-        var goneOfType = before.Where(one => !one.IsRoot && !survivors.Contains(one)).ToLookup(static one => one.Type);
-        var storedAt = before.ToLookup(static one => (one.Parent, one.Place));
         var newRoot = created.Find(static one => one.IsRoot);
-
-        Dictionary<BoundObject, BoundObject[]> heirs = [];
-        foreach (var old in before)
-        {
-            heirs[old] = [.. survivors[old], .. InPlaceOf(old).Take(1).Where(one => Replaces(one, old))];
-        }
-
-        var strangers = created.Except(heirs.Values.SelectMany(static all => all)).ToHashSet();
+        var (storedOfType, writtenOfType) = (NestedByType(before), NestedByType(after));
+        var added = created.Where(one => !one.IsRoot || one.Type != before.FirstOrDefault()?.Type).ToHashSet();
 
         // Every struct looks new. Unless structs have something to lose, only a greater number of them counts.
         if (!before.Any(static one => one.IsStruct && one.Unknown.Any()))
         {
-            strangers.RemoveWhere(one => one is { IsStruct: true, IsRoot: false }
-                && createdOfType[one.Type].Count() <= goneOfType[one.Type].Count());
+            added.RemoveWhere(one => one is { IsStruct: true, IsRoot: false }
+                && writtenOfType[one.Type].Count() <= storedOfType[one.Type].Count());
         }
 
-        var strangerPaths = strangers.Select(static one => one.Path).ToHashSet();
-        foreach (var old in before)
+        var addedAt = added.Select(static one => one.Path).ToHashSet();
+        foreach (var old in before.Where(static one => one.Unknown.Any()))
         {
             var unknown = old.Unknown.ToList();
-            var isDisplaced = strangerPaths.Contains(old.Path) && heirs[old].All(heir => heir.Path != old.Path);
-            var mayHaveCopy = heirs[old] is []
-                ? strangers.Count > 0 || newRoot?.Type == old.Type
-                : isDisplaced || InPlaceOf(old).Any(strangers.Contains);
+            var heirs = survivors[old].Union(ReplacementOf(old)).ToList();
+            var mayHaveCopy = heirs is []
+                ? added.Count > 0 || newRoot?.Type == old.Type
+                : addedAt.Contains(old.Path) && heirs.All(heir => heir.Path != old.Path);
 
             // A null reads like a missing property, so it is no reason to refuse an update.
             Require(!mayHaveCopy || unknown.All(static property => property.Value is null), old);
-            foreach (var heir in heirs[old])
-            {
-                Add(unknown, old, heir);
-            }
+            heirs.ForEach(heir => Add(unknown, old, heir));
         }
 
-        IEnumerable<BoundObject> InPlaceOf(BoundObject old) => old switch
+        IEnumerable<BoundObject> ReplacementOf(BoundObject old)
         {
-            { IsRoot: true } => newRoot is null ? [] : [newRoot],
-            _ when old.Place is null || storedAt[(old.Parent, old.Place)].Count() > 1 => [],
-            { Parent: null } => createdAt[(null, old.Place)],
-            _ => heirs[old.Parent].SelectMany(parent => createdAt[(parent, old.Place)]),
-        };
-
-        bool Replaces(BoundObject one, BoundObject old) => old.Type is not null && one.Type == old.Type
-            && (old.IsRoot || (goneOfType[old.Type].SequenceEqual([old]) && createdOfType[old.Type].Count() == 1));
+            var isOnly = old.HasOwnPath && storedOfType[old.Type].Count() == 1 && writtenOfType[old.Type].Count() == 1;
+            var one = old.IsRoot ? newRoot : isOnly ? writtenOfType[old.Type].FirstOrDefault(added.Contains) : null;
+            return one is not null && (one.Type, one.Path) == (old.Type, old.Path) ? [one] : [];
+        }
     }
+
+    private static ILookup<JsonTypeInfo?, BoundObject> NestedByType(List<BoundObject> all)
+        => all.Where(static one => !one.IsRoot).ToLookup(static one => one.Type);
 
     private static ILookup<BoundObject, BoundObject> SurvivorsOf(List<BoundObject> before, List<BoundObject> after)
     {

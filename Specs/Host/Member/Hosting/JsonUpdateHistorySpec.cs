@@ -24,15 +24,17 @@ public sealed partial class JsonUpdateHistorySpec
         static (old, _) => old.List.Reverse(),
         static (old, _) => (old.A, old.List[0]) = (old.List[0], old.A),
         static (old, _) => (old.Map["a"], old.Map["b"]) = (old.Map["b"], old.Map["a"]),
-        static (old, _) => old.A = old.A with { N = 1 },
-        static (old, _) => old.Map["a"] = old.Map["a"] with { N = 1 },
-        static (old, _) => old.List[0].Part = old.List[0].Part with { N = 1 },
+        static (old, _) => old.Section = old.Section with { N = 1 },
         static (old, _) => (old.A.Part, old.List[0].Part) = (old.List[0].Part, old.A.Part),
     ];
 
     private static readonly Action<Document, Random>[] All =
     [
         .. Ordinary,
+        static (old, _) => old.A = old.A with { N = 1 },
+        static (old, _) => old.Map["a"] = old.Map["a"] with { N = 1 },
+        static (old, _) => old.List[0].Part = old.List[0].Part with { N = 1 },
+        static (old, random) => old.A = new() { Id = old.A.Id, N = random.Next() },
         static (old, _) => old.List[0] = old.List[0] with { N = 1 },
         static (old, random) => old.List[0] = new() { Id = -random.Next() },
         static (old, _) => old.List = [.. old.List.Select(static (item, at) => item with { Id = at })],
@@ -79,7 +81,7 @@ public sealed partial class JsonUpdateHistorySpec
             }
         }
 
-        Assert.True(refused <= (isOrdinary ? 0 : Cases / 2), $"seed {seed}: {refused} refusals");
+        Assert.True(refused <= (isOrdinary ? 0 : Cases * 3 / 4), $"seed {seed}: {refused} refusals");
     }
 
     /// <summary>Three bits say which properties are missing, and one whether reflection is used.</summary>
@@ -101,6 +103,7 @@ public sealed partial class JsonUpdateHistorySpec
         return new()
         {
             A = Next(),
+            Section = new() { Y = Unknown() },
             List = [.. Enumerable.Range(0, random.Next(4, 7)).Select(_ => Next())],
             Map = new() { ["a"] = Next(), ["b"] = Next() },
             X = Unknown(),
@@ -122,11 +125,20 @@ public sealed partial class JsonUpdateHistorySpec
     {
         public int? X { get; set; }
 
+        public required Section Section { get; set; }
+
         public required Item A { get; set; }
 
         public required List<Item> List { get; set; }
 
         public required Dictionary<string, Item> Map { get; set; }
+    }
+
+    private sealed record Section
+    {
+        public int N { get; set; }
+
+        public int? Y { get; set; }
     }
 
     private sealed record Item

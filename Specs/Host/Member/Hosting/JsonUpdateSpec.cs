@@ -118,6 +118,18 @@ public sealed class JsonUpdateSpec
     }
 
     [Fact]
+    public void Field_that_the_options_leave_out_is_not_taken_for_an_unknown_property()
+        => AssertRefused<(int, int)>("$.Item1", "{'Item1':1,'Item2':2}", static _ => (7, 8));
+
+    [Fact]
+    public void Copy_of_another_object_inherits_nothing() => AssertRefused<Dictionary<string, Counter>>(
+        "$.a", "{'a':{'X':1},'b':{'X':2}}", static old => new(old) { ["a"] = old["b"].Next() });
+
+    [Fact]
+    public void Removed_object_that_a_replacement_may_copy_is_refused() => AssertRefused<Tuple<Pet[], Counter>>(
+        "$.Item1[0]", "{'Item1':[{'kind':'cat','X':2}],'Item2':{'X':1}}", static _ => new([], new()));
+
+    [Fact]
     public void Object_under_a_date_keeps_its_unknown_property()
     {
         const string Stored = "{'2024-01-02':{'X':1}}";
