@@ -102,6 +102,10 @@ internal static class HostCommands
     }
 
     private static string Copy(MemberFolder member, IEnumerable<string> files, string then = "")
-        => $"{Pack} -C {Quote(member.Location)} -cf - {string.Join(' ', files.Where(member.Has).Append(Serials))} |\n"
+    {
+        // The statements and the ledger are written after this text is made, and a folder of 0.4.0 has neither yet.
+        var packed = files.Where(file => file == Statements || member.Has(file)).Append(Serials);
+        return $"{Pack} -C {Quote(member.Location)} -cf - {string.Join(' ', packed)} |\n"
             + $"      ssh root@{member.Member.Host} \"${{update:?}}{then}\"";
+    }
 }

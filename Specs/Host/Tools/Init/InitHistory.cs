@@ -41,6 +41,16 @@ internal sealed partial class InitHistory(string home, int seed)
 
         Array.ForEach(_copies[1..], copy => copy.Become(current));
         List<(int Refused, int Admitted)> counts = [];
+        if (int.IsOddInteger(seed))
+        {
+            // As in a folder of 0.4.0: no file of statements, and a certificate that it does not record.
+            Init(_copies[1], "client root");
+            string[] files = Directory.GetFiles(current.Root, KnownRevocations.FileName, SearchOption.AllDirectories);
+            Array.ForEach(files, File.Delete);
+            Revoke(current, Holder.Root, "revoke root");
+            counts.Add(Check(Steady));
+        }
+
         for (int step = 0; step < steps; step++)
         {
             var copy = _random.Next(3) == 0 ? Pick(_copies) : current;
