@@ -1,4 +1,5 @@
 using ActorEtcd.Host.Config;
+using ActorEtcd.Host.Member.Routes;
 using ActorEtcd.Host.Server.Api.Grpc;
 using ActorEtcd.Host.Server.Net.Budgets;
 using ActorEtcd.Host.Server.Net.Http;
@@ -57,7 +58,10 @@ internal sealed class ClientListeners : IAsyncDisposable
             var isSplit = options.ListenHttpUrls.Count > 0;
             if (options.ListenClientUrls.Count > 0)
             {
-                await listeners.OpenAsync(options, options.ListenClientUrls, grpc, methods, isSplit ? new HttpRouter() : router, budgets, loggers, logger);
+                // Those who ask for revocations know only the client URLs.
+                var routes = isSplit ? router.Only(HttpRoutes.Revocations) : router;
+                await listeners.OpenAsync(
+                    options, options.ListenClientUrls, grpc, methods, routes, budgets, loggers, logger);
             }
 
             if (isSplit)

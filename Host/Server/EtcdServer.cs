@@ -5,6 +5,7 @@ using ActorEtcd.Host.Member.Runtime;
 using ActorEtcd.Host.Server.Config;
 using ActorEtcd.Host.Server.Discovery;
 using ActorEtcd.Host.Server.Net.Http;
+using ActorEtcd.Host.Server.Net.Tls;
 using ActorEtcd.Host.Server.Observability.Logging;
 using ActorEtcd.Host.Server.Startup;
 using ActorEtcd.Members;
@@ -135,10 +136,23 @@ public sealed class EtcdServer : IAsyncDisposable
         }
     }
 
+    // This precedes the peer transport, because a connection outlasts the revocation of its key.
+    private async Task LearnRevokedPeersAsync(ServerOptions options, LogWriter log)
+    {
+        if (options.PeerTls?.Revocations is { } known)
+        {
+            var sources = new RevocationSources(options, _member.Start.Self, _member.Start.Known);
+            var logger = new HostLoggerFactory(log).CreateLogger("server");
+            await using var exchange = new RevocationExchange(known, sources.OtherMembers, logger, TimeProvider.System);
+            await exchange.FetchAllAsync();
+        }
+    }
+
     private async Task RunAsync(ServerOptions options, LogWriter log)
     {
         var akkaLog = AkkaLogSetup.Use(log);
         StartLog.Starting(options, _member.Start, log);
+        await LearnRevokedPeersAsync(options, log);
 
         // ActorSystem.Create would first look for settings in an app.config.
         var config = AkkaConfig.For(options, MemberHocon.Of(_member.Settings, _member.Start));

@@ -14,12 +14,11 @@ internal sealed class RevocationSources(ServerOptions options, MemberId self, Me
     public void Changed(MemberTable members) => _members = members;
 
     public IEnumerable<(Uri Url, ClientTls? Tls)> Next()
+        => OtherMembers().Concat(options.Standby is { } standby ? Of(standby.Endpoints, standby.Tls) : []);
+
+    public IEnumerable<(Uri Url, ClientTls? Tls)> OtherMembers()
     {
-        if (_tls is null && options.ClientTls is { Outgoing: var (certificate, key) } files)
-        {
-            var authorities = files.TrustedAuthorities ?? "";
-            _tls = ClientTls.Load(certificate, key, authorities, "", skipsVerification: false, isDefault: true);
-        }
+        _tls ??= LoadTls();
 
         // While the log is replayed, the member list can be older than that of the start.
         var members = _members.Members.Values.Concat((_atStart ?? _members).Members.Values);
@@ -27,14 +26,31 @@ internal sealed class RevocationSources(ServerOptions options, MemberId self, Me
         var others = members.Where(one => one.Id != self)
             .SelectMany(static one => one.ClientUrls)
             .Select(url => (url, _tls));
-        var source = options.Standby is { } standby ? Of(standby.Endpoints, standby.Tls) : [];
-        return Secured(others).Concat(source);
+        return Secured(others);
     }
 
     public static IEnumerable<(Uri Url, ClientTls? Tls)> Of(IEnumerable<ClientEndpoint> endpoints, ClientTls? tls)
         => Secured(endpoints
             .Where(one => one.IsSecure ?? tls is not null)
             .Select(one => (one.IsSecure is null ? $"https://{one.Text}" : one.Text, tls)));
+
+    private ClientTls? LoadTls()
+    {
+        if (options.ClientTls is not { Outgoing: var (certificate, key), TrustedAuthorities: var authorities })
+        {
+            return null;
+        }
+
+        try
+        {
+            return ClientTls.Load(certificate, key, authorities ?? "", "", skipsVerification: false, isDefault: true);
+        }
+        catch (CtlException)
+        {
+            // The listener that uses the file reports this.
+            return null;
+        }
+    }
 
     private static IEnumerable<(Uri Url, ClientTls? Tls)> Secured(IEnumerable<(string Text, ClientTls? Tls)> all)
     {

@@ -15,23 +15,24 @@ internal sealed class KnownRevocations
     public const string FileName = "revocations.txt";
 
     private readonly string[] _bundles;
-    private readonly string _memory;
+    private readonly string? _memory;
     private readonly string[] _files;
     private ImmutableHashSet<RevocationStatement> _all = [];
     private volatile string _parsed = "";
 
-    private KnownRevocations(string[] bundles, string dataDirectory)
+    private KnownRevocations(string[] bundles, string? dataDirectory)
     {
         _bundles = bundles;
-        _memory = Path.Combine(dataDirectory, "fixtures", FileName);
+        _memory = dataDirectory is null ? null : Path.Combine(dataDirectory, "fixtures", FileName);
         var paths = bundles.Select(static bundle => Path.Combine(Path.GetDirectoryName(bundle)!, FileName));
-        _files = [.. paths.Append(_memory).Distinct()];
+        _files = [.. paths.Union(_memory is null ? [] : [_memory])];
     }
 
     public string Text => RevocationStatement.TextOf(Current());
 
     /// <summary>Null unless one of the CA files has a CA of <c>init</c>.</summary>
-    public static KnownRevocations? For(string dataDirectory, params TlsFiles?[] listeners)
+    /// <param name="dataDirectory">Null for a process that keeps nothing.</param>
+    public static KnownRevocations? For(string? dataDirectory, params TlsFiles?[] listeners)
     {
         string[] bundles = [.. listeners.Select(static one => one?.TrustedAuthorities).OfType<string>()];
         return bundles.SelectMany(AuthoritiesIn).Any() ? new(bundles, dataDirectory) : null;
@@ -74,7 +75,7 @@ internal sealed class KnownRevocations
     /// <exception cref="IOException">That has failed, or a file of statements could not be read.</exception>
     public void Remember()
     {
-        if (Text is var text && text != Read(_memory))
+        if (_memory is not null && Text is var text && text != Read(_memory))
         {
             DurableFiles.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(_memory))!);
             DurableFiles.Replace(_memory, Encoding.ASCII.GetBytes(text));

@@ -96,7 +96,13 @@ internal static class DashboardCommand
                 ("listen-addr", flags.Text("listen-addr")));
         }
 
-        var tls = files is null ? null : new TlsServer(files, loggers.CreateLogger(Caller));
+        var logger = loggers.CreateLogger(Caller);
+        var revoked = KnownRevocations.For(dataDirectory: null, files);
+        var tls = files is null ? null : new TlsServer(files with { Revocations = revoked }, logger);
+        await using RevocationExchange? exchange = revoked is null
+            ? null
+            : new(revoked, () => RevocationSources.Of(options.Endpoints, clusterTls), logger, TimeProvider.System);
+        await (exchange?.StartAsync() ?? Task.CompletedTask);
         var grpc = new GrpcOptions { MaxRequestBytes = RequestBytesMax };
         await using var site = new DashboardSite(options, grpc, loggers);
         using var keys = new V2KeysProxy(options.Endpoints, clusterTls, log);

@@ -48,6 +48,9 @@ internal sealed class HttpRouter(IHttpGuard? guard = null)
         return call.ErrorAsync(StatusCodes.Status405MethodNotAllowed, "Method Not Allowed");
     });
 
+    /// <summary>A router with just one of the registered routes.</summary>
+    public HttpRouter Only(Route route) => new HttpRouter().Map(route, _exact[route.Path]);
+
     internal ValueTask RouteAsync(HttpCall call)
     {
         if (GoUrl.FaultOf(call.RawPath) is not null)

@@ -33,6 +33,11 @@ internal sealed class RevocationExchange(
         return first;
     }
 
+    /// <summary>Asks every source once.</summary>
+    /// <returns>For each, why it failed, or null.</returns>
+    public Task<string?[]> FetchAllAsync()
+        => Task.WhenAll(sources().Distinct().Select(source => FetchAsync(source.Url, source.Tls)));
+
     public async ValueTask DisposeAsync()
     {
         _timer.Dispose();
@@ -54,7 +59,7 @@ internal sealed class RevocationExchange(
 
     private async Task RunRoundAsync()
     {
-        var failures = await Task.WhenAll(sources().Distinct().Select(source => FetchAsync(source.Url, source.Tls)));
+        var failures = await FetchAllAsync();
         var isCutOff = failures.Length > 0 && !failures.Contains(null);
         if (isCutOff && !_isCutOff && !_stop.IsCancellationRequested)
         {

@@ -16,6 +16,8 @@ public sealed class InitTasksSpec
     [LongInlineData("rotation")]
     [LongInlineData("outdated")]
     [LongInlineData("missed")]
+    [LongInlineData("returning")]
+    [LongInlineData("dashboard")]
     [LongInlineData("members")]
     [LongInlineData("unstarted")]
     [LongInlineData("standby")]

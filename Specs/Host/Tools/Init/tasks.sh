@@ -178,6 +178,38 @@ missed() {
   retry grep 'cannot ask any member for revocations' hosts/db_2/log
 }
 
+# A member that was down meets one that still runs with a revoked key.
+returning() {
+  deploy_three
+  local revoked log=hosts/fd00::3/log
+  revoked=$(etcdctl member list | grep ', m2,' | cut -d , -f 1)
+  crash fd00::3
+  init revoke member m2
+  down='db_2 fd00::3' follow 2 || true
+  : > $log
+  ssh root@fd00::3 systemctl restart actor-etcd
+  retry grep 'ready to serve client requests' $log
+  retry grep 'certificate revoked (OU=m2)' $log
+  if grep "peer became active.*$revoked" $log; then return 1; fi
+}
+
+# A standalone dashboard, of a member whose client URL is only for gRPC.
+dashboard() {
+  init --member m1=db1.test
+  echo 'ETCD_LISTEN_CLIENT_HTTP_URLS="https://[::]:2381"' >> cluster/m1/etcd.conf
+  follow 1
+  init proxy viewer=own
+  cp -r cluster/clients/viewer viewer
+  cp -r cluster/admin laptop
+  init revoke root; follow 1
+  retry https cluster/admin db1.test:2379/version
+  (cd viewer && actor-etcd dashboard --endpoints https://db1.test:2379 --listen-addr 127.0.1.1:23800 --cacert ca.pem \
+    --cert client.pem --key client-key.pem --cert-file server.pem --key-file server-key.pem --trusted-ca-file ca.pem) &
+  retry https cluster/admin own:23800/
+  is_refused() { ! https laptop own:23800/ && https cluster/admin own:23800/; }
+  retry is_refused
+}
+
 # Writes at each member without a retry, with whichever files the application has at that moment.
 load() {
   local token host
