@@ -1,3 +1,4 @@
+using ActorEtcd.Raft.Arbiter;
 using ActorEtcd.Raft.Serving;
 
 namespace ActorEtcd.Client;
@@ -14,6 +15,8 @@ public sealed partial class EtcdNode
     internal bool IsServing => Serving.State == ServingState.Serving;
 
     internal ServingTracker Serving => _running.Status.Serving;
+
+    internal PairStatusHolder Pair => _running.Status.Pair;
 
     /// <summary>Whether the disk is full while a quorum of others has space. etcd would have exited.</summary>
     internal bool HasFullDisk() => Serving is { IsAlone: false, Space: { IsFull: true, IsQuorumFull: false } };

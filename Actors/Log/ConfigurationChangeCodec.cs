@@ -11,6 +11,8 @@ internal static class ConfigurationChangeCodec
 {
     private const int HeaderField = 100;
     private const int CheckedVotersField = 101;
+    private const int RecordField = 102;
+    private const int EpochField = 103;
 
     public static byte[] Encode(ConfigurationChange change)
     {
@@ -27,6 +29,8 @@ internal static class ConfigurationChangeCodec
         }
 
         writer.UInt64(CheckedVotersField, change.CheckedVoters);
+        writer.UInt64(RecordField, change.Epoch.Record);
+        writer.Int64(EpochField, change.Epoch.Number);
         return writer.Take();
     }
 
@@ -36,6 +40,7 @@ internal static class ConfigurationChangeCodec
         (ConfigurationChangeKind Kind, MemberId Member)? step = null;
         var context = Bytes.Empty;
         var checkedVoters = 0UL;
+        var epoch = ArbiterEpoch.None;
         var reader = new ProtoReader(bytes);
         while (reader.Next())
         {
@@ -52,6 +57,12 @@ internal static class ConfigurationChangeCodec
                 case CheckedVotersField:
                     checkedVoters = reader.UInt64();
                     break;
+                case RecordField:
+                    epoch = epoch with { Record = reader.UInt64() };
+                    break;
+                case EpochField:
+                    epoch = epoch with { Number = reader.Int64() };
+                    break;
                 default:
                     reader.Skip();
                     break;
@@ -59,7 +70,12 @@ internal static class ConfigurationChangeCodec
         }
 
         return step is (var kind, var member)
-            ? new ConfigurationChange(kind, member, context) { RequestId = CommandCodec.RequestIdOf(bytes), CheckedVoters = checkedVoters }
+            ? new ConfigurationChange(kind, member, context)
+            {
+                RequestId = CommandCodec.RequestIdOf(bytes),
+                CheckedVoters = checkedVoters,
+                Epoch = epoch,
+            }
             : throw new MalformedMessageException("a configuration change names no member");
     }
 
@@ -67,7 +83,7 @@ internal static class ConfigurationChangeCodec
     {
         var kind = fields.UInt64(1);
         var member = fields.UInt64(2);
-        return kind > (ulong)ConfigurationChangeKind.AddLearner || member == 0
+        return kind > (ulong)ConfigurationChangeKind.SetEpoch || member == 0
             ? throw new MalformedMessageException($"invalid configuration change step: kind {kind}, member {member}") { IsUnknownCommand = member != 0 }
             : ((ConfigurationChangeKind)kind, new MemberId(member));
     }

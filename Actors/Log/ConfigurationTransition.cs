@@ -20,6 +20,11 @@ internal static class ConfigurationTransition
 
     public static RaftConfiguration Apply(RaftConfiguration configuration, ConfigurationChange change)
     {
+        if (change.Kind == ConfigurationChangeKind.SetEpoch)
+        {
+            return configuration.Voters.Length == 2 ? configuration with { Epoch = change.Epoch } : configuration;
+        }
+
         var id = change.Member;
         var without = new RaftConfiguration(configuration.Voters.Remove(id), configuration.Learners.Remove(id));
         var next = change.Kind switch
@@ -29,7 +34,10 @@ internal static class ConfigurationTransition
             ConfigurationChangeKind.RemoveMember => without,
             _ => configuration,
         };
-        return next.Voters.IsEmpty ? configuration : next;
+
+        // An arbiter's record belongs to the two voters for which it was created.
+        var keepsEpoch = !configuration.Epoch.IsNone && next.Voters.SequenceEqual(configuration.Voters);
+        return next.Voters.IsEmpty ? configuration : keepsEpoch ? next with { Epoch = configuration.Epoch } : next;
     }
 
     private static ImmutableArray<MemberId> With(ImmutableArray<MemberId> members, MemberId id) => [.. members.Append(id).Order()];

@@ -15,6 +15,9 @@ public sealed record RaftConfiguration(ImmutableArray<MemberId> Voters, Immutabl
     /// <summary>Voters and learners, sorted.</summary>
     public ImmutableArray<MemberId> Members => [.. Voters.Concat(Learners).Distinct().Order()];
 
+    /// <summary>None unless there are two voters with an arbiter.</summary>
+    internal ArbiterEpoch Epoch { get; init; }
+
     public static RaftConfiguration OfVoters(params IEnumerable<MemberId> voters) => new([.. voters.Distinct().Order()], []);
 
     /// <summary>The quorum size for this number of voters.</summary>
@@ -45,7 +48,8 @@ public sealed record RaftConfiguration(ImmutableArray<MemberId> Voters, Immutabl
     public bool IsSoleVoter(MemberId id) => Voters.Length == 1 && Voters[0] == id;
 
     public bool Equals(RaftConfiguration? other) =>
-        other is not null && Voters.SequenceEqual(other.Voters) && Learners.SequenceEqual(other.Learners);
+        other is not null && Voters.SequenceEqual(other.Voters) && Learners.SequenceEqual(other.Learners)
+        && Epoch == other.Epoch;
 
     public override int GetHashCode()
     {

@@ -11,9 +11,12 @@ internal sealed record FeatureTable(int Supported, Func<RaftCommand, int> LevelO
     /// <summary>The level from which a repeated Lock or Campaign call writes its key. It has no commands, so it is never put in use.</summary>
     public const int RepeatedLockLevel = 3;
 
+    /// <summary>The level from which the log and checkpoints may name the record of an arbiter.</summary>
+    public const int ArbiterLevel = 5;
+
     /// <summary>The table of this build.</summary>
     public static FeatureTable Current { get; } = new(
-        Supported: QuotaRequest.Level,
+        Supported: ArbiterLevel,
         LevelOf: static command => command switch
         {
             QuotaRequest or StandbyRequest.Quotas => QuotaRequest.Level,

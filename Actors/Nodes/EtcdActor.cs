@@ -285,6 +285,7 @@ internal sealed class EtcdActor : UntypedActor
         var segments = Context.ActorOf(SegmentsActor.Props(_settings.Segments, _settings.SegmentTransfer, views), "segments");
         _status.Serving.Space = _settings.Apply.Space;
         _status.Serving.IsNameApplied = () => replicated.Members.Find(_settings.Raft.Id) is { Name.Length: > 0 };
+        _status.Pair.NameOf = member => replicated.Members.Find(member)?.Name;
         _raft = Context.ActorOf(
             RaftActor.Props(
                 _settings.Raft,

@@ -1,4 +1,5 @@
 using ActorEtcd.Log;
+using ActorEtcd.Raft.Arbiter;
 using ActorEtcd.Raft.Recovery;
 
 namespace ActorEtcd.Raft;
@@ -116,6 +117,7 @@ internal static class Checkpointing
         s.ApplyingBytes = 0;
         s.Checkpoint = manifest;
         s.Configuration = manifest.Configuration;
+        PairRules.FollowLog(s);
         s.Install = null;
         s.VerifiedIndex = Math.Max(s.VerifiedIndex, index);
         Committing.ApplyReady(s, fx);

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorEtcd.Log;
+using ActorEtcd.Raft.Arbiter;
 
 namespace ActorEtcd.Raft;
 
@@ -16,6 +17,11 @@ internal static class Committing
     {
         var (prevIndex, prevBytes) = (s.Log.LastIndex, s.Log.SizeBytes);
         s.Log.Append(entries);
+        if (entries.Any(static entry => entry.Kind == EntryKind.ConfigurationChange))
+        {
+            PairRules.FollowLog(s);
+        }
+
         s.Leading?.Pace.Appended(s.Now);
         s.WrittenCommit = commitIndex;
         fx.Add(new RaftEffect.WriteEntries(
@@ -28,7 +34,7 @@ internal static class Committing
     /// </summary>
     public static void Count(RaftState s, Leadership leading, List<RaftEffect> fx)
     {
-        var reached = Quorum.Reached(s.Configuration, leading, static (l, id) => l.Find(id)?.Match ?? 0);
+        var reached = Quorum.Reached(s.EffectiveVoters, leading, static (l, id) => l.Find(id)?.Match ?? 0);
         var index = leading.CommitLimit == 0 ? reached : Math.Min(reached, leading.CommitLimit);
         if (index <= s.Log.CommitIndex || s.Log.TermAt(reached) != s.Term)
         {
@@ -75,6 +81,12 @@ internal static class Committing
         }
 
         s.Log.AppliedTo(index);
+        if (s.Pair is { ChangeIndex: > 0, Named.Count: > 0 })
+        {
+            // The member list may have refused a change, which leaves the configuration as it was.
+            PairRules.FollowLog(s);
+        }
+
         while (s.Applying.TryPeek(out var oldest) && oldest.LastIndex <= index)
         {
             s.ApplyingBytes -= oldest.Bytes;

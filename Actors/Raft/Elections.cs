@@ -266,7 +266,7 @@ internal static class Elections
     {
         // A rejection may be the late response to a request of an earlier term.
         votes[voter] = granted || votes.GetValueOrDefault(voter);
-        var outcome = Quorum.Tally(s.Configuration, votes);
+        var outcome = Quorum.Tally(s.EffectiveVoters, votes);
         if (outcome == Quorum.Outcome.Lost)
         {
             BecomeFollower(s, MemberId.None, fx);

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorEtcd.Log;
+using ActorEtcd.Raft.Arbiter;
 using ActorEtcd.Raft.Recovery;
 
 namespace ActorEtcd.Raft;
@@ -121,6 +122,7 @@ internal static class Following
             Invariant.Check(first > s.VerifiedIndex, $"entry {first} differs but {s.VerifiedIndex} was verified");
             s.Log.TruncateFrom(first);
             s.Persist.Truncated(first);
+            PairRules.FollowLog(s);
         }
 
         Committing.AppendAndWrite(s, entries, commitIndex, fx);

@@ -15,7 +15,7 @@ internal static class Heartbeats
 
         s.Health.Outage.InContact(s.Now);
         Transferring.FailIfOverdue(s, fx);
-        if (!isInGrace)
+        if (!isInGrace && !s.Pair.IsHolder)
         {
             leading.Placement.Check(s, leading, fx);
         }
@@ -126,7 +126,7 @@ internal static class Heartbeats
     private static bool HearsQuorum(RaftState s, Leadership leading)
     {
         leading.Find(s.Id)!.HeardAt = s.Now;
-        var heardAt = Quorum.Reached(s.Configuration, leading, static (l, id) => l.Find(id)?.HeardAt.Ticks ?? 0);
+        var heardAt = Quorum.Reached(s.EffectiveVoters, leading, static (l, id) => l.Find(id)?.HeardAt.Ticks ?? 0);
         return s.Now.Ticks - heardAt < s.Settings.ElectionTimeout.Ticks;
     }
 }

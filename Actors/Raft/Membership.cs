@@ -1,4 +1,5 @@
 using ActorEtcd.Log;
+using ActorEtcd.Raft.Arbiter;
 
 namespace ActorEtcd.Raft;
 
@@ -79,6 +80,7 @@ internal static class Membership
     {
         var removesLeader = s.Configuration.IsVoter(s.Leader) && !configuration.IsVoter(s.Leader);
         s.Configuration = configuration;
+        PairRules.FollowLog(s);
         if (s.Leading is not { } leading)
         {
             if (removesLeader)

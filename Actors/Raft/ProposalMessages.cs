@@ -30,7 +30,7 @@ internal sealed record ProposalsRefused(ImmutableArray<ReadOnlyMemory<byte>> Pay
     {
         ProposalRefusal.Overloaded => EtcdError.TooManyRequests,
         ProposalRefusal.LearnerNotReady => EtcdError.LearnerNotReady,
-        ProposalRefusal.VotersChanged => EtcdError.Unhealthy,
+        ProposalRefusal.VotersChanged or ProposalRefusal.Alone => EtcdError.Unhealthy,
         _ => EtcdError.None,
     };
 }
@@ -55,4 +55,7 @@ internal enum ProposalRefusal
 
     /// <summary>See <see cref="ConfigurationChange.CheckedVoters"/>. Only a release that sets those gets this response.</summary>
     VotersChanged = 5,
+
+    /// <summary>The change needs both members of a pair, and the leader continues alone.</summary>
+    Alone = 6,
 }

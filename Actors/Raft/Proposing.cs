@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using ActorEtcd.Log;
 using ActorEtcd.Messages;
+using ActorEtcd.Raft.Arbiter;
 using ActorEtcd.Wire;
 
 namespace ActorEtcd.Raft;
@@ -141,7 +142,7 @@ internal static class Proposing
         return ++s.ForwardSequence;
     }
 
-    private static void AppendConfigurationChange(
+    public static void AppendConfigurationChange(
         RaftState s, Leadership leading, ReadOnlyMemory<byte> change, List<RaftEffect> fx)
     {
         Append(s, leading, EntryKind.ConfigurationChange, [change], fx);
@@ -207,6 +208,7 @@ internal static class Proposing
             var decoded = ConfigurationChangeCodec.Decode(change);
             return decoded.CheckedVoters != 0 && decoded.CheckedVoters != ConfigurationChange.Fingerprint(s.Configuration.Voters) ? ProposalRefusal.VotersChanged
                 : PromotesLaggingLearner(s, s.Leading, decoded) ? ProposalRefusal.LearnerNotReady
+                : PairRules.StrandsHolder(s, decoded) ? ProposalRefusal.Alone
                 : RefusalOf(s, isReserved: true);
         }
         catch (MalformedMessageException)

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorEtcd.Log;
+using ActorEtcd.Raft.Arbiter;
 using ActorEtcd.Raft.Health;
 using ActorEtcd.Raft.Recovery;
 
@@ -83,7 +84,7 @@ internal static class RaftCore
         Finish(s, fx);
     }
 
-    /// <summary>The transport has lost a member and cannot reconnect. Ignored unless it is the current leader.</summary>
+    /// <summary>The transport has lost a member and cannot reconnect. That matters for the leader, and in a pair.</summary>
     public static void PeerDown(RaftState s, MemberId member, List<RaftEffect> fx)
     {
         if (s.Role == RaftRole.Follower && s.Leader == member)
@@ -91,6 +92,25 @@ internal static class RaftCore
             Failover.Begin(s, fx);
         }
 
+        Arbitration.OnPeerDown(s, member, fx);
+        Finish(s, fx);
+    }
+
+    /// <summary>A heartbeat interval has passed at a member with an arbiter, in any role.</summary>
+    public static void ArbiterTimeout(RaftState s, List<RaftEffect> fx)
+    {
+        if (s.Leading is null)
+        {
+            Arbitration.Check(s, fx);
+        }
+
+        Finish(s, fx);
+    }
+
+    /// <summary>After <see cref="RaftEffect.CallArbiter"/>. The response may be late, or never come.</summary>
+    public static void ArbiterResponded(RaftState s, ArbiterResponse response, List<RaftEffect> fx)
+    {
+        Arbitration.OnResponse(s, response, fx);
         Finish(s, fx);
     }
 
@@ -123,6 +143,7 @@ internal static class RaftCore
         if (s.Leading is not null)
         {
             Heartbeats.OnTimeout(s, s.Leading, fx);
+            Arbitration.Check(s, fx);
         }
 
         Finish(s, fx);
@@ -163,6 +184,7 @@ internal static class RaftCore
         }
         else if (PeerAdmission.Admit(s, message, fx) && Terms.Admit(s, message, fx))
         {
+            Arbitration.OnMessage(s, message);
             Dispatch(s, message, fx);
         }
 

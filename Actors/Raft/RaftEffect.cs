@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorEtcd.Log;
+using ActorEtcd.Raft.Arbiter;
 using ActorEtcd.Raft.Health;
 using ActorEtcd.Raft.Recovery;
 
@@ -117,6 +118,9 @@ internal abstract record RaftEffect
 
     /// <summary>Log recovery is complete up to the index.</summary>
     public sealed record LogRecoveryCompleted(long Index) : RaftEffect;
+
+    /// <summary>Begin the call, and pass its outcome to <see cref="RaftCore.ArbiterResponded"/>.</summary>
+    public sealed record CallArbiter(ArbiterCall Call) : RaftEffect;
 
     /// <summary>A message was ignored; <paramref name="IsFault"/>: no correct member sends such a one.</summary>
     public sealed record Ignore(PeerMessage Message, string Reason, bool IsFault = false) : RaftEffect;

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using ActorEtcd.Log;
+using ActorEtcd.Raft.Arbiter;
 using ActorEtcd.Raft.Recovery;
 
 namespace ActorEtcd.Raft;
@@ -100,6 +101,9 @@ public sealed record RaftSettings
     /// scheduler, for virtual time.
     /// </summary>
     internal Func<TimeSpan, Action, IDisposable>? HeartbeatTimer { get; init; }
+
+    /// <summary>Lets one of two voters continue alone; null without that setting.</summary>
+    internal IArbiter? Arbiter { get; init; }
 
     public ICheckpointObserver Checkpoints { get; init; } = SilentCheckpointObserver.Instance;
 

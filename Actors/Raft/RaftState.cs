@@ -1,4 +1,5 @@
 using ActorEtcd.Log;
+using ActorEtcd.Raft.Arbiter;
 using ActorEtcd.Raft.Health;
 using ActorEtcd.Raft.Recovery;
 
@@ -39,6 +40,8 @@ internal sealed class RaftState
             $"the incarnation status {Incarnations?.Table.Status} contradicts the log recovery setting");
         EarlierLaunchesTerm = Recovery is null ? Term : long.MaxValue;
         RandomizedTimeout = settings.ShortFirstElection ? DrawFirstTimeout() : DrawElectionTimeout();
+        Pair = new PairState(settings);
+        PairRules.FollowLog(this);
     }
 
     public RaftSettings Settings { get; }
@@ -46,6 +49,11 @@ internal sealed class RaftState
     public MemberId Id => Settings.Id;
 
     public RaftConfiguration Configuration { get; internal set; }
+
+    public PairState Pair { get; }
+
+    /// <summary>Who counts for votes, commits and reads. The holder of an arbiter's record needs nobody else.</summary>
+    public RaftConfiguration EffectiveVoters => Pair.IsHolder ? Pair.Alone : Configuration;
 
     public RaftRole Role { get; internal set; }
 
@@ -192,6 +200,9 @@ internal sealed class RaftState
     /// <summary>A wait between one and two election timeouts.</summary>
     internal TimeSpan DrawElectionTimeout() =>
         Settings.ElectionTimeout + TimeSpan.FromTicks(_random.NextInt64(Settings.ElectionTimeout.Ticks));
+
+    /// <summary>Never 0. The nonce adds to the seed, which has only 31 bits.</summary>
+    internal ulong DrawRecordName() => ((ulong)_random.NextInt64() ^ (Settings.Incarnations?.Nonce ?? 0)) | (1UL << 63);
 
     private TimeSpan DrawFirstTimeout() =>
         Settings.HeartbeatInterval + TimeSpan.FromTicks(_random.NextInt64(Settings.ElectionTimeout.Ticks));

@@ -83,7 +83,7 @@ internal static class Reads
     public static void Complete(RaftState s, Leadership leading, List<RaftEffect> fx)
     {
         var acknowledged = Quorum.Reached(
-            s.Configuration, leading, static (l, id) => l.Find(id)?.AcknowledgedRound ?? 0);
+            s.EffectiveVoters, leading, static (l, id) => l.Find(id)?.AcknowledgedRound ?? 0);
         while (leading.Reads.TryPeek(out var round) && round.Number <= acknowledged && IsCovered(s, leading, round))
         {
             leading.Reads.EndOldest();
@@ -192,11 +192,11 @@ internal static class Reads
 
     private static bool IsOpen(RaftState s, Leadership leading) => s.Log.CommitIndex >= leading.TermStartIndex;
 
-    /// <summary>Starts one round for all waiting reads. A sole voter needs no confirmation.</summary>
+    /// <summary>Starts one round for all waiting reads. A sole voter or a holder needs no confirmation.</summary>
     private static void StartRound(RaftState s, Leadership leading, List<RaftEffect> fx)
     {
         BeginRound(s, leading);
-        if (s.Configuration.IsSoleVoter(s.Id))
+        if (s.EffectiveVoters.IsSoleVoter(s.Id))
         {
             Complete(s, leading, fx);
         }

@@ -6,6 +6,8 @@ namespace ActorEtcd.Raft;
 /// </summary>
 internal static class Transferring
 {
+    public const string HolderStays = "this member continues alone until its peer is readmitted";
+
     /// <param name="isChoice">An operator has named the target.</param>
     public static void Begin(RaftState s, MemberId wanted, bool isChoice, List<RaftEffect> fx)
     {
@@ -26,6 +28,12 @@ internal static class Transferring
         {
             fx.Add(new RaftEffect.TransferFailed(
                 target.IsNone ? "no other voter responds" : $"member {target} is not a voter"));
+            return;
+        }
+
+        if (s.Pair.IsHolder)
+        {
+            fx.Add(new RaftEffect.TransferFailed(HolderStays));
             return;
         }
 

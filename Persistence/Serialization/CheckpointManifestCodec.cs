@@ -25,6 +25,8 @@ internal static class CheckpointManifestCodec
             {
                 Voters = { manifest.Configuration.Voters.Select(static id => id.Value) },
                 Learners = { manifest.Configuration.Learners.Select(static id => id.Value) },
+                ArbiterRecord = manifest.Configuration.Epoch.Record,
+                ArbiterEpoch = manifest.Configuration.Epoch.Number,
             },
             Store = new()
             {
@@ -55,7 +57,10 @@ internal static class CheckpointManifestCodec
                 : $"checkpoint {proto.Index} of term {proto.Term} is incomplete");
         }
 
-        var configuration = new RaftConfiguration(Sorted(members.Voters), Sorted(members.Learners));
+        var configuration = new RaftConfiguration(Sorted(members.Voters), Sorted(members.Learners))
+        {
+            Epoch = new ArbiterEpoch(members.ArbiterRecord, members.ArbiterEpoch),
+        };
         return new CheckpointManifest(proto.Index, proto.Term, configuration, FromProto(store), proto.State.Memory)
         {
             Terms = proto.HasTerms ? TermHistoryCodec.Decode(proto.Terms.Span) : null,

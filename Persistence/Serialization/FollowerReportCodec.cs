@@ -1,3 +1,4 @@
+using ActorEtcd.Raft.Arbiter;
 using ActorEtcd.Raft.Health;
 using ActorEtcd.Wire;
 
@@ -12,7 +13,8 @@ internal static class FollowerReportCodec
         + ProtoSize.Int64(4, report.Priority)
         + ProtoSize.Int64(5, report.Received)
         + ProtoSize.Int64(6, report.UnreachedSet)
-        + ProtoSize.Bool(7, report.ReachesLeaderless);
+        + ProtoSize.Bool(7, report.ReachesLeaderless)
+        + ProtoSize.Int64(8, (int)report.Arbiter);
 
     public static void Write(ref ProtoWriter writer, FollowerReport report)
     {
@@ -23,13 +25,14 @@ internal static class FollowerReportCodec
         writer.Int64(5, report.Received);
         writer.Int64(6, report.UnreachedSet);
         writer.Bool(7, report.ReachesLeaderless);
+        writer.Int64(8, (int)report.Arbiter);
     }
 
     /// <exception cref="MalformedMessageException">The bytes are malformed.</exception>
     public static FollowerReport Decode(ReadOnlyMemory<byte> bytes)
     {
         var (canLead, unreached, milliseconds, priority, received, unreachedSet) = (false, 0, 0, 0, 0L, 0L);
-        var reachesLeaderless = false;
+        var (reachesLeaderless, arbiter) = (false, ArbiterReport.NotConfigured);
         var reader = new ProtoReader(bytes);
         while (reader.Next())
         {
@@ -42,6 +45,7 @@ internal static class FollowerReportCodec
                 case 5: received = reader.Int64(); break;
                 case 6: unreachedSet = reader.Int64(); break;
                 case 7: reachesLeaderless = reader.Bool(); break;
+                case 8: arbiter = (ArbiterReport)Count(reader.Int64()); break;
                 default: reader.Skip(); break;
             }
         }
@@ -50,6 +54,7 @@ internal static class FollowerReportCodec
         {
             UnreachedSet = unreachedSet,
             ReachesLeaderless = reachesLeaderless,
+            Arbiter = arbiter,
         };
     }
 

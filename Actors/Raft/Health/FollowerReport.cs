@@ -1,4 +1,5 @@
 using ActorEtcd.Log;
+using ActorEtcd.Raft.Arbiter;
 
 namespace ActorEtcd.Raft.Health;
 
@@ -15,6 +16,8 @@ internal sealed record FollowerReport(bool CanLead, int Unreached, TimeSpan Flus
 
     /// <summary>See <see cref="Detour"/>.</summary>
     public bool ReachesLeaderless { get; init; }
+
+    public ArbiterReport Arbiter { get; init; }
 
     /// <summary>The number of unreached voters that the set does not name.</summary>
     public int Unnamed => Math.Max(0, Unreached - (int)long.PopCount(UnreachedSet));

@@ -45,6 +45,7 @@ internal sealed class HealthState(RaftSettings settings, PersistPipeline writes)
         {
             UnreachedSet = unreached.Sum(id => FollowerReport.BitOf(s.Configuration, id)),
             ReachesLeaderless = Detour.ReachesLeaderless(s),
+            Arbiter = s.Pair.Report,
         };
     }
 }

@@ -70,7 +70,7 @@ internal sealed class OutageMonitor
     }
 
     private static bool ReachesQuorum(RaftState s)
-        => s.Configuration.IsQuorum(id => id == s.Id || s.Health.Links.IsUp(id, s.Now));
+        => s.EffectiveVoters.IsQuorum(id => id == s.Id || s.Health.Links.IsUp(id, s.Now));
 
     private Outage Find(RaftState s)
     {

@@ -1,4 +1,5 @@
 using ActorEtcd.Log;
+using ActorEtcd.Raft.Arbiter;
 
 namespace ActorEtcd.Raft.Recovery;
 
@@ -22,6 +23,7 @@ internal static class LogRecovery
     public static void Begin(RaftState s, string reason, List<RaftEffect> fx)
     {
         s.Recovery = new LogRecoveryState(s.Id, s.Configuration, s.TakeContext());
+        s.Pair.IsHolder = false;
         s.EarlierLaunchesTerm = long.MaxValue;
         s.CampaignIsDeferred = false;
         Elections.BecomeFollower(s, MemberId.None, fx);
@@ -66,6 +68,13 @@ internal static class LogRecovery
         if ((status == RecoveryStatus.Following && Membership.HasUnappliedChange(s)) || Membership.HasUnflushedChange(s))
         {
             fx.Add(new RaftEffect.Ignore(m, "the configuration to report is not applied and durable yet"));
+            return;
+        }
+
+        if (status != RecoveryStatus.LogLost && !PairRules.MayVouchFor(s, m.From))
+        {
+            s.Pair.Peer.AskedToRecover(s.Now);
+            fx.Add(new RaftEffect.Ignore(m, "the sender may have continued alone"));
             return;
         }
 

@@ -46,7 +46,7 @@ internal sealed class ServingTracker
     /// <summary>Set before the Raft actor starts.</summary>
     public DiskSpace Space { get; set; } = new();
 
-    /// <summary>Whether this is the only voter, so that its clients have nowhere else to go.</summary>
+    /// <summary>Whether this is the only voter that counts, so that its clients have nowhere else to go.</summary>
     public bool IsAlone => _isAlone;
 
     private MemberCondition Condition
@@ -65,7 +65,7 @@ internal sealed class ServingTracker
     /// <summary>Called by the Raft actor after each turn.</summary>
     public void Observe(RaftState s)
     {
-        _isAlone = s.Configuration.IsSoleVoter(s.Id);
+        _isAlone = s.EffectiveVoters.IsSoleVoter(s.Id);
         var observed = (IsReplayed: _observed.IsReplayed || ServingFacts.HasReplayed(s), HasLostData: ServingFacts.IsDataLost(s));
         if (observed == _observed)
         {

@@ -116,6 +116,9 @@ internal sealed partial class RaftActor
             case RaftEffect.LeaderMoving e:
                 ReportMove(e);
                 break;
+            case RaftEffect.CallArbiter e:
+                CallArbiter(e.Call);
+                break;
             case RaftEffect.Ignore e:
                 LogIgnored(e);
                 break;

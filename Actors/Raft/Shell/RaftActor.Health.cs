@@ -20,6 +20,7 @@ internal sealed partial class RaftActor
                 break;
             default:
                 RaftCore.CheckHealth(state);
+                PublishPair();
                 _status.Disk = state.Health.DiskAt(state.Now);
                 if (_status.Stall.Check(state))
                 {

@@ -4,6 +4,7 @@ using ActorEtcd.Checkpoints;
 using ActorEtcd.Dispatch;
 using ActorEtcd.Log;
 using ActorEtcd.Members;
+using ActorEtcd.Raft.Arbiter;
 using Akka.Actor;
 using Akka.Event;
 
@@ -29,6 +30,7 @@ namespace ActorEtcd.Raft.Shell;
 /// ForwardNotSent                                 returns the proposals to the request batcher
 /// LeaderSuspected                                ignored except by a follower
 /// PeerDown                                       starts a failover if the peer is the leader
+/// ArbiterTick, ArbiterResponse                   decides whether one member of a pair continues alone
 /// HealthMessage                                  updates the verdicts on this member's links and disk
 /// </code>
 /// The actor is never restarted after a failure, because its state may be inconsistent.
@@ -118,11 +120,16 @@ internal sealed partial class RaftActor : FSM<RaftRole, RaftState>, IWithTimers
         Context.System.EventStream.Subscribe(Self, typeof(ForwardNotSent));
         _logActor.Tell(AttachRaft.Instance);
         Self.Tell(StartTick.Instance);
+        if (_settings.Arbiter is not null)
+        {
+            StartArbiterTicks();
+        }
     }
 
     protected override void PostStop()
     {
         _heartbeats?.Dispose();
+        _arbiterTicks?.Dispose();
         base.PostStop();
     }
 
@@ -184,6 +191,10 @@ internal sealed partial class RaftActor : FSM<RaftRole, RaftState>, IWithTimers
                 return Stay();
             case HealthMessage m:
                 return OnHealth(m);
+            case ArbiterTick:
+                return OnArbiterTick();
+            case ArbiterResponse m:
+                return OnArbiterResponse(m);
             case PeerDown m:
                 RaftCore.PeerDown(StateAtNow(), m.Member, _effects);
                 return ExecuteEffects();
@@ -348,6 +359,11 @@ internal sealed partial class RaftActor : FSM<RaftRole, RaftState>, IWithTimers
         var last = _status.Current;
         PublishOutage();
         _status.Serving.Observe(s);
+        if (s.Pair.IsHolder != _status.Pair.Current.IsHolder)
+        {
+            PublishPair();
+        }
+
         var heardLeaderLately = s.LeaderHeardAt > TimeSpan.Zero
             && s.Now - s.LeaderHeardAt - s.Health.Outage.PausedFor < _settings.ElectionTimeout;
         _status.ExpectsLeader = !s.Leader.IsNone || heardLeaderLately;

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorEtcd.Raft.Arbiter;
 using ActorEtcd.Raft.Health;
 using ActorEtcd.Raft.Serving;
 
@@ -37,6 +38,8 @@ internal sealed class RaftStatusHolder
     }
 
     public StallMonitor Stall { get; } = new();
+
+    public PairStatusHolder Pair { get; } = new();
 
     public ServingTracker Serving { get; } = new();
 

@@ -1,0 +1,140 @@
+namespace ActorEtcd.Raft.Arbiter;
+
+/// <summary>
+/// Chooses and paces a member's calls to the arbiter. One is awaited at a time, so results arrive in the record's own
+/// order. A claim replaces any other call.
+/// </summary>
+internal sealed class ArbiterCalls(RaftSettings settings)
+{
+    private const int TimeoutPeriods = 5;
+    private const int ReadPeriods = 10;
+
+    private (ArbiterCall? Call, TimeSpan Since) _awaited;
+    private TimeSpan _endedAt;
+    private TimeSpan _nextDeletionAt;
+    private ulong _creating;
+    private ulong _deleting;
+
+    /// <summary>Why the last call failed; null if it did not.</summary>
+    public string? Failure { get; private set; }
+
+    /// <summary>Makes the next check read the record.</summary>
+    public bool IsReadRequested { get; set; }
+
+    /// <summary>Whether a requested read has no outcome yet.</summary>
+    public bool IsBusy => IsReadRequested || _awaited.Call is not null;
+
+    public void Check(RaftState s, List<RaftEffect> fx)
+    {
+        if (_awaited.Call is { } overdue && s.Now - _awaited.Since >= TimeoutPeriods * settings.HealthPeriod)
+        {
+            End(s, new ArbiterResponse(overdue.Id, Record: null, "it does not respond"));
+        }
+
+        if ((Claim(s) ?? (_awaited.Call is null ? Upkeep(s) ?? Deletion(s, fx) : null)) is { } call)
+        {
+            _awaited = (call with { Id = s.TakeContext() }, s.Now);
+            IsReadRequested &= call is ArbiterCall.Delete;
+            fx.Add(new RaftEffect.CallArbiter(_awaited.Call));
+        }
+
+        IsReadRequested &= !s.Pair.Epoch.IsNone;
+    }
+
+    /// <returns>The call, if it was a read or a swap whose outcome is now known.</returns>
+    public ArbiterCall? End(RaftState s, ArbiterResponse response)
+    {
+        if (_awaited.Call is not { } call || call.Id != response.Id)
+        {
+            return null;
+        }
+
+        _awaited = default;
+        if (call is ArbiterCall.Delete)
+        {
+            var isDeleted = response.Failure is null && s.Pair.Named.Remove(call.Name);
+            _nextDeletionAt = s.Now + ((isDeleted ? 0 : ReadPeriods) * settings.HealthPeriod);
+            return null;
+        }
+
+        _endedAt = s.Now;
+        Failure = response.Failure ?? (WasIgnored(call, response.Record) ? "it has not stored the record" : null);
+        if (call is ArbiterCall.Create && response.Failure is null)
+        {
+            (s.Pair.Schedule.Created, _creating) = (Failure is null ? call.Name : 0, 0);
+            return null;
+        }
+
+        return Failure is null ? call : null;
+    }
+
+    private static bool WasIgnored(ArbiterCall call, ArbiterRecord? result) => call switch
+    {
+        ArbiterCall.Create => result != ArbiterRecord.Closed,
+        ArbiterCall.Swap swap => result == swap.Expected && result != swap.Next,
+        _ => false,
+    };
+
+    private ArbiterCall.Swap? Claim(RaftState s)
+    {
+        // A holder finds another record only if the arbiter's store has gone back to a backup.
+        var isWanted = s.Pair.IsHolder
+            ? s.Pair.Record != PairRules.HeldHere(s)
+            : s.Pair.Peer.HasFailed && !s.Health.IsStopping && !s.Health.Disk.IsStalled(s.Now);
+        var isClaiming = _awaited.Call is ArbiterCall.Swap { Next.IsOpen: false };
+        return isWanted && !isClaiming && MayRetry(s, settings.Grace) ? PairRules.Claim(s) : null;
+    }
+
+    private ArbiterCall? Upkeep(RaftState s)
+    {
+        var pair = s.Pair;
+        if (!MayRetry(s, settings.HealthPeriod))
+        {
+            return null;
+        }
+
+        if (pair.Schedule.AwaitsRecord(s))
+        {
+            // A retry keeps the name, so that lost responses leave no records behind.
+            _creating = _creating == 0 ? s.DrawRecordName() : _creating;
+            return new ArbiterCall.Create(_creating);
+        }
+
+        var isReadDue = !pair.Epoch.IsNone && (IsReadRequested || !pair.HasRead || s.Now - _endedAt >= ReadInterval(s));
+        return (ArbiterCall?)PairRules.Open(s) ?? (isReadDue ? new ArbiterCall.Read(pair.Epoch.Record) : null);
+    }
+
+    private TimeSpan ReadInterval(RaftState s)
+    {
+        var pair = s.Pair;
+        var isAboutToOpen = pair.Record is { IsOpen: false } record && record.Epoch < pair.Epoch.Number;
+        var isSteady = Failure is null && (pair.IsHolder || PairStatus.Of(s).Protection == Protection.Protected);
+        return isSteady ? ReadPeriods * settings.HealthPeriod
+            : isAboutToOpen ? settings.Grace
+            : settings.HealthPeriod;
+    }
+
+    /// <summary>A record that the log has given up would still admit a removed member or an older copy.</summary>
+    private ArbiterCall.Delete? Deletion(RaftState s, List<RaftEffect> fx)
+    {
+        var name = s.Pair.Named.FirstOrDefault(named => named != s.Pair.Epoch.Record);
+        var isSettled = s.Pair.ChangeIndex <= s.Log.AppliedIndex && s is { Leader.IsNone: false, Recovery: null };
+        if (name == 0 || !isSettled || !s.Configuration.IsVoter(s.Id) || s.Now < _nextDeletionAt)
+        {
+            return null;
+        }
+
+        if (_deleting != name)
+        {
+            // A member that forgot in a crash that its peer's removal is committed would need the record again.
+            // The write of the vote makes the commit index durable.
+            (_deleting, s.WrittenCommit) = (name, s.Log.CommitIndex);
+            fx.Add(new RaftEffect.WriteCommit(s.Log.CommitIndex));
+            Terms.SetVote(s, s.Vote, fx);
+        }
+
+        return s.IsWritingVote ? null : new ArbiterCall.Delete(name);
+    }
+
+    private bool MayRetry(RaftState s, TimeSpan pause) => Failure is null || s.Now - _endedAt >= pause;
+}

@@ -1,0 +1,79 @@
+using ActorEtcd.Log;
+
+namespace ActorEtcd.Raft.Arbiter;
+
+/// <summary>
+/// When a leader appends an epoch: to add or drop the arbiter, to replace a lost record, to readmit the peer, and to
+/// outdate copies of the data directories. Appending one is always safe, but needs the peer to commit.
+/// </summary>
+internal sealed class EpochSchedule(RaftSettings settings)
+{
+    private const int ReadmitTimeouts = 3;
+    private const int DoublingsMax = 3;
+
+    /// <summary>A failure this soon after a readmission doubles the wait for the next.</summary>
+    private const int RelapsePeriods = 10;
+
+    /// <summary>Bounds the writes that a copy of a directory can lack while the record still admits it.</summary>
+    private const int RenewalPeriods = 60;
+
+    private (long Term, long Index, TimeSpan At) _begun;
+    private TimeSpan? _readmittedAt;
+    private int _doublings;
+
+    /// <summary>A closed record that this member has created and that no entry names yet, or 0.</summary>
+    public ulong Created { get; set; }
+
+    /// <summary>Whether the next epoch waits for <see cref="Created"/>.</summary>
+    public bool AwaitsRecord(RaftState s) => Created == 0 && MayAppend(s) && IsWanted(s) && LacksRecord(s.Pair);
+
+    public void Claimed(TimeSpan now)
+    {
+        var isRelapse = now - _readmittedAt < RelapsePeriods * settings.HealthPeriod;
+        _doublings = isRelapse ? Math.Min(_doublings + 1, DoublingsMax) : 0;
+    }
+
+    public void Check(RaftState s, List<RaftEffect> fx)
+    {
+        if (!MayAppend(s) || Next(s) is var next && next == s.Pair.Epoch)
+        {
+            return;
+        }
+
+        _readmittedAt = s.Pair.IsHolder ? s.Now : _readmittedAt;
+        Created = next.Record == Created ? 0 : Created;
+        var change = new ConfigurationChange(ConfigurationChangeKind.SetEpoch, s.Id, Bytes.Empty) { Epoch = next };
+        Proposing.AppendConfigurationChange(s, s.Leading!, ConfigurationChangeCodec.Encode(change), fx);
+        _begun = (s.Term, s.Log.LastIndex, s.Now);
+    }
+
+    private static bool IsWanted(RaftState s) =>
+        s.Pair.IsConfigured && Arbitration.PeerReport(s) != ArbiterReport.NotConfigured;
+
+    private static bool LacksRecord(PairState pair) =>
+        pair.Epoch.IsNone || (pair.HasRead && (pair.Record is null || pair.Record.Epoch > pair.Epoch.Number));
+
+    private bool MayAppend(RaftState s)
+    {
+        var timeouts = s.Pair.IsHolder && !s.Health.IsStopping ? ReadmitTimeouts << _doublings : 0;
+        return s is { Leading: { } leading, Transfer: null, Recovery: null }
+            && s.Log.AppliedIndex >= Math.Max(leading.TermStartIndex, leading.PendingConfigurationIndex)
+            && s.Now - s.Pair.Peer.HealthySince >= timeouts * settings.ElectionTimeout;
+    }
+
+    private ArbiterEpoch Next(RaftState s)
+    {
+        var (pair, epoch) = (s.Pair, s.Pair.Epoch);
+        var following = epoch with { Number = epoch.Number + 1 };
+        var hasAged = s.Log.CommitIndex > _begun.Index && s.Now - _begun.At >= RenewalPeriods * settings.HealthPeriod;
+        var isSpent = pair.Record is { } record && record.Epoch == epoch.Number
+            && (!record.IsOpen || _begun.Term != s.Term || hasAged);
+
+        // A holder readmits its peer first, because that is the only step after which it can claim again.
+        return pair.IsHolder ? following
+            : !IsWanted(s) ? ArbiterEpoch.None
+            : LacksRecord(pair) && Created != 0 ? new ArbiterEpoch(Created, 1)
+            : isSpent ? following
+            : epoch;
+    }
+}
