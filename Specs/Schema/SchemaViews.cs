@@ -43,7 +43,8 @@ internal static class SchemaViews
     {
         PeerMessage.Probe v => new { Kind = v.IsResponse ? "response" : "request" },
         PeerMessage.RecoveryStatusReply v => new { Voters = v.Configuration?.Voters.Select(id => GetBytes(id.Value)) },
-        FollowerReport v => new { FlushMilliseconds = v.FlushTime.TotalMilliseconds },
+        FollowerReport v => new { FlushMilliseconds = v.FlushTime.TotalMilliseconds, Arbiter = (int)v.Arbiter },
+        RaftConfiguration v => new { ArbiterRecord = v.Epoch.Record, ArbiterEpoch = v.Epoch.Number },
         CheckpointManifest v => new { Terms = Layout(v.Terms) },
         LeaderReplied v => new { RemainingSecondsPlusOne = v.Ttl.RemainingSeconds + 1, v.Ttl.GrantedSeconds },
         ReadRecords { After: var a, Before: var b } =>
@@ -69,8 +70,13 @@ internal static class SchemaViews
         StandbyRequest.Quotas v => new { All = v.All.IsEmpty ? null : new { Items = v.All } },
         QuotaRequest.SetQuota v => new { Items = new[] { v.Quota } },
         QuotaRequest.DeleteQuota v => new { Items = new[] { new PrefixQuota(v.Prefix) } },
-        ConfigurationChange v =>
-            new { Step = new { v.Kind, v.Member }, Header = v.RequestId == 0 ? null : Header(v.RequestId, null) },
+        ConfigurationChange v => new
+        {
+            Step = new { v.Kind, v.Member },
+            Header = v.RequestId == 0 ? null : Header(v.RequestId, null),
+            ArbiterRecord = v.Epoch.Record,
+            ArbiterEpoch = v.Epoch.Number,
+        },
         MemberChange.Add v => new { Kind = "add", v.Member.PeerUrls, v.Member.IsLearner },
         MemberChange v =>
             new { Kind = v.GetType().Name, (v as MemberChange.Update)?.PeerUrls, IsLearner = false, LearnersMax = 0 },

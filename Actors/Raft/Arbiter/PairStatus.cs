@@ -66,7 +66,8 @@ internal sealed record PairStatus(PairReason Reason, MemberId Peer, string? Fail
         PairReason.HeldByPeer => $"{peer} has continued alone, and has not readmitted this member yet",
         PairReason.AwaitsHolder => $"this member waits for {peer}, which has continued alone and may have newer "
             + "writes. Start or reconnect it. Only if its data is lost for good, use `actor-etcd recover`",
-        PairReason.Outdated => $"this member's log is older than the arbiter's record, so it needs {peer}",
+        PairReason.Outdated => $"this member's log is older than the arbiter's record, so it needs {peer}. "
+            + "If both data directories were put back to copies, use `actor-etcd recover`",
         PairReason.NotConfigured => "the pair uses an arbiter, but this member has no such setting",
         PairReason.PeerNotConfigured => $"{peer} has no arbiter setting",
         PairReason.ArbiterFails => $"this member cannot use the arbiter, so it needs {peer}: {Failure}",

@@ -1,0 +1,238 @@
+using ActorEtcd.Log;
+using ActorEtcd.Raft;
+using ActorEtcd.Raft.Arbiter;
+using ActorEtcd.Raft.Recovery;
+using Xunit;
+using static ActorEtcd.Log.ConfigurationChangeKind;
+using static ActorEtcd.Specs.Actors.Raft.CoreMember;
+using static ActorEtcd.Specs.Actors.Raft.PairMember;
+
+namespace ActorEtcd.Specs.Actors.Raft;
+
+/// <summary>One example of each of the <see cref="PairRules"/>. The simulators and the model combine them.</summary>
+public sealed class PairRulesSpec
+{
+    private static readonly byte[] SecondEpoch = Encoded(SetEpoch, Second, new(RecordName, 2));
+    private static readonly PeerMessage RecoveryRequest = new PeerMessage.RequestRecoveryStatus(Second, Me, 1);
+
+    [Fact]
+    public void Epoch_entry_keeps_the_bytes_of_feature_level_5() =>
+        Assert.Equal("120408041002B00607B80602", Convert.ToHexString(SecondEpoch));
+
+    [Fact]
+    public void Leader_without_its_peer_commits_and_reads_only_once_its_claim_succeeds()
+    {
+        var member = LeaderThatRead(OpenAt(1)).LosePeer();
+        member.Core.Propose("x").Flush().Do(static (s, fx) => RaftCore.ReadIndex(s, 5, fx));
+        Assert.Equal(1, member.State.Log.CommitIndex);
+        Assert.Empty(member.Core.Effects.OfType<RaftEffect.CompleteRead>());
+
+        member.Succeed();
+
+        Assert.Equal(2, member.State.Log.CommitIndex);
+        Assert.Single(member.Core.Effects.OfType<RaftEffect.CompleteRead>());
+        member.Do(static (s, fx) => RaftCore.ReadIndex(s, 6, fx));
+        Assert.Contains(new RaftEffect.CompleteRead(6, 2), member.Core.Effects);
+    }
+
+    [Fact]
+    public void Follower_without_its_leader_claims_before_it_raises_its_term()
+    {
+        var member = FollowerThatRead(OpenAt(1)).LosePeer();
+        Assert.Equal((true, 1), (member.IsClaiming, member.State.Term));
+
+        member.Succeed().Settle();
+
+        Assert.Equal((RaftRole.Leader, 2), (member.State.Role, member.State.Term));
+    }
+
+    [Theory]
+    [InlineData(1, 0, true)]
+    [InlineData(2, 0, true)]
+    [InlineData(1, 1, true)]
+    [InlineData(2, 1, true)]
+    [InlineData(0, 0, false)]
+    [InlineData(3, 0, false)]
+    [InlineData(3, 1, false)]
+    [InlineData(1, 2, false)]
+    public void Member_in_epoch_2_claims_only_an_open_or_own_record_that_is_not_later(
+        long epoch, ulong holder, bool claims)
+    {
+        var member = FollowerThatRead(new(epoch, new(holder))).ReceiveChange(SecondEpoch).Settle().LosePeer();
+
+        Assert.Equal(claims ? new ArbiterRecord(2, Me) : null, (member.Call as ArbiterCall.Swap)?.Next);
+    }
+
+    [Fact]
+    public void Missing_record_grants_nothing() => Assert.False(FollowerThatRead(null).LosePeer().IsClaiming);
+
+    [Fact]
+    public void Claim_waits_until_the_epoch_is_durable()
+    {
+        var member = FollowerThatRead(OpenAt(1)).ReceiveChange(SecondEpoch).LosePeer();
+
+        Assert.False(member.IsClaiming);
+        Assert.True(member.Settle().Tick().IsClaiming);
+    }
+
+    [Fact]
+    public void Claim_waits_until_a_committed_epoch_is_applied()
+    {
+        var member = FollowerThatRead(OpenAt(1)).ReceiveChange(SecondEpoch).Settle();
+
+        Assert.False(member.Receive(Append(1, 2, 1, 2)).LosePeer().IsClaiming);
+        Assert.True(member.Settle().Tick().IsClaiming);
+    }
+
+    [Fact]
+    public void Claim_that_loses_the_race_leaves_the_member_waiting_for_the_holder()
+    {
+        var member = FollowerThatRead(OpenAt(1)).LosePeer().Respond(new(1, Second)).Settle().Tick();
+
+        Assert.Equal((PairReason.AwaitsHolder, 1), (member.Reason, member.State.Term));
+    }
+
+    [Fact]
+    public void Claim_whose_response_was_lost_succeeds_when_it_is_repeated()
+    {
+        var member = LeaderThatRead(OpenAt(1)).LosePeer().Respond(null, "timed out");
+
+        Assert.False(member.State.Pair.IsHolder);
+        Assert.True(member.Tick(300).Respond(new(1, Me)).State.Pair.IsHolder);
+    }
+
+    [Theory]
+    [InlineData(RecordName, 2)]
+    [InlineData(RecordName + 1, 1)]
+    public void Claim_that_succeeds_after_its_epoch_has_ended_grants_nothing(ulong name, long number)
+    {
+        var member = FollowerThatRead(OpenAt(1)).LosePeer();
+
+        member.ReceiveChange(Encoded(SetEpoch, Second, new(name, number))).Settle().Succeed();
+
+        Assert.False(member.State.Pair.IsHolder);
+    }
+
+    [Fact]
+    public void Truncation_of_an_epoch_brings_back_the_earlier_one()
+    {
+        var member = FollowerThatRead(OpenAt(1)).ReceiveChange(SecondEpoch).Receive(Append(2, 1, 1, 0, Entry(2, 2)));
+
+        Assert.Equal(new ArbiterEpoch(RecordName, 1), member.State.Pair.Epoch);
+    }
+
+    [Fact]
+    public void Change_that_the_member_list_refuses_brings_back_the_epoch()
+    {
+        var member = FollowerThatRead(OpenAt(1)).ReceiveChange(Encoded(AddVoter, Third));
+        Assert.True(member.State.Pair.Epoch.IsNone);
+
+        member.Receive(Append(1, 2, 1, 2)).Core.Applied(2);
+
+        Assert.Equal(new ArbiterEpoch(RecordName, 1), member.State.Pair.Epoch);
+    }
+
+    [Fact]
+    public void Holder_that_readmits_its_peer_opens_the_record_only_after_both_have_the_epoch()
+    {
+        var member = Holder().TickWithPeer(30);
+        Assert.True(member.State.Pair.IsHolder);
+
+        member.TickWithPeer(1).Settle().Respond(new(1, Me)).Tick();
+        Assert.Equal((false, 1, null), (member.State.Pair.IsHolder, member.State.Log.CommitIndex, member.Call));
+
+        Assert.Equal(OpenAt(2), Assert.IsType<ArbiterCall.Swap>(member.TickWithPeer(1).Call).Next);
+        Assert.Equal(PairReason.RecordOpen, member.Succeed().Reason);
+    }
+
+    [Fact]
+    public void Record_that_the_peer_holds_in_this_epoch_is_not_opened() =>
+        Assert.Null(LeaderThatRead(new(1, Second)).Tick().Call);
+
+    [Fact]
+    public void Lost_record_is_replaced_under_a_new_name()
+    {
+        var member = LeaderThatRead(null).TickWithPeer(1);
+        var name = Assert.IsType<ArbiterCall.Create>(member.Call).Name;
+        Assert.NotEqual(RecordName, name);
+
+        Assert.Equal(new ArbiterEpoch(name, 1), member.Respond(ArbiterRecord.Closed).State.Pair.Epoch);
+    }
+
+    [Fact]
+    public void Recovering_peer_gets_a_report_only_from_the_holder()
+    {
+        var member = LeaderThatRead(OpenAt(1)).Receive(RecoveryRequest);
+        Assert.Empty(member.Core.Sent<PeerMessage.RecoveryStatusReply>());
+
+        member.Tick().Succeed().Receive(RecoveryRequest);
+
+        Assert.Single(member.Core.Sent<PeerMessage.RecoveryStatusReply>());
+    }
+
+    [Fact]
+    public void Recovering_peer_gets_no_report_until_the_drop_of_the_arbiter_is_applied()
+    {
+        var member = FollowerThatRead(OpenAt(1)).ReceiveChange(Encoded(SetEpoch, Second)).Settle();
+        Assert.Empty(member.Receive(RecoveryRequest).Core.Sent<PeerMessage.RecoveryStatusReply>());
+
+        member.Receive(Append(1, 2, 1, 2)).Settle().Receive(RecoveryRequest);
+
+        Assert.Single(member.Core.Sent<PeerMessage.RecoveryStatusReply>());
+    }
+
+    [Fact]
+    public void Holder_that_learns_of_its_own_lost_data_gives_up_its_claim()
+    {
+        var member = Holder().Do(static (s, fx) => LogRecovery.Begin(s, "it is an older copy", fx)).Tick();
+
+        Assert.Equal((false, false), (member.State.Pair.IsHolder, member.IsClaiming));
+    }
+
+    [Fact]
+    public void Holder_that_finds_its_peer_in_the_record_gives_up_its_claim() =>
+        Assert.False(Holder().Tick(10_000).Respond(new(1, Second)).State.Pair.IsHolder);
+
+    [Theory]
+    [InlineData((int)AddVoter, 3)]
+    [InlineData((int)RemoveMember, 1)]
+    public void Holder_refuses_a_change_that_needs_its_peer(int kind, ulong id)
+    {
+        var member = Holder().Propose(Encoded((ConfigurationChangeKind)kind, new(id)));
+
+        var refusal = Assert.Single(member.Core.Effects.OfType<RaftEffect.RefuseProposals>());
+        Assert.Equal((ProposalRefusal.Alone, true), (refusal.Reason, member.State.Pair.IsHolder));
+    }
+
+    [Fact]
+    public void Holder_that_removes_its_peer_deletes_the_record_once_the_commit_is_durable()
+    {
+        var member = Holder().Propose(Encoded(RemoveMember, Second)).Settle().Tick();
+        Assert.True(member.State.Configuration.IsSoleVoter(Me));
+        Assert.Null(member.Call);
+
+        Assert.Equal(RecordName, Assert.IsType<ArbiterCall.Delete>(member.Settle().Tick().Call).Name);
+    }
+
+    [Fact]
+    public void Member_whose_removal_is_pending_does_not_claim() => Assert.False(
+        FollowerThatRead(OpenAt(1)).ReceiveChange(Encoded(RemoveMember, Me)).Settle().LosePeer().IsClaiming);
+
+    [Fact]
+    public void Stopping_member_does_not_claim()
+    {
+        var member = LeaderThatRead(OpenAt(1));
+        member.State.Health.IsStopping = true;
+
+        Assert.False(member.LosePeer().IsClaiming);
+    }
+
+    [Fact]
+    public void Member_that_starts_alone_waits_ten_election_timeouts_for_its_peer()
+    {
+        var member = new PairMember().Tick(0).Respond(OpenAt(1)).LosePeer();
+
+        Assert.False(member.Tick(9_900).IsClaiming);
+        Assert.True(member.Tick().IsClaiming);
+    }
+}
