@@ -42,6 +42,7 @@ internal static class ServerMemberSettings
         WarningApplyDuration = options.WarningApplyDuration,
         Backup = options.Backup,
         Standby = options.Standby,
+        Arbiter = options.Arbiter,
         UnsafeNoFsync = options.UnsafeNoFsync,
         PrioritizesRevokes = options.Features.IsEnabled(FeatureGates.PriorityRequest),
         AuthTokens = options.AuthTokens,

@@ -126,7 +126,7 @@ internal sealed class S3Target(BackupUrl url, Func<string, string?> environment)
     public void Dispose() => _clients.Dispose();
 
     // Object Lock requires a checksum, and Content-MD5 is the only one that all services accept.
-    private static string Md5Of(byte[] content) => Convert.ToBase64String(MD5.HashData(content));
+    public static string Md5Of(byte[] content) => Convert.ToBase64String(MD5.HashData(content));
 
     private static bool IsCold(S3Object found) => found.StorageClass?.Value is "GLACIER" or "DEEP_ARCHIVE" && found.RestoreStatus?.RestoreExpiryDate is null;
 

@@ -92,10 +92,11 @@ internal sealed partial class ClusterClient
         => await AttemptOnAsync(await PrepareAsync(cancellationToken).ConfigureAwait(false), call, isIdempotent, cancellationToken).ConfigureAwait(false);
 
     /// <summary>Whether authenticating again fixes the error: the token expired, permissions changed, or auth has been enabled.</summary>
-    public bool NeedsNewToken(string error) => _options.User != null
-        && (error.EndsWith(InvalidToken, StringComparison.Ordinal)
-            || error.EndsWith(AuthRevisionOld, StringComparison.Ordinal)
-            || error.EndsWith("etcdserver: user name is empty", StringComparison.Ordinal));
+    public bool NeedsNewToken(string error) => _options.User != null && IsAboutToken(error);
+
+    public static bool IsAboutToken(string error) => error.EndsWith(InvalidToken, StringComparison.Ordinal)
+        || error.EndsWith(AuthRevisionOld, StringComparison.Ordinal)
+        || error.EndsWith("etcdserver: user name is empty", StringComparison.Ordinal);
 
     /// <summary>Cancelled when the client has failed over, and keeps the connection only for its writes. Streams should leave it.</summary>
     public CancellationToken AbandonmentOf(GrpcChannel channel) => _abandoned.GetOrAdd(channel, static _ => new()).Token;

@@ -16,7 +16,7 @@ internal sealed partial class ClusterClient : IAsyncDisposable
     // Repeated from the server's error table, which is too slow to build for one command.
     private const string InvalidToken = "etcdserver: invalid auth token";
     private const string AuthRevisionOld = "etcdserver: revision of auth store is old";
-    private const string AuthIsOff = "etcdserver: authentication is not enabled";
+    public const string AuthIsOff = "etcdserver: authentication is not enabled";
 
     private const int AttemptsMax = 100;
 

@@ -84,6 +84,7 @@ internal sealed class GrpcChannel : IAsyncDisposable
         try
         {
             socket.Connect(address);
+            socket.ReceiveTimeout = (int)options.HandshakeReadTimeout.TotalMilliseconds;
             SslStream? tls = options.Tls == null
                 ? null
                 : ClientHandshake.Make(new NetworkStream(socket, ownsSocket: false), options.Tls);
@@ -148,6 +149,8 @@ internal sealed class GrpcChannel : IAsyncDisposable
         return new DuplexCall<TRequest, TResponse>(
             _connection.StartStream(method, default!, hasRequest: false, deadline, metadata, cancellationToken), method);
     }
+
+    public void Close() => _connection.Dispose();
 
     public ValueTask DisposeAsync()
     {

@@ -146,6 +146,27 @@ public sealed class EtcdOptions
     /// <summary>How far back the backup can restore; 0 keeps everything. Seven days by default.</summary>
     public TimeSpan? BackupRetention { get; set; }
 
+    /// <summary>
+    /// Lets either of two members continue alone: <c>https://host:port/prefix</c> of another etcd, comma-separated for
+    /// several endpoints, or <c>s3://bucket/prefix</c>, which needs the package ActorEtcd.Backup. Set it on both.
+    /// </summary>
+    public string? Arbiter { get; set; }
+
+    /// <summary>PEM file with the CAs that sign the arbiter's certificates. By default the machine's.</summary>
+    public string? ArbiterCaFile { get; set; }
+
+    /// <summary>PEM file with the client certificate for the arbiter.</summary>
+    public string? ArbiterCertFile { get; set; }
+
+    /// <summary>PEM file with the key of <see cref="ArbiterCertFile"/>.</summary>
+    public string? ArbiterKeyFile { get; set; }
+
+    /// <summary>A user of the arbiter who may read and write the prefix.</summary>
+    public string? ArbiterUser { get; set; }
+
+    /// <summary>A file with the password of <see cref="ArbiterUser"/>. It is read at each login.</summary>
+    public string? ArbiterPasswordFile { get; set; }
+
     /// <summary>The etcd version that this member reports.</summary>
     public string? CompatVersion { get; set; }
 
@@ -211,6 +232,12 @@ public sealed class EtcdOptions
         Add("backup.url", BackupUrl);
         Add("backup.key-file", BackupKeyFile);
         Add("backup.retention", BackupRetention);
+        Add("arbiter", Arbiter);
+        Add("arbiter-cacert", ArbiterCaFile);
+        Add("arbiter-cert", ArbiterCertFile);
+        Add("arbiter-key", ArbiterKeyFile);
+        Add("arbiter-user", ArbiterUser);
+        Add("arbiter-password-file", ArbiterPasswordFile);
         Add("compat-version", CompatVersion);
         foreach (var (flag, value) in Security)
         {

@@ -37,6 +37,23 @@ internal static class DowningReport
         }
     }
 
+    /// <summary>Once the member that continues alone is downed, its peer cannot serve either.</summary>
+    /// <exception cref="ConfigurationException">The Akka cluster may down that member.</exception>
+    public static void RequireSafeForPair(ActorSystem system)
+    {
+        var config = system.Settings.Config;
+        if (system.Settings.HasCluster && new ClusterSettings(config, system.Name) is var cluster && Terminates(cluster)
+            && string.Join(", and ", ChangesFor(config, cluster)) is { Length: > 0 } changes)
+        {
+            throw new ConfigurationException(
+                "akka.etcd.arbiter: the Akka cluster could down the member that continues alone; "
+                + $"on both instances, set {changes}. See WithEtcdClustering");
+        }
+    }
+
+    private static bool Terminates(ClusterSettings cluster)
+        => cluster.RunCoordinatedShutdownWhenDown && cluster.DowningProviderType != typeof(NoDowning);
+
     private static void Check(ActorSystem system)
     {
         var (config, log) = (system.Settings.Config, Logging.GetLogger(system, "etcd"));
@@ -50,8 +67,7 @@ internal static class DowningReport
                     + "instance shares; set akka.etcd.initial-cluster or akka.etcd.endpoints");
             }
         }
-        else if (cluster.RunCoordinatedShutdownWhenDown && cluster.DowningProviderType != typeof(NoDowning)
-            && string.Join(", and ", ChangesFor(config, cluster)) is { Length: > 0 } changes)
+        else if (Terminates(cluster) && string.Join(", and ", ChangesFor(config, cluster)) is { Length: > 0 } changes)
         {
             log.Warning("in a network partition the Akka cluster can down the store's quorum; on every instance, set {0}. See WithEtcdClustering", changes);
         }

@@ -22,6 +22,11 @@ internal sealed class EmbeddedMember : IExtension
         var setup = EmbeddedNodeSetup.Of(system);
         var section = setup.Edit(EmbeddedSettings.SectionOf(system.Settings.Config));
         var settings = EmbeddedSettings.Read(section);
+        if (settings.Arbiter is not null || setup.Records is not null)
+        {
+            DowningReport.RequireSafeForPair(system);
+        }
+
         Plugin = EmbeddedSettings.PluginClassOf(section) is { } name ? LoadPlugin(name, [system, section, settings]) : null;
         settings = settings with
         {
@@ -29,6 +34,7 @@ internal sealed class EmbeddedMember : IExtension
             AuthTokens = Plugin?.AuthTokens ?? NoAuthTokens.Instance,
             Files = setup.Files,
             Wire = setup.Wire,
+            Records = setup.Records,
             RandomSeed = setup.RandomSeed,
         };
 

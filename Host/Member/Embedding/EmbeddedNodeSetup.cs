@@ -1,3 +1,4 @@
+using ActorEtcd.Host.Member.Arbiter;
 using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Persistence.Files;
 using Akka.Actor;
@@ -13,6 +14,9 @@ internal sealed class EmbeddedNodeSetup : Setup
 
     /// <inheritdoc cref="PeerTransportSetup.Wire"/>
     public Func<MemberId, Stream, Stream>? Wire { get; init; }
+
+    /// <summary>The arbiter, in place of one that the settings name.</summary>
+    public IRecordStore? Records { get; init; }
 
     /// <summary>Seeds the election timeouts; null for a random seed.</summary>
     public int? RandomSeed { get; init; }

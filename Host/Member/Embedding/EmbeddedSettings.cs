@@ -1,7 +1,10 @@
 using System.Collections.Immutable;
 using ActorEtcd.Alarms;
 using ActorEtcd.Compaction;
+using ActorEtcd.Host.Client.Text;
+using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Member.Api;
+using ActorEtcd.Host.Member.Arbiter;
 using ActorEtcd.Host.Member.Backup;
 using ActorEtcd.Host.Member.Lifecycle;
 using ActorEtcd.Host.Member.Runtime;
@@ -38,7 +41,7 @@ internal static class EmbeddedSettings
             Startup = StartupOf(etcd),
             IsEmbedded = true,
             PeerListeners = [.. Parts(etcd.GetString("listen-peer-urls")).Select(MemberTransport.ListenerAt)],
-            AdvertiseClientUrls = [.. Parts(TextOrNull(etcd, "advertise-client-urls") ?? etcd.GetString("client-urls"))],
+            AdvertiseClientUrls = [.. ClientUrlsOf(etcd)],
             HeartbeatInterval = heartbeat,
             ElectionTimeout = election,
             ShortFirstElection = Switch(etcd, "initial-election-tick-advance"),
@@ -64,6 +67,7 @@ internal static class EmbeddedSettings
             WarningApplyDuration = Duration(etcd, "warning-apply-duration"),
             Backup = BackupSettings.Read(etcd),
             Standby = StandbySettings.Read(etcd),
+            Arbiter = ArbiterOf(etcd),
         };
     }
 
@@ -111,6 +115,26 @@ internal static class EmbeddedSettings
             ForceNewCluster = Switch(etcd, "force-new-cluster"),
             Version = Value("compat-version", key => Version.Parse(etcd.GetString(key)).ToString(3), static _ => true, "a version such as 3.5.13"),
         };
+    }
+
+    private static string[] ClientUrlsOf(Akka.Configuration.Config etcd)
+        => Parts(TextOrNull(etcd, "advertise-client-urls") ?? etcd.GetString("client-urls"));
+
+    private static ArbiterSettings? ArbiterOf(Akka.Configuration.Config etcd)
+    {
+        const string Scope = "akka.etcd.";
+        try
+        {
+            string Text(string key) => HoconText.Of(etcd.GetValue(key), Scope + key);
+            return ArbiterSettings.Read(Scope, Text, Switch(etcd, "pre-vote"), ClientUrlsOf(etcd))
+                ?? (Array.Find(ArbiterSettings.CredentialNames, key => Text(key).Length > 0) is { } unused
+                    ? throw new ConfigurationException($"{Scope}{unused} needs {Scope}{ArbiterSettings.Name}")
+                    : null);
+        }
+        catch (ConfigException invalid)
+        {
+            throw new ConfigurationException(invalid.Message);
+        }
     }
 
     private static AutoCompactionSettings AutoCompactionOf(Akka.Configuration.Config etcd)

@@ -96,6 +96,7 @@ internal sealed partial class MemberLaunch
             await _membersWriter.DisposeAsync().ConfigureAwait(false);
         }
 
+        _arbiter?.Dispose();
         _storage?.Dispose();
     }
 

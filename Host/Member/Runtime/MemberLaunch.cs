@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using ActorEtcd.Client;
 using ActorEtcd.Dispatch;
 using ActorEtcd.Host.Client.Retry;
+using ActorEtcd.Host.Member.Arbiter;
 using ActorEtcd.Host.Member.Backup;
 using ActorEtcd.Host.Member.Lifecycle;
 using ActorEtcd.Host.Member.Standby;
@@ -9,6 +10,7 @@ using ActorEtcd.Log;
 using ActorEtcd.Members;
 using ActorEtcd.Nodes;
 using ActorEtcd.Persistence.Journal;
+using ActorEtcd.Raft;
 using ActorEtcd.Raft.Serving;
 using Akka.Actor;
 using Akka.Event;
@@ -34,6 +36,7 @@ internal sealed partial class MemberLaunch(MemberRuntime member, ActorSystem sys
     private LogPlugins? _plugins;
     private MemberStorage? _storage;
     private MembersWriter? _membersWriter;
+    private MemberArbiter? _arbiter;
     private Task _running = Task.CompletedTask;
     private volatile EtcdNode? _node;
 
@@ -120,9 +123,18 @@ internal sealed partial class MemberLaunch(MemberRuntime member, ActorSystem sys
             Reachability = new PeerReachability { Changed = member.Settings.IsEmbedded ? null : LogReachability },
         };
         _storage.Connect(settings, WalServices.Get(system), member.Log, surface);
-        settings = _backup.Attach(settings with { Raft = settings.Raft with { HeartbeatTimer = ThreadTimer.Start } });
+        _arbiter = ArbiterOf(settings.Raft, start.ClusterId);
+        var raft = settings.Raft with { HeartbeatTimer = ThreadTimer.Start, Arbiter = _arbiter };
+        settings = _backup.Attach(settings with { Raft = raft });
         return surface?.Instrument(settings, start.Known) ?? settings;
     }
+
+    private MemberArbiter? ArbiterOf(RaftSettings raft, ulong clusterId) => member.Settings switch
+    {
+        { Records: { } store } => new(store, clusterId, () => _node),
+        { Arbiter: { } place } => MemberArbiter.Of(place, raft, clusterId, () => _node),
+        _ => null,
+    };
 
     private async Task ServeAsync(EtcdNode node)
     {

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ActorEtcd.Alarms;
 using ActorEtcd.Auth;
 using ActorEtcd.Compaction;
+using ActorEtcd.Host.Member.Arbiter;
 using ActorEtcd.Host.Member.Backup;
 using ActorEtcd.Host.Member.Lifecycle;
 using ActorEtcd.Host.Member.Standby;
@@ -68,6 +69,11 @@ internal sealed record MemberSettings
 
     /// <summary>Null unless a source cluster is configured.</summary>
     public required StandbySettings? Standby { get; init; }
+
+    public required ArbiterSettings? Arbiter { get; init; }
+
+    /// <summary>Takes the place of the store that <see cref="Arbiter"/> names; tests inject its faults here.</summary>
+    public IRecordStore? Records { get; init; }
 
     /// <summary>Whether the running node skips every fsync. Only a server's flag sets it.</summary>
     public bool UnsafeNoFsync { get; init; }

@@ -2,6 +2,7 @@ using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Logging;
+using ActorEtcd.Host.Member.Arbiter;
 using ActorEtcd.Host.Server.Api.Auth;
 
 namespace ActorEtcd.Host.Server.Config;
@@ -83,7 +84,8 @@ internal sealed class IneffectiveFlags
     private void CheckProxy()
     {
         Warn(true, "a v2 proxy has no peer listener.", ["peer-client-cert-auth", "peer-skip-client-san-verification"]);
-        var ofMembers = ServerFlags.All.Where(static flag => flag.Section == "Auth").Select(static flag => flag.Name);
+        var ofMembers = ServerFlags.All.Where(static flag => flag.Section is "Auth" or "Arbiter")
+            .Select(static flag => flag.Name);
         Warn(true, "a v2 proxy only forwards requests; set it at the members.", [.. ofMembers, .. StandbyTls, .. StandbyLogin, "backup-key-file"]);
     }
 
@@ -164,6 +166,7 @@ internal sealed class IneffectiveFlags
         var discovery = _options.Discovery?.Endpoints ?? [];
         Warn(discovery.Count == 0, "it needs --discovery-endpoints.", [.. DiscoveryTls, "discovery-user", "discovery-password"]);
         _warnings.AddRange(AtPlainEndpoints(_flags, discovery.Select(ClientEndpoint.Parse), DiscoveryTls));
+        Warn(_options.Arbiter is null, "it needs --arbiter.", ArbiterSettings.CredentialNames);
         Warn(_options.Standby is null, "it needs --standby-of.", [.. StandbyTls, .. StandbyLogin]);
         if (_options.Standby is { } standby)
         {

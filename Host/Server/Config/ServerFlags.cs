@@ -11,7 +11,8 @@ public static partial class ServerFlags
 
     public static readonly IReadOnlyList<FlagDefinition> All =
     [
-        .. Member(), .. Clustering(), .. Backup(), .. Standby(), .. Proxy(), .. Security(), .. Auth(), .. Logging(), .. Profiling(),
+        .. Member(), .. Clustering(), .. Arbiter(), .. Backup(), .. Standby(),
+        .. Proxy(), .. Security(), .. Auth(), .. Logging(), .. Profiling(),
         .. Features(), .. Unsafe(), .. Compatibility(), .. OfOldGuides(), .. NoLongerUsed(),
     ];
 

@@ -4,6 +4,7 @@ using System.Net;
 using ActorEtcd.Auth;
 using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Host.Logging;
+using ActorEtcd.Host.Member.Arbiter;
 using ActorEtcd.Host.Member.Backup;
 using ActorEtcd.Host.Member.Standby;
 using ActorEtcd.Host.Server.Api.Auth;
@@ -189,6 +190,8 @@ public sealed record ServerOptions
 
     /// <summary>Null unless a source cluster is configured.</summary>
     internal StandbySettings? Standby { get; init; }
+
+    internal ArbiterSettings? Arbiter { get; init; }
 
     /// <summary>The log level, format and outputs.</summary>
     public required LogSettings Log { get; init; }

@@ -130,6 +130,7 @@ public static class ServerOptionsReader
             BcryptCost = BcryptCostOf(flags.Number("bcrypt-cost", min: int.MinValue)),
             Backup = BackupFlags.Read(flags),
             Standby = StandbyFlags.Read(flags),
+            Arbiter = ArbiterFlags.Read(flags),
             Log = log,
             CompatVersion = CompatVersionOf(flags.Text("compat-version")),
         };

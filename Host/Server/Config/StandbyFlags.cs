@@ -1,9 +1,7 @@
 using System.Net.Sockets;
 using ActorEtcd.Host.Client.EtcdClient;
-using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Member.Standby;
-using ActorEtcd.Persistence;
 using ActorEtcd.Persistence.Files;
 
 namespace ActorEtcd.Host.Server.Config;
@@ -23,12 +21,7 @@ internal static class StandbyFlags
             return null;
         }
 
-        var (user, passwordFile) = (flags.TextOrNull("standby-user"), flags.TextOrNull("standby-password-file"));
-        if ((user is null) != (passwordFile is null))
-        {
-            throw new ConfigException("--standby-user and --standby-password-file must be given together");
-        }
-
+        var files = new CredentialFiles("--standby");
         ClientEndpoint[] sources = [.. endpoints.Select(EndpointOf)];
         RefuseClearText(flags, sources);
         var interval = flags.Duration("standby-check-interval");
@@ -36,10 +29,10 @@ internal static class StandbyFlags
         {
             Endpoints = [.. sources],
             SnapshotPath = Path.Combine(DurableFiles.FullPath(flags.TextOrNull("data-dir") ?? $"{flags.Text("name")}.etcd"), "standby-snapshot.tmp"),
-            Tls = TlsOf(flags.Text("standby-cert"), flags.Text("standby-key"), flags.Text("standby-cacert")),
+            Tls = files.Tls(flags.Text("standby-cert"), flags.Text("standby-key"), flags.Text("standby-cacert")),
             HasCertificate = flags.Text("standby-cert").Length > 0,
-            User = user,
-            PasswordFile = passwordFile is null ? null : PasswordIn(passwordFile),
+            User = flags.TextOrNull("standby-user"),
+            PasswordFile = files.Password(flags.Text("standby-user"), flags.Text("standby-password-file")),
             CheckInterval = interval < CheckIntervalMax ? interval : CheckIntervalMax,
         };
     }
@@ -70,34 +63,5 @@ internal static class StandbyFlags
             && Uri.CheckHostName(endpoint.Host) != UriHostNameType.Unknown
             ? endpoint
             : throw new ConfigException($"invalid endpoint \"{text}\" in --standby-of: expected a client URL of the source, such as https://10.0.0.1:2379");
-    }
-
-    private static ClientTls? TlsOf(string certificate, string key, string roots)
-    {
-        if ((certificate.Length == 0) != (key.Length == 0))
-        {
-            throw new ConfigException("--standby-cert and --standby-key must be given together");
-        }
-
-        try
-        {
-            return certificate.Length + roots.Length == 0 ? null : ClientTls.Load(certificate, key, roots, serverName: "", skipsVerification: false, isDefault: true);
-        }
-        catch (CtlException failure)
-        {
-            throw new ConfigException($"cannot use --standby-cacert, --standby-cert and --standby-key: {failure.Message}");
-        }
-    }
-
-    private static SecretFile PasswordIn(string path)
-    {
-        try
-        {
-            return new SecretFile(path);
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
-        {
-            throw new ConfigException($"cannot read --standby-password-file: {FileFailure.Of(failure, path)}");
-        }
     }
 }

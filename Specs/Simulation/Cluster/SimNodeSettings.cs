@@ -82,6 +82,7 @@ internal static class SimNodeSettings
             WarningApplyDuration = Timeout,
             Backup = null,
             Standby = null,
+            Arbiter = null,
             RandomSeed = member.World.Random.Next(),
         };
     }

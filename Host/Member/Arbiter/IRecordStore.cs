@@ -1,0 +1,16 @@
+namespace ActorEtcd.Host.Member.Arbiter;
+
+/// <summary>
+/// Linearizable storage of short texts, where null stands for a missing one. Calls may be concurrent, and block for a
+/// limited time. After an exception the outcome is unknown, and the message is meant for the operator.
+/// </summary>
+internal interface IRecordStore : IDisposable
+{
+    /// <summary>Also fails if the store would refuse a write, because the member could then not claim.</summary>
+    string? Read(string name);
+
+    /// <returns>The text after the call, replaced or not.</returns>
+    string? Swap(string name, string? expected, string replacement);
+
+    void Delete(string name);
+}
