@@ -96,8 +96,16 @@ internal sealed class RecoveryRun(UtlArguments arguments, CtlConsole console, Re
             Source = report.Plan.Chosen.Identity,
         };
         var steps = output.Write(cluster, progress, console.Interrupted);
-        return report with { ClusterId = cluster.ClusterId, Steps = steps };
+        return report with { ClusterId = cluster.ClusterId, Steps = [.. StepsAtArbiter(sources), .. steps] };
     }
+
+    // The new cluster has another id and no epoch, so it neither uses these records nor deletes them.
+    private static IEnumerable<RecoveryStep> StepsAtArbiter(SourceSet sources) => sources.Facts
+        .Where(static source => source is { HasArbiter: true, Log.ClusterId: not 0 })
+        .DistinctBy(static source => source.Log.ClusterId)
+        .Select(static source => new RecoveryStep(
+            $"Stop the old pair, and delete what its arbiter has in {source.Log.ClusterId:x}/ below the prefix of "
+            + "--arbiter. Otherwise one old member that returns can serve alone."));
 
     private IRecoveryOutput? OpenOutput() => arguments.Given("out") is { } root
         ? new FolderOutput(root, [.. arguments.Flags.List("member").Select(PlannedMember.Parse)])

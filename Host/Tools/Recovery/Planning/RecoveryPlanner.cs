@@ -128,9 +128,10 @@ internal sealed class RecoveryPlanner
     }
 
     /// <summary>Whether the source has the whole logs of a quorum, and so everything that was committed.</summary>
-    private bool HasQuorumUpTo(SourceFacts source) => IsQuorum(
-        _sources.Where(other => !other.HasLostEnd && Covers(source, other)).Select(static other => other.Member),
-        of: source);
+    private bool HasQuorumUpTo(SourceFacts source) => IsQuorum(WholeLogsIn(source), of: source);
+
+    private IEnumerable<MemberId> WholeLogsIn(SourceFacts source) =>
+        _sources.Where(other => !other.HasLostEnd && Covers(source, other)).Select(static other => other.Member);
 
     private RecoveryPlan TakeLatest(SourceFacts furthest, SourceFacts anchor)
     {
@@ -187,7 +188,10 @@ internal sealed class RecoveryPlanner
                 ? "no acknowledged write, unless the members ran after their directories were copied"
             : $"any change after the end of {chosen.Name}, including revocations of access";
         var others = _sources.Where(other => other.Name != chosen.Name).Select(other => LossOf(other, chosen));
-        return new(chosen, reason) { Losses = [later, .. chosen.Damage, .. others.OfType<string>()] };
+        var unseen = chosen.HasArbiter && !_request.IsEarlierState ? chosen.Voters.Except(WholeLogsIn(chosen)) : [];
+        var alone = unseen.Select(member => $"whatever member {member} wrote alone after that: this pair has an "
+            + $"arbiter, so {chosen.Name} may be far behind. Use that member's directory too, if it still exists");
+        return new(chosen, reason) { Losses = [later, .. alone, .. chosen.Damage, .. others.OfType<string>()] };
     }
 
     private static string? LossOf(SourceFacts other, SourceFacts chosen)

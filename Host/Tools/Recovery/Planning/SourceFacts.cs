@@ -33,6 +33,9 @@ internal sealed record SourceFacts(string Name, SourceKind Kind)
     /// <summary>Those at the end of the log; empty if they are unknown.</summary>
     public ImmutableArray<MemberId> Voters { get; init; } = [];
 
+    /// <summary>Whether they are a pair of which either may have continued alone.</summary>
+    public bool HasArbiter { get; init; }
+
     /// <summary>The index at which a timeline begins.</summary>
     public long FirstIndex { get; init; }
 

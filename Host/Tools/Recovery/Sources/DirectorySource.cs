@@ -28,9 +28,9 @@ internal sealed class DirectorySource : RecoverySource
         var (log, metadata) = (replay.Log, files.ReadMetadata());
         var store = log.Manifest?.Store ?? StoreManifest.Empty;
         var self = new MemberId(metadata?.MemberId ?? 0);
-        var group = log.Entries
-            .Where(static entry => entry.Kind == EntryKind.ConfigurationChange)
-            .Aggregate(log.Manifest?.Configuration ?? RaftConfiguration.Empty, ConfigurationTransition.Apply);
+
+        // Until its removal is committed, the other member of a pair may still continue alone.
+        var group = GroupAt(log.CommitIndex) is { Epoch.IsNone: false } pair ? pair : GroupAt(long.MaxValue);
         var terms = log.Entries.Aggregate(
             log.Manifest?.Terms ?? TermHistory.From(log.BaseIndex, log.BaseTerm),
             static (known, entry) => known.After(entry));
@@ -44,6 +44,7 @@ internal sealed class DirectorySource : RecoverySource
             Time = files.WalFiles.Max(static file => (DateTimeOffset?)File.GetLastWriteTimeUtc(file)),
             Member = self,
             Voters = group.Voters,
+            HasArbiter = !group.Epoch.IsNone,
             Damage = [.. store.AllSegments.Select(_segments.DefectOf).OfType<string>(), .. replay.Losses],
             HasLostEnd = !replay.Losses.IsEmpty || files.WasRecovering,
             Unusable = RefusalOfTime(target),
@@ -54,6 +55,10 @@ internal sealed class DirectorySource : RecoverySource
             : null;
 
         static long IndexOf(LogEntry entry) => entry.Index;
+
+        RaftConfiguration GroupAt(long last) => log.Entries
+            .Where(entry => entry.Kind == EntryKind.ConfigurationChange && entry.Index <= last)
+            .Aggregate(log.Manifest?.Configuration ?? RaftConfiguration.Empty, ConfigurationTransition.Apply);
     }
 
     /// <summary>No later entry changes data. It is 0 without any data, and null if the log cannot tell.</summary>

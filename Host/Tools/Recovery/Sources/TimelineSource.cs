@@ -29,6 +29,7 @@ internal sealed class TimelineSource(
                 Facts = Facts with
                 {
                     Voters = point.Index == timeline.End.Index ? applier.Configuration.Voters : [],
+                    HasArbiter = !applier.Configuration.Epoch.IsNone,
                     IsStandby = isStandby,
                     Damage = damage.Count == 0 ? [] : [.. damage, $"writes after revision {point.Revision} are lost"],
                 };
