@@ -191,8 +191,10 @@ internal sealed class HashCheckActor : UntypedActor, IWithTimers
         _full.ExceptWith(_sums.Keys);
         _full.UnionWith(_sums.Values.Where(static reply => reply.IsDiskFull).Select(static reply => reply.Member));
         var voters = _replicated.Members.Members.Values.Where(static member => !member.IsLearner).ToArray();
-        var fits = voters.HasQuorum(voter => !(voter.Id == _self ? _settings.Space.IsFull : _full.Contains(voter.Id)));
+        var fits = voters.HasQuorum(HasSpace) || voters.Any(one => HasSpace(one) && _settings.CanContinueAlone(one.Id));
         _settings.Space.IsQuorumFull = voters.Length > 1 && !fits;
+
+        bool HasSpace(Member voter) => !(voter.Id == _self ? _settings.Space.IsFull : _full.Contains(voter.Id));
     }
 
     // A member that reports a shorter index range is compared over that range. A member that reports no state digest is left out of the

@@ -25,4 +25,7 @@ public sealed record HashCheckSettings
     public TimeSpan AnswerWithin { get; init; } = TimeSpan.FromSeconds(5);
 
     internal DiskSpace Space { get; init; } = new();
+
+    /// <summary>Whether an arbiter would let that voter go on once the log of its only peer is full.</summary>
+    internal Func<MemberId, bool> CanContinueAlone { get; init; } = static _ => false;
 }

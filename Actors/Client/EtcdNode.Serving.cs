@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using ActorEtcd.Raft.Arbiter;
 using ActorEtcd.Raft.Serving;
 
@@ -17,6 +18,15 @@ public sealed partial class EtcdNode
     internal ServingTracker Serving => _running.Status.Serving;
 
     internal PairStatusHolder Pair => _running.Status.Pair;
+
+    /// <summary>What a member of a pair waits for while it has no leader; otherwise null.</summary>
+    internal string? PairWait => Pair.Current is { Protection: Protection.Alone or Protection.Unprotected } pair
+        && !pair.IsHolder && !Status.HasLeader ? Pair.Describe(pair) : null;
+
+    /// <summary>Adds <see cref="PairWait"/> to the reason of a failed health check.</summary>
+    [return: NotNullIfNotNull(nameof(problem))]
+    internal string? Explain(string? problem) =>
+        problem is not null && PairWait is { } wait ? $"{problem}: {wait}" : problem;
 
     /// <summary>Whether the disk is full while a quorum of others has space. etcd would have exited.</summary>
     internal bool HasFullDisk() => Serving is { IsAlone: false, Space: { IsFull: true, IsQuorumFull: false } };

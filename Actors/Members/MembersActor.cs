@@ -170,7 +170,9 @@ internal sealed class MembersActor : UntypedActor, IWithTimers
         var peer = MemberAddresses.MemberAt(Sender.Path.Address) ?? MemberId.None;
 
         // A member that has applied its own removal is leaving already.
-        var verdict = removed.Member == _self && !_members().IsRemoved(_self) ? _claims.Add(peer, _members(), Now) : RemovalVerdict.Undecided;
+        var verdict = removed.Member == _self && !_members().IsRemoved(_self)
+            ? _claims.Add(peer, _members(), Now, _standing.IsHolder)
+            : RemovalVerdict.Undecided;
         if (verdict == RemovalVerdict.Removed)
         {
             _log.Warning(

@@ -24,10 +24,10 @@ internal sealed class RemovalClaims(TimeSpan grace)
     public void Withdraw(MemberId peer) => _claims.Remove(peer);
 
     /// <summary>Records the peer's report, which it repeats for every probe.</summary>
-    public RemovalVerdict Add(MemberId peer, MemberTable members, TimeSpan now)
+    public RemovalVerdict Add(MemberId peer, MemberTable members, TimeSpan now, bool isHolder = false)
     {
         _claims.TryAdd(peer, (now, false));
-        var hasQuorum = members.Voters.HasQuorum(voter => !_claims.ContainsKey(voter.Id));
+        var hasQuorum = isHolder || members.Voters.HasQuorum(voter => !_claims.ContainsKey(voter.Id));
         if (!hasQuorum || !(_hasLeader || now - _leaderLostAt < grace))
         {
             return RemovalVerdict.Removed;

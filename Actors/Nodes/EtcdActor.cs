@@ -337,6 +337,13 @@ internal sealed class EtcdActor : UntypedActor
     // The bootstrap entries are queued before Raft starts, so they precede its writes in the log.
     private LogRecovered Prepare(LogRecovered recovered)
     {
+        if (_settings.ForceNewCluster && InitialLog.UsesArbiter(recovered, _settings.Raft.Id))
+        {
+            _log.Warning(
+                "forcing one member of a pair with an arbiter: this directory may be outdated, and whatever the other "
+                + "member wrote alone is given up. Keep that member stopped, and keep its data directory if it exists");
+        }
+
         var prepared = InitialLog.Prepare(recovered, _settings);
         var kept = recovered.Entries.Zip(prepared.Entries).TakeWhile(static pair => ReferenceEquals(pair.First, pair.Second)).Count();
         if (prepared.Entries.Length > kept)
@@ -356,7 +363,11 @@ internal sealed class EtcdActor : UntypedActor
     {
         _hashes = Context.ActorOf(
             HashCheckActor.Props(
-                _settings.HashCheck with { Space = _settings.Apply.Space },
+                _settings.HashCheck with
+                {
+                    Space = _settings.Apply.Space,
+                    CanContinueAlone = voter => _status.Pair.Current.CanContinueAlone(voter),
+                },
                 _settings.Raft.Id,
                 views,
                 replicated,

@@ -36,6 +36,9 @@ internal static class InitialLog
     /// <summary>Whether the member belongs to the cluster once this log is committed, so that it can remove the others.</summary>
     public static bool CanForce(LogRecovered recovered, MemberId self) => Settle(recovered, self, RaftConfiguration.Empty).Configuration.Contains(self);
 
+    public static bool UsesArbiter(LogRecovered recovered, MemberId self) =>
+        !Settle(recovered, self, RaftConfiguration.Empty).Configuration.Epoch.IsNone;
+
     /// <summary>The log as a forced member commits it, and the configuration at its end.</summary>
     private static (LogRecovered Log, RaftConfiguration Configuration) Settle(LogRecovered recovered, MemberId self, RaftConfiguration initial)
     {

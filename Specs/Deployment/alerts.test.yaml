@@ -72,6 +72,39 @@ tests:
       - expr: sum without (alertname, alertstate) (ALERTS{alertname="ActorEtcdMemberSick", alertstate="firing"})
         eval_time: 3m
         exp_samples: [{labels: '{instance="a", job="etcd-bad", reason="stalled_disk", severity="warning"}', value: 1}]
+  - name: ActorEtcdPairAlone
+    interval: 1m
+    input_series:
+      - {series: 'actor_etcd_pair_state{job="etcd-bad", instance="a", state="alone"}', values: '1x3'}
+      - {series: 'actor_etcd_pair_state{job="etcd-bad", instance="b", state="alone"}', values: '0x3'}
+      - {series: 'actor_etcd_pair_state{job="etcd-good", instance="a", state="alone"}', values: '0 0 1 1'}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="ActorEtcdPairAlone", alertstate="firing"})
+        eval_time: 3m
+        exp_samples: [{labels: '{job="etcd-bad", severity="warning"}', value: 1}]
+  - name: ActorEtcdPairUnprotected
+    interval: 1m
+    input_series:
+      - {series: 'actor_etcd_pair_state{job="etcd-bad", instance="a", state="unprotected"}', values: '1x6'}
+      - {series: 'actor_etcd_pair_state{job="etcd-bad", instance="b", state="alone"}', values: '0x6'}
+      - {series: 'actor_etcd_pair_state{job="etcd-good", instance="a", state="unprotected"}', values: '1x6'}
+      - {series: 'actor_etcd_pair_state{job="etcd-good", instance="b", state="alone"}', values: '1x6'}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="ActorEtcdPairUnprotected", alertstate="firing"})
+        eval_time: 6m
+        exp_samples: [{labels: '{job="etcd-bad", severity="warning"}', value: 1}]
+  - name: A pair pages only while neither member leads
+    interval: 1m
+    input_series:
+      - {series: 'etcd_server_has_leader{job="etcd-bad", instance="a"}', values: '0x2'}
+      - {series: 'actor_etcd_pair_reason{job="etcd-bad", instance="a", reason="awaits_holder"}', values: '1x2'}
+      - {series: 'etcd_server_has_leader{job="etcd-good", instance="a"}', values: '0x2'}
+      - {series: 'etcd_server_has_leader{job="etcd-good", instance="b"}', values: '1x2'}
+      - {series: 'actor_etcd_pair_reason{job="etcd-good", instance="b", reason="held_here"}', values: '1x2'}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="ActorEtcdNoLeader", alertstate="firing"})
+        eval_time: 2m
+        exp_samples: [{labels: '{instance="a", job="etcd-bad", severity="critical"}', value: 1}]
   - name: ActorEtcdLearnerNotPromoted
     interval: 1m
     input_series:

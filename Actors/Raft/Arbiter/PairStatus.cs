@@ -52,6 +52,12 @@ internal sealed record PairStatus(PairReason Reason, MemberId Peer, string? Fail
     /// <summary>Whether this member is a quorum by itself.</summary>
     public bool IsHolder => Reason == PairReason.HeldHere;
 
+    public bool IsProtected => Protection == Protection.Protected;
+
+    /// <summary>At a leader: whether that voter holds the record, or can expect it if the other fails.</summary>
+    public bool CanContinueAlone(MemberId voter) => IsProtected || (voter != Peer && Reason
+        is PairReason.HeldHere or PairReason.RecordNotOpen or PairReason.PeerNotReady or PairReason.PeerBlocked);
+
     public static PairStatus Of(RaftState s) => s.Pair.IsConfigured || !s.Pair.Epoch.IsNone
         ? new PairStatus(ReasonOf(s), PairRules.PeerOf(s), s.Pair.Calls.Failure)
         : Off;

@@ -17,6 +17,8 @@ internal sealed class QuorumStanding(RaftStatusHolder status) : IQuorumStanding
 
     public long CommitIndex => status.Current.CommitIndex;
 
+    public bool IsHolder => status.Pair.Current.IsHolder;
+
     public string? ProblemAt(long committed) => status.Serving.State switch
     {
         ServingState.Recovering => Recovering,

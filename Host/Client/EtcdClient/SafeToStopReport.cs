@@ -21,6 +21,10 @@ internal sealed record SafeToStopReport(
     /// <summary>The query parameter with the id or name of the member in question.</summary>
     public const string MemberParameter = "member";
 
+    /// <summary>Null unless the cluster is a pair with an arbiter.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public PairEntry? Pair { get; init; }
+
     /// <returns>Null if the bytes are not a report.</returns>
     public static SafeToStopReport? Read(ReadOnlySpan<byte> json)
     {
@@ -39,6 +43,12 @@ internal sealed record SafeToStopReport(
     /// <param name="Problem">Why the member is not ready; empty if it is.</param>
     /// <param name="Warning">A fault that does not keep it from being ready.</param>
     internal sealed record Entry(string Id, string Name, bool IsLearner, bool Ready, string Problem, string Warning = "");
+
+    /// <param name="State">protected, alone or unprotected.</param>
+    internal sealed record PairEntry(string State, string Reason)
+    {
+        public override string ToString() => $"Pair: {State} ({Reason})";
+    }
 }
 
 [JsonSourceGenerationOptions(

@@ -50,7 +50,7 @@ internal sealed class EmbeddedBackend : IEtcdBackend
         { IsFaulted: true, Exception: var failure } => new EtcdHealth(IsHealthy: false, failure.InnerException!.Message),
         _ when _terminated.IsCancellationRequested => EtcdHealth.Terminated,
         { IsCompletedSuccessfully: true, Result: var node } => EtcdHealth.Of(node),
-        _ => new EtcdHealth(IsHealthy: false, "the node is starting"),
+        _ => new EtcdHealth(IsHealthy: false, (_embedded as EmbeddedNode)?.PairWait ?? "the node is starting"),
     };
 
     public long KnownRevision => Volatile.Read(ref _served)?.View.Revision ?? 0;

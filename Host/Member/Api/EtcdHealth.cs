@@ -17,7 +17,7 @@ public readonly record struct EtcdHealth(bool IsHealthy, string Reason)
     {
         var problem = node.Serving.Verdict().Problem
             ?? (node.Status.HasLeader || node.ExpectsLeader ? WriteStopOf(node) : "this member knows no leader");
-        return new EtcdHealth(problem is null, problem ?? string.Empty);
+        return new EtcdHealth(problem is null, node.Explain(problem) ?? string.Empty);
     }
 
     private static string? WriteStopOf(EtcdNode node)

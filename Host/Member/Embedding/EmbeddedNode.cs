@@ -21,6 +21,9 @@ internal sealed class EmbeddedNode(ExtendedActorSystem system, Action starting, 
 
     public IFatalHandler? FatalHandler => null;
 
+    /// <inheritdoc cref="EtcdNode.PairWait"/>
+    public string? PairWait => _member?.Runtime.Node?.PairWait;
+
     public void Start(Action<NodeFailedException> failed)
     {
         _failed = failed;

@@ -42,6 +42,12 @@ internal static class ForcedStartCheck
                 : QuorumRuns(running);
         }
 
+        // It may be the holder that has just restarted, or be about to claim the record.
+        if (state.MemberIdsWhenForced == 0 && peers.FirstOrDefault(static peer => peer.HasArbiter) is { } other)
+        {
+            return PairRuns(other);
+        }
+
         var hasGrown = state.Known is { Members.Count: > 1 } members && MemberIdsOf(members) > state.MemberIdsWhenForced;
         return state.MemberIdsWhenForced > 0 && hasGrown ? LeftOn(settings) : null;
 
@@ -65,6 +71,10 @@ internal static class ForcedStartCheck
         + "Start without the flag; if they have removed this member, it then says how to add it again. "
         + "To give up the writes that only they have, stop them first. "
         + "If this is a copy, do not start it: make a new cluster from it with `etcdutl snapshot restore DIRECTORY`");
+
+    private static StartDecision.Refuse PairRuns(PeerMemberList peer) => new(
+        $"--force-new-cluster could split a pair with an arbiter: the member at {peer.Url} is running, and may have "
+        + "continued alone. Start without the flag. To give up the writes that only it has, stop it first");
 
     private static StartDecision.Refuse OtherClusterRuns(StartupSettings settings, string urls) => new(
         $"--force-new-cluster would split a running cluster: the members at {urls} list this one, but its data belongs "

@@ -41,7 +41,8 @@ internal static class Refusals
         + "restore a backup with `etcdutl snapshot restore FILE --data-dir NEW_DIR`, or delete the directory to start empty");
 
     /// <summary>Of one or two <paramref name="voters"/>, this member included, the others are never a quorum. 0 means unknown.</summary>
-    public static StartDecision NoQuorum(StartupSettings settings, DirectoryState state, bool awaitsQuorum, int voters)
+    public static StartDecision NoQuorum(
+        StartupSettings settings, DirectoryState state, bool awaitsQuorum, int voters, bool hasArbiter)
     {
         if (state.RenamedByEtcd.Count > 0)
         {
@@ -58,6 +59,9 @@ internal static class Refusals
         {
             _ when !awaitsQuorum => "restore a backup, or",
             1 => "restart a learner with --force-new-cluster and add this member again with `etcdctl member add`: there is no other voter to recover it from. Otherwise",
+            2 when hasArbiter => "start it again once the other member continues alone. If that member's log says "
+                + "that it waits for this one, this directory may have the only copy of some writes: give both "
+                + "directories to `actor-etcd recover`, or",
             2 => $"{MoveDataAway(settings)}, and start with --initial-cluster-state=existing "
                 + "while the other voter runs: one of two voters recovers only into an empty directory. If the other has lost its data too,",
             _ => "start the other members and try again: there is no quorum of other members to recover from. Otherwise",

@@ -159,7 +159,9 @@ internal sealed class StartDecider
         // One peer suffices to repair a segment, so the number of voters does not matter then.
         var table = _state.Condition == DirectoryCondition.Repairable ? null : listing?.Table ?? _state.Known;
         var voters = table?.Find(listing?.Member.Id ?? _state.Self) is { IsLearner: false } ? table.Voters.Count() : 0;
-        return Refusals.NoQuorum(_settings, _state, awaitsQuorum: hasPeers && !_settings.ForceNewCluster, voters);
+        var hasArbiter = _peers.Any(static peer => peer.HasArbiter);
+        return Refusals.NoQuorum(
+            _settings, _state, awaitsQuorum: hasPeers && !_settings.ForceNewCluster, voters, hasArbiter);
     }
 
     // Starting would put two processes behind one member id.
@@ -208,8 +210,12 @@ internal sealed class StartDecider
     private bool HasQuorumWithout(Listing listing)
     {
         var voters = listing.Table.Voters.ToArray();
-        var healthy = _peers.Where(peer => peer.HasLeader && peer.ClusterId == listing.Peer.ClusterId).Select(static peer => peer.Url).ToHashSet();
-        return voters.HasQuorum(voter => voter.Id != listing.Member.Id && healthy.Overlaps(voter.PeerUrls));
+        var healthy = _peers.Where(peer => peer.HasLeader && peer.ClusterId == listing.Peer.ClusterId).ToArray();
+        return voters.HasQuorum(voter => ResponsesOf(voter).Any())
+            || voters.SelectMany(ResponsesOf).Any(static peer => peer.IsHolder);
+
+        IEnumerable<PeerMemberList> ResponsesOf(ActorEtcd.Members.Member voter) =>
+            healthy.Where(peer => voter.Id != listing.Member.Id && voter.PeerUrls.Contains(peer.Url));
     }
 
     // etcd: membership.ValidateClusterAndAssignIDs.

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Log;
 using ActorEtcd.Members;
+using ActorEtcd.Raft.Arbiter;
 
 namespace ActorEtcd.Host.Member.Runtime;
 
@@ -27,7 +28,21 @@ internal sealed class ClusterReadiness
     public int ReadyVoters => Members.Count(static entry => !entry.Member.IsLearner && entry.Problem.Length == 0);
 
     /// <summary>How many more voters can fail before the quorum is lost.</summary>
-    public int FailureTolerance => Math.Max(0, ReadyVoters - Quorum);
+    public int FailureTolerance =>
+        Pair.State == Protection.Protected && ReadyVoters == Voters ? 1 : Math.Max(0, ReadyVoters - Quorum);
+
+    /// <summary>The state of a pair with an arbiter, in the words of the member whose report decides it.</summary>
+    public (Protection State, string Reason) Pair =>
+        PairReports.OrderBy(static one => (!one.Report.IsHolder, one.Report.CanSparePeer)).ToArray() switch
+        {
+            [] => (Protection.Off, ""),
+            [{ Report.IsHolder: true } holder, ..] => (Protection.Alone, Quote(holder)),
+            [{ Report.CanSparePeer: false } blocked, ..] => (Protection.Unprotected, Quote(blocked)),
+            [var only] => (Protection.Unprotected, $"only {NameOf(only.Member)} reports an open record"),
+            [var first, ..] => (Protection.Protected, first.Report.Reason),
+        };
+
+    private ImmutableArray<(ActorEtcd.Members.Member Member, PairReadiness Report)> PairReports { get; init; } = [];
 
     private int Quorum => RaftConfiguration.Majority(Voters);
 
@@ -40,6 +55,12 @@ internal sealed class ClusterReadiness
         return new([.. table.Members.Values.Select(member => (member, ProblemOf(member)))], unknownBecause: null)
         {
             Warnings = byId.ToImmutableDictionary(static report => report.Key, static report => report.Value.Warning),
+            PairReports =
+            [
+                .. table.Voters
+                    .Where(voter => table.Voters.Count() == 2 && byId.GetValueOrDefault(voter.Id)?.Pair is not null)
+                    .Select(voter => (voter, byId[voter.Id].Pair!)),
+            ],
         };
 
         string ProblemOf(ActorEtcd.Members.Member member)
@@ -84,6 +105,11 @@ internal sealed class ClusterReadiness
             return _unknownBecause ?? "it is no longer a member";
         }
 
+        if (Pair.State == Protection.Alone)
+        {
+            return "one member of the pair continues alone; bring the other one back, or remove it";
+        }
+
         var voters = Members.Where(static entry => !entry.Member.IsLearner).ToArray();
         var isSlowest = HasWarning(id) && !voters.All(voter => HasWarning(voter.Member.Id));
         if (problem.Length > 0 || isSlowest)
@@ -106,12 +132,37 @@ internal sealed class ClusterReadiness
 
     private static string NameOf(ActorEtcd.Members.Member member) => member.Name.Length > 0 ? member.Name : member.Id.ToString();
 
+    private static string Quote((ActorEtcd.Members.Member Member, PairReadiness Report) one) =>
+        $"{NameOf(one.Member)} reports: {one.Report.Reason}";
+
+    private StopVerdict JudgeInPair(ActorEtcd.Members.Member member)
+    {
+        var (state, reason) = Pair;
+        var isPeerHolder = PairReports.Any(one =>
+            one.Member.Id != member.Id && one.Report is { IsHolder: true, CanSparePeer: true });
+        string[] problems =
+        [
+            .. state == Protection.Protected || isPeerHolder ? Array.Empty<string>() : [reason],
+            .. Members.Where(static entry => !entry.Member.IsLearner && entry.Problem.Length > 0)
+                .Where(entry => !isPeerHolder || entry.Member.Id != member.Id)
+                .Select(static entry => $"{NameOf(entry.Member)} {entry.Problem}"),
+        ];
+        return problems.Length == 0
+            ? new(StopOutcome.Safe, member, $"the other member of the pair continues without {NameOf(member)}")
+            : new(StopOutcome.Unsafe, member, $"the pair may need {NameOf(member)}: {string.Join("; ", problems)}");
+    }
+
     private StopVerdict Judge(ActorEtcd.Members.Member member)
     {
         var name = NameOf(member);
         if (member.IsLearner)
         {
             return new(StopOutcome.Safe, member, $"{name} is a learner and not part of the quorum");
+        }
+
+        if (!PairReports.IsEmpty)
+        {
+            return JudgeInPair(member);
         }
 
         var all = Members.Select(static entry => entry.Member).ToArray();

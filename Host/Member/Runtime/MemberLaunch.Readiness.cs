@@ -29,12 +29,16 @@ internal sealed partial class MemberLaunch
     public async Task<MemberReadiness> ReadinessAsync()
     {
         var self = member.Start.Self;
+        var pair = PairReadinessAsync();
 
         // The second look covers a stop or a recovery that began during the read.
         var problem = LocalProblem() ?? await ConfirmCaughtUpAsync(_node!).ConfigureAwait(false) ?? LocalProblem();
         var peers = _node?.Settings.Reachability.Current.Where(static peer => peer.Value.IsReachable) ?? [];
         var warning = _node is { } node ? WarningOf(node) : string.Empty;
-        return new MemberReadiness(self.Value, problem ?? string.Empty, [.. peers.Select(static peer => peer.Key.Value)], warning);
+        return new MemberReadiness(self.Value, problem ?? string.Empty, [.. peers.Select(static peer => peer.Key.Value)], warning)
+        {
+            Pair = await pair.ConfigureAwait(false),
+        };
     }
 
     // An alarm leaves a member ready, because raising a quota takes a rolling restart.
@@ -64,7 +68,7 @@ internal sealed partial class MemberLaunch
         const string noLeader = "has no leader";
         if (!node.Status.HasLeader)
         {
-            return noLeader;
+            return node.Explain(noLeader);
         }
 
         using var limit = new CancellationTokenSource(CatchUpTimeout, _time);

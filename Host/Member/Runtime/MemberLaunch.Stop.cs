@@ -46,8 +46,10 @@ internal sealed partial class MemberLaunch
             return _drained ??= Task.Run(async () =>
             {
                 await CancelStartAsync().ConfigureAwait(false);
+                var lingering = transfersLeadership ? LetPeerStopAsync() : Task.CompletedTask;
                 await (transfersLeadership ? TransferLeadershipAsync() : Task.CompletedTask).ConfigureAwait(false);
                 await (surface?.DrainAsync(DrainTimeout) ?? Task.CompletedTask).ConfigureAwait(false);
+                await lingering.ConfigureAwait(false);
             });
         }
     }
@@ -118,6 +120,7 @@ internal sealed partial class MemberLaunch
             return;
         }
 
+        await ReadmitPeerAsync(node).ConfigureAwait(false);
         try
         {
             var failure = await node.TransferLeadershipAsync(MemberId.None, 2 * member.Settings.ElectionTimeout).ConfigureAwait(false);

@@ -78,8 +78,12 @@ internal static class MemberTransport
         member.Settings.Startup.ForceNewCluster && member.Node is not { Status.HasLeader: true }
             ? $$"""{"health":"false","reason":"RAFT NO LEADER","{{PeerMemberList.ForcedField}}":"{{member.Start.Self.Value}}"}"""
         : member.Start.Directory.HasLostLog ? $$"""{"health":"false","reason":"{{PeerMemberList.RecoveryReason}}"}"""
-        : member.Node is { Status.HasLeader: true } ? """{"health":"true","reason":""}"""
-        : """{"health":"false","reason":"RAFT NO LEADER"}""";
+        : member.Node is { Status.HasLeader: true } ? $$"""{"health":"true",{{HolderOf(member)}}"reason":""}"""
+        : $$"""{"health":"false",{{HolderOf(member)}}"reason":"RAFT NO LEADER"}""";
+
+    private static string HolderOf(MemberRuntime member) => member.Node?.Pair.Current is { Peer.IsNone: false } pair
+        ? $"\"{PeerMemberList.HolderField}\":\"{(pair.IsHolder ? "true" : "false")}\","
+        : string.Empty;
 
     private static string VersionOf(string server, EtcdNode? node)
     {

@@ -17,6 +17,10 @@ internal sealed record MemberReadiness(
 {
     public const string Path = "/readiness";
 
+    [JsonPropertyName("pair")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public PairReadiness? Pair { get; init; }
+
     [JsonIgnore]
     public bool IsReady => Problem.Length == 0;
 

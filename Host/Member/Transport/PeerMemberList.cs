@@ -15,6 +15,9 @@ internal sealed record PeerMemberList(ulong ClusterId, ImmutableArray<ActorEtcd.
     /// <summary>The field of <c>/health</c> in which a member that was started with <c>--force-new-cluster</c> gives its id, until it leads.</summary>
     public const string ForcedField = "forced";
 
+    /// <summary>The field of <c>/health</c> that only a member of a pair with an arbiter has: true or false.</summary>
+    public const string HolderField = "holder";
+
     /// <summary>The peer URL that responded.</summary>
     public string Url { get; init; } = string.Empty;
 
@@ -26,4 +29,10 @@ internal sealed record PeerMemberList(ulong ClusterId, ImmutableArray<ActorEtcd.
 
     /// <summary>The responding member if it reports <see cref="ForcedField"/>, which releases before 0.3.0 do not; otherwise none.</summary>
     public MemberId Forced { get; init; }
+
+    /// <summary>The responding member is one of a pair with an arbiter.</summary>
+    public bool HasArbiter { get; init; }
+
+    /// <summary>It continues alone, and so has every committed entry.</summary>
+    public bool IsHolder { get; init; }
 }

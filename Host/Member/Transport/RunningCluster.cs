@@ -111,6 +111,8 @@ internal sealed class RunningCluster(IPeerTls? tls, IPAddress? source = null)
             {
                 HasLeader = FieldOf(health, "health") == "true",
                 IsRecovering = FieldOf(health, "reason") == PeerMemberList.RecoveryReason,
+                HasArbiter = FieldOf(health, PeerMemberList.HolderField).Length > 0,
+                IsHolder = FieldOf(health, PeerMemberList.HolderField) == "true",
                 Forced = new MemberId(ulong.TryParse(FieldOf(health, PeerMemberList.ForcedField), CultureInfo.InvariantCulture, out var forced) ? forced : 0),
             };
         }

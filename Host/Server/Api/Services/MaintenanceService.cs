@@ -62,6 +62,11 @@ internal sealed class MaintenanceService(EtcdNode node, ResponseHeaders headers,
             response.Errors.Add(EtcdErrors.NoLeader.Message);
         }
 
+        if (node.PairWait is { } wait)
+        {
+            response.Errors.Add(wait);
+        }
+
         foreach (var alarm in node.Alarms)
         {
             response.Errors.Add($"memberID:{alarm.Member.Value} alarm:{NameOf(alarm.Alarm)} ");

@@ -27,6 +27,8 @@ internal sealed class NodeInfo(EtcdNode node, string version) : IServerInfo
 
     public bool HasLeader => node.Status.HasLeader || node.ExpectsLeader;
 
+    public string? NoLeaderReason => node.PairWait;
+
     public bool IsLearner => node.Members.Find(node.Settings.Raft.Id)?.IsLearner ?? false;
 
     public IReadOnlyCollection<string> Alarms
@@ -38,7 +40,8 @@ internal sealed class NodeInfo(EtcdNode node, string version) : IServerInfo
 
     public string? NotServingReason => node.Serving.Verdict(RequestClass.Local).Problem;
 
-    public string? RefusalReason => node.Serving.Verdict() is { Refuses: true } verdict ? verdict.Problem : null;
+    public string? RefusalReason =>
+        node.Serving.Verdict() is { Refuses: true } verdict ? node.Explain(verdict.Problem) : null;
 
     // A full disk is reported as NOSPACE, which a probe may exclude.
     public string? StallReason => node.AreWritesStalled && !node.LacksDiskSpace ? StallMonitor.Problem : null;
@@ -64,7 +67,7 @@ internal sealed class NodeInfo(EtcdNode node, string version) : IServerInfo
                 var verdict = await node.Serving.SettleAsync(RequestClass.Read, grace, cancellationToken);
                 if (!verdict.Serves)
                 {
-                    return verdict.Problem;
+                    return node.Explain(verdict.Problem);
                 }
 
                 await node.LinearizeAsync(isReserved: true);

@@ -5,7 +5,7 @@ import { act, fault } from './dialog.js';
 import { button, h, notice, stored } from './dom.js';
 import { count, hex, many, moment, quotaUse, size, span } from './format.js';
 import { keepFilled } from './refresh.js';
-import { symptoms, writeStops } from './symptoms.js';
+import { pairOf, symptoms, writeStops } from './symptoms.js';
 
 // In seconds. Both normally stay around one; a leader change or a retried upload must not change the verdict.
 const backupAgeMax = 60;
@@ -50,12 +50,13 @@ function judge({ header, now, leader, served_by: servedBy, actor_etcd_version: o
   const alarms = [...new Set(up.flatMap(({ status }) => status.errors ?? []))]
     .map(text => /memberID:(\d+) alarm:(\w+)/.exec(text)).filter(Boolean)
     .map(([, id, alarm]) => ({ id, alarm, member: rows.find(row => row.id === id) }));
-  const quorum = Math.floor(voters.length / 2) + 1;
+  const pair = pairOf(voters);
+  const quorum = pair && leaderId ? 1 : Math.floor(voters.length / 2) + 1;
   const votersUp = voters.filter(row => row.status).length;
   const highest = name => Math.max(0, ...up.map(row => row.gauges?.[name] ?? 0));
   const backup = highest('backup') ? { age: highest('backupAge'), without: voters.filter(row => row.gauges?.backup === 0) } : null;
   const standby = highest('standby') ? { lag: highest('standbyLag'), hasDiverged: highest('standbyDiverged') > 0 } : null;
-  return { header, now, leader, rows, leaderId, term, alarms, quorum, votersUp, voters, backup, standby, problems: problems() };
+  return { header, now, leader, rows, leaderId, term, alarms, quorum, votersUp, voters, backup, standby, pair, problems: problems() };
 
   function problems() {
     const found = [];
@@ -67,7 +68,7 @@ function judge({ header, now, leader, served_by: servedBy, actor_etcd_version: o
         ? 'Check its log and restart it. If its data is lost, remove it and add it again.'
         : 'It was added and has not been started yet. Start it with --initial-cluster-state existing.']);
     }
-    found.push(...writeStops(up), ...symptoms(up));
+    found.push(...writeStops(up), ...symptoms(up), ...pair?.problem ? [pair.problem] : []);
     if (alarms.some(isFence)) {
       found.push(['bad', 'A standby has fenced this cluster for its promotion.', fenceAdvice]);
     }
@@ -116,6 +117,7 @@ function view(cluster) {
       fact('Raft term', count(cluster.term)),
       fact('Revision', count(cluster.header.revision ?? revision(cluster))),
       cluster.backup && fact('Backup', cluster.backup.age < 2 ? 'up to date' : `${span(cluster.backup.age)} behind`),
+      cluster.pair && fact('Pair', cluster.pair.state),
       fact('Cluster ID', hex(cluster.header.cluster_id))),
     h('div.buttons', null,
       button('Add a member\u2026', addMember),

@@ -13,6 +13,33 @@ const reasons = {
   full_disk: ['has a full disk', 'It refuses writes that add data. Free space, or enlarge its volume.'],
 };
 
+// The first reason that a member reports decides, so causes come before their effects.
+const pairReasons = [
+  ['held_here', 'alone', 'continues alone', 'New writes may be on its disk only. Bring the other member back.'],
+  ['awaits_holder', 'alone', 'waits for the member that continued alone', 'Start or reconnect that member.'],
+  ['held_by_peer', 'alone', 'has not been readmitted yet', 'That happens once it has caught up and stays healthy.'],
+  ['not_configured', 'unprotected', 'has no arbiter setting', 'Give both members the same --arbiter.'],
+  ['peer_not_configured', 'unprotected', 'is the only member with an arbiter', 'Give both the same --arbiter.'],
+  ['arbiter_fails', 'unprotected', 'cannot use the arbiter', 'Its log says why. Stop neither member.'],
+  ['record_missing', 'unprotected', 'finds no record at the arbiter', 'Check that both have the same --arbiter.'],
+  ['outdated', 'unprotected', 'has older data than the record demands', 'Start or reconnect the other member.'],
+  ['no_leader', 'unprotected', 'waits for the other member', 'Start or reconnect that member.'],
+  ['peer_not_ready', 'unprotected', 'has a peer that is not ready', 'Check the log of that member.'],
+  ['peer_blocked', 'unprotected', 'has a peer that has not read an open record', 'Check the log of that member.'],
+  ['record_not_open', 'unprotected', 'waits for the record to open', 'That needs both members.'],
+];
+
+/** The state of two voters with an arbiter, and its problem if it has one; null for any other cluster. */
+export function pairOf(voters) {
+  const reporter = reason => voters.length === 2 && voters.find(row => row.gauges?.[`pair:${reason}`]);
+  const [reason, state, what, todo] = pairReasons.find(([one]) => reporter(one)) ?? [];
+  if (reason) {
+    return { state, problem: ['warn', `${reporter(reason).name} ${what}.`, todo] };
+  }
+  // The gauges are up to ten seconds older than the status.
+  return reporter('record_open') ? { state: voters.every(row => row.status) ? 'protected' : 'unknown' } : null;
+}
+
 const reports = (row, text) => row.status.errors?.some(error => error.includes(text));
 
 /** What stops the writes of the whole cluster without an alarm, or is about to. */

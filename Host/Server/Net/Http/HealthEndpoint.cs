@@ -58,7 +58,7 @@ internal sealed class HealthEndpoint(IServerInfo info, MetricRegistry registry)
 
         if (!serializable && !info.HasLeader)
         {
-            return "RAFT NO LEADER";
+            return info.NoLeaderReason is { } cause ? $"RAFT NO LEADER:{cause}" : "RAFT NO LEADER";
         }
 
         if (info.NotServingReason is { } waiting)

@@ -13,6 +13,9 @@ internal interface IServerInfo
 
     bool HasLeader { get; }
 
+    /// <summary>Why there is no leader; null if that is unknown.</summary>
+    string? NoLeaderReason => null;
+
     bool IsLearner { get; }
 
     /// <summary>The names of the active alarms: NOSPACE, CORRUPT.</summary>

@@ -2,6 +2,7 @@ using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Member.Routes;
 using ActorEtcd.Host.Member.Runtime;
 using ActorEtcd.Host.Server.Observability.Metrics;
+using ActorEtcd.Raft.Arbiter;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorEtcd.Host.Server.Net.Http;
@@ -65,7 +66,10 @@ internal sealed class SafeToStopEndpoint
                     entry.Problem.Length == 0,
                     entry.Problem,
                     cluster.Warnings.GetValueOrDefault(entry.Member.Id, string.Empty))),
-            ]);
+            ])
+        {
+            Pair = cluster.Pair is (not Protection.Off and var state, var reason) ? new(state.Label(), reason) : null,
+        };
         call.ResponseHeaders.CacheControl = "no-store";
         return call.RespondAsync(status, "application/json", report.ToJson() + "\n");
     }

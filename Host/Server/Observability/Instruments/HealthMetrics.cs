@@ -1,5 +1,6 @@
 using ActorEtcd.Client;
 using ActorEtcd.Host.Server.Observability.Metrics;
+using ActorEtcd.Raft.Arbiter;
 using ActorEtcd.Raft.Health;
 using ActorEtcd.Raft.Serving;
 
@@ -10,6 +11,7 @@ internal static class HealthMetrics
 {
     public const string Sick = "actor_etcd_member_sick";
     public const string LinkDown = "actor_etcd_peer_link_down";
+    public const string Pair = "actor_etcd_pair_reason";
 
     public static void Register(MetricRegistry registry, EtcdNode node)
     {
@@ -32,6 +34,16 @@ internal static class HealthMetrics
             "actor_etcd_writes_stalled",
             "Whether this member has a leader and log entries, and has applied none for several seconds: 1 or 0.",
             () => node.AreWritesStalled ? 1 : 0);
+        registry.GaugesOf(
+            "actor_etcd_pair_state",
+            "Whether this member sees its pair in this state: 1 or 0. All are 0 without an arbiter.",
+            ["state"],
+            () => StatesOf(node.Pair.Current.Protection));
+        registry.GaugesOf(
+            Pair,
+            "1, with the reason for the state of the pair.",
+            ["reason"],
+            () => [Series(node.Pair.Current.Reason.Label(), holds: true)]);
         foreach (var (reason, label) in new[] { (MoveReason.Links, "links"), (MoveReason.Disk, "disk"), (MoveReason.Priority, "priority") })
         {
             registry.CountersOf(
@@ -41,6 +53,9 @@ internal static class HealthMetrics
         bool RefusesFor(Outage reason)
             => node.Serving.Verdict() == new ServingVerdict(ServingAction.GoElsewhere, reason);
     }
+
+    private static IEnumerable<(string[] Labels, double Value)> StatesOf(Protection current) =>
+        Enum.GetValues<Protection>().Except([Protection.Off]).Select(state => Series(state.Label(), state == current));
 
     private static (string[] Labels, double Value) Series(string label, bool holds) => ([label], holds ? 1 : 0);
 }

@@ -130,6 +130,11 @@ internal static class SafeToStopCommand
             context.Out.WriteLine($"Failure tolerance: {report.FailureTolerance} ({report.ReadyVoters} of {report.Voters} voters ready)");
         }
 
+        if (report.Pair is { } pair)
+        {
+            context.Out.WriteLine(pair.ToString());
+        }
+
         if (report.Safe)
         {
             context.Out.WriteLine($"Safe to stop: {report.Reason}");

@@ -17,7 +17,11 @@ groups:
           summary: "{{ $labels.instance }} does not respond to Prometheus."
           description: The cluster tolerates fewer failures. Do not restart another member until this one is back.
       - alert: ActorEtcdNoLeader
-        expr: etcd_server_has_leader{job=~".*etcd.*"} == 0
+        # A pair serves while one member leads alone, which ActorEtcdPairAlone reports.
+        expr: >-
+          etcd_server_has_leader{job=~".*etcd.*"} == 0 unless on (job)
+          (actor_etcd_pair_reason{job=~".*etcd.*", reason="held_here"}
+          and on (job, instance) etcd_server_has_leader{job=~".*etcd.*"} == 1)
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -56,6 +60,22 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is sick: {{ $labels.reason }}."
           description: Check its disk or its network. Run 'etcdctl member safe-to-stop' before you stop any member.
+      - alert: ActorEtcdPairAlone
+        expr: max by (job) (actor_etcd_pair_state{job=~".*etcd.*", state="alone"}) == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: One member of the pair {{ $labels.job }} has continued alone.
+          description: Its writes may be on one disk only. Keep it running, and bring the other member back.
+      - alert: ActorEtcdPairUnprotected
+        expr: >-
+          max by (job) (actor_etcd_pair_state{job=~".*etcd.*", state="unprotected"}) == 1
+          unless on (job) actor_etcd_pair_state{job=~".*etcd.*", state="alone"} == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: The pair {{ $labels.job }} may not survive the loss of a member.
+          description: Stop neither member. Run 'etcdctl member safe-to-stop' for the reason, and check the arbiter.
       - alert: ActorEtcdLearnerNotPromoted
         expr: etcd_server_is_learner{job=~".*etcd.*"} == 1
         for: 1h

@@ -1,0 +1,79 @@
+using ActorEtcd.Client;
+using ActorEtcd.Host.Member.Transport;
+using ActorEtcd.Raft.Arbiter;
+using Akka.Event;
+
+namespace ActorEtcd.Host.Member.Runtime;
+
+/// <content>What a member of a pair with an arbiter adds to its readiness and to its stop.</content>
+internal sealed partial class MemberLaunch
+{
+    // Shorter than PeerReadinessTimeout, so that a silent arbiter does not look like a silent member.
+    private static readonly TimeSpan RecordTimeout = TimeSpan.FromSeconds(1.5);
+
+    private static readonly TimeSpan ReadmitTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ReadmitPollInterval = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>Two stops that begin within this time count as simultaneous.</summary>
+    private static readonly TimeSpan StopSkew = TimeSpan.FromSeconds(1);
+
+    private static bool ReachesPeer(EtcdNode node) =>
+        node.Settings.Reachability.Current.TryGetValue(node.Pair.Current.Peer, out var peer) && peer.IsReachable;
+
+    private async Task<PairReadiness?> PairReadinessAsync()
+    {
+        if (_node is not { Pair.Current.Protection: not Protection.Off } node)
+        {
+            return null;
+        }
+
+        var status = await ReadRecordAsync(node).ConfigureAwait(false);
+
+        // A holder is about to readmit a peer that it reaches, and would then need the arbiter again.
+        return status is { IsHolder: true, Failure: { } failure } && ReachesPeer(node)
+            ? new(IsHolder: true, CanSparePeer: false, $"this member is alone, and cannot use the arbiter: {failure}")
+            : new(status.IsHolder, status.IsHolder || status.IsProtected, node.Pair.Describe(status));
+    }
+
+    private async Task<PairStatus> ReadRecordAsync(EtcdNode node)
+    {
+        using var limit = new CancellationTokenSource(RecordTimeout, _time);
+        try
+        {
+            return await node.Pair.RefreshAsync(limit.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            var last = node.Pair.Current;
+            var reason = last.IsHolder ? last.Reason : PairReason.ArbiterFails;
+            return last with { Reason = reason, Failure = last.Failure ?? "it does not respond in time" };
+        }
+    }
+
+    /// <summary>The peer can continue after this leader's stop only if the record is open by then.</summary>
+    private async Task ReadmitPeerAsync(EtcdNode node)
+    {
+        if (node.Pair.Current.Reason is not (PairReason.HeldHere or PairReason.RecordNotOpen))
+        {
+            return;
+        }
+
+        var began = _time.GetTimestamp();
+        while (!node.Pair.Current.IsProtected && ReachesPeer(node) && _time.GetElapsedTime(began) < ReadmitTimeout)
+        {
+            await Task.Delay(ReadmitPollInterval, _time).ConfigureAwait(false);
+        }
+
+        if (node.Pair.Current.IsHolder)
+        {
+            member.Log(LogLevel.WarningLevel, "stopping while alone: the other member will wait for this one's return");
+        }
+    }
+
+    /// <summary>
+    /// A peer that saw this member vanish just before its own stop would claim the record. This member could then not
+    /// start without it.
+    /// </summary>
+    private Task LetPeerStopAsync() =>
+        _node is { Pair.Current.IsProtected: true } ? Task.Delay(StopSkew, _time) : Task.CompletedTask;
+}
