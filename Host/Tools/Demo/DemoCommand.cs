@@ -13,9 +13,13 @@ internal static class DemoCommand
     private static readonly FlagDefinition Port =
         new("port", FlagKind.Number, "23791", "Demo", "The first of six consecutive ports: three for clients, then three for peers.");
 
+    private static readonly FlagDefinition Pair =
+        new("pair", FlagKind.Switch, "false", "Demo", "Run two members, and an arbiter in the place of m3.");
+
     public static IReadOnlyList<FlagDefinition> Flags { get; } =
     [
         Port,
+        Pair,
         new("help", FlagKind.Switch, "false", "Demo", "Show this text."),
         new("h", FlagKind.Switch, "false", "Demo", "Show this text."),
     ];
@@ -28,10 +32,12 @@ internal static class DemoCommand
 
           --{Port.Name} '{Port.Default}'
               {Port.Help}
+          --{Pair.Name}
+              {Pair.Help}
 
         It reads these commands from standard input, and quits when that ends:
 
-        {DemoSession.Commands}
+        {DemoSession.CommandsWith("m3")}
         """;
 
     /// <summary>Runs with the arguments after "demo".</summary>
@@ -46,7 +52,8 @@ internal static class DemoCommand
                 return 0;
             }
 
-            await RunAsync((int)flags.Number(Port.Name, min: 1, max: IPEndPoint.MaxPort - DemoCluster.Ports + 1));
+            var firstPort = (int)flags.Number(Port.Name, min: 1, max: IPEndPoint.MaxPort - DemoCluster.Ports + 1);
+            await RunAsync(firstPort, flags.Switch(Pair.Name));
             return 0;
         }
         catch (Exception failure) when (failure is ConfigException or DemoException or ListenException or IOException or UnauthorizedAccessException)
@@ -57,7 +64,7 @@ internal static class DemoCommand
         }
     }
 
-    private static async Task RunAsync(int firstPort)
+    private static async Task RunAsync(int firstPort, bool isPair)
     {
         // The handlers outlive the cluster, so that a second Ctrl-C does not interrupt its removal.
         var exit = new ServerExit();
@@ -66,7 +73,7 @@ internal static class DemoCommand
         using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, Quit);
         using var quit = PosixSignalRegistration.Create(PosixSignal.SIGQUIT, Quit);
 
-        var cluster = new DemoCluster(firstPort);
+        var cluster = new DemoCluster(firstPort, isPair);
         await using (cluster)
         {
             try

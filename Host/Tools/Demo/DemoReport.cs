@@ -14,7 +14,11 @@ internal static class DemoReport
             DemoConsole.WriteLine(failure);
         }
 
-        if (!cluster.IsQuorumRunning)
+        if (cluster.IsPair)
+        {
+            await DemoPair.PrintAsync(cluster, cancellationToken);
+        }
+        else if (!cluster.IsQuorumRunning)
         {
             DemoConsole.WriteLine("Fewer than two of the three members are running.");
         }
@@ -40,11 +44,12 @@ internal static class DemoReport
         return await member.Client.StatusAsync(cancellationToken) switch
         {
             null => "unknown",
+            _ when member.Name == DemoCluster.ArbiterName => "up",
             { Leader: 0 } => "leaderless",
             var status => status.Leader == status.Header.MemberId ? Leader : Follower,
         };
     }
 
     private static void PrintRow(string member, string process, string state, string writes, string failed, string slowest, string client)
-        => DemoConsole.WriteLine($"{member,-6}  {process,7}  {state,-10}  {writes,6}  {failed,6}  {slowest,7}  {client}");
+        => DemoConsole.WriteLine($"{member,-7} {process,7}  {state,-10}  {writes,6}  {failed,6}  {slowest,7}  {client}");
 }

@@ -5,8 +5,15 @@ namespace ActorEtcd.Host.Tools.Demo;
 /// <summary>Starts the members and carries out the user's commands. Each waits for its effect, so that a script needs no pauses.</summary>
 internal sealed class DemoSession(DemoCluster cluster, CancellationToken quit)
 {
-    public const string Commands =
-        """
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan ObservationMin = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ObservationMax = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
+
+    private string Third => cluster.Members[^1].Name;
+
+    public static string CommandsWith(string third) =>
+        $"""
           kill MEMBER      end its process, as kill -9 does
           pause MEMBER     freeze its process, with its connections open
           resume MEMBER    let a paused member continue
@@ -15,14 +22,9 @@ internal sealed class DemoSession(DemoCluster cluster, CancellationToken quit)
           status           show the members and their clients; so does an empty line
           quit             stop the members and delete all data; so does Ctrl-C
 
-        MEMBER is m1, m2, m3, leader or follower. Without it, resume takes the paused
+        MEMBER is m1, m2, {third}, leader or follower. Without it, resume takes the paused
         members, and restart those that are down.
         """;
-
-    private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(2);
-    private static readonly TimeSpan ObservationMin = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan ObservationMax = TimeSpan.FromSeconds(15);
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 
     public async Task RunAsync()
     {
@@ -69,7 +71,7 @@ internal sealed class DemoSession(DemoCluster cluster, CancellationToken quit)
 
     private async Task StartAsync()
     {
-        DemoConsole.WriteLine("Starting three members.");
+        DemoConsole.WriteLine(cluster.IsPair ? "Starting two members and an arbiter." : "Starting three members.");
         long start = Stopwatch.GetTimestamp();
         foreach (var member in cluster.Members)
         {
@@ -82,6 +84,7 @@ internal sealed class DemoSession(DemoCluster cluster, CancellationToken quit)
             throw new DemoException($"the cluster is not ready after {StartTimeout.TotalSeconds} s: {string.Join("; ", clients)}");
         }
 
+        await AwaitProtectionAsync();
         ResetCounts();
 
         bool Serves(DemoMember member) => member.Failure is { } failure ? throw new DemoException(failure) : member.Client.HasWrittenSince(start);
@@ -95,13 +98,13 @@ internal sealed class DemoSession(DemoCluster cluster, CancellationToken quit)
 
         To use etcdctl, paste this into another terminal:
 
-          export ETCDCTL_ENDPOINTS={string.Join(',', cluster.Members.Select(static member => $"{member.Client.Url.Host}:{member.Client.Url.Port}"))}
+          export ETCDCTL_ENDPOINTS={string.Join(',', cluster.Voters.Select(static member => $"{member.Client.Url.Host}:{member.Client.Url.Port}"))}
           export DEMO_BACKUP='{cluster.Backup.Replace("'", @"'\''", StringComparison.Ordinal)}'
 
         At each member, a client writes a key under /demo/ every {DemoClient.IntervalMilliseconds} ms.
         To see what a fault does to the clients, try "kill leader".
 
-        {Commands}
+        {CommandsWith(Third)}
         """);
 
     private async Task ExecuteAsync(string[] words)
@@ -109,7 +112,7 @@ internal sealed class DemoSession(DemoCluster cluster, CancellationToken quit)
         switch (words)
         {
             case ["help"]:
-                DemoConsole.WriteLine(Commands);
+                DemoConsole.WriteLine(CommandsWith(Third));
                 return;
             case [] or ["status"]:
                 break;
@@ -142,11 +145,26 @@ internal sealed class DemoSession(DemoCluster cluster, CancellationToken quit)
         await Task.Delay(ObservationMin, quit);
         if (!await WaitAsync(() => !cluster.IsQuorumRunning || cluster.Members.All(IsSettled), ObservationMax - ObservationMin))
         {
-            string hint = verb == "wipe" ? " A wiped member recovers only while both others run and have their data. If two have lost theirs, quit and start again." : "";
+            string hint = verb == "wipe" && !cluster.IsPair ? " A wiped member recovers only while both others run and have their data. If two have lost theirs, quit and start again." : "";
             DemoConsole.WriteLine($"Not every running member takes writes after {ObservationMax.TotalSeconds} s.{hint}");
         }
 
+        await AwaitProtectionAsync();
+
         bool IsSettled(DemoMember member) => !member.IsRunning || member.Client.HasWrittenSince(applied);
+    }
+
+    /// <summary>A pair survives the next fault only once it is protected again.</summary>
+    private async Task AwaitProtectionAsync()
+    {
+        long start = Stopwatch.GetTimestamp();
+        while (cluster.IsPair
+            && cluster.Members.All(static member => member.IsRunning)
+            && Stopwatch.GetElapsedTime(start) < 2 * ObservationMax
+            && !await DemoPair.IsProtectedAsync(cluster, quit))
+        {
+            await Task.Delay(10 * PollInterval, quit);
+        }
     }
 
     private DemoMember[] AllThatAre(string state, Func<DemoMember, bool> matches)
@@ -157,7 +175,7 @@ internal sealed class DemoSession(DemoCluster cluster, CancellationToken quit)
         if (name is not (DemoReport.Leader or DemoReport.Follower))
         {
             return cluster.Members.FirstOrDefault(member => member.Name == name)
-                ?? throw new DemoException("name one member: m1, m2, m3, leader or follower");
+                ?? throw new DemoException($"name one member: m1, m2, {Third}, leader or follower");
         }
 
         // An election may be in progress.
@@ -175,7 +193,7 @@ internal sealed class DemoSession(DemoCluster cluster, CancellationToken quit)
             await Task.Delay(PollInterval, quit);
         }
         while (cluster.IsQuorumRunning && Stopwatch.GetElapsedTime(start) < ObservationMax);
-        throw new DemoException($"no running member reports that it is a {name}; name m1, m2 or m3");
+        throw new DemoException($"no running member reports that it is a {name}; name m1, m2 or {Third}");
     }
 
     private async Task<bool> WaitAsync(Func<bool> condition, TimeSpan timeout)
