@@ -51,7 +51,7 @@ internal sealed class PeerMonitor(RaftSettings settings)
         var mayBeStarting = _heardAt is null && now - _startedAt < MeetingTimeouts * timeout;
         HasFailed = !mayBeStarting && (_isGone || isConfirmed || now - _recoveryAskedAt < timeout);
 
-        var keepsUp = follower is { State: ProgressState.Replicate, Report.CanLead: true } && !HasFailed;
+        var keepsUp = follower is { Match: > 0, Report.CanLead: true } && !HasFailed;
         HealthySince = keepsUp ? HealthySince ?? now : null;
     }
 
