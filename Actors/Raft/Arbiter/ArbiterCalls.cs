@@ -8,6 +8,7 @@ internal sealed class ArbiterCalls(RaftSettings settings)
 {
     private const int TimeoutPeriods = 5;
     private const int ReadPeriods = 10;
+    private const string NotStored = "it has not stored the record";
 
     private (ArbiterCall? Call, TimeSpan Since) _awaited;
     private TimeSpan _endedAt;
@@ -58,22 +59,18 @@ internal sealed class ArbiterCalls(RaftSettings settings)
         }
 
         _endedAt = s.Now;
-        Failure = response.Failure ?? (WasIgnored(call, response.Record) ? "it has not stored the record" : null);
-        if (call is ArbiterCall.Create && response.Failure is null)
+        if (call.Name == _creating && response.Failure is null)
         {
+            Failure = response.Record == ArbiterRecord.Closed ? null : Failure ?? NotStored;
             (s.Pair.Schedule.Created, _creating) = (Failure is null ? call.Name : 0, 0);
             return null;
         }
 
+        var wasIgnored = call is ArbiterCall.Swap swap && response.Record == swap.Expected
+            && swap.Next != swap.Expected;
+        Failure = response.Failure ?? (wasIgnored ? NotStored : null);
         return Failure is null ? call : null;
     }
-
-    private static bool WasIgnored(ArbiterCall call, ArbiterRecord? result) => call switch
-    {
-        ArbiterCall.Create => result != ArbiterRecord.Closed,
-        ArbiterCall.Swap swap => result == swap.Expected && result != swap.Next,
-        _ => false,
-    };
 
     private ArbiterCall.Swap? Claim(RaftState s)
     {
@@ -95,9 +92,10 @@ internal sealed class ArbiterCalls(RaftSettings settings)
 
         if (pair.Schedule.AwaitsRecord(s))
         {
-            // A retry keeps the name, so that lost responses leave no records behind.
-            _creating = _creating == 0 ? s.DrawRecordName() : _creating;
-            return new ArbiterCall.Create(_creating);
+            // A name is created only once. A second call could arrive after the record's loss, and bring it back.
+            var isNew = _creating == 0;
+            _creating = isNew ? s.DrawRecordName() : _creating;
+            return isNew ? new ArbiterCall.Create(_creating) : new ArbiterCall.Read(_creating);
         }
 
         var isReadDue = !pair.Epoch.IsNone && (IsReadRequested || !pair.HasRead || s.Now - _endedAt >= ReadInterval(s));

@@ -22,7 +22,7 @@ internal abstract record ArbiterCall(ulong Name)
 
     /// <summary>
     /// Writes a closed record unless one exists. The log will name it, so the call must first put the arbiter's
-    /// feature level in use.
+    /// feature level in use. It must not repeat a write whose outcome is unknown, which could recreate a lost record.
     /// </summary>
     public sealed record Create(ulong Name) : ArbiterCall(Name);
 
