@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Checks the model of recovery and membership with Spin: every state within the bounds of each line of scenarios.txt.
+# Checks the models with Spin: every state within the bounds of each line of scenarios.txt.
 # Usage: run.sh [quick | long | NAME]. "long" includes the quick scenarios. A NAME also prints the steps to its violation.
 set -euo pipefail
 model=$(cd "$(dirname "$0")" && pwd)
@@ -11,8 +11,7 @@ fi
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-cp "$model"/*.pml "$work"
-cd "$work"
+cp -r "$model"/*.pml "$model/arbiter" "$work"
 
 ran=0 failed=0
 while read -r name tier expected bounds; do
@@ -24,7 +23,15 @@ while read -r name tier expected bounds; do
   options=(-O0)
   [ "$expected" != holds ] || options=(-O1)
   [ "$tier" = quick ] || options=(-O2 -DCOLLAPSE)
-  spin "${defines[@]}" -a lifecycle.pml
+  cd "$work"
+  main=lifecycle.pml
+  if [[ $name == pair-* ]]; then
+    cd arbiter
+    main=pair.pml
+    # Checking array indexes would take much of the time. The searches for planted bugs still do it.
+    [ "$expected" = holds ] && options=(-O1 -DNOBOUNDCHECK) || options=(-O0)
+  fi
+  spin "${defines[@]}" -a "$main"
   cc "${options[@]}" -w -DSAFETY -DNOREDUCE -DNOFAIR -DVECTORSZ=2048 -DMEMLIM=6000 -o pan pan.c
   ./pan -E -n -m100000 -w24 > report
 
@@ -34,14 +41,14 @@ while read -r name tier expected bounds; do
   fi
 
   printf '%-20s %-26s %9s states %4d s\n' "$name" "$found" "$(awk '/states, stored/ { print $1 }' report)" $((SECONDS - began))
-  if [[ -e lifecycle.pml.trail && ($found != "$expected" || $wanted == "$name") ]]; then
-    spin "${defines[@]}" -t -T lifecycle.pml | sed -n 's/^\(.* with p=.*\)/    \1/p'
+  if [[ -e $main.trail && ($found != "$expected" || $wanted == "$name") ]]; then
+    spin "${defines[@]}" -t -T "$main" | sed -n 's/^\(.* with p=.*\)/    \1/p'
   fi
   if [ "$found" != "$expected" ]; then
     echo "    expected: $expected"
     failed=$((failed + 1))
   fi
-  rm -f lifecycle.pml.trail
+  rm -f "$main.trail"
   ran=$((ran + 1))
 done < "$model/scenarios.txt"
 
