@@ -59,10 +59,11 @@ public sealed partial class EtcdCluster
         }
     }
 
-    /// <summary>Ends all link faults, disk faults and pauses. Killed members stay down until they are restarted.</summary>
+    /// <summary>Ends all link, disk and arbiter faults and pauses. Killed members stay down.</summary>
     public void Heal()
     {
         _links.Heal();
+        _withoutArbiter.Clear();
         foreach (var member in Instances)
         {
             member.HealDisk();

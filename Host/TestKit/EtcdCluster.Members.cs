@@ -128,5 +128,8 @@ public sealed partial class EtcdCluster
         IdOf(number),
         Random.Next(),
         _links,
-        _options);
+        _options)
+    {
+        Arbiter = ArbiterOf(IdOf(number)),
+    };
 }

@@ -87,6 +87,11 @@ public sealed partial class EtcdCluster : IAsyncDisposable
             await Task.WhenAll(cluster.Members.Select(member => member.StartAsync(cancellationToken))).ConfigureAwait(false);
             await Task.WhenAll(Enumerable.Range(0, options.Clients).Select(_ => cluster.NewClient().StartAsync(cancellationToken))).ConfigureAwait(false);
             await Task.WhenAll(cluster.Instances.Select(instance => instance.WaitUntilServingAsync(cancellationToken))).ConfigureAwait(false);
+            if (options is { HasArbiter: true, Members: 2 })
+            {
+                await cluster.WaitUntilProtectedAsync(cancellationToken).ConfigureAwait(false);
+            }
+
             return cluster;
         }
         catch

@@ -9,6 +9,11 @@ public sealed class EtcdClusterOptions
     /// <summary>The number of members.</summary>
     public int Members { get; init; } = 3;
 
+    /// <summary>
+    /// Whether the members have an arbiter, which is in memory. With two, the start waits until it protects them.
+    /// </summary>
+    public bool HasArbiter { get; init; }
+
     /// <summary>The number of client-only instances at the start. Any number above 0 implies <see cref="ServeClients"/>.</summary>
     public int Clients { get; init; }
 

@@ -80,6 +80,8 @@ public sealed class EtcdMember
     /// <summary>Opens the endpoints of a client-only instance for one run.</summary>
     internal Func<ClientRelay[]> OpenRelays { get; init; } = static () => [];
 
+    internal ArbiterStore? Arbiter { get; init; }
+
     internal EtcdNode? Node
         => _host is { IsRunning: true, Etcd.Node: { IsCompletedSuccessfully: true, Result: var node } } ? node : null;
 
@@ -281,6 +283,7 @@ public sealed class EtcdMember
         var node = new EmbeddedNodeSetup
         {
             Files = _disk,
+            Records = Arbiter,
             Wire = (other, connection) => new LinkStream((NetworkStream)connection, _links, other, Id),
             RandomSeed = _random.Next(),
             SystemSetup = ActorSystemSetup.Create(links),

@@ -24,6 +24,8 @@ internal sealed class InstanceBuilder(
           data-directory = "", wal-directory = "", endpoints = "", backup.url = "", backup.key-file = ""
           listen-peer-urls = "", client-urls = "", advertise-client-urls = ""
           initial-cluster-state = new, force-new-cluster = off
+          arbiter = "", arbiter-cacert = "", arbiter-cert = "", arbiter-key = ""
+          arbiter-user = "", arbiter-password-file = ""
           remote { ca-file = "", cert-file = "", key-file = "", user = "", password = "", sync-endpoints = off }
         }
         """;

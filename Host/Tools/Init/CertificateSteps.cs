@@ -44,7 +44,7 @@ internal sealed class CertificateSteps(TrustDomain domain)
         """;
 
     public string RestartStep(string reason) => $"""
-        {reason} A cluster of one or two pauses meanwhile:
+        {reason} A cluster of one or two without an arbiter pauses meanwhile:
             {Restart(domain.Members)}
         """;
 

@@ -182,7 +182,8 @@ internal sealed partial class ClusterFolder(string root, DateTimeOffset now, int
         if (model is not null)
         {
             settings = Inheritance.Settings(member, settings, model.Member, model.Lines, model.Cluster != root);
-            var all = Directory.GetFiles(model.Location, "*", SearchOption.AllDirectories);
+            var all = Directory.GetFiles(model.Location, "*", SearchOption.AllDirectories)
+                .Where(file => model.Cluster == root || !PlannedArbiter.Owns(file));
             foreach (var file in all.Where(Inheritance.IsSharedFile))
             {
                 files[Path.GetRelativePath(model.Location, file)] = File.ReadAllBytes(file);

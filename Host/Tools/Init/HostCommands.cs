@@ -87,7 +87,7 @@ internal static class HostCommands
     private static string RestartCluster(IGrouping<string, MemberFolder> cluster)
     {
         // Fewer members are never safe to stop.
-        var toleratesStop = cluster.Count() >= 3;
+        var toleratesStop = cluster.Count() >= (cluster.All(PlannedArbiter.IsSetIn) ? 2 : 3);
         var restarts = cluster.Select(member =>
             (toleratesStop ? $"  etcdctl member safe-to-stop {member.Name} --wait 5m && " : "  ")
             + $"ssh root@{member.Member.Host} systemctl restart actor-etcd");

@@ -13,8 +13,9 @@ internal static class Inheritance
         "ETCD_FORCE_NEW_CLUSTER=", "ETCD_LEADER_PRIORITY=", "ETCD_DISTRIBUTED_TRACING_INSTANCE_ID=",
     ];
 
-    // Two clusters must not write to one backup.
-    private static readonly string[] ClusterSettings = ["ETCD_INITIAL_CLUSTER_TOKEN=", "ETCD_BACKUP_", "ETCD_STANDBY_"];
+    // Two clusters must not write to one backup, and a standby can have no arbiter.
+    private static readonly string[] ClusterSettings =
+        ["ETCD_INITIAL_CLUSTER_TOKEN=", "ETCD_BACKUP_", "ETCD_STANDBY_", "ETCD_ARBITER"];
 
     // As prefixes, these also match copies such as peer-key.pem.bak.
     private static readonly string[] OwnFiles =

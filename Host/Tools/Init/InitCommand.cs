@@ -14,6 +14,8 @@ internal static class InitCommand
         Usage:
           actor-etcd init --member m1=HOST --member m2=HOST --member m3=HOST --out DIR
               Write the settings and certificates of a new cluster: DIR/m1 and so on, DIR/admin and DIR/ca.
+          actor-etcd init --member m1=HOST --member m2=HOST --arbiter URL --out DIR
+              The same for two members, either of which can continue alone.
           actor-etcd init client USER [--password-login] --out DIR
               Issue an application's certificate, in DIR/clients/USER.
           actor-etcd init proxy NAME=HOST --out DIR
@@ -42,6 +44,7 @@ internal static class InitCommand
         new("out", FlagKind.Text, "", "Init", "The cluster's folder."),
         new("days", FlagKind.Number, "365", "Init", "How long certificates are valid. The CAs last ten years."),
         new("password-login", FlagKind.Switch, "false", "Init", "For a client of the JSON API or the gRPC proxy."),
+        .. PlannedArbiter.Flags,
         new("help", FlagKind.Switch, "false", "Init", "Show this text."),
         new("h", FlagKind.Switch, "false", "Init", "Show this text."),
     ];
@@ -80,7 +83,13 @@ internal static class InitCommand
         PlannedMember[] members = [.. flags.List("member").Select(PlannedMember.Parse)];
         RefuseUnless(words is ["client", ..], "password-login");
         RefuseUnless(words is not ["client" or "revoke" or "rotate", ..], "san");
-        return (words, members.Length) switch
+        foreach (var flag in PlannedArbiter.Flags)
+        {
+            RefuseUnless(words is [], flag.Name);
+        }
+
+        var arbiter = PlannedArbiter.Read(flags, members);
+        var steps = (words, members.Length) switch
         {
             ([], > 0) => tasks.Create(members),
             (["standby", var name], > 0) => tasks.Standby(name, members),
@@ -95,6 +104,8 @@ internal static class InitCommand
             (["rotate"] or ["rotate", _], 0) => tasks.Rotate(words.ElementAtOrDefault(1)),
             _ => throw new ConfigException($"give either --member flags or one of these commands.\n\n{Usage}"),
         };
+        var revokesMachine = words is ["replace", _] or ["revoke", "member", _];
+        return arbiter?.AddTo(root, steps) ?? steps + (revokesMachine ? PlannedArbiter.NoteOnLeak(root) : "");
 
         void RefuseUnless(bool applies, string flag)
         {
