@@ -77,7 +77,7 @@ internal sealed class BucketProbe(ConditionalObjects objects, string name, TimeP
         return flaw ?? (objects.Put(name, "deleted", second.Tag) is null ? null : MatchesMissing);
     }
 
-    // This is no verdict: the SDK may have repeated a write whose response was lost.
+    // This is no verdict: a write of an earlier probe may have arrived late.
     private ConditionalObjects.Stored Write(string text, string? tag) => objects.Put(name, text, tag)
         ?? throw new TransientBackupException($"{objects.Location} has refused a valid conditional write");
 

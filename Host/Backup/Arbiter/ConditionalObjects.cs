@@ -14,7 +14,7 @@ internal sealed class ConditionalObjects(BackupUrl url, TimeSpan timeout, Func<s
     /// <summary>More than any record has.</summary>
     private const int BytesMax = 256;
 
-    private readonly S3Clients _clients = new(url, environment);
+    private readonly S3Clients _clients = new(url, environment) { Repeats = false };
 
     public string Location => url.ToString();
 

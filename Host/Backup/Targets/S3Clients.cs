@@ -28,6 +28,9 @@ internal sealed class S3Clients(BackupUrl url, Func<string, string?> environment
         }
     }
 
+    /// <summary>Whether the SDK may send a request again whose outcome is unknown.</summary>
+    public bool Repeats { get; init; } = true;
+
     public bool UsesWebIdentity => _sts is not null;
 
     private string? Region => url.Region ?? Variable("AWS_REGION", "AWS_DEFAULT_REGION");
@@ -73,6 +76,12 @@ internal sealed class S3Clients(BackupUrl url, Func<string, string?> environment
             ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED,
         };
         Aimed(config, endpoint, Region);
+        if (!Repeats)
+        {
+            config.MaxErrorRetry = 0;
+            config.MaxStaleConnectionRetries = 0;
+        }
+
         return Credentials() is { } credentials ? new AmazonS3Client(credentials, config) : new AmazonS3Client(config);
     }
 

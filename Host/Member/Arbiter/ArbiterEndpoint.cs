@@ -6,7 +6,7 @@ using ActorEtcd.Host.Protos.Etcdserverpb;
 namespace ActorEtcd.Host.Member.Arbiter;
 
 /// <summary>
-/// Repeatable calls to one member of the arbiter's cluster, on the caller's thread: <see cref="ClusterClient"/> needs
+/// Calls to one member of the arbiter's cluster, on the caller's thread: <see cref="ClusterClient"/> needs
 /// the thread pool to fail over. One connection stays open, and a call that finds it busy opens another.
 /// </summary>
 internal sealed class ArbiterEndpoint(ClientEndpoint endpoint, ArbiterSettings settings, TimeSpan timeout) : IDisposable

@@ -5,7 +5,7 @@ using Google.Protobuf;
 
 namespace ActorEtcd.Host.Member.Arbiter;
 
-/// <summary>Records as keys of another etcd. Each call is one transaction, which is safe to send twice.</summary>
+/// <summary>Records as keys of another etcd. Each call is one transaction.</summary>
 /// <param name="clusterId">That of the pair.</param>
 /// <param name="isOwn">Whether a member of the pair has sent the list.</param>
 internal sealed class EtcdRecords(
@@ -28,12 +28,13 @@ internal sealed class EtcdRecords(
         Compare isExpected = expected is null
             ? new() { Key = key, Target = Compare.Types.CompareTarget.Create, CreateRevision = 0 }
             : new() { Key = key, Target = Compare.Types.CompareTarget.Value, Value = Utf8(expected) };
-        return Run(new()
+        var request = new TxnRequest
         {
             Compare = { isExpected },
             Success = { Put(name, replacement), Get(name) },
             Failure = { Get(name) },
-        });
+        };
+        return Run(request, mayRepeat: expected is not null);
     }
 
     public void Delete(string name) =>
@@ -54,11 +55,11 @@ internal sealed class EtcdRecords(
         new() { RequestPut = new() { Key = KeyOf(name), Value = Utf8(text) } };
 
     // The first endpoint is tried again at the end, because its idle connection may have broken unnoticed.
-    private string? Run(TxnRequest request)
+    private string? Run(TxnRequest request, bool mayRepeat = true)
     {
         var (first, begun, running) = (_preferred, 0, new List<Task<Outcome>>());
         var failures = new string?[_endpoints.Length];
-        var attempts = _endpoints.Length + 1;
+        var attempts = mayRepeat ? _endpoints.Length + 1 : 1;
         while (begun < attempts || running.Count > 0)
         {
             if (begun < attempts)
@@ -79,11 +80,11 @@ internal sealed class EtcdRecords(
                 }
 
                 failures[outcome.Endpoint] = $"{_endpoints[outcome.Endpoint].Url}: {outcome.Failure}";
-                attempts = outcome.IsRefusal ? _endpoints.Length : attempts;
+                attempts = outcome.IsRefusal ? Math.Min(attempts, _endpoints.Length) : attempts;
             }
         }
 
-        throw new IOException(string.Join("; ", failures));
+        throw new IOException(string.Join("; ", failures.OfType<string>()));
     }
 
     private Outcome Attempt(int index, TxnRequest request)

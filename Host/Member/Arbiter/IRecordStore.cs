@@ -9,6 +9,7 @@ internal interface IRecordStore : IDisposable
     /// <summary>Also fails if the store would refuse a write, because the member could then not claim.</summary>
     string? Read(string name);
 
+    /// <summary>A creation is sent only once, because a late copy could bring back a lost record.</summary>
     /// <returns>The text after the call, replaced or not.</returns>
     string? Swap(string name, string? expected, string replacement);
 
