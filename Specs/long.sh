@@ -14,7 +14,8 @@
 #   tenants      two Kubernetes API servers under prefix quotas
 #   isolation    a Kubernetes API server while a member is cut off; needs root
 #   applications client libraries, and Patroni, Vault, Traefik, CoreDNS and Kubernetes through faults; needs root
-#   matrix       single faults under etcd's Go client, beside etcd; needs root
+#   matrix       single faults under etcd's Go client, beside etcd, and on a pair with an arbiter; needs root
+#   pair         Patroni on two hosts with an arbiter, and a pair's throughput; needs root
 #   arm64        the arm64 archive under qemu-user
 #   portable     specs on the portable path and under Wine
 #   site         the documentation site and its links
@@ -65,6 +66,12 @@ part_matrix() {
     --etcd "${ACTOR_ETCD_SPECS_ETCD:-/usr/bin/etcd}"
 }
 
+part_pair() {
+  [ -n "${ACTOR_ETCD_BINARY:-}" ] || publish program || return
+  local program=${ACTOR_ETCD_BINARY:-$root/.cache/program/actor-etcd}
+  "$root/Specs/Applications/run.py" --ours "$program" --pair && "$root/Specs/Benchmarks/pair.py" --ours "$program"
+}
+
 # The published program and the JIT build reach libc in different ways.
 part_disk-errors() (
   if [ -n "${ACTOR_ETCD_BINARY:-}" ]; then
@@ -78,7 +85,7 @@ part_disk-errors() (
   "$root/test.sh" --filter FullyQualifiedName~DiskErrorSpec "$@"
 )
 
-all=(specs contract trimmed model mutation deployment guest buckets tenants isolation applications matrix arm64 portable site disk-errors)
+all=(specs contract trimmed model mutation deployment guest buckets tenants isolation applications matrix pair arm64 portable site disk-errors)
 parts=()
 while [ $# -gt 0 ] && [[ $1 != -* ]]; do
   if ! declare -F "part_$1" >/dev/null; then

@@ -45,18 +45,21 @@ class Application:
 
 class Patroni(Application):
     """A primary and a replica."""
+    hosts = ["127.0.0.1"] * 2
 
     def start(self):
         user = self.cluster.add_user("patroni", "/service/", password_login=True)
-        home = self.cluster.home / "postgres"
+        home = self.home = self.cluster.home / "postgres"
+        self.processes = {}
         shutil.copytree(Path(user.ca).parent, home)
         run("chown", "-R", "postgres", home)
         for n, role in enumerate(("primary", "replica")):
-            api, database = f"127.0.0.1:{8008 + n}", f"127.0.0.1:{5432 + n}"
-            settings = self.write(f"patroni{n}.yml", json.dumps({
+            api, database = self.api(n), f"{self.hosts[n]}:{5432 + n}"
+            self.write(f"patroni{n}.yml", json.dumps({
                 "scope": "db", "name": f"p{n}", "restapi": {"listen": api, "connect_address": api},
                 "etcd3": {
-                    "hosts": ADDRESSES, "protocol": "https", "username": user.name, "password": user.password,
+                    "hosts": self.cluster.addresses, "protocol": "https",
+                    "username": user.name, "password": user.password,
                     "use_proxies": True,  # Otherwise it lists the members before it logs in.
                     "cacert": f"{home}/ca.pem", "cert": f"{home}/client.pem", "key": f"{home}/client-key.pem"},
                 "bootstrap": {"dcs": {}},
@@ -64,10 +67,21 @@ class Patroni(Application):
                     "listen": database, "connect_address": database, "data_dir": f"{home}/{n}",
                     "bin_dir": max(glob.glob("/usr/lib/postgresql/*/bin")), "pgpass": f"{home}/pgpass{n}",
                     "parameters": {"unix_socket_directories": str(home), "dynamic_shared_memory_type": "mmap"},
+                    "pg_hba": ["local all all trust", "host all,replication all all trust"], "use_pg_rewind": True,
                     "authentication": {"superuser": {"username": "postgres"}, "replication": {"username": "copy"}}},
                 "watchdog": {"mode": "off"}}))
-            self.cluster.spawn(f"patroni{n}", "/usr/bin/patroni", settings, user="postgres", group="postgres")
-            until(f"Patroni's {role}", lambda: send(api, "GET", f"/{role}"))
+            self.launch(n, role)
+
+    def api(self, n):
+        return f"{self.hosts[n]}:{8008 + n}"
+
+    def launch(self, n, role):
+        """In namespaces of its own, so that a kill also ends its PostgreSQL."""
+        self.processes[n] = self.cluster.spawn(
+            f"patroni{n}", "unshare", "--pid", "--ipc", "--mount-proc", "--kill-child",
+            "setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups", "--pdeathsig=keep",
+            "/usr/bin/patroni", f"patroni{n}.yml")
+        until(f"Patroni's {role}", lambda: send(self.api(n), "GET", f"/{role}"))
 
     def works_during_isolation(self, n):
         """Patroni cannot end its watch when it moves on: it passes an argument that pyOpenSSL's shutdown lacks."""

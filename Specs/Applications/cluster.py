@@ -66,14 +66,18 @@ class User:
 
 class Cluster:
     """`tools` is actor-etcd, and `server` may also be etcd."""
+    hosts = HOSTS
+    init_flags = []
 
     def __init__(self, server, tools, home, logs):
         self.server, self.tools, self.home, self.logs, self.members = server, tools, home, logs, {}
         self.folder = home / "cluster"
-        run(tools, "init", *(f"--member=m{n}={host}" for n, host in enumerate(HOSTS)), "--out", self.folder)
+        self.addresses = ADDRESSES[:len(self.hosts)]
+        members = (f"--member=m{n}={host}" for n, host in enumerate(self.hosts))
+        run(tools, "init", *members, *self.init_flags, "--out", self.folder)
         self.root = User("root", self.folder / "admin")
         run("ip", "link", "set", "lo", "up")
-        for member, host in enumerate(HOSTS):
+        for member, host in enumerate(self.hosts):
             run("ip", "address", "add", f"{host}/32", "dev", "lo")
             run("mount", "--mkdir", "-t", "tmpfs", "-o", "size=400m", "volume", home / f"m{member}")
 
@@ -94,8 +98,9 @@ class Cluster:
         return (self.logs / f"{name}.log").read_text(errors="replace")
 
     def ctl(self, *arguments, text=""):
+        urls = ",".join(URLS[:len(self.hosts)])
         return run(
-            self.tools, "ctl", f"--endpoints={','.join(URLS)}", f"--cacert={self.root.ca}", f"--cert={self.root.cert}",
+            self.tools, "ctl", f"--endpoints={urls}", f"--cacert={self.root.ca}", f"--cert={self.root.cert}",
             f"--key={self.root.key}", "--dial-timeout=30s", "--command-timeout=30s", *arguments, text=text)
 
     def put(self, key, value):
@@ -121,7 +126,7 @@ class Cluster:
     def heal(self):
         """Ends every fault, and waits until all members serve."""
         run("nft", "table ip cut; delete table ip cut")
-        for member in range(len(HOSTS)):
+        for member in range(len(self.hosts)):
             (self.home / f"m{member}/filler").unlink(missing_ok=True)
             if member not in self.members or self.members[member].poll() is not None:
                 self.members[member] = self.spawn(

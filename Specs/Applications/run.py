@@ -18,6 +18,7 @@ from pathlib import Path
 
 from applications import APPLICATIONS
 from cluster import HOSTS, Cluster, Failure, require, run
+from two_hosts import Pair, check_two_hosts
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
@@ -46,6 +47,7 @@ def parse_options():
     parser.add_argument("--server", type=os.path.abspath, help="another executable for the members")
     parser.add_argument("--programs", nargs="+", choices=programs, default=programs)
     parser.add_argument("--faults", nargs="*", choices=list(FAULTS), default=list(FAULTS))
+    parser.add_argument("--pair", action="store_true", help="instead, run Patroni on two hosts and lose each")
     parser.add_argument("--home", type=Path, help=argparse.SUPPRESS)
     return parser.parse_args()
 
@@ -100,12 +102,15 @@ def main():
     options = parse_options()
     kinds = [kind for name, kind in APPLICATIONS.items() if name in options.programs]
     if not options.home:
-        return run_in_namespaces(kinds)
-    logs = ROOT / ".cache/applications"
+        return run_in_namespaces([] if options.pair else kinds)
+    logs = ROOT / ".cache" / ("two-hosts" if options.pair else "applications")
     shutil.rmtree(logs, ignore_errors=True)
     logs.mkdir(parents=True)
     try:
         run("mount", "-t", "tmpfs", "-o", "mode=755", "home", options.home)
+        if options.pair:
+            check_two_hosts(Pair(options.ours, options.ours, options.home, logs))
+            return 0
         cluster = Cluster(options.server or options.ours, options.ours, options.home, logs)
         if libraries := [name for name in options.programs if name in LIBRARIES]:
             check_libraries(cluster, libraries)

@@ -8,7 +8,8 @@ namespace ActorEtcd.Specs.Chaos.Matrix;
 /// <summary>Runs <c>workload.go</c>, and passes what it observed to the chaos checkers.</summary>
 internal sealed class GoWorkload : ChildProcess
 {
-    private const string KeysOfOthers = "own/other";
+    /// <summary>Writes under this prefix do not count for the gap.</summary>
+    public const string KeysOfOthers = "own/other";
 
     private static readonly TimeSpan BuildWithin = TimeSpan.FromMinutes(15);
     private static readonly TimeSpan SearchWithin = TimeSpan.FromSeconds(10);

@@ -15,19 +15,21 @@ internal static class MatrixCell
     /// <summary>How long the load runs before the fault, and after every member serves again.</summary>
     private static readonly TimeSpan Margin = TimeSpan.FromSeconds(2);
 
-    /// <param name="name">A fault of <see cref="MatrixFaults"/>, a dot, and <c>3</c>, <c>5</c> or <c>tls</c>.</param>
+    /// <param name="name">A fault of <see cref="MatrixFaults"/>, a dot, and a setup of <c>run.py</c>.</param>
     /// <param name="folder">Where the logs of the members and the workload are kept.</param>
     public static async Task<CellResult> RunAsync(string name, string folder)
     {
         string[] parts = name.Split('.');
         (string fault, string setup) = (parts[0], parts[1]);
         Directory.CreateDirectory(folder);
-        await using ChaosCluster cluster = await ChaosCluster.StartAsync(SettingsOf(setup));
-        string[] flags = setup == "3" ? ["--others"] : await EnableAuthAsync(cluster);
+        await using MatrixArbiter? arbiter = setup == "pair" ? new MatrixArbiter() : null;
+        await using ChaosCluster cluster = await ChaosCluster.StartAsync(SettingsOf(setup, arbiter));
+        string[] flags = setup is "3" or "pair" ? ["--others"] : await EnableAuthAsync(cluster);
         await Task.WhenAll(cluster.Members.Select(LinksCountAsync));
 
         var log = new ChaosLog();
-        await using var faults = new MatrixFaults(cluster, log, fault);
+        PairFaults? pair = arbiter is null ? null : new PairFaults(cluster, arbiter, log);
+        await using var faults = new MatrixFaults(cluster, log, fault, pair);
         await faults.PrepareAsync();
 
         // The client logs in at its endpoints in order, so both systems must get them in the same order of roles.
@@ -41,7 +43,7 @@ internal static class MatrixCell
             long onset = Stopwatch.GetTimestamp();
             log.Fault($"{fault} at {DateTime.UtcNow:O}, timestamp {onset}; {members[^1].Settings.Name} leads");
             await faults.InjectAsync();
-            log.Fault("healing");
+            log.Fault($"healing; the load average is {(await File.ReadAllTextAsync("/proc/loadavg")).Split(' ')[0]}");
             await faults.HealAsync();
             log.Fault("all members serve");
             await Task.Delay(Margin);
@@ -54,18 +56,18 @@ internal static class MatrixCell
         }
     }
 
-    private static ChaosSettings SettingsOf(string setup) => new()
+    private static ChaosSettings SettingsOf(string setup, MatrixArbiter? arbiter) => new()
     {
         Seed = 0,
         Length = MatrixFaults.Length,
-        Members = setup == "5" ? 5 : 3,
+        Members = setup switch { "pair" => 2, "5" => 5, _ => 3 },
         PeerTls = setup == "tls",
         ClientTls = setup == "tls",
         UsesDefaults = true,
         KeepsClientPorts = true,
 
         // etcd 3.4 has no pre-vote by default. Dozens of logins at the default cost would disturb the other cells.
-        MemberArguments = ["--pre-vote=true", "--bcrypt-cost=4"],
+        MemberArguments = ["--pre-vote=true", "--bcrypt-cost=4", .. arbiter?.Flags ?? []],
     };
 
     /// <summary>These bypass the client proxies, so that a dead member refuses connections.</summary>

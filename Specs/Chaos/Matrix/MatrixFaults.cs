@@ -9,7 +9,8 @@ namespace ActorEtcd.Specs.Chaos.Matrix;
 
 /// <summary>The rows of the fault matrix. Each acts from outside, in the same way on ActorEtcd and on etcd.</summary>
 /// <param name="name">The kind of fault, after <c>leader-</c> or <c>follower-</c> if it hits one member.</param>
-internal sealed class MatrixFaults(ChaosCluster cluster, ChaosLog log, string name) : IAsyncDisposable
+/// <param name="pair">Null unless the cluster has an arbiter.</param>
+internal sealed class MatrixFaults(ChaosCluster cluster, ChaosLog log, string name, PairFaults? pair) : IAsyncDisposable
 {
     /// <summary>Longer than any session's TTL.</summary>
     public static readonly TimeSpan Length = TimeSpan.FromSeconds(12);
@@ -34,6 +35,7 @@ internal sealed class MatrixFaults(ChaosCluster cluster, ChaosLog log, string na
     /// <summary>Sets up what the fault needs before the load begins.</summary>
     public async Task PrepareAsync()
     {
+        await (pair?.PrepareAsync() ?? Task.CompletedTask);
         await Poll.UntilAsync("a leader", ChaosCluster.ReadyWithin, async () =>
         {
             _leader = await cluster.LeaderAsync() ?? -1;
@@ -55,7 +57,7 @@ internal sealed class MatrixFaults(ChaosCluster cluster, ChaosLog log, string na
     }
 
     /// <summary>Completes when the fault has lasted long enough.</summary>
-    public Task InjectAsync() => Task.WhenAll(Task.Delay(Length), _kind switch
+    public Task InjectAsync() => Task.WhenAll(Task.Delay(Length), CheckPairAsync(), _kind switch
     {
         "none" => Task.CompletedTask,
         "kill" => Target.KillAsync(),
@@ -74,6 +76,7 @@ internal sealed class MatrixFaults(ChaosCluster cluster, ChaosLog log, string na
         "stalls" => StallAsync(),
         "kill-on-slow-disks" => Task.WhenAll(KillOnSlowDisksAsync(), Task.Delay(2.5 * Length)),
         "slow-disk-bare-quorum" => Task.WhenAll(DelayFsyncsAsync(Target, "2200ms"), Task.Delay(2.5 * Length)),
+        _ when pair is not null => pair.InjectAsync(_kind, Place),
         _ => throw new InvalidOperationException($"unknown fault '{name}'; run.py lists the faults"),
     });
 
@@ -90,7 +93,7 @@ internal sealed class MatrixFaults(ChaosCluster cluster, ChaosLog log, string na
         }
 
         cluster.HealAll();
-        await cluster.StartAllAsync();
+        await Task.WhenAll(cluster.StartAllAsync(), HealPairAsync());
     }
 
     public async ValueTask DisposeAsync()
@@ -100,6 +103,10 @@ internal sealed class MatrixFaults(ChaosCluster cluster, ChaosLog log, string na
             await tracer.DisposeAsync();
         }
     }
+
+    private Task CheckPairAsync() => pair?.CheckAsync(_kind) ?? Task.CompletedTask;
+
+    private Task HealPairAsync() => pair?.HealAsync() ?? Task.CompletedTask;
 
     private async Task WriteBacklogAsync()
     {
@@ -191,6 +198,7 @@ internal sealed class MatrixFaults(ChaosCluster cluster, ChaosLog log, string na
         {
             await member.TerminateAsync();
             await member.StartAndWaitAsync();
+            await HealPairAsync();
 
             // Clients reconnect after a back-off.
             await Task.Delay(TimeSpan.FromSeconds(3));

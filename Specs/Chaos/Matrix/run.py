@@ -2,7 +2,8 @@
 """The fault matrix: what each fault costs etcd's Go client and three others, with ActorEtcd and with etcd.
 
 Measures the chosen cells on each server that is named, and prints a table of the saved results. Fails if ActorEtcd
-repeats a write, violates a guarantee, or does worse than etcd beyond the noise margin. Needs root and strace.
+repeats a write, violates a guarantee, or does worse than etcd beyond the noise margin. etcd cannot run a pair, so
+those cells are judged by their goals. Needs root and strace.
 docs/reference/fault-matrix.md describes the method."""
 import argparse
 import fnmatch
@@ -22,6 +23,26 @@ FAULTS = [
     "none", "stalls", *(f"{role}-{kind}" for kind in AT_ONE_MEMBER for role in ("leader", "follower")),
     "follower-catch-up", "rolling-restart", "leader-kill-on-slow-disks", "leader-slow-disk-bare-quorum",
 ]
+
+
+def at_either(kinds, goals):
+    return {f"{role}-{kind}": goals for kind in kinds.split() for role in ("leader", "follower")}
+
+
+# The rows of a pair, and the most that each figure may be. The cells themselves check which members serve.
+UNNOTICED = dict.fromkeys(
+    "FailedShort FailedLong Lost5 Lost10 FailedJson FailedPickFirst FailedSingle "
+    "EndedWatches EndedSingleWatches EndedJsonWatches".split(), 0)
+PAIR_GOALS = {
+    "none": UNNOTICED,
+    **at_either("kill stop wipe", {"GapSeconds": 0.5}),
+    **at_either("kill-distant-arbiter", {"GapSeconds": 0.5 + 0.3}),
+    "rolling-restart": {"GapSeconds": 0.5},
+    "leader-cut-link": {"GapSeconds": 3},
+    **at_either("freeze unplug mute hung-disk full-disk", {"GapSeconds": 3}),
+    **{f"arbiter-{kind}": UNNOTICED for kind in ("down", "silent", "slow", "emptied")},
+    **at_either("outdated returns-first", {}),
+}
 
 # A figure may exceed etcd's by a quarter, plus about what one more second of a randomized election costs.
 NOISE_FACTOR = 1.25
@@ -45,8 +66,9 @@ NOISE_OF_FAULT = {"leader-slow-disk-bare-quorum": {**NOISE, "GapSeconds": 2.2}}
 
 
 def parse_options():
-    parser = argparse.ArgumentParser(description=__doc__, epilog=f"Faults: {', '.join(FAULTS)}.")
-    parser.add_argument("cells", nargs="*", default=["*"], help="patterns of FAULT.3, FAULT.5 or FAULT.tls")
+    faults = f"Faults: {', '.join(FAULTS)}. Faults of a pair: {', '.join(PAIR_GOALS)}."
+    parser = argparse.ArgumentParser(description=__doc__, epilog=faults)
+    parser.add_argument("cells", nargs="*", default=["*"], help="patterns of FAULT.3, FAULT.5, FAULT.tls or FAULT.pair")
     parser.add_argument("--ours", type=Path, help="the actor-etcd executable")
     parser.add_argument("--etcd", type=Path, help="the etcd executable")
     parser.add_argument("--results", type=Path, default=ROOT / ".cache/matrix", help="where results and logs are saved")
@@ -54,7 +76,7 @@ def parse_options():
     parser.add_argument("--add", action="store_true", help="keep these cells' earlier runs, and take medians")
     parser.add_argument("--no-build", action="store_true", help="use the specs as they were last built")
     options = parser.parse_args()
-    cells = [f"{fault}.{setup}" for setup in SETUPS for fault in FAULTS]
+    cells = [f"{fault}.{setup}" for setup in SETUPS for fault in FAULTS] + [f"{fault}.pair" for fault in PAIR_GOALS]
     for pattern in options.cells:
         if not fnmatch.filter(cells, pattern):
             parser.error(f"no cell matches '{pattern}'; --help lists the faults")
@@ -65,7 +87,13 @@ def parse_options():
     return options
 
 
+def is_pair(cell):
+    return cell.endswith(".pair")
+
+
 def measure(options, server, cells, jobs):
+    if not (cells := [cell for cell in cells if server == "ours" or not is_pair(cell)]):
+        return
     folder = options.results.resolve() / server / time.strftime("%Y%m%d-%H%M%S")
     print(f"measuring {len(cells)} cells into {folder}", file=sys.stderr)
     environment = {
@@ -100,6 +128,11 @@ def medians(options, server, cell):
 
 def shortfalls(options, cell):
     ours, etcd = medians(options, "ours", cell), medians(options, "etcd", cell)
+    if ours and is_pair(cell):
+        return [
+            f"{cell}: {figure} is {ours[figure]:.3g}, and the goal is {goal:.3g}"
+            for figure, goal in PAIR_GOALS[cell.partition(".")[0]].items() if ours[figure] > goal
+        ]
     if not (ours and etcd):
         return [f"{cell}: no result; measure it with {'--etcd' if ours else '--ours'}"]
     noises = NOISE_OF_FAULT.get(cell.partition(".")[0], NOISE)
@@ -136,6 +169,13 @@ def print_table(options, legend, form, setups):
             print(f"| {fault} |", " | ".join(entries), "|")
 
 
+def print_pair_table(options):
+    print("\nA pair, with the entries of both tables\n\n| Fault | Go client | Other clients |\n|---|---:|---:|")
+    for cell in filter(is_pair, options.cells):
+        if figures := medians(options, "ours", cell):
+            print(f"| {cell.partition('.')[0]} |", " | ".join(form.format(**figures) for _, form, _ in TABLES), "|")
+
+
 def main():
     options = parse_options()
     if options.servers and not options.no_build:
@@ -154,6 +194,7 @@ def main():
 
     for table in TABLES:
         print_table(options, *table)
+    print_pair_table(options)
     for violation in violations(options, "etcd"):
         print("note:", violation)
     problems = [*violations(options, "ours"), *(line for cell in options.cells for line in shortfalls(options, cell))]
