@@ -74,10 +74,11 @@ internal sealed class ArbiterCalls(RaftSettings settings)
 
     private ArbiterCall.Swap? Claim(RaftState s)
     {
+        // A vote that is being written may be the first sign of a hung disk.
+        var couldServe = !s.Health.IsStopping && !s.IsWritingVote && !s.Health.Disk.IsStalled(s.Now);
+
         // A holder finds another record only if the arbiter's store has gone back to a backup.
-        var isWanted = s.Pair.IsHolder
-            ? s.Pair.Record != PairRules.HeldHere(s)
-            : s.Pair.Peer.HasFailed && !s.Health.IsStopping && !s.Health.Disk.IsStalled(s.Now);
+        var isWanted = s.Pair.IsHolder ? s.Pair.Record != PairRules.HeldHere(s) : s.Pair.Peer.HasFailed && couldServe;
         var isClaiming = _awaited.Call is ArbiterCall.Swap { Next.IsOpen: false };
         return isWanted && !isClaiming && MayRetry(s, settings.Grace) ? PairRules.Claim(s) : null;
     }
