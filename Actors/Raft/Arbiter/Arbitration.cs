@@ -13,7 +13,7 @@ internal static class Arbitration
         }
 
         pair.Peer.Check(s);
-        if (pair.IsHolder && s.Leader.IsNone && !s.IsWritingVote && Elections.MayCampaign(s))
+        if (pair.IsHolder && s.Leading is null && !s.IsWritingVote && Elections.MayCampaign(s))
         {
             Elections.Campaign(s, transfer: false, fx);
         }
