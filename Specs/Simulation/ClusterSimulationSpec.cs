@@ -32,6 +32,9 @@ public sealed class ClusterSimulationSpec(ITestOutputHelper output)
         SimFault.BurstServed,
     ];
 
+    private static readonly SimFault[] PairFaults =
+        [SimFault.RecordClaimed, SimFault.RecordLost, SimFault.ArbiterCutOff];
+
     private static readonly SimFault[] Exemptions = [SimFault.BurstTimedOut, SimFault.BurstSkippedForSpace];
 
     /// <summary>The seeds that found the bugs come first; those that are not named were found with the first of all.</summary>
@@ -64,7 +67,8 @@ public sealed class ClusterSimulationSpec(ITestOutputHelper output)
     [Trait("Category", "Extended")]
     public void Cluster_under_random_faults_keeps_every_invariant_and_recovers()
     {
-        var wanted = Enum.GetValues<SimFault>().Except([.. ForceFaults, .. FeatureFaults, .. Exemptions]);
+        var wanted = Enum.GetValues<SimFault>()
+            .Except([.. ForceFaults, .. FeatureFaults, .. PairFaults, .. Exemptions]);
         SimFault[] missing = RunSeeds(SeedsOf(Seeds).Append(SeedWithRareFault), SimSettings.Random, [.. wanted]);
 
         // Any change to the product gives the seeds other runs, and a rare fault may move to one that comes later.
@@ -88,6 +92,32 @@ public sealed class ClusterSimulationSpec(ITestOutputHelper output)
         }
 
         Assert.Empty(missing);
+    }
+
+    /// <summary>Replay a seed with <c>--pair</c>.</summary>
+    [Fact]
+    [Trait("Category", "Extended")]
+    public void Pair_with_an_arbiter_keeps_every_invariant_and_is_protected_again()
+        => Assert.Empty(RunSeeds(SeedsOf(SpecEnvironment.Length(8, 500)), SimSettings.Pair, PairFaults));
+
+    /// <summary>The manual states this limit.</summary>
+    [Fact]
+    [Trait("Category", "Extended")]
+    public void Pair_whose_arbiter_goes_back_to_a_backup_is_found_out()
+    {
+        var run = SimRun.Of(new SimSettings { Seed = 1, Members = 2, HasArbiter = true, Script = Restore });
+        Assert.StartsWith("the record admits", run.Violation, StringComparison.Ordinal);
+
+        static void Restore(SimWorld world)
+        {
+            world.RunUntil(TimeSpan.FromSeconds(10), () => world.Pair!.IsProtected);
+            ulong name = world.Members[0].Raft!.Configuration.Epoch.Record;
+            var backup = world.Pair!.Arbiter.Find(name)!;
+            world.Network.Cut(0, 1);
+            world.Network.Cut(1, 0);
+            world.RunUntil(world.Now + TimeSpan.FromSeconds(8));
+            world.Pair.Arbiter.Write(store: 0, name, backup);
+        }
     }
 
     /// <summary>Replay a seed with <c>--features</c>.</summary>

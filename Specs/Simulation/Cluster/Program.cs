@@ -14,6 +14,7 @@ internal static class Program
         actor-etcd-sim --seeds A..B --bugs                           the first run that finds each planted bug
         --force with --seed or --seeds                               the runs with --force-new-cluster
         --features with --seed or --seeds                            the runs that combine features
+        --pair with --seed or --seeds                                the runs of two members with an arbiter
         """;
 
     public static int Main(string[] args)
@@ -34,6 +35,7 @@ internal static class Program
         SimBug bug = options.TryGetValue("--bug", out string? name) ? BugNamed(name) : SimBug.None;
         Func<int, SimSettings> settingsOf = options.ContainsKey("--force") ? SimSettings.Forced
             : options.ContainsKey("--features") ? SimSettings.Combined
+            : options.ContainsKey("--pair") ? SimSettings.Pair
             : seed => SimSettings.ToFind(bug, seed);
         if (options.TryGetValue("--seeds", out string? range) && range.Split("..") is [var first, var last])
         {

@@ -14,14 +14,20 @@ internal sealed class RaftSafety(Action<bool, string> check)
     private readonly Dictionary<(long Index, long Term), (long PrevTerm, uint Content)> _entries = [];
     private readonly Dictionary<MemberId, (long Term, long Index, MemberId Vote)> _promised = [];
 
+    /// <summary>The context of a change that the Raft simulator, which has no member list, refuses to apply.</summary>
+    public static Bytes Refused { get; } = "refused";
+
     public int Elections => _leaders.Count;
+
+    public static RaftConfiguration Apply(RaftConfiguration group, LogEntry change) =>
+        change.Data.Span.IndexOf(Refused.Span) >= 0 ? group : ConfigurationTransition.Apply(group, change);
 
     public static uint ContentOf(LogEntry entry) => Crc32C.Append((uint)entry.Kind, entry.Data.Span);
 
     /// <summary>The configuration with which a member starts from this log.</summary>
     public static RaftConfiguration ConfigurationOf(LogRecovered log) => log.Entries
         .Where(entry => entry.Index <= log.CommitIndex && entry.Kind == EntryKind.ConfigurationChange)
-        .Aggregate(log.Manifest?.Configuration ?? RaftConfiguration.Empty, static (group, entry) => ConfigurationTransition.Apply(group, entry));
+        .Aggregate(log.Manifest?.Configuration ?? RaftConfiguration.Empty, Apply);
 
     /// <summary>
     /// The configuration whose quorum must hold an entry: that after all earlier changes. A follower can commit an
@@ -34,7 +40,7 @@ internal sealed class RaftSafety(Action<bool, string> check)
         {
             if (s.Log[earlier] is { Kind: EntryKind.ConfigurationChange } change)
             {
-                group = ConfigurationTransition.Apply(group, change);
+                group = Apply(group, change);
             }
         }
 

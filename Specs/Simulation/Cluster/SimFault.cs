@@ -66,4 +66,7 @@ internal enum SimFault
     BurstServed,
     BurstTimedOut,
     BurstSkippedForSpace,
+    RecordClaimed,
+    RecordLost,
+    ArbiterCutOff,
 }

@@ -124,6 +124,7 @@ internal sealed class SimInvariants(SimWorld world)
                 world.Admission.Committed(entry);
                 IsFirstOfItsRequest(entry);
                 IsDurable(member, entry);
+                world.Pair?.Check();
             }
         }
 
@@ -219,7 +220,7 @@ internal sealed class SimInvariants(SimWorld world)
         long held = Quorum.Reached(group, world, (w, id) =>
             w.Members.First(each => each.Id == id).Disk.Holds(entry.Index, entry.Term) ? entry.Index : 0);
         world.Check(
-            held >= entry.Index,
+            held >= entry.Index || world.Pair?.HolderHas(group, entry) == true,
             $"member {member.Id}: entry {entry.Index} of term {entry.Term} counts as committed and is not on a majority of disks of {group}");
     }
 

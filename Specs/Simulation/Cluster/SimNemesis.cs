@@ -22,6 +22,7 @@ internal sealed class SimNemesis(SimWorld world)
     public void Heal()
     {
         world.IsHealed = true;
+        world.Pair?.Heal();
         world.Network.Heal();
         StartAll(world.Members);
     }
@@ -69,6 +70,7 @@ internal sealed class SimNemesis(SimWorld world)
         world.Tenants.CheckBurst(Group());
         world.Tenants.CheckQuota();
         world.Backup.CheckReplay();
+        world.Pair?.ProveProtection();
     }
 
     private void Expect(bool condition, string message)
@@ -93,7 +95,7 @@ internal sealed class SimNemesis(SimWorld world)
         if (world.Settings.HasOperator && !world.Force.HasHappened)
         {
             world.Operator.Observe();
-            if (world.Random.Next(3) == 0)
+            if (world.Random.Next(3) == 0 && world.Pair?.MayLoseData(member) != false)
             {
                 world.Operator.MakeMistake(member);
             }
@@ -104,6 +106,7 @@ internal sealed class SimNemesis(SimWorld world)
             }
         }
 
+        world.Pair?.Interfere(member);
         if (world.Settings.HasForce)
         {
             world.Force.Act(member);

@@ -22,7 +22,9 @@ internal static class SimNodeSettings
         var (world, run) = (member.World, member.World.Settings);
 
         // The transport, which spreads a feature level, is not simulated.
-        int level = run.Has(SimFeatures.PrefixQuotas) ? QuotaRequest.Level : FeatureTable.BaseLevel;
+        int level = run.HasArbiter ? FeatureTable.ArbiterLevel
+            : run.Has(SimFeatures.PrefixQuotas) ? QuotaRequest.Level
+            : FeatureTable.BaseLevel;
         var peers = new PeerBook(start.Known) { Levels = new(FeatureTable.Current, level, static _ => { }) };
         EtcdSettings real = NodeSettingsBuilder.Derive(
             FlagsOf(member, startup), start, peers, member.Segments, member.System!.Settings.Config, world.Fail);
@@ -39,6 +41,7 @@ internal static class SimNodeSettings
                 ApplyBatchBytesMax = 500,
                 ReplicatedBytesMax = 100L * run.CatchUpEntries,
                 Incarnations = incarnations,
+                Arbiter = world.Pair?.ArbiterOf(member),
             },
             Store = real.Store with { SegmentCapacity = 4096 },
             SegmentTransfer = new() { FetchDispatcher = SimConfig.DiskDispatcher, ChunkBytes = 700, Window = 2 },

@@ -76,7 +76,7 @@ internal sealed class SimOperator(SimWorld world)
             // A change that is under way could leave the member as the only voter, and then no member would have the data.
             return;
         }
-        else if (!isChanging && member.IsUp && world.Random.Next(4) == 0)
+        else if (!isChanging && member.IsUp && world.Pair is null && world.Random.Next(4) == 0)
         {
             Displace(member);
         }

@@ -74,6 +74,9 @@ internal sealed record SimSettings
     /// <summary>Whether <see cref="SimForce"/> takes part.</summary>
     public bool HasForce { get; init; }
 
+    /// <summary>Whether <see cref="SimPair"/> takes part.</summary>
+    public bool HasArbiter { get; init; }
+
     public SimFeatures Features { get; init; }
 
     public SimBug Bug { get; init; }
@@ -164,6 +167,20 @@ internal sealed record SimSettings
     /// <summary>A random run with a subset of the features. Any 63 seeds in a row have all subsets.</summary>
     public static SimSettings Combined(int seed)
         => Random(seed) with { Features = (SimFeatures)(1 + (seed * 23L % (int)SimFeatures.All)) };
+
+    /// <summary>Two members with an arbiter and locks, and time between the faults to readmit a member.</summary>
+    public static SimSettings Pair(int seed) => Random(seed) with
+    {
+        Members = 2,
+        HasArbiter = true,
+        PreVote = true,
+        CheckQuorum = true,
+        Features = SimFeatures.Locks
+            | (seed % 4 == 0 ? SimFeatures.Priorities | SimFeatures.Backup : SimFeatures.None),
+        FaultTime = TimeSpan.FromSeconds(45),
+        FaultInterval = TimeSpan.FromMilliseconds(800 + (200 * (seed % 7))),
+        ThinkMax = TimeSpan.FromMilliseconds(400),
+    };
 
     public static SimSettings Random(int seed)
     {

@@ -51,6 +51,7 @@ internal sealed class SimWorld
         Copies = new SimCopies(this);
         Operator = new SimOperator(this);
         Nemesis = new SimNemesis(this);
+        Pair = settings.HasArbiter ? new SimPair(this) : null;
     }
 
     public SimSettings Settings { get; }
@@ -92,6 +93,9 @@ internal sealed class SimWorld
     public SimForce Force { get; }
 
     public SimNemesis Nemesis { get; }
+
+    /// <summary>Null in a run without an arbiter.</summary>
+    public SimPair? Pair { get; }
 
     public TimeSpan Now { get; private set; }
 

@@ -55,4 +55,34 @@ public enum RaftSimBug
 
     /// <summary>A read index does not cover what the leader has announced.</summary>
     ReadIgnoresAnnouncements,
+
+    /// <summary>A member's epoch is that of its applied configuration.</summary>
+    AppliedEpochUsed,
+
+    /// <summary>A leader opens the record before its epoch is committed.</summary>
+    OpenedBeforeCommit,
+
+    /// <summary>A member claims an epoch that it has only in memory.</summary>
+    UnflushedEpochClaimed,
+
+    /// <summary>A member claims a record of a later epoch than its own.</summary>
+    LaterRecordIgnored,
+
+    /// <summary>A missing record is taken for an open one.</summary>
+    MissingRecordIsOpen,
+
+    /// <summary>A new record can be claimed at once.</summary>
+    RecordCreatedOpen,
+
+    /// <summary>A swap does not compare the record.</summary>
+    SwapUnconditional,
+
+    /// <summary>A member keeps its epoch although its log removes it.</summary>
+    PendingRemovalIgnored,
+
+    /// <summary>A member that is not the holder reports to its recovering peer.</summary>
+    StalePeerVouches,
+
+    /// <summary>It does so once its log drops the arbiter, although that is not committed.</summary>
+    PendingDropVouches,
 }

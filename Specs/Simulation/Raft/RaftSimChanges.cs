@@ -32,7 +32,7 @@ internal sealed class RaftSimChanges(RaftSimWorld world)
             member.Start();
         }
 
-        world.Trace($"the group is {group}");
+        world.Trace($"the group is {group} in epoch {group.Epoch}");
         Count++;
         Group = group;
     }

@@ -42,6 +42,12 @@ internal static class RaftSimFindings
         RaftSimBug.GrowthUnmarked => "contradicts this log",
         RaftSimBug.HistoriesUncompared => "has a history that was given up",
         RaftSimBug.MatchedTermIgnored => "has all its data but concludes",
+        RaftSimBug.MissingRecordIsOpen or RaftSimBug.SwapUnconditional or RaftSimBug.RecordCreatedOpen
+            => "the record admits|each a quorum",
+        RaftSimBug.OpenedBeforeCommit => "the record admits|a majority of",
+        RaftSimBug.UnflushedEpochClaimed => "would lock out both",
+        RaftSimBug.LaterRecordIgnored or RaftSimBug.PendingRemovalIgnored or RaftSimBug.StalePeerVouches
+            or RaftSimBug.AppliedEpochUsed => @"leads term \d+ without entry|both lead|differs from another|others of",
         _ => throw new ArgumentOutOfRangeException(nameof(bug), bug, "name the invariant that catches this bug"),
     };
 }

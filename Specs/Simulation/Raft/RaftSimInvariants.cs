@@ -129,6 +129,9 @@ internal sealed class RaftSimInvariants
         return isFirst && entry.Kind == EntryKind.ConfigurationChange;
     }
 
+    public bool HasAllCommitted(RaftSimMember member) => member.Disk.Durable is var log
+        && (log.BaseIndex >= CommitMax || (log.LastIndex >= CommitMax && log.TermAt(CommitMax) == _committed[^1].Term));
+
     public bool IsApplied(long payload) => _payloads.ContainsKey(payload);
 
     /// <summary>State machine safety: the history up to an index is the same on every member.</summary>
@@ -153,6 +156,7 @@ internal sealed class RaftSimInvariants
             _world.Check(term >= 0, $"member {member.Id}: committed {index} without having it");
             _committed.Add((term, s.Term));
             CommitMax = index;
+            _world.Pair?.CheckAdmitted();
             if (!_world.Members.Any(static other => other.HasLostLog))
             {
                 CheckQuorumHas(member, RaftSafety.ConfigurationBefore(s, index), index, term);
@@ -167,9 +171,14 @@ internal sealed class RaftSimInvariants
         }
     }
 
-    /// <summary>What is committed is on a majority of disks at that moment.</summary>
+    /// <summary>What is committed is on a majority of disks at that moment, or on the holder's.</summary>
     private void CheckQuorumHas(RaftSimMember member, RaftConfiguration group, long index, long term)
     {
+        if (_world.Pair?.Arbiter.HolderOf(group.Epoch) == member.Id && HasAllCommitted(member))
+        {
+            return;
+        }
+
         var held = Quorum.Reached(group, _world.Members, static (members, id) =>
         {
             var durable = members[(int)id.Value - 1].Disk.Durable;

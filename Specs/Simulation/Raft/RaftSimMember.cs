@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 using ActorEtcd.Log;
 using ActorEtcd.Raft;
 using ActorEtcd.Raft.Recovery;
+using ActorEtcd.Specs.Simulation.Cluster;
 using ActorEtcd.Store;
 
 namespace ActorEtcd.Specs.Simulation.Raft;
@@ -53,6 +54,9 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
     /// <summary>The group by the changes applied here.</summary>
     public RaftConfiguration Group => _group;
 
+    /// <summary>Which arbiter it is set to use, in a run that has any; null for none.</summary>
+    public int? Store { get; set; } = 0;
+
     public RaftState? State => _state;
 
     public bool IsUp => _state is not null;
@@ -94,7 +98,12 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
         _swapping = 0;
         _applyAt = world.Now;
         var settings = world.Settings.ForMember(Id, world.Random.Next()) with { LostLogGroup = lostGroup, Incarnations = Disk.Incarnations };
-        _state = new RaftState(settings, recovered);
+        _state = new RaftState(settings with { Arbiter = world.Pair?.ArbiterOf(this) }, recovered);
+        if (_state.Settings.Arbiter is not null)
+        {
+            TickArbiter();
+        }
+
         world.Probes.Start(number);
         Step(RaftCore.Start);
         if (world.Settings.Bug == RaftSimBug.NoStartupGuard)
@@ -170,8 +179,12 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
             (RaftSimBug.UnstoredAnnounced, PeerMessage.CommitNotice m) => m with { DurableIndex = long.MaxValue },
             _ => RaftSimGrayBugs.Distort(world, message),
         };
-        Step((s, fx) => RaftCore.Receive(s, seen, fx));
+        Step(world.Pair is { } pair
+            ? (s, fx) => pair.Bugs.Receive(s, seen, fx)
+            : (s, fx) => RaftCore.Receive(s, seen, fx));
     }
+
+    public void HoldApply(TimeSpan time) => _applyAt = world.Now + time > _applyAt ? world.Now + time : _applyAt;
 
     public void Persisted(long sequence) => Step((s, fx) => RaftCore.Persisted(s, sequence, fx));
 
@@ -252,7 +265,16 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
         state.Now = world.Now;
         _effects.Clear();
         var wasRenewed = state.Incarnations!.IsRenewed;
-        input(state, _effects);
+        if (world.Pair is { } pair)
+        {
+            pair.Bugs.Step(state, _effects, input);
+            pair.Stepped(state);
+        }
+        else
+        {
+            input(state, _effects);
+        }
+
         if (world.Settings.Bug == RaftSimBug.GrowthUnmarked && wasRenewed)
         {
             state.Incarnations!.IsRenewed = true;
@@ -294,6 +316,17 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
                 world.Invariants.Appended(this, state, e.PrevIndex, e.Entries);
                 var commit = world.Settings.Bug == RaftSimBug.CommitForgotten ? world.Bootstrap.Length : e.CommitIndex;
                 Disk.Write(new LogEvent.EntriesAppended(e.PrevIndex, e.Entries, commit), e.Sequence);
+                if (e.Entries.Any(static entry => entry.Kind == EntryKind.ConfigurationChange))
+                {
+                    world.Pair?.Faults.AtCriticalMoment(this);
+                }
+
+                break;
+            case RaftEffect.CallArbiter e:
+                // A response may even reach a later launch, which must not take it for its own.
+                state.Settings.Arbiter!.Begin(
+                    e.Call,
+                    response => StepAfter(TimeSpan.Zero, (s, fx) => RaftCore.ArbiterResponded(s, response, fx)));
                 break;
             case RaftEffect.WriteTermAndVote e:
                 Disk.Write(new LogEvent.TermAndVoteChanged(e.Term, e.Vote), e.Sequence);
@@ -401,6 +434,13 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
             }
         });
 
+    private void TickArbiter() => StepAfter(_state!.Settings.HeartbeatInterval, (s, fx) =>
+    {
+        RaftCore.ArbiterTimeout(s, fx);
+        world.Pair!.Bugs.Tick(s);
+        TickArbiter();
+    });
+
     private void FlushSoon()
     {
         if (!_isFlushPending)
@@ -474,7 +514,7 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
             if (entry.Kind == EntryKind.ConfigurationChange)
             {
                 var before = _group;
-                _group = ConfigurationTransition.Apply(_group, entry);
+                _group = RaftSafety.Apply(_group, entry);
                 foreach (var removed in before.Members.Except(_group.Members))
                 {
                     world.Members[(int)removed.Value - 1].RemovedAt = entry.Index;

@@ -77,7 +77,7 @@ internal sealed class RaftSimOperator(RaftSimWorld world)
     private static bool HasSeen(RaftSimMember peer, RaftSimMember member) =>
         peer.Disk.Incarnations.Initial.Peers.GetValueOrDefault(member.Id) == member.Disk.Incarnations.Initial.Own;
 
-    private static bool IsFromEarlierRun(RaftSimDisk.Backup backup, RaftSimMember member) =>
+    public static bool IsFromEarlierRun(RaftSimDisk.Backup backup, RaftSimMember member) =>
         !backup.Incarnations.Own.Follows(member.Disk.Incarnations.Initial.Own);
 
     private RaftConfiguration[] ListsOf(LogRecovered? log) => log is null
@@ -91,7 +91,7 @@ internal sealed class RaftSimOperator(RaftSimWorld world)
     /// <summary>A removed member that still runs is a voter of the older lists, so it must remember the member too.</summary>
     private bool IsRemembered(RaftSimMember member) => Peers(member).All(peer => Group.IsLearner(peer.Id) || HasSeen(peer, member));
 
-    private bool MayLose(RaftSimMember member, RaftSimMember together) =>
+    public bool MayLose(RaftSimMember member, RaftSimMember together) =>
         member.IsInGroup && !member.HasLostLog && IsRemembered(member) && !IsQuorum(Lost.Union([member, together]), Group);
 
     private bool Lose(RaftSimMember member, RaftSimDisk.Backup? backup, bool mayBeHot)

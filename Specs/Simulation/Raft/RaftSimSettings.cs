@@ -54,6 +54,15 @@ public sealed record RaftSimSettings
     /// <summary>The number of the member with a leader priority, from 0; null if there is none.</summary>
     public int? Preferred { get; init; }
 
+    /// <summary>Whether the members have an arbiter, and the faults are those of a pair.</summary>
+    public bool HasArbiter { get; init; }
+
+    /// <summary>The kinds of those faults; null lets the seed choose.</summary>
+    public IReadOnlyList<RaftSimPairFault>? PairFaults { get; init; }
+
+    /// <summary>The fraction of messages to and from the arbiter that are lost or take seconds.</summary>
+    public double ArbiterFaultRate { get; init; }
+
     /// <summary>What is broken on purpose, to see that the invariants notice.</summary>
     public RaftSimBug Bug { get; init; }
 
@@ -84,6 +93,18 @@ public sealed record RaftSimSettings
         Spares = seed % 2 == 0 ? 8 : 0,
         FaultTime = TimeSpan.FromSeconds(60),
         FaultInterval = TimeSpan.FromMilliseconds(new Random(seed).Next(100, 1200)),
+    };
+
+    public static RaftSimSettings RandomPair(int seed) => Random(seed) with
+    {
+        Members = 2,
+        Spares = 4,
+        PreVote = true,
+        HasArbiter = true,
+        HasProbes = seed % 2 == 0,
+        ArbiterFaultRate = (seed % 3) switch { 0 => 0, 1 => 0.05, _ => 0.25 },
+        FaultTime = TimeSpan.FromSeconds(120),
+        FaultInterval = TimeSpan.FromSeconds(2 + (seed % 5)),
     };
 
     public static RaftSimSettings Random(int seed)

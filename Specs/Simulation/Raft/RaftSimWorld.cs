@@ -4,6 +4,7 @@ using ActorEtcd.Log;
 using ActorEtcd.Members;
 using ActorEtcd.Nodes;
 using ActorEtcd.Raft;
+using ActorEtcd.Raft.Arbiter;
 
 namespace ActorEtcd.Specs.Simulation.Raft;
 
@@ -18,6 +19,8 @@ internal sealed class RaftSimWorld
     // Steps bring requests and requests bring steps, which among five quick members can feed itself. Clients stop here, so that only
     // Raft's own messages reach the limit above.
     private const long LoadedStepsMax = StepsMax * 2 / 3;
+
+    private const int NoMember = -1;
 
     private readonly PriorityQueue<SimEvent, (TimeSpan At, long Number)> _events = new();
     private readonly HashSet<(int From, int To)> _cut = [];
@@ -41,6 +44,7 @@ internal sealed class RaftSimWorld
         Changes = new RaftSimChanges(this);
         Operator = new RaftSimOperator(this);
         Probes = new RaftSimProbes(this);
+        Pair = settings.HasArbiter ? new RaftSimPair(this) : null;
         _pausedUntil = new TimeSpan[Members.Count];
     }
 
@@ -60,6 +64,9 @@ internal sealed class RaftSimWorld
     public RaftSimOperator Operator { get; }
 
     public RaftSimProbes Probes { get; }
+
+    /// <summary>Null in a run without an arbiter.</summary>
+    public RaftSimPair? Pair { get; }
 
     /// <summary>The directions in which no message arrives.</summary>
     public ISet<(int From, int To)> Cuts => _cut;
@@ -94,8 +101,9 @@ internal sealed class RaftSimWorld
 
         try
         {
-            RunUntil(Settings.FaultTime, Interfere);
+            RunUntil(Settings.FaultTime, Pair is null ? Interfere : Pair.Faults.Interfere);
             Heal();
+            Pair?.Faults.End();
             ProveProgress();
         }
         catch (InvariantViolatedException violation)
@@ -125,6 +133,10 @@ internal sealed class RaftSimWorld
     {
         _events.Enqueue(new SimEvent(member, Members[member].RunNumber, action), (Now + delay, ++_number));
     }
+
+    /// <summary>Something happens later, outside the members.</summary>
+    public void After(TimeSpan delay, Action action) =>
+        _events.Enqueue(new SimEvent(NoMember, RunNumber: -1, action), (Now + delay, ++_number));
 
     public void Send(int from, PeerMessage message)
     {
@@ -218,6 +230,12 @@ internal sealed class RaftSimWorld
 
     private void Dispatch(SimEvent next)
     {
+        if (next.Member == NoMember)
+        {
+            next.Action();
+            return;
+        }
+
         var member = Members[next.Member];
         if (!member.IsUp || (next.RunNumber >= 0 && next.RunNumber != member.RunNumber))
         {
@@ -394,7 +412,7 @@ internal sealed class RaftSimWorld
     private void ProveProgress()
     {
         RunUntil(Now + TimeSpan.FromSeconds(20), null);
-        if (!Operator.IsProgressPromised)
+        if (!Operator.IsProgressPromised || Pair is { MustWait: true })
         {
             return;
         }
@@ -408,6 +426,7 @@ internal sealed class RaftSimWorld
         Check(
             Settings.Bug != RaftSimBug.None || !Members.Any(static member => member.HasLostLog),
             "a member is without its log 30 s after healing");
+        Pair?.CheckHealed();
         var term = leaders[0].State!.Term;
         var group = leaders[0].State!.Configuration;
         var members = Members.Where(member => group.Contains(member.Id) && !member.NeverStarts).ToArray();
@@ -424,6 +443,12 @@ internal sealed class RaftSimWorld
         foreach (var payload in payloads)
         {
             Check(Invariants.IsApplied(payload), $"proposal {payload} is not applied 5 s after a quiet start");
+        }
+
+        if (Pair is not null && members.Any(static member => member.HasPendingChange))
+        {
+            // The leader has just begun the epoch that is due every minute.
+            RunFor(TimeSpan.FromSeconds(1));
         }
 
         for (var number = 0; number < members.Length; number++)
@@ -444,6 +469,7 @@ internal sealed class RaftSimWorld
         : $"{member.Id}: {s.Role} term {s.Term} vote {s.Vote} leader {s.Leader} base {s.Log.BaseIndex} last {s.Log.LastIndex} "
           + $"commit {s.Log.CommitIndex} durable {s.Log.DurableIndex} applied {s.Log.AppliedIndex}/{s.Log.ApplyingIndex} "
           + $"group {s.Configuration} lost {member.HasLostLog} recovering {s.Recovery is not null} floor {s.Recovery?.Floor} "
+          + (Pair is null ? "" : $"epoch {s.Pair.Epoch} store {member.Store} {PairStatus.Of(s).Reason} ")
           + $"install {s.Install?.Manifest.Index}/{s.Install?.IsInstalling} " + string.Join(' ', (s.Leading?.Members ?? [])
               .Select(p => $"[{p.Id} {p.State} match {p.Match} next {p.Next} out {p.InFlightAppends}]"))));
 
