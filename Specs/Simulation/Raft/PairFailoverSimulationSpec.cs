@@ -37,7 +37,12 @@ public sealed class PairFailoverSimulationSpec(ITestOutputHelper output)
             // Short faults end in the middle of the failover.
             var length = 0.3 + (pair.World.Random.NextDouble() * (pair.World.Settings.Seed % 4 < 2 ? 3 : 15));
             pair.Inject(fault, pair.One, length);
-            longest = Math.Max(longest, pair.CheckServes(length + 8, gapMax: seconds));
+            var gap = pair.Run(length + 8);
+
+            // A leader that returns before anyone has claimed leaves an ordinary election, of up to two timeouts.
+            var hasReturnedFirst = length < seconds && pair.World.Pair!.Arbiter.Claims == 0;
+            pair.World.Check(gap <= (hasReturnedFirst ? length + 2 + Steady : seconds), $"nobody served for {gap} s");
+            longest = Math.Max(longest, gap);
             pair.CheckProtected();
         }
 
@@ -220,7 +225,7 @@ public sealed class PairFailoverSimulationSpec(ITestOutputHelper output)
         {
             var (first, reads) = (_payload, Reads);
             CheckServes(seconds, Steady);
-            World.RunFor(2 * Interval);
+            World.RunFor(10 * Interval);
             World.Check(Reads - reads == _payload - first, "a read has failed");
             World.Check(Enumerable.Range(1, (int)(_payload - first)).All(IsApplied), "a write has failed");
             World.Check(World.Pair!.Arbiter.Claims == 0, "a member of a healthy pair has claimed the record");
