@@ -39,6 +39,24 @@ public sealed class HashCheckActorSpec : LongTimeoutTestKit
     }
 
     [Fact]
+    public void Full_disks_stop_puts_unless_the_member_with_space_can_continue_alone()
+    {
+        var alone = 1;
+        var leader = new HashCheckSettings
+        {
+            SumInterval = TimeSpan.FromMilliseconds(20),
+            CanContinueAlone = voter => voter == Ids[Volatile.Read(ref alone)],
+        };
+        Start(leader, followers: leader with { Space = new() { IsLogFull = true } });
+        ApplyEverywhere("a");
+        Until(() => leader.Space.IsQuorumFull);
+
+        Volatile.Write(ref alone, 0);
+
+        Until(() => !leader.Space.IsQuorumFull);
+    }
+
+    [Fact]
     public void Members_that_apply_the_same_entries_are_compared_and_raise_no_alarm()
     {
         Start(new HashCheckSettings { SumInterval = TimeSpan.FromMilliseconds(20) });
@@ -257,11 +275,11 @@ public sealed class HashCheckActorSpec : LongTimeoutTestKit
         return _gateway.ExpectMsg<AwaitRead>().Read;
     }
 
-    private void Start(HashCheckSettings settings)
+    private void Start(HashCheckSettings settings, HashCheckSettings? followers = null)
     {
         for (var i = 0; i < _actors.Length; i++)
         {
-            _actors[i] = Sys.ActorOf(PropsOf(i, settings));
+            _actors[i] = Sys.ActorOf(PropsOf(i, i == 0 ? settings : followers ?? settings));
         }
 
         foreach (var actor in _actors)

@@ -26,6 +26,15 @@ public sealed class RemovalClaimsSpec
     }
 
     [Fact]
+    public void Member_of_a_pair_stays_beside_a_forced_peer_only_as_the_holder()
+    {
+        var pair = MemberTable.Of(7, Table.Voters.Take(2));
+        _claims.LeaderChanged(new MemberId(1), TimeSpan.Zero);
+        Assert.Equal(RemovalVerdict.Removed, _claims.Add(Second, pair, TimeSpan.Zero));
+        Assert.Equal(RemovalVerdict.PeerHasSplitOff, _claims.Add(Second, pair, Grace, isHolder: true));
+    }
+
+    [Fact]
     public void Member_that_lost_its_leader_stays_only_for_an_election()
     {
         _claims.LeaderChanged(Second, TimeSpan.Zero);

@@ -1,6 +1,8 @@
 using ActorEtcd.Host.Tools.Init;
 using ActorEtcd.Host.Tools.Recovery.Planning;
+using ActorEtcd.Persistence.Import;
 using ActorEtcd.Specs.Host.Cluster;
+using ActorEtcd.Specs.Host.Member.Import;
 using ActorEtcd.Specs.Host.Tools.Recovery;
 using ActorEtcd.Specs.Support;
 using Xunit;
@@ -63,6 +65,35 @@ public sealed class DisasterSpec(ITestOutputHelper output)
         }
     }
 
+    [Fact]
+    public async Task Recovery_of_a_pair_names_the_writes_made_alone_that_it_lacks_and_drops_the_epoch()
+    {
+        var seed = SpecEnvironment.Seed ?? (SpecEnvironment.IsLong ? Random.Shared.Next() : 1);
+        output.WriteLine($"seed {seed}");
+        using var root = new TempDir();
+        var random = new Random(seed);
+        var life = new PairLife(root.Path, random);
+        var remnants = await life.RunAsync();
+        for (var done = 0; done < SpecEnvironment.Length(brief: 20, full: 300); done++)
+        {
+            using var scratch = new TempDir();
+            var directory = Path.Combine(scratch.Path, "latest");
+            var disaster = done < remnants.Count
+                ? new Disaster([Era.Early], [remnants[done]])
+                : await Disaster.DrawAsync(remnants, random, scratch.Path);
+            if (await CheckLatestAsync(disaster, directory) is not { } plan)
+            {
+                continue;
+            }
+
+            Assert.True(Restored.Read(new ImportPaths(directory, null)).Applier.Configuration.Epoch.IsNone);
+            var lacksWrites = life.Acknowledged.Keys.Except(RecoverTool.Read(directory).Keys).Any();
+            var showsPair = disaster.IsPlain && disaster.Sources.Any(static one => one.Kind != SourceKind.Snapshot);
+            var warning = showsPair ? "wrote alone" : "any change after";
+            Assert.True(!lacksWrites || plan.Contains(warning, StringComparison.Ordinal), $"{disaster}\n{plan}");
+        }
+    }
+
     private static Task<EtcdctlResult> RecoverAsync(Disaster disaster, string directory, params string[] flags)
         => RecoverTool.RunAsync([.. disaster.Flags, "--yes", "-wjson", "--data-dir", directory, .. flags]);
 
@@ -90,7 +121,8 @@ public sealed class DisasterSpec(ITestOutputHelper output)
         }
     }
 
-    private async Task CheckLatestAsync(Disaster disaster, string directory)
+    /// <returns>The plan, unless it needed a choice.</returns>
+    private async Task<string?> CheckLatestAsync(Disaster disaster, string directory)
     {
         var result = await RecoverAsync(disaster, directory);
         var report = result.Report();
@@ -98,7 +130,7 @@ public sealed class DisasterSpec(ITestOutputHelper output)
         {
             var fault = disaster.FaultOf(directory);
             Assert.True(fault is null, $"{disaster}: {fault}\n{result.Errors}");
-            return;
+            return result.Errors;
         }
 
         _refusals++;
@@ -118,13 +150,14 @@ public sealed class DisasterSpec(ITestOutputHelper output)
             (await RecoverAsync(disaster, directory, "--choose", candidate, "--accept-loss")).Succeeded();
             if (disaster.FaultOf(directory) is null)
             {
-                return;
+                return null;
             }
 
             Directory.Delete(directory, recursive: true);
         }
 
         Assert.True(disaster.Required() is [], $"{disaster}: no candidate is right\n{result.Errors}");
+        return null;
     }
 
     private async Task CheckEarlierAsync(Disaster disaster, long revision, string directory)

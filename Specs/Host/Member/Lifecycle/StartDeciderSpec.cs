@@ -47,6 +47,8 @@ public sealed class StartDeciderSpec
     private static readonly DirectoryState NeverServed = Intact with { Known = MemberTable.Of(ClusterId, [Unstarted, B, C]) };
     private static readonly DirectoryState Alone = Intact with { Known = MemberTable.Of(ClusterId, [A]) with { Removed = [B.Id, C.Id] }, MemberIdsWhenForced = 3 };
 
+    private static readonly PeerMemberList InPair = From(B) with { Members = [A, B], HasArbiter = true };
+
     private static readonly Dictionary<string, (StartupSettings Settings, DirectoryState State, PeerMemberList[] Peers, string Expected)> Table = new()
     {
         ["empty, new, no peer"] = (New, Empty, [], "^bootstrap A$"),
@@ -83,6 +85,10 @@ public sealed class StartDeciderSpec
         ["corrupt, no quorum, forced"] = (Forced, Corrupt, [Leaderless(From(B, A))], Salvage),
         ["corrupt, no peer"] = (New, Corrupt, [], Salvage),
         ["corrupt, no peer of two"] = (New, Corrupt, [], "^refuse.*start the other members and try again"),
+        ["corrupt, beside the holder"] = (New, Corrupt, [InPair with { IsHolder = true }], "^quarantine, recover A$"),
+        ["corrupt, may be the holder"] = (New, Corrupt, [InPair], "^refuse.*may have the only copy"),
+        ["forced, beside the holder"] = (Forced, Intact, [InPair with { IsHolder = true }], Splits),
+        ["forced, beside a restarted holder"] = (Forced, Intact, [Leaderless(InPair)], "^refuse.*could split a pair"),
         ["corrupt, two voters"] = (New, Corrupt, [From(B) with { Members = [A, B] }], Empties),
         ["corrupt, two voters, no peer"] = (New, Corrupt with { Known = MemberTable.Of(ClusterId, [A, B]) }, [], Empties),
         ["corrupt, two voters, WAL elsewhere"] = (New with { WalDirectory = "/wal" }, Corrupt, [From(B) with { Members = [A, B] }], "^refuse.*and the --wal-dir away"),

@@ -1,7 +1,9 @@
 using ActorEtcd.Host.Member.Runtime;
 using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Members;
+using ActorEtcd.Raft.Arbiter;
 using ActorEtcd.Specs.Host.Server.Api.Grpc;
+using ActorEtcd.Specs.Repo;
 using ActorEtcd.Specs.Support;
 using Xunit;
 
@@ -33,6 +35,50 @@ public sealed class ClusterReadinessSpec
 
         Assert.Equal((tolerance, isSafe ? StopOutcome.Safe : StopOutcome.Unsafe), (readiness.FailureTolerance, readiness.Judge("m1").Outcome));
     }
+
+    /// <summary>O has read an open record, B has not, H is the holder, and F a holder whose arbiter fails.</summary>
+    [Theory]
+    [InlineData("OO", "", "protected", 1, true)]
+    [InlineData("OOL", "", "protected", 1, true)]
+    [InlineData("OO", "is stopping", "protected", 0, false)]
+    [InlineData("OB", "", "unprotected", 0, false)]
+    [InlineData("BO", "", "unprotected", 0, false)]
+    [InlineData("OR", "", "unprotected", 0, false)]
+    [InlineData("OD", "", "unprotected", 0, false)]
+    [InlineData("DH", "", "alone", 0, true)]
+    [InlineData("BH", "", "alone", 0, true)]
+    [InlineData("BH", "is stopping", "alone", 0, false)]
+    [InlineData("BF", "", "alone", 0, false)]
+    [InlineData("HB", "", "alone", 0, false)]
+    [InlineData("HO", "", "alone", 0, false)]
+    public void First_member_of_a_pair_is_safe_to_stop_only_if_the_second_would_continue(
+        string pair, string problemOfSecond, string state, int tolerance, bool isSafe)
+    {
+        var reports = ReportsOf(pair).Zip(pair, (report, kind) => report with
+        {
+            Problem = report is { Id: 2, IsReady: true } ? problemOfSecond : report.Problem,
+            Pair = kind is 'R' or 'D' or 'L' ? null : new(kind is 'H' or 'F', kind is 'O' or 'H', "its reason"),
+        });
+
+        var readiness = ClusterReadiness.Of(TableOf(pair), reports);
+
+        Assert.Equal((state, tolerance), (readiness.Pair.State.Label(), readiness.FailureTolerance));
+        Assert.Equal(isSafe, readiness.Judge("m1").Outcome == StopOutcome.Safe);
+    }
+
+    [Fact]
+    public void Learner_beside_a_holder_is_not_promoted()
+    {
+        MemberReadiness[] reports = [Ready(1) with { Pair = new(true, true, "") }, Ready(2), Ready(3)];
+
+        Assert.NotNull(ClusterReadiness.Of(TableOf("RRL"), reports).ObstacleToPromoting(new MemberId(3)));
+    }
+
+    [Fact]
+    public void Reasons_of_a_pair_have_the_labels_that_the_manual_lists() => Assert.All(
+        Enum.GetValues<PairReason>(),
+        static reason => Assert.Matches(
+            $@"pair_reason.* {reason.Label()}\b", Repository.Read("docs/reference/metrics.md")));
 
     [Fact]
     public void Reason_with_a_member_down_names_that_member() => Assert.Equal(

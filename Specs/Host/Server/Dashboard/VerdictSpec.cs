@@ -20,6 +20,20 @@ public sealed class VerdictSpec(Browser browser) : IClassFixture<Browser>
     }
 
     [BrowserFact]
+    public Task Pair_is_healthy_while_protected_and_degraded_while_alone() => ServerPair.RunAsync(async pair =>
+    {
+        IPage page = await browser.OpenAsync(pair.First.Endpoint);
+        await Expect(page.GetByText("The cluster is healthy")).ToBeVisibleAsync(new() { Timeout = 60_000 });
+        await Expect(page.Locator("dl.facts")).ToContainTextAsync("Pairprotected");
+
+        await pair.UntilProtectedAsync();
+        await pair.Second.KillAsync();
+
+        await Expect(page.GetByText("m1 continues alone.")).ToBeVisibleAsync(new() { Timeout = 60_000 });
+        await Expect(page.GetByText("The cluster is degraded")).ToBeVisibleAsync();
+    });
+
+    [BrowserFact]
     public async Task Old_backup_and_a_lagging_or_diverged_standby_change_the_verdict()
     {
         using var dir = new TempDir();

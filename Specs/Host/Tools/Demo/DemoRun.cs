@@ -64,7 +64,7 @@ internal sealed partial class DemoRun : ChildProcess
     [GeneratedRegex(@"\b\d{5}\b")]
     private static partial Regex PagePort();
 
-    [GeneratedRegex("^(m3  |Error: )", RegexOptions.Multiline)]
+    [GeneratedRegex("^(m3  |arbiter |Error: )", RegexOptions.Multiline)]
     private static partial Regex EndOfResponse();
 
     [GeneratedRegex(@"(?<=^m\d +)\d+", RegexOptions.Multiline)]

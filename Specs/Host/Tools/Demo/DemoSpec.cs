@@ -38,6 +38,23 @@ public sealed class DemoSpec : IDisposable
     }
 
     [Fact]
+    public async Task Pair_continues_after_the_loss_of_a_member_and_then_of_the_arbiter()
+    {
+        await using var demo = await DemoRun.StartAsync(_temporary, wrap: static start =>
+        {
+            start.ArgumentList.Add("--pair");
+            return start;
+        });
+        await demo.UntilStatusAsync("Pair: protected");
+
+        await demo.TypeAsync("kill m1");
+        await demo.UntilStatusAsync("Pair: alone");
+        await demo.TypeAsync("kill arbiter");
+
+        await demo.UntilStatusAsync(@"m2 +\d+ +leader .* writing\narbiter +- +down");
+    }
+
+    [Fact]
     public async Task Command_that_does_not_apply_is_refused_and_the_demo_continues()
     {
         await using var demo = await DemoRun.StartAsync(_temporary);

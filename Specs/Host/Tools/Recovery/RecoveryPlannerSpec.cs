@@ -43,6 +43,16 @@ public sealed class RecoveryPlannerSpec
         => AssertAsks(reason, Sources(members, timelines));
 
     [Fact]
+    public void Directory_of_a_pair_may_be_outdated_unless_the_other_is_given_too()
+    {
+        SourceFacts[] pair =
+            [.. Sources("aa|a aabb", "").Select(static m => m with { Voters = m.Voters[..2], HasArbiter = true })];
+        Assert.Contains("whatever member 2 wrote alone", Plan(pair[0]).Losses[1], StringComparison.Ordinal);
+        Assert.Equal("m2", Plan(pair).Chosen?.Name);
+        Assert.DoesNotContain("alone", string.Join('\n', Plan(pair).Losses), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Forced_copy_that_continues_the_survivor_needs_a_choice()
         => AssertAsks("forced copy", Member(1, "aa"), Timeline(1, "aaabb") with { Voters = [new(1)] });
 
