@@ -10,7 +10,7 @@
 #   mutation     all mutants of the code that decides safety, and a new sample of others
 #   deployment   the alert rules, the image's commands and the Helm chart
 #   guest        the packages, the image and the runbooks under systemd and a kubelet, in qemu; needs root
-#   buckets      the backup's runbooks on MinIO and SeaweedFS, with and without versioning
+#   buckets      the backup's runbooks and an arbiter on MinIO and SeaweedFS, with and without versioning
 #   tenants      two Kubernetes API servers under prefix quotas
 #   isolation    a Kubernetes API server while a member is cut off; needs root
 #   applications client libraries, and Patroni, Vault, Traefik, CoreDNS and Kubernetes through faults; needs root

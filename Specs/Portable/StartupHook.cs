@@ -1,4 +1,5 @@
 using System.Runtime.Loader;
+using ActorEtcd.Specs.Host.Member.Arbiter;
 using ActorEtcd.Specs.Portable;
 
 /// <summary>
@@ -15,6 +16,9 @@ internal static class StartupHook
         string folder = Path.GetDirectoryName(typeof(StartupHook).Assembly.Location)!;
         AssemblyLoadContext.Default.Resolving += (context, name) =>
             Path.Combine(folder, name.Name + ".dll") is var file && File.Exists(file) ? context.LoadFromAssemblyPath(file) : null;
-        Environment.Exit(SpecRunner.Run(Environment.GetCommandLineArgs()[1..]));
+        string[] arguments = Environment.GetCommandLineArgs()[1..];
+        Environment.Exit(arguments is [AkkaInstance.Command, var directory, var hocon]
+            ? AkkaInstance.Run(directory, hocon)
+            : SpecRunner.Run(arguments));
     }
 }

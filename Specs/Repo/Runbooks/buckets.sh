@@ -1,6 +1,7 @@
 #!/bin/bash
-# Runs the backup's runbooks on MinIO and SeaweedFS, which it installs from conda-forge.
+# Runs the backup's runbooks and a pair's arbiter on MinIO and SeaweedFS, which it installs from conda-forge.
 # Usage: buckets.sh PROGRAM [CASE...], where a case is minio or seaweedfs, followed by -plain or -versioned.
+# With a further -arbiter, it runs the pair instead of the runbooks.
 set -Eeuo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 tools=$here/../../../.cache/buckets
@@ -10,7 +11,7 @@ shift
 # Each case has a network of its own, and its servers end with it. SeaweedFS puts sockets into /tmp: run one at a time.
 if [ $$ != 1 ]; then
   [ -d "$tools/bin" ] || micromamba create -y -q -p "$tools" -c conda-forge minio-server minio-client seaweedfs
-  [ $# -gt 0 ] || set -- {minio,seaweedfs}-{plain,versioned}
+  [ $# -gt 0 ] || set -- {minio,seaweedfs}-{plain,versioned}{,-arbiter}
   status=0
   for case; do
     work=$(mktemp -d)
@@ -36,7 +37,7 @@ mc() { "$tools/bin/mc" --config-dir "$work/mc" "$@"; }
 verify() { bin/etcdutl backup verify "$BACKUP_URL" --backup-key-file backup.key; }
 
 mkdir data
-case $1 in
+case ${1%-arbiter} in
   minio-plain | minio-versioned)
     MINIO_UPDATE=off MINIO_BROWSER=off MINIO_ROOT_USER=specs MINIO_ROOT_PASSWORD=specs-secret \
       "$tools/bin/minio" server --address 127.0.0.1:9000 --certs-dir certs data &> server.log &
@@ -53,7 +54,38 @@ until mc mb --ignore-existing store/backups && mc pipe store/backups/probe <<< p
   kill -0 $!
   sleep 1
 done
-[[ $1 == *-plain ]] || mc version enable store/backups
+[[ $1 == *-plain* ]] || mc version enable store/backups
+
+if [[ $1 == *-arbiter ]]; then
+  start() {
+    local client=http://127.0.0.1:${1}2379 peer=http://127.0.0.1:${1}2380
+    "$program" --name "m$1" --listen-client-urls "$client" --advertise-client-urls "$client" \
+      --listen-peer-urls "$peer" --initial-advertise-peer-urls "$peer" \
+      --initial-cluster m1=http://127.0.0.1:12380,m2=http://127.0.0.1:22380 \
+      --arbiter 's3://backups/pairs?endpoint=http://127.0.0.1:9000' &>> "m$1.log" &
+    members[$1]=$!
+  }
+  retry() {
+    local end=$((SECONDS + 90))
+    until "$@"; do ((SECONDS < end)); sleep 1; done
+  }
+  start 1
+  start 2
+  if [[ $1 == minio-* ]]; then
+    retry grep 'cannot be an arbiter, because the service accepts If-Match for a missing object' m1.log m2.log
+    if grep 'the pair is protected' m1.log m2.log; then exit 1; fi
+    retry "$program" ctl --endpoints 127.0.0.1:12379 put together 1
+    exit
+  fi
+  for victim in 1 2; do
+    retry curl -fsS "http://127.0.0.1:${victim}2379/safe-to-stop"
+    kill -KILL "${members[victim]}"
+    retry "$program" ctl --endpoints "127.0.0.1:$((3 - victim))2379" put "without/$victim" kept
+    start $victim
+  done
+  [ "$("$program" ctl --endpoints 127.0.0.1:12379 get --prefix without/ | grep -c kept)" = 2 ]
+  exit
+fi
 
 for runbook in backup incident; do
   mkdir -p "$work/$runbook/bin"

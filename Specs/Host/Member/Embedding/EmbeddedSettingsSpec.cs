@@ -2,6 +2,7 @@ using System.Text.Json;
 using ActorEtcd.Client;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Embedding;
+using ActorEtcd.Host.Member.Arbiter;
 using ActorEtcd.Host.Member.Embedding;
 using ActorEtcd.Host.Server;
 using ActorEtcd.Specs.Host.Server;
@@ -51,6 +52,7 @@ public sealed class EmbeddedSettingsSpec : IDisposable
         ["backup-url=file:///backup"] = static o => o.BackupUrl = "file:///backup",
         ["backup-url=file:///backup backup-key-file=/key"] = static o => (o.BackupUrl, o.BackupKeyFile) = ("file:///backup", "/key"),
         ["backup-url=file:///backup backup-retention=30d"] = static o => (o.BackupUrl, o.BackupRetention) = ("file:///backup", TimeSpan.FromDays(30)),
+        ["arbiter=s3://bucket/pairs"] = static o => o.Arbiter = "s3://bucket/pairs",
         ["force-new-cluster=true"] = static o => o.ForceNewCluster = true,
         ["compat-version=3.5.13"] = static o => o.CompatVersion = "3.5.13",
     };
@@ -61,6 +63,9 @@ public sealed class EmbeddedSettingsSpec : IDisposable
     public void Every_flag_has_an_embedded_form_or_a_reason()
     {
         var mapped = Equivalents.Keys.SelectMany(static flags => flags.Split(' ')).Select(static flag => flag.Split('=')[0]).ToHashSet();
+
+        // These need real files, with which EtcdRecordsSpec uses their options.
+        mapped.UnionWith(ArbiterSettings.CredentialNames);
         Assert.All(ServerFlags.All, flag => Assert.True(
             mapped.Contains(flag.Name) || ServerPlugin.SectionOf(flag) is not null || WhyNotEmbedded(flag) is not null,
             $"--{flag.Name} needs a key in akka.etcd and a property in EtcdOptions, or a reason in {nameof(WhyNotEmbedded)}"));

@@ -54,6 +54,8 @@ public sealed partial class IneffectiveSecuritySpec : IDisposable
         new("hocon-file", "--hocon-file=DIR/security.conf"),
         new("hocon-file", "--hocon-file=DIR/unbalanced.conf"),
         new("client-cert-auth", "--config-file=DIR/etcd.yml --client-cert-auth"),
+        new("arbiter-cacert arbiter-cert arbiter-key", "--arbiter-cacert=ca --arbiter-cert=c --arbiter-key=k"),
+        new("arbiter-user arbiter-password-file", "--arbiter-user=u --arbiter-password-file=p"),
         new("backup-key-file", "--backup-key-file=k") { IsRefused = true },
         new("standby-cacert", "--standby-of=https://127.0.0.1:3,http://127.0.0.1:4 --standby-cacert=CERT") { IsRefused = true },
         new("standby-cert standby-key", $"--standby-of=http://127.0.0.1:3 {StandbyPair}") { IsRefused = true },
