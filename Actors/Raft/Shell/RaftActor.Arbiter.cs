@@ -11,9 +11,13 @@ internal sealed partial class RaftActor
     /// <summary>A pair is briefly unprotected at each start and election, which is worth no warning.</summary>
     private const int QuietPeriods = 2;
 
+    /// <summary>The least time between two lines that differ only in why the arbiter fails.</summary>
+    private const int CausePeriods = 10;
+
     private IDisposable? _arbiterTicks;
     private TaskCompletionSource<PairStatus>? _refresh;
     private PairReason _loggedReason;
+    private (string? Text, TimeSpan At) _loggedCause;
     private TimeSpan _reasonSince;
 
     private void StartArbiterTicks()
@@ -65,9 +69,12 @@ internal sealed partial class RaftActor
 
         var mayPass = status.Protection is Protection.Off or Protection.Unprotected
             && s.Now - _reasonSince < QuietPeriods * _settings.HealthPeriod;
-        if (status.Reason != _loggedReason && status.Reason != PairReason.NoArbiter && !mayPass)
+        var hasNewCause = status.Reason == PairReason.ArbiterFails && status.Failure != _loggedCause.Text
+            && s.Now - _loggedCause.At >= CausePeriods * _settings.HealthPeriod;
+        if ((status.Reason != _loggedReason || hasNewCause) && status.Reason != PairReason.NoArbiter && !mayPass)
         {
             _loggedReason = status.Reason;
+            _loggedCause = (status.Failure, s.Now);
             var (level, state) = status.Protection switch
             {
                 Protection.Protected => (LogLevel.InfoLevel, "the pair is protected: "),
