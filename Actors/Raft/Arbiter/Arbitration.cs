@@ -49,7 +49,7 @@ internal static class Arbitration
         var pair = s.Pair;
         if (pair.Calls.End(s, response) is { } call)
         {
-            pair.Sighting = (call.Name, response.Record);
+            pair.Sighting = (call.Name, PairRules.IsRolledBack(s, response.Record) ? null : response.Record);
             if (!pair.IsHolder && PairRules.Grants(s, call, response.Record))
             {
                 BecomeHolder(s, fx);

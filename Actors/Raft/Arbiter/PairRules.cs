@@ -53,6 +53,13 @@ internal static class PairRules
             ? new ArbiterCall.Swap(s.Pair.Epoch.Record, record, HeldHere(s))
             : null;
 
+    /// <summary>
+    /// An epoch begins only once the record has reached the one before it. An older record thus comes from a backup
+    /// of the arbiter, may hide a claim, and counts as missing. Only the holder knows better, and claims it again.
+    /// </summary>
+    public static bool IsRolledBack(RaftState s, ArbiterRecord? record) =>
+        !s.Pair.IsHolder && record?.Epoch < s.Pair.Epoch.Number - 1;
+
     /// <summary>Whether the call's result makes this member the holder. One for another epoch does not.</summary>
     public static bool Grants(RaftState s, ArbiterCall call, ArbiterRecord? result) =>
         call is ArbiterCall.Swap swap && swap.Name == s.Pair.Epoch.Record

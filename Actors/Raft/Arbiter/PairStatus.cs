@@ -77,7 +77,7 @@ internal sealed record PairStatus(PairReason Reason, MemberId Peer, string? Fail
         PairReason.NotConfigured => "the pair uses an arbiter, but this member has no such setting",
         PairReason.PeerNotConfigured => $"{peer} has no arbiter setting",
         PairReason.ArbiterFails => $"this member cannot use the arbiter, so it needs {peer}: {Failure}",
-        PairReason.RecordMissing => $"the arbiter has no record of this pair, so this member needs {peer}. "
+        PairReason.RecordMissing => $"the arbiter has no current record of this pair, so this member needs {peer}. "
             + "If this lasts while both run, check that they have the same arbiter setting",
         PairReason.RecordNotOpen => $"the arbiter's record is not open yet, which needs {peer}",
         PairReason.PeerNotReady => $"{peer} is not ready",

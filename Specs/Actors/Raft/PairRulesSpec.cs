@@ -66,6 +66,18 @@ public sealed class PairRulesSpec
     [Fact]
     public void Missing_record_grants_nothing() => Assert.False(FollowerThatRead(null).LosePeer().IsClaiming);
 
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(2, true)]
+    public void Member_in_epoch_3_takes_a_record_from_before_epoch_2_as_missing(long restored, bool claims)
+    {
+        var member = FollowerThatRead(new(3, Second)).ReceiveChange(Encoded(SetEpoch, Second, new(RecordName, 3)));
+
+        member.Settle().LosePeer().Tick(1_000).Respond(OpenAt(restored));
+
+        Assert.Equal((claims, !claims), (member.IsClaiming, member.Reason == PairReason.RecordMissing));
+    }
+
     [Fact]
     public void Claim_waits_until_the_epoch_is_durable()
     {
