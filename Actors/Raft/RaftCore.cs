@@ -85,14 +85,14 @@ internal static class RaftCore
     }
 
     /// <summary>The transport has lost a member and cannot reconnect. That matters for the leader, and in a pair.</summary>
-    public static void PeerDown(RaftState s, MemberId member, List<RaftEffect> fx)
+    public static void PeerDown(RaftState s, MemberId member, List<RaftEffect> fx, bool isForeign = false)
     {
         if (s.Role == RaftRole.Follower && s.Leader == member)
         {
             Failover.Begin(s, fx);
         }
 
-        Arbitration.OnPeerDown(s, member, fx);
+        Arbitration.OnPeerDown(s, member, isForeign, fx);
         Finish(s, fx);
     }
 

@@ -35,11 +35,11 @@ internal static class Arbitration
         }
     }
 
-    public static void OnPeerDown(RaftState s, MemberId member, List<RaftEffect> fx)
+    public static void OnPeerDown(RaftState s, MemberId member, bool isForeign, List<RaftEffect> fx)
     {
         if (member == PairRules.PeerOf(s))
         {
-            s.Pair.Peer.Gone();
+            s.Pair.Peer.Gone(isForeign);
             Check(s, fx);
         }
     }

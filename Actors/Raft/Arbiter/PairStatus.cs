@@ -30,6 +30,7 @@ internal enum PairReason
     RecordNotOpen,
     PeerNotReady,
     PeerBlocked,
+    PeerReplaced,
     NoLeader,
 }
 
@@ -82,6 +83,8 @@ internal sealed record PairStatus(PairReason Reason, MemberId Peer, string? Fail
         PairReason.RecordNotOpen => $"the arbiter's record is not open yet, which needs {peer}",
         PairReason.PeerNotReady => $"{peer} is not ready",
         PairReason.PeerBlocked => $"{peer} has not read an open record; if this lasts, see its log",
+        PairReason.PeerReplaced => $"another cluster has responded at the address of {peer}. If the pair was restored, "
+            + "this member's data is obsolete. Otherwise stop that process, and restart this member",
         _ => $"this member has no leader, and waits for {peer}",
     };
 
@@ -97,6 +100,7 @@ internal sealed record PairStatus(PairReason Reason, MemberId Peer, string? Fail
             _ when peer.IsNone => s.Log.Matches(s.Log.AppliedIndex, s.Term) && hasLeader && s.Recovery is null
                 ? PairReason.NotAPair
                 : PairReason.NoArbiter,
+            { Peer.IsReplaced: true } => PairReason.PeerReplaced,
             { IsConfigured: false } => PairReason.NotConfigured,
             _ when peerReport == ArbiterReport.NotConfigured => PairReason.PeerNotConfigured,
             { Calls.Failure: not null } => PairReason.ArbiterFails,

@@ -26,14 +26,20 @@ internal sealed class PeerMonitor(RaftSettings settings)
     /// <summary>Since when the peer has kept up with this leader; null if it does not.</summary>
     public TimeSpan? HealthySince { get; private set; }
 
+    /// <summary>
+    /// This launch has found another cluster instead of its peer. The pair has then probably been restored without this
+    /// member, which must not revive the old one.
+    /// </summary>
+    public bool IsReplaced { get; private set; }
+
     public void Heard(TimeSpan now)
     {
         _leaderlessSince = _heardAt is null ? null : _leaderlessSince;
-        (_heardAt, _isGone) = (now, false);
+        (_heardAt, _isGone, IsReplaced) = (now, false, false);
     }
 
     /// <summary>The transport cannot reconnect to it.</summary>
-    public void Gone() => _isGone = true;
+    public void Gone(bool isForeign) => (_isGone, IsReplaced) = (true, IsReplaced || (isForeign && _heardAt is null));
 
     public void AskedToRecover(TimeSpan now) => _recoveryAskedAt = now;
 
@@ -49,7 +55,7 @@ internal sealed class PeerMonitor(RaftSettings settings)
         // After a pause of this process, the messages that disprove the suspicion are still queued.
         var isConfirmed = now - _suspectSince >= (follower is null ? settings.Grace : settings.HeartbeatInterval / 2);
         var mayBeStarting = _heardAt is null && now - _startedAt < MeetingTimeouts * timeout;
-        HasFailed = !mayBeStarting && (_isGone || isConfirmed || now - _recoveryAskedAt < timeout);
+        HasFailed = !mayBeStarting && !IsReplaced && (_isGone || isConfirmed || now - _recoveryAskedAt < timeout);
 
         var keepsUp = follower is { Match: > 0, Report.CanLead: true } && !HasFailed;
         HealthySince = keepsUp ? HealthySince ?? now : null;

@@ -240,6 +240,18 @@ public sealed class PairRulesSpec
     }
 
     [Fact]
+    public void Member_that_finds_another_cluster_at_its_peer_claims_only_if_it_has_met_that_peer()
+    {
+        var returned = new PairMember().Tick(0).Respond(OpenAt(1)).Do(FindAnotherCluster).LosePeer().Tick(20_000);
+
+        Assert.Equal((false, PairReason.PeerReplaced), (returned.IsClaiming, returned.Reason));
+        Assert.True(FollowerThatRead(OpenAt(1)).Do(FindAnotherCluster).IsClaiming);
+
+        static void FindAnotherCluster(RaftState s, List<RaftEffect> fx) =>
+            RaftCore.PeerDown(s, Second, fx, isForeign: true);
+    }
+
+    [Fact]
     public void Member_that_starts_alone_waits_ten_election_timeouts_for_its_peer()
     {
         var member = new PairMember().Tick(0).Respond(OpenAt(1)).LosePeer();
