@@ -25,6 +25,10 @@ internal sealed class ArbiterCalls(RaftSettings settings)
     /// <summary>Whether a requested read has no outcome yet.</summary>
     public bool IsBusy => IsReadRequested || _awaited.Call is not null;
 
+    /// <summary>Whether the arbiter has just shown a record that this member could claim.</summary>
+    public bool HasJustFoundOpen(RaftState s) =>
+        s.Pair.Report == ArbiterReport.Ready && s.Now - _endedAt < settings.HealthPeriod;
+
     public void Check(RaftState s, List<RaftEffect> fx)
     {
         if (_awaited.Call is { } overdue && s.Now - _awaited.Since >= TimeoutPeriods * settings.HealthPeriod)
@@ -108,7 +112,11 @@ internal sealed class ArbiterCalls(RaftSettings settings)
         var pair = s.Pair;
         var isAboutToOpen = pair.Record is { IsOpen: false } record && record.Epoch < pair.Epoch.Number;
         var isSteady = Failure is null && (pair.IsHolder || PairStatus.Of(s).Protection == Protection.Protected);
-        return isSteady ? ReadPeriods * settings.HealthPeriod
+
+        // The result tells a follower whether it will take over, or should send its clients to the leader.
+        var missesLeader = s.Leading is null && s.Now - s.LeaderHeardAt >= settings.ElectionTimeout / 2;
+        return isSteady && missesLeader ? settings.Grace
+            : isSteady ? ReadPeriods * settings.HealthPeriod
             : isAboutToOpen ? settings.Grace
             : settings.HealthPeriod;
     }

@@ -46,7 +46,7 @@ internal sealed class OutageMonitor
         var gap = s.Now - (_checkedAt > _contactAt ? _checkedAt : _contactAt);
         PausedFor += gap > s.Settings.HealthPeriod ? gap : TimeSpan.Zero;
         _checkedAt = s.Now;
-        _withoutQuorumAt = ReachesQuorum(s) ? _withoutQuorumAt : s.Now;
+        _withoutQuorumAt = ReachesQuorum(s) || IsAboutToTakeOver(s) ? _withoutQuorumAt : s.Now;
         var found = Find(s);
         _foundAt = found == Outage.None ? null : _foundAt ?? s.Now;
 
@@ -71,6 +71,10 @@ internal sealed class OutageMonitor
 
     private static bool ReachesQuorum(RaftState s)
         => s.EffectiveVoters.IsQuorum(id => id == s.Id || s.Health.Links.IsUp(id, s.Now));
+
+    /// <summary>In a pair, this is the ordinary election: the only other endpoint is the silent leader.</summary>
+    private bool IsAboutToTakeOver(RaftState s) => s.Pair.Calls.HasJustFoundOpen(s)
+        && _hadContact && s.Now - _contactAt < SuspectPeriods * s.Settings.HealthPeriod;
 
     private Outage Find(RaftState s)
     {

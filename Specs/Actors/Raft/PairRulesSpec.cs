@@ -1,6 +1,7 @@
 using ActorEtcd.Log;
 using ActorEtcd.Raft;
 using ActorEtcd.Raft.Arbiter;
+using ActorEtcd.Raft.Health;
 using ActorEtcd.Raft.Recovery;
 using Xunit;
 using static ActorEtcd.Log.ConfigurationChangeKind;
@@ -61,6 +62,25 @@ public sealed class PairRulesSpec
         var member = FollowerThatRead(new(epoch, new(holder))).ReceiveChange(SecondEpoch).Settle().LosePeer();
 
         Assert.Equal(claims ? new ArbiterRecord(2, Me) : null, (member.Call as ArbiterCall.Swap)?.Next);
+    }
+
+    [Theory]
+    [InlineData(true, 0, true)]
+    [InlineData(true, 2, false)]
+    [InlineData(false, 0, false)]
+    public void Follower_of_a_silent_leader_keeps_its_clients_only_if_it_finds_the_record_open(
+        bool responds, ulong holder, bool keeps)
+    {
+        var member = FollowerThatRead(OpenAt(1)).Tick(600);
+        Assert.IsType<ArbiterCall.Read>(member.Call);
+        if (responds)
+        {
+            member.Respond(new(1, new(holder)));
+        }
+
+        member.Tick(600).Do(static (s, _) => RaftCore.CheckHealth(s));
+
+        Assert.Equal(keeps ? Outage.None : Outage.Isolated, member.State.Health.Outage.Suspected);
     }
 
     [Fact]

@@ -38,8 +38,9 @@ PAIR_GOALS = {
     **at_either("kill stop wipe", {"GapSeconds": 0.5}),
     **at_either("kill-distant-arbiter", {"GapSeconds": 0.5 + 0.3}),
     "rolling-restart": {"GapSeconds": 0.5},
-    "leader-cut-link": {"GapSeconds": 3},
-    **at_either("freeze unplug mute hung-disk full-disk", {"GapSeconds": 3}),
+    **at_either("freeze", {"GapSeconds": 3, "Lost10": 6}),  # Six sessions stay at the frozen member.
+    "leader-cut-link": {"GapSeconds": 3, "Lost10": 0},
+    **at_either("unplug mute hung-disk full-disk", {"GapSeconds": 3, "Lost10": 0}),
     **{f"arbiter-{kind}": UNNOTICED for kind in ("down", "silent", "slow", "emptied")},
     **at_either("outdated returns-first", {}),
 }
