@@ -18,7 +18,8 @@ internal sealed class BoundObject
     private BoundObject(JsonObject json, object? instance, JsonTypeInfo? declared, BoundObject? parent, string place)
     {
         (Json, HasOwnPath) = (json, !place.StartsWith(NoId) && parent?.HasOwnPath != false);
-        Path = IsRoot ? "" : parent?.Path + place;
+        (Parent, Name) = (parent, place.TrimStart(NoId));
+        Path = IsRoot ? "" : parent?.Path + Below(place, IdOf(json) ?? "");
         _discriminator = declared?.PolymorphismOptions?.TypeDiscriminatorPropertyName;
 
         // Writing renumbers preserved references, so those inside an unknown property would lead elsewhere.
@@ -38,6 +39,11 @@ internal sealed class BoundObject
     public JsonTypeInfo? Type { get; }
 
     public object Instance { get; }
+
+    public BoundObject? Parent { get; }
+
+    /// <summary>The property and keys that lead from the parent to this object, or to its list.</summary>
+    public string Name { get; }
 
     /// <summary>False at and below a list item without an id.</summary>
     public bool HasOwnPath { get; }
@@ -86,14 +92,19 @@ internal sealed class BoundObject
         {
             case JsonArray array:
                 var items = KeepsOrder(value) ? ((IEnumerable)value!).Cast<object?>().ToList() : [];
-                return array.SelectMany((item, at) => Walk(
-                    item, items.ElementAtOrDefault(at), element, parent, IdOf(item) is null ? NoId + place : place));
+                var holdsCollections = element?.Kind != JsonTypeInfoKind.Object;
+                return array.SelectMany((item, at) =>
+                {
+                    var list = holdsCollections ? Below(place, $"{at}") : place;
+                    var marked = IdOf(item) is null ? NoId + list : list;
+                    return Walk(item, items.ElementAtOrDefault(at), element, parent, marked);
+                });
             case JsonObject map when type?.Kind == JsonTypeInfoKind.Dictionary && value is IDictionary dictionary:
                 var values = dictionary.Keys.Cast<object>().ToLookup(NameOf, key => dictionary[key]);
                 return map.SelectMany(entry
                     => Walk(entry.Value, values[entry.Key].FirstOrDefault(), element, parent, Below(place, entry.Key)));
             case JsonObject one:
-                var bound = new BoundObject(one, value, type, parent, Below(place, IdOf(one) ?? ""));
+                var bound = new BoundObject(one, value, type, parent, place);
                 return one.Where(static child => child.Value is JsonObject or JsonArray)
                     .SelectMany(child => bound.WalkProperty(child.Key, child.Value)).Prepend(bound);
             default:

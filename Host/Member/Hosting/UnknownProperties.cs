@@ -28,19 +28,22 @@ internal static class UnknownProperties
                 && writtenOfType[one.Type].Count() <= storedOfType[one.Type].Count());
         }
 
-        var addedAt = added.Select(static one => one.Path).ToHashSet();
+        var addedTypes = added.Select(static one => one.Type).ToHashSet();
         foreach (var old in before.Where(static one => one.Unknown.Any()))
         {
-            var unknown = old.Unknown.ToList();
-            var heirs = survivors[old].Union(ReplacementOf(old)).ToList();
+            var heirs = HeirsOf(old).ToList();
             var mayHaveCopy = heirs is []
                 ? added.Count > 0 || newRoot?.Type == old.Type
-                : addedAt.Contains(old.Path) && heirs.All(heir => heir.Path != old.Path);
-
-            // A null reads like a missing property, so it is no reason to refuse an update.
-            Require(!mayHaveCopy || unknown.All(static property => property.Value is null), old);
-            heirs.ForEach(heir => Add(unknown, old, heir));
+                : addedTypes.Overlaps([old.Type, null]) && !heirs.Exists(heir => HasStayed(old, heir));
+            Require(!mayHaveCopy, old);
+            heirs.ForEach(heir => Add([.. old.Unknown], old, heir));
         }
+
+        IEnumerable<BoundObject> HeirsOf(BoundObject old) => survivors[old].Union(ReplacementOf(old));
+
+        bool HasStayed(BoundObject? old, BoundObject? heir) => old is null || heir is null
+            ? old == heir
+            : old.Name == heir.Name && HeirsOf(old).Contains(heir) && HasStayed(old.Parent, heir.Parent);
 
         IEnumerable<BoundObject> ReplacementOf(BoundObject old)
         {
@@ -79,7 +82,8 @@ internal static class UnknownProperties
             throw new JsonException(
                 $"{old.Json.GetPath()} has the property '{old.Unknown.First().Key}', which {old.Type!.Type.Name} "
                 + "lacks, and it is unclear which object of the result should keep it. Change the object itself, or "
-                + "give its type [JsonExtensionData] and copy it by `with`. To remove it, add no object in that update.");
+                + "give its type [JsonExtensionData] and copy it by `with`. To move or remove it, add or copy no nested "
+                + "object in that update.");
         }
     }
 }

@@ -17,7 +17,6 @@ public sealed class JsonUpdateSpec
     [InlineData("{'Map':{'a':{'N':1,'X':1}}}", "{'Map':{'a':{'N':2}}}", "{'Map':{'a':{'N':2,'X':1}}}")]
     [InlineData("{'Map':{'id':{'N':1,'X':1}}}", "{'Map':{'id':{'N':2}}}", "{'Map':{'id':{'N':2,'X':1}}}")]
     [InlineData("{'List':[{'Id':1,'X':1}]}", "{'List':[{'Id':1,'N':2}]}", "{'List':[{'Id':1,'N':2,'X':1}]}")]
-    [InlineData("{'List':[{'N':1,'X':null}]}", "{'List':[{'N':2}]}", "{'List':[{'N':2}]}")]
     [InlineData("{'Id':1,'X':1}", "{'Id':2}", "{'Id':2,'X':1}")]
     [InlineData("{'kind':'dog','N':1}", "{'N':2}", "{'kind':'dog','N':2}")]
     public void Unknown_property_stays_with_its_object(string stored, string updated, string expected)
@@ -26,6 +25,7 @@ public sealed class JsonUpdateSpec
     [Theory]
     [InlineData("{'List':[{'N':1,'X':1}]}", "{'List':[{'N':2}]}")]
     [InlineData("{'List':[{'X':1},{'X':2}]}", "{'List':[{}]}")]
+    [InlineData("{'List':[{'N':1,'X':null}]}", "{'List':[{'N':2}]}")]
     [InlineData("{'FormerN':1}", "{'N':2}")]
     [InlineData("{'X':1,'X':2}", "{}")]
     [InlineData("{'Map':{'a':{'X':1},'b':{'X':2}}}", "{'Map':{'c':{}}}")]
@@ -78,11 +78,10 @@ public sealed class JsonUpdateSpec
         });
 
     [Fact]
-    public void Item_that_leaves_its_list_while_another_is_added_needs_an_id()
+    public void Item_that_leaves_its_list_while_another_is_added_is_refused()
     {
         AssertRefused<Item>("$.List[0]", "{'List':[{'X':1}]}", Archive);
-        Assert.Equal(
-            "{'List':[{'N':2}],'Map':{'a':{'Id':1,'X':1}}}", Update<Item>("{'List':[{'Id':1,'X':1}]}", Archive));
+        AssertRefused<Item>("$.List[0]", "{'List':[{'Id':1,'X':1}]}", Archive);
 
         static Item Archive(Item old)
             => old with { List = [old.List![0] with { Id = 0, N = 2 }], Map = new() { ["a"] = old.List[0] } };
@@ -128,6 +127,14 @@ public sealed class JsonUpdateSpec
     [Fact]
     public void Removed_object_that_a_replacement_may_copy_is_refused() => AssertRefused<Tuple<Pet[], Counter>>(
         "$.Item1[0]", "{'Item1':[{'kind':'cat','X':2}],'Item2':{'X':1}}", static _ => new([], new()));
+
+    [Fact]
+    public void Object_that_moves_is_refused_if_the_update_adds_one_of_its_type()
+    {
+        AssertRefused<Counter[][]>("$[0][0]", "[[{'X':1}],[]]", static old => [[old[0][0].Next()], old[0]]);
+        AssertRefused<Tuple<Counter, Counter>>(
+            "$.Item1", "{'Item1':{'Id':7,'X':1}}", static old => new(old.Item1.Next(), old.Item1));
+    }
 
     [Fact]
     public void Object_under_a_date_keeps_its_unknown_property()
