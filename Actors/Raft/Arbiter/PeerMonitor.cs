@@ -38,7 +38,7 @@ internal sealed class PeerMonitor(RaftSettings settings)
         (_heardAt, _isGone, IsReplaced) = (now, false, false);
     }
 
-    /// <summary>The transport cannot reconnect to it.</summary>
+    /// <summary>The transport cannot reconnect to it, or another cluster responds in its place.</summary>
     public void Gone(bool isForeign) => (_isGone, IsReplaced) = (true, IsReplaced || (isForeign && _heardAt is null));
 
     public void AskedToRecover(TimeSpan now) => _recoveryAskedAt = now;

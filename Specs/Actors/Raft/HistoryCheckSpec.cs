@@ -47,6 +47,27 @@ public sealed class HistoryCheckSpec
         Assert.Equal(!hasMet, Stops(member));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Pair_member_claims_nothing_if_its_peer_of_another_history_knows_another_directory(bool wasRecreated)
+    {
+        var table = IncarnationTable.New(1) with { Own = Own };
+        var manifest = Manifest(50, 3) with
+        {
+            Terms = new([Shared, Latest]),
+            Configuration = new PairMember().State.Configuration,
+        };
+        var member = new PairMember(new(3, MemberId.None, manifest, [], 50), new MemoryIncarnationStore(table));
+        var known = wasRecreated ? Own with { DirectoryId = 9 } : Own;
+        var stamp = Stamp(90, Latest with { Nonce = 31 }) with { Sender = null, Receiver = known };
+
+        member.Tick(0).Respond(PairMember.OpenAt(1));
+        member.Receive(new PeerMessage.Probe(Second, Me, 90, 3, IsResponse: true) { Stamp = stamp });
+
+        Assert.Equal(!wasRecreated, member.LosePeer().Tick(20_000).IsClaiming);
+    }
+
     [Fact]
     public void Paused_leader_of_another_history_neither_starts_a_recovery_nor_stops_a_member_with_a_leader()
     {

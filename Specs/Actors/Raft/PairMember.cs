@@ -2,6 +2,7 @@ using ActorEtcd.Log;
 using ActorEtcd.Raft;
 using ActorEtcd.Raft.Arbiter;
 using ActorEtcd.Raft.Health;
+using ActorEtcd.Raft.Recovery;
 using Xunit;
 using static ActorEtcd.Specs.Actors.Raft.CoreMember;
 
@@ -12,11 +13,12 @@ internal sealed class PairMember : IArbiter
 {
     public const ulong RecordName = 7;
 
-    public PairMember()
+    public PairMember(LogRecovered? recovered = null, IIncarnationStore? incarnations = null)
     {
-        Core = new CoreMember(voters: 2, adjust: settings => settings with
+        Core = new CoreMember(voters: 2, recovered: recovered, adjust: settings => settings with
         {
             Arbiter = this,
+            Incarnations = incarnations,
             InitialConfiguration = settings.InitialConfiguration with { Epoch = new(RecordName, 1) },
         });
     }
