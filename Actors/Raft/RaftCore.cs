@@ -84,7 +84,7 @@ internal static class RaftCore
         Finish(s, fx);
     }
 
-    /// <summary>The transport has lost a member and cannot reconnect. That matters for the leader, and in a pair.</summary>
+    /// <summary>The transport cannot reconnect to a member. That matters for the leader, and in a pair.</summary>
     public static void PeerDown(RaftState s, MemberId member, List<RaftEffect> fx, bool isForeign = false)
     {
         if (s.Role == RaftRole.Follower && s.Leader == member)

@@ -27,7 +27,8 @@ internal sealed class PairStatusHolder
         }
 
         var request = new TaskCompletionSource<PairStatus>(TaskCreationOptions.RunContinuationsAsynchronously);
-        return (Interlocked.CompareExchange(ref _requested, request, null) ?? request).Task.WaitAsync(cancellationToken);
+        var shared = Interlocked.CompareExchange(ref _requested, request, null) ?? request;
+        return shared.Task.WaitAsync(cancellationToken);
     }
 
     /// <summary>For the Raft actor, which completes it.</summary>
