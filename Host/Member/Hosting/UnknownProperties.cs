@@ -47,7 +47,9 @@ internal static class UnknownProperties
 
         IEnumerable<BoundObject> ReplacementOf(BoundObject old)
         {
-            var isOnly = old.HasOwnPath && storedOfType[old.Type].Count() == 1 && writtenOfType[old.Type].Count() == 1;
+            // An object whose instance cannot be seen may be of any type.
+            var isOnly = old.HasOwnPath && !storedOfType.Contains(null) && !writtenOfType.Contains(null)
+                && storedOfType[old.Type].Count() == 1 && writtenOfType[old.Type].Count() == 1;
             var one = old.IsRoot ? newRoot : isOnly ? writtenOfType[old.Type].FirstOrDefault(added.Contains) : null;
             return one is not null && (one.Type, one.Path) == (old.Type, old.Path) ? [one] : [];
         }
@@ -82,8 +84,8 @@ internal static class UnknownProperties
             throw new JsonException(
                 $"{old.Json.GetPath()} has the property '{old.Unknown.First().Key}', which {old.Type!.Type.Name} "
                 + "lacks, and it is unclear which object of the result should keep it. Change the object itself, or "
-                + "give its type [JsonExtensionData] and copy it by `with`. To move or remove it, add or copy no nested "
-                + "object in that update.");
+                + "give its type [JsonExtensionData] and copy it by `with`. To move or remove it, add or copy no "
+                + "nested object in that update.");
         }
     }
 }

@@ -137,6 +137,11 @@ public sealed class JsonUpdateSpec
     }
 
     [Fact]
+    public void Object_that_moves_into_a_query_leaves_nothing_to_its_successor()
+        => AssertRefused<Tuple<Counter, IEnumerable<Counter>>>(
+            "$.Item1", "{'Item1':{'X':1},'Item2':[]}", static old => new(new(), old.Item2.Append(old.Item1)));
+
+    [Fact]
     public void Object_under_a_date_keeps_its_unknown_property()
     {
         const string Stored = "{'2024-01-02':{'X':1}}";
