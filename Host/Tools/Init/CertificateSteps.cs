@@ -11,7 +11,8 @@ internal sealed class CertificateSteps(TrustDomain domain)
 
 
         A member or proxy that runs release 0.4.0 learns nothing from others, and refuses only the certificates that
-        this folder records. Until you upgrade it, only a rotation is certain.
+        this folder records. Until you upgrade it, only a rotation is certain. Before you roll a host back to that
+        release, repeat any copy that it has missed.
         """;
 
     private string Clients => string.Join('\n', domain.ClientFolders.Select(static folder => $"   - {folder}"));
