@@ -35,7 +35,9 @@ internal sealed class CertificateAuthority(
         request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority(0));
         request.CertificateExtensions.Add(new X509KeyUsageExtension(usage, critical: true));
         request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
-        using var certificate = request.CreateSelfSigned(now - ClockSkew, now.AddDays(LifetimeDays));
+
+        // Backdated, because no renewal could repair a CA that a wrong clock has made start in the future.
+        using var certificate = request.CreateSelfSigned(now.AddDays(-LifetimeDays), now.AddDays(LifetimeDays));
         return (certificate.ExportCertificatePem(), key.ExportPkcs8PrivateKeyPem());
     }
 

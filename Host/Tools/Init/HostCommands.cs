@@ -1,3 +1,4 @@
+using System.Security.Cryptography.X509Certificates;
 using ActorEtcd.Host.Client.Tls;
 using static ActorEtcd.Host.Tools.Init.NextSteps;
 
@@ -36,16 +37,24 @@ internal static class HostCommands
                 ! echo "NOT REVOKED here. Copy $1 and its file to the folder of this member, and run init again."; }'
         """;
 
+    // With a wrong clock at the workstation, every host would get certificates that nobody accepts.
+    private const string DefineValid = """
+        valid='valid() { [ $(date +%s) -ge $1 ] && [ $(date +%s) -lt $2 ] && return
+              echo "NOT COPIED: the certificates are not valid at $(date), the time of this host."
+              ! echo "Stop here, and give them to nobody. Correct the wrong clock, and run init renew."; }'
+        """;
+
+    private const string ServerCertificate = "server.pem";
     private const string Then = " &&\n    ";
 
     public static IReadOnlyList<string> Bundles { get; } = [TrustKind.Client.Bundle, TrustKind.Peer.Bundle];
 
     public static IReadOnlyList<string> Keys { get; } =
-        ["server.pem", "server-key.pem", "peer.pem", "peer-key.pem", "standby.pem", "standby-key.pem"];
+        [ServerCertificate, "server-key.pem", "peer.pem", "peer-key.pem", "standby.pem", "standby-key.pem"];
 
     /// <summary>A host that is down does not hold up the others.</summary>
     public static string CopyKeys(IEnumerable<MemberFolder> members)
-        => Lines([DefineUpdate, .. members.Select(static member => Copy(member, [.. Keys, Statements]))]);
+        => Lines([DefineUpdate, DefineValid, .. members.Select(static one => Copy(one, [.. Keys, Statements]))]);
 
     /// <summary>
     /// Also outdates the copies that lack a new host, which their rotations would skip. A host that is down, for which
@@ -63,7 +72,8 @@ internal static class HostCommands
         // The statement that retires a CA spreads by itself, so it waits until every host has its new keys.
         var copies = rounds[..^1].Append([.. rounds[^1], Statements])
             .SelectMany(files => members.Select(member => Copy(member, files)));
-        return Lines([DefineUpdate, string.Join(Then, copies.Append("echo Every member has the files."))]);
+        string[] definitions = rounds.Contains(Keys) ? [DefineUpdate, DefineValid] : [DefineUpdate];
+        return Lines([.. definitions, string.Join(Then, copies.Append("echo Every member has the files."))]);
     }
 
     public static string CopyLists(IEnumerable<MemberFolder> members)
@@ -104,8 +114,18 @@ internal static class HostCommands
     private static string Copy(MemberFolder member, IEnumerable<string> files, string then = "")
     {
         // The statements and the ledger are written after this text is made, and a folder of 0.4.0 has neither yet.
-        var packed = files.Where(file => file == Statements || member.Has(file)).Append(Serials);
+        string[] packed = [.. files.Where(file => file == Statements || member.Has(file)), Serials];
+        var condition = packed.Contains(ServerCertificate) ? IfValid(member) : "";
         return $"{Pack} -C {Quote(member.Location)} -cf - {string.Join(' ', packed)} |\n"
-            + $"      ssh root@{member.Member.Host} \"${{update:?}}{then}\"";
+            + $"      ssh root@{member.Member.Host} \"{condition}${{update:?}}{then}\"";
+    }
+
+    // A member's certificates are issued together, so one stands for all.
+    private static string IfValid(MemberFolder member)
+    {
+        var file = CertificateFile.Read(Path.Combine(member.Location, ServerCertificate));
+        using var certificate = X509Certificate2.CreateFromPem(file.Pem);
+        var (start, end) = (new DateTimeOffset(certificate.NotBefore), new DateTimeOffset(certificate.NotAfter));
+        return $"${{valid:?}} && valid {start.ToUnixTimeSeconds()} {end.ToUnixTimeSeconds()} && ";
     }
 }
