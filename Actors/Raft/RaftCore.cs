@@ -85,14 +85,14 @@ internal static class RaftCore
     }
 
     /// <summary>The transport cannot reconnect to a member. That matters for the leader, and in a pair.</summary>
-    public static void PeerDown(RaftState s, MemberId member, List<RaftEffect> fx, bool isForeign = false)
+    public static void PeerDown(RaftState s, MemberId member, List<RaftEffect> fx, bool hasRefused = false)
     {
         if (s.Role == RaftRole.Follower && s.Leader == member)
         {
             Failover.Begin(s, fx);
         }
 
-        Arbitration.OnPeerDown(s, member, isForeign, fx);
+        Arbitration.OnPeerDown(s, member, hasRefused, fx);
         Finish(s, fx);
     }
 

@@ -35,11 +35,16 @@ internal static class Arbitration
         }
     }
 
-    public static void OnPeerDown(RaftState s, MemberId member, bool isForeign, List<RaftEffect> fx)
+    public static void OnPeerDown(RaftState s, MemberId member, bool hasRefused, List<RaftEffect> fx)
     {
         if (member == PairRules.PeerOf(s))
         {
-            s.Pair.Peer.Gone(isForeign);
+            if (hasRefused)
+            {
+                s.Pair.Peer.Refused();
+            }
+
+            s.Pair.Peer.Gone();
             Check(s, fx);
         }
     }

@@ -83,8 +83,9 @@ internal sealed record PairStatus(PairReason Reason, MemberId Peer, string? Fail
         PairReason.RecordNotOpen => $"the arbiter's record is not open yet, which needs {peer}",
         PairReason.PeerNotReady => $"{peer} is not ready",
         PairReason.PeerBlocked => $"{peer} has not read an open record; if this lasts, see its log",
-        PairReason.PeerReplaced => $"another cluster has responded at the address of {peer}. If the pair was restored, "
-            + "this member's data is obsolete. Otherwise stop that process, and restart this member",
+        PairReason.PeerReplaced => $"the address of {peer} has responded, but not as this member's peer; see the log. "
+            + "If the pair was restored or created anew, this data may be obsolete. Otherwise repair that member, "
+            + "or stop it and restart this one",
         _ => $"this member has no leader, and waits for {peer}",
     };
 

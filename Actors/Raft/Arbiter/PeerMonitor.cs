@@ -27,8 +27,8 @@ internal sealed class PeerMonitor(RaftSettings settings)
     public TimeSpan? HealthySince { get; private set; }
 
     /// <summary>
-    /// This launch has found another cluster instead of its peer. The pair has then probably been restored without this
-    /// member, which must not revive the old one.
+    /// Something has responded in the place of a peer that this launch has not met. The pair may have been restored or
+    /// created anew, with another record. So a member starts alone only if nothing responds, whatever the reason.
     /// </summary>
     public bool IsReplaced { get; private set; }
 
@@ -38,8 +38,11 @@ internal sealed class PeerMonitor(RaftSettings settings)
         (_heardAt, _isGone, IsReplaced) = (now, false, false);
     }
 
-    /// <summary>The transport cannot reconnect to it, or another cluster responds in its place.</summary>
-    public void Gone(bool isForeign) => (_isGone, IsReplaced) = (true, IsReplaced || (isForeign && _heardAt is null));
+    /// <summary>The transport cannot reconnect to it.</summary>
+    public void Gone() => _isGone = true;
+
+    /// <summary>Its address responds, but one side does not accept the other.</summary>
+    public void Refused() => IsReplaced = _heardAt is null;
 
     public void AskedToRecover(TimeSpan now) => _recoveryAskedAt = now;
 

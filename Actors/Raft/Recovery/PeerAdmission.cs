@@ -23,6 +23,11 @@ internal static class PeerAdmission
             Stamps.Record(s, known, message, fx);
         }
 
+        if (verdict != PeerVerdict.Handle && message.From == PairRules.PeerOf(s))
+        {
+            s.Pair.Peer.Refused();
+        }
+
         Act(s, message, facts, verdict, fx);
         return verdict == PeerVerdict.Handle;
     }
@@ -104,13 +109,6 @@ internal static class PeerAdmission
 
     private static void RejectHistory(RaftState s, PeerMessage message, in PeerFacts facts, List<RaftEffect> fx)
     {
-        // A pair that was created anew with the same flags has the same ids, but each history has its own record.
-        var knowsOtherDirectory = message.Stamp?.Receiver is not null && !facts.KnowsThisDirectory;
-        if (knowsOtherDirectory && message.From == PairRules.PeerOf(s))
-        {
-            s.Pair.Peer.Gone(isForeign: true);
-        }
-
         s.Leading?.Find(message.From)?.LostLog(s.Log.LastIndex);
         fx.Add(facts.IsListed
             ? new RaftEffect.PeerRejected(message.From, message.Stamp!.Sender, IsMutual: true)

@@ -196,7 +196,7 @@ internal sealed partial class RaftActor : FSM<RaftRole, RaftState>, IWithTimers
             case ArbiterResponse m:
                 return OnArbiterResponse(m);
             case PeerDown m:
-                RaftCore.PeerDown(StateAtNow(), m.Member, _effects, m.IsForeign);
+                RaftCore.PeerDown(StateAtNow(), m.Member, _effects, m.HasRefused);
                 return ExecuteEffects();
             case ForwardNotSent m:
                 Proposing.OnRefused(StateAtNow(), m.Refusal, _effects);

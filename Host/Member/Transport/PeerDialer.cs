@@ -120,7 +120,7 @@ internal sealed class PeerDialer(PeerTransportSetup setup, PeerTransportSettings
                     HasRareHeartbeats = response.Reason.Length == 0,
                 },
                 HandshakeResult.Crossed => Leave(socket),
-                _ => throw new InvalidAssociationException($"refused: {response.Reason}"),
+                _ => throw new InvalidAssociationException(PeerLinkLog.Refused + response.Reason),
             };
         }
         catch (Exception failure)

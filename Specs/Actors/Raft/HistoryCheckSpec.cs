@@ -50,7 +50,7 @@ public sealed class HistoryCheckSpec
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Pair_member_claims_nothing_if_its_peer_of_another_history_knows_another_directory(bool wasRecreated)
+    public void Pair_member_claims_nothing_if_it_starts_beside_another_history(bool wasRecreated)
     {
         var table = IncarnationTable.New(1) with { Own = Own };
         var manifest = Manifest(50, 3) with
@@ -65,7 +65,7 @@ public sealed class HistoryCheckSpec
         member.Tick(0).Respond(PairMember.OpenAt(1));
         member.Receive(new PeerMessage.Probe(Second, Me, 90, 3, IsResponse: true) { Stamp = stamp });
 
-        Assert.Equal(!wasRecreated, member.LosePeer().Tick(20_000).IsClaiming);
+        Assert.False(member.LosePeer().Tick(20_000).IsClaiming);
     }
 
     [Fact]

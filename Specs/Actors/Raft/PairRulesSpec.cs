@@ -268,7 +268,7 @@ public sealed class PairRulesSpec
         Assert.True(FollowerThatRead(OpenAt(1)).Do(FindAnotherCluster).IsClaiming);
 
         static void FindAnotherCluster(RaftState s, List<RaftEffect> fx) =>
-            RaftCore.PeerDown(s, Second, fx, isForeign: true);
+            RaftCore.PeerDown(s, Second, fx, hasRefused: true);
     }
 
     [Fact]

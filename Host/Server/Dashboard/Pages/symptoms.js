@@ -25,7 +25,7 @@ const pairReasons = [
   ['outdated', 'unprotected', 'has older data than the record demands', 'Start or reconnect the other member.'],
   ['no_leader', 'unprotected', 'waits for the other member', 'Start or reconnect that member.'],
   ['peer_not_ready', 'unprotected', 'has a peer that is not ready', 'Check the log of that member.'],
-  ['peer_replaced', 'unprotected', 'has found another cluster at the address of its peer', 'Check its log.'],
+  ['peer_replaced', 'unprotected', 'and its peer do not accept each other', 'Check its log.'],
   ['peer_blocked', 'unprotected', 'has a peer that has not read an open record', 'Check the log of that member.'],
   ['record_not_open', 'unprotected', 'waits for the record to open', 'That needs both members.'],
 ];
