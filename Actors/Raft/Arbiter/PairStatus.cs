@@ -84,8 +84,8 @@ internal sealed record PairStatus(PairReason Reason, MemberId Peer, string? Fail
         PairReason.PeerNotReady => $"{peer} is not ready",
         PairReason.PeerBlocked => $"{peer} has not read an open record; if this lasts, see its log",
         PairReason.PeerReplaced => $"the address of {peer} has responded, but not as this member's peer; see the log. "
-            + "If the pair was restored or created anew, this data may be obsolete. Otherwise repair that member, "
-            + "or stop it and restart this one",
+            + "If the pair was restored or created anew, one of the two data directories is obsolete. Repair or stop "
+            + "the wrong member, and restart the other if it still waits",
         _ => $"this member has no leader, and waits for {peer}",
     };
 

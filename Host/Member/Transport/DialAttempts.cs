@@ -28,12 +28,15 @@ internal sealed class DialAttempts(Action<DialResult> done)
         if (Interlocked.Decrement(ref _running) == 0)
         {
             // Sorted, so that a repeated failure has the same text and is logged with backoff.
+            var failures = _results.Select(static each => each.Failure).Distinct().Order(StringComparer.Ordinal);
+            var hasRefused = _results.Exists(static each => each.HasRefused);
             done(_results.Find(static each => each.HasConnected)
                 ?? _results.Find(static each => each.Failure is null)
-                ?? new DialResult(Failure: string.Join("; ", _results.Select(static each => each.Failure).Distinct().Order(StringComparer.Ordinal))));
+                ?? new DialResult(Failure: string.Join("; ", failures), HasRefused: hasRefused));
         }
     }
 }
 
 /// <summary>The result of a dial. It has neither connected nor failed if the peer has promised to connect instead.</summary>
-internal sealed record DialResult(bool HasConnected = false, string? Failure = null);
+/// <param name="HasRefused">A process has responded, and either side has ended the handshake.</param>
+internal sealed record DialResult(bool HasConnected = false, string? Failure = null, bool HasRefused = false);

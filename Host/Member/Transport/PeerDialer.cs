@@ -67,13 +67,14 @@ internal sealed class PeerDialer(PeerTransportSetup setup, PeerTransportSettings
         void Dial(PeerUrl url, EndPoint address)
         {
             PeerLink? link;
+            var hasRefused = false;
             try
             {
-                link = Connect(member, url, address, isQuery);
+                link = Connect(member, url, address, isQuery, ref hasRefused);
             }
             catch (Exception failure) when (IsExpected(failure))
             {
-                attempts.End(new DialResult(Failure: $"dial {url}: {setup.ReasonOf(failure)}"));
+                attempts.End(new DialResult(Failure: $"dial {url}: {setup.ReasonOf(failure)}", HasRefused: hasRefused));
                 return;
             }
 
@@ -86,8 +87,9 @@ internal sealed class PeerDialer(PeerTransportSetup setup, PeerTransportSettings
     }
 
     /// <returns>Null if a peer of release 0.1.0 declines because it is dialing this member.</returns>
-    private PeerLink? Connect(MemberId member, PeerUrl url, EndPoint place, bool isQuery)
+    private PeerLink? Connect(MemberId member, PeerUrl url, EndPoint place, bool isQuery, ref bool hasRefused)
     {
+        Stream? stream = null;
         var isTcp = place is IPEndPoint;
         var socket = new Socket(place.AddressFamily, SocketType.Stream, isTcp ? ProtocolType.Tcp : ProtocolType.Unspecified);
         try
@@ -102,7 +104,7 @@ internal sealed class PeerDialer(PeerTransportSetup setup, PeerTransportSettings
             using var limit = PeerLink.Limit(socket, settings.HandshakeTimeout);
             PeerLink.BindSource(socket, setup.SourceAddress);
             socket.Connect(place);
-            Stream stream = new NetworkStream(socket, ownsSocket: false);
+            stream = new NetworkStream(socket, ownsSocket: false);
             if (url.IsTls)
             {
                 stream = Secure(stream, url.Host);
@@ -120,7 +122,7 @@ internal sealed class PeerDialer(PeerTransportSetup setup, PeerTransportSettings
                     HasRareHeartbeats = response.Reason.Length == 0,
                 },
                 HandshakeResult.Crossed => Leave(socket),
-                _ => throw new InvalidAssociationException(PeerLinkLog.Refused + response.Reason),
+                _ => throw new InvalidAssociationException($"refused: {response.Reason}"),
             };
         }
         catch (Exception failure)
@@ -133,6 +135,8 @@ internal sealed class PeerDialer(PeerTransportSetup setup, PeerTransportSettings
                 throw new IOException("no response to the handshake", failure);
             }
 
+            // An accepted connection alone shows nothing, because a port forwarder accepts for a dead process too.
+            hasRefused = stream is SslStream || failure is AuthenticationException or InvalidAssociationException;
             throw;
         }
     }

@@ -8,9 +8,6 @@ internal sealed class PeerLinkLog(ILoggingAdapter log, LogBackoff backoff, Actio
     /// <summary>How the refusal of a member of another cluster begins, in every release. It is also etcd's error text.</summary>
     public const string ClusterIdMismatch = "cluster ID mismatch";
 
-    /// <summary>Precedes the reason for which the other side has refused a handshake.</summary>
-    public const string Refused = "refused: ";
-
     /// <summary>How the refusal of a second process under one member id begins.</summary>
     public const string MemberIdInUse = "member ID in use";
 

@@ -216,6 +216,20 @@ public sealed class PeerTransportSpec : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Peer_whose_address_serves_another_member_is_reported_as_refusing()
+    {
+        _ = Start(_two);
+        var three = PeerSystem.NewMember(3) with { PeerUrls = _two.PeerUrls };
+        var one = Start(_one, BookOf(three));
+        using var reports = Inbox.Create(one.System);
+        one.System.EventStream.Subscribe(reports.Receiver, typeof(PeerDown));
+
+        Tell(one, three);
+
+        Assert.Equal(new PeerDown(three.Id, HasRefused: true), await reports.ReceiveAsync(WaitTimeout));
+    }
+
+    [Fact]
     public async Task Messages_are_received_while_an_actor_holds_the_reading_thread()
     {
         const string Relayed = """akka.remote.default-remote-dispatcher.executor = "ActorEtcd.Dispatch.ConsensusExecutorConfigurator, ActorEtcd.Core" """;
