@@ -86,7 +86,8 @@ internal sealed class FolderOutput : IRecoveryOutput
                 $". {ShellWord.Of(Path.Combine(_root, ClusterFolder.Admin, "env"))}",
                 "ETCDCTL_DIAL_TIMEOUT=60s ETCDCTL_COMMAND_TIMEOUT=60s etcdctl endpoint health",
                 "etcdctl auth status && etcdctl get '' --prefix --keys-only --limit 20"),
-            new("Empty the data directories of lost hosts before they return: together they revive the old cluster."),
+            new("Empty the data directories of lost hosts before they return: together they revive the old cluster. "
+                + "In a pair with an arbiter, one is enough until you delete its record there."),
             new("The keys on lost or replaced hosts are still valid. For each, run this and the steps that it prints: "
                 + $"actor-etcd init revoke member NAME --out {ShellWord.Of(_root)}"),
         ];
