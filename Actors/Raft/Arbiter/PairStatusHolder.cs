@@ -4,12 +4,20 @@ namespace ActorEtcd.Raft.Arbiter;
 internal sealed class PairStatusHolder
 {
     private volatile PairStatus _current = PairStatus.Off;
+    private volatile bool _hearsPeer;
     private TaskCompletionSource<PairStatus>? _requested;
 
     public PairStatus Current
     {
         get => _current;
         set => _current = value;
+    }
+
+    /// <summary>Set in each turn, because a peer that returns can serve before a periodic probe finds it.</summary>
+    public bool HearsPeer
+    {
+        get => _hearsPeer;
+        set => _hearsPeer = value;
     }
 
     /// <summary>A member's name, if it has published one. Set before the Raft actor starts.</summary>

@@ -32,6 +32,8 @@ internal sealed class PeerMonitor(RaftSettings settings)
     /// </summary>
     public bool IsReplaced { get; private set; }
 
+    public bool IsHeard(TimeSpan now) => !_isGone && now - _heardAt < settings.ElectionTimeout;
+
     public void Heard(TimeSpan now)
     {
         _leaderlessSince = _heardAt is null ? null : _leaderlessSince;

@@ -359,6 +359,7 @@ internal sealed partial class RaftActor : FSM<RaftRole, RaftState>, IWithTimers
         var last = _status.Current;
         PublishOutage();
         _status.Serving.Observe(s);
+        _status.Pair.HearsPeer = s.Pair.Peer.IsHeard(s.Now);
         if (s.Pair.IsHolder != _status.Pair.Current.IsHolder)
         {
             PublishPair();

@@ -17,9 +17,6 @@ internal sealed partial class MemberLaunch
     /// <summary>Two stops that begin within this time count as simultaneous.</summary>
     private static readonly TimeSpan StopSkew = TimeSpan.FromSeconds(1);
 
-    private static bool ReachesPeer(EtcdNode node) =>
-        node.Settings.Reachability.Current.TryGetValue(node.Pair.Current.Peer, out var peer) && peer.IsReachable;
-
     private async Task<PairReadiness?> PairReadinessAsync()
     {
         if (_node is not { Pair.Current.Protection: not Protection.Off } node)
@@ -30,7 +27,7 @@ internal sealed partial class MemberLaunch
         var status = await ReadRecordAsync(node).ConfigureAwait(false);
 
         // A holder is about to readmit a peer that it reaches, and would then need the arbiter again.
-        return status is { IsHolder: true, Failure: { } failure } && ReachesPeer(node)
+        return status is { IsHolder: true, Failure: { } failure } && node.Pair.HearsPeer
             ? new(IsHolder: true, CanSparePeer: false, $"this member is alone, and cannot use the arbiter: {failure}")
             : new(status.IsHolder, status.IsHolder || status.IsProtected, node.Pair.Describe(status));
     }
@@ -59,7 +56,7 @@ internal sealed partial class MemberLaunch
         }
 
         var began = _time.GetTimestamp();
-        while (!node.Pair.Current.IsProtected && ReachesPeer(node) && _time.GetElapsedTime(began) < ReadmitTimeout)
+        while (!node.Pair.Current.IsProtected && node.Pair.HearsPeer && _time.GetElapsedTime(began) < ReadmitTimeout)
         {
             await Task.Delay(ReadmitPollInterval, _time).ConfigureAwait(false);
         }
