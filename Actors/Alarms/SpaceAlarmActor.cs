@@ -35,6 +35,7 @@ internal sealed class SpaceAlarmActor : UntypedActor, IWithTimers
     private readonly HashSet<AlarmMember> _inherited = [];
     private TimeSpan _warnsAt;
     private TimeSpan _quietUntil;
+    private TimeSpan _raisesAt;
     private bool _clears;
     private long _mostUsedBytes;
     private bool _wasActive;
@@ -128,12 +129,12 @@ internal sealed class SpaceAlarmActor : UntypedActor, IWithTimers
     private void Raise(TimeSpan retryAfter)
     {
         _clears = true;
-        if (_replicated.Alarms.Contains(Own) || Now < _quietUntil)
+        if (_replicated.Alarms.Contains(Own) || Now < _raisesAt)
         {
             return;
         }
 
-        _mostUsedBytes = UsedBytes;
+        (_mostUsedBytes, _wasActive, _raisesAt) = (UsedBytes, false, Now + retryAfter);
         if (MemoryBytes >= _settings.Memory.EnforcedBytes / 10 * 9)
         {
             _log.Warning(

@@ -68,6 +68,20 @@ public sealed class SpaceAlarmActorSpec : LongTimeoutTestKit
     }
 
     [Fact]
+    public void Request_that_is_refused_just_after_a_disarm_raises_the_alarm()
+    {
+        Raise(Other);
+        _space.Tell(new LeadershipChanged(Self, 2));
+        _space.Tell(new AlarmsAtStart(_replicated.Alarms));
+        Pass(SpaceAlarmSettings.CheckInterval);
+        Assert.Equal(AlarmAction.Deactivate, ExpectAlarm().Action);
+
+        _space.Tell(QuotaExceeded.Instance);
+
+        Assert.Equal(new AlarmRequest(AlarmAction.Activate, Self, AlarmType.NoSpace), ExpectAlarm());
+    }
+
+    [Fact]
     public void Alarm_raised_by_one_large_request_stays_until_something_is_freed()
     {
         Fill(5_000);
