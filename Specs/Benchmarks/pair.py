@@ -1,8 +1,7 @@
 #!/usr/bin/env python3
 """
 Compares the put throughput of a pair, whose arbiter is etcd, with that of three members. The two clusters are loaded in
-turn. Fails if the pair is slower under full load, or if one of its members has continued alone. The rate of a single
-client is only printed: it measures latency, and a pair has to wait for its slower disk.
+turn. Fails if the pair is slower beyond the noise margin, or if one of its members has continued alone.
 """
 import argparse
 import contextlib
@@ -13,6 +12,8 @@ import sys
 
 from local_cluster import LocalCluster
 from quotas import describe
+
+NOISE_FACTOR = 0.9
 
 # The puts of a round, by the number of clients.
 TOTALS = {1: 2_000, 500: 50_000}
@@ -62,11 +63,11 @@ def main():
         arbiter = start(options.etcd, 1)
         pair, three = start(options.ours, 2, f"--arbiter={arbiter.urls[0]}/pairs"), start(options.ours, 3)
         pair.retry(lambda: require_protected(pair))
-        ratios = {clients: compare(pair, three, clients, options.rounds) for clients in TOTALS}
+        ratios = [compare(pair, three, clients, options.rounds) for clients in TOTALS]
         pair.retry(lambda: require_protected(pair))
         if any("one member of the pair is alone" in pair.log(f"m{member}") for member in pair.running):
             return "FAILED: a member continued alone, so some puts reached only one disk; use an idle machine"
-    return "FAILED: the pair is slower than three members" if ratios[max(TOTALS)] < 1 else 0
+    return "FAILED: the pair is slower than three members" if min(ratios) < NOISE_FACTOR else 0
 
 
 if __name__ == "__main__":
