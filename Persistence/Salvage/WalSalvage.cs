@@ -127,8 +127,13 @@ internal sealed class WalSalvage
     {
         if (record.Type == WalRecordTypes.Deletion)
         {
+            // The journal goes on writing events while it prepares a deletion, so they can precede its record.
             var deletion = WalEventCodec.ReadDeletion(record);
-            Advance(deletion.PersistenceId, deletion.Highest, LastSequenceNr, record.File);
+            var wasOvertaken = deletion.PersistenceId == _persistenceId && deletion.Highest < LastSequenceNr;
+            if (!wasOvertaken)
+            {
+                Advance(deletion.PersistenceId, deletion.Highest, LastSequenceNr, record.File);
+            }
         }
         else if (record.Type == WalRecordTypes.Events)
         {

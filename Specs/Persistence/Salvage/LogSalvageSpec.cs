@@ -1,6 +1,8 @@
 using ActorEtcd.Log;
 using ActorEtcd.Persistence.Import;
+using ActorEtcd.Persistence.Journal;
 using ActorEtcd.Persistence.Salvage;
+using ActorEtcd.Specs.Persistence.Journal;
 using ActorEtcd.Specs.Support;
 using ActorEtcd.Store;
 using Xunit;
@@ -35,6 +37,30 @@ public sealed class LogSalvageSpec : IDisposable
         Assert.Equal((term, lastIndex), replay.Last);
         Assert.Equal(loss is null ? 0 : 1, replay.Losses.Length);
         Assert.All(replay.Losses, text => Assert.Contains(loss!, text, StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(1, 3, true)]
+    [InlineData(1, 2, true)]
+    [InlineData(2, 2, false)]
+    [InlineData(2, 3, false)]
+    public void Deletion_at_the_end_is_a_defect_only_if_it_is_another_members(ulong member, long highest, bool isIntact)
+    {
+        var options = new WalOptions { Directory = _dir.Path, ClusterId = 1, MemberId = 1, SegmentBytes = 8192 };
+        using (var writer = WalHarness.Open(options))
+        {
+            var pending = new PendingFlush(WalThreads.Instance);
+            var append = writer.BeginAppend();
+            var owner = LogActor.PersistenceIdOf(new MemberId(member));
+            WalEventCodec.WriteDeletion(ref append, new WalDeletion(owner, DeletedTo: 1, highest));
+            append.Commit(pending);
+            append.Dispose();
+            WalHarness.Finish(pending.Task, "the deletion to be durable");
+        }
+
+        var wal = new WalSalvage(new SalvageSource(_dir.Path, _dir.Path), null, null, Assert.Fail);
+
+        Assert.Equal((3, isIntact), (wal.LastSequenceNr, wal.TailDefect is null));
     }
 
     public void Dispose() => _dir.Dispose();
