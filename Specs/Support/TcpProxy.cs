@@ -10,7 +10,7 @@ public sealed class TcpProxy : IDisposable
     private readonly TcpListener _listener;
     private readonly ConcurrentDictionary<TcpProxyConnection, bool> _connections = new();
     private readonly TcpLink _link = new();
-    private readonly Func<int, TcpRoute?> _route;
+    private readonly Func<int, Task<TcpRoute?>> _route;
     private volatile int _target;
     private volatile TcpProxyMode _mode;
     private int _accepted;
@@ -28,7 +28,12 @@ public sealed class TcpProxy : IDisposable
     internal TcpProxy(int target, int port, Func<int, TcpRoute?>? route)
     {
         _target = target;
-        _route = route ?? (_ => new TcpRoute(string.Empty, _link, _link));
+
+        // A slow choice must not hold up the next accept. Clients that give up and dial again would keep the backlog
+        // longer than their timeout for good.
+        _route = route is null
+            ? _ => Task.FromResult<TcpRoute?>(new TcpRoute(string.Empty, _link, _link))
+            : source => Task.Run(() => route(source));
         _listener = new TcpListener(IPAddress.Loopback, port);
         _listener.Start();
         Port = ((IPEndPoint)_listener.LocalEndpoint).Port;
@@ -119,7 +124,7 @@ public sealed class TcpProxy : IDisposable
 
     private async Task ServeAsync(Socket client)
     {
-        if (_route(((IPEndPoint)client.RemoteEndPoint!).Port) is not { } route)
+        if (await _route(((IPEndPoint)client.RemoteEndPoint!).Port) is not { } route)
         {
             client.Dispose();
             return;
