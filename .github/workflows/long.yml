@@ -44,8 +44,17 @@ jobs:
 
       - run: dotnet build ActorEtcd.sln -c Release
 
+      # The parts start many servers, and the published program starts with far less CPU time than the JIT build.
+      - name: Publish the program
+        run: |
+          dotnet publish Host -c Release -o .cache/program
+          echo "ACTOR_ETCD_BINARY=$PWD/.cache/program/actor-etcd" >> "$GITHUB_ENV"
+
       - run: Specs/long.sh "$PART"
+        # A job that reaches its six hours is cancelled, and would keep no logs.
+        timeout-minutes: 330
         env:
+          ACTOR_ETCD_SPECS_REQUIRE_TOOLS: 1
           PART: ${{ matrix.part }}
 
       - name: Keep the logs
@@ -53,5 +62,11 @@ jobs:
         uses: actions/upload-artifact@v6
         with:
           name: logs-${{ matrix.part }}
-          path: .cache/*.log
+          path: |
+            .cache/*.log
+            .cache/applications
+            .cache/matrix/**/*.log
+            .cache/matrix/**/result.json
+            .cache/mutation*/log
+            .cache/two-hosts
           include-hidden-files: true

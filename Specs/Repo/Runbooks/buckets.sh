@@ -20,6 +20,7 @@ if [ $$ != 1 ]; then
       echo "$case passed"
       rm -r "$work"
     else
+      tail -n 30 "$work/log"
       echo "$case FAILED; see $work/log"
       status=1
     fi
