@@ -9,7 +9,7 @@ internal static class BenchCommand
     /// <summary>Runs with the arguments after "bench". Exit code 1 means bad flags or errors under load.</summary>
     public static async Task<int> RunAsync(string[] args)
     {
-        if (args is ["-h"] or ["--help"])
+        if (args is [.., "-h" or "--help"])
         {
             Console.WriteLine(BenchFlag.Usage);
             return 0;

@@ -41,6 +41,18 @@ public sealed class CommandLineSpec
     }
 
     [Theory]
+    [InlineData("bench", "--help")]
+    [InlineData("bench", "put", "--help")]
+    [InlineData("bench", "ready", "-h")]
+    public async Task Help_of_bench_with_or_without_a_subcommand_prints_the_usage(params string[] arguments)
+    {
+        await using ServerRun run = await ServerRun.ToEndAsync(arguments);
+
+        Assert.Equal(0, await run.ExitCodeAsync());
+        Assert.StartsWith("usage: actor-etcd bench", run.Output[0], StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData(2, "flag provided but not defined: -bogus", "--bogus")]
     [InlineData(2, "flag needs an argument: -name", "--name")]
     [InlineData(1, "'serve' is not a valid flag", "serve")]
