@@ -13,6 +13,7 @@ namespace ActorEtcd.Specs.Host.ServiceDiscovery;
 
 /// <summary>Three instances, called all the time through HttpClient and through YARP, neither with retries.</summary>
 [Trait("Category", "Processes")]
+[Trait("Speed", "Slow")]
 public sealed class DiscoveryUnderLoadSpec : IAsyncLifetime
 {
     private readonly ConcurrentDictionary<(string Url, string Instance), bool> _served = new();
