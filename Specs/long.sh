@@ -8,7 +8,7 @@
 #   trimmed      that contract in a trimmed application, and in a NativeAOT one
 #   model        the model of recovery and membership, within larger bounds
 #   mutation     all mutants of the code that decides safety, and a new sample of others
-#   deployment   the alert rules, the image's commands and the Helm chart
+#   deployment   the alert rules, the image's commands and the Helm chart; needs root
 #   guest        the packages, the image and the runbooks under systemd and a kubelet, in qemu; needs root
 #   buckets      the backup's runbooks and an arbiter on MinIO and SeaweedFS, with and without versioning
 #   tenants      two Kubernetes API servers under prefix quotas
@@ -19,9 +19,10 @@
 #   arm64        the arm64 archive under qemu-user
 #   portable     specs on the portable path and under Wine
 #   site         the documentation site and its links
-#   disk-errors  every disk error, in the build that 'specs' does not use
+#   disk-errors  every disk error, in the JIT build; 'specs' has them in the published program
 #
 # Without a part, all of them run. With --list, it only prints their names.
+# With RELEASE=DIRECTORY, 'guest' and 'arm64' test the output of release.sh instead of building their own.
 set -uo pipefail
 export ACTOR_ETCD_SPECS_LONG=1
 root=$(cd "$(dirname "$0")/.." && pwd)
@@ -30,60 +31,55 @@ publish() {
   dotnet publish "$root/Host" -c Release --nologo -v quiet -o "$root/.cache/$1" "${@:2}"
 }
 
-part_specs() { "$root/test.sh" --filter Speed=Slow "$@"; }
-part_contract() { "$root/test.sh" --filter FullyQualifiedName~EtcdContractOf "$@"; }
+# Unless ACTOR_ETCD_BINARY names a program, the first part that needs one publishes it.
+# The JIT build starts too slowly for hundreds of servers, and for a comparison of timings.
+with_program() {
+  [ -z "${ACTOR_ETCD_BINARY:-}" ] || return 0
+  echo "publishing the program"
+  publish program && export ACTOR_ETCD_BINARY=$root/.cache/program/actor-etcd
+}
+
+part_specs() { with_program && "$root/test.sh" --filter Speed=Slow "$@"; }
+part_contract() { with_program && "$root/test.sh" --filter FullyQualifiedName~EtcdContractOf "$@"; }
 part_model() { "$root/Specs/Model/run.sh" long; }
 part_mutation() { "$root/Specs/Mutation/run.sh" && "$root/Specs/Mutation/run.sh" --no-build --sample $RANDOM; }
-part_deployment() { "$root/Specs/Deployment/run.sh"; }
+part_deployment() { with_program && "$root/Specs/Deployment/run.sh"; }
 part_guest() { "$root/Specs/Deployment/guest/run.sh"; }
-part_buckets() {
-  "$root/Specs/Repo/Runbooks/buckets.sh" "${ACTOR_ETCD_BINARY:-$root/Host/bin/Release/net10.0/actor-etcd}"
-}
-part_tenants() { "$root/Specs/Benchmarks/tenants.py" --ours "${ACTOR_ETCD_BINARY:-$root/Host/bin/Release/net10.0/actor-etcd}"; }
-part_isolation() { "$root/Specs/Benchmarks/isolation.py" --ours "${ACTOR_ETCD_BINARY:-$root/Host/bin/Release/net10.0/actor-etcd}"; }
+part_buckets() { with_program && "$root/Specs/Repo/Runbooks/buckets.sh" "$ACTOR_ETCD_BINARY"; }
+part_tenants() { with_program && "$root/Specs/Benchmarks/tenants.py" --ours "$ACTOR_ETCD_BINARY"; }
+part_isolation() { with_program && "$root/Specs/Benchmarks/isolation.py" --ours "$ACTOR_ETCD_BINARY"; }
 part_site() { "$root/docs/site/build.py"; }
-part_applications() {
-  "$root/Specs/Applications/run.py" --ours "${ACTOR_ETCD_BINARY:-$root/Host/bin/Release/net10.0/actor-etcd}"
-}
-part_arm64() { "$root/Specs/Deployment/arm64.sh"; }
+part_applications() { with_program && "$root/Specs/Applications/run.py" --ours "$ACTOR_ETCD_BINARY"; }
+part_arm64() { "$root/Specs/Deployment/arm64.sh" ${RELEASE:+"$RELEASE"/*-arm64.tar.gz}; }
 part_portable() { "$root/Specs/Portable/run.sh"; }
 
 part_trimmed() {
-  [ -n "${ACTOR_ETCD_BINARY:-}" ] || publish program || return
+  with_program || return
   local mode
   for mode in trimmed aot; do
     dotnet publish "$root/Specs/Trimmed" -c Release --nologo -v quiet -p:RunAnalyzers=false -p:Mode=$mode \
       -o "$root/.cache/$mode" || return
-    ACTOR_ETCD_SPECS_LONG=0 ACTOR_ETCD_BINARY=${ACTOR_ETCD_BINARY:-$root/.cache/program/actor-etcd} \
-      "$root/.cache/$mode/ActorEtcd.Specs" || return
+    ACTOR_ETCD_SPECS_LONG=0 "$root/.cache/$mode/ActorEtcd.Specs" || return
   done
 }
 
-# The JIT build starts too slowly for a comparison of timings.
 part_matrix() {
-  [ -n "${ACTOR_ETCD_BINARY:-}" ] || publish program || return
-  "$root/Specs/Chaos/Matrix/run.py" --ours "${ACTOR_ETCD_BINARY:-$root/.cache/program/actor-etcd}" \
-    --etcd "${ACTOR_ETCD_SPECS_ETCD:-/usr/bin/etcd}"
+  with_program &&
+    "$root/Specs/Chaos/Matrix/run.py" --ours "$ACTOR_ETCD_BINARY" --etcd "${ACTOR_ETCD_SPECS_ETCD:-/usr/bin/etcd}"
 }
 
 part_pair() {
-  [ -n "${ACTOR_ETCD_BINARY:-}" ] || publish program || return
-  local program=${ACTOR_ETCD_BINARY:-$root/.cache/program/actor-etcd}
-  "$root/Specs/Applications/run.py" --ours "$program" --pair && "$root/Specs/Benchmarks/pair.py" --ours "$program"
+  with_program &&
+    "$root/Specs/Applications/run.py" --ours "$ACTOR_ETCD_BINARY" --pair &&
+    "$root/Specs/Benchmarks/pair.py" --ours "$ACTOR_ETCD_BINARY"
 }
 
-# The published program and the JIT build reach libc in different ways.
-part_disk-errors() (
-  if [ -n "${ACTOR_ETCD_BINARY:-}" ]; then
-    # Precompiled, because the specs start it hundreds of times.
-    publish program-jit -p:PublishAot=false || exit
-    export ACTOR_ETCD_BINARY=$root/.cache/program-jit/actor-etcd
-  else
-    publish program || exit
-    export ACTOR_ETCD_BINARY=$root/.cache/program/actor-etcd
-  fi
-  "$root/test.sh" --filter FullyQualifiedName~DiskErrorSpec "$@"
-)
+# The published program and the JIT build reach libc in different ways. The latter is precompiled here, because the
+# specs start it hundreds of times.
+part_disk-errors() {
+  publish program-jit -p:PublishAot=false &&
+    ACTOR_ETCD_BINARY=$root/.cache/program-jit/actor-etcd "$root/test.sh" --filter FullyQualifiedName~DiskErrorSpec "$@"
+}
 
 all=(specs contract trimmed model mutation deployment guest buckets tenants isolation applications matrix pair arm64 portable site disk-errors)
 parts=()

@@ -44,12 +44,6 @@ jobs:
 
       - run: dotnet build ActorEtcd.sln -c Release
 
-      # The parts start many servers, and the published program starts with far less CPU time than the JIT build.
-      - name: Publish the program
-        run: |
-          dotnet publish Host -c Release -o .cache/program
-          echo "ACTOR_ETCD_BINARY=$PWD/.cache/program/actor-etcd" >> "$GITHUB_ENV"
-
       - run: Specs/long.sh "$PART"
         # A job that reaches its six hours is cancelled, and would keep no logs.
         timeout-minutes: 330
