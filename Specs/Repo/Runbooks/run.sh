@@ -138,7 +138,7 @@ quorum() {
   has /app/colour green
   refuses 'a member is running' eval "$first"
   crash hosts/*
-  refuses 'this recovery has not seen' eval "$first"
+  refuses 'outdated folder' eval "$first"
 
   step 'Restore a snapshot' 1
   refuses 'this recovery has not seen' eval "$(grep -m 1 '^    ssh' output | sed 's/ &&$//')"
