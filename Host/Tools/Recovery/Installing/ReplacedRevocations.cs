@@ -19,8 +19,9 @@ internal sealed class ReplacedRevocations(MemberBundle bundle, string settingsDi
         if (CertificateLedger.IsOutdated(InBundle(Ledger), OnHost(Ledger)))
         {
             throw new EtcdDataException(
-                "this file is from an outdated folder of init; nothing was changed. Recover again with its current "
-                + $"copy. If that is lost, delete {Path.Combine(settingsDirectory, Ledger)}, run the three phases of "
+                "this file is from an earlier recovery or an outdated folder of init; nothing was changed. "
+                + "Use the file of the latest recovery, or recover again with the folder's current copy. "
+                + $"If that is lost, delete {Path.Combine(settingsDirectory, Ledger)}, run the three phases of "
                 + "'init rotate' without their printed steps, and recover again. Clients then need their new files");
         }
 
