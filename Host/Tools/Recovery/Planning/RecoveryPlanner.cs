@@ -73,7 +73,7 @@ internal sealed class RecoveryPlanner
         var doubt = anchors.Select(earlier => SignOfCopy(earlier, furthest, history))
             .Concat(rivals.Select(rival => $"{rival.Name} cannot be compared with {furthest.Name}, and may be newer"))
             .FirstOrDefault(static found => found is not null);
-        return doubt is not null ? Ask(doubt, [.. history, .. rivals])
+        return doubt is not null ? Ask(doubt, _sources)
             : _request.IsEarlierState ? TakeEarlier(furthest, history)
             : TakeLatest(furthest, anchor);
     }

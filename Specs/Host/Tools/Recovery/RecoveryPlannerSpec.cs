@@ -61,6 +61,14 @@ public sealed class RecoveryPlannerSpec
         => AssertAsks("in a new timeline", Member(1, "aa"), Timeline(2, "aabb") with { Origin = "a copy" });
 
     [Fact]
+    public void Original_is_a_candidate_although_a_copy_has_committed_the_tail_that_it_replaced()
+    {
+        var plan = Plan(Member(1, "aa|a"), Timeline(1, "aabb"), Timeline(2, "aaaBB") with { Origin = "a rollback" });
+        Assert.Null(plan.Chosen);
+        Assert.Equal(["m1", "t1", "t2"], plan.Candidates.Select(static source => source.Name));
+    }
+
+    [Fact]
     public void Timeline_that_continues_another_at_its_addresses_without_an_incident_wins()
     {
         var first = Timeline(1, "aa") with { Addresses = ["m1"] };
