@@ -23,7 +23,6 @@ internal sealed class WalSalvage
     public WalSalvage(SalvageSource source, DataDirMetadata? metadata, string? persistenceId, Action<string> warn)
     {
         (_metadata, _persistenceId, _warn) = (metadata, persistenceId, warn);
-        TailDefect = $"{source.Wal} holds no WAL of this member (if it ran with --wal-dir, pass --source-wal-dir)";
         string[] files = [.. source.WalFiles];
         var foreign = WalLineage.FindForeign(files, metadata?.Mark?.Wal ?? default);
         foreach (var file in files)
@@ -37,6 +36,12 @@ internal sealed class WalSalvage
                 ReadFile(file, isLast: file == files[^1]);
             }
         }
+
+        if (!HasOwnRecords)
+        {
+            TailDefect ??=
+                $"{source.Wal} holds no WAL of this member (if it ran with --wal-dir, pass --source-wal-dir)";
+        }
     }
 
     public List<(long SequenceNr, LogEvent Event)> Events { get; } = [];
@@ -46,6 +51,8 @@ internal sealed class WalSalvage
 
     /// <summary>Why events may be missing after <see cref="LastSequenceNr"/>; null if the WAL ends cleanly.</summary>
     public string? TailDefect { get; private set; }
+
+    private bool HasOwnRecords => LastSequenceNr > 0;
 
     private void ReadFile(string path, bool isLast)
     {
@@ -127,12 +134,12 @@ internal sealed class WalSalvage
     {
         if (record.Type == WalRecordTypes.Deletion)
         {
-            // The journal goes on writing events while it prepares a deletion, so they can precede its record.
+            // The journal goes on writing events while it prepares a deletion. Its number is therefore only a lower
+            // bound, and cannot show that a corrupt region before it held no later event.
             var deletion = WalEventCodec.ReadDeletion(record);
-            var wasOvertaken = deletion.PersistenceId == _persistenceId && deletion.Highest < LastSequenceNr;
-            if (!wasOvertaken)
+            if (Accept(deletion.PersistenceId, isInOrder: true, record.File))
             {
-                Advance(deletion.PersistenceId, deletion.Highest, LastSequenceNr, record.File);
+                LastSequenceNr = Math.Max(LastSequenceNr, deletion.Highest);
             }
         }
         else if (record.Type == WalRecordTypes.Events)
@@ -140,8 +147,9 @@ internal sealed class WalSalvage
             var events = new WalEventReader(record);
             while (events.Read(out var read))
             {
-                if (Advance(Encoding.UTF8.GetString(read.PersistenceId), read.SequenceNr, LastSequenceNr + 1, record.File))
+                if (Accept(Encoding.UTF8.GetString(read.PersistenceId), read.SequenceNr > LastSequenceNr, record.File))
                 {
+                    (LastSequenceNr, TailDefect) = (read.SequenceNr, null);
                     var manifest = Encoding.UTF8.GetString(read.SerializerManifest);
                     Events.Add((read.SequenceNr, (LogEvent)LogEventCodec.Decode(read.Payload.ToArray(), manifest)));
                 }
@@ -149,17 +157,16 @@ internal sealed class WalSalvage
         }
     }
 
-    private bool Advance(string persistenceId, long sequenceNr, long minimum, string file)
+    private bool Accept(string persistenceId, bool isInOrder, string file)
     {
         _persistenceId ??= persistenceId;
-        if (persistenceId != _persistenceId || sequenceNr < minimum)
+        var continuesWal = persistenceId == _persistenceId && isInOrder;
+        if (!continuesWal && HasOwnRecords)
         {
             TailDefect ??= $"{file} does not continue this member's WAL";
-            return false;
         }
 
-        (LastSequenceNr, TailDefect) = (sequenceNr, null);
-        return true;
+        return continuesWal;
     }
 
     private void Defect(string text)

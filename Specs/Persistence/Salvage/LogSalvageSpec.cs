@@ -46,22 +46,44 @@ public sealed class LogSalvageSpec : IDisposable
     [InlineData(2, 3, false)]
     public void Deletion_at_the_end_is_a_defect_only_if_it_is_another_members(ulong member, long highest, bool isIntact)
     {
-        var options = new WalOptions { Directory = _dir.Path, ClusterId = 1, MemberId = 1, SegmentBytes = 8192 };
-        using (var writer = WalHarness.Open(options))
-        {
-            var pending = new PendingFlush(WalThreads.Instance);
-            var append = writer.BeginAppend();
-            var owner = LogActor.PersistenceIdOf(new MemberId(member));
-            WalEventCodec.WriteDeletion(ref append, new WalDeletion(owner, DeletedTo: 1, highest));
-            append.Commit(pending);
-            append.Dispose();
-            WalHarness.Finish(pending.Task, "the deletion to be durable");
-        }
+        AppendDeletion(member, highest);
 
         var wal = new WalSalvage(new SalvageSource(_dir.Path, _dir.Path), null, null, Assert.Fail);
 
         Assert.Equal((3, isIntact), (wal.LastSequenceNr, wal.TailDefect is null));
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void Deletion_after_a_corrupt_event_does_not_hide_the_loss(long highest)
+    {
+        var path = Path.Combine(_dir.Path, SeedLog.WalName);
+        var inLastEvent = File.ReadAllBytes(path).AsSpan().LastIndexOfAnyExcept((byte)0) - WalFrame.Alignment;
+        AppendDeletion(member: 1, highest);
+        var bytes = File.ReadAllBytes(path);
+        bytes[inLastEvent] ^= 1;
+        File.WriteAllBytes(path, bytes);
+
+        var wal = new WalSalvage(new SalvageSource(_dir.Path, _dir.Path), null, null, static _ => { });
+
+        Assert.Equal(2, wal.Events[^1].SequenceNr);
+        Assert.Contains("corrupt", Assert.Single(LogReplay.From(null, 0, wal).Losses), StringComparison.Ordinal);
+    }
+
     public void Dispose() => _dir.Dispose();
+
+    private void AppendDeletion(ulong member, long highest)
+    {
+        var options = new WalOptions { Directory = _dir.Path, ClusterId = 1, MemberId = 1, SegmentBytes = 8192 };
+        using var writer = WalHarness.Open(options);
+        var pending = new PendingFlush(WalThreads.Instance);
+        var append = writer.BeginAppend();
+        var owner = LogActor.PersistenceIdOf(new MemberId(member));
+        WalEventCodec.WriteDeletion(ref append, new WalDeletion(owner, DeletedTo: 1, highest));
+        append.Commit(pending);
+        append.Dispose();
+        WalHarness.Finish(pending.Task, "the deletion to be durable");
+    }
 }
