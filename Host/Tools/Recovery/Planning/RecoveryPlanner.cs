@@ -10,12 +10,15 @@ internal sealed class RecoveryPlanner
 {
     private readonly RecoveryRequest _request;
 
+    /// <summary>Each with only the commit index that it knows itself.</summary>
+    private readonly IReadOnlyList<SourceFacts> _given;
+
     /// <summary>In the order of preference among sources that go equally far.</summary>
     private readonly SourceFacts[] _sources;
 
     private RecoveryPlanner(IReadOnlyList<SourceFacts> sources, RecoveryRequest request)
     {
-        _request = request;
+        (_request, _given) = (request, sources);
         var logs = sources.Select(static source => source.Log);
         _sources =
         [
@@ -99,10 +102,17 @@ internal sealed class RecoveryPlanner
         .MaxBy(static other => other.Log.LastIndex) is { IsStandby: true };
 
     // Changes of users and leases make no revision, so an equal one may be newer too.
-    private static bool MayBeNewer(SourceFacts other, SourceFacts anchor, SourceFacts furthest)
+    private bool MayBeNewer(SourceFacts other, SourceFacts anchor, SourceFacts furthest)
     {
         var isRelated = anchor.Log.SharedWith(other.Log) is not null;
-        return isRelated ? !anchor.Log.HasForkedFrom(other.Log) : other.Revision >= furthest.CommittedRevision;
+        return isRelated ? !RulesOut(anchor, other) : other.Revision >= furthest.CommittedRevision;
+    }
+
+    // A later leader may be a copy's, which can commit a tail that the original replaced. Its commits prove no fork.
+    private bool RulesOut(SourceFacts anchor, SourceFacts other)
+    {
+        var witnesses = _given.Select(static source => source.Log).Where(log => log.LastTerm <= anchor.Log.LastTerm);
+        return _given.First(source => source.Name == anchor.Name).Log.WithCommitsOf(witnesses).HasForkedFrom(other.Log);
     }
 
     /// <summary>Why the leaders after the end of a directory may not be those of its own cluster.</summary>
@@ -141,7 +151,7 @@ internal sealed class RecoveryPlanner
         }
 
         // Often the copy is incomplete, and the original is not.
-        var cutOff = _sources.FirstOrDefault(source => source.HasLostEnd && !anchor.Log.HasForkedFrom(source.Log));
+        var cutOff = _sources.FirstOrDefault(source => source.HasLostEnd && !RulesOut(anchor, source));
         if (cutOff is not null && !HasQuorumUpTo(furthest))
         {
             return Ask($"{cutOff.Name} is damaged, and may have had later writes; try to fetch it again", _sources);

@@ -38,6 +38,8 @@ public sealed class RecoveryPlannerSpec
     [InlineData("aa|a aa|a", "aabb", "without a quorum's directories")]
     [InlineData("A", "A aaa", "may be newer")]
     [InlineData("aa|b", "aaa", "may be newer")]
+    [InlineData("aa|a", "aabb aaaBB", "may be newer")]
+    [InlineData("aa|a", "aabb aaacc", "may be newer")]
     [InlineData("", "aa aabb", "no data directory")]
     public void Source_that_may_be_a_copy_or_newer_needs_a_choice(string members, string timelines, string reason)
         => AssertAsks(reason, Sources(members, timelines));
@@ -66,6 +68,16 @@ public sealed class RecoveryPlannerSpec
         var plan = Plan(Member(1, "aa|a"), Timeline(1, "aabb"), Timeline(2, "aaaBB") with { Origin = "a rollback" });
         Assert.Null(plan.Chosen);
         Assert.Equal(["m1", "t1", "t2"], plan.Candidates.Select(static source => source.Name));
+    }
+
+    [Fact]
+    public void Timelines_that_could_each_continue_a_directory_need_a_choice_whatever_they_keep_of_its_tail()
+    {
+        string[] kept = ["aa", "aaa", "aaab", "aaabb"];
+        string[] ends = ["c", "ccc", "C", "dd"];
+        string[] logs = [.. kept.SelectMany(start => ends.Select(end => start + end))];
+        var rivals = logs.SelectMany(one => logs.Where(other => one[^1] != other[^1]).Select(other => (one, other)));
+        Assert.All(rivals, static pair => Assert.Null(Plan(Sources("aa|abb", $"{pair.one} {pair.other}")).Chosen));
     }
 
     [Fact]
