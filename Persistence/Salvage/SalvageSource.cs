@@ -29,8 +29,7 @@ internal sealed record SalvageSource(string Member, string Wal)
     public IEnumerable<string> DataFiles => ManifestFiles.Concat(SegmentFiles).Concat(WalFiles);
 
     /// <summary>Whether there is at most the empty WAL of a member that has waited for its peers.</summary>
-    public bool IsBlank => !ManifestFiles.Any() && !SegmentFiles.Any()
-        && WalFiles.All(static file => Read(file).AsSpan().LastIndexOfAnyExcept((byte)0) < WalSegmentHeader.Size);
+    public bool IsBlank => !ManifestFiles.Any() && !SegmentFiles.Any() && WalFiles.All(IsEmptyWal);
 
     /// <summary>Whether etcd's database, or a quarantine that the peers have not made up for, lies here too.</summary>
     public bool HasOtherData => File.Exists(Path.Combine(Member, "snap", "db"))
@@ -73,11 +72,16 @@ internal sealed record SalvageSource(string Member, string Wal)
     /// Reads a whole file, with zeros for unreadable sectors, or the copy of one that etcd has emptied. A file that cannot be opened is
     /// an error, not a loss.
     /// </summary>
-    public static byte[] Read(string path)
+    public static byte[] Read(string path) => Read(path, out _);
+
+    /// <summary>For a WAL, in which zeros look like space that was never written.</summary>
+    public static byte[] Read(string path, out int endOfUnreadable)
     {
         using var file = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
         var length = checked((int)RandomAccess.GetLength(file));
-        return length == 0 && File.Exists(path + EtcdRepairs.Suffix) ? Read(path + EtcdRepairs.Suffix) : FileBytes.ReadWhatIsThere(path, length);
+        return length == 0 && File.Exists(path + EtcdRepairs.Suffix)
+            ? Read(path + EtcdRepairs.Suffix, out endOfUnreadable)
+            : FileBytes.ReadWhatIsThere(path, length, out endOfUnreadable);
     }
 
     public string SegmentPath(long id) =>
@@ -120,6 +124,10 @@ internal sealed record SalvageSource(string Member, string Wal)
 
     private SalvageSource WithoutEtcdData() =>
         EtcdTraces.ConflictIn(Member, Wal, "--source-wal-dir") is { } conflict ? throw new EtcdDataException(conflict) : this;
+
+    private static bool IsEmptyWal(string path)
+        => Read(path, out var endOfUnreadable).AsSpan().LastIndexOfAnyExcept((byte)0) < WalSegmentHeader.Size
+            && endOfUnreadable == 0;
 
     private static bool IsQuarantine(string member) => Path.GetFileName(member).StartsWith("damaged-", StringComparison.Ordinal);
 

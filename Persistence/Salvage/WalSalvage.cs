@@ -56,7 +56,7 @@ internal sealed class WalSalvage
 
     private void ReadFile(string path, bool isLast)
     {
-        ReadOnlySpan<byte> bytes = SalvageSource.Read(path);
+        ReadOnlySpan<byte> bytes = SalvageSource.Read(path, out var endOfUnreadable);
         if (IsForeign(path, bytes))
         {
             return;
@@ -67,6 +67,7 @@ internal sealed class WalSalvage
         uint? batch = null;
         var crc = WalSegmentHeader.TryRead(bytes)?.PreviousCrc;
         var recordsMax = 0L;
+        var endOfRecords = 0;
         for (var offset = WalSegmentHeader.Size; offset < written; recordsMax++)
         {
             var rest = bytes[offset..];
@@ -81,12 +82,14 @@ internal sealed class WalSalvage
                 Visit(new WalRecord(WalFrame.Type(rest), WalFrame.Payload(rest), 0, path, offset));
                 (batch, crc, isSkipping) = (WalFrame.Batch(rest), WalFrame.Crc(rest), false);
                 offset += size;
+                endOfRecords = offset;
                 continue;
             }
 
             if (!isSkipping)
             {
-                if (isLast && batch is { } last && WalTail.Judge(rest, offset, last).IsTorn)
+                var mayBeTorn = isLast && endOfUnreadable <= offset;
+                if (mayBeTorn && batch is { } last && WalTail.Judge(rest, offset, last).IsTorn)
                 {
                     _warn($"{path} ends in a torn write at offset {offset}");
                     break;
@@ -108,6 +111,11 @@ internal sealed class WalSalvage
             && (file.Sequence + 1 < mark.Files || file.FirstRecord + recordsMax < mark.Records))
         {
             Defect($"{path} ends before the position recorded in {MetadataFile.FileName}");
+        }
+
+        if (endOfUnreadable > endOfRecords)
+        {
+            Defect($"{path} has sectors after offset {endOfRecords} that cannot be read");
         }
     }
 

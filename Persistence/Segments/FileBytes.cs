@@ -8,34 +8,42 @@ internal static class FileBytes
     private const int PageBytes = 4096;
 
     /// <summary>Reads the file page by page, with zeros for unreadable or missing pages.</summary>
-    public static byte[] ReadWhatIsThere(string path, int length)
+    /// <param name="endOfUnreadable">Where the last unreadable page ends, or 0 if there is none.</param>
+    public static byte[] ReadWhatIsThere(string path, int length, out int endOfUnreadable)
     {
+        endOfUnreadable = 0;
         var bytes = new byte[length];
         try
         {
             using var file = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
             for (var position = 0; position < length; position += PageBytes)
             {
-                ReadPage(file, bytes.AsSpan(position, Math.Min(PageBytes, length - position)), position);
+                var page = bytes.AsSpan(position, Math.Min(PageBytes, length - position));
+                if (!TryReadPage(file, page, position))
+                {
+                    endOfUnreadable = position + page.Length;
+                }
             }
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
         {
             // The file is missing, so all bytes are zeros.
+            endOfUnreadable = length;
         }
 
         return bytes;
     }
 
-    private static void ReadPage(SafeFileHandle file, Span<byte> page, long position)
+    private static bool TryReadPage(SafeFileHandle file, Span<byte> page, long position)
     {
         try
         {
-            _ = RandomAccess.Read(file, page, position);
+            return RandomAccess.Read(file, page, position) == page.Length;
         }
         catch (IOException)
         {
             page.Clear();
+            return false;
         }
     }
 

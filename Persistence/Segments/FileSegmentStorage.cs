@@ -230,7 +230,7 @@ internal sealed class FileSegmentStorage : ISegmentStorage
         return info;
     }
 
-    public byte[]? ReadDamaged(SegmentInfo info) => FileBytes.ReadWhatIsThere(PathOf(info.Id), info.Length);
+    public byte[]? ReadDamaged(SegmentInfo info) => FileBytes.ReadWhatIsThere(PathOf(info.Id), info.Length, out _);
 
     public void Mend(SegmentInfo info, ReadOnlyMemory<byte> content)
     {

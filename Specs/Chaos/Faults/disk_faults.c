@@ -8,6 +8,7 @@
  *   DISK_FAULTS_ROOT     the directory whose files are watched
  *   DISK_FAULTS_UNDO     an empty directory on the same file system: "log", and a hard link per file by its inode
  *   DISK_FAULTS_CONTROL  a file of struct control
+ *   DISK_FAULTS_BAD_FROM optional: reads of watched files fail from this offset on, as on bad sectors
  *
  * Every record of the log is a struct record, two texts (a path; of a rename the other path, of a write its size) and the bytes that were
  * there. A record must be undone unless a later fsync of its file (for names, of its directory) covers it.
@@ -62,6 +63,7 @@ static dlsym_fn real_dlsym;
 static int (*real_open)(const char *, int, ...);
 static int (*real_close)(int);
 static ssize_t (*real_write)(int, const void *, size_t);
+static ssize_t (*real_pread)(int, void *, size_t, off_t);
 static ssize_t (*real_pwrite)(int, const void *, size_t, off_t);
 static ssize_t (*real_pwritev)(int, const struct iovec *, int, off_t);
 static int (*real_ftruncate)(int, off_t);
@@ -98,6 +100,7 @@ static void resolve(void)
     real_open = found(RTLD_NEXT, "open");
     real_close = found(RTLD_NEXT, "close");
     real_write = found(RTLD_NEXT, "write");
+    real_pread = found(RTLD_NEXT, "pread");
     real_pwrite = found(RTLD_NEXT, "pwrite");
     real_pwritev = found(RTLD_NEXT, "pwritev");
     real_ftruncate = found(RTLD_NEXT, "ftruncate");
@@ -351,6 +354,16 @@ int close(int fd)
         pthread_mutex_unlock(&gate);
     }
     return real_close(fd);
+}
+
+ssize_t pread64(int fd, void *data, size_t length, off_t offset)
+{
+    resolve();
+    const char *bad_from = watched(fd) ? getenv("DISK_FAULTS_BAD_FROM") : NULL;
+    if (!bad_from || offset < atoll(bad_from))
+        return real_pread(fd, data, length, offset);
+    errno = EIO;
+    return -1;
 }
 
 ssize_t write(int fd, const void *data, size_t length)

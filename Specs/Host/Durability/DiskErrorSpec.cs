@@ -114,6 +114,25 @@ public sealed class DiskErrorSpec(ITestOutputHelper output) : IDisposable
         });
     }
 
+    [DiskFaultsFact]
+    public async Task Recovery_from_a_wal_whose_end_cannot_be_read_reports_the_damage()
+    {
+        var settings = MemberSettings.Alone(_dir.Path) with { ExtraArguments = ScaledTo(WalFileBytes, _dir) };
+        await using var member = new ActorEtcdProcess(settings);
+        await member.StartAndWaitAsync();
+        await new Workload().PutAsync(member, "key", ValueBytes);
+        await member.KillAsync();
+        using var disk = new DiskFaults(_dir.Path, "wal", $"{settings.DataDir}/member/wal");
+        string[] recover = ["recover", "--from", settings.DataDir, "--yes", "--data-dir", $"{_dir.Path}/recovered"];
+
+        var (exitCode, errors) =
+            await RunToolAsync(recover, [.. disk.Environment, new("DISK_FAULTS_BAD_FROM", $"{ValueBytes / 2}")]);
+
+        Assert.True(exitCode == 1 && errors.Contains("cannot be read", StringComparison.Ordinal), errors);
+        (exitCode, errors) = await RunToolAsync(recover, [.. disk.Environment]);
+        Assert.True(exitCode == 0, errors);
+    }
+
     private static async Task KillIfRunningAsync(MemberProcess member)
     {
         try
