@@ -88,7 +88,8 @@ internal sealed class WalSalvage
 
             if (!isSkipping)
             {
-                var mayBeTorn = isLast && endOfUnreadable <= offset;
+                // Zeros show a torn write only in a file that was read whole.
+                var mayBeTorn = isLast && endOfUnreadable <= offset && bytes.Length >= ReservedBytesOf(path);
                 if (mayBeTorn && batch is { } last && WalTail.Judge(rest, offset, last).IsTorn)
                 {
                     _warn($"{path} ends in a torn write at offset {offset}");
@@ -118,6 +119,11 @@ internal sealed class WalSalvage
             Defect($"{path} has sectors after offset {endOfRecords} that cannot be read");
         }
     }
+
+    private long ReservedBytesOf(string path) => _metadata?.Mark?.Wal is { } mark
+        && WalSegment.TryParse(path, out var file) && file.Sequence + 1 == mark.Files
+            ? mark.ReservedBytes
+            : 0;
 
     private bool IsForeign(string path, ReadOnlySpan<byte> bytes)
     {

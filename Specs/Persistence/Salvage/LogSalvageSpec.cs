@@ -1,4 +1,5 @@
 using ActorEtcd.Log;
+using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Persistence.Import;
 using ActorEtcd.Persistence.Journal;
 using ActorEtcd.Persistence.Salvage;
@@ -70,6 +71,27 @@ public sealed class LogSalvageSpec : IDisposable
 
         Assert.Equal(2, wal.Events[^1].SequenceNr);
         Assert.Contains("corrupt", Assert.Single(LogReplay.From(null, 0, wal).Losses), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Record_with_zeros_that_ends_early_is_a_torn_write_only_if_the_file_has_its_reserved_length()
+    {
+        var manifest = new CheckpointManifest(5, 1, RaftConfiguration.Empty, StoreManifest.Empty, Bytes.Empty);
+        var entry = new LogEntry(6, 1, EntryKind.Command, new byte[200]);
+        var whole = new SeedLog(1, new MemberId(1), new LogSnapshot(manifest, 1, MemberId.None, 5), [entry]).Wal;
+        var mark = HighWaterMark.Zero with { Wal = new(Files: 1, Records: 0, Crc: 0, ReservedBytes: whole.Length) };
+        var metadata = new DataDirMetadata(1, 1, "m1") { Mark = mark };
+        var written = whole.Span.LastIndexOfAnyExcept((byte)0);
+
+        Assert.DoesNotContain(Enumerable.Range(0, written), length => DefectOf(whole.Span[..length]) is null);
+        Assert.Null(DefectOf([.. whole.Span[..(written - 100)], .. new byte[whole.Length - written + 100]]));
+        Assert.Null(DefectOf(whole.Span[..(written + 100)]));
+
+        string? DefectOf(ReadOnlySpan<byte> content)
+        {
+            File.WriteAllBytes(Path.Combine(_dir.Path, SeedLog.WalName), content);
+            return new WalSalvage(new SalvageSource(_dir.Path, _dir.Path), metadata, null, static _ => { }).TailDefect;
+        }
     }
 
     public void Dispose() => _dir.Dispose();
