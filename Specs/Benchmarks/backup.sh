@@ -67,7 +67,7 @@ fi
 
 is_listening() { (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
 
-next_port=$((11000 + ($$ * 37) % 18000))
+next_port=${ACTOR_ETCD_SPECS_FIRST_PORT:-$((11000 + ($$ * 37) % 18000))}
 free_port() { # sets $port
     while next_port=$((next_port + 1)); is_listening "$next_port"; do :; done
     port=$next_port

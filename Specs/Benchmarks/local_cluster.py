@@ -15,7 +15,8 @@ import time
 def free_ports(count):
     """Below the ephemeral range, so that no outgoing connection takes one while its member is down."""
     ports = []
-    for port in range(12000 + os.getpid() % 500 * 20, 32000):
+    first = int(os.environ.get("ACTOR_ETCD_SPECS_FIRST_PORT", 12000 + os.getpid() % 500 * 20))
+    for port in range(first, 65536):
         with socket.socket() as probe:
             try:
                 probe.bind(("127.0.0.1", port))

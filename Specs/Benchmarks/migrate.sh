@@ -23,7 +23,7 @@ running, problems, acknowledged, watched, ending, local = {}, [], {}, [], thread
 
 # Below the ephemeral range, so that no outgoing connection takes a port before its server listens.
 def free_ports():
-    for port in range(20000 + os.getpid() % 250 * 40, 32000):
+    for port in range(int(env('ACTOR_ETCD_SPECS_FIRST_PORT', 20000 + os.getpid() % 250 * 40)), 65536):
         with socket.socket() as probe:
             try: probe.bind(('127.0.0.1', port))
             except OSError: continue

@@ -10,6 +10,9 @@ namespace ActorEtcd.Specs.Support;
 /// </summary>
 public static class FreePorts
 {
+    /// <summary>Tells a script where its search for free ports begins. See <see cref="BlockForScript"/>.</summary>
+    public const string ScriptVariable = "ACTOR_ETCD_SPECS_FIRST_PORT";
+
     private const int First = 10_000;
     private const int End = 30_000;
     private const int LastPort = 65_535;
@@ -36,7 +39,8 @@ public static class FreePorts
             {
                 if (NextPort == BlockEnd)
                 {
-                    ClaimBlock();
+                    NextPort = ClaimBlock();
+                    BlockEnd = NextPort + BlockPorts;
                 }
 
                 int port = NextPort++;
@@ -63,7 +67,17 @@ public static class FreePorts
         }
     }
 
-    private static void ClaimBlock()
+    /// <summary>A script that probed elsewhere could take a port that a spec has been given, but not bound.</summary>
+    /// <returns>The first of a hundred ports that no spec gets.</returns>
+    public static string BlockForScript()
+    {
+        lock (Gate)
+        {
+            return ClaimBlock().ToString(CultureInfo.InvariantCulture);
+        }
+    }
+
+    private static int ClaimBlock()
     {
         string folder = Directory.CreateDirectory(Path.Combine(Path.GetTempPath(), $"actor-etcd-specs-ports-{Environment.UserName}")).FullName;
         for (int tried = 0; tried < Blocks; tried++)
@@ -74,8 +88,7 @@ public static class FreePorts
             {
                 string file = Path.Combine(folder, from.ToString(CultureInfo.InvariantCulture));
                 Claims.Add(new FileStream(file, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None));
-                (NextPort, BlockEnd) = (from, from + BlockPorts);
-                return;
+                return from;
             }
             catch (Exception taken) when (taken is IOException or UnauthorizedAccessException)
             {

@@ -29,7 +29,11 @@ public sealed class VsEtcdSpec
         await using ServerRun script = ServerRun.Start(
             new ProcessStartInfo(Path.Combine(Repository.Root, "Specs/Benchmarks/vs-etcd.py")),
             [name, "--scale=0.005", $"--members={members}", "--ours", program, "--etcd", EtcdProcess.Binary],
-            new Dictionary<string, string> { ["DOTNET_ROOT"] = Path.GetDirectoryName(Environment.ProcessPath)! });
+            new Dictionary<string, string>
+            {
+                ["DOTNET_ROOT"] = Path.GetDirectoryName(Environment.ProcessPath)!,
+                [FreePorts.ScriptVariable] = FreePorts.BlockForScript(),
+            });
 
         Assert.True(await script.ExitCodeAsync() == 0, script.Log);
 

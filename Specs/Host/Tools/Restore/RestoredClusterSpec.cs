@@ -172,7 +172,11 @@ public sealed class RestoredClusterSpec : IDisposable
                 "--quick", "--encrypt", "--ours", SpecEnvironment.ActorEtcdBinary ?? Path.Combine(AppContext.BaseDirectory, "actor-etcd"),
                 "--etcd", EtcdProcess.Binary, "--etcdctl", Etcdctl.Binary, "--rclone", CondaPackage.Program("rclone", "rclone"),
             ],
-            new Dictionary<string, string> { ["DOTNET_ROOT"] = Path.GetDirectoryName(Environment.ProcessPath)! });
+            new Dictionary<string, string>
+            {
+                ["DOTNET_ROOT"] = Path.GetDirectoryName(Environment.ProcessPath)!,
+                [FreePorts.ScriptVariable] = FreePorts.BlockForScript(),
+            });
 
         Assert.True(await script.ExitCodeAsync(TimeSpan.FromMinutes(10)) == 0, script.Log);
         string[][] rows = [.. script.Output.Skip(2).Select(static line => line.Split('|', StringSplitOptions.TrimEntries))];

@@ -24,6 +24,7 @@ public sealed class KubernetesMigrationSpec(ITestOutputHelper output)
                 ["ETCD"] = EtcdProcess.Binary,
                 ["KUBE_APISERVER"] = CondaPackage.Program("kubernetes-server=1.34", "kube-apiserver"),
                 ["OBJECTS"] = "200",
+                [FreePorts.ScriptVariable] = FreePorts.BlockForScript(),
             },
         };
         if (Path.GetFileNameWithoutExtension(Environment.ProcessPath) == "dotnet")
