@@ -276,7 +276,8 @@ internal sealed class BackupUploader(BackupContext context)
         var (leader, term) = _leadership;
         var lastWrite = context.Feed.LastWrite.Index;
         var trees = await _takeover.ReadTreesAsync(cancellation).ConfigureAwait(false);
-        if (trees.SelectMany(static tree => tree.Runs.Values).Any(run => IsByLeader(run, leader, term)))
+        var runs = trees.SelectMany(static tree => tree.Runs.Values);
+        if (runs.Any(run => run.Member == leader.Value && IsOfTerm(run, term)))
         {
             context.MarkTarget();
             (_checkAt, _isStandIn) = (null, false);
@@ -310,10 +311,12 @@ internal sealed class BackupUploader(BackupContext context)
         }
     }
 
-    private bool IsByLeader(RunHeader run, MemberId leader, long term) => run.Member == leader.Value && run.Term == term
+    // A cluster that was rolled back repeats the numbers of its terms.
+    private bool IsOfTerm(RunHeader run, long term) => run.Term == term
         && !context.Feed.Terms.HasOtherLeader(term, run.Terms?.StartOf(term)?.Nonce ?? 0);
 
-    private bool IsAhead(ArchiveTip tip, long term) => tip.Tail.Run.Term == term && tip.End.Index > context.Feed.Last.Index
+    private bool IsAhead(ArchiveTip tip, long term) => IsOfTerm(tip.Tail.Run, term)
+        && tip.End.Index > context.Feed.Last.Index
         && context.UtcNow - tip.End.Time < BackupContext.StandInDelay;
 
     // A member acknowledges a write only after applying it. So if each one completes the archive before it stops, none is lost.

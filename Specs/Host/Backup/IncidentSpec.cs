@@ -34,6 +34,28 @@ public sealed class IncidentSpec
         Assert.Equal(timeline.Id, (await rig.AssertRestorableAsync()).Id);
     }
 
+    [Fact]
+    public async Task Reverted_cluster_with_its_clock_set_back_is_reported_by_a_follower_if_the_leader_has_no_url()
+    {
+        var rig = new BackupRig().Start(3);
+        await rig.RunAsync(puts: 1);
+        var (index, term) = (rig.Entries.Count, rig.Term);
+        rig.Elect(0);
+        await rig.RunAsync(puts: 1);
+        await rig.Leader.StopAsync(isGraceful: true);
+
+        // The abandoned tip has the present term, more entries and a later time, as that of another stand-in would.
+        rig.Members.ForEach(static member => member.Skew = -10 * Minute);
+        rig.RollBack(index, term);
+        rig.Elect(0);
+        await rig.Leader.StopAsync(isGraceful: false);
+        rig.Put();
+        await rig.RunAsync(30, TimeSpan.FromSeconds(1));
+
+        Assert.Single(rig.Members, static member => member.Status.HasIncident);
+        Assert.Equal(IncidentKind.Reverted, (await rig.AssertRestorableAsync()).Incident?.Kind);
+    }
+
     [Theory]
     [InlineData("member0", 1, true)]
     [InlineData("member0", 0, false)]
