@@ -42,7 +42,12 @@ internal static class Refusals
 
     /// <summary>Of one or two <paramref name="voters"/>, this member included, the others are never a quorum. 0 means unknown.</summary>
     public static StartDecision NoQuorum(
-        StartupSettings settings, DirectoryState state, bool awaitsQuorum, int voters, bool hasArbiter)
+        StartupSettings settings,
+        DirectoryState state,
+        bool awaitsQuorum,
+        int voters,
+        bool hasArbiter,
+        bool othersElectNoLeader)
     {
         if (state.RenamedByEtcd.Count > 0)
         {
@@ -64,6 +69,11 @@ internal static class Refusals
                 + "directories to `actor-etcd recover`, or",
             2 => $"{MoveDataAway(settings)}, and start with --initial-cluster-state=existing "
                 + "while the other voter runs: one of two voters recovers only into an empty directory. If the other has lost its data too,",
+
+            // A voter that has not applied the latest membership change can still need this member's vote.
+            > 2 when othersElectNoLeader && !hasArbiter => "try again: there is no quorum of other members to recover "
+                + "from, because the other voters run but have no leader. If that lasts although they reach each "
+                + $"other, {MoveDataAway(settings)}, and start with --initial-cluster-state=existing. Otherwise",
             _ => "start the other members and try again: there is no quorum of other members to recover from. Otherwise",
         };
         var salvage = Salvage(state.MayHaveWalElsewhere ? settings with { WalDirectory = null } : settings);

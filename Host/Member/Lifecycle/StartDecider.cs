@@ -160,9 +160,14 @@ internal sealed class StartDecider
         var table = _state.Condition == DirectoryCondition.Repairable ? null : listing?.Table ?? _state.Known;
         var voters = table?.Find(listing?.Member.Id ?? _state.Self) is { IsLearner: false } ? table.Voters.Count() : 0;
         var hasArbiter = _peers.Any(static peer => peer.HasArbiter);
-        return Refusals.NoQuorum(
-            _settings, _state, awaitsQuorum: hasPeers && !_settings.ForceNewCluster, voters, hasArbiter);
+        var awaitsQuorum = hasPeers && !_settings.ForceNewCluster;
+        var othersElectNoLeader = listing is not null
+            && listing.Table.Voters.All(voter => voter.Id == listing.Member.Id || RunsWithoutLeader(voter));
+        return Refusals.NoQuorum(_settings, _state, awaitsQuorum, voters, hasArbiter, othersElectNoLeader);
     }
+
+    private bool RunsWithoutLeader(ActorEtcd.Members.Member voter) =>
+        _peers.Any(peer => voter.PeerUrls.Contains(peer.Url) && peer is { HasLeader: false, IsRecovering: false });
 
     // Starting would put two processes behind one member id.
     private bool IsAnotherMembersDirectory() =>

@@ -13,6 +13,7 @@ public sealed class StartDeciderSpec
 {
     private const string Salvage = "^refuse.*bad file.*`etcdutl snapshot restore /data --data-dir NEW_DIR`";
     private const string Empties = "^refuse.*bad file. To get its data back, move the data directory away.*--initial-cluster-state=existing";
+    private const string KeepsData = "^refuse(?!.*directory away).*no quorum of other members";
     private const string Foreign = "^refuse.*would split.*another cluster.*move the data directory away";
     private const string Splits = "^refuse.*would split.*Start without the flag";
     private const string MovesWal = "^refuse.*move the data directory and the --wal-dir away";
@@ -85,6 +86,14 @@ public sealed class StartDeciderSpec
         ["corrupt, no quorum, forced"] = (Forced, Corrupt, [Leaderless(From(B, A))], Salvage),
         ["corrupt, no peer"] = (New, Corrupt, [], Salvage),
         ["corrupt, no peer of two"] = (New, Corrupt, [], "^refuse.*start the other members and try again"),
+        ["corrupt, all voters run without a leader"] =
+            (New, Corrupt, [.. Quorum(A).Select(Leaderless)], "^refuse.*have no leader.*move the data directory away"),
+        ["corrupt, one of two peers runs"] = (New, Corrupt, [Leaderless(From(B, A))], KeepsData),
+        ["corrupt, only one peer has a leader"] = (New, Corrupt, [From(B, A), Leaderless(From(C, A))], KeepsData),
+        ["corrupt, no leader, a peer has lost its data too"] =
+            (New, Corrupt, [Leaderless(From(B, A)), Leaderless(From(C, A)) with { IsRecovering = true }], KeepsData),
+        ["corrupt, no leader, a pair grows"] =
+            (New, Corrupt, [Leaderless(From(B, A)) with { HasArbiter = true }, Leaderless(From(C, A))], KeepsData),
         ["corrupt, beside the holder"] = (New, Corrupt, [InPair with { IsHolder = true }], "^quarantine, recover A$"),
         ["corrupt, may be the holder"] = (New, Corrupt, [InPair], "^refuse.*may have the only copy"),
         ["forced, beside the holder"] = (Forced, Intact, [InPair with { IsHolder = true }], Splits),
