@@ -93,7 +93,7 @@ internal sealed class SimOperator(SimWorld world)
     }
 
     /// <summary>Follows the member's advice: moves its directory away or, where no peer has the data, puts the files back.</summary>
-    public void Refused(SimMember member, bool awaitsQuorum = false)
+    public void Refused(SimMember member, bool awaitsQuorum = false, bool advisesMove = false)
     {
         if (member != Victim)
         {
@@ -104,7 +104,7 @@ internal sealed class SimOperator(SimWorld world)
         member.IsJoining |= HasGrown || member.PeerUrl != member.FirstPeerUrl;
 
         // One of two voters would wait for ever for a quorum without it.
-        if (!awaitsQuorum || world.Changes.Voters == 2)
+        if (!awaitsQuorum || world.Changes.Voters == 2 || advisesMove)
         {
             Restore(member, IsAlone ? _beforeMistake! : new Backup([], new MemorySegmentStorage()));
         }

@@ -10,6 +10,8 @@ internal sealed class SimStartup(SimWorld world, SimMember member)
 {
     public const string Token = "simulation";
 
+    private TimeSpan? _advisesMoveSince;
+
     /// <summary>Corruption that the node found while opening its store; the next start acts on it.</summary>
     public string? Corruption { get; set; }
 
@@ -30,10 +32,11 @@ internal sealed class SimStartup(SimWorld world, SimMember member)
             if (decision is StartDecision.Refuse refuse)
             {
                 data.Dispose();
-                Refused(refuse);
+                Refused(refuse, settings);
                 return null;
             }
 
+            _advisesMoveSince = null;
             world.Trace($"{member.Number + 1} decides {decision.GetType().Name}");
             if (decision is not StartDecision.Restart)
             {
@@ -84,11 +87,15 @@ internal sealed class SimStartup(SimWorld world, SimMember member)
         }
     }
 
-    private void Refused(StartDecision.Refuse refuse)
+    private void Refused(StartDecision.Refuse refuse, StartupSettings settings)
     {
         world.Trace($"{member.Number + 1} refuses to start: {refuse.Reason}");
         world.Count(SimFault.StartRefused);
-        world.Operator.Refused(member, refuse.AwaitsQuorum);
+
+        // A real start prints its advice only after it has waited for a quorum.
+        bool advisesMove = refuse.Reason.Contains(Refusals.MoveDataAway(settings), StringComparison.Ordinal);
+        _advisesMoveSince = advisesMove ? _advisesMoveSince ?? world.Now : null;
+        world.Operator.Refused(member, refuse.AwaitsQuorum, world.Now - _advisesMoveSince >= settings.QuorumTimeout);
     }
 
     // The first member of a grown cluster has no peer in its flags, and no flag lists the members that a forced one has left behind.
