@@ -29,11 +29,15 @@ internal sealed record SalvageSource(string Member, string Wal)
     public IEnumerable<string> DataFiles => ManifestFiles.Concat(SegmentFiles).Concat(WalFiles);
 
     /// <summary>Whether there is at most the empty WAL of a member that has waited for its peers.</summary>
-    public bool IsBlank => !ManifestFiles.Any() && !SegmentFiles.Any() && WalFiles.All(IsEmptyWal);
+    public bool IsBlank => !ManifestFiles.Any() && !SegmentFiles.Any() && WalFiles.All(IsEmptyWal) && !HadMoreWal;
 
     /// <summary>Whether etcd's database, or a quarantine that the peers have not made up for, lies here too.</summary>
     public bool HasOtherData => File.Exists(Path.Combine(Member, "snap", "db"))
         || (WasRecovering && Directory.EnumerateDirectories(Member).Any(IsQuarantine));
+
+    // After a crash in the first run, the mark counts the WAL's file but none of its records.
+    private bool HadMoreWal => ReadMetadata()?.Mark?.Wal is { } mark
+        && (mark.Records > 0 || mark.Files > WalFiles.Count());
 
     private bool HoldsOurFiles => File.Exists(Path.Combine(Member, MetadataFile.FileName))
         || ManifestFiles.Any() || SegmentFiles.Any() || WalFiles.Any(ImportPaths.IsOurs);

@@ -288,6 +288,23 @@ public sealed class RecoverSpec : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task Install_over_a_member_whose_wal_volume_is_not_mounted_is_refused()
+    {
+        await ServeAsync(MemberSettings.Alone(_dir.Path, "m1") with { DataDir = At("host/data") }, "put b 1");
+
+        // Before its first checkpoint, a member has all its data in the WAL.
+        foreach (var part in (string[])["wal", "snap", "segments"])
+        {
+            Directory.Delete(At($"host/data/member/{part}"), recursive: true);
+            Directory.CreateDirectory(At($"host/data/member/{part}"));
+        }
+
+        var bundle = await BundleAsync();
+        (await InstallAsync(bundle)).Failed(Unseen);
+        (await InstallAsync(bundle, "--replace-unseen")).Succeeded();
+    }
+
+    [Fact]
     public async Task Install_that_would_undo_a_revocation_or_rotation_changes_nothing()
     {
         var outdated = await BundleAsync();
