@@ -11,6 +11,9 @@ namespace ActorEtcd.Persistence.Salvage;
 /// <param name="Losses">What is or may be missing.</param>
 internal sealed record LogReplay(LogRecovered Log, ImmutableArray<string> Losses)
 {
+    /// <inheritdoc cref="WalSalvage.LooksTorn"/>
+    public bool LooksTorn { get; init; }
+
     public long BaseIndex => Log.Manifest?.Index ?? 0;
 
     public (long Term, long Index) Last => (Log.Entries is [.., var last] ? last.Term : Log.Manifest?.Term ?? 0, BaseIndex + Log.Entries.Length);
@@ -63,7 +66,7 @@ internal sealed record LogReplay(LogRecovered Log, ImmutableArray<string> Losses
             losses.Add($"log entries after {state.LastIndex} may be missing: {defect}");
         }
 
-        return new LogReplay(state.ToRecovered(), losses.ToImmutable());
+        return new LogReplay(state.ToRecovered(), losses.ToImmutable()) { LooksTorn = wal.LooksTorn };
     }
 
     // Raft's log matching: adjacent entries of one term come from one leader's log, so nothing before them was replaced.

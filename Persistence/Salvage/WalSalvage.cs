@@ -52,6 +52,9 @@ internal sealed class WalSalvage
     /// <summary>Why events may be missing after <see cref="LastSequenceNr"/>; null if the WAL ends cleanly.</summary>
     public string? TailDefect { get; private set; }
 
+    /// <summary>Whether the last record looks like a torn write, as damage to an acknowledged one can too.</summary>
+    public bool LooksTorn { get; private set; }
+
     private bool HasOwnRecords => LastSequenceNr > 0;
 
     private void ReadFile(string path, bool isLast)
@@ -89,10 +92,12 @@ internal sealed class WalSalvage
             if (!isSkipping)
             {
                 // Zeros show a torn write only in a file that was read whole.
-                var mayBeTorn = isLast && endOfUnreadable <= offset && bytes.Length >= ReservedBytesOf(path);
+                var hasFullLength = _metadata is not null && bytes.Length >= ReservedBytesOf(path);
+                var mayBeTorn = isLast && endOfUnreadable <= offset && hasFullLength;
                 if (mayBeTorn && batch is { } last && WalTail.Judge(rest, offset, last).IsTorn)
                 {
                     _warn($"{path} ends in a torn write at offset {offset}");
+                    LooksTorn = true;
                     break;
                 }
 

@@ -87,10 +87,37 @@ public sealed class LogSalvageSpec : IDisposable
         Assert.Null(DefectOf([.. whole.Span[..(written - 100)], .. new byte[whole.Length - written + 100]]));
         Assert.Null(DefectOf(whole.Span[..(written + 100)]));
 
+        // An interrupted copy can lack the metadata too.
+        metadata = null;
+        Assert.DoesNotContain(Enumerable.Range(0, written), length => DefectOf(whole.Span[..length]) is null);
+
         string? DefectOf(ReadOnlySpan<byte> content)
         {
             File.WriteAllBytes(Path.Combine(_dir.Path, SeedLog.WalName), content);
             return new WalSalvage(new SalvageSource(_dir.Path, _dir.Path), metadata, null, static _ => { }).TailDefect;
+        }
+    }
+
+    [Fact]
+    [Trait("Speed", "Slow")]
+    public void Record_with_zeros_is_never_dropped_unnoticed_wherever_it_is_changed_or_cut()
+    {
+        var manifest = new CheckpointManifest(5, 1, RaftConfiguration.Empty, StoreManifest.Empty, Bytes.Empty);
+        var entry = new LogEntry(6, 1, EntryKind.Command, new byte[1100]);
+        var whole = new SeedLog(1, new MemberId(1), new LogSnapshot(manifest, 1, MemberId.None, 5), [entry]).Wal;
+        for (var offset = 0; offset < whole.Span.LastIndexOfAnyExcept((byte)0); offset++)
+        {
+            var changed = whole.Span.ToArray();
+            changed[offset] ^= 4;
+            Assert.True(IsKeptOrNoticed(changed), $"a changed bit at {offset}");
+            Assert.True(IsKeptOrNoticed(whole.Span[..offset]), $"a cut at {offset}");
+        }
+
+        bool IsKeptOrNoticed(ReadOnlySpan<byte> content)
+        {
+            File.WriteAllBytes(Path.Combine(_dir.Path, SeedLog.WalName), content);
+            var wal = new WalSalvage(new(_dir.Path, _dir.Path), new DataDirMetadata(1, 1, "m1"), null, static _ => { });
+            return LogReplay.From(null, 0, wal) is { Last.Index: 6 } or { LooksTorn: true } or { Losses: [_, ..] };
         }
     }
 

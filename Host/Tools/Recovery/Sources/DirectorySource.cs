@@ -46,7 +46,7 @@ internal sealed class DirectorySource : RecoverySource
             Voters = group.Voters,
             HasArbiter = !group.Epoch.IsNone,
             Damage = [.. store.AllSegments.Select(_segments.DefectOf).OfType<string>(), .. replay.Losses],
-            HasLostEnd = !replay.Losses.IsEmpty || files.WasRecovering,
+            HasLostEnd = !replay.Losses.IsEmpty || replay.LooksTorn || files.WasRecovering,
             Unusable = RefusalOfTime(target),
         };
         LastWriteIndex = files.HasOtherData ? null
@@ -81,7 +81,7 @@ internal sealed class DirectorySource : RecoverySource
             Revision = applier.Store.Revision,
             IsStandby = salvage.WasStandby,
             Damage = [.. salvage.Losses],
-            HasLostEnd = salvage.HasLostTail,
+            HasLostEnd = Facts.HasLostEnd || salvage.HasLostTail,
         };
         if (target.Revision is not { } revision || revision == applier.Store.Revision)
         {

@@ -288,6 +288,21 @@ public sealed class RecoverSpec : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task Directory_whose_last_write_looks_torn_is_taken_only_by_choice()
+    {
+        var settings = MemberSettings.Alone(_dir.Path, "m1");
+        await ServeAsync(settings, "put a 1", "put b acknowledged");
+        var wal = Assert.Single(Directory.GetFiles(Path.Combine(settings.DataDir, "member/wal"), "*.wal"));
+        var bytes = await File.ReadAllBytesAsync(wal);
+        bytes.AsSpan(bytes.AsSpan().IndexOf("acknowledged"u8)).Clear();
+        await File.WriteAllBytesAsync(wal, bytes);
+
+        (await RunAsync("--from", settings.DataDir)).Failed("may have had later writes");
+        var plan = (await RunAsync("--from", settings.DataDir, "--choose", settings.DataDir)).Succeeded();
+        Assert.Contains("any change after the end of", plan, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Install_over_a_member_whose_wal_volume_is_not_mounted_is_refused()
     {
         await ServeAsync(MemberSettings.Alone(_dir.Path, "m1") with { DataDir = At("host/data") }, "put b 1");
