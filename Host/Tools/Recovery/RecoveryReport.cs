@@ -75,8 +75,8 @@ internal sealed record RecoveryReport(SourceFacts[] Sources, RecoveryPlan Plan, 
     {
         { Unusable: not null } => "unusable",
         { IsComplete: false } => "damaged",
-        { HasLostEnd: true, Kind: SourceKind.Directory, IsReplayed: true } => "torn",
         { IsReplayed: false } => "not replayed",
+        { IsTorn: true } => "torn",
         _ => "complete",
     };
 

@@ -24,7 +24,7 @@ internal sealed class RecoveryPlanner
         [
             .. sources
                 .Select(source => source with { Log = source.Log.WithCommitsOf(logs) })
-                .OrderBy(static source => (!source.IsComplete, source.Kind, source.Member.Value)),
+                .OrderBy(static source => (!source.IsComplete, source.IsTorn, source.Kind, source.Member.Value)),
         ];
     }
 
@@ -77,7 +77,7 @@ internal sealed class RecoveryPlanner
             .Concat(rivals.Select(rival => $"{rival.Name} cannot be compared with {furthest.Name}, and may be newer"))
             .FirstOrDefault(static found => found is not null);
         return doubt is not null ? Ask(doubt, _sources)
-            : _request.IsEarlierState ? TakeEarlier(furthest, history)
+            : _request.IsEarlierState ? TakeEarlier(furthest, anchor, history)
             : TakeLatest(furthest, anchor);
     }
 
@@ -150,20 +150,30 @@ internal sealed class RecoveryPlanner
             return Ask($"{furthest.Name} goes furthest, but is damaged", _sources);
         }
 
-        // Often the copy is incomplete, and the original is not.
+        var reach = $"no source goes further in the history of {anchor.Name}";
+        var reason = furthest.IsTorn ? reach
+            : _sources.Length == 1 ? "it is complete, and the only source"
+            : $"it is complete, and {reach}";
+        return AskAboutLostEnd(furthest, anchor) ?? Take(furthest, reason);
+    }
+
+    // Often the copy is incomplete, and the original is not.
+    private RecoveryPlan? AskAboutLostEnd(SourceFacts furthest, SourceFacts anchor)
+    {
         var cutOff = _sources.FirstOrDefault(source => source.HasLostEnd && !RulesOut(anchor, source));
-        if (cutOff is not null && !HasQuorumUpTo(furthest))
+        if (cutOff is null || HasQuorumUpTo(furthest))
         {
-            return Ask($"{cutOff.Name} is damaged, and may have had later writes; try to fetch it again", _sources);
+            return null;
         }
 
-        return Take(furthest, _sources.Length == 1
-            ? "it is complete, and the only source"
-            : $"it is complete, and no source goes further in the history of {anchor.Name}");
+        var doubt = cutOff.IsTorn
+            ? "ends in a torn write, and may have had later writes unless a crash has caused that"
+            : "is damaged, and may have had later writes; try to fetch it again";
+        return Ask($"{cutOff.Name} {doubt}", _sources);
     }
 
     // A timeline has the times, and the changes of users between two revisions.
-    private RecoveryPlan TakeEarlier(SourceFacts furthest, SourceFacts[] history)
+    private RecoveryPlan TakeEarlier(SourceFacts furthest, SourceFacts anchor, SourceFacts[] history)
     {
         var chosen = history
             .Where(source => source.IsComplete && !HasReplacedTail(source, furthest))
@@ -171,6 +181,11 @@ internal sealed class RecoveryPlanner
         if (chosen?.Time < _request.Time && !Covers(chosen!, furthest))
         {
             return Ask($"{chosen!.Name} ends before that time, and {furthest.Name} may have writes up to it", history);
+        }
+
+        if (chosen?.Time < _request.Time && AskAboutLostEnd(furthest, anchor) is { } question)
+        {
+            return question;
         }
 
         return chosen is null

@@ -65,6 +65,9 @@ internal sealed record SourceFacts(string Name, SourceKind Kind)
 
     public bool IsComplete => Damage.IsEmpty && Unusable is null;
 
+    /// <summary>Whether the only doubt is a last WAL record that looks like a torn write.</summary>
+    public bool IsTorn => Kind == SourceKind.Directory && HasLostEnd && Damage.IsEmpty;
+
     public bool IsReplayed => Keys is not null || Unusable is not null;
 
     /// <summary>A revision that is known to be committed. An entry makes at most one.</summary>

@@ -49,7 +49,7 @@ internal sealed class DirectorySource : RecoverySource
             HasLostEnd = !replay.Losses.IsEmpty || replay.LooksTorn || files.WasRecovering,
             Unusable = RefusalOfTime(target),
         };
-        LastWriteIndex = files.HasOtherData ? null
+        LastWriteIndex = files.HasOtherData || replay.LooksTorn ? null
             : replay.Losses.IsEmpty ? log.Entries.Reverse().Where(IsWrite).Select(IndexOf).FirstOrDefault(log.BaseIndex)
             : files.IsBlank ? 0
             : null;

@@ -288,18 +288,20 @@ public sealed class RecoverSpec : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Directory_whose_last_write_looks_torn_is_taken_only_by_choice()
+    public async Task Directory_whose_last_write_looks_torn_is_taken_or_replaced_only_by_choice()
     {
-        var settings = MemberSettings.Alone(_dir.Path, "m1");
-        await ServeAsync(settings, "put a 1", "put b acknowledged");
+        var settings = MemberSettings.Alone(_dir.Path, "m1") with { DataDir = At("host/data") };
+        await ServeAsync(settings, "put b acknowledged");
         var wal = Assert.Single(Directory.GetFiles(Path.Combine(settings.DataDir, "member/wal"), "*.wal"));
         var bytes = await File.ReadAllBytesAsync(wal);
         bytes.AsSpan(bytes.AsSpan().IndexOf("acknowledged"u8)).Clear();
         await File.WriteAllBytesAsync(wal, bytes);
 
         (await RunAsync("--from", settings.DataDir)).Failed("may have had later writes");
-        var plan = (await RunAsync("--from", settings.DataDir, "--choose", settings.DataDir)).Succeeded();
-        Assert.Contains("any change after the end of", plan, StringComparison.Ordinal);
+        string[] chosen = ["--from", settings.DataDir, "--choose", settings.DataDir];
+        Assert.Contains("any change after the end of", (await RunAsync(chosen)).Succeeded(), StringComparison.Ordinal);
+        (await InstallAsync(await BundleAsync())).Failed(Unseen);
+        (await InstallAsync(await BundleAsync(chosen))).Succeeded();
     }
 
     [Fact]

@@ -147,6 +147,23 @@ public sealed class RecoveryPlannerSpec
         var request = new RecoveryRequest(IsEarlierState: true, Time: DateTimeOffset.UnixEpoch.AddSeconds(1));
         Assert.NotNull(RecoveryPlanner.Plan([Member(1, "aa"), timeline], request).Chosen);
         Assert.Null(RecoveryPlanner.Plan([Member(1, "aaa"), timeline], request).Chosen);
+
+        var torn = Member(1, "aa") with { HasLostEnd = true };
+        Assert.Null(RecoveryPlanner.Plan([torn, timeline], request).Chosen);
+        Assert.NotNull(RecoveryPlanner.Plan([torn, Member(2, "aa"), Member(3, "aa"), timeline], request).Chosen);
+        Assert.NotNull(RecoveryPlanner.Plan([torn, timeline with { Time = request.Time }], request).Chosen);
+    }
+
+    [Fact]
+    public void Torn_directory_comes_after_whole_ones_and_is_not_called_complete()
+    {
+        var torn = Member(1, "aa|a") with { HasLostEnd = true };
+        Assert.Equal("m2", Plan(torn, Member(2, "aaa"), Member(3, "aaa")).Chosen?.Name);
+        AssertAsks("torn write", torn, Member(2, "aaa"));
+
+        var plan = Plan(torn, Member(2, "aa"), Member(3, "aa"));
+        Assert.Equal("m1", plan.Chosen?.Name);
+        Assert.DoesNotContain("complete", plan.Reason, StringComparison.Ordinal);
     }
 
     private static RecoveryPlan Plan(params SourceFacts[] sources) => RecoveryPlanner.Plan(sources, new());
