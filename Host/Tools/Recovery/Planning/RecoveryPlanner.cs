@@ -208,12 +208,15 @@ internal sealed class RecoveryPlanner
 
     private RecoveryPlan Take(SourceFacts chosen, string reason)
     {
-        var later = _request.IsEarlierState ? "every change after the requested state, including revocations of access"
-            : chosen.IsComplete && HasQuorumUpTo(chosen)
+        var endsBeforeTime = chosen.Time < _request.Time;
+        var later = _request.IsEarlierState && !endsBeforeTime
+                ? "every change after the requested state, including revocations of access"
+            : !_request.IsEarlierState && chosen.IsComplete && HasQuorumUpTo(chosen)
                 ? "no acknowledged write, unless the members ran after their directories were copied"
             : $"any change after the end of {chosen.Name}, including revocations of access";
         var others = _sources.Where(other => other.Name != chosen.Name).Select(other => LossOf(other, chosen));
-        var unseen = chosen.HasArbiter && !_request.IsEarlierState ? chosen.Voters.Except(WholeLogsIn(chosen)) : [];
+        var seen = WholeLogsIn(chosen).Append(chosen.Member);
+        var unseen = chosen.HasArbiter && !_request.IsEarlierState ? chosen.Voters.Except(seen) : [];
         var alone = unseen.Select(member => $"whatever member {member} wrote alone after that: this pair has an "
             + $"arbiter, so {chosen.Name} may be far behind. Use that member's directory too, if it still exists");
         return new(chosen, reason) { Losses = [later, .. alone, .. chosen.Damage, .. others.OfType<string>()] };

@@ -56,6 +56,9 @@ internal sealed record SourceFacts(string Name, SourceKind Kind)
     /// <summary>Whether the damage may hide entries after the end of the log.</summary>
     public bool HasLostEnd { get; init; }
 
+    /// <summary>Whether the only sign of a lost end is a last WAL record that looks like a torn write.</summary>
+    public bool IsTorn { get; init; }
+
     /// <summary>Why it cannot give the requested state, even with losses.</summary>
     public string? Unusable { get; init; }
 
@@ -64,9 +67,6 @@ internal sealed record SourceFacts(string Name, SourceKind Kind)
         + $"{(Kind == SourceKind.Snapshot ? Revision : Log.LastIndex)}/{Time?.UtcTicks}/{Damage.IsEmpty}";
 
     public bool IsComplete => Damage.IsEmpty && Unusable is null;
-
-    /// <summary>Whether the only doubt is a last WAL record that looks like a torn write.</summary>
-    public bool IsTorn => Kind == SourceKind.Directory && HasLostEnd && Damage.IsEmpty;
 
     public bool IsReplayed => Keys is not null || Unusable is not null;
 

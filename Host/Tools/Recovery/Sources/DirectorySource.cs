@@ -47,6 +47,7 @@ internal sealed class DirectorySource : RecoverySource
             HasArbiter = !group.Epoch.IsNone,
             Damage = [.. store.AllSegments.Select(_segments.DefectOf).OfType<string>(), .. replay.Losses],
             HasLostEnd = !replay.Losses.IsEmpty || replay.LooksTorn || files.WasRecovering,
+            IsTorn = replay is { LooksTorn: true, Losses.IsEmpty: true } && !files.WasRecovering,
             Unusable = RefusalOfTime(target),
         };
         LastWriteIndex = files.HasOtherData || replay.LooksTorn ? null

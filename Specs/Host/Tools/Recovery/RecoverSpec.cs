@@ -297,7 +297,7 @@ public sealed class RecoverSpec : IAsyncLifetime, IDisposable
         bytes.AsSpan(bytes.AsSpan().IndexOf("acknowledged"u8)).Clear();
         await File.WriteAllBytesAsync(wal, bytes);
 
-        (await RunAsync("--from", settings.DataDir)).Failed("may have had later writes");
+        (await RunAsync("--from", settings.DataDir)).Failed("torn write, and may have had later writes");
         string[] chosen = ["--from", settings.DataDir, "--choose", settings.DataDir];
         Assert.Contains("any change after the end of", (await RunAsync(chosen)).Succeeded(), StringComparison.Ordinal);
         (await InstallAsync(await BundleAsync())).Failed(Unseen);

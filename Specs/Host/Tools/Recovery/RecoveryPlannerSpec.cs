@@ -152,12 +152,27 @@ public sealed class RecoveryPlannerSpec
         Assert.Null(RecoveryPlanner.Plan([torn, timeline], request).Chosen);
         Assert.NotNull(RecoveryPlanner.Plan([torn, Member(2, "aa"), Member(3, "aa"), timeline], request).Chosen);
         Assert.NotNull(RecoveryPlanner.Plan([torn, timeline with { Time = request.Time }], request).Chosen);
+
+        var losses = RecoveryPlanner.Plan([torn, timeline], request with { Choice = "t1" }).Losses;
+        Assert.StartsWith("any change after the end of t1", losses[0], StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Directory_in_log_recovery_is_not_called_torn()
+        => AssertAsks("is damaged", Member(1, "aa") with { HasLostEnd = true }, Member(2, "aaa"));
+
+    [Fact]
+    public void Chosen_member_of_a_pair_is_not_asked_for_again()
+    {
+        var holder = Member(1, "aaa") with { HasArbiter = true, Voters = [new(1), new(2)], HasLostEnd = true };
+        var plan = RecoveryPlanner.Plan([holder, Member(2, "aa")], new(Choice: "m1"));
+        Assert.StartsWith("any change after the end of m1", Assert.Single(plan.Losses), StringComparison.Ordinal);
     }
 
     [Fact]
     public void Torn_directory_comes_after_whole_ones_and_is_not_called_complete()
     {
-        var torn = Member(1, "aa|a") with { HasLostEnd = true };
+        var torn = Member(1, "aa|a") with { HasLostEnd = true, IsTorn = true };
         Assert.Equal("m2", Plan(torn, Member(2, "aaa"), Member(3, "aaa")).Chosen?.Name);
         AssertAsks("torn write", torn, Member(2, "aaa"));
 
