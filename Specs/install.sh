@@ -61,7 +61,7 @@ fi
 
 if [ ! -d .cache/go/usr ]; then
   echo "unpacking Go and etcd's client into .cache"
-  go=Specs/Conformance/ClientLibraries/go.sh
+  go=Specs/Processes/Conformance/ClientLibraries/go.sh
   "$go" version || { retry as_root apt-get update -qq && retry "$go" version; }
 fi
 

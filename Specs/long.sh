@@ -59,13 +59,13 @@ part_trimmed() {
   for mode in trimmed aot; do
     dotnet publish "$root/Specs/Trimmed" -c Release --nologo -v quiet -p:RunAnalyzers=false -p:Mode=$mode \
       -o "$root/.cache/$mode" || return
-    ACTOR_ETCD_SPECS_LONG=0 "$root/.cache/$mode/ActorEtcd.Specs" || return
+    ACTOR_ETCD_SPECS_LONG=0 "$root/.cache/$mode/ActorEtcd.Specs.Trimmed" || return
   done
 }
 
 part_matrix() {
   with_program &&
-    "$root/Specs/Chaos/Matrix/run.py" --ours "$ACTOR_ETCD_BINARY" --etcd "${ACTOR_ETCD_SPECS_ETCD:-/usr/bin/etcd}"
+    "$root/Specs/Processes/Chaos/Matrix/run.py" --ours "$ACTOR_ETCD_BINARY" --etcd "${ACTOR_ETCD_SPECS_ETCD:-/usr/bin/etcd}"
 }
 
 part_pair() {

@@ -23,7 +23,7 @@ from two_hosts import Pair, check_two_hosts
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
 LIBRARIES = {
-    "go": [ROOT / "Specs/Conformance/ClientLibraries/go.sh", "run", HERE / "large.go"],
+    "go": [ROOT / "Specs/Processes/Conformance/ClientLibraries/go.sh", "run", HERE / "large.go"],
     "python": ["/usr/bin/python3", HERE / "large.py"],
     "node": ["node", HERE / "large.js"],
 }

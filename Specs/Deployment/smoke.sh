@@ -59,8 +59,8 @@ part_libraries() {
   echo '<configuration><packageSources><add key="release" value="feed" /></packageSources></configuration>' > nuget.config
   dotnet new console -o app --no-restore --no-update-check > /dev/null
   for package in "${packages[@]}"; do dotnet add app package "$package" --version "$version" --no-restore > /dev/null; done
-  cp "$here/PackageSmokeTest.cs" app
-  echo 'await ActorEtcd.Specs.Deployment.PackageSmokeTest.RunAsync();' > app/Program.cs
+  cp "$here/../Host/Deployment/PackageSmokeTest.cs" app
+  echo 'await ActorEtcd.Specs.Host.Deployment.PackageSmokeTest.RunAsync();' > app/Program.cs
   dotnet restore app --nologo -v quiet
 
   # Another package source may have the same version.

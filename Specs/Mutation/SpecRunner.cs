@@ -14,6 +14,9 @@ internal sealed class SpecRunner
 
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>A mutant is active only in this process, so specs that start others cannot detect it.</summary>
+    private static readonly string[] Layers = ["Actors", "Persistence", "Host"];
+
     private readonly Dictionary<string, MethodInfo> _specs;
     private volatile bool _hasThreadFailed;
 
@@ -24,10 +27,10 @@ internal sealed class SpecRunner
             Console.WriteLine($"UNHANDLED {failure}");
             return _hasThreadFailed = true;
         });
-        _specs = Assembly.Load("ActorEtcd.Specs").GetExportedTypes()
-            .Where(type => !type.IsAbstract && !StartsProcesses(type))
+        _specs = Layers.SelectMany(layer => Assembly.Load($"ActorEtcd.Specs.{layer}").GetExportedTypes())
+            .Where(type => !type.IsAbstract)
             .SelectMany(type => type.GetMethods())
-            .Where(method => method.IsDefined(typeof(FactAttribute)) && !StartsProcesses(method))
+            .Where(method => method.IsDefined(typeof(FactAttribute)))
             .ToDictionary(method => $"{method.ReflectedType}.{method.Name}");
     }
 
@@ -84,9 +87,6 @@ internal sealed class SpecRunner
             return true;
         }
     }
-
-    private static bool StartsProcesses(MemberInfo member)
-        => member.CustomAttributes.Any(trait => trait.ConstructorArguments is [_, { Value: "Processes" }]);
 
     private static async Task<RunSummary> RunAsync(MethodInfo method)
     {

@@ -13,7 +13,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
-projects=(Specs/Specs.csproj Specs/Mutation) changed='' budget='' simulate='' sample=''
+projects=(Specs/Host Specs/Mutation) changed='' budget='' simulate='' sample=''
 while [[ ${1:-} == -* ]]; do
   case $1 in
     --changed | --budget | --simulate | --sample) declare "${1#--}=${2:?$1 needs a value}"; shift ;;
@@ -36,7 +36,7 @@ done
 # The run uses copies, so that the sources may be edited and built meanwhile.
 rm -rf "${work:?}"/bin
 mkdir "$work/bin"
-cp -r Specs/bin/Release/net10.0/* Specs/Mutation/bin/Release/net10.0/Mutation.* "$work/bin"
+cp -r Specs/Host/bin/Release/net10.0/* Specs/Mutation/bin/Release/net10.0/Mutation.* "$work/bin"
 cp Specs/Mutation/{areas.json,accepted.txt} "$work"
 
 # The specs run at their short length. A mutant may crash, allocate without end, or leave files behind.
@@ -48,7 +48,7 @@ ulimit -c 0
 export TMPDIR DOTNET_GCHeapHardLimit=100000000 DOTNET_GCgen0size=4000000 DOTNET_EnableWriteXorExecute=0
 export DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
 tool() {
-  dotnet exec --depsfile "$work/bin/ActorEtcd.Specs.deps.json" "$work/bin/Mutation.dll" "$work" "$sample" "$only" "$@"
+  dotnet exec --depsfile "$work/bin/ActorEtcd.Specs.Host.deps.json" "$work/bin/Mutation.dll" "$work" "$sample" "$only" "$@"
 }
 
 # Results that were kept from another build never count for a run without --changed.

@@ -28,7 +28,7 @@ run_under_wine() {
 
   local program=$root/.cache/win-x64 excluded group failed=
   rm -rf "$program"
-  dotnet build Specs -c Release --nologo -v quiet
+  dotnet build Specs/Processes -c Release --nologo -v quiet
   dotnet publish Host -c Release -r win-x64 --nologo -v quiet -o "$program"
 
   # The prefix links to the root directory, so it stays out of the repository, which specs search. Without the overrides, a new prefix
@@ -41,7 +41,7 @@ run_under_wine() {
 
   # Wine needs its mscoree to load managed assemblies. Its debugger would keep a crashed program waiting.
   export WINEDLLOVERRIDES='mshtml,winemenubuilder.exe,winedbg.exe=' DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=1
-  DOTNET_STARTUP_HOOKS=$(winepath --windows Specs/bin/Release/net10.0/ActorEtcd.Specs.dll)
+  DOTNET_STARTUP_HOOKS=$(winepath --windows Specs/Processes/bin/Release/net10.0/ActorEtcd.Specs.Processes.dll)
   export DOTNET_STARTUP_HOOKS
 
   # One process for each group: Wine can lose a thread to a stack overflow after an exception in a spec, and the run then hangs.

@@ -1,18 +1,17 @@
-using System.Reflection;
 using Xunit;
 using Xunit.Abstractions;
 
-[assembly: TestCollectionOrderer("ActorEtcd.Specs.Support.EarlyCollections", "ActorEtcd.Specs")]
-
 namespace ActorEtcd.Specs.Support;
 
-/// <summary>Puts first what <see cref="StartsEarlyAttribute"/> marks.</summary>
+/// <summary>Puts first what <see cref="StartsEarlyAttribute"/> marks, and the rest in a fixed order.</summary>
 public sealed class EarlyCollections : ITestCollectionOrderer
 {
-    private static readonly string[] Early = [.. typeof(EarlyCollections).Assembly.GetTypes()
-        .Where(static type => type.GetCustomAttribute<StartsEarlyAttribute>() is not null)
-        .Select(static type => type.FullName!)];
-
     public IEnumerable<ITestCollection> OrderTestCollections(IEnumerable<ITestCollection> testCollections)
-        => testCollections.OrderBy(static collection => Array.Exists(Early, name => collection.DisplayName.Contains(name, StringComparison.Ordinal)) ? 0 : 1);
+        => testCollections.OrderByDescending(StartsEarly).ThenBy(static one => one.DisplayName, StringComparer.Ordinal);
+
+    // xUnit's name for the collection of one class ends with the name of that class.
+    private static bool StartsEarly(ITestCollection collection)
+        => ((IReflectionAssemblyInfo)collection.TestAssembly.Assembly).Assembly
+            .GetType(collection.DisplayName.Split(' ')[^1])
+            ?.IsDefined(typeof(StartsEarlyAttribute), inherit: false) == true;
 }

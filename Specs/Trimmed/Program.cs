@@ -1,12 +1,13 @@
 // Runs the contract in a trimmed or NativeAOT application, where xUnit's runner does not work.
 using System.Reflection;
 using ActorEtcd.Specs.Host.Member.Api;
+using ActorEtcd.Specs.Processes.Host.Member.Api;
 using ActorEtcd.Specs.Trimmed;
 using Xunit;
 
 var (passed, failed) = (0, 0);
 await ContractAsync(new ContractStore.Embedded(), static store => new EtcdContractOfEmbeddedNodeSpec(store));
-await ContractAsync(new ContractStore.OwnServer(), static store => new EtcdContractOfRemoteServerSpec(store));
+await ContractAsync(new ServerStore.OwnServer(), static store => new EtcdContractOfRemoteServerSpec(store));
 await RunAsync("a cluster of plain applications", Applications.ClusterAsync);
 await RunAsync("refusals", Applications.RefusalsAsync);
 Console.WriteLine($"{passed} passed, {failed} failed");

@@ -13,7 +13,7 @@ DOCFX_VERSION = "2.81.0"
 DOCFX = ROOT / ".cache" / f"docfx-{DOCFX_VERSION}" / "docfx"
 
 # Only the specs' output holds every library together with its dependencies.
-ASSEMBLIES = ROOT / "Specs/bin/Release/net10.0"
+ASSEMBLIES = ROOT / "Specs/Host/bin/Release/net10.0"
 
 CODE_OR_LINK = re.compile(r"(?ms)^```.*?^```|\[(?P<text>[^\[\]]+)\]\((?P<path>[^)\s:#]+)(?P<anchor>#[^)\s]*)?\)")
 
@@ -93,7 +93,7 @@ def main():
         if not DOCFX.exists():
             run("dotnet", "tool", "install", "docfx", "--version", DOCFX_VERSION, "--tool-path", DOCFX.parent)
         if not options.no_build:
-            run("dotnet", "build", ROOT / "Specs", "-c", "Release", "--nologo")
+            run("dotnet", "build", ROOT / "Specs/Host", "-c", "Release", "--nologo")
         stage_assemblies(work / "assemblies")
         settings = shutil.copy(ROOT / "docs/site/docfx.json", work)
         run(DOCFX, "metadata", settings)

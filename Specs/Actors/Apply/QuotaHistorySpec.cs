@@ -21,7 +21,6 @@ public sealed class QuotaHistorySpec(ITestOutputHelper output)
     public void Generated_histories_are_decided_like_the_reference_and_equal_a_recount() => Run(first: 1, count: 20);
 
     [LongFact]
-    [Trait("Speed", "Slow")]
     public void Many_generated_histories_are_decided_like_the_reference_and_equal_a_recount() => Run(Random.Shared.Next(1 << 30), count: 500);
 
     private void Run(int first, int count)

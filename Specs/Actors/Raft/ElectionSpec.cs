@@ -280,3 +280,4 @@ public sealed class ElectionSpec
         Assert.Equal(RaftRole.Follower, member.State.Role);
     }
 }
+// x

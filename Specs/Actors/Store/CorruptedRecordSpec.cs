@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorEtcd.Messages;
+using ActorEtcd.Specs.Actors.Apply;
 using ActorEtcd.Store;
 using Xunit;
 using Xunit.Abstractions;

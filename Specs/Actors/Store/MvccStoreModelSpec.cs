@@ -7,7 +7,6 @@ using Xunit;
 
 namespace ActorEtcd.Specs.Actors.Store;
 
-[Trait("Speed", "Slow")]
 public class MvccStoreModelSpec
 {
     private static readonly int Crashes = SpecEnvironment.Length(brief: 20, full: 40);

@@ -6,7 +6,7 @@ using ActorEtcd.Host.Backup.Format;
 using ActorEtcd.Host.Backup.Writing;
 using ActorEtcd.Host.Member.Backup;
 using ActorEtcd.Host.Member.Lifecycle;
-using ActorEtcd.Specs.Actors.Client;
+using ActorEtcd.Specs.Host.Actors.Client;
 using ActorEtcd.Specs.Support;
 using Xunit;
 

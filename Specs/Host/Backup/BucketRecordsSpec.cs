@@ -86,7 +86,7 @@ public sealed class BucketRecordsSpec : IDisposable
 
     private BucketRecords Open() => new(
         new ConditionalObjects(
-            BackupUrl.Parse(_bucket.Url, out _)!, TimeSpan.FromMinutes(1), S3Server.Environment.GetValueOrDefault),
+            BackupUrl.Parse(_bucket.Url, out _)!, TimeSpan.FromMinutes(1), FakeBucket.Variables.GetValueOrDefault),
         "probe",
         _time);
 

@@ -38,6 +38,15 @@ internal sealed class FakeBucket : IDisposable
         NeverBegins,
     }
 
+    /// <summary>With these and the URL's endpoint, the SDK searches for nothing.</summary>
+    public static IReadOnlyDictionary<string, string> Variables { get; } = new Dictionary<string, string>
+    {
+        ["AWS_ACCESS_KEY_ID"] = "specs",
+        ["AWS_SECRET_ACCESS_KEY"] = "specs-secret",
+        ["AWS_REGION"] = "us-east-1",
+        ["AWS_EC2_METADATA_DISABLED"] = "true",
+    };
+
     public string Endpoint { get; }
 
     public string Url => $"s3://bucket?endpoint={Endpoint}&region=us-east-1";
@@ -55,7 +64,7 @@ internal sealed class FakeBucket : IDisposable
     public static Response Error(int status, string code) => new(status, $"<Error><Code>{code}</Code><Message>{code} in the fake</Message></Error>");
 
     public S3Target Target(TimeProvider? clock = null, IReadOnlyDictionary<string, string>? environment = null) =>
-        new(BackupUrl.Parse(Url, out _)!, name => (environment ?? S3Server.Environment).GetValueOrDefault(name)) { Clock = clock ?? TimeProvider.System };
+        new(BackupUrl.Parse(Url, out _)!, name => (environment ?? Variables).GetValueOrDefault(name)) { Clock = clock ?? TimeProvider.System };
 
     public void Dispose()
     {

@@ -9,7 +9,6 @@ using Xunit.Abstractions;
 namespace ActorEtcd.Specs.Host.Backup;
 
 /// <summary>A target that is down, slow, lossy or emptied.</summary>
-[Trait("Speed", "Slow")]
 public sealed class FaultyTargetSpec(ITestOutputHelper output)
 {
     private static readonly TimeSpan Seconds = TimeSpan.FromSeconds(5);

@@ -15,7 +15,6 @@ public sealed class MergingSpec(ITestOutputHelper output)
     public static TheoryData<int> Seeds => [.. Enumerable.Range(1, SpecEnvironment.IsLong ? 60 : 2)];
 
     [Theory]
-    [Trait("Speed", "Slow")]
     [MemberData(nameof(Seeds))]
     public async Task Merge_that_stops_at_any_request_changes_no_restore_and_is_finished_by_the_next_uploader(int seed)
     {
@@ -40,7 +39,6 @@ public sealed class MergingSpec(ITestOutputHelper output)
     }
 
     [Theory]
-    [Trait("Speed", "Slow")]
     [MemberData(nameof(Seeds))]
     public async Task Reader_that_a_merge_overtakes_at_any_request_reads_the_same(int seed)
     {
@@ -54,7 +52,6 @@ public sealed class MergingSpec(ITestOutputHelper output)
     }
 
     [Theory]
-    [Trait("Speed", "Slow")]
     [MemberData(nameof(Seeds))]
     public async Task Deposed_leaders_merge_that_another_merge_or_retention_overtakes_at_any_request_loses_and_leaves_nothing(int seed)
     {
@@ -159,7 +156,6 @@ public sealed class MergingSpec(ITestOutputHelper output)
     }
 
     [Theory]
-    [Trait("Speed", "Slow")]
     [InlineData(3)]
     [LongInlineData(7 * 24)]
     public async Task Busy_cluster_leaves_a_few_objects_for_each_run_but_those_of_the_last_hours(int hours)

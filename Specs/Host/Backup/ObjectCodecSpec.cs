@@ -4,7 +4,6 @@ using ActorEtcd.Host.Backup.Format;
 using ActorEtcd.Host.Backup.Targets;
 using ActorEtcd.Host.Tools.Restore;
 using ActorEtcd.Specs.Host.Backup.Oracle;
-using ActorEtcd.Specs.Repo;
 using ActorEtcd.Specs.Support;
 using Xunit;
 

@@ -5,7 +5,7 @@ using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Specs.Host.Server.Api.Grpc;
-using ActorEtcd.Specs.Support;
+using ActorEtcd.Specs.Host.Support;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Client;

@@ -191,11 +191,3 @@ public abstract class LockProviderContract(ContractStore store)
 
 public sealed class LockProviderOfEmbeddedNodeSpec(ContractStore.Embedded store)
     : LockProviderContract(store), IClassFixture<ContractStore.Embedded>;
-
-[Collection(nameof(ContractStore.OwnServer))]
-[Trait("Category", "Processes")]
-public sealed class LockProviderOfRemoteServerSpec(ContractStore.OwnServer store) : LockProviderContract(store);
-
-[Collection(nameof(ContractStore.EtcdServer))]
-[Trait("Category", "Processes")]
-public sealed class LockProviderOfRemoteEtcdSpec(ContractStore.EtcdServer store) : LockProviderContract(store);

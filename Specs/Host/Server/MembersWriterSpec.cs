@@ -3,6 +3,7 @@ using ActorEtcd.Host.Member.Runtime;
 using ActorEtcd.Host.Server;
 using ActorEtcd.Members;
 using ActorEtcd.Persistence.DataDir;
+using ActorEtcd.Specs.Persistence.Support;
 using ActorEtcd.Specs.Support;
 using Xunit;
 

@@ -1,5 +1,6 @@
 using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Specs.Host.Support;
 using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 
@@ -35,8 +36,6 @@ internal sealed class Node : IDisposable
         "--initial-cluster", $"default={PeerUrl}",
         .. more,
     ];
-
-    public Task<ServerRun> ServeAsync(params string[] more) => ServerRun.ServingAsync(Arguments(more));
 
     public Task<EtcdChannel> ConnectAsync() => EtcdChannel.ConnectAsync("127.0.0.1", ClientPort, TimeSpan.FromSeconds(30));
 

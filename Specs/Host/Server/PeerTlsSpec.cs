@@ -5,6 +5,7 @@ using ActorEtcd.Host.Server.Net.Tls;
 using ActorEtcd.Host.Server.Startup;
 using ActorEtcd.Members;
 using ActorEtcd.Specs.Host.Member.Transport;
+using ActorEtcd.Specs.Host.Support;
 using ActorEtcd.Specs.Support;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;

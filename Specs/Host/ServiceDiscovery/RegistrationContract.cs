@@ -148,11 +148,3 @@ public abstract class RegistrationContract(ContractStore store)
 
 public sealed class RegistrationOfEmbeddedNodeSpec(ContractStore.Embedded store)
     : RegistrationContract(store), IClassFixture<ContractStore.Embedded>;
-
-[Collection(nameof(ContractStore.OwnServer))]
-[Trait("Category", "Processes")]
-public sealed class RegistrationOfRemoteServerSpec(ContractStore.OwnServer store) : RegistrationContract(store);
-
-[Collection(nameof(ContractStore.EtcdServer))]
-[Trait("Category", "Processes")]
-public sealed class RegistrationOfRemoteEtcdSpec(ContractStore.EtcdServer store) : RegistrationContract(store);

@@ -1,4 +1,5 @@
 using ActorEtcd.Persistence.Bbolt;
+using ActorEtcd.Specs.Persistence.Support;
 using ActorEtcd.Specs.Support;
 using Xunit;
 

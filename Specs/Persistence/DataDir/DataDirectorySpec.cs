@@ -1,6 +1,6 @@
 using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Persistence.Files;
-using ActorEtcd.Specs.Support;
+using ActorEtcd.Specs.Persistence.Support;
 using Xunit;
 
 namespace ActorEtcd.Specs.Persistence.DataDir;

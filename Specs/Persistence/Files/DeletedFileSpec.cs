@@ -1,6 +1,5 @@
 using ActorEtcd.Persistence.Files;
 using ActorEtcd.Persistence.Platform;
-using ActorEtcd.Specs.Support;
 using Microsoft.Win32.SafeHandles;
 using Xunit;
 

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using ActorEtcd.Host.Member.Runtime;
 using ActorEtcd.Persistence;
 using ActorEtcd.Persistence.Files;
 using ActorEtcd.Persistence.Journal;
@@ -114,7 +113,7 @@ internal sealed class JournalHarness : IObserver<object>, IWalObserver, IDisposa
           journal {
             plugin = "akka.persistence.journal.etcd-wal"
             etcd-wal {
-              directory = {{MemberHocon.Quote(Path.Combine(directory, "wal"))}}
+              directory = "{{Path.Combine(directory, "wal").Replace('\\', '/')}}"
               segment-bytes = 4096
               cluster-id = "c1"
               member-id = "a1"
@@ -122,7 +121,7 @@ internal sealed class JournalHarness : IObserver<object>, IWalObserver, IDisposa
           }
           snapshot-store {
             plugin = "akka.persistence.snapshot-store.etcd-snap"
-            etcd-snap.directory = {{MemberHocon.Quote(Path.Combine(directory, "snap"))}}
+            etcd-snap.directory = "{{Path.Combine(directory, "snap").Replace('\\', '/')}}"
           }
         }
         akka.actor {

@@ -9,7 +9,6 @@ namespace ActorEtcd.Specs.Persistence.Journal;
 /// Repeatedly writes random batches and simulates a power failure that keeps an arbitrary part of the unsynced data. The recovered log
 /// must be a prefix of the writes and contain every acknowledged one.
 /// </summary>
-[Trait("Speed", "Slow")]
 public class WalCrashSpec(ITestOutputHelper output)
 {
     private const int CrashesPerSeed = 4;

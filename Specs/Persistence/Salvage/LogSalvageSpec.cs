@@ -99,7 +99,6 @@ public sealed class LogSalvageSpec : IDisposable
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public void Record_with_zeros_is_never_dropped_unnoticed_wherever_it_is_changed_or_cut()
     {
         var manifest = new CheckpointManifest(5, 1, RaftConfiguration.Empty, StoreManifest.Empty, Bytes.Empty);

@@ -135,7 +135,6 @@ public sealed class FileSegmentStorageSpec : IDisposable
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public void Any_changed_byte_is_reported_with_its_file()
     {
         var manifest = FlushedManifest();
@@ -295,7 +294,6 @@ public sealed class FileSegmentStorageSpec : IDisposable
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public void Any_missing_end_is_reported_with_its_file()
     {
         var manifest = FlushedManifest();

@@ -3,7 +3,6 @@ using System.Text;
 using ActorEtcd.Lease;
 using ActorEtcd.Persistence;
 using ActorEtcd.Persistence.Serialization;
-using ActorEtcd.Specs.Repo;
 using ActorEtcd.Specs.Support;
 using Akka.Configuration;
 using Xunit;

@@ -2,7 +2,8 @@ using ActorEtcd.Apply;
 using ActorEtcd.Log;
 using ActorEtcd.Messages;
 using ActorEtcd.Raft;
-using static ActorEtcd.Specs.Simulation.Cluster.RaftSafety;
+using ActorEtcd.Specs.Support.Simulation;
+using static ActorEtcd.Specs.Support.Simulation.RaftSafety;
 
 namespace ActorEtcd.Specs.Simulation.Cluster;
 

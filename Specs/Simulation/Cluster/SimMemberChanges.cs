@@ -3,6 +3,7 @@ using ActorEtcd.Log;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
 using ActorEtcd.Raft;
+using ActorEtcd.Specs.Support.Simulation;
 
 namespace ActorEtcd.Specs.Simulation.Cluster;
 

@@ -2,6 +2,7 @@ using ActorEtcd.Host.Member.Lifecycle;
 using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Raft;
 using ActorEtcd.Raft.Recovery;
+using ActorEtcd.Specs.Support.Simulation;
 using ActorEtcd.Store;
 
 namespace ActorEtcd.Specs.Simulation.Cluster;

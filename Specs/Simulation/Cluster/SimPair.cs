@@ -1,5 +1,6 @@
 using ActorEtcd.Log;
 using ActorEtcd.Raft.Arbiter;
+using ActorEtcd.Specs.Support.Simulation;
 
 namespace ActorEtcd.Specs.Simulation.Cluster;
 

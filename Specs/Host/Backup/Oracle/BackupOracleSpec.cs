@@ -9,7 +9,6 @@ namespace ActorEtcd.Specs.Host.Backup.Oracle;
 /// The invariants of <c>docs/internals/backup.md</c> on generated histories. ACTOR_ETCD_SPECS_SEED replays one, and
 /// BACKUP_ORACLE_RUNS sets their number.
 /// </summary>
-[Trait("Speed", "Slow")]
 public sealed class BackupOracleSpec(ITestOutputHelper output)
 {
     private const int StoriesMax = 8;

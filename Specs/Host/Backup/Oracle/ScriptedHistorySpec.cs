@@ -4,7 +4,6 @@ using Xunit;
 namespace ActorEtcd.Specs.Host.Backup.Oracle;
 
 /// <summary>The oracle on rare sequences. Each must need exactly the exemption that it names, or none.</summary>
-[Trait("Speed", "Slow")]
 public sealed class ScriptedHistorySpec
 {
     [Fact]

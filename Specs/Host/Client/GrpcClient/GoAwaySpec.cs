@@ -3,6 +3,7 @@ using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Specs.Host.Server.Api.Grpc;
+using ActorEtcd.Specs.Host.Support;
 using ActorEtcd.Specs.Support;
 using Xunit;
 

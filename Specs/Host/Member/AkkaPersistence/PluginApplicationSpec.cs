@@ -149,7 +149,6 @@ public sealed partial class PluginApplicationSpec : IDisposable
     });
 
     [LongFact]
-    [Trait("Speed", "Slow")]
     public Task Store_of_the_documented_size_is_written_and_queried_after_a_restart() => RunAsync(string.Empty, async system =>
     {
         var client = new PluginClient(system);

@@ -9,7 +9,6 @@ using static ActorEtcd.Specs.Host.Member.AkkaPersistence.PluginClient;
 namespace ActorEtcd.Specs.Host.Member.AkkaPersistence;
 
 /// <summary>Purges beside writes that stall at any transaction, and beside late copies of transactions.</summary>
-[Trait("Speed", "Slow")]
 public sealed class PurgeHistorySpec(EmbeddedFixture fixture, ITestOutputHelper output) : IClassFixture<EmbeddedFixture>
 {
     private const string Id = "p";

@@ -1,11 +1,9 @@
 using ActorEtcd.Auth;
-using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Messages;
 using ActorEtcd.Specs.Host.Member.Embedding;
 using ActorEtcd.Specs.Support;
 using Akka.Actor;
 using Xunit;
-using Rpc = ActorEtcd.Host.Protos.Etcdserverpb;
 
 namespace ActorEtcd.Specs.Host.Member.Api;
 
@@ -59,69 +57,4 @@ public abstract class ContractStore : IAsyncLifetime
             etcd.InitialCluster = $"default=http://127.0.0.1:{FreePorts.Next()}";
         });
     }
-
-    public sealed class OwnServer() : Remote(ServerKind.ActorEtcd);
-
-    public sealed class EtcdServer() : Remote(ServerKind.Etcd);
-
-    public abstract class Remote(ServerKind kind) : ContractStore, IDisposable
-    {
-        private TcpProxy? _proxy;
-
-        public override string Backend => "remote";
-
-        internal SingleServer Server { get; private set; } = null!;
-
-        public override async Task CompactAsync(long revision)
-            => await Server.Channel.UnaryAsync(EtcdMethods.Compact, new Rpc.CompactionRequest { Revision = revision });
-
-        public override async Task RevokeAsync(LeaseId lease)
-            => await Server.Channel.UnaryAsync(EtcdMethods.LeaseRevoke, new Rpc.LeaseRevokeRequest { ID = lease.Value });
-
-        public override Task InterruptAsync()
-        {
-            _proxy!.Cut();
-            _proxy.Heal();
-            return Instance.Etcd.GetAsync("any");
-        }
-
-        public override async Task RestartAsync()
-        {
-            await Server.RestartAsync();
-            await Instance.Etcd.GetAsync("any");
-        }
-
-        public override async Task DisposeAsync()
-        {
-            await base.DisposeAsync();
-            await Server.DisposeAsync();
-        }
-
-        public void Dispose()
-        {
-            _proxy?.Dispose();
-            GC.SuppressFinalize(this);
-        }
-
-        private protected override async Task<Instance> StartAsync()
-        {
-            Server = await SingleServer.StartAsync(kind);
-            _proxy = new TcpProxy(Server.Process.Settings.ClientPort);
-            try
-            {
-                return await Instance.ConnectAsync($"http://127.0.0.1:{_proxy.Port}");
-            }
-            catch
-            {
-                await Server.DisposeAsync();
-                throw;
-            }
-        }
-    }
 }
-
-[CollectionDefinition(nameof(ContractStore.OwnServer))]
-public sealed class OwnServerSpecs : ICollectionFixture<ContractStore.OwnServer>;
-
-[CollectionDefinition(nameof(ContractStore.EtcdServer))]
-public sealed class EtcdServerSpecs : ICollectionFixture<ContractStore.EtcdServer>;

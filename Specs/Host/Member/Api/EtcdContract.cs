@@ -404,11 +404,3 @@ public abstract partial class EtcdContract(ContractStore store) : IAsyncLifetime
 }
 
 public sealed class EtcdContractOfEmbeddedNodeSpec(ContractStore.Embedded store) : EtcdContract(store), IClassFixture<ContractStore.Embedded>;
-
-[Collection(nameof(ContractStore.OwnServer))]
-[Trait("Category", "Processes")]
-public sealed class EtcdContractOfRemoteServerSpec(ContractStore.OwnServer store) : EtcdContract(store);
-
-[Collection(nameof(ContractStore.EtcdServer))]
-[Trait("Category", "Processes")]
-public sealed class EtcdContractOfRemoteEtcdSpec(ContractStore.EtcdServer store) : EtcdContract(store);

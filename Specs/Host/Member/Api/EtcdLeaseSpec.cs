@@ -1,6 +1,6 @@
 using ActorEtcd.Client;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.Actors.Client;
+using ActorEtcd.Specs.Host.Actors.Client;
 using Akka.Coordination;
 using Xunit;
 using AkkaLease = Akka.Coordination.Lease;

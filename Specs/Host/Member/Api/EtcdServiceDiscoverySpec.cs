@@ -1,5 +1,5 @@
 using ActorEtcd.Client;
-using ActorEtcd.Specs.Actors.Client;
+using ActorEtcd.Specs.Host.Actors.Client;
 using Akka.Discovery;
 using Xunit;
 using AkkaDiscovery = Akka.Discovery.Discovery;

@@ -17,7 +17,7 @@ namespace ActorEtcd.Specs.Host.Member.Embedding;
 public sealed class DowningReportSpec
 {
     private const string Resolver = "akka.cluster.split-brain-resolver";
-    private const string OtherLease = "ActorEtcd.Specs.Host.Member.Embedding.DowningReportSpec+LeaseElsewhere, ActorEtcd.Specs";
+    private const string OtherLease = "ActorEtcd.Specs.Host.Member.Embedding.DowningReportSpec+LeaseElsewhere, ActorEtcd.Specs.Host";
 
     private const string Safe = $$"""
         {{Resolver}} { active-strategy = lease-majority, down-all-when-unstable = off }

@@ -149,7 +149,6 @@ public sealed class EtcdClusterHostsSpec
     }
 
     [LongFact]
-    [Trait("Speed", "Slow")]
     public async Task Disposed_cluster_is_collected()
     {
         var first = await RunAndDisposeAsync();

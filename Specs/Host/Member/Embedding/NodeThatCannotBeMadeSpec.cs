@@ -18,7 +18,7 @@ public sealed class NodeThatCannotBeMadeSpec : IDisposable
     [InlineData("akka.etcd.dispatcher.executor = \"No.Such, ActorEtcd.Persistence\"", "No.Such")]
     [InlineData("akka.etcd.blocking-io-dispatcher.type = \"No.Such, ActorEtcd.Persistence\"", "No.Such")]
     [InlineData("akka.persistence.journal.etcd-wal.dispatcher.executor = \"No.Such, ActorEtcd.Persistence\"", "No.Such")]
-    [InlineData("akka.persistence.journal.etcd-wal.class = \"ActorEtcd.Specs.Host.Member.Embedding.NodeThatCannotBeMadeSpec+BrokenJournal, ActorEtcd.Specs\"", "journal")]
+    [InlineData("akka.persistence.journal.etcd-wal.class = \"ActorEtcd.Specs.Host.Member.Embedding.NodeThatCannotBeMadeSpec+BrokenJournal, ActorEtcd.Specs.Host\"", "journal")]
     public async Task Missing_part_fails_the_start_by_its_name(string setting, string named)
     {
         await using var application = Application.Start(_data, setting);

@@ -104,7 +104,6 @@ public sealed class ClusterMembershipSpec
     }
 
     [LongFact]
-    [Trait("Speed", "Slow")]
     public async Task Resolver_without_space_waits_on_the_side_of_the_quorum_and_loses_on_the_other()
     {
         await using var cluster = await StartAsync(includesRemoting: false, "stable-after = 10m", """
@@ -131,7 +130,6 @@ public sealed class ClusterMembershipSpec
     }
 
     [LongFact]
-    [Trait("Speed", "Slow")]
     public async Task Healthy_instances_survive_one_fault_after_another_while_akkas_leader_changes()
     {
         await using var cluster = await StartAsync(includesRemoting: true, "stable-after = 10s");

@@ -107,7 +107,6 @@ public sealed class LeaderServiceSpec(ContractStore.Embedded store, ITestOutputH
 
     [Fact]
     [Trait("Category", "Extended")]
-    [Trait("Speed", "Slow")]
     public async Task Uncancelled_workers_under_faults_never_overlap_and_no_host_stops()
     {
         var seed = SpecEnvironment.Seed ?? Random.Shared.Next();

@@ -36,13 +36,6 @@ internal static class Restored
         return (salvage.Run(), salvage.Losses);
     }
 
-    public static async Task<string> SaveSnapshotAsync(MemberProcess member, string directory)
-    {
-        var file = Path.Combine(directory, $"snapshot-{Guid.NewGuid():n}.db");
-        (await Etcdctl.RunAsync(member.Endpoint, "snapshot", "save", file)).Succeeded();
-        return file;
-    }
-
     /// <summary>Lists the files under a directory with their lengths, to check that it was not modified.</summary>
     public static string[] FilesIn(string directory) => Directory.Exists(directory)
         ? [.. Directory.EnumerateFiles(directory, "*", SearchOption.AllDirectories).Select(file => $"{file} {new FileInfo(file).Length}").Order(StringComparer.Ordinal)]

@@ -3,7 +3,7 @@ using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Members;
 using ActorEtcd.Raft.Arbiter;
 using ActorEtcd.Specs.Host.Server.Api.Grpc;
-using ActorEtcd.Specs.Repo;
+using ActorEtcd.Specs.Host.Support;
 using ActorEtcd.Specs.Support;
 using Xunit;
 

@@ -11,7 +11,6 @@ using WatchResponse = ActorEtcd.Host.Protos.Etcdserverpb.WatchResponse;
 namespace ActorEtcd.Specs.Host.Member.Standby;
 
 /// <summary>Feeds the events and snapshots of one state machine to another, without a network.</summary>
-[Trait("Speed", "Slow")]
 public sealed class FollowingSpec
 {
     private readonly AppliedStore _source = new();

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
 using ActorEtcd.Raft;
+using ActorEtcd.Specs.Host.Support;
 using ActorEtcd.Specs.Support;
 using Akka.Actor;
 using Xunit;

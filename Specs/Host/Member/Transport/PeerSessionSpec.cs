@@ -1,6 +1,7 @@
 using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Members;
 using ActorEtcd.Raft;
+using ActorEtcd.Specs.Host.Support;
 using ActorEtcd.Specs.Support;
 using Akka.Actor;
 using Microsoft.Extensions.Time.Testing;

@@ -6,6 +6,7 @@ using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Log;
 using ActorEtcd.Members;
 using ActorEtcd.Raft;
+using ActorEtcd.Specs.Host.Support;
 using ActorEtcd.Specs.Support;
 using Akka.Actor;
 using Xunit;
@@ -14,7 +15,6 @@ using EtcdMember = ActorEtcd.Members.Member;
 namespace ActorEtcd.Specs.Host.Member.Transport;
 
 /// <summary>Two members' systems in this process, over real sockets.</summary>
-[Trait("Speed", "Slow")]
 public sealed class PeerTransportSpec : IAsyncLifetime
 {
     private const string Loopback = "127.0.0.1";
@@ -182,7 +182,7 @@ public sealed class PeerTransportSpec : IAsyncLifetime
         // The failure detector ends associations on demand, as after a long pause of the process.
         const string Failing = """
             akka.remote.transport-failure-detector {
-              implementation-class = "ActorEtcd.Specs.Host.Member.Transport.SwitchedFailureDetector, ActorEtcd.Specs"
+              implementation-class = "ActorEtcd.Specs.Host.Member.Transport.SwitchedFailureDetector, ActorEtcd.Specs.Host"
               heartbeat-interval = 20ms
             }
             """;

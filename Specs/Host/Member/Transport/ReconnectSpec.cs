@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using ActorEtcd.Members;
 using ActorEtcd.Raft;
+using ActorEtcd.Specs.Host.Support;
 using ActorEtcd.Specs.Support;
 using Akka.Actor;
 using Xunit;
@@ -9,7 +10,6 @@ using Xunit.Abstractions;
 namespace ActorEtcd.Specs.Host.Member.Transport;
 
 /// <summary>Connection set-up between two members under seeded schedules of faults, over real sockets.</summary>
-[Trait("Speed", "Slow")]
 public sealed class ReconnectSpec(ITestOutputHelper output)
 {
     /// <summary>Longer than the spec waits, so reconnecting cannot rely on a handshake timeout or on a gate expiring.</summary>

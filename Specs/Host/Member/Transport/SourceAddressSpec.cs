@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Members;
-using ActorEtcd.Specs.Support;
+using ActorEtcd.Specs.Host.Support;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Member.Transport;

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using ActorEtcd.Log;
 using ActorEtcd.Members;
 using ActorEtcd.Raft;
-using ActorEtcd.Specs.Support;
+using ActorEtcd.Specs.Host.Support;
 using Akka.Actor;
 using Akka.Remote.Transport;
 using Xunit;

@@ -1,5 +1,6 @@
 using ActorEtcd.Members;
 using ActorEtcd.Raft;
+using ActorEtcd.Specs.Host.Support;
 using ActorEtcd.Specs.Support;
 using Akka.Actor;
 using Xunit;

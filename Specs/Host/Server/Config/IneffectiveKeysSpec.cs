@@ -1,5 +1,5 @@
 using ActorEtcd.Host.Server.Config;
-using ActorEtcd.Specs.Repo;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Server.Config;

@@ -1,7 +1,6 @@
 using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Server;
 using ActorEtcd.Host.Server.Config;
-using ActorEtcd.Specs.Repo;
 using ActorEtcd.Specs.Support;
 using Xunit;
 

@@ -5,6 +5,7 @@ using ActorEtcd.Host.Logging;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Tools.GrpcProxy;
 using ActorEtcd.Specs.Host.Server.Api.Grpc;
+using ActorEtcd.Specs.Host.Support;
 using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;

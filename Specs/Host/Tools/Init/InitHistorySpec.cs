@@ -4,7 +4,6 @@ using Xunit.Abstractions;
 
 namespace ActorEtcd.Specs.Host.Tools.Init;
 
-[Trait("Speed", "Slow")]
 public sealed class InitHistorySpec(ITestOutputHelper output)
 {
     [Fact]

@@ -56,17 +56,6 @@ internal static partial class BackupTool
     public static async Task<JsonElement[]> TimelinesAsync(string url, params string[] flags)
         => [.. JsonDocument.Parse((await RunAsync(["list", url, "-w", "json", .. flags])).Succeeded()).RootElement.GetProperty("timelines").EnumerateArray()];
 
-    /// <summary>Waits until the member's uploads reach the revision.</summary>
-    public static async Task UntilArchivedAsync(MemberProcess member, long revision)
-    {
-        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
-        await Poll.UntilAsync($"the backup of revision {revision}", WaitTimeout, async () =>
-        {
-            var archived = ArchivedRevision().Match(await http.GetStringAsync(new Uri($"{member.Settings.ClientUrl}/metrics"))).Groups[1].Value;
-            return double.Parse(archived, CultureInfo.InvariantCulture) >= revision;
-        });
-    }
-
     /// <summary>The flags that restore a member with these settings.</summary>
     public static string[] FlagsOf(MemberSettings member) =>
     [
@@ -76,7 +65,4 @@ internal static partial class BackupTool
 
     [GeneratedRegex(@"^restored .*, revision (?<revision>\d+) at .*?(cluster id (?<cluster>\w+).*)?$", RegexOptions.Multiline)]
     private static partial Regex Summary();
-
-    [GeneratedRegex(@"^actor_etcd_backup_revision (\S+)$", RegexOptions.Multiline)]
-    private static partial Regex ArchivedRevision();
 }

@@ -6,7 +6,7 @@ using ActorEtcd.Log;
 using ActorEtcd.Messages;
 using ActorEtcd.Persistence.Bbolt;
 using ActorEtcd.Specs.Actors.Apply;
-using ActorEtcd.Specs.Support;
+using ActorEtcd.Specs.Persistence.Support;
 using ActorEtcd.Store;
 
 namespace ActorEtcd.Specs.Host.Member.Standby.Histories;

@@ -8,7 +8,6 @@ namespace ActorEtcd.Specs.Host.Member.Standby.Histories;
 /// The invariants of <c>docs/internals/standby.md</c> in generated histories. A failure names its seeds; <c>ACTOR_ETCD_SPECS_SEED</c> runs one
 /// alone and prints its events.
 /// </summary>
-[Trait("Speed", "Slow")]
 [Trait("Category", "Extended")]
 public sealed class StandbyHistorySpec(ITestOutputHelper output)
 {

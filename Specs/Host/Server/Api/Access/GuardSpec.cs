@@ -11,7 +11,7 @@ using ActorEtcd.Host.Server.Net.Budgets;
 using ActorEtcd.Host.Server.Net.Http;
 using ActorEtcd.Host.Server.Observability.Audit;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.Actors.Client;
+using ActorEtcd.Specs.Host.Actors.Client;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 

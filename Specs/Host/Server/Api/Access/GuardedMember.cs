@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using ActorEtcd.Host.Server;
+using ActorEtcd.Specs.Host.Support;
 using ActorEtcd.Specs.Support;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;

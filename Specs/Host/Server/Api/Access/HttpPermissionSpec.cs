@@ -3,7 +3,7 @@ using ActorEtcd.Host.Server.Api.Auth;
 using ActorEtcd.Host.Server.Api.V2;
 using ActorEtcd.Host.Server.Net.Http;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.Actors.Client;
+using ActorEtcd.Specs.Host.Actors.Client;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Server.Api.Access;

@@ -8,7 +8,7 @@ using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Host.Server.Api.Forwarding;
 using ActorEtcd.Host.Server.Api.Gateway;
 using ActorEtcd.Host.Server.Api.Services;
-using ActorEtcd.Specs.Repo;
+using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
 using Etcdserverpb = ActorEtcd.Host.Protos.Etcdserverpb;

@@ -4,6 +4,7 @@ using ActorEtcd.Auth;
 using ActorEtcd.Host.Server;
 using ActorEtcd.Host.Server.Api.Auth;
 using ActorEtcd.Host.Server.Api.Grpc;
+using ActorEtcd.Specs.Host.Support;
 using ActorEtcd.Specs.Support;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;

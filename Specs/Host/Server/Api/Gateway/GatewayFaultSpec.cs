@@ -8,7 +8,7 @@ using ActorEtcd.Host.Server.Api.Grpc.Wire;
 using ActorEtcd.Host.Server.Net.Http;
 using ActorEtcd.Messages;
 using ActorEtcd.Specs.Host.Server.Api.Grpc;
-using ActorEtcd.Specs.Support;
+using ActorEtcd.Specs.Host.Support;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging.Abstractions;

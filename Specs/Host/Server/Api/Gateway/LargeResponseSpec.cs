@@ -7,7 +7,7 @@ using ActorEtcd.Host.Server.Api.Grpc;
 using ActorEtcd.Host.Server.Api.Grpc.Wire;
 using ActorEtcd.Messages;
 using ActorEtcd.Specs.Host.Server.Api.Grpc;
-using ActorEtcd.Specs.Support;
+using ActorEtcd.Specs.Host.Support;
 using Google.Protobuf;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;

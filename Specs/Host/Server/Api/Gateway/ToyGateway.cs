@@ -3,7 +3,7 @@ using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Server.Api.Gateway;
 using ActorEtcd.Host.Server.Api.Grpc;
 using ActorEtcd.Specs.Host.Server.Api.Grpc;
-using ActorEtcd.Specs.Support;
+using ActorEtcd.Specs.Host.Support;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActorEtcd.Specs.Host.Server.Api.Gateway;

@@ -3,6 +3,7 @@ using System.Threading.Channels;
 using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Server.Api.Grpc;
+using ActorEtcd.Specs.Host.Support;
 using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;

@@ -78,7 +78,6 @@ public sealed class WatchSinkSpec : LongTimeoutTestKit
     // The reader may drain the sink after the writer counts but before it marks the sink full. In every interleaving, a paused writer
     // must be resumed.
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task Writer_that_paused_is_always_resumed_however_fast_the_reader_is()
     {
         int updates = SpecEnvironment.Length(brief: 3_000, full: 20_000);

@@ -8,6 +8,7 @@ using ActorEtcd.Host.Server.Net.Budgets;
 using ActorEtcd.Host.Server.Observability.Metrics;
 using ActorEtcd.Specs.Host.Server.Api.Grpc;
 using ActorEtcd.Specs.Host.Server.Net.Http2;
+using ActorEtcd.Specs.Host.Support;
 using ActorEtcd.Specs.Support;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;

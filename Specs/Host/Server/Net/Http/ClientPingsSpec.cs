@@ -9,6 +9,7 @@ using ActorEtcd.Host.Server.Net.Http2;
 using ActorEtcd.Host.Server.Net.Tls;
 using ActorEtcd.Specs.Host.Server.Api.Grpc;
 using ActorEtcd.Specs.Host.Server.Net.Http2;
+using ActorEtcd.Specs.Host.Support;
 using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Microsoft.Extensions.Logging.Abstractions;

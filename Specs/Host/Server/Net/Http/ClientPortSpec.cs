@@ -7,6 +7,7 @@ using ActorEtcd.Host.Server.Api.Grpc;
 using ActorEtcd.Host.Server.Net.Http;
 using ActorEtcd.Host.Server.Observability.Metrics;
 using ActorEtcd.Specs.Host.Server.Api.Grpc;
+using ActorEtcd.Specs.Host.Support;
 using ActorEtcd.Specs.Support;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;

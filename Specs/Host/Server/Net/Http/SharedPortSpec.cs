@@ -6,6 +6,7 @@ using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Host.Server.Net.Http;
 using ActorEtcd.Host.Server.Net.Tls;
 using ActorEtcd.Specs.Host.Server.Api.Grpc;
+using ActorEtcd.Specs.Host.Support;
 using ActorEtcd.Specs.Support;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;

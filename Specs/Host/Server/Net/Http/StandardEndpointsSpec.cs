@@ -3,7 +3,7 @@ using System.Net;
 using ActorEtcd.Host.Server.Net.Http;
 using ActorEtcd.Host.Server.Observability.Metrics;
 using ActorEtcd.Specs.Host.Server.Api.Grpc;
-using ActorEtcd.Specs.Support;
+using ActorEtcd.Specs.Host.Support;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Server.Net.Http;

@@ -9,6 +9,7 @@ using ActorEtcd.Host.Server.Net.Http;
 using ActorEtcd.Host.Server.Net.Http2;
 using ActorEtcd.Host.Server.Net.Tls;
 using ActorEtcd.Specs.Host.Server.Api.Grpc;
+using ActorEtcd.Specs.Host.Support;
 using ActorEtcd.Specs.Support;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging.Abstractions;

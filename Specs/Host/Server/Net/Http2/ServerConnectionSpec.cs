@@ -4,6 +4,7 @@ using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Server.Api.Grpc;
 using ActorEtcd.Host.Server.Net.Http;
 using ActorEtcd.Specs.Host.Server.Api.Grpc;
+using ActorEtcd.Specs.Host.Support;
 using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
@@ -216,7 +217,6 @@ public sealed class ServerConnectionSpec(ITestOutputHelper output)
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task Frames_of_any_kind_in_any_order_never_hold_up_others()
     {
         int seed = SpecEnvironment.Seed ?? Random.Shared.Next();

@@ -12,6 +12,7 @@ using ActorEtcd.Host.Server.Api.Grpc;
 using ActorEtcd.Host.Server.Net.Http;
 using ActorEtcd.Host.Server.Net.Tls;
 using ActorEtcd.Specs.Host.Server.Api.Grpc;
+using ActorEtcd.Specs.Host.Support;
 using ActorEtcd.Specs.Support;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -5,7 +5,7 @@ using ActorEtcd.Host.Server.Api.Gateway;
 using ActorEtcd.Host.Server.Api.Grpc;
 using ActorEtcd.Host.Server.Observability.Metrics;
 using ActorEtcd.Host.Server.Observability.Usage;
-using ActorEtcd.Specs.Support;
+using ActorEtcd.Specs.Host.Support;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -1,0 +1,21 @@
+namespace ActorEtcd.Specs.Actors.Simulation.Raft;
+
+/// <summary>What the <see cref="RaftSimOperator"/> does, and in which circumstances, to be counted.</summary>
+internal enum RaftSimMistake
+{
+    Wipe,
+
+    /// <summary>Start-up learns from a peer that the member ran before.</summary>
+    NoticedWipe,
+    RollbackToEarlierRun,
+    RollbackWithinLastRun,
+
+    /// <summary>The disk is from when the member was the only voter.</summary>
+    Fork,
+    ColdCopiesPutBack,
+    GivenUpDiskReturns,
+    WithTwoVoters,
+    WithAnotherLoss,
+    DuringChange,
+    WithDeadLearner,
+}

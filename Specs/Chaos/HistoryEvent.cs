@@ -1,4 +1,0 @@
-namespace ActorEtcd.Specs.Chaos;
-
-/// <summary>A change delivered by a watch. The value is null for a deletion.</summary>
-internal sealed record HistoryEvent(long Revision, string Key, string? Value);

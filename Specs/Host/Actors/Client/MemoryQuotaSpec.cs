@@ -1,0 +1,312 @@
+using ActorEtcd.Apply;
+using ActorEtcd.Auth;
+using ActorEtcd.Client;
+using ActorEtcd.Messages;
+using ActorEtcd.Specs.Actors.Client;
+using ActorEtcd.Specs.Actors.Watch;
+using ActorEtcd.Specs.Support;
+using ActorEtcd.Watch;
+using Akka.Actor;
+using Xunit;
+
+namespace ActorEtcd.Specs.Host.Actors.Client;
+
+/// <summary>Each kind of state that a client can grow, on a node whose memory is far below its storage quota.</summary>
+public sealed class MemoryQuotaSpec : NodeSpecBase
+{
+    private const int Quota = 40_000;
+    private const int Heap = 4 * Quota;
+    private const int KeyBytes = 4 + MemoryCost.Key + MemoryCost.Change;
+
+    private static readonly LeaseGrantRequest Grant = new(LeaseId.None, 3600);
+
+    public MemoryQuotaSpec() => Settings = Settings with { MemoryQuotaBytes = Quota };
+
+    [Theory]
+    [InlineData("keys")]
+    [InlineData("history")]
+    [InlineData("leases")]
+    [InlineData("v2")]
+    [InlineData("roles")]
+    public async Task Growth_beyond_the_quota_is_refused_and_raises_the_alarm(string kind)
+    {
+        var node = await StartAsync();
+        var refusal = await FillAsync(async number => _ = kind switch
+        {
+            "keys" => await node.PutAsync(PutOf($"{number}", "")),
+            "history" => await node.PutAsync(PutOf("k", "")),
+            "leases" => await node.LeaseGrantAsync(Grant),
+            "v2" => await node.V2Async(new V2Request(V2Request.Put, $"/1/{number}")),
+            _ => await node.AuthAsync(new AuthRequest.RoleAdd($"{number}"), default),
+        });
+
+        Assert.Equal(EtcdError.NoSpace, refusal);
+        Assert.InRange(node.MemoryBytes, Quota - 1, kind == "roles" ? Quota * 7 / 4 : Quota + 1000);
+        await UntilAsync(() => !node.Alarms.IsEmpty);
+    }
+
+    [Fact]
+    public async Task Revoke_and_compaction_return_all_memory_and_clear_the_alarm()
+    {
+        var node = await StartAsync();
+        var lease = ((LeaseGrantResult)await node.LeaseGrantAsync(Grant)).Id;
+        await FillAsync(number => node.PutAsync(PutOf($"{number % 100}", "", lease)).AsTask());
+        await UntilAsync(() => !node.Alarms.IsEmpty);
+
+        await node.CompactAsync(new CompactionRequest((await node.LeaseRevokeAsync(lease)).Revision));
+        await UntilAsync(() => node.Alarms.IsEmpty);
+        await node.CompactAsync(new CompactionRequest((await node.PutAsync(PutOf("k", ""))).Revision, Physical: true));
+        Assert.Equal(1 + MemoryCost.Key + MemoryCost.Change, node.MemoryBytes);
+    }
+
+    [Fact]
+    public async Task Delete_of_all_keys_and_one_compaction_clear_the_alarm()
+    {
+        var node = await StartAsync();
+        await FillAsync(number => node.PutAsync(PutOf($"{number}", "")).AsTask());
+        await UntilAsync(() => !node.Alarms.IsEmpty);
+
+        var deleted = await node.DeleteRangeAsync(new DeleteRangeRequest(All.Key, All.RangeEnd));
+        await node.CompactAsync(new CompactionRequest(deleted.Revision));
+        await UntilAsync(() => node.Alarms.IsEmpty);
+        await node.PutAsync(PutOf("k", ""));
+    }
+
+    [Fact]
+    public async Task Node_that_compacts_near_its_quota_does_so_for_memory_too()
+    {
+        Settings = Settings with { AutoCompaction = Settings.AutoCompaction with { CompactsNearQuota = true } };
+        var node = await StartAsync();
+        Assert.Equal(EtcdError.None, await FillAsync(_ => node.PutAsync(PutOf("k", "")).AsTask()));
+        Assert.InRange(node.MemoryBytes, 1, Quota + 1000);
+    }
+
+    [Fact]
+    public async Task Burst_of_transactions_is_admitted_only_as_far_as_it_fits()
+    {
+        var node = new EdgeNode(TestActor, static settings => settings with { MemoryQuotaBytes = Quota }).Node;
+        var txn = new TxnRequest([], [.. Enumerable.Range(0, 100).Select(static key => PutOf($"{key}", ""))], []);
+        Task[] calls = [.. Enumerable.Range(0, 3).Select(_ => node.TxnAsync(txn).AsTask())];
+
+        Assert.Equal([false, false, true], calls.Select(static call => call.IsCompleted));
+        Assert.Equal(EtcdError.TooManyRequests, (await Assert.ThrowsAsync<EtcdException>(() => calls[2])).Error);
+    }
+
+    [Fact]
+    public void Burst_of_one_user_leaves_memory_for_the_transactions_of_another()
+    {
+        var edge = new EdgeNode(TestActor, static settings => settings with { MemoryQuotaBytes = Quota });
+        edge.Store.Apply(
+            new AuthRequest.UserAdd("a", "", HasNoPassword: true),
+            new AuthRequest.UserAdd("root", "", HasNoPassword: true),
+            new AuthRequest.UserGrantRole("root", "root"),
+            new AuthRequest.Enable());
+        edge.CatchUp();
+        var txn = new TxnRequest([], [.. Enumerable.Range(0, 4).Select(static key => PutOf($"{key}", ""))], []);
+        Task[] burst = [.. Enumerable.Range(0, 100).Select(_ => edge.Node.TxnAsync(txn, As("a")).AsTask())];
+
+        Assert.True(burst[^1].IsFaulted);
+        Assert.False(edge.Node.TxnAsync(txn, As("root")).AsTask().IsCompleted);
+    }
+
+    [Fact]
+    public async Task Put_that_an_unfinished_compaction_makes_room_for_waits_and_passes()
+    {
+        var edge = new EdgeNode(TestActor, static settings => settings with { MemoryQuotaBytes = Quota });
+        edge.Store.Apply([.. Enumerable.Repeat(PutOf("k", ""), 1000), new CompactionRequest(1000)]);
+        edge.CatchUp();
+
+        _ = edge.Node.PutAsync(PutOf("k", "")).AsTask();
+        (await ExpectMsgAsync<AwaitCompaction>()).Deconstruct(out var done);
+        edge.Store.Store.CompactSlice(int.MaxValue);
+        edge.CatchUp();
+        done.TryComplete(true);
+        await ExpectMsgAsync<Submit>();
+    }
+
+    [Theory]
+    [InlineData(32)]
+    [InlineData(long.MaxValue)]
+    public async Task User_who_leaks_leases_leaves_some_for_the_others(long leasesMax)
+    {
+        Settings = Settings with { LeasesMax = leasesMax };
+        var node = await StartWithUsersAsync();
+        var first = (LeaseGrantResult)await node.LeaseGrantAsync(Grant, As("a"));
+        await EventFilter.Warning(contains: "user \"a\" has").ExpectOneAsync(async () => Assert.Equal(
+            EtcdError.TooManyRequests, await FillAsync(_ => node.LeaseGrantAsync(Grant, As("a")).AsTask())));
+
+        await node.LeaseRevokeAsync(first.Id, As("a"));
+        await node.LeaseGrantAsync(Grant, As("a"));
+        await node.LeaseGrantAsync(Grant, As("b"));
+        await node.LeaseGrantAsync(Grant, As("root"));
+    }
+
+    [Fact]
+    public async Task History_of_small_records_is_limited_to_its_share_of_the_memory_until_it_is_compacted()
+    {
+        Settings = Settings with
+        {
+            QuotaBytes = 1 << 30,
+            Bootstrap = Settings.Bootstrap with { Quotas = [new PrefixQuota("a/")] },
+        };
+        var node = await StartAsync();
+        Assert.Equal(EtcdError.PrefixQuotaExceeded, await FillAsync(_ => node.PutAsync(PutOf("a/k", "")).AsTask()));
+        Assert.InRange(node.MemoryBytes, Quota / 4, (Quota / 4) + 1000);
+
+        await node.CompactAsync(new CompactionRequest(node.View.Revision, Physical: true));
+        await node.PutAsync(PutOf("a/k", ""));
+    }
+
+    [Theory]
+    [InlineData(100, Quota)]
+    [InlineData(240, 240 * KeyBytes * 5 / 4)]
+    [InlineData(400, 400 * KeyBytes * 5 / 4)]
+    [InlineData(560, Heap * 5 / 8)]
+    [InlineData(660, 660 * KeyBytes * 21 / 20)]
+    [InlineData(720, Heap * 3 / 4)]
+    public async Task Store_at_the_start_may_grow_by_a_quarter_within_the_heap_and_not_again_under_the_alarm(
+        int keys, int limit)
+    {
+        var node = await InheritAsync(keys, static number => $"{number:d4}");
+        Assert.Equal(limit > Quota, node.MemoryQuota.NeedsOperator);
+        Assert.Equal(EtcdError.NoSpace, await FillAsync(number => node.PutAsync(PutOf($"n{number}", "")).AsTask()));
+        Assert.InRange(node.MemoryBytes, limit - 1, limit + KeyBytes);
+
+        await UntilAsync(() => !node.Alarms.IsEmpty);
+        Assert.Equal(Quota, (await RestartAsync()).MemoryQuota.EnforcedBytes);
+    }
+
+    [Fact]
+    public async Task History_at_the_start_is_compacted_by_a_node_that_may_and_refuses_no_put()
+    {
+        Settings = Settings with { AutoCompaction = Settings.AutoCompaction with { CompactsNearQuota = true } };
+        var node = await InheritAsync(1100, static _ => "k");
+        await UntilAsync(() =>
+        {
+            node.Compactor.CompactIfNearQuota();
+            return node.MemoryQuota.EnforcedBytes == Quota;
+        });
+        Assert.Equal(EtcdError.None, await FillAsync(_ => node.PutAsync(PutOf("k", "")).AsTask()));
+    }
+
+    [Fact]
+    public async Task History_of_a_prefix_at_the_start_may_grow_by_a_quarter()
+    {
+        Settings = Settings with { Bootstrap = Settings.Bootstrap with { Quotas = [new PrefixQuota("a/")] } };
+        var node = await InheritAsync(200, static _ => "a/k");
+        Assert.Equal(EtcdError.PrefixQuotaExceeded, await FillAsync(_ => node.PutAsync(PutOf("a/k", "")).AsTask()));
+        Assert.InRange(node.View.Revision, 245, 255);
+    }
+
+    [Fact]
+    public async Task Delete_that_would_exhaust_the_heap_is_refused_and_a_smaller_one_passes()
+    {
+        var node = await InheritAsync(400, static number => $"{number:d4}");
+        var all = new DeleteRangeRequest(All.Key, All.RangeEnd);
+        Assert.Equal(EtcdError.RequestTooLarge, await FillAsync(_ => node.DeleteRangeAsync(all).AsTask()));
+        Assert.Equal(EtcdError.RequestTooLarge, await FillAsync(_ => node.TxnAsync(new([], [], [all])).AsTask()));
+
+        await node.DeleteRangeAsync(new DeleteRangeRequest("0000", "0120"));
+        Assert.Equal(280, node.View.KeyCount);
+    }
+
+    [Fact]
+    public async Task Deletes_that_fit_the_heap_only_alone_are_not_admitted_together()
+    {
+        var node = await InheritAsync(400, static number => $"{number:d4}");
+
+        await Assert.ThrowsAsync<EtcdException>(
+            () => Task.WhenAll(DeleteAsync("0000", "0180"), DeleteAsync("0180", "0360")));
+
+        Assert.Equal(220, node.View.KeyCount);
+        await DeleteAsync("0180", "0300");
+
+        async Task DeleteAsync(string from, string to) => await node.DeleteRangeAsync(new DeleteRangeRequest(from, to));
+    }
+
+    [Theory]
+    [InlineData(700_000, true)]
+    [InlineData(2_000_000, false)]
+    public async Task Large_delete_cancels_only_a_watch_whose_events_do_not_fit(int heap, bool cancels)
+    {
+        Settings = Settings with { MemoryQuotaBytes = heap, HeapBytes = heap };
+        var (node, sink) = (await StartAsync(), new RecordingSink());
+        await Task.WhenAll(Enumerable.Range(0, 1500).Select(key => node.PutAsync(PutOf($"{key:d4}", "")).AsTask()));
+        var stream = await node.OpenWatchStreamAsync(sink);
+        stream.Tell(new CreateWatch(new WatchRange("0", "9")));
+        stream.Tell(new CreateWatch(new WatchRange("0", "0500")));
+        sink.WaitUntil(static updates => updates.Count == 2, "both watchers");
+
+        await node.DeleteRangeAsync(new DeleteRangeRequest("0", "9"));
+
+        var wide = sink.WaitFor(static update => update is { WatchId: 0, Created: false }, "the wide watcher");
+        var narrow = sink.WaitFor(static update => update is { WatchId: 1, Created: false }, "the narrow watcher");
+        Assert.Equal((cancels, cancels ? 0 : 1500, 500), (wide.Canceled, wide.Events.Length, narrow.Events.Length));
+    }
+
+    [Fact]
+    public async Task Restart_with_more_memory_clears_the_alarm()
+    {
+        var node = await StartAsync();
+        await FillAsync(number => node.PutAsync(PutOf($"{number}", "")).AsTask());
+        await UntilAsync(() => !node.Alarms.IsEmpty);
+
+        Settings = Settings with { MemoryQuotaBytes = 2 * Quota };
+        node = await RestartAsync();
+        await UntilAsync(() => node.Alarms.IsEmpty);
+        await node.PutAsync(PutOf("k", ""));
+    }
+
+    private static Credentials As(string user) => new(null, user);
+
+    private static Task UntilAsync(Func<bool> holds)
+        => Poll.UntilAsync("a change of the alarms", WaitTimeout, () => Task.FromResult(holds()));
+
+    private static async Task<EtcdError> FillAsync(Func<int, Task> grow)
+    {
+        try
+        {
+            for (var number = 0; number < 1000; number++)
+            {
+                await grow(number);
+            }
+
+            return EtcdError.None;
+        }
+        catch (EtcdException refusal)
+        {
+            return refusal.Error;
+        }
+    }
+
+    /// <summary>Starts a node on a store that was written with far more memory.</summary>
+    private async Task<EtcdNode> InheritAsync(int puts, Func<int, string> keyOf)
+    {
+        Settings = Settings with { MemoryQuotaBytes = 100 * Quota };
+        var node = await StartAsync();
+        await Task.WhenAll(Enumerable.Range(0, puts).Select(put => node.PutAsync(PutOf(keyOf(put), "")).AsTask()));
+        Settings = Settings with { MemoryQuotaBytes = Quota, HeapBytes = Heap };
+        return await RestartAsync();
+    }
+
+    private async Task<EtcdNode> RestartAsync()
+    {
+        Stop();
+        var node = await StartAsync();
+        await node.PublishAsync("member", []);
+        return node;
+    }
+
+    private async Task<EtcdNode> StartWithUsersAsync()
+    {
+        var node = await StartAsync();
+        foreach (var user in "a b root".Split(' '))
+        {
+            await node.AuthAsync(new AuthRequest.UserAdd(user, "", HasNoPassword: true), default);
+        }
+
+        await node.AuthAsync(new AuthRequest.UserGrantRole("root", "root"), default);
+        await node.AuthAsync(new AuthRequest.Enable(), default);
+        return node;
+    }
+}

@@ -1,0 +1,111 @@
+using System.Reflection;
+using System.Text.RegularExpressions;
+using System.Xml.Linq;
+using ActorEtcd.Client;
+using ActorEtcd.Specs.Support;
+using Xunit;
+
+namespace ActorEtcd.Specs.Host.Repo;
+
+/// <summary>Checks the allowed dependencies.</summary>
+public sealed partial class DependencySpec
+{
+    /// <summary>Files below Actors that touch Akka and are no actors, each with the reason.</summary>
+    private static readonly Dictionary<string, string> KnowAkka = new()
+    {
+        ["Actors/Apply/ApplyMessages.cs"] = "messages that carry an IActorRef",
+        ["Actors/Nodes/EtcdConfig.cs"] = "reads HOCON into settings, once",
+        ["Actors/Client/EtcdNode.cs"] = "the edge between tasks and actors",
+        ["Actors/Client/EtcdNode.Backup.cs"] = "the edge",
+        ["Actors/Client/EtcdNode.Leases.cs"] = "the edge",
+        ["Actors/Client/EtcdNode.Memory.cs"] = "the edge",
+        ["Actors/Client/QuotaCompactor.cs"] = "the edge",
+        ["Actors/Client/EtcdNode.Reads.cs"] = "the edge",
+        ["Actors/Client/WriteAdmission.cs"] = "the edge",
+        ["Actors/Dispatch/LostRequests.cs"] = "an IActorRef without an actor, which hears of dead letters",
+        ["Actors/Nodes/NodeActors.cs"] = "a record of IActorRefs",
+        ["Actors/Messages/Proposer.cs"] = "notifies the request batcher",
+        ["Actors/Messages/SubmitMessages.cs"] = "a waiting read that notifies an actor when it is complete",
+        ["Actors/Dispatch/INodeMessage.cs"] = "messages that no log mentions",
+        ["Actors/Dispatch/InlineExecutor.cs"] = "threads of the dispatcher's executor",
+        ["Actors/Dispatch/StarvationGuard.cs"] = "a thread of the dispatcher's executor",
+        ["Actors/Dispatch/ConsensusExecutorConfigurator.cs"] = "an executor of a dispatcher",
+        ["Actors/Dispatch/RelayExecutor.cs"] = "an executor of a dispatcher",
+        ["Actors/Dispatch/RelayExecutorConfigurator.cs"] = "an executor of a dispatcher",
+        ["Actors/Lease/PeerReply.cs"] = "a waiting request that notifies an actor when it is complete",
+        ["Actors/Client/EtcdNode.Members.cs"] = "the edge",
+        ["Actors/Client/EtcdNode.V2.cs"] = "the edge",
+        ["Actors/Members/MemberAddresses.cs"] = "member ids to addresses of Akka.Remote",
+        ["Actors/Checkpoints/FetchMessages.cs"] = "a message that carries an IActorRef",
+        ["Actors/Members/IPeerDirectory.cs"] = "member ids to IActorRefs",
+        ["Actors/Members/RemotePeerDirectory.cs"] = "member ids to IActorRefs",
+        ["Actors/Checkpoints/SegmentTransfer.cs"] = "the transfer under way and the IActorRef that waits for it",
+        ["Actors/Watch/WatchMessages.cs"] = "messages that carry an IActorRef",
+    };
+
+    [Fact]
+    public void Only_actors_and_listed_files_touch_akka()
+    {
+        string[] found =
+        [
+            .. Repository.Files("Actors", ".cs")
+                .Where(file => !ActorFile().IsMatch(file) && !KnowAkka.ContainsKey(file) && Akka().IsMatch(Repository.Code(file)))
+                .Select(file => $"{file}: decisions are plain C#; move what needs Akka into an actor"),
+            .. KnowAkka.Keys
+                .Where(file => !File.Exists(Path.Combine(Repository.Root, file)) || !Akka().IsMatch(Repository.Code(file)))
+                .Select(file => $"{file}: does not touch Akka any more; take it from the list"),
+        ];
+        Assert.True(found.Length == 0, string.Join('\n', found));
+    }
+
+    [Fact]
+    public void Actors_reference_nothing_but_akka()
+    {
+        XDocument project = XDocument.Parse(Repository.Read("Actors/Actors.csproj"));
+        Assert.Empty(project.Descendants("ProjectReference"));
+        Assert.Empty(project.Descendants("FrameworkReference"));
+        Assert.All(
+            project.Descendants("PackageReference").Where(static package => package.Attribute("PrivateAssets")?.Value != "all"),
+            static package => Assert.StartsWith("Akka", package.Attribute("Include")?.Value, StringComparison.Ordinal));
+        Assert.All(
+            typeof(EtcdNode).Assembly.GetReferencedAssemblies(),
+            // Akka's default serializer comes with Akka, and public values carry its attributes.
+            referenced => Assert.Matches("^(System|Akka|Newtonsoft)\\b", referenced.Name));
+    }
+
+    [Theory]
+    [InlineData("ActorEtcd.Storage")]
+    [InlineData("ActorEtcd.Member")]
+    [InlineData("ActorEtcd.Client")]
+    [InlineData("ActorEtcd.DistributedLock")]
+    [InlineData("ActorEtcd.TestKit")]
+    public void Library_needs_neither_the_server_nor_aspnet(string library) => Assert.DoesNotContain(
+        Assembly.Load(library).GetReferencedAssemblies(),
+        static referenced => referenced.Name is "ActorEtcd.Server" || referenced.Name!.StartsWith("Microsoft.AspNetCore", StringComparison.Ordinal));
+
+    /// <summary>The trimmed application runs the same contract, but cannot reference the specs.</summary>
+    [Fact]
+    public void Projects_compile_only_their_own_folder() => Assert.DoesNotContain(
+        Repository.Files(".", ".csproj").Where(static file => Path.GetFileName(file) != "Trimmed.csproj"),
+        static file => XDocument.Parse(Repository.Read(file)).Descendants().Any(static item =>
+            item.Name.LocalName is "Compile" or "Protobuf" && item.Attribute("Include")?.Value.Contains("..", StringComparison.Ordinal) == true));
+
+    [Fact]
+    public void Packages_have_their_version_in_one_place()
+    {
+        string[] found =
+        [
+            .. Repository.Files(".", ".csproj").Where(file => PinnedInProject().IsMatch(Repository.Read(file))),
+        ];
+        Assert.Empty(found);
+    }
+
+    [GeneratedRegex(@"Actor(\.\w+)?\.cs$")]
+    private static partial Regex ActorFile();
+
+    [GeneratedRegex(@"\bAkka\.|\bIActorRef\b|\bActorSystem\b")]
+    private static partial Regex Akka();
+
+    [GeneratedRegex("<PackageReference [^>]*Version=")]
+    private static partial Regex PinnedInProject();
+}

@@ -1,0 +1,83 @@
+using System.Reflection;
+using System.Text.RegularExpressions;
+using System.Xml.Linq;
+using ActorEtcd.Specs.Support;
+using Akka.Actor;
+using Akka.Remote;
+using Xunit;
+
+namespace ActorEtcd.Specs.Host.Repo;
+
+/// <summary>Publishing trims unreferenced code, so types that Akka.NET creates by name need ILLink descriptors.</summary>
+public sealed partial class DescriptorsSpec
+{
+    private const string Descriptors = "Host/ILLink.Descriptors.xml";
+
+    private static readonly Assembly[] Cut =
+        [typeof(ActorSystem).Assembly, typeof(Akka.Cluster.Cluster).Assembly, typeof(Akka.Persistence.Persistence).Assembly, typeof(RemoteSettings).Assembly];
+
+    /// <summary>Types named in reference configurations that members never instantiate.</summary>
+    private static readonly HashSet<string> Unused =
+    [
+        "Akka.IO.Buffers.DirectBufferPool",
+        "Akka.IO.Buffers.DisabledBufferPool",
+        "Akka.Remote.Transport.DotNetty.TcpTransport",
+    ];
+
+    [Fact]
+    public void Types_that_reference_configurations_name_are_kept()
+    {
+        string[] named = [.. Cut.SelectMany(NamedTypes).Distinct().Where(static name => !Unused.Contains(name))];
+        Assert.InRange(named.Length, 50, 200);
+        string[] cut = [.. Cut.Select(static assembly => assembly.GetName().Name!)];
+        Assert.Equal([], named.Where(name => Cut.Any(assembly => assembly.GetType(name) is not null) && !IsKept(name)));
+        Assert.Equal([], cut.Except(Elements("assembly")));
+    }
+
+    [Fact]
+    public void Every_name_on_the_list_is_one_of_akka()
+    {
+        Assert.Equal([], Elements("type").Where(static name => !Cut.Any(assembly => assembly.GetType(name) is not null)));
+        Assert.Equal([], Elements("namespace").Where(static name => !Cut.Any(assembly => assembly.GetTypes().Any(type => type.Namespace == name))));
+    }
+
+    [Fact]
+    public void Every_method_that_is_cut_off_is_one_of_akka()
+    {
+        XElement[] methods = [.. XDocument.Parse(Repository.Read("Host/ILLink.Substitutions.xml")).Descendants("method")];
+        Assert.NotEmpty(methods);
+        Assert.Equal([], methods.Select(static method => method.Attribute("signature")!.Value).Where((signature, i) =>
+            !SignaturesOf(typeof(ActorSystem).Assembly.GetType(methods[i].Parent!.Attribute("fullname")!.Value, throwOnError: true)!).Contains(signature)));
+    }
+
+    private static IEnumerable<string> SignaturesOf(Type type)
+    {
+        const BindingFlags All = BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Instance | BindingFlags.Static;
+        return type.GetMembers(All).OfType<MethodBase>().Select(static method =>
+            $"{(method as MethodInfo)?.ReturnType.FullName ?? "System.Void"} {method.Name}({string.Join(',', method.GetParameters().Select(static parameter => parameter.ParameterType.FullName))})");
+    }
+
+    private static bool IsKept(string name)
+    {
+        string outer = name.Split('+')[0];
+        return Elements("type").Contains(outer) || Elements("namespace").Contains(outer[..outer.LastIndexOf('.')]);
+    }
+
+    private static IEnumerable<string> Elements(string kind) =>
+        XDocument.Parse(Repository.Read(Descriptors)).Descendants(kind).Select(static element => element.Attribute("fullname")!.Value);
+
+    private static IEnumerable<string> NamedTypes(Assembly assembly)
+    {
+        foreach (string resource in assembly.GetManifestResourceNames().Where(static name => name.EndsWith(".conf", StringComparison.Ordinal)))
+        {
+            using var reader = new StreamReader(assembly.GetManifestResourceStream(resource)!);
+            foreach (Match match in TypeName().Matches(reader.ReadToEnd()))
+            {
+                yield return match.Groups["type"].Value;
+            }
+        }
+    }
+
+    [GeneratedRegex(@"^[^#\r\n]*?""(?<type>Akka\.[\w.+]+),\s*Akka", RegexOptions.Multiline)]
+    private static partial Regex TypeName();
+}

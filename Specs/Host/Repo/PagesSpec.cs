@@ -1,0 +1,90 @@
+using System.Text.RegularExpressions;
+using ActorEtcd.Specs.Support;
+using Xunit;
+
+namespace ActorEtcd.Specs.Host.Repo;
+
+/// <summary>Links and names in the README and docs/ refer to things that exist.</summary>
+public sealed partial class PagesSpec
+{
+    private static readonly string[] Pages =
+    [
+        .. Directory.GetFiles(Repository.Root, "*.md").Select(static file => Path.GetFileName(file)),
+        .. Repository.Files("docs", ".md"),
+    ];
+
+    [Fact]
+    public void Links_lead_to_files_and_headings()
+    {
+        string[] broken =
+        [
+            .. from page in Pages
+               from Match link in Link().Matches(WithoutCode(page))
+               let target = link.Groups[1].Value
+               where !target.StartsWith("http", StringComparison.Ordinal) && !Exists(page, target)
+               select $"{page}: {target}",
+        ];
+        Assert.True(broken.Length == 0, string.Join('\n', broken));
+    }
+
+    [Fact]
+    public void Index_leads_to_every_page()
+    {
+        const string Index = "docs/README.md";
+        string links = Repository.Read(Index);
+        Assert.Contains($"]({Index})", Repository.Read("README.md"), StringComparison.Ordinal);
+        Assert.All(
+            Repository.Files("docs", ".md").Except([Index]),
+            page => Assert.Contains($"]({page["docs/".Length..]})", links, StringComparison.Ordinal));
+    }
+
+    /// <summary>Users search the page for log messages, so quotes must match the source.</summary>
+    [Fact]
+    public void Log_lines_on_the_page_about_recovery_are_those_of_the_sources()
+    {
+        string sources = string.Concat(new[] { "Actors", "Host", "Persistence" }
+            .SelectMany(static folder => Repository.Files(folder, ".cs"))
+            .Select(static file => Joined().Replace(Repository.Read(file), string.Empty)));
+        string[] parts =
+        [
+            .. Repository.Lines("docs/operating/recovery.md")
+                .Where(static line => line.StartsWith("| `", StringComparison.Ordinal))
+                .SelectMany(static line => Quoted().Matches(line.Split('|')[1]))
+                .SelectMany(static text => text.Groups[1].Value.Split("..."))
+                .Select(static part => part.Trim())
+                .Where(static part => part.Length > 0),
+        ];
+        Assert.NotEmpty(parts);
+        Assert.DoesNotContain(parts, part => !sources.Contains(part.Replace("etcdserver: ", string.Empty), StringComparison.Ordinal));
+    }
+
+    private static bool Exists(string page, string target)
+    {
+        string[] parts = target.Split('#', 2);
+        string file = parts[0].Length == 0 ? page : Path.Combine(Path.GetDirectoryName(page)!, parts[0]);
+        return Path.Exists(Path.Combine(Repository.Root, file)) && (parts.Length == 1 || Anchors(file).Contains(parts[1]));
+    }
+
+    // As GitHub makes them: small letters, digits and hyphens, a hyphen for each blank.
+    private static IEnumerable<string> Anchors(string page) => WithoutCode(page).Split('\n')
+        .Where(static line => line.StartsWith('#'))
+        .Select(static line => NoAnchor().Replace(line.TrimStart('#').Trim().ToLowerInvariant(), string.Empty).Replace(' ', '-'));
+
+    private static string WithoutCode(string page) => Code().Replace(Repository.Read(page), string.Empty);
+
+    [GeneratedRegex(@"\]\(([^)\s]+)\)")]
+    private static partial Regex Link();
+
+    [GeneratedRegex("`([^`]+)`")]
+    private static partial Regex Quoted();
+
+    [GeneratedRegex("^```.*?^```", RegexOptions.Singleline | RegexOptions.Multiline)]
+    private static partial Regex Code();
+
+    [GeneratedRegex(@"[^\w\- ]")]
+    private static partial Regex NoAnchor();
+
+    /// <summary>Where a string continues on the next line of the source.</summary>
+    [GeneratedRegex("\"\\s*\\+\\s*\\$?\"")]
+    private static partial Regex Joined();
+}

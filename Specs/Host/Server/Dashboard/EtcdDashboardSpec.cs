@@ -1,6 +1,0 @@
-using Xunit;
-
-namespace ActorEtcd.Specs.Host.Server.Dashboard;
-
-/// <summary>The dashboard for a cluster of etcd.</summary>
-public sealed class EtcdDashboardSpec(Browser browser, Desk.BesideEtcd desk) : DashboardSpec(browser, desk), IClassFixture<Desk.BesideEtcd>;

@@ -1,0 +1,174 @@
+using System.Collections.Immutable;
+using ActorEtcd.Host.Backup.Format;
+using ActorEtcd.Host.Backup.Reading;
+using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Host.Tools.Recovery.Planning;
+using ActorEtcd.Specs.Host.Member.Import;
+using ActorEtcd.Specs.Host.Tools.Recovery;
+using ActorEtcd.Specs.Host.Tools.Restore;
+using ActorEtcd.Specs.Processes.Host.Cluster;
+using ActorEtcd.Specs.Processes.Host.Member.Standby;
+using ActorEtcd.Specs.Processes.Support;
+using ActorEtcd.Specs.Support;
+using Google.Protobuf;
+using Xunit;
+
+namespace ActorEtcd.Specs.Processes.Chaos.Disasters;
+
+/// <summary>Takes real members through every <see cref="Era"/>, and keeps what a disaster could leave.</summary>
+internal sealed class ClusterLife(string root, Random random)
+{
+    private const int LogFileBytes = 64 << 10;
+
+    private readonly List<Remnant> _remnants = [];
+    private ImmutableDictionary<string, long> _acknowledged = [];
+    private ImmutableDictionary<string, long> _archived = [];
+
+    private string Archive => Path.Combine(root, "backup");
+
+    public async Task<List<Remnant>> RunAsync(int seed)
+    {
+        await using var cluster = await ChaosCluster.StartAsync(new ChaosSettings
+        {
+            Seed = seed,
+            Length = TimeSpan.Zero,
+            SnapshotCount = random.Next(8, 30),
+            LogFileBytes = LogFileBytes,
+            MemberArguments = ["--backup-url", Archive],
+        });
+        var night = await RunAndCrashAsync(cluster, Era.Early);
+        var early = _acknowledged;
+        var last = await RunAndCrashAsync(cluster, Era.Production);
+        var production = _acknowledged;
+
+        Func<Task>[] accidents = [CopyAsync, RevertAsync, RecoverAsync];
+        random.Shuffle(accidents);
+        foreach (var accident in accidents)
+        {
+            await accident();
+        }
+
+        return _remnants;
+
+        async Task CopyAsync()
+        {
+            var place = random.Next(night.Length);
+            var settings = MemberSettings.Alone(root, cluster.Members[place].Settings.Name);
+            await DirectoryCopy.MakeAsync(night[place].Path, settings.DataDir);
+            _acknowledged = night[place].Holds;
+            await RunAloneAsync(settings, Era.Staging, "--force-new-cluster");
+        }
+
+        async Task RevertAsync()
+        {
+            foreach (var (member, copy) in cluster.Members.Zip(night))
+            {
+                Directory.Delete(member.Settings.DataDir, recursive: true);
+                await DirectoryCopy.MakeAsync(copy.Path, member.Settings.DataDir);
+            }
+
+            _acknowledged = early;
+            await RunAndCrashAsync(cluster, Era.Reverted);
+        }
+
+        async Task RecoverAsync()
+        {
+            var settings = MemberSettings.Alone(root, "recovered");
+            var sources = last.Select(static remnant => $"--from={remnant.Path}");
+            (await RecoverTool.RunAsync([.. sources, "--yes", .. BackupTool.FlagsOf(settings)])).Succeeded();
+            _acknowledged = production;
+            await RunAloneAsync(settings, Era.Recovered);
+        }
+    }
+
+    private static PutRequest Put(string key)
+        => new() { Key = ByteString.CopyFromUtf8(key), Value = ByteString.CopyFromUtf8(key) };
+
+    /// <summary>One member fails early, and the last one gets a write that it may be unable to commit.</summary>
+    private async Task<Remnant[]> RunAndCrashAsync(ChaosCluster cluster, Era era)
+    {
+        int[] order = [0, 1, 2];
+        random.Shuffle(order);
+
+        // Two members elect a leader, which replaces any tail of the third.
+        var quorum = order[..2].Where(place => !cluster.Members[place].IsRunning).ToList();
+        quorum.ForEach(cluster.Start);
+        await Task.WhenAll(quorum.Select(at => cluster.Members[at].WaitUntilReadyAsync(ChaosCluster.ReadyWithin)));
+        await cluster.StartAllAsync();
+
+        random.Shuffle(order);
+        var kept = new Remnant[order.Length];
+        await WriteAsync(cluster.Members[order[0]], era);
+        var snapshot = await cluster.Members[order[0]].SaveSnapshotAsync(root);
+        _remnants.Add(new Remnant(snapshot, SourceKind.Snapshot, _acknowledged));
+        await CrashAsync(order[0], isQuorum: false);
+
+        await WriteAndArchiveAsync(cluster.Members[order[1]], era);
+        var leader = await cluster.LeaderAsync() ?? order[1];
+        await WriteAsync(cluster.Members[leader], era);
+        await CrashAsync(order[1..].Single(place => place != leader), isQuorum: true);
+        await using (var channel = await cluster.Members[leader].ConnectAsync())
+        {
+            await Assert.ThrowsAsync<GrpcCallException>(async () =>
+                await channel.UnaryAsync(EtcdMethods.Put, Put($"{era}/tail"), ChaosCluster.ElectionTimeout));
+        }
+
+        await CrashAsync(leader, isQuorum: true);
+        await KeepAsync(Archive, SourceKind.Timeline, _archived);
+        return kept;
+
+        // A member that the quorum did not need may apply entries before it has written them.
+        async Task CrashAsync(int place, bool isQuorum)
+        {
+            await (isQuorum ? cluster.CrashAsync([place], random) : cluster.Members[place].TerminateAsync());
+            kept[place] = await KeepAsync(cluster.Members[place].Settings.DataDir, SourceKind.Directory, _acknowledged);
+        }
+    }
+
+    private async Task RunAloneAsync(MemberSettings settings, Era era, params string[] flags)
+    {
+        var hocon = Path.Combine(root, "small-wal.conf");
+        await File.WriteAllTextAsync(hocon, $"akka.persistence.journal.etcd-wal.segment-bytes = {LogFileBytes}");
+        await using var member = new ActorEtcdProcess(
+            settings with { ExtraArguments = ["--backup-url", Archive, "--hocon-file", hocon, .. flags] });
+        await member.StartAndWaitAsync();
+
+        // Enough to overtake production.
+        await WriteAsync(member, era, atLeast: 40);
+        await WriteAndArchiveAsync(member, era);
+        await member.KillAsync();
+        await KeepAsync(settings.DataDir, SourceKind.Directory, _acknowledged);
+        await KeepAsync(Archive, SourceKind.Timeline, _archived);
+    }
+
+    private async Task WriteAsync(MemberProcess member, Era era, int atLeast = 1)
+    {
+        for (var left = atLeast + random.Next(10); left > 0; left--)
+        {
+            var key = $"{era}/{_acknowledged.Count}";
+            _acknowledged = _acknowledged.Add(key, (await member.CallAsync(EtcdMethods.Put, Put(key))).Header.Revision);
+        }
+    }
+
+    private async Task WriteAndArchiveAsync(MemberProcess member, Era era)
+    {
+        var start = DateTimeOffset.UtcNow;
+        await WriteAsync(member, era);
+        using var archive = BackupArchive.Open(Archive, keyFile: null);
+        await Poll.UntilAsync($"the backup of {era}", ChaosCluster.ReadyWithin, async () =>
+            (await BackupCatalog.ReadAsync(archive, CancellationToken.None)).Timelines
+                .SelectMany(static timeline => timeline.Ranges)
+                .Any(range => range.Last.Time >= start && range.Last.Revision >= _acknowledged.Values.Max()));
+        _archived = _archived.SetItems(_acknowledged);
+    }
+
+    private async Task<Remnant> KeepAsync(string path, SourceKind kind, ImmutableDictionary<string, long> holds)
+    {
+        var era = _acknowledged.Keys.Max(Remnant.EraOf);
+        var remnant = new Remnant(Path.Combine(root, $"{era}-{Path.GetFileName(path)}"), kind, holds);
+        await DirectoryCopy.MakeAsync(path, remnant.Path);
+        _remnants.Add(remnant);
+        return remnant;
+    }
+}

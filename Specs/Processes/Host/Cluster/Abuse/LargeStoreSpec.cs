@@ -1,0 +1,100 @@
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Specs.Host.Support;
+using ActorEtcd.Specs.Processes.Support;
+using ActorEtcd.Specs.Support;
+using Xunit;
+using static ActorEtcd.Specs.Processes.Host.Cluster.Abuse.SmallHeapCluster;
+
+namespace ActorEtcd.Specs.Processes.Host.Cluster.Abuse;
+
+/// <summary>A member with a real heap of 128 MiB, and a store that has grown with more.</summary>
+public sealed class LargeStoreSpec
+{
+    private const string HeapVariable = "DOTNET_GCHeapHardLimit";
+    private const string Enforced = "actor_etcd_memory_quota_enforced_bytes";
+    private const long Lease = 1;
+
+    [LongFact]
+    public async Task End_of_a_lease_with_all_keys_cancels_only_the_watch_that_cannot_fit_and_is_replayed()
+    {
+        await using var member = await InheritAsync(keys: 281_600, keyLength: 60);
+        await using var channel = await member.Process.ConnectAsync();
+        await using var stream = channel.Duplex(EtcdMethods.Watch);
+        foreach (var range in new[] { Range("k/", "k0"), Range("k/000", "k/001") })
+        {
+            var create = new WatchCreateRequest { Key = range.Key, RangeEnd = range.RangeEnd };
+            await stream.WriteAsync(new WatchRequest { CreateRequest = create });
+            Assert.True((await stream.ReadAsync()).Created);
+        }
+
+        var revoke = new LeaseRevokeRequest { ID = Lease };
+        await channel.OnceAsync(EtcdMethods.LeaseRevoke, revoke, EtcdErrors.LeaseNotFound.Message);
+        WatchResponse[] responses = [await stream.ReadAsync(), await stream.ReadAsync()];
+        var byId = responses.ToDictionary(static response => response.WatchId);
+        Assert.Contains("lacks the memory for the 281600 events", byId[0].CancelReason, StringComparison.Ordinal);
+        Assert.Equal(1000, byId[1].Events.Count);
+
+        await member.Process.KillAsync();
+        await member.Process.StartAndWaitAsync();
+        await using var again = await member.Process.ConnectAsync();
+        var left = await again.UntilDoneAsync(EtcdMethods.Range, Range("k/", "k0"));
+        Assert.Equal(0, left.Count);
+        Assert.DoesNotContain(nameof(OutOfMemoryException), member.Process.Log, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Second_restart_does_not_extend_the_quota_again()
+    {
+        await using var member = await InheritAsync(keys: 20_000, keyLength: 700);
+        var file = Path.Combine(member.Process.Settings.DataDir, "member", "memory-quota");
+        await Poll.UntilAsync("the saved quota", Within, () => Task.FromResult(File.Exists(file)));
+        var first = await MetricAsync(member.Process, Enforced);
+        await PutAsync(member.Process, keys: 1000, keyLength: 701);
+
+        await member.Process.KillAsync();
+        await member.Process.StartAndWaitAsync();
+        await member.AssertServesAsync();
+        Assert.Equal(first, await MetricAsync(member.Process, Enforced));
+    }
+
+    private static async Task<SmallHeapMember> InheritAsync(int keys, int keyLength)
+    {
+        var environment = new Dictionary<string, string> { [HeapVariable] = $"{1 << 30:x}" };
+        var member = await SmallHeapMember.StartAsync(
+            settings => settings with { Environment = environment, ExtraArguments = ["--max-txn-ops=2000"] });
+        try
+        {
+            await using (var channel = await member.Process.ConnectAsync())
+            {
+                var grant = new LeaseGrantRequest { ID = Lease, TTL = 9000 };
+                await channel.OnceAsync(EtcdMethods.LeaseGrant, grant, EtcdErrors.LeaseExist.Message);
+            }
+
+            await PutAsync(member.Process, keys, keyLength);
+            await member.Process.TerminateAsync();
+            environment[HeapVariable] = $"{128 << 20:x}";
+            await member.Process.StartAndWaitAsync();
+            return member;
+        }
+        catch
+        {
+            await member.DisposeAsync();
+            throw;
+        }
+    }
+
+    private static async Task PutAsync(MemberProcess member, int keys, int keyLength)
+    {
+        await using var channel = await member.ConnectAsync();
+        foreach (var numbers in Enumerable.Range(0, keys).Chunk(2000))
+        {
+            var puts = numbers.Select(number => new RequestOp
+            {
+                RequestPut = new PutRequest(Put($"k/{number:d6}".PadRight(keyLength), 0)) { Lease = Lease },
+            });
+            await channel.UntilDoneAsync(EtcdMethods.Txn, new TxnRequest { Success = { puts } });
+        }
+    }
+}

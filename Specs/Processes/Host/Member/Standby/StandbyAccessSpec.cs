@@ -1,0 +1,62 @@
+using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Specs.Host.Support;
+using ActorEtcd.Specs.Processes.Host.Cluster.Abuse;
+using ActorEtcd.Specs.Processes.Host.Tools.Ctl;
+using ActorEtcd.Specs.Processes.Support;
+using ActorEtcd.Specs.Support;
+using Xunit;
+using static ActorEtcd.Specs.Processes.Host.Member.Standby.StandbyChecks;
+
+namespace ActorEtcd.Specs.Processes.Host.Member.Standby;
+
+public sealed class StandbyAccessSpec
+{
+    [Fact]
+    public async Task Standby_whose_password_was_changed_copies_no_keys_until_it_can_copy_the_users()
+    {
+        using var dir = new TempDir();
+        await using var source = new ActorEtcdProcess(MemberSettings.Alone(dir.Path, "source") with { ExtraArguments = [GuardedServer.CheapHashes] });
+        await source.StartAndWaitAsync();
+        await using var atSource = await source.ConnectAsync();
+        await GuardedServer.EnableAsync(atSource);
+        atSource.DefaultMetadata = await GuardedServer.LoginAsync(atSource, "root", "root");
+        string password = Path.Combine(dir.Path, "password");
+        await File.WriteAllTextAsync(password, "root");
+        await using var standby = StandbyOf(dir, source.Endpoint, "--standby-user=root", $"--standby-password-file={password}");
+        standby.Start();
+        await UntilCopiedAsync(await PutAsync());
+
+        // The first revision may have come in a snapshot. This one shows that the watch is open.
+        long before = await PutAsync();
+        await UntilCopiedAsync(before);
+        await ChangePasswordAsync("new");
+        await standby.UntilLoggedAsync("polling the source failed and is being retried: etcdserver: authentication failed");
+
+        // The last comparison of the users covers the writes of a few more seconds.
+        await standby.UntilAsync("keys that wait", async () => await PutAsync() > before && await standby.MetricAsync("users_wait_seconds") > 0);
+        await standby.UntilLoggedAsync("keys wait for the source's users");
+        double stopped = await RevisionAsync();
+        long after = await PutAsync();
+
+        string[] status = [$"--endpoints={standby.Endpoint}", "--user=root:root", "--dial-timeout=60s", "--command-timeout=60s", "standby", "status"];
+        var said = await Tools.Ctl.CtlRun.RunAsync(status);
+        Assert.Contains("for the source's users", said.Output + said.Errors, StringComparison.Ordinal);
+        Assert.Equal(stopped, await RevisionAsync());
+        await File.WriteAllTextAsync(password, "new\n");
+        await UntilCopiedAsync(after);
+        Assert.Equal(0, await standby.MetricAsync("users_wait_seconds"));
+
+        async Task<long> PutAsync() => (await atSource.UntilDoneAsync(EtcdMethods.Put, new PutRequest { Key = Text("k") })).Header.Revision;
+
+        Task<double> RevisionAsync() => Cluster.Abuse.SmallHeapCluster.MetricAsync(standby, "etcd_debugging_mvcc_current_revision");
+
+        Task UntilCopiedAsync(long revision) => standby.UntilAsync($"revision {revision}", async () => await RevisionAsync() >= revision);
+
+        async Task ChangePasswordAsync(string to)
+        {
+            await atSource.UnaryAsync(AuthMethods.UserChangePassword, new AuthUserChangePasswordRequest { Name = "root", Password = to });
+            atSource.DefaultMetadata = await GuardedServer.LoginAsync(atSource, "root", to);
+        }
+    }
+}

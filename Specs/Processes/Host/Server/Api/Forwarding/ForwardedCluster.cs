@@ -1,0 +1,123 @@
+using System.Net.Http;
+using System.Text;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Specs.Host.Support;
+using ActorEtcd.Specs.Processes.Host.Server.Dashboard;
+using ActorEtcd.Specs.Processes.Host.Tools.GrpcProxy;
+using ActorEtcd.Specs.Processes.Support;
+using ActorEtcd.Specs.Support;
+
+namespace ActorEtcd.Specs.Processes.Host.Server.Api.Forwarding;
+
+/// <summary>Two members that take certificates as users, and every kind of forwarder in front of the first, with a certificate named root.</summary>
+internal sealed class ForwardedCluster : IAsyncDisposable
+{
+    private static readonly TimeSpan Within = TimeSpan.FromSeconds(120);
+
+    private readonly TempDir _dir = new();
+    private readonly List<IAsyncDisposable> _processes = [];
+    private readonly TestAuthority _authority;
+    private readonly IssuedCertificate _root;
+    private readonly ClientTls _nameless;
+    private readonly HttpClient _http;
+
+    public ForwardedCluster()
+    {
+        _authority = new TestAuthority(_dir.Path, "ca");
+        _root = _authority.Issue("root");
+        IssuedCertificate nameless = _authority.Issue("", "nameless");
+        _nameless = ClientTls.Load(nameless.CertificatePath, nameless.KeyPath, _authority.Path, "", skipsVerification: false, isDefault: true);
+        var handler = new SocketsHttpHandler { UseProxy = false, RequestHeaderEncodingSelector = static (_, _) => Encoding.UTF8 };
+        _nameless.ConnectFor(handler);
+        _http = new HttpClient(handler) { Timeout = Within };
+    }
+
+    /// <summary>Specs connect to it with a certificate that names no user.</summary>
+    public MemberProcess Member { get; private set; } = null!;
+
+    public MemberProcess OtherMember { get; private set; } = null!;
+
+    public ProxyProcess GrpcProxy { get; private set; } = null!;
+
+    public string Dashboard { get; private set; } = null!;
+
+    public string V2Proxy { get; private set; } = null!;
+
+    /// <summary>A v2 proxy that started with a certificate without a common name.</summary>
+    public MemberProcess RenewedV2Proxy { get; private set; } = null!;
+
+    public async Task StartAsync(ServerKind kind)
+    {
+        MemberSettings[] members = [MemberSettings.Alone(_dir.Path, "a"), MemberSettings.Alone(_dir.Path, "b")];
+        string cluster = string.Join(',', members.Select(static member => member.InitialCluster));
+        MemberProcess Of(MemberSettings member) => Keep(MemberProcess.Of(kind, member with
+        {
+            InitialCluster = cluster,
+            ClientTls = _nameless.OptionsFor("127.0.0.1"),
+            ExtraArguments = [GuardedServer.CheapHashes, "--enable-v2=true", "--client-cert-auth", .. FlagsOf(_root)],
+        }));
+        (Member, OtherMember) = (Of(members[0]), Of(members[1]));
+
+        // The gRPC proxy does not start with a common name, so it gets one by renewal before its first connection.
+        IssuedCertificate renewed = _authority.Issue("", "renewed");
+        GrpcProxy = Keep(ProxyProcess.Start(
+            ServerKind.ActorEtcd, Member.Endpoint, "--cacert", _authority.Path, "--cert", renewed.CertificatePath, "--key", renewed.KeyPath));
+        RenewedV2Proxy = StartV2Proxy("renewed-proxy", cluster, renewed);
+        await Poll.UntilAsync("the proxies to start", Within, () => Task.FromResult(
+            GrpcProxy.Log.Contains("started gRPC proxy", StringComparison.Ordinal) && RenewedV2Proxy.Log.Contains("ready to proxy", StringComparison.Ordinal)));
+        _authority.Issue("root", "renewed");
+
+        Member.Start();
+        OtherMember.Start();
+        await Task.WhenAll(Member.WaitUntilReadyAsync(), OtherMember.WaitUntilReadyAsync());
+        V2Proxy = $"http://{StartV2Proxy("proxy", cluster, _root).Endpoint}";
+        DashboardProcess dashboard = Keep(await DashboardProcess.StartAsync(
+            Member.Endpoint, "--cacert", _authority.Path, "--cert", _root.CertificatePath, "--key", _root.KeyPath));
+        Dashboard = $"http://{dashboard.Address}";
+        await Poll.UntilAsync("the v2 proxy to forward", Within, async () => (await SendAsync("GET", V2Proxy + "/v2/keys/")).Status == 200);
+    }
+
+    /// <summary>Returns the status and the first line of the response, which may be a stream.</summary>
+    public async Task<(int Status, string Line)> SendAsync(string method, string url, string? body = null, params (string Name, string Value)[] headers)
+    {
+        using var request = new HttpRequestMessage(new HttpMethod(method), new Uri(url));
+        request.Content = body is null ? null : new StringContent(body, Encoding.UTF8, "application/json");
+        foreach ((string name, string value) in headers.Append(("Dashboard-Request", "1")))
+        {
+            request.Headers.TryAddWithoutValidation(name, value);
+        }
+
+        using HttpResponseMessage response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+        using var reader = new StreamReader(await response.Content.ReadAsStreamAsync());
+        return ((int)response.StatusCode, await reader.ReadLineAsync().WaitAsync(Within) ?? "");
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _http.Dispose();
+        foreach (IAsyncDisposable process in _processes)
+        {
+            await process.DisposeAsync();
+        }
+
+        _authority.Dispose();
+        _dir.Dispose();
+    }
+
+    private string[] FlagsOf(IssuedCertificate own) => ["--cert-file", own.CertificatePath, "--key-file", own.KeyPath, "--trusted-ca-file", _authority.Path];
+
+    private ActorEtcdProcess StartV2Proxy(string name, string cluster, IssuedCertificate own)
+    {
+        ActorEtcdProcess proxy = Keep(new ActorEtcdProcess(
+            MemberSettings.Alone(_dir.Path, name) with { InitialCluster = cluster, ExtraArguments = ["--proxy", "on", .. FlagsOf(own)] }));
+        proxy.Start();
+        return proxy;
+    }
+
+    private T Keep<T>(T process)
+        where T : IAsyncDisposable
+    {
+        _processes.Add(process);
+        return process;
+    }
+}

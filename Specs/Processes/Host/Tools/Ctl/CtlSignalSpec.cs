@@ -1,0 +1,50 @@
+using System.Globalization;
+using ActorEtcd.Specs.Processes.Support;
+using ActorEtcd.Specs.Support;
+using Xunit;
+
+namespace ActorEtcd.Specs.Processes.Host.Tools.Ctl;
+
+/// <summary>Signals and the commands that etcdctl starts.</summary>
+public sealed class CtlSignalSpec
+{
+    private const string Job = "echo started; exec sleep 200";
+    private const string NoCoreDump = "prlimit --pid $PPID --core=0";
+
+    [Fact]
+    public async Task Lock_with_a_command_ignores_a_signal_or_kills_the_command_before_it_exits()
+    {
+        await using var server = await SingleServer.StartAsync(ServerKind.ActorEtcd);
+        foreach (string fatal in new[] { "ABRT", "SYS", "BUS" })
+        {
+            await using var holder = new RunningCtl(server.Process.Endpoint, "lock", fatal, "--ttl=600", "--", "sh", "-c", $"{NoCoreDump}; {Job}");
+            await holder.LineAsync("started");
+            await holder.SignalAsync(fatal);
+
+            // This also waits for the command, which has inherited the output.
+            Assert.NotEqual(0, await holder.ExitCodeAsync());
+        }
+
+        await using var survivor = new RunningCtl(server.Process.Endpoint, "lock", "job", "--ttl=600", "--", "sh", "-c", Job);
+        await survivor.LineAsync("started");
+        foreach (string signal in new[] { "USR1", "USR2", "ALRM", "XCPU", "XFSZ", "VTALRM", "PROF", "IO", "PWR", "PIPE", "34", "35", "64", "TERM" })
+        {
+            await survivor.SignalAsync(signal);
+        }
+
+        await survivor.LineAsync("exit status 143");
+    }
+
+    [Theory]
+    [InlineData("lock", "job")]
+    [InlineData("watch", "--rev=1", "k")]
+    public async Task Command_starts_with_the_default_action_for_a_broken_pipe(params string[] arguments)
+    {
+        const int SigPipe = 13;
+        await using var server = await SingleServer.StartAsync(ServerKind.ActorEtcd);
+        (await CtlRun.RunAsync([$"--endpoints={server.Process.Endpoint}", "put", "k", "v"])).Succeeded();
+        await using var ctl = new RunningCtl(server.Process.Endpoint, [.. arguments, "--", "grep", "SigIgn", "/proc/self/status"]);
+        ulong ignored = ulong.Parse((await ctl.LineAsync("SigIgn:")).Split('\t')[1], NumberStyles.HexNumber, CultureInfo.InvariantCulture);
+        Assert.Equal(0UL, ignored & (1UL << (SigPipe - 1)));
+    }
+}
