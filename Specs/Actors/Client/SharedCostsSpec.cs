@@ -115,7 +115,7 @@ public sealed class SharedCostsSpec : LongTimeoutTestKit
     [Fact]
     public void Check_of_a_key_set_agrees_with_that_of_each_key()
     {
-        var seed = SpecEnvironment.Seed ?? Random.Shared.Next();
+        var seed = SpecEnvironment.NextSeed();
         var random = new Random(seed);
         for (var round = 0; round < 5000; round++)
         {

@@ -65,7 +65,7 @@ public sealed class KeyLookaheadSpec(ITestOutputHelper output)
 
     private Random Seeded()
     {
-        var seed = SpecEnvironment.Seed ?? Random.Shared.Next();
+        var seed = SpecEnvironment.NextSeed();
         output.WriteLine($"seed {seed}");
         return new Random(seed);
     }

@@ -24,7 +24,7 @@ public sealed class RangeHistorySpec
     public void History_of_a_random_range_is_that_of_the_log_also_in_older_views()
     {
         const int Keys = 2 * RangeHistory.KeysMax;
-        var seed = SpecEnvironment.Seed ?? Random.Shared.Next();
+        var seed = SpecEnvironment.NextSeed();
         var random = new Random(seed);
         var views = new List<StoreView>();
         for (var round = 0; round < 300; round++)

@@ -15,7 +15,7 @@ public sealed class TxnWritesSpec
     public void Random_transactions_get_the_verdict_of_the_naive_model()
     {
         const int Rounds = 20_000;
-        var seed = SpecEnvironment.Seed ?? Random.Shared.Next();
+        var seed = SpecEnvironment.NextSeed();
         var random = new Random(seed);
         var accepted = 0;
         for (var round = 0; round < Rounds; round++)

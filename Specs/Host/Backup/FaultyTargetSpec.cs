@@ -220,7 +220,7 @@ public sealed class FaultyTargetSpec(ITestOutputHelper output)
     [Fact]
     public async Task Random_faults_failovers_and_restarts_leave_only_true_points_and_no_loss_that_is_not_recorded()
     {
-        var first = SpecEnvironment.Seed ?? Random.Shared.Next(1 << 30);
+        var first = SpecEnvironment.NextSeed();
         for (var seed = first; seed < first + SpecEnvironment.Length(brief: 3, full: 60); seed++)
         {
             output.WriteLine($"ACTOR_ETCD_SPECS_SEED={seed}");

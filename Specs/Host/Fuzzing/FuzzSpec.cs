@@ -16,7 +16,7 @@ public sealed class FuzzSpec(ITestOutputHelper output)
     [MemberData(nameof(Targets))]
     public void Parser_given_mutated_input_satisfies_its_oracle(string target)
     {
-        int seed = SpecEnvironment.Seed ?? (SpecEnvironment.IsLong ? Random.Shared.Next() : 1);
+        int seed = SpecEnvironment.NextSeed();
         output.WriteLine($"seed {seed}");
 
         (string summary, string[] findings) = SpecEnvironment.IsLong ? InstrumentedProduct.Fuzz(target, seed, LongRun) : FuzzRun.Of(target, seed, null);

@@ -33,7 +33,7 @@ public abstract class BusyClusterSpec(ITestOutputHelper output, int members = 3,
 
     public async Task InitializeAsync()
     {
-        var seed = SpecEnvironment.Seed ?? Random.Shared.Next(1, 1_000_000);
+        var seed = SpecEnvironment.NextSeed();
         output.WriteLine($"ACTOR_ETCD_SPECS_SEED={seed}");
         Cluster = await EtcdCluster.StartAsync(
             members, seed, akka => akka.AddHocon(ConfigurationFactory.ParseString(config), HoconAddMode.Prepend));

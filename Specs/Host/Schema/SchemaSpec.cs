@@ -57,7 +57,7 @@ public sealed partial class SchemaSpec
 
     public SchemaSpec(ITestOutputHelper output)
     {
-        var seed = SpecEnvironment.Seed ?? Random.Shared.Next();
+        var seed = SpecEnvironment.NextSeed();
         output.WriteLine($"seed {seed}");
         _random = new RandomMessages(new Random(seed));
     }

@@ -22,7 +22,7 @@ public sealed class DiskFileSpec(ITestOutputHelper output) : IDisposable
     [InlineData(4 << 20)]
     public void Appends_among_other_calls_leave_what_plain_writes_would(int reserved)
     {
-        var seed = SpecEnvironment.Seed ?? Random.Shared.Next();
+        var seed = SpecEnvironment.NextSeed();
         output.WriteLine($"seed {seed}");
         var random = new Random(seed);
         using var expected = new MemoryStream();

@@ -11,7 +11,7 @@ public sealed class SampleSpec(ITestOutputHelper output)
     [Fact]
     public Task Box_office_under_faults_loses_no_ticket_and_has_one_reporter()
     {
-        var seed = SpecEnvironment.Seed ?? Random.Shared.Next();
+        var seed = SpecEnvironment.NextSeed();
         output.WriteLine($"ACTOR_ETCD_SPECS_SEED={seed}");
         return BoxOfficeTest.RunAsync(seed, randomFaults: SpecEnvironment.Length(brief: 0, full: 20), FreePorts.Next);
     }

@@ -40,7 +40,7 @@ public sealed class BackupOracleSpec(ITestOutputHelper output)
     {
         var runs = int.TryParse(Environment.GetEnvironmentVariable("BACKUP_ORACLE_RUNS"), out var given) ? given
             : SpecEnvironment.Seed is null ? SpecEnvironment.Length(brief: isRelease020 ? 20 : 40, full: isRelease020 ? 1000 : 5000) : 1;
-        var first = SpecEnvironment.Seed ?? (SpecEnvironment.IsLong ? Random.Shared.Next(1 << 30) : 1);
+        var first = SpecEnvironment.NextSeed();
         output.WriteLine($"{runs} seeds from ACTOR_ETCD_SPECS_SEED={first}");
         ConcurrentDictionary<string, int> outcomes = new();
         List<string> failures = [];

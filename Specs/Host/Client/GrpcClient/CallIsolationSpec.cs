@@ -19,7 +19,7 @@ public sealed class CallIsolationSpec(ITestOutputHelper output)
     [InlineData(true)]
     public async Task Random_headers_leave_the_other_calls_working(bool waitsForStream)
     {
-        int seed = SpecEnvironment.Seed ?? Random.Shared.Next();
+        int seed = SpecEnvironment.NextSeed();
         output.WriteLine($"seed {seed}");
         var headers = new RandomHeaders(new Random(seed));
         await using EchoServer server = await EchoServer.StartAsync();

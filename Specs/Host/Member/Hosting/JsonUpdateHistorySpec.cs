@@ -47,7 +47,7 @@ public sealed partial class JsonUpdateHistorySpec
     public void Old_release_stores_what_the_new_one_would_or_is_refused(bool isOrdinary)
     {
         const int Cases = 500;
-        var seed = SpecEnvironment.Seed ?? Random.Shared.Next();
+        var seed = SpecEnvironment.NextSeed();
         var random = new Random(seed);
         var schemas = Enumerable.Range(0, 16).Select(OldSchema).ToArray();
         var current = Json.Default.Document;

@@ -109,7 +109,7 @@ public sealed class LeaderServiceSpec(ContractStore.Embedded store, ITestOutputH
     [Trait("Category", "Extended")]
     public async Task Uncancelled_workers_under_faults_never_overlap_and_no_host_stops()
     {
-        var seed = SpecEnvironment.Seed ?? Random.Shared.Next();
+        var seed = SpecEnvironment.NextSeed();
         output.WriteLine($"ACTOR_ETCD_SPECS_SEED={seed}");
         var history = new History();
         string[] elections = ["a", "b", "c"];

@@ -26,7 +26,7 @@ public sealed class ReconnectSpec(ITestOutputHelper output)
     [Fact]
     public async Task Members_after_any_faults_reconnect_once_either_can_dial_the_other()
     {
-        var seed = SpecEnvironment.Seed ?? Random.Shared.Next();
+        var seed = SpecEnvironment.NextSeed();
         output.WriteLine($"seed {seed}");
         var random = new Random(seed);
         for (var round = 0; round < Rounds; round++)

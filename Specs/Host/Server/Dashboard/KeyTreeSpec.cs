@@ -15,7 +15,7 @@ public sealed class KeyTreeSpec
     [Fact]
     public void Folders_and_keys_below_a_prefix_come_once_each_and_in_order()
     {
-        int seed = SpecEnvironment.Seed ?? Random.Shared.Next();
+        int seed = SpecEnvironment.NextSeed();
         var random = new Random(seed);
         for (int run = 0; run < 300; run++)
         {

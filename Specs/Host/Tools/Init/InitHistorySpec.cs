@@ -9,7 +9,7 @@ public sealed class InitHistorySpec(ITestOutputHelper output)
     [Fact]
     public void Hosts_under_outdated_folders_refuse_exactly_the_revoked_keys()
     {
-        int first = SpecEnvironment.Seed ?? Random.Shared.Next(1_000_000_000);
+        int first = SpecEnvironment.NextSeed();
         foreach (int seed in Enumerable.Range(first, SpecEnvironment.Length(brief: 3, full: 50)))
         {
             using var directory = new TempDir();

@@ -55,7 +55,7 @@ public sealed class DeletedKeysSpec : IDisposable
     [Fact]
     public void Restart_at_any_point_of_compaction_and_rewriting_keeps_the_same_keys()
     {
-        var seed = SpecEnvironment.Seed ?? Random.Shared.Next();
+        var seed = SpecEnvironment.NextSeed();
         var random = new Random(seed);
         for (var step = 0; step < 6000; step++)
         {

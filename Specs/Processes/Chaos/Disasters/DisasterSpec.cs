@@ -23,7 +23,7 @@ public sealed class DisasterSpec(ITestOutputHelper output)
     [Fact]
     public async Task Recovery_from_what_a_disaster_leaves_is_right_or_offers_a_right_choice()
     {
-        var seed = SpecEnvironment.Seed ?? (SpecEnvironment.IsLong ? Random.Shared.Next() : 1);
+        var seed = SpecEnvironment.NextSeed();
         output.WriteLine($"seed {seed}");
         using var root = new TempDir();
         var remnants = await new ClusterLife(root.Path, new Random(seed)).RunAsync(seed);
@@ -66,7 +66,7 @@ public sealed class DisasterSpec(ITestOutputHelper output)
     [Fact]
     public async Task Recovery_of_a_pair_names_the_writes_made_alone_that_it_lacks_and_drops_the_epoch()
     {
-        var seed = SpecEnvironment.Seed ?? (SpecEnvironment.IsLong ? Random.Shared.Next() : 1);
+        var seed = SpecEnvironment.NextSeed();
         output.WriteLine($"seed {seed}");
         using var root = new TempDir();
         var random = new Random(seed);

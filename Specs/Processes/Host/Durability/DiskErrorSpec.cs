@@ -242,7 +242,7 @@ public sealed class DiskErrorSpec(ITestOutputHelper output) : IDisposable
     /// <param name="scenario">Runs with the given call failing, or none for 0, and returns how many calls it made.</param>
     private async Task EachCallAsync(int sample, Func<int, Task<int>> scenario)
     {
-        var seed = SpecEnvironment.Seed ?? Random.Shared.Next();
+        var seed = SpecEnvironment.NextSeed();
         var calls = Enumerable.Range(1, await scenario(0)).ToArray();
         Assert.NotEmpty(calls);
         new Random(seed).Shuffle(calls);

@@ -219,7 +219,7 @@ public sealed class ServerConnectionSpec(ITestOutputHelper output)
     [Fact]
     public async Task Frames_of_any_kind_in_any_order_never_hold_up_others()
     {
-        int seed = SpecEnvironment.Seed ?? Random.Shared.Next();
+        int seed = SpecEnvironment.NextSeed();
         output.WriteLine($"seed {seed}");
         var random = new Random(seed);
         await using GrpcTestServer server = await StartAsync();

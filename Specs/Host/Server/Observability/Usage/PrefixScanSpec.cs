@@ -84,7 +84,7 @@ public sealed class PrefixScanSpec
     [Fact]
     public void Random_keys_add_up_to_the_quota_use_in_the_rows_that_their_requests_count_in()
     {
-        int seed = SpecEnvironment.Seed ?? Random.Shared.Next();
+        int seed = SpecEnvironment.NextSeed();
         var random = new Random(seed);
         string[] parts = ["/", "/", "-", ":", "key", "a", "1", "\0", "é", new('x', 100)];
         for (int round = 0; round < 60; round++)

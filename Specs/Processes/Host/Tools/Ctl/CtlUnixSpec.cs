@@ -16,7 +16,7 @@ public sealed class CtlUnixSpec(ServerFixture fixture) : IClassFixture<ServerFix
     [Fact]
     public void Random_bytes_survive_as_a_string()
     {
-        var seed = SpecEnvironment.Seed ?? Random.Shared.Next();
+        var seed = SpecEnvironment.NextSeed();
         var random = new Random(seed);
 
         // U+10080 ends in a surrogate that on its own is an escape, and ED B2 80 would encode that surrogate.

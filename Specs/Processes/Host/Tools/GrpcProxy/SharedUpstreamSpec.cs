@@ -27,7 +27,7 @@ public sealed class SharedUpstreamSpec(SharedUpstreamSpec.Stage stage, ITestOutp
     [Fact]
     public async Task Random_paths_and_metadata_leave_a_waiting_lock_alone()
     {
-        int seed = SpecEnvironment.Seed ?? Random.Shared.Next();
+        int seed = SpecEnvironment.NextSeed();
         output.WriteLine($"seed {seed}");
         var headers = new RandomHeaders(new Random(seed));
         await using GrpcChannel innocent = await ConnectAsync();
