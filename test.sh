@@ -1,39 +1,52 @@
 #!/usr/bin/env bash
-# Builds everything and runs specs. The last line counts them.
+# Builds and runs specs. The last line counts them.
 #
 # usage: ./test.sh                 the default tier, which needs only the .NET SDK
-#        ./test.sh --all           every spec, after Specs/install.sh has installed the programs that they drive
-#        ./test.sh --rest          what --all adds to the default tier
-#        ./test.sh --filter EXPR   the specs that match, for example FullyQualifiedName~Raft
+#        ./test.sh LAYER...        only these of actors, persistence, host and processes
+#        ./test.sh --all           the specs of .ci/run: all layers, with their extended specs
+#        ./test.sh --filter EXPR   the specs of any tier that match, for example FullyQualifiedName~Raft
 #
+# 'processes' and --all first run Specs/install.sh and publish the program, unless ACTOR_ETCD_BINARY names one.
 # Further arguments are passed to 'dotnet test', whose whole output goes to .cache/specs.log.
 set -uo pipefail
 cd "$(dirname "$0")"
+source Specs/build.sh
 
-tier=default
-case ${1:-} in
-  --all | --rest) tier=${1#--}; shift ;;
-  -h | --help) sed -n '2,9s/^# \?//p' "$0"; exit ;;
-esac
-[[ " $*" != *" --filter"* ]] || tier=filter
+layers=() options=() filter='' all=''
+while [[ $# -gt 0 && $1 != -* ]]; do
+  case ${1,,} in
+    actors | persistence | host | processes) layer=${1,,}; layers+=("${layer^}"); shift ;;
+    *) echo "test.sh: unknown layer '$1'; choose from actors, persistence, host and processes" >&2; exit 2 ;;
+  esac
+done
+while [ $# -gt 0 ]; do
+  case $1 in
+    --all) all=yes ;;
+    --filter) filter=${2:?--filter needs an expression}; shift ;;
+    --filter[=:]*) filter=${1#--filter?} ;;
+    -h | --help) sed -n '2,10s/^# \?//p' test.sh; exit ;;
+    *) options+=("$1") ;;
+  esac
+  shift
+done
 
-export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_CLI_UI_LANGUAGE=en
-
-# Compilers and specs JIT-compile most of their code, and W^X double mapping would add a tenth to their CPU time.
-export DOTNET_EnableWriteXorExecute=0
+[[ -z $all || ${#layers[@]} -gt 0 ]] || layers=(Actors Persistence Host Processes)
+[[ ${layers[*]} == *Processes* ]] && needs_programs=yes || needs_programs=''
+if [ ${#layers[@]} -eq 0 ]; then
+  layers=(Actors Persistence Host)
+  [ -z "$filter" ] || mapfile -t layers < <(Specs/layers.sh "$filter")
+fi
+if [ -z "$filter" ]; then
+  filter='Category!=Long'
+  [ -n "$all" ] || filter+='&Category!=Extended'
+fi
 
 results=$(mktemp -d)
-trap 'jobs -p | xargs -r kill 2>/dev/null; rm -rf "$results"' EXIT
+trap 'rm -rf "$results"' EXIT
 touch "$results/outcomes" "$results/failures"
 log=.cache/specs.log
 mkdir -p .cache
-: > "$log"
 status=0
-
-# With a gen0 budget of 128 MiB, compilers use a fifth less CPU time.
-compile() {
-  DOTNET_GCgen0size=8000000 dotnet "$@" -c Release --nologo -v quiet
-}
 
 # Reduces the runner's output to the failures and a line of progress every 20 seconds, and keeps the start of each failure for the end.
 report() {
@@ -57,50 +70,42 @@ report() {
   done
 }
 
-# A shell's background jobs ignore interrupts, and so would some programs that the specs start and interrupt.
-# Specs/Support/RunnerSettings keeps the collector's setting from the programs that specs start.
-run_specs() {
-  env --default-signal=INT DOTNET_GCgen0size=4000000 \
-    dotnet test Specs/Specs.csproj -c Release --no-build --nologo --logger "console;verbosity=normal" "$@" 2>&1 | tee -a "$log" | report
+# The runner ends each result with a duration such as [1 m 4 s]. The cases of a theory count together.
+print_slowest() {
+  awk '
+    BEGIN { unit["h"] = 3600; unit["m"] = 60; unit["s"] = 1; unit["ms"] = 0.001 }
+    /^  (Passed|Failed) ActorEtcd\./ && match($0, /\[[0-9][0-9 hms]*\]$/) {
+      name = $2
+      gsub(/^ActorEtcd\.Specs\.|\(.*/, "", name)
+      words = split(substr($0, RSTART + 1, RLENGTH - 2), word, " ")
+      for (i = 1; i < words; i += 2) seconds[name] += word[i] * unit[word[i + 1]]
+    }
+    END { for (name in seconds) if (seconds[name] >= 1) printf "%5d s  %s\n", seconds[name], name }
+  ' "$log" | sort -rn | sed -n '1s/^/slowest specs:\n/; 1,10p'
 }
 
-if [[ $tier == all || $tier == rest ]]; then
+# Each layer references the ones below it, so building the highest builds them all.
+assemblies=()
+for layer in Actors Persistence Host Processes; do
+  [[ ${layers[*]} == *$layer* ]] || continue
+  highest=Specs/$layer
+  assemblies+=("$highest/bin/Release/net10.0/ActorEtcd.Specs.$layer.dll")
+done
+echo "building $highest"
+compile build "$highest" || exit
+
+if [ -n "$needs_programs" ]; then
   Specs/install.sh || echo "test.sh: specs that need a missing program are skipped or fail" >&2
+  with_program || exit
 fi
 
-echo "building"
-compile build ActorEtcd.sln || exit
+# A shell's background jobs ignore interrupts, and so would some programs that the specs start and interrupt.
+# RunnerSettings keeps the collector's setting from the programs that specs start.
+env --default-signal=INT DOTNET_GCgen0size=4000000 \
+  dotnet test "${assemblies[@]}" --nologo --logger "console;verbosity=normal" --filter "$filter" "${options[@]}" 2>&1 |
+  tee "$log" | report || status=1
 
-case $tier in
-  filter) run_specs "$@" || status=1 ;;
-  default) run_specs --filter '(Category!=Processes&Category!=Extended)|Category=Smoke' "$@" || status=1 ;;
-  *)
-    # The specs start about a thousand servers, and the published program starts with far less CPU time. Publishing takes
-    # minutes, so the specs that do not need it run meanwhile, at a lower priority.
-    publishing=
-    if [ -z "${ACTOR_ETCD_BINARY:-}" ]; then
-      echo "publishing the program"
-      compile publish Host -o .cache/program &
-      publishing=$!
-    fi
-
-    meanwhile='Category!=Processes'
-    [ "$tier" = all ] || meanwhile+='&Category=Extended'
-    (renice -n 4 "$BASHPID" >/dev/null; run_specs --filter "$meanwhile" "$@") || status=1
-    if [ -n "$publishing" ]; then
-      if wait "$publishing"; then
-        export ACTOR_ETCD_BINARY=$PWD/.cache/program/actor-etcd
-      else
-        echo "test.sh: the program cannot be published; the specs run it as it was built" >&2
-        [ -z "${ACTOR_ETCD_SPECS_REQUIRE_TOOLS:-}" ] || status=1
-      fi
-    fi
-
-    echo "running the specs that start processes"
-    run_specs --filter 'Category=Processes' "$@" || status=1
-    ;;
-esac
-
+print_slowest
 count() { grep -c "$1" "$results/outcomes"; }
 if [ "$(count Failed)" -gt 0 ]; then
   echo "failed specs:"

@@ -3,9 +3,8 @@
 #
 # usage: Specs/long.sh [PART...] [OPTIONS for 'dotnet test']
 #
-#   specs        thousands of seeds, longer chaos runs, and coverage-guided fuzzing
-#   contract     the application API's contract, with a compaction and a restart before each spec
-#   trimmed      that contract in a trimmed application, and in a NativeAOT one
+#   specs        every spec at full length: all variations, new seeds, longer chaos runs, and coverage-guided fuzzing
+#   trimmed      the application API's contract in a trimmed application, and in a NativeAOT one
 #   model        the model of recovery and membership, within larger bounds
 #   mutation     all mutants of the code that decides safety, and a new sample of others
 #   deployment   the alert rules, the image's commands and the Helm chart; needs root
@@ -18,6 +17,7 @@
 #   pair         Patroni on two hosts with an arbiter, and a pair's throughput; needs root
 #   arm64        the arm64 archive under qemu-user
 #   portable     specs on the portable path and under Wine
+#   format       all of 'dotnet format', which also checks the order of usings
 #   site         the documentation site and its links
 #   disk-errors  every disk error, in the JIT build; 'specs' has them in the published program
 #
@@ -25,22 +25,10 @@
 # With RELEASE=DIRECTORY, 'guest' and 'arm64' test the output of release.sh instead of building their own.
 set -uo pipefail
 export ACTOR_ETCD_SPECS_LONG=1
-root=$(cd "$(dirname "$0")/.." && pwd)
+source "$(dirname "$0")/build.sh"
 
-publish() {
-  dotnet publish "$root/Host" -c Release --nologo -v quiet -o "$root/.cache/$1" "${@:2}"
-}
-
-# Unless ACTOR_ETCD_BINARY names a program, the first part that needs one publishes it.
-# The JIT build starts too slowly for hundreds of servers, and for a comparison of timings.
-with_program() {
-  [ -z "${ACTOR_ETCD_BINARY:-}" ] || return 0
-  echo "publishing the program"
-  publish program && export ACTOR_ETCD_BINARY=$root/.cache/program/actor-etcd
-}
-
-part_specs() { with_program && "$root/test.sh" --filter Speed=Slow "$@"; }
-part_contract() { with_program && "$root/test.sh" --filter FullyQualifiedName~EtcdContractOf "$@"; }
+# The part 'matrix' runs the one spec that needs its script.
+part_specs() { with_program && "$root/test.sh" --filter 'FullyQualifiedName!~Cells_of_the_command' "$@"; }
 part_model() { "$root/Specs/Model/run.sh" long; }
 part_mutation() { "$root/Specs/Mutation/run.sh" && "$root/Specs/Mutation/run.sh" --no-build --sample $RANDOM; }
 part_deployment() { with_program && "$root/Specs/Deployment/run.sh"; }
@@ -48,6 +36,7 @@ part_guest() { "$root/Specs/Deployment/guest/run.sh"; }
 part_buckets() { with_program && "$root/Specs/Repo/Runbooks/buckets.sh" "$ACTOR_ETCD_BINARY"; }
 part_tenants() { with_program && "$root/Specs/Benchmarks/tenants.py" --ours "$ACTOR_ETCD_BINARY"; }
 part_isolation() { with_program && "$root/Specs/Benchmarks/isolation.py" --ours "$ACTOR_ETCD_BINARY"; }
+part_format() { RunAnalyzers=true dotnet format "$root/ActorEtcd.sln" --verify-no-changes; }
 part_site() { "$root/docs/site/build.py"; }
 part_applications() { with_program && "$root/Specs/Applications/run.py" --ours "$ACTOR_ETCD_BINARY"; }
 part_arm64() { "$root/Specs/Deployment/arm64.sh" ${RELEASE:+"$RELEASE"/*-arm64.tar.gz}; }
@@ -77,11 +66,11 @@ part_pair() {
 # The published program and the JIT build reach libc in different ways. The latter is precompiled here, because the
 # specs start it hundreds of times.
 part_disk-errors() {
-  publish program-jit -p:PublishAot=false &&
+  compile publish "$root/Host" -o "$root/.cache/program-jit" -p:PublishAot=false &&
     ACTOR_ETCD_BINARY=$root/.cache/program-jit/actor-etcd "$root/test.sh" --filter FullyQualifiedName~DiskErrorSpec "$@"
 }
 
-all=(specs contract trimmed model mutation deployment guest buckets tenants isolation applications matrix pair arm64 portable site disk-errors)
+all=(specs trimmed model mutation deployment guest buckets tenants isolation applications matrix pair arm64 portable format site disk-errors)
 parts=()
 while [ $# -gt 0 ] && [[ $1 != -* ]]; do
   if ! declare -F "part_$1" >/dev/null; then

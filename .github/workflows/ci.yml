@@ -15,9 +15,26 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
-  ci:
+  list:
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    outputs:
+      names: ${{ steps.list.outputs.names }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+
+      - id: list
+        run: echo "names=$(.ci/run --list | jq -cnR '[inputs]')" >> "$GITHUB_OUTPUT"
+
+  ci:
+    needs: list
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        step: ${{ fromJSON(needs.list.outputs.names) }}
     container:
       # The differential specs expect Debian 12's etcd and client libraries.
       image: buildpack-deps:bookworm
@@ -44,12 +61,14 @@ jobs:
         run: sysctl --ignore -w kernel.apparmor_restrict_unprivileged_userns=0
 
       - name: .ci/run
-        run: setpriv --reuid ci --regid ci --init-groups env HOME=/home/ci .ci/run
+        run: setpriv --reuid ci --regid ci --init-groups env HOME=/home/ci .ci/run "$STEP"
+        env:
+          STEP: ${{ matrix.step }}
 
       - name: Keep the log of the specs
         if: failure()
         uses: actions/upload-artifact@v6
         with:
-          name: specs-log
+          name: log-${{ matrix.step }}
           path: .cache/specs.log
           include-hidden-files: true

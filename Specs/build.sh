@@ -1,0 +1,21 @@
+# shellcheck shell=bash
+# How test.sh, long.sh and .ci/run build.
+root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
+
+export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_CLI_UI_LANGUAGE=en
+
+# Compilers and specs JIT-compile most of their code, and W^X double mapping would add a tenth to their CPU time.
+export DOTNET_EnableWriteXorExecute=0
+
+# With a gen0 budget of 128 MiB, compilers use a fifth less CPU time.
+compile() {
+  DOTNET_GCgen0size=8000000 dotnet "$@" -c Release --nologo -v quiet
+}
+
+# Publishes the program, unless ACTOR_ETCD_BINARY names one.
+# The JIT build starts too slowly for hundreds of servers, and for a comparison of timings.
+with_program() {
+  [ -z "${ACTOR_ETCD_BINARY:-}" ] || return 0
+  echo "publishing the program"
+  compile publish "$root/Host" -o "$root/.cache/program" && export ACTOR_ETCD_BINARY=$root/.cache/program/actor-etcd
+}

@@ -1,0 +1,28 @@
+#!/usr/bin/env bash
+# Prints the layers whose specs a filter of 'dotnet test' can match, so that test.sh builds no others.
+# It understands parts of names, joined by '|'. For any other filter, and if nothing matches, it prints every layer.
+set -u
+cd "$(dirname "$0")"
+all=(Actors Persistence Host Processes)
+
+# Prints the full name of every spec. A class can inherit specs from one in a lower layer, as with the contracts.
+names() {
+  find "${all[@]}" -name '*.cs' -not -path '*/obj/*' -exec cat {} + | awk '
+    /^namespace / { space = substr($2, 1, length($2) - 1) }
+    /^public / && match($0, /class [A-Za-z0-9_]+/) {
+      name = substr($0, RSTART + 6, RLENGTH - 6)
+      class = space "." name
+      if (/ abstract /) abstract[name] = class; else concrete[class] = 1
+    }
+    /^(public |    : )/ && match($0, / : [A-Za-z0-9_]+/) { base[class] = substr($0, RSTART + 3, RLENGTH - 3) }
+    /^    public / && match($0, /[A-Za-z0-9_]+\(/) { specs[class] = specs[class] " " substr($0, RSTART, RLENGTH - 1) }
+    END {
+      for (class in concrete)
+        for (owner = class; owner != ""; owner = abstract[base[owner]])
+          for (i = split(specs[owner], spec, " "); i > 0; i--) print class "." spec[i]
+    }'
+}
+
+parts=${1//FullyQualifiedName[~=]/}
+[[ $parts =~ ^[A-Za-z0-9_.|]+$ ]] && names | grep -iF "${parts//|/$'\n'}" | cut -d. -f3 | sort -u | grep . ||
+  printf '%s\n' "${all[@]}"
