@@ -68,11 +68,13 @@ internal sealed class BoundObject
         => IsUndeclared(name) && !Type!.Properties.Any(static one => one is { IsExtensionData: true, Set: not null });
 
     // Another naming policy, or options that leave out fields, are mistakes. An ignored property has no accessors.
-    private bool IsUndeclared(string name) => Type is not null && !IsMetadata(name) && !Type.Properties
+    public static bool Declares(JsonTypeInfo type, string name) => type.Properties
         .Where(static one => one is { IsExtensionData: false } and not { Get: null, Set: null })
         .Select(static one => one.Name)
-        .Concat(Type.Type.GetFields(BindingFlags.Instance | BindingFlags.Public).Select(static one => one.Name))
+        .Concat(type.Type.GetFields(BindingFlags.Instance | BindingFlags.Public).Select(static one => one.Name))
         .Any(declared => Unseparated(declared).Equals(Unseparated(name), StringComparison.OrdinalIgnoreCase));
+
+    private bool IsUndeclared(string name) => Type is not null && !IsMetadata(name) && !Declares(Type, name);
 
     private bool IsMetadata(string name) => name == _discriminator;
 
@@ -139,6 +141,6 @@ internal sealed class BoundObject
 
     private static string Below(string place, string name) => $"{place}{name.Length}:{name}";
 
-    private static string? IdOf(JsonNode? item) => (item as JsonObject)?
+    public static string? IdOf(JsonNode? item) => (item as JsonObject)?
         .FirstOrDefault(static one => one.Key.Equals("id", StringComparison.OrdinalIgnoreCase)).Value?.ToJsonString();
 }

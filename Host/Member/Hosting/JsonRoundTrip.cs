@@ -15,6 +15,7 @@ internal sealed partial class JsonRoundTrip(List<BoundObject> objects)
     public static (T Value, Bytes Json) Update<T>(ReadOnlySpan<byte> json, Func<T?, T> update, JsonTypeInfo<T> type)
     {
         var (stored, old) = (Parse(json), JsonSerializer.Deserialize(json, type));
+        MisspelledProperties.Refuse(json, type);
         var before = BoundObject.AllIn(stored, old, type);
         var trip = new JsonRoundTrip(before);
 
@@ -33,10 +34,15 @@ internal sealed partial class JsonRoundTrip(List<BoundObject> objects)
         var written = JsonSerializer.SerializeToUtf8Bytes(value, type);
         var merged = Parse(written);
         var after = BoundObject.AllIn(merged, value, type);
+        var hasNewId = before is [{ IsRoot: true }, ..] && DiffersFromIdRead(BoundObject.IdOf(merged));
         merged = trip.WithStoredTimes(merged, known);
-        UnknownProperties.Copy(before, after);
+        UnknownProperties.Copy(before, after, hasNewId);
         var isAsWritten = JsonNode.DeepEquals(merged, Parse(written));
         return (value, isAsWritten ? written : (Bytes)EscapedPlus().Replace(merged!.ToJsonString(type.Options), "+"));
+
+        // The type may lack the stored id, or generate a missing one at each read. Neither is the function's change.
+        bool DiffersFromIdRead(string? id)
+            => BoundObject.IdOf(known) is var read && id != read && read == BoundObject.IdOf(ReadAndWrite(stored));
 
         JsonNode? ReadAndWrite(JsonNode? node)
             => Parse(JsonSerializer.SerializeToUtf8Bytes(node.Deserialize(type)!, type));

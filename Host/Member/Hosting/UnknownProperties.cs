@@ -12,8 +12,9 @@ namespace ActorEtcd.Host.Member.Hosting;
 /// </remarks>
 internal static class UnknownProperties
 {
+    /// <param name="hasNewId">The root's id has changed, so a new instance may be a successor and not a copy.</param>
     /// <exception cref="JsonException">It is not certain which object a property belongs to.</exception>
-    public static void Copy(List<BoundObject> before, List<BoundObject> after)
+    public static void Copy(List<BoundObject> before, List<BoundObject> after, bool hasNewId)
     {
         var survivors = SurvivorsOf(before, after);
         var created = after.Except(survivors.SelectMany(static same => same)).ToList();
@@ -35,7 +36,8 @@ internal static class UnknownProperties
             var mayHaveCopy = heirs is []
                 ? added.Count > 0 || newRoot?.Type == old.Type
                 : addedTypes.Overlaps([old.Type, null]) && !heirs.Exists(heir => HasStayed(old, heir));
-            Require(!mayHaveCopy, old);
+            var mayHaveSuccessor = hasNewId && ReplacementOf(old).Any();
+            Require(!mayHaveCopy && !mayHaveSuccessor, old);
             heirs.ForEach(heir => Add([.. old.Unknown], old, heir));
         }
 
@@ -84,8 +86,7 @@ internal static class UnknownProperties
             throw new JsonException(
                 $"{old.Json.GetPath()} has the property '{old.Unknown.First().Key}', which {old.Type!.Type.Name} "
                 + "lacks, and it is unclear which object of the result should keep it. Change the object itself, or "
-                + "give its type [JsonExtensionData] and copy it by `with`. To move or remove it, add or copy no "
-                + "nested object in that update.");
+                + "use UpdateAsync<JsonObject>. To replace the value, as by one with another id, use PutJsonAsync.");
         }
     }
 }

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using ActorEtcd.Host.Member.Hosting;
@@ -41,26 +42,45 @@ public sealed partial class JsonUpdateHistorySpec
         static (old, _) => (old.A, old.Map["a"]) = (old.Map["a"] with { }, old.A with { }),
     ];
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void Old_release_stores_what_the_new_one_would_or_is_refused(bool isOrdinary)
+    public enum Scenario
     {
-        const int Cases = 500;
+        OrdinaryEdit,
+        AnyEdits,
+        Replacement,
+        OtherSpelling,
+    }
+
+    [Theory]
+    [InlineData(Scenario.OrdinaryEdit, false)]
+    [InlineData(Scenario.OrdinaryEdit, true)]
+    [InlineData(Scenario.AnyEdits, false)]
+    [InlineData(Scenario.AnyEdits, true)]
+    [InlineData(Scenario.Replacement, false)]
+    [InlineData(Scenario.Replacement, true)]
+    [InlineData(Scenario.OtherSpelling, false)]
+    [InlineData(Scenario.OtherSpelling, true)]
+    public void Old_release_stores_what_the_new_one_would_or_is_refused(Scenario scenario, bool hasExtensionData)
+    {
+        var hasManyOutcomes = !hasExtensionData && scenario is Scenario.OrdinaryEdit or Scenario.AnyEdits;
+        var cases = SpecEnvironment.Length(hasManyOutcomes ? 500 : 100, 1000);
         var seed = SpecEnvironment.NextSeed();
         var random = new Random(seed);
-        var schemas = Enumerable.Range(0, 16).Select(OldSchema).ToArray();
+        var schemas = Enumerable.Range(0, 16).Select(bits => OldSchema(bits, hasExtensionData)).ToArray();
         var current = Json.Default.Document;
         var refused = 0;
-        for (var run = 0; run < Cases; run++)
+        for (var run = 0; run < cases; run++)
         {
             var (schema, editSeed) = (random.Next(schemas.Length), random.Next());
-            var edits = isOrdinary ? random.GetItems(Ordinary, 1) : random.GetItems(All, random.Next(1, 4));
+            var edits = scenario == Scenario.AnyEdits
+                ? random.GetItems(All, random.Next(1, 4))
+                : random.GetItems(Ordinary, 1);
             var stored = JsonSerializer.SerializeToUtf8Bytes(Generate(random), current);
+            var isRespelled = scenario == Scenario.OtherSpelling && random.Next(2) == 0;
+            var found = isRespelled ? Respell(stored, random) : stored;
             Bytes written;
             try
             {
-                written = JsonRoundTrip.Update(stored, Edit, schemas[schema]).Json;
+                written = JsonRoundTrip.Update(found, Edit, schemas[schema]).Json;
             }
             catch (JsonException)
             {
@@ -77,23 +97,43 @@ public sealed partial class JsonUpdateHistorySpec
             {
                 var choices = new Random(editSeed);
                 Array.ForEach(edits, edit => edit(old!, choices));
+                if (scenario == Scenario.Replacement)
+                {
+                    var section = choices.Next(2) == 0 ? old!.Section : new();
+                    return new() { Id = old!.Id + 1, Section = section, A = old.A, List = old.List, Map = old.Map };
+                }
+
                 return choices.Next(2) == 0 ? old! : old! with { };
             }
         }
 
-        Assert.True(refused <= (isOrdinary ? 0 : Cases * 3 / 4), $"seed {seed}: {refused} refusals");
+        var refusedMax = scenario == Scenario.OrdinaryEdit ? 0 : cases * 3 / 4;
+        Assert.True(refused <= refusedMax, $"seed {seed}: {refused} refusals");
+    }
+
+    /// <summary>Gives one property that every schema has the name that another naming policy might.</summary>
+    private static byte[] Respell(byte[] stored, Random random)
+    {
+        var root = JsonNode.Parse(stored)!;
+        JsonNode?[] owners = [root, root["Section"], root["List"]![0], root["Map"]!["a"], root["A"]!["Part"]];
+        var owner = owners[random.Next(owners.Length)]!.AsObject();
+        var name = owner.ContainsKey("Id") ? "Id" : "N";
+        string[] spellings = name == "Id" ? ["id", "ID", "i_d", "I-D"] : ["n"];
+        owner[spellings[random.Next(spellings.Length)]] = owner[name]?.DeepClone();
+        owner.Remove(name);
+        return JsonSerializer.SerializeToUtf8Bytes(root);
     }
 
     /// <summary>Three bits say which properties are missing, and one whether reflection is used.</summary>
-    private static JsonTypeInfo<Document> OldSchema(int bits)
+    private static JsonTypeInfo<Document> OldSchema(int bits, bool hasExtensionData)
     {
         IJsonTypeInfoResolver resolver = bits < 8 ? Json.Default : new DefaultJsonTypeInfoResolver();
         var missing = Optional.Where((_, at) => (bits >> at) % 2 == 1).ToHashSet();
         return JsonDefaults.TypeOf<Document>(new() { TypeInfoResolver = resolver.WithAddedModifier(Remove) });
 
         void Remove(JsonTypeInfo type)
-            => type.Properties.Where(one => missing.Contains(one.Name)).ToList()
-                .ForEach(one => type.Properties.Remove(one));
+            => type.Properties.Where(one => one.IsExtensionData ? !hasExtensionData : missing.Contains(one.Name))
+                .ToList().ForEach(one => type.Properties.Remove(one));
     }
 
     // Known values are often equal, and unknown ones are unique.
@@ -102,6 +142,7 @@ public sealed partial class JsonUpdateHistorySpec
         var (hasIds, id) = (random.Next(2) == 0, 0);
         return new()
         {
+            Id = random.Next(3),
             A = Next(),
             Section = new() { Y = Unknown() },
             List = [.. Enumerable.Range(0, random.Next(4, 7)).Select(_ => Next())],
@@ -121,8 +162,16 @@ public sealed partial class JsonUpdateHistorySpec
         };
     }
 
-    private sealed record Document
+    private abstract record Extensible
     {
+        [JsonExtensionData]
+        public Dictionary<string, JsonElement>? Rest { get; set; }
+    }
+
+    private sealed record Document : Extensible
+    {
+        public int Id { get; set; }
+
         public int? X { get; set; }
 
         public required Section Section { get; set; }
@@ -134,14 +183,14 @@ public sealed partial class JsonUpdateHistorySpec
         public required Dictionary<string, Item> Map { get; set; }
     }
 
-    private sealed record Section
+    private sealed record Section : Extensible
     {
         public int N { get; set; }
 
         public int? Y { get; set; }
     }
 
-    private sealed record Item
+    private sealed record Item : Extensible
     {
         public int? Id { get; set; }
 
@@ -158,7 +207,7 @@ public sealed partial class JsonUpdateHistorySpec
     [JsonPolymorphic(TypeDiscriminatorPropertyName = "kind")]
     [JsonDerivedType(typeof(Special), "special")]
     [JsonDerivedType(typeof(Fresh), "fresh")]
-    private record Part
+    private record Part : Extensible
     {
         public int? Y { get; set; }
 

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using ActorEtcd.Host.Member.Hosting;
 using Xunit;
@@ -47,6 +48,9 @@ public sealed class JsonUpdateSpec
     [InlineData("{'Map':{'a':{'Id':1,'X':1}}}", "{'Map':{'a':{'Id':2}}}")]
     [InlineData("{'List':[{'Id':1}],'Map':{'a':{'Id':1,'X':1}}}", "{'List':[{'Id':1}]}")]
     [InlineData("{'List':[{'N':1}],'Map':{'a':{'N':2,'X':1}}}", "{'List':[{'N':1}]}")]
+    [InlineData("{'Id':1,'X':1}", "{'Id':2}")]
+    [InlineData("{'X':1}", "{'Id':1}")]
+    [InlineData("{'Id':1,'Map':{'a':{'X':1}}}", "{'Id':2,'Map':{'a':{}}}")]
     [InlineData("{'N':0}", "{'N':2}")]
     public void Update_that_would_have_to_guess_is_refused(string stored, string updated)
         => Assert.ThrowsAny<JsonException>(() => Update(stored, updated));
@@ -93,6 +97,43 @@ public sealed class JsonUpdateSpec
         Assert.Equal("{'N':1}", Update<Open>("{'N':1,'X':1}", static old => old with { Rest = null }));
         Assert.Equal("[{},{'N':2,'X':1}]", Update<Open[]>("[{'X':1}]", static old => [new(0), old[0] with { N = 2 }]));
         Assert.Equal("[{'N':2}]", Update<Open[]>("[{'X':1}]", static _ => [new(2)]));
+    }
+
+    [Fact]
+    public void Other_spelling_in_extension_data_is_refused_wherever_its_object_is()
+    {
+        AssertRefused<Open>("'n'", "{'n':5}", static old => old);
+        AssertRefused<Open>("'n'", "{'N':-1,'n':5}", static old => old);
+        AssertRefused<LinkedList<Open>>("'n'", "[{'n':5}]", static old => old);
+        AssertRefused<Stock<Dictionary<string, object>>>("'in_stock'", "{'in_stock':5}", static old => old);
+        AssertRefused<Stock<JsonObject>>("'inStock'", "{'inStock':null}", static old => old);
+    }
+
+    [Fact]
+    public void Id_that_the_function_has_not_changed_does_not_prevent_an_edit()
+    {
+        Assert.Equal("{'N':2,'id':7}", Update<Money>("{'N':1,'id':7}", static _ => new(2)));
+        Assert.Contains("'X':1", Update<Generated>("{'X':1}", static old => old with { }), StringComparison.Ordinal);
+        Assert.Equal(
+            "{'id':{'X':1,'N':2}}",
+            Update<Dictionary<string, Money>>("{'id':{'X':1}}", static _ => new() { ["id"] = new(2) }));
+    }
+
+    [Fact]
+    public void Value_with_another_id_is_stored_if_it_inherits_nothing() => Assert.Equal(
+        "{'Id':2,'List':[{'X':1}]}", Update<Item>("{'Id':1,'List':[{'X':1}]}", static old => old with { Id = 2 }));
+
+    [Fact]
+    public void Json_object_is_stored_as_the_function_returns_it() => Assert.Equal(
+        "{'Id':2,'N':5}",
+        Update<JsonObject>("{'Id':1,'N':-1,'n':5,'X':1}", static old => new() { ["Id"] = 2, ["N"] = (int)old["n"]! }));
+
+    [Fact]
+    public void Unknown_property_is_refused_if_the_options_disallow_it()
+    {
+        var type = JsonDefaults.TypeOf<Money>(new() { UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow });
+
+        Assert.Throws<JsonException>(() => JsonRoundTrip.Update("""{"N":1,"X":1}"""u8, static old => old, type));
     }
 
     [Fact]
@@ -240,6 +281,12 @@ public sealed class JsonUpdateSpec
 
         [JsonIgnore]
         public int Ignored { get; set; }
+    }
+
+    private record struct Stock<TRest>(int? InStock)
+    {
+        [JsonExtensionData]
+        public TRest? Rest { get; set; }
     }
 
     private sealed record Unfilled(int N)
