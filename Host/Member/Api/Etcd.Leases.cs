@@ -79,6 +79,24 @@ public sealed partial class Etcd
         }
     }
 
+    /// <summary>Grants a lease that is not renewed, so that a transaction can write keys that expire.</summary>
+    /// <remarks>Use it at once: without keys, it is revoked like a lease of <see cref="PutExpiringAsync"/>.</remarks>
+    /// <param name="timeToLive">Rounded up to whole seconds and to the cluster's minimum.</param>
+    /// <inheritdoc cref="GrantLeaseAsync" path="/exception"/>
+    public async Task<LeaseId> GrantExpiringLeaseAsync(
+        TimeSpan timeToLive, CancellationToken cancellationToken = default)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(timeToLive, TimeSpan.Zero);
+        var seconds = (long)Math.Ceiling(timeToLive.TotalSeconds);
+        DirectStore.Sweeper = Sweeper;
+
+        // A slow sweep after the grant would use up the lease before the caller can attach a key.
+        await Sweeper.SweepAsync(DirectStore, cancellationToken).ConfigureAwait(false);
+        var lease = (await DirectStore.GrantAsync(seconds, cancellationToken).ConfigureAwait(false)).Id;
+        Sweeper.Add(lease);
+        return lease;
+    }
+
     /// <summary>Asks how long a lease lasts unless it is renewed.</summary>
     /// <returns>The time in whole seconds, or null if the lease does not exist.</returns>
     /// <inheritdoc cref="GetAsync" path="/exception"/>

@@ -20,11 +20,11 @@ internal sealed class LeaseSweeper(TimeProvider time)
     /// <summary>With more leases than this, the oldest get no grace.</summary>
     public int SparedMax { get; init; } = 1000;
 
-    public void Add(LeaseId id, Bytes key)
+    public void Add(LeaseId id, Bytes? key = null)
     {
         lock (_gate)
         {
-            _leases[id] = new Lease(id) { Keys = { key.ToArray() } };
+            _leases[id] = key is { } first ? new Lease(id) { Keys = { first.ToArray() } } : new Lease(id);
             _queue.Enqueue((_leases[id], time.GetTimestamp()));
         }
     }

@@ -105,6 +105,11 @@ public abstract class DelegatingEtcd(IEtcd inner) : IEtcd, ILiveHandle
         => inner.PutExpiringAsync(key, value, timeToLive, cancellationToken);
 
     /// <inheritdoc/>
+    public virtual Task<LeaseId> GrantExpiringLeaseAsync(
+        TimeSpan timeToLive, CancellationToken cancellationToken = default)
+        => inner.GrantExpiringLeaseAsync(timeToLive, cancellationToken);
+
+    /// <inheritdoc/>
     public virtual Task<TimeSpan?> TimeToLiveAsync(LeaseId lease, CancellationToken cancellationToken = default)
         => inner.TimeToLiveAsync(lease, cancellationToken);
 

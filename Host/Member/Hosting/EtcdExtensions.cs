@@ -51,18 +51,49 @@ public static class EtcdExtensions
     }
 
     /// <summary>Changes a JSON value atomically. It keeps its lease, and the properties that the type lacks.</summary>
+    /// <remarks>
+    /// An update edits a value and never replaces it. What the type cannot see stays with its object. Anything doubtful
+    /// is refused.
+    /// </remarks>
     /// <param name="update">
     /// Takes the current value, or the type's default for a missing key. Called again if another writer came first.
     /// </param>
     /// <returns>The value that was written.</returns>
     /// <exception cref="JsonException">The type would drop or alter a stored value. Nothing was written.</exception>
     /// <exception cref="EtcdException">As for a put: after a timeout, the update may have been applied once.</exception>
-    public static async Task<T> UpdateAsync<T>(
+    public static Task<T> UpdateAsync<T>(
         this IEtcd etcd,
         Bytes key,
         Func<T?, T> update,
         JsonSerializerOptions? options = null,
         CancellationToken cancellationToken = default)
+        => UpdateOrCreateAsync(etcd, key, update, timeToLive: null, options, cancellationToken);
+
+    /// <summary>Changes a JSON value like <see cref="UpdateAsync"/>, but a key that it creates expires.</summary>
+    /// <param name="timeToLive">
+    /// Rounded up to whole seconds and to the cluster's minimum. It has no effect on a key that exists.
+    /// </param>
+    /// <returns>The value that was written.</returns>
+    /// <inheritdoc cref="UpdateAsync" path="/exception"/>
+    public static Task<T> UpdateExpiringAsync<T>(
+        this IEtcd etcd,
+        Bytes key,
+        Func<T?, T> update,
+        TimeSpan timeToLive,
+        JsonSerializerOptions? options = null,
+        CancellationToken cancellationToken = default)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(timeToLive, TimeSpan.Zero);
+        return UpdateOrCreateAsync(etcd, key, update, timeToLive, options, cancellationToken);
+    }
+
+    private static async Task<T> UpdateOrCreateAsync<T>(
+        IEtcd etcd,
+        Bytes key,
+        Func<T?, T> update,
+        TimeSpan? timeToLive,
+        JsonSerializerOptions? options,
+        CancellationToken cancellationToken)
     {
         var type = JsonDefaults.TypeOf<T>(options ?? JsonDefaults.Exact);
         return await KeyTurns.Of(etcd).RunAsync(key, SwapAsync, cancellationToken).ConfigureAwait(false);
@@ -75,9 +106,12 @@ public static class EtcdExtensions
                 var (value, json) = entry is null
                     ? Written(update(default))
                     : JsonRoundTrip.Update(JsonDefaults.JsonOf(entry), update, type);
+                var lease = entry is null && timeToLive is { } lifetime
+                    ? await etcd.GrantExpiringLeaseAsync(lifetime, cancellationToken).ConfigureAwait(false)
+                    : entry?.Lease ?? LeaseId.None;
                 var result = await etcd.Transaction()
                     .IfUnchanged(key, entry?.ModRevision ?? 0)
-                    .ThenPut(key, json, entry?.Lease ?? LeaseId.None)
+                    .ThenPut(key, json, lease)
                     .ElseGet(key)
                     .CommitAsync(cancellationToken).ConfigureAwait(false);
                 if (result.Succeeded)

@@ -84,6 +84,10 @@ public interface IEtcd
         Bytes key, Bytes value, TimeSpan timeToLive, CancellationToken cancellationToken = default)
         => throw Missing(nameof(PutExpiringAsync));
 
+    /// <inheritdoc cref="Etcd.GrantExpiringLeaseAsync"/>
+    Task<LeaseId> GrantExpiringLeaseAsync(TimeSpan timeToLive, CancellationToken cancellationToken = default)
+        => throw Missing(nameof(GrantExpiringLeaseAsync));
+
     /// <inheritdoc cref="Etcd.TimeToLiveAsync"/>
     Task<TimeSpan?> TimeToLiveAsync(LeaseId lease, CancellationToken cancellationToken = default)
         => throw Missing(nameof(TimeToLiveAsync));

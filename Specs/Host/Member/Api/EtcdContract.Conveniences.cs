@@ -61,6 +61,74 @@ public abstract partial class EtcdContract
     }
 
     [Fact]
+    public async Task Expiring_json_update_gives_a_lease_only_to_a_key_that_it_creates()
+    {
+        await Etcd.PutAsync("permanent", "5");
+        var created = await CountAsync("calls", Hour);
+        var edited = await CountAsync("calls", 9 * Hour);
+
+        Assert.Equal(("1", "2", created.Lease), (created.ToString(), edited.ToString(), edited.Lease));
+        Assert.InRange((await Etcd.TimeToLiveAsync(created.Lease))!.Value, Hour / 2, Hour);
+        Assert.True((await CountAsync("permanent", Hour)).Lease.IsNone);
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => CountAsync("calls", TimeSpan.Zero));
+
+        async Task<EtcdEntry> CountAsync(string key, TimeSpan timeToLive)
+        {
+            await Etcd.UpdateExpiringAsync<int>(key, static n => n + 1, timeToLive);
+            return (await Etcd.GetAsync(key))!;
+        }
+    }
+
+    [Fact]
+    public async Task Json_update_whose_key_expires_meanwhile_starts_from_the_default()
+    {
+        var lease = await Etcd.PutExpiringAsync("calls", "5", Hour);
+
+        Assert.Equal(1, await Etcd.UpdateExpiringAsync<int>("calls", Add, Hour));
+        lease = (await Etcd.GetAsync("calls"))!.Lease;
+        Assert.False(lease.IsNone);
+
+        Assert.Equal(1, await Etcd.UpdateAsync<int>("calls", Add));
+        Assert.True((await Etcd.GetAsync("calls"))!.Lease.IsNone);
+
+        int Add(int count)
+        {
+            Etcd.RevokeLeaseAsync(lease).Wait();
+            return count + 1;
+        }
+    }
+
+    [Fact]
+    public async Task Expiring_json_update_after_another_clients_creation_edits_that_key()
+    {
+        await Etcd.UpdateExpiringAsync<int>("calls", Add, Hour);
+
+        var entry = (await Etcd.GetAsync("calls"))!;
+        Assert.Equal(("11", LeaseId.None), (entry.ToString(), entry.Lease));
+
+        int Add(int count)
+        {
+            Etcd.CompareAndSwapAsync("calls", null, "10").Wait();
+            return count + 1;
+        }
+    }
+
+    [Fact]
+    public async Task Expiring_json_update_sweeps_only_leases_without_keys()
+    {
+        var clock = new SweepClock();
+        Etcd.Sweeper = new(clock);
+        await Etcd.UpdateExpiringAsync<int>("first", static n => n + 1, Hour);
+        var unused = await Etcd.GrantExpiringLeaseAsync(Hour);
+        clock.Now += Hour;
+
+        await Etcd.UpdateExpiringAsync<int>("second", static n => n + 1, Hour);
+
+        Assert.Null(await Etcd.TimeToLiveAsync(unused));
+        Assert.Equal("1", await Etcd.GetAsync("first"));
+    }
+
+    [Fact]
     public async Task Json_value_loses_neither_its_fields_nor_the_properties_of_another_writer()
     {
         await Etcd.PutJsonAsync("pair", (1, 2));
