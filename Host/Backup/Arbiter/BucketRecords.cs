@@ -19,23 +19,24 @@ internal sealed class BucketRecords(ConditionalObjects objects, string probeName
     public string? Read(string name)
     {
         _probe.RequireWritable();
-        return (_seen = objects.Get(name))?.Text;
+        return Seen(objects.Get(name));
     }
 
     public string? Swap(string name, string? expected, string replacement)
     {
-        _probe.Require();
+        var unquotesTag = _probe.Require();
         var stored = _seen is { } seen && (seen.Name, seen.Text) == (name, expected) ? seen : objects.Get(name);
-        if (stored?.Text == expected)
+        if (Seen(stored) == expected)
         {
-            stored = objects.Put(name, replacement, stored?.Tag) ?? objects.Get(name);
+            stored = objects.Put(name, replacement, stored?.Tag, unquotesTag) ?? objects.Get(name);
         }
 
-        _seen = stored;
-        return stored?.Text;
+        return Seen(stored);
     }
 
     public void Delete(string name) => objects.Delete(name);
 
     public void Dispose() => objects.Dispose();
+
+    private string? Seen(ConditionalObjects.Stored? stored) => _probe.RequireUnreplicated(_seen = stored)?.Text;
 }

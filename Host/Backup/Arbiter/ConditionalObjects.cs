@@ -29,7 +29,10 @@ internal sealed class ConditionalObjects(BackupUrl url, TimeSpan timeout, Func<s
             var content = new byte[BytesMax];
             var length = await response.ResponseStream
                 .ReadAtLeastAsync(content, BytesMax, throwOnEndOfStream: false, token).ConfigureAwait(false);
-            return new Stored(name, Encoding.UTF8.GetString(content, 0, length), Required(response.ETag));
+            return new Stored(name, Encoding.UTF8.GetString(content, 0, length), Required(response.ETag))
+            {
+                IsReplicated = !string.IsNullOrEmpty(response.ReplicationStatus?.Value),
+            };
         }
         catch (AmazonS3Exception absent)
             when (absent is { ErrorCode: "NoSuchKey" } or { StatusCode: HttpStatusCode.RequestedRangeNotSatisfiable })
@@ -40,7 +43,7 @@ internal sealed class ConditionalObjects(BackupUrl url, TimeSpan timeout, Func<s
 
     /// <param name="tag">That of the object to replace; null to create one.</param>
     /// <returns>Null if the condition does not hold, or a concurrent write has interfered.</returns>
-    public Stored? Put(string name, string text, string? tag) => Call<Stored?>(async (client, token) =>
+    public Stored? Put(string name, string text, string? tag, bool unquotes) => Call<Stored?>(async (client, token) =>
     {
         var content = Encoding.UTF8.GetBytes(text);
         using var body = new MemoryStream(content, writable: false);
@@ -51,7 +54,7 @@ internal sealed class ConditionalObjects(BackupUrl url, TimeSpan timeout, Func<s
             InputStream = body,
             UseChunkEncoding = false,
             MD5Digest = S3Target.Md5Of(content),
-            IfMatch = tag,
+            IfMatch = unquotes ? tag?.Trim('"') : tag,
             IfNoneMatch = tag is null ? "*" : null,
         };
         try
@@ -73,7 +76,7 @@ internal sealed class ConditionalObjects(BackupUrl url, TimeSpan timeout, Func<s
 
     // The SDK would omit an empty condition, and write unconditionally.
     private static string Required(string? tag) =>
-        string.IsNullOrEmpty(tag) ? throw new IOException("the response has no ETag") : tag;
+        tag is null || tag.Trim('"').Length == 0 ? throw new IOException("the response has no ETag") : tag;
 
     // The SDK has no synchronous calls, so a bucket does need the thread pool.
     private T Call<T>(Func<AmazonS3Client, CancellationToken, Task<T>> call)
@@ -93,5 +96,12 @@ internal sealed class ConditionalObjects(BackupUrl url, TimeSpan timeout, Func<s
         }
     }
 
-    public sealed record Stored(string Name, string Text, string Tag);
+    public sealed record Stored(string Name, string Text, string Tag)
+    {
+        /// <summary>
+        /// Whether a read showed any replication status. The source counts too: a condition holds only at the site
+        /// that gets the request, and a failover can send the next one to the other.
+        /// </summary>
+        public bool IsReplicated { get; init; }
+    }
 }

@@ -15,6 +15,7 @@ public sealed class BucketRecordsSpec : IDisposable
 
     private readonly FakeBucket _bucket = new();
     private readonly FakeTimeProvider _time = new();
+    private Func<string, string, bool> _matches = string.Equals;
     private string? _accepted;
     private bool _isFull;
 
@@ -81,8 +82,119 @@ public sealed class BucketRecordsSpec : IDisposable
         Fails(() => store.Read("r"), "check the credentials");
     });
 
+    [Theory]
+    [InlineData("PENDING")]
+    [InlineData("COMPLETED")]
+    public Task Bucket_that_is_replicated_gets_no_record(string status) => Task.Run(() =>
+    {
+        Replicate("probe", status);
+        using var store = Open();
+
+        Fails(() => store.Swap("r", expected: null, "closed"), "replicates its objects");
+        Assert.Empty(_bucket.Objects);
+    });
+
+    [Fact]
+    public Task Record_that_is_a_replica_is_not_claimed_although_the_probe_passes() => Task.Run(() =>
+    {
+        using BucketRecords running = Open(), restarted = Open();
+        Assert.Equal("open", running.Swap("r", expected: null, "open"));
+        Replicate("r", "REPLICA");
+
+        Fails(() => running.Read("r"), "replicates its objects");
+        Fails(() => running.Swap("r", "open", "held"), "replicates its objects");
+        Fails(() => restarted.Swap("r", "open", "held"), "replicates its objects");
+        Assert.Equal("open"u8.ToArray(), _bucket.Objects["r"]);
+    });
+
+    [Fact]
+    public Task Service_that_matches_only_unquoted_tags_admits_one_claim() => Task.Run(() =>
+    {
+        _matches = static (wanted, tag) => wanted == tag.Trim('"');
+        using BucketRecords one = Open(), other = Open();
+
+        Assert.Equal("open", one.Swap("r", expected: null, "open"));
+        Assert.Equal("open", other.Read("r"));
+        Assert.Equal("one", one.Swap("r", "open", "one"));
+        Assert.Equal("one", other.Swap("r", "open", "other"));
+    });
+
+    [Fact]
+    public Task Service_that_refuses_quoted_tags_and_ignores_unquoted_ones_is_refused() => Task.Run(() =>
+    {
+        _matches = static (wanted, _) => !wanted.StartsWith('"');
+        using var store = Open();
+
+        Fails(() => store.Read("r"), $"accepts {StaleTag}");
+    });
+
+    [Fact]
+    public Task Service_that_allows_one_write_a_second_passes_and_stays_usable_while_tested_again() => Task.Run(() =>
+    {
+        var next = _time.GetUtcNow();
+        _bucket.Intercept = (request, serve) =>
+        {
+            var isThrottled = request.Verb != "GET" && _time.GetUtcNow() < next;
+            next = request.Verb == "GET" || isThrottled ? next : _time.GetUtcNow().AddSeconds(1);
+            return isThrottled ? FakeBucket.Error(429, "TooManyRequests") : Serve(request, serve);
+        };
+        using var store = Open();
+        Assert.Equal(6, FailedReads(store, seconds: 10));
+
+        _time.Advance(TimeSpan.FromMinutes(5));
+        Assert.Equal(0, FailedReads(store, seconds: 10));
+
+        next = _time.GetUtcNow().AddMinutes(5);
+        _time.Advance(TimeSpan.FromSeconds(10));
+        Fails(() => store.Read("r"), "TooManyRequests");
+
+        _accepted = StaleTag;
+        _time.Advance(TimeSpan.FromMinutes(5));
+        Assert.NotEqual(0, FailedReads(store, seconds: 10));
+        Fails(() => store.Read("r"), $"accepts {StaleTag}");
+    });
+
+    [Fact]
+    public Task Probe_that_keeps_failing_backs_off_to_once_a_minute() => Task.Run(() =>
+    {
+        _matches = static (_, _) => false;
+        using var store = Open();
+
+        Assert.Equal(300, FailedReads(store, seconds: 300));
+        Assert.Equal(10, _bucket.Requests.Count(static request => request.Headers.ContainsKey("If-None-Match")));
+        Fails(() => store.Read("r"), "if this lasts, use another service");
+        _matches = string.Equals;
+        _time.Advance(TimeSpan.FromMinutes(1));
+        Assert.Null(store.Read("r"));
+    });
+
+    [Fact]
+    public Task Read_after_an_outage_succeeds_at_once() => Task.Run(() =>
+    {
+        _bucket.Intercept = static (_, _) => FakeBucket.Error(503, "ServiceUnavailable");
+        using var store = Open();
+        Assert.Equal(10, FailedReads(store, seconds: 10));
+
+        _bucket.Intercept = Serve;
+        Assert.Null(store.Read("r"));
+    });
+
     private static void Fails(Func<string?> call, string reason)
         => Assert.Contains(reason, Assert.ThrowsAny<BackupException>(call).Message, StringComparison.Ordinal);
+
+    /// <summary>Reads once a second, as a member does after a failure.</summary>
+    private int FailedReads(BucketRecords store, int seconds) => Enumerable.Range(0, seconds).Count(_ =>
+    {
+        _time.Advance(TimeSpan.FromSeconds(1));
+        return Record.Exception(() => store.Read("r")) is not null;
+    });
+
+    private void Replicate(string key, string status) => _bucket.Intercept = (request, serve) =>
+    {
+        var response = Serve(request, serve);
+        var header = (request.Verb, request.Key) == ("GET", key) ? $"x-amz-replication-status: {status}\r\n" : "";
+        return response with { Headers = response.Headers + header };
+    };
 
     private BucketRecords Open() => new(
         new ConditionalObjects(
@@ -93,7 +205,7 @@ public sealed class BucketRecordsSpec : IDisposable
     private FakeBucket.Response Serve(FakeBucket.Request request, Func<FakeBucket.Response> serve)
     {
         var violated = request.Headers.TryGetValue("If-Match", out var wanted)
-            ? Tag() is null ? Missing : Tag() != wanted ? StaleTag : null
+            ? Tag() is null ? Missing : _matches(wanted, Tag()!) ? null : StaleTag
             : request.Headers.ContainsKey("If-None-Match") && Tag() is not null ? Existing : null;
         return (violated == _accepted ? null : violated) switch
         {
