@@ -5,7 +5,10 @@ using Google.Protobuf;
 
 namespace ActorEtcd.Host.Member.Arbiter;
 
-/// <summary>Records as keys of another etcd. Each call is one transaction.</summary>
+/// <summary>
+/// Records as keys of another etcd. Each call is one transaction. A second key names the record's origin, the cluster
+/// that first stored it. In any other cluster the record is a copy, whose claim would not exclude the original's.
+/// </summary>
 /// <param name="clusterId">That of the pair.</param>
 /// <param name="isOwn">Whether a member of the pair has sent the list.</param>
 internal sealed class EtcdRecords(
@@ -14,31 +17,36 @@ internal sealed class EtcdRecords(
     /// <summary>An attempt that takes this fraction of the timeout is joined by one at the next endpoint.</summary>
     private const int HedgeDivisor = 10;
 
+    private const string OriginSuffix = ".origin";
+    private const string HasCopy = "its record is a copy from another cluster; list the members of one cluster only";
+
     private readonly ArbiterEndpoint[] _endpoints =
         [.. settings.Endpoints.Select(endpoint => new ArbiterEndpoint(endpoint, settings, timeout))];
 
     private volatile int _preferred;
+
+    /// <summary>The cluster id in the last result. A member reads before it swaps, so it is known by then.</summary>
+    private volatile string? _cluster;
 
     // The put never runs and makes no revision, but etcd checks the permission and the quota for both branches.
     public string? Read(string name) => Run(new() { Success = { Get(name) }, Failure = { Put(name, "unused") } });
 
     public string? Swap(string name, string? expected, string replacement)
     {
-        var key = KeyOf(name);
         Compare isExpected = expected is null
-            ? new() { Key = key, Target = Compare.Types.CompareTarget.Create, CreateRevision = 0 }
-            : new() { Key = key, Target = Compare.Types.CompareTarget.Value, Value = Utf8(expected) };
+            ? IsMissing(name)
+            : new() { Key = KeyOf(name), Target = Compare.Types.CompareTarget.Value, Value = Utf8(expected) };
         var request = new TxnRequest
         {
             Compare = { isExpected },
-            Success = { Put(name, replacement), Get(name) },
+            Success = { SetOriginOnce(name), Put(name, replacement), Get(name) },
             Failure = { Get(name) },
         };
         return Run(request, mayRepeat: expected is not null);
     }
 
     public void Delete(string name) =>
-        Run(new() { Success = { new RequestOp { RequestDeleteRange = new() { Key = KeyOf(name) } }, Get(name) } });
+        Run(new() { Success = { Remove(name), Remove(name + OriginSuffix), Get(name) } });
 
     public void Dispose() => Array.ForEach(_endpoints, static endpoint => endpoint.Dispose());
 
@@ -47,9 +55,27 @@ internal sealed class EtcdRecords(
 
     private static ByteString Utf8(string text) => ByteString.CopyFromUtf8(text);
 
+    private static string? TextOf(ResponseOp read) => read.ResponseRange.Kvs.SingleOrDefault()?.Value.ToStringUtf8();
+
     private ByteString KeyOf(string name) => Utf8(settings.Prefix + name);
 
-    private RequestOp Get(string name) => new() { RequestRange = new() { Key = KeyOf(name) } };
+    private Compare IsMissing(string name) =>
+        new() { Key = KeyOf(name), Target = Compare.Types.CompareTarget.Create, CreateRevision = 0 };
+
+    private RequestOp[] Get(string name) => [Range(name + OriginSuffix), Range(name)];
+
+    private RequestOp Range(string name) => new() { RequestRange = new() { Key = KeyOf(name) } };
+
+    private RequestOp Remove(string name) => new() { RequestDeleteRange = new() { Key = KeyOf(name) } };
+
+    // Every swap tries this, because a record of release 0.5.0 has no origin yet.
+    private RequestOp[] SetOriginOnce(string name)
+    {
+        var origin = name + OriginSuffix;
+        return _cluster is { } cluster
+            ? [new() { RequestTxn = new() { Compare = { IsMissing(origin) }, Success = { Put(origin, cluster) } } }]
+            : [];
+    }
 
     private RequestOp Put(string name, string text) =>
         new() { RequestPut = new() { Key = KeyOf(name), Value = Utf8(text) } };
@@ -59,6 +85,7 @@ internal sealed class EtcdRecords(
     {
         var (first, begun, running) = (_preferred, 0, new List<Task<Outcome>>());
         var failures = new string?[_endpoints.Length];
+        var copies = new HashSet<int>();
         var attempts = mayRepeat ? _endpoints.Length + 1 : 1;
         while (begun < attempts || running.Count > 0)
         {
@@ -73,9 +100,13 @@ internal sealed class EtcdRecords(
             {
                 var outcome = running[ended].Result;
                 running.RemoveAt(ended);
-                if (outcome.Failure is null)
+
+                // If no endpoint has the original, the record is missing, and a healthy pair replaces it.
+                var hasOnlyCopies = outcome.Failure == HasCopy
+                    && copies.Add(outcome.Endpoint) && copies.Count == _endpoints.Length;
+                if (outcome.Failure is null || hasOnlyCopies)
                 {
-                    _preferred = outcome.Endpoint;
+                    (_preferred, _cluster) = (outcome.Endpoint, outcome.Cluster);
                     return outcome.Text;
                 }
 
@@ -95,9 +126,11 @@ internal sealed class EtcdRecords(
             var response = _endpoints[index].Call(EtcdMethods.Txn, request);
             var isPair = response.Header?.ClusterId == clusterId
                 && isOwn(_endpoints[index].Call(EtcdMethods.MemberList, new MemberListRequest()));
-            return isPair
-                ? new(index, Failure: $"it {ArbiterSettings.InOwnCluster}", IsRefusal: true)
-                : new(index, response.Responses[^1].ResponseRange.Kvs.SingleOrDefault()?.Value.ToStringUtf8());
+            var cluster = $"{response.Header?.ClusterId:x}";
+            var isCopy = TextOf(response.Responses[^2]) is { } origin && origin != cluster;
+            return isPair ? new(index, Failure: $"it {ArbiterSettings.InOwnCluster}", IsRefusal: true)
+                : isCopy ? new(index, Failure: HasCopy, IsRefusal: true, Cluster: cluster)
+                : new(index, TextOf(response.Responses[^1]), Cluster: cluster);
         }
         catch (GrpcCallException failure)
         {
@@ -113,5 +146,6 @@ internal sealed class EtcdRecords(
         }
     }
 
-    private sealed record Outcome(int Endpoint, string? Text = null, string? Failure = null, bool IsRefusal = false);
+    private sealed record Outcome(
+        int Endpoint, string? Text = null, string? Failure = null, bool IsRefusal = false, string? Cluster = null);
 }

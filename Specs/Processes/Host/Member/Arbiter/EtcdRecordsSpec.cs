@@ -5,6 +5,7 @@ using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Specs.Host.Member.Arbiter;
 using ActorEtcd.Specs.Processes.Support;
 using ActorEtcd.Specs.Support;
+using Google.Protobuf;
 using Xunit;
 
 namespace ActorEtcd.Specs.Processes.Host.Member.Arbiter;
@@ -106,6 +107,40 @@ public sealed class EtcdRecordsSpec
             ArbiterCertFile = pair.CertificatePath,
             ArbiterKeyFile = pair.KeyPath,
         };
+    }
+
+    [Fact]
+    public async Task Record_that_was_copied_to_another_cluster_cannot_be_claimed_there()
+    {
+        await using var source = await SingleServer.StartAsync(ServerKind.Etcd);
+        await using var mirror = await SingleServer.StartAsync(ServerKind.Etcd);
+        using var dead = new TcpProxy(source.Process.Settings.ClientPort) { Mode = TcpProxyMode.Refuse };
+        var (atSource, atMirror) = (source.Process.Settings.ClientUrl, mirror.Process.Settings.ClientUrl);
+        using var one = Open(new() { Arbiter = $"{atSource}/pairs" });
+        using var other = Open(new() { Arbiter = $"{atMirror}/pairs" });
+        using var both = Open(new() { Arbiter = $"{atMirror},{atSource}/pairs" });
+        using var cutOff = Open(new() { Arbiter = $"{atMirror},{dead.Url}/pairs" });
+        var all = new RangeRequest { Key = ByteString.CopyFrom(0), RangeEnd = ByteString.CopyFrom(0) };
+
+        // This is all that release 0.5.0 stores.
+        await source.Channel.UnaryAsync(
+            EtcdMethods.Put,
+            new PutRequest { Key = ByteString.CopyFromUtf8("pairs/r"), Value = ByteString.CopyFromUtf8("closed") });
+        Assert.Equal("closed", one.Read("r"));
+        Assert.Equal("open", one.Swap("r", "closed", "open"));
+        foreach (var stored in (await source.Channel.UnaryAsync(EtcdMethods.Range, all)).Kvs)
+        {
+            await mirror.Channel.UnaryAsync(EtcdMethods.Put, new PutRequest { Key = stored.Key, Value = stored.Value });
+        }
+
+        Assert.Equal("one", one.Swap("r", "open", "one"));
+        Assert.Null(other.Read("r"));
+        Assert.Null(other.Swap("r", "open", "other"));
+        Assert.Equal("one", both.Swap("r", "open", "other"));
+        ReadFails(cutOff, "a copy from another cluster");
+        Assert.Equal("closed", other.Swap("new", expected: null, "closed"));
+        one.Delete("r");
+        Assert.Empty((await source.Channel.UnaryAsync(EtcdMethods.Range, all)).Kvs);
     }
 
     private static EtcdRecords Open(EtcdOptions options, TimeSpan? timeout = null)
