@@ -143,6 +143,11 @@ internal sealed partial class ClusterClient
             else if (isRejected || isInterrupted)
             {
                 await ForgetAsync(channel, failure.Detail).ConfigureAwait(false);
+                if (CallOutcomes.IsOfContext(failure.Code) && MayBeStale(token))
+                {
+                    // No call waits for this login: the cause is more often an election, in which a login can hang.
+                    _ = RenewTokenAsync(isPrecaution: true).Observed();
+                }
             }
 
             throw new ClientRpcException(failure.Code, failure.Detail) { IsTransient = isRejected || (isIdempotent && isInterrupted) };
@@ -156,6 +161,9 @@ internal sealed partial class ClusterClient
         }
     }
 
+    // etcd holds a request until it has applied the index in its token, which a wiped or restored one may never do.
+    private bool MayBeStale(string? token) => token != null && token == _token && _options.User != null && !_isDisposed;
+
     private void ExpireToken(string? refused, string why)
     {
         _lastFailure = why;
@@ -166,11 +174,12 @@ internal sealed partial class ClusterClient
     }
 
     // Concurrent calls share one login, because each costs the server a password hash.
-    private Task RenewTokenAsync()
+    private Task RenewTokenAsync(bool isPrecaution = false)
     {
         lock (_tokenGate)
         {
-            return _needsToken && _authenticating.IsCompleted ? _authenticating = LogInAsync() : _authenticating;
+            bool isWanted = _needsToken || isPrecaution;
+            return isWanted && _authenticating.IsCompleted ? _authenticating = LogInAsync() : _authenticating;
         }
 
         async Task LogInAsync()
@@ -197,12 +206,18 @@ internal sealed partial class ClusterClient
         cancellationToken.ThrowIfCancellationRequested();
         try
         {
-            if (_needsToken)
+            GrpcChannel channel;
+            do
             {
-                await RenewTokenAsync().Observed().WaitAsync(cancellationToken).ConfigureAwait(false);
-            }
+                if (_needsToken)
+                {
+                    await RenewTokenAsync().Observed().WaitAsync(cancellationToken).ConfigureAwait(false);
+                }
 
-            var channel = await ChannelAsync(default, cancellationToken).ConfigureAwait(false);
+                channel = await ChannelAsync(default, cancellationToken).ConfigureAwait(false);
+            }
+            while (_needsToken);
+
             _isUnreachable = false;
             return channel;
         }

@@ -383,6 +383,13 @@ internal sealed partial class ClusterClient : IAsyncDisposable
                 throw;
             }
 
+            // The cluster may return with other data, and a watch has no deadline that would reveal a stale token.
+            bool isOutage = attempt + 1 >= Endpoints.Count;
+            if (isOutage && MayBeStale(_token))
+            {
+                _needsToken = true;
+            }
+
             if (until.IsOver)
             {
                 Warn(endpoint, attempt);

@@ -30,6 +30,12 @@ internal sealed class ArbiterEndpoint(ClientEndpoint endpoint, ArbiterSettings s
             channel = Interlocked.Exchange(ref _idle, channel);
             return response;
         }
+        catch (GrpcCallException failure) when (CallOutcomes.IsInterrupted(failure.Code, failure.Detail))
+        {
+            // etcd holds a request until it has applied the index in its token, which a wiped one may never do.
+            _needsLogin |= _token is not null;
+            throw;
+        }
         finally
         {
             channel?.Close();
