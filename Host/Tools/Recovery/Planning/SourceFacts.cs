@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorEtcd.Messages;
 
 namespace ActorEtcd.Host.Tools.Recovery.Planning;
 
@@ -49,6 +50,18 @@ internal sealed record SourceFacts(string Name, SourceKind Kind)
     public ImmutableArray<string> Addresses { get; init; } = [];
 
     public bool IsStandby { get; init; }
+
+    /// <summary>
+    /// Whose state it has, and as of which index. A timeline has that of the uploader of the replayed base. The member
+    /// is none if the source does not record it.
+    /// </summary>
+    public (MemberId Member, long Index)? StateFrom { get; init; }
+
+    /// <summary>Those at the end of a directory's log, or in the replayed state of another source.</summary>
+    public ImmutableArray<AlarmMember> Alarms { get; init; } = [];
+
+    /// <summary>That of the state at the end of the log; null unless a replay has reached it without a loss.</summary>
+    public ulong? Hash { get; init; }
 
     /// <summary>What the source had, or may have had, and cannot give.</summary>
     public ImmutableArray<string> Damage { get; init; } = [];

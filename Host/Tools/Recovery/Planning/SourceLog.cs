@@ -37,6 +37,9 @@ internal sealed record SourceLog(ulong ClusterId, TermHistory? Terms, long LastT
         && (shared == other.LastIndex
             || (other.CommitIndex <= shared && LastTerm > other.LastTerm && !RepeatsTermOf(other)));
 
+    /// <summary>Whether both logs end with the same entry, and so must lead to the same state.</summary>
+    public bool HasSameEnd(SourceLog other) => LastIndex == other.LastIndex && SharedWith(other) == LastIndex;
+
     /// <summary>Whether the logs have a common beginning, and different committed entries after it.</summary>
     public bool HasForkedFrom(SourceLog other) => SharedWith(other) is { } shared
         && (RepeatsTermOf(other) || Terms!.DiffersAt(shared + 1, other.Terms!))

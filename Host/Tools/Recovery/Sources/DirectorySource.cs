@@ -43,6 +43,8 @@ internal sealed class DirectorySource : RecoverySource
             Host = metadata?.Name ?? "",
             Time = files.WalFiles.Max(static file => (DateTimeOffset?)File.GetLastWriteTimeUtc(file)),
             Member = self,
+            StateFrom = (self, index),
+            Alarms = [.. AlarmsAfter(log.Manifest, log.Entries)],
             Voters = group.Voters,
             HasArbiter = !group.Epoch.IsNone,
             Damage = [.. store.AllSegments.Select(_segments.DefectOf).OfType<string>(), .. replay.Losses],
@@ -80,6 +82,7 @@ internal sealed class DirectorySource : RecoverySource
         Facts = Facts with
         {
             Revision = applier.Store.Revision,
+            Hash = salvage.Losses is [] ? HashOf(applier) : null,
             IsStandby = salvage.WasStandby,
             Damage = [.. salvage.Losses],
             HasLostEnd = Facts.HasLostEnd || salvage.HasLostTail,
@@ -95,18 +98,41 @@ internal sealed class DirectorySource : RecoverySource
         return Task.FromResult(applier);
     }
 
+    // An alarm concerns other sources too, so it must be known even if this one is never replayed.
+    private static HashSet<AlarmMember> AlarmsAfter(CheckpointManifest? checkpoint, IEnumerable<LogEntry> entries)
+    {
+        HashSet<AlarmMember> alarms =
+            checkpoint is null ? [] : [.. ReplicatedStateCodec.DecodeHead(checkpoint.State.Memory).Alarms];
+        foreach (var (action, member, type) in entries.Select(CommandOf).OfType<AlarmRequest>())
+        {
+            if (action == AlarmAction.Activate)
+            {
+                alarms.Add(new(member, type));
+            }
+            else if (action == AlarmAction.Deactivate)
+            {
+                alarms.Remove(new(member, type));
+            }
+        }
+
+        return alarms;
+    }
+
     // Restarts, logins and health checks go through the log too, and a backup may not have them yet.
-    private static bool IsWrite(LogEntry entry)
+    private static bool IsWrite(LogEntry entry) => entry.Kind == EntryKind.Command
+        && CommandOf(entry) is not LeaseCheckpointRequest and var command
+        && (command is null or StandbyRequest || StandbyGuard.IsWrite(command));
+
+    /// <summary>Null unless the entry is a command that this release can read.</summary>
+    private static RaftCommand? CommandOf(LogEntry entry)
     {
         try
         {
-            return entry.Kind == EntryKind.Command
-                && CommandCodec.Decode(entry.Data).Command is not LeaseCheckpointRequest and var command
-                && (command is StandbyRequest || StandbyGuard.IsWrite(command));
+            return entry.Kind == EntryKind.Command ? CommandCodec.Decode(entry.Data).Command : null;
         }
         catch (MalformedMessageException)
         {
-            return true;
+            return null;
         }
     }
 }

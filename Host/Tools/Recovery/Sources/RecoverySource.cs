@@ -16,6 +16,14 @@ internal abstract class RecoverySource(SourceFacts facts)
     public abstract Task<Applier> ReplayAsync(
         Func<StateImport> newStore, RestoreTarget target, CancellationToken cancellation);
 
+    // It leaves out old revisions: a recovery compacts them, and members converted from etcd can differ in them.
+    protected static ulong HashOf(Applier state)
+    {
+        var view = state.Store.View;
+        var liveKeys = view.HashKvOfSource(view.Revision, compactRevision: view.Revision, bumpedRevision: 0);
+        return StateHash.Mix(state.StateDigest, liveKeys);
+    }
+
     protected static NotRestorableException Lacks(string reason) => new(reason, lastRestorable: null);
 
     protected static string? RefusalOfTime(RestoreTarget target)

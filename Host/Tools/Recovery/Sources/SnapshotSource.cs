@@ -18,6 +18,7 @@ internal sealed class SnapshotSource(string path, RestoreTarget wanted) : Recove
         using var database = EtcdDatabase.Open(Facts.Name);
         var applier = newStore().Load(database, MemberTable.Of(0, []), V2State.Initial);
         applier.Store.SetQuotas(database.ReadQuotas());
+        Facts = Facts with { StateFrom = (MemberId.None, 0), Alarms = [.. applier.Alarms] };
         return Task.FromResult(applier);
     }
 

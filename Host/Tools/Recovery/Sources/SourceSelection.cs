@@ -8,8 +8,8 @@ using ActorEtcd.Store;
 namespace ActorEtcd.Host.Tools.Recovery.Sources;
 
 /// <summary>
-/// Replays the sources that a plan depends on, and plans again with what that shows. Usually only the chosen source is
-/// replayed, and only once. One store exists at a time.
+/// Replays the sources that a plan depends on, and plans again with what that shows. The chosen source comes last, so
+/// that it is usually replayed only once. One store exists at a time.
 /// </summary>
 internal sealed class SourceSelection(
     SourceSet sources, RestoreTarget target, string scratchParent, RestoreProgress progress) : IDisposable
@@ -33,6 +33,7 @@ internal sealed class SourceSelection(
             var plan = RecoveryPlanner.Plan(sources.Facts, request);
             var next = sources.Facts.Where(source => IsInexact(source, plan))
                 .Concat(plan.Candidates)
+                .Concat(plan.Candidates.Append(plan.Chosen).SelectMany(PeersOf))
                 .Concat(PassedOver(request, plan))
                 .FirstOrDefault(static source => !source.IsReplayed) ?? plan.Chosen;
             if (next is null || next.Name == _replayed?.Name)
@@ -52,6 +53,13 @@ internal sealed class SourceSelection(
         var isOfOtherCluster = plan.Chosen is { } chosen && chosen.Log.ClusterId != source.Log.ClusterId;
         return source.HasLostEnd || (source.Kind == SourceKind.Directory && isOfOtherCluster);
     }
+
+    // The planner takes directories with the same log for equal, which only their hashes can prove.
+    private IEnumerable<SourceFacts> PeersOf(SourceFacts? source) => source is { Kind: SourceKind.Directory }
+        ? sources.Facts.Where(other => other is { Kind: SourceKind.Directory, IsComplete: true }
+            && other.Name != source.Name
+            && other.Log.HasSameEnd(source.Log))
+        : [];
 
     // The hosts usually hold the newest timeline, and an install replaces its writes only if the backup can give them.
     private SourceFacts[] PassedOver(RecoveryRequest request, RecoveryPlan plan)

@@ -25,7 +25,7 @@ internal sealed class SourceSet(RestoreTarget target, RestoreProgress progress) 
     /// <summary>Whether a revision or a time is wanted, so that the operator gives up everything after it.</summary>
     public bool IsForEarlierState => target != RestoreTarget.Latest;
 
-    public SourceFacts[] Facts => [.. _sources.Select(static source => source.Facts), .. _unreadable];
+    public SourceFacts[] Facts => Divergence.Mark([.. _sources.Select(static source => source.Facts), .. _unreadable]);
 
     public IEnumerable<DirectorySource> Directories => _sources.OfType<DirectorySource>();
 

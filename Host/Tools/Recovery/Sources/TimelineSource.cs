@@ -19,16 +19,26 @@ internal sealed class TimelineSource(
         var (wantsLatest, isStandby) = (target == RestoreTarget.Latest, false);
         while (true)
         {
+            long? start = null;
             var replay = new BackupReplay(archive, timeline, newStore(), progress)
             {
-                Visit = state => isStandby = state.Applier.Standby is { IsActive: true },
+                Visit = state =>
+                {
+                    start ??= state.Point.Index;
+                    isStandby = state.Applier.Standby is { IsActive: true };
+                },
             };
             try
             {
                 var (applier, point) = await replay.RestoreAsync(target, cancellation);
+                var baseRun = timeline.Slices.Last(slice => slice.HasBase && slice.Run.Start.Index == start).Run;
+                var isAtEnd = point.Index == timeline.End.Index;
                 Facts = Facts with
                 {
-                    Voters = point.Index == timeline.End.Index ? applier.Configuration.Voters : [],
+                    Voters = isAtEnd ? applier.Configuration.Voters : [],
+                    StateFrom = (new MemberId(baseRun.Member), baseRun.Start.Index),
+                    Alarms = [.. applier.Alarms],
+                    Hash = isAtEnd ? HashOf(applier) : null,
                     HasArbiter = !applier.Configuration.Epoch.IsNone,
                     IsStandby = isStandby,
                     Damage = damage.Count == 0 ? [] : [.. damage, $"writes after revision {point.Revision} are lost"],

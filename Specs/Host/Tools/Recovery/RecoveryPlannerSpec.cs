@@ -1,5 +1,6 @@
 using ActorEtcd.Host.Tools.Recovery.Planning;
 using ActorEtcd.Log;
+using ActorEtcd.Messages;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Tools.Recovery;
@@ -179,6 +180,24 @@ public sealed class RecoveryPlannerSpec
         var plan = Plan(torn, Member(2, "aa"), Member(3, "aa"));
         Assert.Equal("m1", plan.Chosen?.Name);
         Assert.DoesNotContain("complete", plan.Reason, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("aaaa", 2, false)]
+    [InlineData("aaaa", 3, true)]
+    [InlineData("AAAA", 2, true)]
+    public void Alarm_in_a_directory_counts_against_earlier_bases_of_its_history(string log, long at, bool isComplete)
+    {
+        var witness = Member(2, "aa") with { Alarms = [new(new(1), AlarmType.Corrupt)] };
+        var timeline = Timeline(1, log) with { StateFrom = (new MemberId(1), at) };
+        Assert.Equal(isComplete, Divergence.Mark([timeline, witness])[0].IsComplete);
+    }
+
+    [Fact]
+    public void Timeline_does_not_decide_between_two_members_that_differ()
+    {
+        var sources = Sources("aa aa", "aa").Zip([7UL, 8UL, 7UL], static (source, hash) => source with { Hash = hash });
+        AssertAsks("is damaged", Divergence.Mark([.. sources]));
     }
 
     private static RecoveryPlan Plan(params SourceFacts[] sources) => RecoveryPlanner.Plan(sources, new());
