@@ -136,6 +136,11 @@ public sealed class ClusterSimulationSpec(ITestOutputHelper output)
         => Assert.Empty(RunSeeds(SeedsOf(SpecEnvironment.Length(8, 200)), SimLeaseFailover.Settings, []));
 
     [Fact]
+    [Trait("Category", "Extended")]
+    public void Leases_through_a_failover_without_late_renewals_continue_from_their_checkpoints()
+        => Assert.Empty(RunSeeds(SeedsOf(SpecEnvironment.Length(4, 200)), SimLeaseFailover.WithoutLateHolders, []));
+
+    [Fact]
     public void Entry_of_an_older_term_on_a_quorum_is_overwritten_without_a_violation()
         => Assert.Null(SimRun.Of(SimSettings.ToFind(SimBug.OlderTermCommitted, 1) with { Bug = SimBug.None }).Violation);
 

@@ -18,6 +18,7 @@ internal sealed class SimLeaseFailover(SimWorld world)
 
     private readonly List<(LeaseId Id, TimeSpan Ttl, TimeSpan EndsAt)> _abandoned = [];
     private readonly List<LeaseId> _punctual = [];
+    private readonly HashSet<int> _lateTtlClasses = [];
 
     public static SimSettings TwoTransfers
         => Settings(seed: 1) with { Script = static world => new SimLeaseFailover(world).TransferTwice() };
@@ -36,10 +37,14 @@ internal sealed class SimLeaseFailover(SimWorld world)
         DelayMax = TimeSpan.FromMilliseconds(3),
         CatchUpEntries = 5000,
         ResetRate = 1,
-        Script = static world => new SimLeaseFailover(world).Run(),
+        Script = static world => new SimLeaseFailover(world).Run(Habit.Punctual, Habit.LateOnce, Habit.Dead),
     };
 
-    private void Run()
+    /// <summary>No checkpoint is suspended, so the tighter limit holds for every lease.</summary>
+    public static SimSettings WithoutLateHolders(int seed)
+        => Settings(seed) with { Script = static world => new SimLeaseFailover(world).Run(Habit.Punctual, Habit.Dead) };
+
+    private void Run(params Habit[] habits)
     {
         world.RunUntil(TimeSpan.FromMinutes(1), () => world.Members.All(static member => member.IsServing));
         world.RunUntil(world.Now + TimeSpan.FromSeconds(3));
@@ -48,7 +53,7 @@ internal sealed class SimLeaseFailover(SimWorld world)
         for (var holder = 0; holder < Holders; holder++)
         {
             var follower = world.Members[(leader.Number + 1 + world.Random.Next(2)) % world.Members.Count];
-            _ = HoldAsync(follower, Ttls[holder % Ttls.Length], (Habit)(holder % 3), failsAt);
+            _ = HoldAsync(follower, Ttls[holder % Ttls.Length], habits[holder % habits.Length], failsAt);
         }
 
         world.RunUntil(failsAt);
@@ -66,7 +71,8 @@ internal sealed class SimLeaseFailover(SimWorld world)
         {
             // A checkpoint follows each halving of the time that is left, and holds whole seconds.
             var left = Math.Max(1, (endsAt - failsAt).TotalSeconds);
-            var addedMax = TimeSpan.FromSeconds(Math.Min(ttl.TotalSeconds / 2, left));
+            var mayRestart = _lateTtlClasses.Contains(int.Log2((int)ttl.TotalSeconds));
+            var addedMax = mayRestart ? ttl : TimeSpan.FromSeconds(Math.Min(ttl.TotalSeconds / 2, left));
             var added = (world.Leases.EndOf(id) ?? world.Now) - endsAt - allowed;
             world.Check(added <= addedMax, $"the failover added {added} to lease {id} of {ttl}, with {left} s left");
         }
@@ -132,6 +138,7 @@ internal sealed class SimLeaseFailover(SimWorld world)
         var lateness = 0.5 + (0.3 * Math.Pow(world.Random.NextDouble(), 2));
         if (habit == Habit.LateOnce && world.Now + (ttl * lateness) < failsAt + SimMember.ElectionTimeout)
         {
+            _lateTtlClasses.Add(int.Log2(ttlSeconds));
             await RenewAsync(member, id, after: ttl * lateness);
         }
 

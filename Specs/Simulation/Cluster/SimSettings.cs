@@ -93,7 +93,8 @@ internal sealed record SimSettings
     public static SimSettings ToFind(SimBug bug, int seed) => bug switch
     {
         SimBug.OlderTermCommitted => new SimSettings { Seed = seed, IsFifo = true, AppendBytesMax = 40, Script = SimFigure8.Run },
-        SimBug.LeaseRestarted or SimBug.LeaseCheckpointKept => SimLeaseFailover.Settings(seed),
+        SimBug.LeaseRestarted => SimLeaseFailover.WithoutLateHolders(seed),
+        SimBug.LeaseCheckpointKept => SimLeaseFailover.Settings(seed),
         SimBug.VoteForgotten => SplitVotes(seed),
         SimBug.CheckOutlivesList => new SimSettings { Seed = seed, Members = 2, Spares = 3, FaultInterval = TimeSpan.FromSeconds(3) },
         SimBug.UnstoredAnnounced or SimBug.ReadIgnoresAnnouncements or SimBug.RevokeAnnounced => Zones(seed),
