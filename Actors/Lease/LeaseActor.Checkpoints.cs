@@ -24,6 +24,27 @@ internal sealed partial class LeaseActor
     /// <summary>Overdue leases are collected once per tick, so that they share entries.</summary>
     private bool _isBatchDue;
 
+    private TimeSpan? _stoppedAt;
+    private TimeSpan _stoppedFor;
+
+    /// <summary>The time by which leases age. It never runs faster than the monotonic clock.</summary>
+    private TimeSpan LeaseTime => (_stoppedAt ?? Now) - _stoppedFor;
+
+    // A client that waits for one renewal cannot send the next, so a slow or hung disk would cost it leases that it
+    // keeps on etcd. The stop ends with a commit, which an expiry would need too.
+    private void StopLeaseTimeWhileClearing()
+    {
+        if (_clearing.Count > 0)
+        {
+            _stoppedAt ??= Now;
+        }
+        else if (_stoppedAt is { } stoppedAt)
+        {
+            _stoppedFor += Now - stoppedAt;
+            _stoppedAt = null;
+        }
+    }
+
     private void NoteCheckpoint(LeaseRecord lease, long remainingSeconds)
     {
         _records[lease.Id] = lease with { RemainingTtlSeconds = remainingSeconds };
@@ -35,7 +56,7 @@ internal sealed partial class LeaseActor
             var wasForFormerLease = remainingSeconds == lease.TtlSeconds;
 
             // Too short if it came unfenced from a deposed 0.1.0 leader.
-            if (wasForFormerLease || remainingSeconds < _clock.Query(lease.Id, Now).RemainingSeconds)
+            if (wasForFormerLease || remainingSeconds < _clock.Query(lease.Id, LeaseTime).RemainingSeconds)
             {
                 _clearing.TryAdd(lease.Id, []);
             }
@@ -46,7 +67,15 @@ internal sealed partial class LeaseActor
     {
         if (Defer(renewal))
         {
-            _clearing.TryAdd(renewal.Id, []);
+            if (_clearing.TryAdd(renewal.Id, []))
+            {
+                // The holder may renew many leases in turn, and would otherwise wait for one commit for each.
+                foreach (var id in _clock.CheckpointedLike(renewal.Id, LeaseTime))
+                {
+                    _clearing.TryAdd(id, []);
+                }
+            }
+
             _clearing[renewal.Id].RemoveAll(static earlier => earlier.Reply.IsCompleted);
             _clearing[renewal.Id].Add(renewal);
             ProposeCheckpoints();
@@ -71,11 +100,14 @@ internal sealed partial class LeaseActor
             return;
         }
 
-        var checkpoints = _clearing.Keys.Select(static id => new LeaseCheckpoint(id, RemainingTtlSeconds: 0)).ToList();
+        var checkpoints = _clearing.Keys
+            .Take(LeaseSettings.CheckpointsPerTickMax)
+            .Select(static id => new LeaseCheckpoint(id, RemainingTtlSeconds: 0))
+            .ToList();
         if (_isBatchDue && _settings.MayCheckpoint())
         {
             _isBatchDue = false;
-            var overdue = _clock.TakeOverdue(Now, LeaseSettings.CheckpointsPerTickMax);
+            var overdue = _clock.TakeOverdue(LeaseTime, LeaseSettings.CheckpointsPerTickMax);
             foreach (var (id, remaining) in overdue.Where(due => !_clearing.ContainsKey(due.Id)))
             {
                 _clock.Recorded(id, remaining);

@@ -98,6 +98,8 @@ internal sealed partial class LeaseActor : UntypedActor, IWithTimers
             default: Unhandled(message); break;
         }
 
+        StopLeaseTimeWhileClearing();
+
         // Followers and leaders without leases are not woken unless a request waits.
         if (!_tickScheduled && HasTimedWork)
         {
@@ -118,7 +120,7 @@ internal sealed partial class LeaseActor : UntypedActor, IWithTimers
                     _settings.Observer.Granted(granted.Record.TtlSeconds);
                     if (_isPrimary)
                     {
-                        _clock.Start(granted.Record, Now, TimeSpan.Zero);
+                        _clock.Start(granted.Record, LeaseTime, TimeSpan.Zero);
                     }
 
                     break;
@@ -149,7 +151,7 @@ internal sealed partial class LeaseActor : UntypedActor, IWithTimers
     private void CountRemoved(LeaseId id)
     {
         _settings.Observer.Revoked();
-        if (_clock.Knows(id) && _clock.Query(id, Now) == LeaseTtl.NotFound)
+        if (_clock.Knows(id) && _clock.Query(id, LeaseTime) == LeaseTtl.NotFound)
         {
             _settings.Observer.Expired();
         }
@@ -228,7 +230,7 @@ internal sealed partial class LeaseActor : UntypedActor, IWithTimers
         _revoking.Clear();
         foreach (var record in _records.Values)
         {
-            _clock.Start(record, Now, _settings.ElectionTimeout);
+            _clock.Start(record, LeaseTime, _settings.ElectionTimeout);
         }
     }
 
@@ -288,7 +290,7 @@ internal sealed partial class LeaseActor : UntypedActor, IWithTimers
             if (call.IsRenewal)
             {
                 // The lease must not expire while its renewal waits.
-                _clock.Renew(call.Id, Now, out _);
+                _clock.Renew(call.Id, LeaseTime, out _);
             }
 
             _requests.Tell(new AwaitRead(new ReadBarrier(Self, new CaughtUp(call, _term, Now))));
@@ -355,7 +357,9 @@ internal sealed partial class LeaseActor : UntypedActor, IWithTimers
         var isConfirmedLeader = IsLeader && _isPrimary && _confirmedUntil != TimeSpan.Zero;
         Invariant.Check(isConfirmedLeader, $"lease {call.Id} would be served without a quorum in term {_term}");
         var hasCheckpoint = false;
-        var ttl = call.IsRenewal ? _clock.Renew(call.Id, Now, out hasCheckpoint) : _clock.Query(call.Id, Now);
+        var ttl = call.IsRenewal
+            ? _clock.Renew(call.Id, LeaseTime, out hasCheckpoint)
+            : _clock.Query(call.Id, LeaseTime);
         if (hasCheckpoint)
         {
             ClearCheckpoint(call);
@@ -426,7 +430,7 @@ internal sealed partial class LeaseActor : UntypedActor, IWithTimers
         // A fence term of 0 would let the revoke take effect in any term.
         Invariant.Check(IsLeader && _isPrimary && _term > 0, $"leases would expire without leading term {_term}");
         var capacity = Math.Max(atLeast, LeaseSettings.RevokesInFlightMax - _revoking.Count);
-        _clock.TakeExpired(Now, capacity, LeaseSettings.RevokeRetryInterval, _expired);
+        _clock.TakeExpired(LeaseTime, capacity, LeaseSettings.RevokeRetryInterval, _expired);
         _moreExpired = _expired.Count == capacity;
         foreach (var id in _expired)
         {

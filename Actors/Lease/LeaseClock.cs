@@ -12,14 +12,16 @@ internal sealed class LeaseClock
     private readonly Dictionary<LeaseId, Timing> _timings = [];
     private readonly PriorityQueue<LeaseId, TimeSpan> _expiries = new();
     private readonly PriorityQueue<LeaseId, TimeSpan> _checkpoints = new();
-    private RenewalBacklog _backlog = new();
+
+    /// <summary>For each <see cref="Timing.TtlClass"/>, the time before which its leases get no checkpoint.</summary>
+    private readonly Dictionary<long, TimeSpan> _suspendedUntil = [];
 
     public void Clear()
     {
         _timings.Clear();
         _expiries.Clear();
         _checkpoints.Clear();
-        _backlog = new();
+        _suspendedUntil.Clear();
     }
 
     /// <summary>Starts a lease's timer from its checkpointed remaining TTL, or else from its granted TTL.</summary>
@@ -68,17 +70,18 @@ internal sealed class LeaseClock
             return LeaseTtl.NotFound;
         }
 
-        // Some clients renew at exactly half of the TTL.
-        if (timing.Expiry - now < (timing.Granted / 2) - LeaseSettings.TickInterval)
+        forget = timing.HasCheckpoint;
+        var isLate = timing.HasCheckpoint || timing.Expiry - now <= timing.Granted / 2;
+        if (isLate)
         {
-            _backlog.RenewedLate(now);
+            // The holder is back within one TTL, so one that is always late waits for the log only the first time.
+            _suspendedUntil[timing.TtlClass] = Max(SuspendedUntil(timing), now + timing.Granted);
         }
 
         // A new leader's grace period is never cut short: it covers the last renewals of its predecessor.
         var expiry = now + TimeSpan.FromSeconds(timing.Record.TtlSeconds);
         timing.Expiry = expiry > timing.Expiry ? expiry : timing.Expiry;
         timing.RenewedAt = now;
-        forget = timing.Record is { RemainingTtlSeconds: > 0, IsFrozen: false };
         return new LeaseTtl(timing.Record.TtlSeconds, timing.Record.TtlSeconds);
     }
 
@@ -147,6 +150,15 @@ internal sealed class LeaseClock
         return overdue;
     }
 
+    /// <summary>The unexpired leases that have a checkpoint and are in the TTL class of the given lease.</summary>
+    public IEnumerable<LeaseId> CheckpointedLike(LeaseId id, TimeSpan now)
+    {
+        var ttlClass = _timings[id].TtlClass;
+        return _timings.Values
+            .Where(timing => timing.HasCheckpoint && timing.TtlClass == ttlClass && timing.Expiry > now)
+            .Select(static timing => timing.Record.Id);
+    }
+
     private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
 
     private static TimeSpan Max(TimeSpan one, TimeSpan other) => one > other ? one : other;
@@ -160,24 +172,36 @@ internal sealed class LeaseClock
         }
     }
 
-    /// <summary>
-    /// When the recorded time has halved, which spares clients that renew after a third of the TTL. A long lease is
-    /// recorded in smaller steps, or it would never end if leaders changed twice in each TTL.
-    /// </summary>
+    private TimeSpan SuspendedUntil(Timing timing) => _suspendedUntil.GetValueOrDefault(timing.TtlClass);
+
     private TimeSpan CheckpointDue(Timing timing)
     {
         // The log holds whole seconds, and zero means that there is no checkpoint.
-        if (timing.Record.IsFrozen || timing.Recorded <= TimeSpan.FromSeconds(1))
+        var isShortestRecorded = timing.Recorded <= TimeSpan.FromSeconds(1);
+        if (timing.Record.IsFrozen || isShortestRecorded)
         {
             return TimeSpan.MaxValue;
         }
 
-        var stepMin = timing.Record.RemainingTtlSeconds > 0 ? LeaseSettings.CheckpointStepMin
-            : timing.RenewedAt is null ? LeaseSettings.UnattendedAfter
-            : TimeSpan.MaxValue;
-        var step = Min(timing.Recorded / 2, Max(stepMin, timing.Granted / LeaseSettings.CheckpointStepsMax));
-        var unattendedAt = timing.Expiry - timing.Granted + LeaseSettings.UnattendedAfter;
-        return Max(timing.Expiry - timing.Recorded + step, Min(_backlog.Until, unattendedAt));
+        var recordedAt = timing.Expiry - timing.Recorded;
+        return Max(recordedAt + CheckpointStep(timing), SuspendedUntil(timing));
+    }
+
+    /// <summary>By how much the remaining time may fall below the recorded time.</summary>
+    private static TimeSpan CheckpointStep(Timing timing)
+    {
+        // This spares clients that renew after a third of the TTL.
+        var untilHalved = timing.Recorded / 2;
+        var isKeptAlive = timing.RenewedAt is not null && !timing.HasCheckpoint;
+        if (isKeptAlive)
+        {
+            return untilHalved;
+        }
+
+        // Without smaller steps, a long lease would never end if leaders changed twice in each TTL.
+        var stepMin = timing.HasCheckpoint ? LeaseSettings.CheckpointStepMin : LeaseSettings.UnattendedAfter;
+        var longLeaseStep = Max(stepMin, timing.Granted / LeaseSettings.CheckpointStepsMax);
+        return Min(untilHalved, longLeaseStep);
     }
 
     private sealed class Timing(LeaseRecord record, TimeSpan expiry)
@@ -195,6 +219,14 @@ internal sealed class LeaseClock
         public TimeSpan CheckpointAt { get; set; } = TimeSpan.MaxValue;
 
         public TimeSpan Granted => TimeSpan.FromSeconds(Record.TtlSeconds);
+
+        public bool HasCheckpoint => Record is { RemainingTtlSeconds: > 0, IsFrozen: false };
+
+        /// <summary>
+        /// TTLs between two powers of two form a class. It stands in for the holder, which the leader does not know, so
+        /// that a client that is late with leases of an hour does not affect locks of ten seconds.
+        /// </summary>
+        public long TtlClass => long.LeadingZeroCount(Record.TtlSeconds);
 
         /// <summary>The time that a new leader would start from.</summary>
         public TimeSpan Recorded

@@ -51,7 +51,7 @@ public sealed record LeaseSettings(MemberId Member, TimeSpan ElectionTimeout, Ti
     /// <summary>Keeps a mass expiry's checkpoints from crowding out requests.</summary>
     internal const int CheckpointsPerTickMax = 20 * CheckpointsPerEntryMax;
 
-    /// <summary>How long checkpoints wait after a backlog of renewals.</summary>
+    /// <summary>Has no effect, and remains for compatibility.</summary>
     public static readonly TimeSpan CheckpointInterval = TimeSpan.FromSeconds(5);
 
     /// <summary>Checkpoints in one log entry.</summary>

@@ -101,6 +101,32 @@ public sealed class LeaseClockSpec
         Assert.Empty(Enumerable.Range(0, 1000).SelectMany(second => Record(second)));
     }
 
+    [Fact]
+    public void Late_renewal_suspends_the_checkpoints_of_its_ttl_class_for_its_ttl()
+    {
+        var (similar, longer) = (new LeaseId(8), new LeaseId(9));
+        _clock.Start(new LeaseRecord(Id, TtlSeconds: 8), At(0), TimeSpan.Zero);
+        _clock.Start(new LeaseRecord(similar, TtlSeconds: 15), At(0), TimeSpan.Zero);
+        _clock.Start(new LeaseRecord(longer, TtlSeconds: 16), At(0), TimeSpan.Zero);
+
+        _clock.Renew(Id, At(5), out _);
+
+        Assert.Equal([(longer, 4L)], _clock.TakeOverdue(At(12.9), int.MaxValue));
+        Assert.Equal([(similar, 2L)], _clock.TakeOverdue(At(13), int.MaxValue));
+    }
+
+    [Fact]
+    public void Checkpoints_to_clear_with_a_late_renewal_exclude_expired_leases_and_other_classes()
+    {
+        (int Ttl, int Recorded)[] leases = [(8, 4), (15, 4), (16, 4), (7, 4), (8, 1), (8, 0)];
+        foreach (var (index, (ttl, recorded)) in leases.Index())
+        {
+            _clock.Start(new LeaseRecord(new LeaseId(index + 1), ttl, recorded), At(0), TimeSpan.Zero);
+        }
+
+        Assert.Equal([new LeaseId(1), new LeaseId(2)], _clock.CheckpointedLike(new LeaseId(1), At(2)));
+    }
+
     /// <summary>One client renews its leases in turn. A renewal takes 1 ms, or 4 ms if it needs the log.</summary>
     [Fact]
     public void Backlog_of_renewals_after_a_stall_drains_and_loses_no_lease()
@@ -119,7 +145,11 @@ public sealed class LeaseClockSpec
             Record(now);
             Assert.NotEqual(LeaseTtl.NotFound, _clock.Renew(id, At(now), out var needsLog));
             Assert.False(needsLog && renewal > 2 * Count);
-            _clock.Recorded(id, 0);
+            if (needsLog)
+            {
+                _clock.CheckpointedLike(id, At(now)).ToList().ForEach(cleared => _clock.Recorded(cleared, 0));
+            }
+
             now += needsLog ? 0.004 : 0.001;
         }
 
