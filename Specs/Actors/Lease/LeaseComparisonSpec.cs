@@ -13,7 +13,7 @@ public sealed class LeaseComparisonSpec(ITestOutputHelper output) : LongTimeoutT
     [Fact]
     public void Leases_in_generated_patterns_live_if_they_would_on_etcd()
     {
-        var seed = SpecEnvironment.Seed ?? (SpecEnvironment.IsLong ? Random.Shared.Next() : 1);
+        var seed = SpecEnvironment.NextSeed();
         output.WriteLine($"seed {seed}");
         var random = new Random(seed);
         var patterns = Enumerable.Range(0, SpecEnvironment.Length(60, 3000))

@@ -117,7 +117,7 @@ public sealed class TcpGatewaySpec : IDisposable
         await using var gateway = new ChildProcess(
             ActorEtcdProcess.Executable(),
             ["gateway", "start", "--listen-addr", $"{address}", "--endpoints", $"127.0.0.1:{a.Record().Port}"],
-            [new("DOTNET_GCHeapHardLimit", "0x2000000")]);
+            [new("DOTNET_GCHeapHardLimit", "2000000")]);
         await gateway.WaitForLineAsync("ready to proxy client requests");
         List<TcpClient> clients = [.. Enumerable.Range(0, 129).Select(static _ => new TcpClient())];
         try
