@@ -176,6 +176,7 @@ public sealed class V2StoreSpec
     }
 
     [Fact]
+    [Trait("Category", "Extended")]
     public void History_forgets_more_than_it_must_when_its_values_are_large()
     {
         // Two values of a thousand events each: more bytes than a member may have.

@@ -13,6 +13,7 @@ public sealed class SpareBranchSpec
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
     [Theory]
+    [Trait("Category", "Extended")]
     [InlineData(2000)]
     [InlineData(3)]
     public async Task Gap_that_another_stand_in_has_archived_is_restorable(int baseObjects)
@@ -26,6 +27,7 @@ public sealed class SpareBranchSpec
     }
 
     [Theory]
+    [Trait("Category", "Extended")]
     [InlineData(2000)]
     [InlineData(3)]
     public async Task Gap_that_another_stand_in_has_archived_stays_restorable_until_it_expires(int baseObjects)

@@ -5,6 +5,7 @@ using Xunit.Abstractions;
 namespace ActorEtcd.Specs.Host.Fuzzing;
 
 /// <summary>Fuzzes every target: a fixed sequence of inputs by default, and coverage-guided from a new seed in the long run.</summary>
+[Trait("Category", "Extended")]
 public sealed class FuzzSpec(ITestOutputHelper output)
 {
     private static readonly TimeSpan LongRun = TimeSpan.FromSeconds(45);

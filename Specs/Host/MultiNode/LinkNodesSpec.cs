@@ -5,6 +5,7 @@ using Xunit.Abstractions;
 
 namespace ActorEtcd.Specs.Host.MultiNode;
 
+[Trait("Category", "Extended")]
 public sealed class LinkNodesSpec(ITestOutputHelper output) : BusyClusterSpec(output)
 {
     [Fact]

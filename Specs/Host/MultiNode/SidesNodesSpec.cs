@@ -4,6 +4,7 @@ using Xunit.Abstractions;
 
 namespace ActorEtcd.Specs.Host.MultiNode;
 
+[Trait("Category", "Extended")]
 public sealed class SidesNodesSpec(ITestOutputHelper output) : BusyClusterSpec(output, members: 5)
 {
     [Fact]

@@ -15,6 +15,7 @@ namespace ActorEtcd.Specs.Processes.Chaos;
 /// Continuous backup while members are killed, partitioned, wiped and replaced. Afterwards the backup verifies, and a member restored
 /// from it equals the cluster.
 /// </summary>
+[Trait("Category", "Long")]
 public sealed class BackupChaosSpec(ITestOutputHelper output) : IDisposable
 {
     private readonly TempDir _dir = new();

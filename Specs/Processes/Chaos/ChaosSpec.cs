@@ -69,6 +69,7 @@ public sealed class ChaosSpec(ITestOutputHelper output)
 
     // Akka.Remote's own transport trusts only the system's certificate authorities.
     [Fact]
+    [Trait("Category", "Long")]
     public Task Cluster_of_five_with_TLS_that_falls_apart_and_changes_keeps_its_promises() => RunAsync(new ChaosSettings
     {
         Seed = SpecEnvironment.Seed ?? 3,

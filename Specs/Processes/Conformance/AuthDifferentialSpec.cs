@@ -27,8 +27,8 @@ public sealed class AuthDifferentialSpec(ITestOutputHelper output)
 
     [Theory]
     [InlineData(1)]
-    [InlineData(2)]
-    [InlineData(3)]
+    [LongInlineData(2)]
+    [LongInlineData(3)]
     public async Task Users_get_equal_responses_from_both_servers(int defaultSeed)
     {
         int seed = SpecEnvironment.Seed ?? defaultSeed;

@@ -65,6 +65,7 @@ public sealed class EtcdctlDifferentialSpec(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Data_scale_check_passes_and_cleans_up_behind_itself()
     {
         await using SingleServer server = await SingleServer.StartAsync(SpecEnvironment.ServerUnderTest);

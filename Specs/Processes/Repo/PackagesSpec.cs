@@ -150,6 +150,7 @@ public sealed class PackagesSpec(PackagesSpec.Feed feed) : IClassFixture<Package
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task New_project_with_the_sample_works_follows_its_configuration_and_finds_its_data_again()
     {
         // One project holds the program and its test, which is only compiled here.
@@ -192,6 +193,7 @@ public sealed class PackagesSpec(PackagesSpec.Feed feed) : IClassFixture<Package
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Cart_sample_from_the_packages_goes_on_when_its_leader_is_killed()
     {
         const string Yarp = "Microsoft.Extensions.ServiceDiscovery.Yarp";

@@ -6,6 +6,7 @@ using Xunit.Abstractions;
 namespace ActorEtcd.Specs.Processes.Repo;
 
 /// <summary>Runs the sample's chaos test. <see cref="PackagesSpec"/> runs the sample's program.</summary>
+[Trait("Category", "Long")]
 public sealed class SampleSpec(ITestOutputHelper output)
 {
     [Fact]

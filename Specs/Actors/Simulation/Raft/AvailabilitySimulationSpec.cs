@@ -8,6 +8,7 @@ namespace ActorEtcd.Specs.Actors.Simulation.Raft;
 /// Elections end, and automatic transfers do no harm, under combined faults that last. The checks know the faults and
 /// measure the service, in seconds; they use nothing that the members report.
 /// </summary>
+[Trait("Category", "Extended")]
 public sealed class AvailabilitySimulationSpec
 {
     private static readonly int[] FlushMilliseconds = [0, 0, 150, 400, 700, 1050, 2200, 5000];

@@ -8,6 +8,7 @@ namespace ActorEtcd.Specs.Actors.Simulation.Raft;
 /// Members lose their whole log, one at a time, among all other faults. A failure prints its seed; run it alone with
 /// <c>ACTOR_ETCD_SPECS_SEED=n dotnet test --filter LostLogSimulationSpec</c>, or more seeds with <c>RAFT_SIM_RUNS=n</c>.
 /// </summary>
+[Trait("Category", "Extended")]
 public sealed class LostLogSimulationSpec(ITestOutputHelper output)
 {
     [Fact]

@@ -27,6 +27,7 @@ public sealed class MembershipSimulationSpec(ITestOutputHelper output)
         => Run(RaftSimSettings.RandomWithChanges(823749734));
 
     [Theory]
+    [Trait("Category", "Extended")]
     [InlineData(RaftSimBug.OverlappingChanges)]
     [InlineData(RaftSimBug.CommitForgotten)]
     public void Planted_bug_is_found(RaftSimBug bug)

@@ -5,6 +5,7 @@ using Xunit.Abstractions;
 namespace ActorEtcd.Specs.Actors.Simulation.Raft;
 
 /// <summary>Members are wiped and rolled back among all other faults. <see cref="RaftSimSeeds"/> says how to repeat a failing seed.</summary>
+[Trait("Category", "Extended")]
 public sealed class OperatorSimulationSpec(ITestOutputHelper output)
 {
     [Fact]

@@ -9,6 +9,7 @@ using Fault = ActorEtcd.Specs.Actors.Simulation.Raft.RaftSimPairFault;
 namespace ActorEtcd.Specs.Actors.Simulation.Raft;
 
 /// <summary>How soon a pair serves again after one fault, in virtual time with the default timeouts.</summary>
+[Trait("Category", "Extended")]
 public sealed class PairFailoverSimulationSpec(ITestOutputHelper output)
 {
     /// <summary>The longest gap between two writes that counts as no interruption, in seconds.</summary>

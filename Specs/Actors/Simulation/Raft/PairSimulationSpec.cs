@@ -40,6 +40,7 @@ public sealed class PairSimulationSpec(ITestOutputHelper output)
 
     /// <summary>The runs have only the kinds of fault that the bug needs, which keeps the search short.</summary>
     [Theory]
+    [Trait("Category", "Extended")]
     [InlineData(RaftSimBug.AppliedEpochUsed, Fault.Growth, Fault.Removal, Fault.Unplug, Fault.ArbiterCutOff)]
     [InlineData(RaftSimBug.OpenedBeforeCommit, Fault.Unplug, Fault.Transfer)]
     [InlineData(RaftSimBug.UnflushedEpochClaimed, Fault.Kill, Fault.HungDisk)]

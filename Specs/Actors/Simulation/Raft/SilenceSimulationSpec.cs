@@ -4,6 +4,7 @@ using Xunit;
 namespace ActorEtcd.Specs.Actors.Simulation.Raft;
 
 /// <summary>Faults that close no connection, in virtual time. Odd seeds have three members, even ones five.</summary>
+[Trait("Category", "Extended")]
 public sealed class SilenceSimulationSpec
 {
     private static IEnumerable<RaftSimGrayCluster> Clusters => RaftSimSeeds.All

@@ -14,6 +14,7 @@ public sealed class BackupOracleSpec(ITestOutputHelper output)
     private const int StoriesMax = 8;
 
     [Fact]
+    [Trait("Category", "Extended")]
     public async Task Seed_replays_the_same_history_and_archive()
     {
         var first = SpecEnvironment.Seed ?? 1;

@@ -4,6 +4,7 @@ using Xunit;
 namespace ActorEtcd.Specs.Host.Backup.Oracle;
 
 /// <summary>The oracle on rare sequences. Each must need exactly the exemption that it names, or none.</summary>
+[Trait("Category", "Extended")]
 public sealed class ScriptedHistorySpec
 {
     [Fact]

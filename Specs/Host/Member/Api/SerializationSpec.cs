@@ -29,6 +29,7 @@ public sealed class SerializationSpec(ContractStore.Embedded store) : IClassFixt
     private Etcd Etcd => store.Instance.Etcd;
 
     [Theory]
+    [Trait("Category", "Extended")]
     [MemberData(nameof(Serializers))]
     public void Every_data_type_survives_bare_and_nested(string serializer)
     {

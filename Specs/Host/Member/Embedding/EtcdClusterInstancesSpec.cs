@@ -11,6 +11,7 @@ using Xunit;
 namespace ActorEtcd.Specs.Host.Member.Embedding;
 
 /// <summary>The test kit's control over whole instances: their own remoting, their start without a quorum, and those without a node.</summary>
+[Trait("Category", "Extended")]
 public sealed class EtcdClusterInstancesSpec
 {
     /// <summary>How long a spec watches for something that must not happen.</summary>

@@ -35,6 +35,7 @@ public sealed class StartActionsSpec
         AfterEveryCrash(Embedded, Quorum(A), static (_, start) => Assert.Equal(3, start.LostLogGroup?.Voters.Length));
 
     [Theory]
+    [Trait("Category", "Extended")]
     [InlineData(null, "/data/member/members")]
     [InlineData(null, "/data/member/metadata.json")]
     [InlineData("/wal", "/wal/0000000000000000-0000000000000000.wal")]
@@ -54,6 +55,7 @@ public sealed class StartActionsSpec
     }
 
     [Theory]
+    [Trait("Category", "Extended")]
     [InlineData(false)]
     [InlineData(true)]
     public void Replaced_member_after_a_crash_at_any_step_joins_under_the_new_id(bool wasRecovering)

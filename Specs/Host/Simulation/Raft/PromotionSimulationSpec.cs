@@ -12,6 +12,7 @@ namespace ActorEtcd.Specs.Host.Simulation.Raft;
 /// Runs a cluster with lasting faults twice, with and without automatic promotion, and then crashes one more member.
 /// If it serves without the promotion, it must serve with it.
 /// </summary>
+[Trait("Category", "Extended")]
 public sealed class PromotionSimulationSpec
 {
     private delegate bool Rule(MemberTable table, MemberReadiness[] reports);

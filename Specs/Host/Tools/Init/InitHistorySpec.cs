@@ -4,6 +4,7 @@ using Xunit.Abstractions;
 
 namespace ActorEtcd.Specs.Host.Tools.Init;
 
+[Trait("Category", "Extended")]
 public sealed class InitHistorySpec(ITestOutputHelper output)
 {
     [Fact]

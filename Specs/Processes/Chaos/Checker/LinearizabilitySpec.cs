@@ -118,6 +118,7 @@ public sealed class LinearizabilitySpec(ITestOutputHelper output)
     }
 
     [Theory]
+    [Trait("Category", "Long")]
     [InlineData(false)]
     [InlineData(true)]
     public void Large_history_is_decided_in_a_bounded_number_of_steps(bool spoilt)

@@ -11,6 +11,7 @@ public sealed class FaultMatrixSpec
 
     /// <summary>The cells mostly wait, so they run side by side.</summary>
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Go_client_under_stalls_isolation_and_a_kill_repeats_no_write_and_keeps_its_sessions()
     {
         using var stalls = new StallDetector(isOfProcess: true);

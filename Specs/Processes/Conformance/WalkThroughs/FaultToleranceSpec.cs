@@ -16,6 +16,7 @@ namespace ActorEtcd.Specs.Processes.Conformance.WalkThroughs;
 /// members are whole servers, in this process because nine would take it minutes to start.
 /// </summary>
 [StartsEarly]
+[Trait("Category", "Long")]
 public sealed class FaultToleranceSpec
 {
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(180);

@@ -8,6 +8,7 @@ namespace ActorEtcd.Specs.Processes.Conformance.WalkThroughs;
 /// The users' guide to a changing cluster with the v2 API: a member's address changes, a fourth member joins and is removed,
 /// and does not start again before its data is deleted.
 /// </summary>
+[Trait("Category", "Long")]
 public sealed class V2MembersSpec
 {
     private static readonly TimeSpan ChangeWithin = TimeSpan.FromSeconds(180);

@@ -5,6 +5,7 @@ using Xunit;
 namespace ActorEtcd.Specs.Processes.Conformance.WalkThroughs;
 
 /// <summary>The users' guides to a cluster of three with the v2 API: their commands, as typed.</summary>
+[Trait("Category", "Long")]
 public sealed class V2ThreeNodesSpec
 {
     [Fact]

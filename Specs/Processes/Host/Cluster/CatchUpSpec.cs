@@ -10,6 +10,7 @@ using Xunit;
 namespace ActorEtcd.Specs.Processes.Host.Cluster;
 
 /// <summary>Catch-up of a member that needs log entries which its peers have already compacted.</summary>
+[Trait("Category", "Long")]
 public sealed class CatchUpSpec
 {
     private const int Revisions = 50_000;

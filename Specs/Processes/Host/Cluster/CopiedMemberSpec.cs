@@ -8,6 +8,7 @@ namespace ActorEtcd.Specs.Processes.Host.Cluster;
 public sealed class CopiedMemberSpec
 {
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Clones_of_all_members_exit_and_leave_the_originals_alone()
     {
         await using ThreeNodeCluster cluster = await ThreeNodeCluster.StartAsync(ServerKind.ActorEtcd);

@@ -52,6 +52,7 @@ public sealed class CorruptedMemberSpec(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Member_alone_with_a_flipped_bit_has_its_data_or_refuses()
     {
         (int rounds, int seed, Random random) = Table(5);

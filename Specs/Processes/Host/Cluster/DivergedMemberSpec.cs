@@ -45,6 +45,7 @@ public sealed class DivergedMemberSpec(ITestOutputHelper output)
     }
 
     [Theory]
+    [Trait("Category", "Long")]
     [InlineData("user")]
     [InlineData("lease")]
     [InlineData("v2 key")]

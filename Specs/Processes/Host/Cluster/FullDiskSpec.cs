@@ -63,6 +63,7 @@ public sealed class FullDiskSpec : IDisposable
     });
 
     [DiskFaultsFact]
+    [Trait("Category", "Long")]
     public Task Full_leader_of_three_lets_another_lead_and_comes_back_automatically() => WithMembersAsync(3, async () =>
     {
         await PutAsync(_members[0], 50);

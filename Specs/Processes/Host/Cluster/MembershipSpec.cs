@@ -204,6 +204,7 @@ public sealed class MembershipSpec
     }
 
     [Theory]
+    [Trait("Category", "Long")]
     [InlineData]
     [InlineData("--user=root:secret")]
     public async Task Our_etcdctl_whose_first_endpoint_is_a_learner_writes_at_the_next(params string[] login)
@@ -224,6 +225,7 @@ public sealed class MembershipSpec
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Our_etcdctl_whose_first_endpoint_is_a_learner_streams_and_finds_the_leader()
     {
         await using var cluster = await GrowingCluster.StartAsync();

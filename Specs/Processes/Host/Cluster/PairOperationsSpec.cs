@@ -78,6 +78,7 @@ public sealed class PairOperationsSpec
 
     // The longer timeout keeps a pause of a busy machine from looking like a failure.
     [Fact]
+    [Trait("Category", "Long")]
     public Task Members_that_stop_at_once_leave_the_record_open() => RunAsync(
         static async pair =>
         {

@@ -121,6 +121,7 @@ public sealed class ReplacedDirectorySpec
     }
 
     [Theory]
+    [Trait("Category", "Long")]
     [InlineData(true)]
     [InlineData(false)]
     public async Task Founder_that_lost_its_data_with_the_force_flag_left_on_stops_and_does_not_start_alone_again(bool isWiped)
@@ -176,6 +177,7 @@ public sealed class ReplacedDirectorySpec
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Cold_copies_taken_one_after_another_and_all_put_back_serve_the_newest()
     {
         await using ThreeNodeCluster cluster = await ThreeNodeCluster.StartAsync(ServerKind.ActorEtcd);
@@ -201,6 +203,7 @@ public sealed class ReplacedDirectorySpec
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Learner_copied_after_the_voters_exits_and_the_voters_serve()
     {
         await using GrowingCluster cluster = await GrowingCluster.StartAsync("--strict-reconfig-check=false");
@@ -260,6 +263,7 @@ public sealed class ReplacedDirectorySpec
     }
 
     [Theory]
+    [Trait("Category", "Long")]
     [InlineData(1, 2)]
     [InlineData(2, 1)]
     public async Task Directory_of_a_given_up_history_takes_no_part_whichever_history_had_more_runs(int givenUpRuns, int laterRuns)

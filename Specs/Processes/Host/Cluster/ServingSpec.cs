@@ -147,6 +147,7 @@ public sealed class ServingSpec
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Restarted_single_member_responds_first_with_its_newest_revision()
     {
         const int Restarts = 2;

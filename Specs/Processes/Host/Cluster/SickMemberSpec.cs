@@ -52,6 +52,7 @@ public sealed class SickMemberSpec : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Leader_that_is_preferred_yields_when_a_link_is_cut_and_the_link_is_reported()
     {
         await using ThreeNodeCluster cluster = await StartLinkedAsync("--leader-priority=1");
@@ -112,6 +113,7 @@ public sealed class SickMemberSpec : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Keep_alive_of_a_go_client_at_an_isolated_member_is_ended_while_a_plain_watch_stays()
     {
         await using ThreeNodeCluster cluster = await StartLinkedAsync();

@@ -66,6 +66,7 @@ public sealed partial class V2ClusterSpec : IAsyncLifetime, IDisposable
     });
 
     [Fact]
+    [Trait("Category", "Long")]
     public Task Member_that_was_away_gets_the_store_in_a_snapshot_and_all_survive_a_restart() => _cluster.GuardAsync(async () =>
     {
         MemberProcess away = await _cluster.FollowerAsync();

@@ -28,6 +28,7 @@ public sealed class DiskErrorSpec(ITestOutputHelper output) : IDisposable
     public Task Server_with_an_io_error_at_any_call_loses_no_acknowledged_write() => ServerAsync(InputOutput, sample: 4);
 
     [DiskFaultsFact]
+    [Trait("Category", "Long")]
     public Task Server_with_no_space_at_any_call_loses_no_acknowledged_write() => ServerAsync(NoSpace, sample: 2);
 
     [DiskFaultsFact]
@@ -61,6 +62,7 @@ public sealed class DiskErrorSpec(ITestOutputHelper output) : IDisposable
     }
 
     [DiskFaultsFact]
+    [Trait("Category", "Long")]
     public async Task Conversion_with_an_io_error_at_any_call_is_finished_by_the_next_start()
     {
         var client = new Workload();

@@ -76,6 +76,7 @@ public sealed class FullVolumeSpec : IAsyncLifetime, IDisposable
     }
 
     [SmallVolumeTheory]
+    [Trait("Category", "Long")]
     [InlineData(10)]
     [LongInlineData(17)]
     public async Task Wal_volume_without_space_for_the_next_file_is_reused(int walMebibytes)
@@ -91,6 +92,7 @@ public sealed class FullVolumeSpec : IAsyncLifetime, IDisposable
     }
 
     [SmallVolumeTheory]
+    [Trait("Category", "Long")]
     [InlineData(30)]
     public async Task Member_with_space_refuses_puts_while_the_other_two_are_full(int mebibytes)
     {

@@ -34,6 +34,7 @@ public sealed class DiscoveryUnderLoadSpec : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Rolling_restart_of_instances_that_embed_the_store_fails_no_request()
     {
         using var data = new TempDir();

@@ -14,6 +14,7 @@ namespace ActorEtcd.Specs.Processes.Host.Cluster.Abuse;
 public sealed class FullHeapSpec
 {
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Member_that_is_full_of_small_keys_restarts_deletes_them_at_once_and_takes_writes_again()
     {
         await using var member = await SmallHeapMember.StartAsync("--max-txn-ops=2000");

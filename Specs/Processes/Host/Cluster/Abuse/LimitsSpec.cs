@@ -152,6 +152,7 @@ public sealed class LimitsSpec(SmallHeapCluster small) : IClassFixture<SmallHeap
 
     // The calls time out at once, so their streams are free again while the member still holds the requests.
     [Theory]
+    [Trait("Category", "Long")]
     [InlineData("KV/Put", 60_000, 10)]
     [InlineData("KV/Put", 300, 100_000)]
     [InlineData("KV/Range", 60_000, 0)]

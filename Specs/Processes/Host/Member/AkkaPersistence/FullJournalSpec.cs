@@ -27,6 +27,7 @@ public sealed class FullJournalSpec
     }
 
     [Theory]
+    [Trait("Category", "Long")]
     [InlineData(ServerKind.ActorEtcd, Quota, 0)]
     [InlineData(ServerKind.Etcd, 8 * Quota, 8 * Quota)]
     public async Task Full_journal_in_a_remote_cluster_leaves_space_to_start_and_delete(ServerKind kind, int quota, int configured)

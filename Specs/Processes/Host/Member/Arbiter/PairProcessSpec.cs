@@ -13,6 +13,7 @@ namespace ActorEtcd.Specs.Processes.Host.Member.Arbiter;
 public sealed class PairProcessSpec
 {
     [Theory]
+    [Trait("Category", "Long")]
     [InlineData(false)]
     [LongInlineData(true)]
     public Task Outdated_member_waits_for_the_holder_and_names_it(bool holderReturnsEmpty) => RunAsync(async pair =>

@@ -14,6 +14,7 @@ namespace ActorEtcd.Specs.Processes.Host.Server.Dashboard;
 
 /// <summary>A store of a million keys; in the short form, of a hundred thousand.</summary>
 [Collection(AloneCollection.Name)]
+[Trait("Category", "Long")]
 public sealed class DashboardManyKeysSpec(Browser browser) : IClassFixture<Browser>
 {
     private const int KeysAtOnce = 10_000;

@@ -20,6 +20,7 @@ public sealed class VerdictSpec(Browser browser) : IClassFixture<Browser>
     }
 
     [BrowserFact]
+    [Trait("Category", "Long")]
     public Task Pair_is_healthy_while_protected_and_degraded_while_alone() => ServerPair.RunAsync(async pair =>
     {
         IPage page = await browser.OpenAsync(pair.First.Endpoint);
@@ -34,6 +35,7 @@ public sealed class VerdictSpec(Browser browser) : IClassFixture<Browser>
     });
 
     [BrowserFact]
+    [Trait("Category", "Long")]
     public async Task Old_backup_and_a_lagging_or_diverged_standby_change_the_verdict()
     {
         using var dir = new TempDir();

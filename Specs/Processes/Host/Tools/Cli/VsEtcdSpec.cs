@@ -8,6 +8,7 @@ using Xunit;
 namespace ActorEtcd.Specs.Processes.Host.Tools.Cli;
 
 /// <summary>Smoke test of the benchmark against etcd.</summary>
+[Trait("Category", "Long")]
 public sealed class VsEtcdSpec
 {
     [Theory]

@@ -30,6 +30,7 @@ public sealed class DemoExitSpec : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Demo_under_dotnet_run_at_the_end_of_input_leaves_nothing()
     {
         await using var demo = await DemoRun.StartAsync(_temporary, QuickStartSpec.DotnetRun());

@@ -17,8 +17,8 @@ public sealed class SqlOracleSpec(PostgresFixture postgres, ITestOutputHelper ou
 {
     [PostgresTheory]
     [InlineData(null, 100)]
-    [InlineData(ServerKind.ActorEtcd, 200)]
-    [InlineData(ServerKind.Etcd, 300)]
+    [LongInlineData(ServerKind.ActorEtcd, 200)]
+    [LongInlineData(ServerKind.Etcd, 300)]
     public async Task Generated_history_gives_the_results_of_Sql_through_restarts_and_copies(ServerKind? remote, int firstSeed)
     {
         using var data = new TempDir();
