@@ -11,11 +11,12 @@ fi
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-cp -r "$model"/*.pml "$model/arbiter" "$work"
 
-ran=0 failed=0
-while read -r name tier expected bounds; do
-  [[ -n $name && $name != \#* && ($wanted == long || $wanted == "$tier" || $wanted == "$name") ]] || continue
+check() {
+  local name tier expected bounds
+  read -r name tier expected bounds <<< "$1"
+  mkdir "$work/$name"
+  cp -r "$model"/*.pml "$model/arbiter" "$work/$name"
   read -ra defines <<< "-D${bounds// / -D}"
   began=$SECONDS
 
@@ -23,7 +24,7 @@ while read -r name tier expected bounds; do
   options=(-O0)
   [ "$expected" != holds ] || options=(-O1)
   [ "$tier" = quick ] || options=(-O2 -DCOLLAPSE)
-  cd "$work"
+  cd "$work/$name"
   main=lifecycle.pml
   if [[ $name == pair-* ]]; then
     cd arbiter
@@ -44,13 +45,20 @@ while read -r name tier expected bounds; do
   if [[ -e $main.trail && ($found != "$expected" || $wanted == "$name") ]]; then
     spin "${defines[@]}" -t -T "$main" | sed -n 's/^\(.* with p=.*\)/    \1/p'
   fi
-  if [ "$found" != "$expected" ]; then
-    echo "    expected: $expected"
-    failed=$((failed + 1))
-  fi
-  rm -f "$main.trail"
-  ran=$((ran + 1))
-done < "$model/scenarios.txt"
+  if [ "$found" = "$expected" ]; then echo "$name" >> "$work/passed"; else echo "    $name expected: $expected"; fi
+}
 
+awk -v wanted="$wanted" '/^[^#]/ && (wanted == "long" || wanted == $1 || wanted == $2)' "$model/scenarios.txt" \
+  > "$work/chosen"
+touch "$work/passed"
+
+# A search uses one core. The long ones take turns, because each may need 6 GB.
+[ "$wanted" = quick ] && jobs=2 || jobs=1
+export model wanted work
+export -f check
+xargs -r -d '\n' -n 1 -P "$jobs" bash -euo pipefail -c 'check "$0"' < "$work/chosen"
+
+ran=$(wc -l < "$work/chosen")
+failed=$((ran - $(wc -l < "$work/passed")))
 echo "the model: $ran scenarios, $failed failed"
 [ "$ran" -gt 0 ] && [ "$failed" -eq 0 ]
