@@ -71,11 +71,14 @@ internal sealed class LeaseClock
         }
 
         forget = timing.HasCheckpoint;
-        var isLate = timing.HasCheckpoint || timing.Expiry - now <= timing.Granted / 2;
-        if (isLate)
+        var isLate = timing.Expiry - now <= timing.Granted / 2;
+        if (isLate || timing.HasCheckpoint)
         {
-            // The holder is back within one TTL, so one that is always late waits for the log only the first time.
-            _suspendedUntil[timing.TtlClass] = Max(SuspendedUntil(timing), now + timing.Granted);
+            // A late holder is back within one TTL, and so waits for the log only the first time. A punctual holder of
+            // long leases meets checkpoints once under every leader. If that cost a TTL too, similar leases that are
+            // never renewed would restart at every election, so it gets only the time to finish its round.
+            var pause = isLate ? timing.Granted : Min(timing.Granted, LeaseSettings.RenewalRound);
+            _suspendedUntil[timing.TtlClass] = Max(SuspendedUntil(timing), now + pause);
         }
 
         // A new leader's grace period is never cut short: it covers the last renewals of its predecessor.

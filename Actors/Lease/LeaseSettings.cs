@@ -51,6 +51,9 @@ public sealed record LeaseSettings(MemberId Member, TimeSpan ElectionTimeout, Ti
     /// <summary>Keeps a mass expiry's checkpoints from crowding out requests.</summary>
     internal const int CheckpointsPerTickMax = 20 * CheckpointsPerEntryMax;
 
+    /// <summary>The time for a client to renew all its leases in turn. A longer round costs a commit.</summary>
+    internal static readonly TimeSpan RenewalRound = TimeSpan.FromSeconds(30);
+
     /// <summary>Has no effect, and remains for compatibility.</summary>
     public static readonly TimeSpan CheckpointInterval = TimeSpan.FromSeconds(5);
 

@@ -116,6 +116,21 @@ public sealed class LeaseClockSpec
     }
 
     [Fact]
+    public void Punctual_first_renewal_of_a_long_lease_leaves_unrenewed_ones_unrecorded_only_briefly()
+    {
+        var events = new LeaseId(8);
+        _clock.Start(new LeaseRecord(Id, TtlSeconds: 3600), At(0), TimeSpan.Zero);
+        _clock.Start(new LeaseRecord(events, TtlSeconds: 3660), At(0), TimeSpan.Zero);
+        Record(1100);
+
+        _clock.Renew(Id, At(1200), out var needsLog);
+        _clock.CheckpointedLike(Id, At(1200)).ToList().ForEach(cleared => _clock.Recorded(cleared, 0));
+
+        Assert.True(needsLog);
+        Assert.Equal([(events, 2360L)], _clock.TakeOverdue(At(1300), int.MaxValue));
+    }
+
+    [Fact]
     public void Checkpoints_to_clear_with_a_late_renewal_exclude_expired_leases_and_other_classes()
     {
         (int Ttl, int Recorded)[] leases = [(8, 4), (15, 4), (16, 4), (7, 4), (8, 1), (8, 0)];
