@@ -7,7 +7,7 @@ using ActorEtcd.Specs.Support;
 using Akka.Configuration;
 using Xunit;
 
-namespace ActorEtcd.Specs.Persistence.Serialization;
+namespace ActorEtcd.Specs.Host.Server;
 
 /// <summary>The server serializes only types with an explicit binding.</summary>
 public sealed class RefusingSerializerSpec() : LongTimeoutTestKit(
