@@ -237,17 +237,18 @@ public sealed class EtcdNodeAuthSpec : LongTimeoutTestKit
         Assert.Equal(BytesOf(view), BytesOf(edge));
     }
 
+    // The thread's counter can jump by kilobytes while other specs run, which would show in a mean.
     private static long BytesOf(Func<long> read)
     {
-        const int Calls = 1_000;
-        read();
-        var before = GC.GetAllocatedBytesForCurrentThread();
-        for (var i = 0; i < Calls; i++)
+        var bytes = new long[1_000];
+        for (var i = 0; i < bytes.Length; i++)
         {
+            var before = GC.GetAllocatedBytesForCurrentThread();
             read();
+            bytes[i] = GC.GetAllocatedBytesForCurrentThread() - before;
         }
 
-        return (GC.GetAllocatedBytesForCurrentThread() - before) / Calls;
+        return bytes.Order().ElementAt(bytes.Length / 2);
     }
 
     private void SetUp()
