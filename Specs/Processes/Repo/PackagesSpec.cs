@@ -13,8 +13,7 @@ namespace ActorEtcd.Specs.Processes.Repo;
 
 /// <summary>
 /// The packages of <c>dotnet pack</c>, as used without a clone of the repository: in a new project and as a tool. What they depend on
-/// comes from the folder that the build has filled, or from the machine's own package source. The published program has no part in it,
-/// so these run while that is compiled.
+/// comes from the folder that the build has filled, or from the machine's own package source.
 /// </summary>
 [StartsEarly]
 public sealed class PackagesSpec(PackagesSpec.Feed feed) : IClassFixture<PackagesSpec.Feed>
