@@ -310,7 +310,9 @@ internal sealed partial class LeaseActor : UntypedActor, IWithTimers
 
     private void Confirm(CaughtUp caughtUp)
     {
-        // A barrier also succeeds through a new leader, and can overtake LeadershipChanged.
+        // A barrier also succeeds through a new leader, and its result can arrive before LeadershipChanged. Without the
+        // check of Raft's term, a deposed leader would take that for its own confirmation, and acknowledge renewals
+        // that the real leader never sees.
         if (caughtUp.Term == _term && _raftTerm() <= _term)
         {
             // Shorter than a silence that starts an election, because a successor could revoke the lease.
@@ -427,7 +429,8 @@ internal sealed partial class LeaseActor : UntypedActor, IWithTimers
 
     private void RevokeExpired(int atLeast)
     {
-        // A fence term of 0 would let the revoke take effect in any term.
+        // A revoke with a fence term of 0 takes effect in any term. It could reach the next leader after that one has
+        // renewed the lease, and so take a lock from a live holder.
         Invariant.Check(IsLeader && _isPrimary && _term > 0, $"leases would expire without leading term {_term}");
         var capacity = Math.Max(atLeast, LeaseSettings.RevokesInFlightMax - _revoking.Count);
         _clock.TakeExpired(LeaseTime, capacity, LeaseSettings.RevokeRetryInterval, _expired);

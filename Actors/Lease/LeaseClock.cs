@@ -81,7 +81,9 @@ internal sealed class LeaseClock
             _suspendedUntil[timing.TtlClass] = Max(SuspendedUntil(timing), now + pause);
         }
 
-        // A new leader's grace period is never cut short: it covers the last renewals of its predecessor.
+        // A deposed leader can still acknowledge a renewal shortly after this one was elected. The grace period of
+        // Start covers that renewal. If this renewal shortened it, the lease could end while its holder relies on the
+        // other.
         var expiry = now + TimeSpan.FromSeconds(timing.Record.TtlSeconds);
         timing.Expiry = expiry > timing.Expiry ? expiry : timing.Expiry;
         timing.RenewedAt = now;

@@ -36,7 +36,11 @@ internal static class EarlyCommit
         }
     }
 
-    /// <summary>Both followers must be healthy: if one fails, reads wait for the other's disk.</summary>
+    /// <summary>
+    /// A follower that fails after an announcement may have committed the entry and served it. Reads must then wait
+    /// until the leader commits it too, which takes the other follower's disk. So both followers must be healthy, or
+    /// one failure would put a slow disk in the way of all reads.
+    /// </summary>
     public static bool MayAnnounce(RaftState s, Leadership leading)
     {
         var isSettled = s.Log.CommitIndex >= Math.Max(leading.TermStartIndex, leading.LastControlIndex)
@@ -53,7 +57,9 @@ internal static class EarlyCommit
 
     public static void OnHeartbeatReply(Progress progress, PeerMessage.HeartbeatReply m)
     {
-        // After a restart, the member's commit index says nothing about what its last launch has served.
+        // A follower can commit an entry early, serve it, and restart with a lower commit index. If the leader believed
+        // that index, a later read could miss the entry. So a new ticket counts as if all that was announced had been
+        // served.
         var served = m.Ticket == progress.Ticket ? Math.Min(m.CommitIndex, progress.Announced) : progress.Announced;
         (progress.CommittedEarly, progress.Ticket) = (Math.Max(progress.CommittedEarly, served), m.Ticket);
     }
@@ -77,6 +83,11 @@ internal static class EarlyCommit
         }
     }
 
-    /// <summary>Makes all announcements so far void, including those still under way.</summary>
+    /// <summary>
+    /// Makes all announcements so far void, including those still under way. Suppose that the leader announces an
+    /// entry, loses its disk, and asks this member where its log ends. If the entry and its announcement arrived after
+    /// that report, this member would commit an entry that only it has, and the other two could elect a leader without
+    /// it.
+    /// </summary>
     public static void ChangeTicket(RaftState s) => (s.Ticket, s.LeaderDurableIndex) = (s.Ticket + 1, 0);
 }

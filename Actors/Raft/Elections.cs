@@ -12,25 +12,32 @@ internal static class Elections
     /// <summary>Restarts the election timeout.</summary>
     public static void ResetDeadline(RaftState s, List<RaftEffect> fx)
     {
-        // Without pre-votes, a candidate that cannot win begins term after term. That must not postpone this member's
-        // campaign: its log may be the only one that can win before a StartupGuard ends.
+        // Without pre-votes, a peer with a short log loses one election after another, and begins a new term each time.
+        // If each of those terms restarted the timeout here, this member might never campaign, although it has the
+        // longest log. The peers' StartupGuards would then run out, and let the short log win.
         var mayBeOutrun = !s.Settings.PreVote && s.Vote.IsNone && s.Leader.IsNone;
         var awaitsOutcome = s.Leader.IsNone && s.Role != RaftRole.PreCandidate && !mayBeOutrun;
-        var wait = Failover.Wait(s) ?? (awaitsOutcome ? s.Backoff.Factor * s.RandomizedTimeout : s.RandomizedTimeout);
-        var keepsDeadline = mayBeOutrun && s.Now < s.ElectionDeadline && s.ElectionDeadline < s.Now + wait;
-        s.ElectionDeadline = keepsDeadline ? s.ElectionDeadline : s.Now + wait;
+        var timeout = awaitsOutcome ? s.Backoff.Factor * s.RandomizedTimeout : s.RandomizedTimeout;
+        var deadline = s.Now + (Failover.Wait(s) ?? timeout);
+        var wouldPostpone = s.Now < s.ElectionDeadline && s.ElectionDeadline < deadline;
+        s.ElectionDeadline = mayBeOutrun && wouldPostpone ? s.ElectionDeadline : deadline;
         ArmTimer(s, fx);
     }
 
-    /// <summary>A member that follows in memory while its disk hangs would win pre-votes, and then never ask for votes.</summary>
-    public static bool MayCampaign(RaftState s) =>
-        s.Configuration.IsVoter(s.Id)
-        && LogRecovery.Allows(s, s.Term + 1, new LogEnd(s.Log.LastTerm, s.Log.LastIndex))
-        && s.Install is not { IsInstalling: true }
-        && !(s.Log.DurableIndex < s.Log.CommitIndex && s.Health.Disk.IsStalled(s.Now))
-        && s.Incarnations is not { ConflictWith.IsNone: false }
-        && !Membership.HasUnappliedChange(s)
-        && (s.Configuration.IsSoleVoter(s.Id) || IsEligible(s, s.Log.LastIndex, s.Log.LastTerm));
+    public static bool MayCampaign(RaftState s)
+    {
+        // A member whose disk hangs keeps receiving entries into memory, so its log looks current and wins pre-votes.
+        // Its peers would then hold back for a campaign that never comes, because it cannot write its own vote.
+        var isDiskHung = s.Log.DurableIndex < s.Log.CommitIndex && s.Health.Disk.IsStalled(s.Now);
+        var isReplacingLog = s.Install is { IsInstalling: true };
+        var hasHistoryConflict = s.Incarnations is { ConflictWith.IsNone: false };
+        var isFit = !isDiskHung && !isReplacingLog && !hasHistoryConflict;
+        return isFit
+            && s.Configuration.IsVoter(s.Id)
+            && LogRecovery.Allows(s, s.Term + 1, new LogEnd(s.Log.LastTerm, s.Log.LastIndex))
+            && !Membership.HasUnappliedChange(s)
+            && (s.Configuration.IsSoleVoter(s.Id) || IsEligible(s, s.Log.LastIndex, s.Log.LastTerm));
+    }
 
     public static void OnTimeout(RaftState s, List<RaftEffect> fx)
     {
@@ -139,7 +146,9 @@ internal static class Elections
     {
         var granted = m.Term > s.Term && MaySupport(s, m, m.LastIndex, m.LastTerm);
 
-        // A new term would void a vote that is still on its way: this member's, or the sender's for this member.
+        // With slow disks, an election can outlast the election timeout. If this pre-vote were granted, its sender
+        // would begin the next term and void the vote that is still on its way: this member's, or the sender's for this
+        // member. That could repeat in every term, and no election would finish.
         var isVotePending = s.IsWritingVote || (s.Role == RaftRole.Candidate && !s.Votes.ContainsKey(m.From));
         if (granted && (isVotePending || !Failover.TryYield(s, m, fx)))
         {
@@ -164,7 +173,9 @@ internal static class Elections
         var isFree = s.Vote == m.From || (s.Vote.IsNone && s.Leader.IsNone);
         if (!isFree || !MaySupport(s, m, m.LastIndex, m.LastTerm))
         {
-            // The delay makes a candidate that cannot win back off, instead of outrunning this disk with new terms.
+            // Each new term costs this member an fsync. A losing candidate with a faster disk could begin terms more
+            // quickly than they are written here, and this member would never get to campaign. A refusal that waits for
+            // the disk shows the candidate how slow it is, so that it backs off.
             Durability.SendWhenDurable(s, new PeerMessage.VoteReply(s.Id, m.From, s.Term, Granted: false), fx);
             SendCommitHint(s, m.From, m.LastIndex, fx);
             return;
@@ -175,7 +186,8 @@ internal static class Elections
             Terms.SetVote(s, m.From, fx);
         }
 
-        // A pre-vote of this member must not go on to depose the candidate.
+        // This ends any pre-vote of this member. If that succeeded later, the member would begin the next term and
+        // depose the candidate that it has just voted for.
         BecomeFollower(s, s.Leader, fx);
         Durability.SendWhenDurable(s, new PeerMessage.VoteReply(s.Id, m.From, s.Term, Granted: true), fx);
     }

@@ -16,7 +16,10 @@ internal static class Failover
     /// <summary>The stagger between pre-candidates, as a fraction of the heartbeat interval.</summary>
     private const int StaggersPerHeartbeat = 10;
 
-    /// <summary>Without both, one member's false report would depose a healthy leader.</summary>
+    /// <summary>
+    /// One member can wrongly believe that the leader is gone. Without pre-votes it would begin a new term, and without
+    /// check-quorum its peers would support it although they hear the leader. Either would depose a healthy leader.
+    /// </summary>
     public static bool IsEnabled(RaftSettings settings) => settings.PreVote && settings.CheckQuorum;
 
     public static void Begin(RaftState s, List<RaftEffect> fx)
@@ -72,7 +75,8 @@ internal static class Failover
             return true;
         }
 
-        if (s.Role == RaftRole.PreCandidate && (m.LastIndex, m.LastTerm) == (s.Log.LastIndex, s.Log.LastTerm) && s.Id.CompareTo(m.From) < 0)
+        var hasEqualLog = (m.LastIndex, m.LastTerm) == (s.Log.LastIndex, s.Log.LastTerm);
+        if (s.Role == RaftRole.PreCandidate && hasEqualLog && s.Id.CompareTo(m.From) < 0)
         {
             return false;
         }

@@ -128,7 +128,11 @@ internal sealed class RaftState
     /// <summary>The last write of the term and vote.</summary>
     public long VoteSequence { get; internal set; }
 
-    /// <summary>Whether the term or vote is not durable yet. Another term would only queue behind it.</summary>
+    /// <summary>
+    /// Whether the term or vote is not durable yet. The election timeout starts no campaign meanwhile. On a disk that
+    /// is slower than the timeout, each new term would wait for the write of the last one, and be over before its own
+    /// write had finished.
+    /// </summary>
     public bool IsWritingVote => VoteSequence > Persist.Acknowledged;
 
     /// <summary>The leader asked for a campaign while a committed change of the group was not in force here yet.</summary>

@@ -20,6 +20,9 @@ internal static class Reads
         else
         {
             s.ForwardedReads.Add(context, (s.Now, null));
+
+            // A recovering member may have voted in a later term and forgotten it. If it confirmed this term, a deposed
+            // leader could count it as part of a quorum, and return a stale read index.
             var confirmedTerm = s.Recovery is null ? s.Term : 0;
             fx.Add(new RaftEffect.Send(new PeerMessage.RequestReadIndex(s.Id, s.Leader, context, confirmedTerm)));
         }
@@ -46,7 +49,8 @@ internal static class Reads
         }
         else if (m.IsUncommitted && m.Index > s.Log.CommitIndex)
         {
-            // The next leader's log may never reach that index, so the read must still be repeatable.
+            // If the leader failed now, its successor's log might never reach that index, and the read would hang. It
+            // stays pending here instead, where a change of leader refuses it, so that it is sent again.
             s.ForwardedReads[m.Context] = (read.AskedAt, m.Index);
         }
         else
@@ -159,7 +163,11 @@ internal static class Reads
         return true;
     }
 
-    /// <summary>Whether the commit index has reached all that a follower may have committed before the round.</summary>
+    /// <summary>
+    /// Whether the commit index has reached all that a follower may have committed before the round. Under early
+    /// commit, a follower can acknowledge a put before the leader knows that it is committed. A read at the leader's
+    /// commit index would then miss a write that had completed before the read began.
+    /// </summary>
     private static bool IsCovered(RaftState s, Leadership leading, ReadRounds.Round round)
     {
         for (var i = 0; round.Index > s.Log.CommitIndex && i < leading.Members.Count; i++)

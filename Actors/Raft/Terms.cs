@@ -52,7 +52,9 @@ internal static class Terms
     {
         var isPreVote = message is PeerMessage.RequestPreVote;
 
-        // The winner of a pre-vote deposes even a leader that has returned. Ignoring it would leave none for a timeout.
+        // A member that hears a leader ignores candidates, except in a term for which it has granted a pre-vote.
+        // Suppose that the leader was only paused, and returns after that pre-vote. The candidate has already begun its
+        // term, which will depose the leader. If it got no votes, nobody would lead until the next timeout.
         var isUnexpectedVote = message is PeerMessage.RequestVote { Transfer: false } && message.Term != s.PreVotedTerm;
         if ((isPreVote || isUnexpectedVote) && HoldsLease(s))
         {

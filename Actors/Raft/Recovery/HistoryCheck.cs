@@ -26,7 +26,11 @@ internal static class HistoryCheck
         message.Stamp?.Matched is var (term, _) && s.Leader != message.From && s.Log.Terms.StartOf(term) is null
         && (!s.Leader.IsNone || !s.Incarnations!.SeenBy.ContainsKey(message.From));
 
-    /// <summary>A later term makes a candidate's log the better one only within one history. It may not know that it has committed that term.</summary>
+    /// <summary>
+    /// Whether the candidate's log lacks an entry that is committed here. Raft prefers the log with the later last
+    /// term, because in one history such a log holds every committed entry. A candidate from another history can have a
+    /// later term without them, and as leader it would overwrite acknowledged writes.
+    /// </summary>
     public static bool LacksCommitted(RaftLog log, PeerMessage request, long lastIndex) =>
         request.Stamp?.Log is { } candidate && !log.IsEmpty && (lastIndex < log.CommitIndex || log.Terms.DiffersAt(log.CommitIndex, candidate.Terms));
 

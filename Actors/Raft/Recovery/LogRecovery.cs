@@ -46,13 +46,16 @@ internal static class LogRecovery
     /// <summary>Asks the members whose status is still needed. Called about once per election timeout.</summary>
     public static void Ask(RaftState s, List<RaftEffect> fx)
     {
-        // The request makes the leader forget what this member acknowledged, so a restart must already know about the recovery.
+        // The request makes the leader forget what this member acknowledged, and that memory is the evidence of the
+        // loss. If the member crashed before its status was durable, it would restart as an ordinary voter with a short
+        // log, and the leader could no longer tell.
         if (s.Recovery is not { FinalWrite: null } recovery || s.Incarnations is { Durable.Status: not IncarnationStatus.Recovering })
         {
             return;
         }
 
-        Request(s, recovery, recovery.Floor is null || s.Leader.IsNone ? PeersOf(s, recovery) : MustAskLeader(s, recovery) ? [s.Leader] : [], fx);
+        var needsAllReports = recovery.Floor is null || s.Leader.IsNone;
+        Request(s, recovery, needsAllReports ? PeersOf(s, recovery) : MustAskLeader(s, recovery) ? [s.Leader] : [], fx);
         if (++recovery.Rounds >= RoundsBeforeWarning && int.IsPow2(recovery.Rounds) && ObstacleOf(s, recovery) is { } obstacle)
         {
             fx.Add(new RaftEffect.RecoveryWaits(obstacle));
@@ -64,7 +67,9 @@ internal static class LogRecovery
         var status = s.Leading is not null ? RecoveryStatus.Leading
             : s.Recovery is not null ? RecoveryStatus.LogLost : RecoveryStatus.Following;
 
-        // A reported configuration excuses the voters that it removes, so the entries up to it must outlive a crash of this member.
+        // The recovering member does not ask a voter that the reported configuration has removed. If a crash then took
+        // the removal from this log, the removed voter could hold the only copy of committed entries, and a leader
+        // could be elected without them.
         if ((status == RecoveryStatus.Following && Membership.HasUnappliedChange(s)) || Membership.HasUnflushedChange(s))
         {
             fx.Add(new RaftEffect.Ignore(m, "the configuration to report is not applied and durable yet"));
@@ -112,7 +117,9 @@ internal static class LogRecovery
             asked = [];
         }
 
-        if (recovery is { Floor: not null, FinalWrite: null } && ((isNewLoss && recovery.Survey.IsQuorumLost) || recovery.Survey.Conflict is not null))
+        var reliesOnFloor = recovery is { Floor: not null, FinalWrite: null };
+        var isQuorumNewlyLost = isNewLoss && recovery.Survey.IsQuorumLost;
+        if (reliesOnFloor && (isQuorumNewlyLost || recovery.Survey.Conflict is not null))
         {
             // The floor may rest on a report from a member that had lost data without knowing it, or has lost it since.
             recovery.Floor = null;

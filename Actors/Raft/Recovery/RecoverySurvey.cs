@@ -59,7 +59,9 @@ internal sealed class RecoverySurvey(MemberId self, RaftConfiguration group)
     /// <returns>Whether the earlier reports were discarded, and must be requested again.</returns>
     public bool Record(PeerMessage.RecoveryStatusReply reply)
     {
-        // The sender may have won an election with this member's forgotten vote after those were made, and has forgotten that too.
+        // Suppose that the sender won an election with this member's forgotten vote after the other peers had reported,
+        // and then lost its data too. No report so far would show that term or its entries, and this member could vote
+        // in it a second time. So the peers that still have their logs are asked again.
         var isNewLoss = reply.Status == RecoveryStatus.LogLost && !HasLostData(reply.From);
         if (isNewLoss)
         {

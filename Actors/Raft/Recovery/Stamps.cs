@@ -46,7 +46,9 @@ internal static class Stamps
             }
         }
 
-        // Only after a peer has accepted it, so that a copy cannot count past a lost launch by restarting out of reach.
+        // A launch gets a new number only once a peer has accepted its old one. Otherwise an old copy of the directory
+        // could restart a few times while it is cut off, count past the launch that its peers remember, and be taken
+        // for current although it lacks acknowledged entries.
         if (!known.IsRenewed && s.Recovery is null && stamp.Receiver == known.Table.Own)
         {
             known.Renew(known.Table.Own.Recoveries, fx);

@@ -29,10 +29,11 @@ internal sealed class StartupGuard(TimeSpan startedAt, TimeSpan electionTimeout)
     public bool Allows(RaftState s, long lastIndex, long lastTerm)
     {
         var validFor = ReportTimeouts * electionTimeout;
-        var isWaiting = s.Now - startedAt < validFor
-            && (Membership.HasUnappliedChange(s) || s.Configuration.Voters.Any(voter => voter != s.Id && !_reports.ContainsKey(voter)));
-        return !isWaiting
-            && !_reports.Values.Any(report => s.Now - report.At < validFor && (report.Term, report.Index).CompareTo((lastTerm, lastIndex)) > 0);
+        var lacksReport = s.Configuration.Voters.Any(voter => voter != s.Id && !_reports.ContainsKey(voter));
+        var isWaiting = s.Now - startedAt < validFor && (Membership.HasUnappliedChange(s) || lacksReport);
+        var knowsLongerLog = _reports.Values.Any(report =>
+            s.Now - report.At < validFor && (report.Term, report.Index).CompareTo((lastTerm, lastIndex)) > 0);
+        return !isWaiting && !knowsLongerLog;
     }
 
     /// <summary>The member leads, has caught up with a leader, or has waited long enough.</summary>
