@@ -7,9 +7,10 @@ export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_CLI_UI_LANGUAGE=en
 # Compilers and specs JIT-compile most of their code, and W^X double mapping would add a tenth to their CPU time.
 export DOTNET_EnableWriteXorExecute=0
 
-# With a gen0 budget of 128 MiB, compilers use a fifth less CPU time.
+# With a gen0 budget of 128 MiB, compilers use a fifth less CPU time. They also end before the runtime's profiles of
+# their code would pay off.
 compile() {
-  DOTNET_GCgen0size=8000000 dotnet "$@" -c Release --nologo -v quiet
+  DOTNET_TieredPGO=0 DOTNET_GCgen0size=8000000 dotnet "$@" -c Release --nologo -v quiet
 }
 
 # Publishes the program, unless ACTOR_ETCD_BINARY names one.

@@ -20,9 +20,8 @@ check() {
   read -ra defines <<< "-D${bounds// / -D}"
   began=$SECONDS
 
-  # A search that stops at a planted bug is shorter than optimizing its program.
+  # Optimizing the program of a quick search would take longer than the search.
   options=(-O0)
-  [ "$expected" != holds ] || options=(-O1)
   [ "$tier" = quick ] || options=(-O2 -DCOLLAPSE)
   cd "$work/$name"
   main=lifecycle.pml
