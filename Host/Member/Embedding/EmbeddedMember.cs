@@ -19,6 +19,7 @@ internal sealed class EmbeddedMember : IExtension
 
     public EmbeddedMember(ActorSystem system)
     {
+        AkkaAssumptions.Require();
         var setup = EmbeddedNodeSetup.Of(system);
         var section = setup.Edit(EmbeddedSettings.SectionOf(system.Settings.Config));
         var settings = EmbeddedSettings.Read(section);
