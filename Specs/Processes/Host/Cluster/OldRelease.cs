@@ -19,6 +19,8 @@ internal sealed class OldRelease
 
     public static OldRelease V040 { get; } = new("c3939d79");
 
+    public static OldRelease V050 { get; } = new("5bf5c14f");
+
     public Task<string> BinaryAsync() => _binary.Value;
 
     private static async Task<string> BuildAsync(string commit)
