@@ -11,6 +11,7 @@ public sealed partial class PagesSpec
     [
         .. Directory.GetFiles(Repository.Root, "*.md").Select(static file => Path.GetFileName(file)),
         .. Repository.Files("docs", ".md"),
+        "Host/README.md",
     ];
 
     [Fact]

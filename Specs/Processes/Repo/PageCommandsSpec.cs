@@ -15,6 +15,8 @@ namespace ActorEtcd.Specs.Processes.Repo;
 /// </summary>
 public sealed partial class PageCommandsSpec
 {
+    private const string BuiltProgram = "dotnet Host/bin/Release/net10.0/actor-etcd.dll";
+
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(5);
 
     [Theory]
@@ -86,7 +88,7 @@ public sealed partial class PageCommandsSpec
         "sh serve" => Serving(commands.TrimEnd()),
         "sh demo" => StartingDemo(commands.TrimEnd(), demoPort),
         "text demo" => string.Concat(commands.TrimEnd().Split('\n').Select(static line => $"echo '{line}' >&${{DEMO[1]}}; await_prompt\n")),
-        _ => commands,
+        _ => commands.Replace(BuiltProgram, "bin/actor-etcd", StringComparison.Ordinal),
     };
 
     /// <summary>Pastes the lines that the demo prints for another terminal, as the reader does.</summary>
