@@ -54,7 +54,7 @@ helm package Host/packaging/chart --destination "$output"
 
 stage "the packages"
 dotnet restore ActorEtcd.sln --nologo -v quiet
-for project in Host Host/{TestKit,ServiceDiscovery,DistributedLock}; do dotnet build "$project" -c Release --no-restore --nologo -v quiet; done
+for project in Host Host/{TestKit,ServiceDiscovery,DistributedLock,Aspire}; do dotnet build "$project" -c Release --no-restore --nologo -v quiet; done
 dotnet pack ActorEtcd.sln -c Release --no-build --nologo -v quiet -o "$output"
 
 # The native programs are compiled from the same libraries that were packed. They have no symbols to embed sources in.

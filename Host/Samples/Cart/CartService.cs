@@ -2,20 +2,11 @@ using ActorEtcd.Client;
 
 namespace ActorEtcd.Samples.Cart;
 
-/// <summary>One instance of the web service, with a member of the store inside.</summary>
+/// <summary>One instance of the web service.</summary>
 internal static class CartService
 {
-    public static WebApplication Build(WebApplicationBuilder builder, Layout layout, int instance)
+    public static WebApplication Build(WebApplicationBuilder builder, string name)
     {
-        var name = Layout.NameOf(instance);
-        builder.Services.AddEtcd(etcd =>
-        {
-            etcd.Name = name;
-            etcd.DataDirectory = Path.Combine(layout.Data, name);
-            etcd.InitialCluster = layout.Cluster;
-            etcd.ClientUrls = layout.ClientUrlOf(instance);
-        });
-
         // Any free port will do, because the gateway finds it in the store.
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Services.AddEtcdServiceRegistration("cart");

@@ -3,15 +3,13 @@ using Yarp.ReverseProxy.Configuration;
 
 namespace ActorEtcd.Samples.Cart;
 
-/// <summary>Forwards every request to <c>http://cart</c>. It is a client of the instances' store.</summary>
+/// <summary>Forwards every request to <c>http://cart</c>.</summary>
 internal static class Gateway
 {
-    public static WebApplication Build(WebApplicationBuilder builder, Layout layout)
+    public static WebApplication Build(WebApplicationBuilder builder)
     {
         var route = new RouteConfig { RouteId = "all", ClusterId = "cart", Match = new() { Path = "{**path}" } };
         var cart = new Dictionary<string, DestinationConfig> { ["cart"] = new() { Address = "http://cart" } };
-        builder.WebHost.UseUrls(layout.GatewayUrl);
-        builder.Services.AddEtcd(etcd => etcd.Endpoints = layout.Endpoints);
         builder.Services.AddEtcdServiceDiscovery();
         builder.Services.AddReverseProxy()
             .LoadFromMemory([route], [new ClusterConfig { ClusterId = "cart", Destinations = cart }])
@@ -19,7 +17,7 @@ internal static class Gateway
 
         var app = builder.Build();
         app.MapReverseProxy(proxy => proxy.Use(TryEachInstanceAsync));
-        app.Lifetime.ApplicationStarted.Register(() => Console.WriteLine($"gateway: try curl {layout.GatewayUrl}"));
+        app.Lifetime.ApplicationStarted.Register(() => Console.WriteLine($"gateway: try curl {app.Urls.First()}"));
         return app;
     }
 

@@ -1,5 +1,6 @@
 // With --instance this is one instance of the service. Without, it is the gateway, which launches three of them.
 // See docs/embedding/applications.md.
+using ActorEtcd.Client;
 using ActorEtcd.Samples.Cart;
 
 var options = new ConfigurationBuilder().AddCommandLine(args).Build();
@@ -8,13 +9,29 @@ var builder = WebApplication.CreateSlimBuilder();
 builder.Logging.AddSimpleConsole(console => console.SingleLine = true)
     .SetMinimumLevel(LogLevel.Error)
     .AddFilter("ActorEtcd", LogLevel.Information);
-if (options.GetValue<int?>("instance") is { } instance)
+var instance = options.GetValue<int?>("instance");
+if (builder.Configuration.GetConnectionString("etcd") is { } endpoints)
+{
+    // Aspire runs the store and the instances.
+    builder.Services.AddEtcd(etcd => etcd.Endpoints = endpoints);
+}
+else if (instance is { } member)
 {
     Launcher.ExitWithLauncher();
-    CartService.Build(builder, layout, instance).Run();
+    builder.Services.AddEtcd(etcd =>
+    {
+        etcd.Name = Layout.NameOf(member);
+        etcd.DataDirectory = Path.Combine(layout.Data, Layout.NameOf(member));
+        etcd.InitialCluster = layout.Cluster;
+        etcd.ClientUrls = layout.ClientUrlOf(member);
+    });
 }
 else
 {
     Launcher.Start(layout);
-    Gateway.Build(builder, layout).Run();
+    builder.WebHost.UseUrls(layout.GatewayUrl);
+    builder.Services.AddEtcd(etcd => etcd.Endpoints = layout.Endpoints);
 }
+
+var app = instance is null ? Gateway.Build(builder) : CartService.Build(builder, Layout.NameOf(instance.Value));
+app.Run();

@@ -16,6 +16,7 @@ public sealed partial class EmbeddingPageSpec
     [Theory]
     [InlineData("README.md", "Specs/Processes/Repo/ReadmeSpec.cs")]
     [InlineData("docs/embedding/applications.md", "Specs/Host/Repo/ApplicationsPageSpec.cs")]
+    [InlineData("docs/embedding/aspire.md", "Host/Samples/CartAppHost/AppHost.cs")]
     [InlineData("docs/embedding/embedding.md", "Specs/Processes/Repo/EmbeddingPageSpec.cs")]
     [InlineData("docs/embedding/hosting.md", "Specs/Processes/Repo/HostingPageSpec.cs")]
     [InlineData("docs/embedding/journal-migration.md", "Specs/Processes/Host/Member/AkkaPersistence/Sql/SqlOracleSpec.cs")]

@@ -108,9 +108,11 @@ public sealed class PackagesSpec(PackagesSpec.Feed feed) : IClassFixture<Package
         var framework = Assert.Single(dependencies.Select(static element => element.Attribute("targetFramework")?.Value).OfType<string>().Distinct());
         var akka = dependencies
             .Where(static element => element.Attribute("id")?.Value.StartsWith("Akka", StringComparison.Ordinal) == true)
-            .Max(static element => System.Version.Parse(element.Attribute("version")!.Value));
+            .Select(static element => element.Attribute("version")!.Value)
+            .Distinct().Single().Trim('[', ')').Split(',').Select(System.Version.Parse).ToArray();
+        var range = $"{akka[0]} or newer, below {akka[1].ToString(2)}";
         Assert.Contains(
-            $".NET {System.Version.Parse(framework["net".Length..]).Major} and Akka.NET {akka} or newer",
+            $".NET {System.Version.Parse(framework["net".Length..]).Major} and Akka.NET {range}",
             Repository.Read(InstallPage).ReplaceLineEndings(" "),
             StringComparison.Ordinal);
     }
