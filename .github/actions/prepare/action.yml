@@ -8,7 +8,7 @@ runs:
       with:
         global-json-file: global.json
 
-    - uses: mamba-org/setup-micromamba@v2
+    - uses: mamba-org/setup-micromamba@v3
       with:
         init-shell: none
 
