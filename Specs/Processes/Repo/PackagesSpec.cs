@@ -19,6 +19,7 @@ namespace ActorEtcd.Specs.Processes.Repo;
 public sealed class PackagesSpec(PackagesSpec.Feed feed) : IClassFixture<PackagesSpec.Feed>
 {
     private const string Version = "0.2.0-spec";
+    private const string RepositoryUrl = "https://example.com/actor-etcd";
     private const string InstallPage = "docs/embedding/embedding.md";
 
     private static readonly TimeSpan SampleTimeout = TimeSpan.FromMinutes(4);
@@ -44,6 +45,21 @@ public sealed class PackagesSpec(PackagesSpec.Feed feed) : IClassFixture<Package
             ],
             files.Select(Path.GetFileName).Order(StringComparer.Ordinal));
         Assert.All([.. Libraries, "actor-etcd"], package => Assert.Contains("LICENSE", feed.FilesOf(package)));
+    }
+
+    [Fact]
+    public void Readme_of_each_package_links_into_the_repository_by_its_address()
+    {
+        const string Tag = $"{RepositoryUrl}/blob/v{Version}/";
+        Assert.All([.. Libraries, "actor-etcd"], package =>
+        {
+            var page = feed.FilesOf(package).Single(static file => file.EndsWith(".md", StringComparison.Ordinal));
+            var text = feed.Read(package, page);
+            Assert.DoesNotMatch(@"\]\((?!https?://)", text);
+            string[] paths = [.. text.Split(Tag).Skip(1).Select(static rest => rest.Split(')', '#')[0])];
+            Assert.NotEmpty(paths);
+            Assert.All(paths, static path => Assert.True(Path.Exists(Path.Combine(Repository.Root, path)), path));
+        });
     }
 
     [Fact]
@@ -318,7 +334,9 @@ public sealed class PackagesSpec(PackagesSpec.Feed feed) : IClassFixture<Package
         public async Task InitializeAsync()
         {
             var packages = System.IO.Path.Combine(Path, "feed");
-            await DotnetAsync("pack", Repository.Root, "-c", Configuration, "--no-build", "-o", packages, $"-p:Version={Version}");
+            await DotnetAsync(
+                "pack", Repository.Root, "-c", Configuration, "--no-build", "-o", packages, $"-p:Version={Version}",
+                $"-p:RepositoryUrl={RepositoryUrl}");
             await File.WriteAllTextAsync(
                 System.IO.Path.Combine(Path, "nuget.config"),
                 """<configuration><packageSources><add key="packed" value="feed" /></packageSources></configuration>""");
@@ -334,10 +352,12 @@ public sealed class PackagesSpec(PackagesSpec.Feed feed) : IClassFixture<Package
             return [.. archive.Entries.Select(static entry => entry.FullName)];
         }
 
-        public string DescriptionOf(string package)
+        public string DescriptionOf(string package) => Read(package, $"{package}.nuspec");
+
+        public string Read(string package, string file)
         {
             using var archive = ZipFile.OpenRead(System.IO.Path.Combine(Path, "feed", $"{package}.{Version}.nupkg"));
-            using var reader = new StreamReader(archive.GetEntry($"{package}.nuspec")!.Open());
+            using var reader = new StreamReader(archive.GetEntry(file)!.Open());
             return reader.ReadToEnd();
         }
 
