@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using ActorEtcd.Host.Client.Tls.Platform;
-using NSec.Cryptography;
 
 namespace ActorEtcd.Host.Client.Tls;
 
@@ -19,16 +18,16 @@ internal sealed class Ed25519Certificate
                 "its Ed25519 key needs OpenSSL 3 (libssl.so.3) on Linux; install that, or use a certificate with an ECDSA or RSA key");
         }
 
-        var document = DocumentIn(keyPem);
-        using var key = Ed25519Keys.FromPrivateKey(document);
-        if (!key.PublicKey.Export(KeyBlobFormat.RawPublicKey).AsSpan().SequenceEqual(certificate.PublicKey.EncodedKeyValue.RawData))
+        var seed = Ed25519Keys.SeedOf(DocumentIn(keyPem));
+        var publicKey = Ed25519Keys.Algorithm.PublicKeyOf(seed);
+        if (!publicKey.AsSpan().SequenceEqual(certificate.PublicKey.EncodedKeyValue.RawData))
         {
             throw new CryptographicException("tls: private key does not match public key");
         }
 
         Certificate = certificate;
         Issuers = issuers;
-        Key = OpenSslHandshake.Ed25519Key(Ed25519Keys.SeedOf(document));
+        Key = OpenSslHandshake.Ed25519Key(seed);
     }
 
     public X509Certificate2 Certificate { get; }

@@ -3,7 +3,6 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Host.Config;
-using NSec.Cryptography;
 
 namespace ActorEtcd.Host.Server.Api.Auth;
 
@@ -115,13 +114,14 @@ internal sealed class JwtKey
 
     private static JwtKey EdDsa(string method, byte[] publicKey, byte[] privateKey)
     {
-        var algorithm = SignatureAlgorithm.Ed25519;
-        var full = privateKey.Length == 0 ? null : Ed25519Keys.FromPrivateKey(Document(privateKey, "PRIVATE KEY"));
+        var algorithm = Ed25519Keys.Algorithm;
+        var full = privateKey.Length == 0 ? null : Ed25519Keys.SeedOf(Document(privateKey, "PRIVATE KEY"));
         var open = publicKey.Length == 0
             ? null
             : Ed25519Keys.FromPublicKey(CertificateOf(publicKey)?.PublicKey.ExportSubjectPublicKeyInfo() ?? Document(publicKey, "PUBLIC KEY"));
-        CheckPair(full?.PublicKey.Export(KeyBlobFormat.RawPublicKey), open?.Export(KeyBlobFormat.RawPublicKey));
-        var verifier = full?.PublicKey ?? open!;
+        var derived = full is null ? null : algorithm.PublicKeyOf(full);
+        CheckPair(derived, open);
+        var verifier = derived ?? open!;
         return new JwtKey(
             method,
             full is null ? null : data => algorithm.Sign(full, data),

@@ -4,8 +4,6 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Specs.Support;
-using NSec.Cryptography;
-using X509PublicKey = System.Security.Cryptography.X509Certificates.PublicKey;
 
 namespace ActorEtcd.Specs.Host.Server.Net.Tls;
 
@@ -16,8 +14,8 @@ internal static class Ed25519Files
     public static TlsFiles Issue(TestAuthority authority, string directory, string commonName)
     {
         byte[] document = PrivateKey(RandomNumberGenerator.GetBytes(32));
-        using Key key = Ed25519Keys.FromPrivateKey(document);
-        var open = new X509PublicKey(new Oid(Ed25519Keys.Oid), null, new AsnEncodedData(key.PublicKey.Export(KeyBlobFormat.RawPublicKey)));
+        byte[] key = Ed25519Keys.Algorithm.PublicKeyOf(Ed25519Keys.SeedOf(document));
+        var open = new PublicKey(new Oid(Ed25519Keys.Oid), null, new AsnEncodedData(key));
         var request = new CertificateRequest(new X500DistinguishedName($"CN={commonName}"), open, HashAlgorithmName.SHA256);
         var names = new SubjectAlternativeNameBuilder();
         names.AddDnsName("localhost");
