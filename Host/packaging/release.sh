@@ -61,8 +61,11 @@ dotnet pack ActorEtcd.sln -c Release --no-build --nologo -v quiet -o "$output"
 stage "the archives"
 PUBLISHED= BuildProjectReferences=false EmbedAllSources=false Host/packaging/archives.sh "$output" "$@"
 
-stage "the debs, rpms and images"
-for archive in "$output"/*.tar.gz; do Host/packaging/packages.sh "$archive"; done
+stage "the debs, rpms, images and archives in etcd's layout"
+for archive in "$output"/actor-etcd-*.tar.gz; do
+  Host/packaging/packages.sh "$archive"
+  Host/packaging/etcd-layout.sh "$archive"
+done
 (cd "$output" && sha256sum -- *.tar.gz *.deb *.rpm *.oci.tar *.nupkg *.tgz > SHA256SUMS)
 
 stage "the smoke test"
