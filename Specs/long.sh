@@ -15,6 +15,8 @@
 #   applications client libraries, and Patroni, Vault, Traefik, CoreDNS and Kubernetes through faults; needs root
 #   matrix       single faults under etcd's Go client, beside etcd, and on a pair with an arbiter; needs root
 #   pair         Patroni on two hosts with an arbiter, and a pair's throughput; needs root
+#   kubeadm      Kubernetes on two machines: init, join, the loss of either, and upgrades; needs root
+#   installer    the archive in etcd's layout, of which only the three programs are installed
 #   arm64        the arm64 archive under qemu-user
 #   portable     specs on the portable path and under Wine
 #   format       all of 'dotnet format', which also checks the order of usings
@@ -22,7 +24,7 @@
 #   disk-errors  every disk error, in the JIT build; 'specs' has them in the published program
 #
 # Without a part, all of them run. With --list, it only prints their names.
-# With RELEASE=DIRECTORY, 'guest' and 'arm64' test the output of release.sh instead of building their own.
+# With RELEASE=DIRECTORY, 'guest', 'installer' and 'arm64' test the output of release.sh instead of building their own.
 set -uo pipefail
 export ACTOR_ETCD_SPECS_LONG=1
 source "$(dirname "$0")/build.sh"
@@ -39,6 +41,7 @@ part_isolation() { with_program && "$root/Specs/Benchmarks/isolation.py" --ours 
 part_format() { RunAnalyzers=true dotnet format "$root/ActorEtcd.sln" --verify-no-changes; }
 part_site() { "$root/docs/site/build.py"; }
 part_applications() { with_program && "$root/Specs/Applications/run.py" --ours "$ACTOR_ETCD_BINARY"; }
+part_kubeadm() { with_program && "$root/Specs/Deployment/two-machines.sh" "$ACTOR_ETCD_BINARY"; }
 part_arm64() { "$root/Specs/Deployment/arm64.sh" ${RELEASE:+"$RELEASE"/*-arm64.tar.gz}; }
 part_portable() { "$root/Specs/Portable/run.sh"; }
 
@@ -50,6 +53,11 @@ part_trimmed() {
       -o "$root/.cache/$mode" || return
     ACTOR_ETCD_SPECS_LONG=0 "$root/.cache/$mode/ActorEtcd.Specs.Trimmed" || return
   done
+}
+
+part_installer() {
+  [ -n "${RELEASE:-}" ] || with_program || return
+  "$root/Specs/Deployment/installer.sh" "${RELEASE:-$ACTOR_ETCD_BINARY}"
 }
 
 part_matrix() {
@@ -70,7 +78,8 @@ part_disk-errors() {
     ACTOR_ETCD_BINARY=$root/.cache/program-jit/actor-etcd "$root/test.sh" --filter FullyQualifiedName~DiskErrorSpec "$@"
 }
 
-all=(specs trimmed model mutation deployment guest buckets tenants isolation applications matrix pair arm64 portable format site disk-errors)
+all=(specs trimmed model mutation deployment guest buckets tenants isolation applications matrix pair
+  kubeadm installer arm64 portable format site disk-errors)
 parts=()
 while [ $# -gt 0 ] && [[ $1 != -* ]]; do
   if ! declare -F "part_$1" >/dev/null; then
