@@ -13,6 +13,9 @@ internal sealed class LeaseSweeper(TimeProvider time)
     /// <summary>A caller may still attach keys to a lease that another task's put has just emptied.</summary>
     public static readonly TimeSpan Grace = TimeSpan.FromSeconds(30);
 
+    /// <summary>A put waits for the check, so a lease with more keys takes several turns.</summary>
+    public const int ReadsPerCheckMax = 16;
+
     private readonly Lock _gate = new();
     private readonly Dictionary<LeaseId, Lease> _leases = [];
     private readonly Queue<(Lease Lease, long Since)> _queue = new();
@@ -118,7 +121,7 @@ internal sealed class LeaseSweeper(TimeProvider time)
 
             lease = _queue.Dequeue().Lease;
             lease.IsWritten = lease.Writers > 0;
-            keys = [.. lease.Keys];
+            keys = [.. lease.Keys.Take(ReadsPerCheckMax)];
         }
 
         var isGone = false;
@@ -157,7 +160,9 @@ internal sealed class LeaseSweeper(TimeProvider time)
         var count = await store.CountKeysAsync(lease.Id, stop).ConfigureAwait(false);
         lock (_gate)
         {
-            if (count != 0 || lease.IsWritten)
+            // A write during the check may have attached one of these keys again.
+            lease.Keys.ExceptWith(lease.IsWritten ? [] : keys);
+            if (count != 0 || lease.IsWritten || lease.Keys.Count > 0)
             {
                 return count is null;
             }
@@ -173,7 +178,7 @@ internal sealed class LeaseSweeper(TimeProvider time)
     {
         public LeaseId Id => id;
 
-        /// <summary>The keys that this client has tried to attach.</summary>
+        /// <summary>The keys that this client has tried to attach, and has not found detached since.</summary>
         public HashSet<Bytes> Keys { get; } = [];
 
         public int Writers { get; set; }

@@ -38,6 +38,24 @@ public abstract partial class EtcdContract
     }
 
     [Fact]
+    public async Task Expiring_lease_that_had_many_keys_is_checked_in_parts_and_then_revoked()
+    {
+        var clock = new SweepClock();
+        Etcd.Sweeper = new(clock);
+        var lease = await Etcd.GrantExpiringLeaseAsync(Hour);
+        await Enumerable.Range(0, 2 * LeaseSweeper.ReadsPerCheckMax)
+            .Aggregate(Etcd.Transaction(), (txn, n) => txn.ThenPut($"batch/{n}", "1", lease)).CommitAsync();
+        await Etcd.Transaction().ThenDelete(EtcdRange.Prefix("batch/")).CommitAsync();
+
+        foreach (var isLastPart in new[] { false, true })
+        {
+            clock.Now += LeaseSweeper.Grace;
+            await Etcd.PutExpiringAsync("a", "1", Hour);
+            Assert.Equal(isLastPart, await Etcd.TimeToLiveAsync(lease) is null);
+        }
+    }
+
+    [Fact]
     public async Task Expiring_lease_that_gets_a_key_during_its_check_is_spared()
     {
         await AttachDuringAsync("lease_ttl", isAtEnd: true);
