@@ -2,6 +2,7 @@ using ActorEtcd.Host.DistributedLock;
 using ActorEtcd.Host.Member.Hosting;
 using Medallion.Threading;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 
 #pragma warning disable IDE0130 // Applications import one namespace.
 namespace ActorEtcd.Client;
@@ -15,12 +16,16 @@ public static class EtcdDistributedLockExtensions
     public static IServiceCollection AddEtcdDistributedLocks(
         this IServiceCollection services, Action<EtcdDistributedLockOptions>? configure = null)
     {
-        var options = new EtcdDistributedLockOptions();
-        configure?.Invoke(options);
-        ArgumentNullException.ThrowIfNull(options.Prefix);
-        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(options.TimeToLive, TimeSpan.Zero);
-        return services.AddSingleton<IDistributedLockProvider>(provider => new Provider(
-            provider.GetRequiredService<IEtcd>(), options, provider.GetService<TimeProvider>() ?? TimeProvider.System));
+        const string Type = nameof(EtcdDistributedLockOptions);
+        HostContext.AddTo(services);
+        services.AddOptions<EtcdDistributedLockOptions>().Configure(options => configure?.Invoke(options))
+            .Validate(static options => options.TimeToLive > TimeSpan.Zero, $"{Type}.TimeToLive must be above zero")
+            .Validate(static options => options.Prefix is not null, $"{Type}.Prefix must not be null")
+            .ValidateOnStart();
+        return services.AddSingleton<IDistributedLockProvider>(static provider => new Provider(
+            provider.GetRequiredService<IEtcd>(),
+            provider.GetRequiredService<IOptions<EtcdDistributedLockOptions>>().Value,
+            provider.GetRequiredService<HostContext>().Time));
     }
 
     private sealed class Provider(IEtcd etcd, EtcdDistributedLockOptions options, TimeProvider time)

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using ActorEtcd.Client;
@@ -10,67 +9,100 @@ using Microsoft.Extensions.DependencyInjection;
 namespace ActorEtcd.Host.ServiceDiscovery;
 
 /// <summary>Finds the addresses at which other machines reach this instance.</summary>
-internal static class AdvertisedAddresses
+internal sealed class AdvertisedAddresses
 {
-    public static EndpointRecord[] Of(IServiceProvider services, EtcdRegistrationOptions options)
+    private const string TestServer = "Microsoft.AspNetCore.TestHost.TestServer";
+
+    private readonly MachineAddresses _machine;
+    private readonly EndpointRecord[] _listeners;
+    private readonly IPNetwork? _subnet;
+    private readonly string? _host;
+    private bool _hadNetwork;
+
+    /// <param name="options">Validated options.</param>
+    /// <param name="owner">Marks the addresses that only this process can have.</param>
+    public AdvertisedAddresses(IServiceProvider services, EtcdRegistrationOptions options, string owner)
     {
-        var listeners = options.Urls.Count > 0 ? [.. options.Urls.Select(ParseOption)] : Listeners(services);
-        return listeners.Length > 0
-            ? [.. listeners.Select(listener => Advertise(listener, options.Host)).Distinct()]
-            : throw Invalid("Urls must be set, because no web server listens on a TCP port");
+        _machine = services.GetService<MachineAddresses>() ?? MachineAddresses.OfInterfaces;
+        _subnet = options.Subnet is null ? null : IPNetwork.Parse(options.Subnet);
+        _host = options.Host is null ? null : ParseHost(options.Host);
+        (IsInMemory, var bound) = WebServerOf(services);
+
+        // A given host may be a proxy that several services share.
+        _listeners = options.Urls.Count > 0
+            ? [.. InSubnet(options.Urls).Select(url => url.IsWildcard ? url with { Owner = owner } : url)]
+            : [.. Choose([.. InSubnet(bound)]).Select(url => url with { Owner = owner })];
     }
 
-    private static InvalidOperationException Invalid(string problem)
-        => new($"{nameof(EtcdRegistrationOptions)}.{problem}");
-
-    private static EndpointRecord ParseOption(string url)
-        => Parse(url) ?? throw Invalid($"Urls has '{url}'; use the form http://host:port");
+    /// <summary>Whether the web server is that of <c>WebApplicationFactory</c>.</summary>
+    public bool IsInMemory { get; }
 
     // Unix sockets and named pipes have a path, and so yield null.
-    private static EndpointRecord? Parse(string url) => EndpointRecord.FromAddress(
+    public static EndpointRecord? ParseUrl(string url) => EndpointRecord.FromAddress(
         url.Replace("://*", "://[::]", StringComparison.Ordinal).Replace("://+", "://[::]", StringComparison.Ordinal));
 
-    private static EndpointRecord[] Listeners(IServiceProvider services)
+    public static string? ParseHost(string host)
+    {
+        var lacksBrackets = Uri.CheckHostName(host) == UriHostNameType.IPv6 && !host.StartsWith('[');
+        var address = EndpointRecord.FromAddress(lacksBrackets ? $"[{host}]:1" : $"{host}:1");
+        return address is { IsWildcard: false, Scheme: null } ? address.Host : null;
+    }
+
+    public EndpointRecord[] Current() => [.. _listeners.Select(Advertise).OfType<EndpointRecord>().Distinct()];
+
+    private static EndpointRecord[] Choose(EndpointRecord[] bound)
+    {
+        // A caller on another machine would take a loopback address for its own.
+        EndpointRecord[] external = [.. bound.Where(static listener => !listener.IsLoopback)];
+        var chosen = external.Length > 0 ? external : bound;
+
+        // Callers use all ports in turn, and the server does not tell which is only for HTTP/2 or for management.
+        var ambiguous = chosen.GroupBy(static listener => listener.Scheme, static listener => listener.Port)
+            .FirstOrDefault(static ports => ports.Distinct().Count() > 1);
+        return ambiguous is null ? chosen : throw new InvalidOperationException(
+            $"the web server has the {ambiguous.Key} ports {string.Join(", ", ambiguous.Distinct())}; set "
+            + $"EtcdRegistrationOptions.Urls to those for callers, such as {ambiguous.Key}://*:{ambiguous.First()}");
+    }
+
+    private static (bool IsInMemory, ICollection<string> Urls) WebServerOf(IServiceProvider services)
     {
         try
         {
-            EndpointRecord[] bound = [.. BoundUrls(services).Select(Parse).OfType<EndpointRecord>()];
-
-            // A caller on another machine would take a loopback address for its own.
-            EndpointRecord[] external = [.. bound.Where(static listener => !listener.IsLoopback)];
-            return external.Length > 0 ? external : bound;
+            return InspectServer(services);
         }
         catch (FileNotFoundException)
         {
             // The application runs without ASP.NET Core.
-            return [];
+            return (false, []);
         }
     }
 
+    // The test server lists the configured URLs although it binds none.
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static ICollection<string> BoundUrls(IServiceProvider services)
-        => services.GetService<IServer>()?.Features.Get<IServerAddressesFeature>()?.Addresses ?? [];
-
-    private static EndpointRecord Advertise(EndpointRecord listener, string? host)
+    private static (bool IsInMemory, ICollection<string> Urls) InspectServer(IServiceProvider services)
     {
-        host ??= listener.IsWildcard ? LocalAddress(allowsV6: listener.Host == "[::]").ToString() : listener.Host;
-        var lacksBrackets = Uri.CheckHostName(host) == UriHostNameType.IPv6 && !host.StartsWith('[');
-        var address = lacksBrackets ? $"[{host}]:{listener.Port}" : $"{host}:{listener.Port}";
-        return EndpointRecord.FromAddress(address) is { IsWildcard: false, Scheme: null } found
-            ? listener with { Host = found.Host }
-            : throw Invalid($"Host is '{host}'; use a name or an IP address that callers can reach, without a port");
+        var server = services.GetService<IServer>();
+        var isInMemory = server?.GetType().FullName == TestServer;
+        return (isInMemory, isInMemory ? [] : server?.Features.Get<IServerAddressesFeature>()?.Addresses ?? []);
     }
 
-    // An interface without a gateway is usually a bridge for local containers.
-    private static IPAddress LocalAddress(bool allowsV6) => (
-        from adapter in NetworkInterface.GetAllNetworkInterfaces()
-        where adapter.OperationalStatus is OperationalStatus.Up or OperationalStatus.Unknown
-        where adapter.NetworkInterfaceType != NetworkInterfaceType.Loopback
-        let properties = adapter.GetIPProperties()
-        from address in properties.UnicastAddresses.Select(static unicast => unicast.Address)
-        let isV6 = address.AddressFamily == AddressFamily.InterNetworkV6
-        where !isV6 || (allowsV6 && !address.IsIPv6LinkLocal)
-        let isLinkLocal = address.GetAddressBytes() is [169, 254, _, _]
-        orderby isLinkLocal, properties.GatewayAddresses.Count == 0, isV6
-        select address).FirstOrDefault(IPAddress.Loopback);
+    private IEnumerable<EndpointRecord> InSubnet(IEnumerable<string> urls)
+        => urls.Select(ParseUrl).OfType<EndpointRecord>().Where(url => _subnet is not { } subnet
+            || url.IsWildcard || (IPAddress.TryParse(url.Host, out var address) && subnet.Contains(address)));
+
+    private EndpointRecord? Advertise(EndpointRecord listener)
+    {
+        var host = _host ?? (listener.IsWildcard ? LocalHost(allowsV6: listener.Host == "[::]") : listener.Host);
+        return host is null ? null : listener with { Host = host };
+    }
+
+    private string? LocalHost(bool allowsV6)
+    {
+        // Loopback suits a machine without a network. One that has lost its network would send callers to themselves.
+        var found = (_hadNetwork ? _machine.List() : _machine.List().Append(IPAddress.Loopback))
+            .Where(address => allowsV6 || address.AddressFamily == AddressFamily.InterNetwork)
+            .FirstOrDefault(address => _subnet?.Contains(address) ?? true);
+        _hadNetwork |= found is not null && !IPAddress.IsLoopback(found);
+        return found is null ? null : ParseHost(found.ToString());
+    }
 }

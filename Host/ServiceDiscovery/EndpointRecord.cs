@@ -18,6 +18,9 @@ internal sealed record EndpointRecord(string? Scheme, string Host, int Port)
     /// <summary>Unknown to <see cref="Uri"/>, so it has no default port.</summary>
     private const string NoScheme = "unspecified";
 
+    /// <summary>Identifies the process that has the address to itself, if any. Go ignores this field.</summary>
+    public string? Owner { get; init; }
+
     public string Address => $"{Host}:{Port}";
 
     public bool IsWildcard => IPAddress.TryParse(Host, out var address)
@@ -41,23 +44,25 @@ internal sealed record EndpointRecord(string? Scheme, string Host, int Port)
     public static EndpointRecord? FromEntry(string instance, Bytes value)
     {
         var scheme = instance.Split('/') is [("http" or "https") and var first, _] ? first : null;
-        return AddressIn(value) is { } address && FromAddress(address) is { IsWildcard: false } found
-            ? found with { Scheme = found.Scheme ?? scheme }
+        return TextIn(value, "Addr") is { } address && FromAddress(address) is { IsWildcard: false } found
+            ? found with { Scheme = found.Scheme ?? scheme, Owner = TextIn(value, nameof(Owner)) }
             : null;
     }
 
     public string KeyBelow(string target) => Scheme is null ? $"{target}/{Address}" : $"{target}/{Scheme}/{Address}";
 
-    public string ToJson() => new JsonObject { ["Op"] = 0, ["Addr"] = Address, ["Metadata"] = null }.ToJsonString();
+    public string ToJson()
+        => new JsonObject { ["Op"] = 0, ["Addr"] = Address, ["Metadata"] = null, [nameof(Owner)] = Owner }
+            .ToJsonString();
 
-    private static string? AddressIn(Bytes value)
+    private static string? TextIn(Bytes value, string name)
     {
         try
         {
             // Go also ignores the case of names, and takes the last of duplicates.
             using var json = JsonDocument.Parse(value.ToString().TrimStart('\uFEFF'));
             return json.RootElement.EnumerateObject()
-                .Where(static property => property.Name.Equals("Addr", StringComparison.OrdinalIgnoreCase))
+                .Where(property => property.Name.Equals(name, StringComparison.OrdinalIgnoreCase))
                 .Select(static property => property.Value.GetString())
                 .LastOrDefault();
         }

@@ -14,7 +14,7 @@ public static class EtcdServiceDiscoveryExtensions
     /// <summary>Keeps this instance registered while it listens, through outages of the store.</summary>
     /// <param name="services">The application's services, which also need <c>AddEtcd</c>.</param>
     /// <param name="name">The host name that callers use: <c>cart</c>, or <c>_admin.cart</c> for an endpoint.</param>
-    /// <param name="configure">Sets the addresses and other options.</param>
+    /// <param name="configure">Sets the addresses and other options, which are named after the service.</param>
     public static IServiceCollection AddEtcdServiceRegistration(
         this IServiceCollection services, string name, Action<EtcdRegistrationOptions>? configure = null)
     {
@@ -25,13 +25,21 @@ public static class EtcdServiceDiscoveryExtensions
             throw new ArgumentException($"'{name}' cannot be the host of a URL; use a name like 'cart'", nameof(name));
         }
 
-        var options = new EtcdRegistrationOptions();
-        configure?.Invoke(options);
-        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(options.TimeToLive, TimeSpan.Zero);
-        ArgumentOutOfRangeException.ThrowIfLessThan(options.DrainDelay, TimeSpan.Zero);
-        var target = KeyNames.Folder(options.Prefix) + name;
-        return services.AddSingleton<IHostedService>(
-            provider => new Registration(provider, provider.GetRequiredService<IEtcd>(), target, options));
+        SharedOptionsFactory<EtcdRegistrationOptions>.AddTo(services, name, configure);
+        if (services.Any(added => added.ServiceType == typeof(Registration) && Equals(added.ServiceKey, name)))
+        {
+            return services;
+        }
+
+        HostContext.AddTo(services);
+        return services.AddSingleton<IValidateOptions<EtcdRegistrationOptions>>(new RegistrationValidator(name))
+            .AddSingleton<IHostedService>(provider => provider.GetRequiredKeyedService<Registration>(name))
+            .AddKeyedSingleton(name, (provider, _) =>
+            {
+                var options = provider.GetRequiredService<IOptionsMonitor<EtcdRegistrationOptions>>().Get(name);
+                var target = KeyNames.Folder(options.Prefix) + name;
+                return new Registration(provider, provider.GetRequiredService<IEtcd>(), target, options);
+            });
     }
 
     /// <summary>Adds a provider of the registered services to Microsoft.Extensions.ServiceDiscovery.</summary>
@@ -41,6 +49,7 @@ public static class EtcdServiceDiscoveryExtensions
     public static IServiceCollection AddEtcdServiceDiscovery(
         this IServiceCollection services, string prefix = EndpointRecord.DefaultPrefix)
     {
+        HostContext.AddTo(services);
         var folder = KeyNames.Folder(prefix);
         var factory = ServiceDescriptor.Singleton<IServiceEndpointProviderFactory>(provider =>
             new EndpointProviderFactory(

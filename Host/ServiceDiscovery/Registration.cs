@@ -9,7 +9,10 @@ internal sealed class Registration(
     IServiceProvider services, IEtcd etcd, string target, EtcdRegistrationOptions options)
     : RetryingService(services, "ActorEtcd.ServiceDiscovery", $"the registration in {target}")
 {
+    private AdvertisedAddresses _advertised = null!;
+    private FollowedHealth? _health;
     private EndpointRecord[] _addresses = [];
+    private bool _mayHaveCallers;
     private IEtcdKeptLease? _newest;
 
     /// <summary>
@@ -18,13 +21,77 @@ internal sealed class Registration(
     /// </summary>
     private IEtcdKeptLease? _holding;
 
+    private bool IsInTest => Context.IsInTestKit || _advertised.IsInMemory;
+
     public override Task StartedAsync(CancellationToken cancellationToken)
     {
-        _addresses = AdvertisedAddresses.Of(Services, options);
+        _advertised = new AdvertisedAddresses(Services, options, Context.Id);
+        _health = options.HealthCheck is { } check ? new FollowedHealth(Services, check) : null;
         return base.StartedAsync(cancellationToken);
     }
 
     protected override async Task AttemptAsync(CancellationToken stop)
+    {
+        var (wanted, problem) = await InspectAsync(stop).ConfigureAwait(false);
+        if (!wanted.SequenceEqual(_addresses))
+        {
+            await WithdrawAsync().ConfigureAwait(false);
+            _addresses = wanted;
+        }
+
+        if (problem is not null)
+        {
+            Log.LogWarning("this instance is not registered in {Target}, because {Reason}", target, problem);
+        }
+
+        await FirstAsync(problem is null ? [HoldAsync, ChangeAsync] : [ChangeAsync], stop).ConfigureAwait(false);
+    }
+
+    protected override async Task FinishAsync()
+    {
+        await WithdrawAsync().ConfigureAwait(false);
+        if (_mayHaveCallers && !IsInTest)
+        {
+            await Task.Delay(options.DrainDelay, Time).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Runs the tasks until one ends, then cancels and awaits the others.</summary>
+    private static async Task FirstAsync(IEnumerable<Func<CancellationToken, Task>> tasks, CancellationToken stop)
+    {
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        Task[] running = [.. tasks.Select(start => start(ended.Token))];
+        var first = await Task.WhenAny(running).ConfigureAwait(false);
+        await ended.CancelAsync().ConfigureAwait(false);
+        await Task.WhenAll(running).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await first.ConfigureAwait(false);
+    }
+
+    /// <returns>The addresses to register now, or why there are none.</returns>
+    private async Task<(EndpointRecord[] Addresses, string? Problem)> InspectAsync(CancellationToken stop)
+    {
+        var addresses = _advertised.Current();
+        var problem = addresses switch
+        {
+            [] when options.Subnet is { } subnet => $"it listens at no address in the subnet {subnet}",
+            [] => "it has no TCP listener with an address; without a web server, set EtcdRegistrationOptions.Urls",
+            _ when _health is null => null,
+            _ => await _health.ProblemAsync(options.TimeToLive, Time, stop).ConfigureAwait(false),
+        };
+        return (problem is null ? addresses : [], problem);
+    }
+
+    private async Task ChangeAsync(CancellationToken stop)
+    {
+        do
+        {
+            await Task.Delay(options.CheckInterval, Time, stop).ConfigureAwait(false);
+        }
+        while ((await InspectAsync(stop).ConfigureAwait(false)).Addresses.SequenceEqual(_addresses));
+    }
+
+    /// <summary>Writes the keys, and returns when they must be written again.</summary>
+    private async Task HoldAsync(CancellationToken stop)
     {
         if (_newest is null || _newest.Lost.IsCancellationRequested)
         {
@@ -35,34 +102,33 @@ internal sealed class Registration(
         try
         {
             await RegisterAsync(_newest, held.Token).ConfigureAwait(false);
-            var deletions = _addresses.Select(address => DeletionAsync(address, held)).ToArray();
-            await Task.WhenAll(deletions).ConfigureAwait(false);
+            await FirstAsync(_addresses.Select(DeletionOf), held.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (held.IsCancellationRequested)
         {
-            // A key was deleted, the lease was lost, or the host stops.
+            // The lease was lost, the addresses have changed, or the host stops.
         }
         catch (EtcdException failure) when (failure.Error == EtcdError.LeaseNotFound)
         {
             // Its next renewal would find that out only seconds later.
-            await _newest.DisposeAsync().ConfigureAwait(false);
+            await ReleaseAsync([_newest]).ConfigureAwait(false);
             throw;
         }
+
+        Func<CancellationToken, Task> DeletionOf(EndpointRecord address) => token => DeletionAsync(address, token);
     }
 
     /// <summary>Revoking deletes the keys, unless a successor at the same address has taken them.</summary>
-    protected override async Task FinishAsync()
+    private Task WithdrawAsync()
     {
-        if (_newest is not null)
-        {
-            await ReplaceHoldingAsync(_newest).ConfigureAwait(false);
-            await _newest.DisposeAsync().ConfigureAwait(false);
-            await Task.Delay(options.DrainDelay, Time).ConfigureAwait(false);
-        }
+        IEtcdKeptLease?[] leases = [_holding, _newest];
+        _holding = _newest = null;
+        return ReleaseAsync(leases.OfType<IEtcdKeptLease>().Distinct());
     }
 
     private async Task RegisterAsync(IEtcdKeptLease lease, CancellationToken cancellationToken)
     {
+        _mayHaveCallers = true;
         var puts = _addresses.Aggregate(
             etcd.Transaction(), (txn, address) => txn.ThenPut(address.KeyBelow(target), address.ToJson(), lease.Id));
         await puts.CommitAsync(cancellationToken).ConfigureAwait(false);
@@ -71,31 +137,27 @@ internal sealed class Registration(
         await ReplaceHoldingAsync(lease).ConfigureAwait(false);
     }
 
-    private ValueTask ReplaceHoldingAsync(IEtcdKeptLease lease)
+    private Task ReplaceHoldingAsync(IEtcdKeptLease lease)
     {
         var former = _holding;
         _holding = lease;
-        return former is null || former == lease ? default : former.DisposeAsync();
+        return former is null || former == lease ? Task.CompletedTask : ReleaseAsync([former]);
     }
 
-    /// <summary>Waits until the address's key is missing, and ends the waits for the other keys.</summary>
-    private async Task DeletionAsync(EndpointRecord address, CancellationTokenSource held)
+    /// <summary>Waits until the address's key is missing.</summary>
+    private async Task DeletionAsync(EndpointRecord address, CancellationToken held)
     {
         try
         {
-            await etcd.ListAndWatchAsync(address.KeyBelow(target), held.Token)
-                .AnyAsync(static update => update.Events is [] or [.., { IsDelete: true }], held.Token)
+            await etcd.ListAndWatchAsync(address.KeyBelow(target), held)
+                .AnyAsync(static update => update.Events is [] or [.., { IsDelete: true }], held)
                 .ConfigureAwait(false);
         }
         catch (EtcdException failure) when (failure.Error == EtcdError.PermissionDenied)
         {
             // The key is written, and writing it again would only wake every caller.
             Log.LogWarning("grant read permission on {Key}, or its deletion goes unnoticed", address.KeyBelow(target));
-            await Task.Delay(Timeout.InfiniteTimeSpan, Time, held.Token).ConfigureAwait(false);
-        }
-        finally
-        {
-            await held.CancelAsync().ConfigureAwait(false);
+            await Task.Delay(Timeout.InfiniteTimeSpan, Time, held).ConfigureAwait(false);
         }
     }
 }

@@ -57,6 +57,9 @@ internal sealed partial class ServiceDirectory : RetryingService
         }
     }
 
+    /// <summary>It runs already, and must not stop with the registrations.</summary>
+    public override Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
     /// <summary>Keeps watching, because a host that drains its requests still calls other services.</summary>
     public override Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
@@ -117,7 +120,7 @@ internal sealed partial class ServiceDirectory : RetryingService
             }
             else if (EndpointRecord.FromEntry(instance, change.Value) is { } address)
             {
-                ServiceOf(name).Put(key, address);
+                ServiceOf(name).Put(key, address, change.Revision);
             }
             else
             {
@@ -126,6 +129,8 @@ internal sealed partial class ServiceDirectory : RetryingService
                 Log.LogWarning("skipped '{Key}': its value must be JSON whose Addr is a host and a port", printable);
             }
         }
+
+        ServiceInstances.HideTaken(_services.Values);
     }
 
     private ServiceInstances ServiceOf(string name)

@@ -10,7 +10,7 @@ internal sealed class ServiceInstances
     private const long Never = long.MaxValue;
 
     // Removals are numbered by the directory's updates, because revisions go back at a restore.
-    private readonly Dictionary<string, (EndpointRecord Address, long RemovedAt)> _entries = [];
+    private readonly Dictionary<string, Entry> _entries = [];
     private CancellationTokenSource? _changed;
 
     public bool IsEmpty => _entries.Count == 0;
@@ -20,21 +20,41 @@ internal sealed class ServiceInstances
 
     public IChangeToken Changed => new CancellationChangeToken((_changed ??= new()).Token);
 
+    /// <summary>Hides each entry whose address now belongs to another process, as when an IP is reused.</summary>
+    public static void HideTaken(IEnumerable<ServiceInstances> services)
+    {
+        var addresses = services
+            .SelectMany(static service => service._entries.Values, static (service, entry) => (service, entry))
+            .GroupBy(static claim => (claim.entry.Address.Host, claim.entry.Address.Port));
+        foreach (var claims in addresses)
+        {
+            foreach (var (service, entry) in claims)
+            {
+                var isTaken = claims.Any(other => entry.YieldsTo(other.entry));
+                if (entry.IsTaken != isTaken)
+                {
+                    entry.IsTaken = isTaken;
+                    service.Signal();
+                }
+            }
+        }
+    }
+
     /// <summary>
     /// The registered addresses, or else those that were removed last. When the store is cut off, all leases expire
     /// although the instances serve, and a caller may learn of that before they have registered again.
     /// </summary>
     public EndpointRecord[] Find(Func<EndpointRecord, bool> isUsable)
     {
-        var latest = _entries.Values.Where(entry => isUsable(entry.Address))
+        var latest = _entries.Values.Where(entry => !entry.IsTaken && isUsable(entry.Address))
             .GroupBy(static entry => entry.RemovedAt, static entry => entry.Address)
             .MaxBy(static group => group.Key);
         return latest is null ? [] : [.. latest];
     }
 
-    public void Put(string key, EndpointRecord address)
+    public void Put(string key, EndpointRecord address, long revision)
     {
-        _entries[key] = (address, Never);
+        _entries[key] = new Entry(address, revision);
         Signal();
     }
 
@@ -42,7 +62,7 @@ internal sealed class ServiceInstances
     {
         if (_entries.TryGetValue(key, out var entry) && entry.RemovedAt == Never)
         {
-            _entries[key] = (entry.Address, update);
+            entry.RemovedAt = update;
             Signal();
         }
     }
@@ -62,5 +82,26 @@ internal sealed class ServiceInstances
     {
         _ = _changed?.CancelAsync();
         _changed = null;
+    }
+
+    private sealed class Entry(EndpointRecord address, long revision)
+    {
+        public EndpointRecord Address => address;
+
+        public long Revision => revision;
+
+        public long RemovedAt { get; set; } = Never;
+
+        public bool IsTaken { get; set; }
+
+        // One process may register several names, and only the owner tells that from a crashed predecessor whose
+        // lease has not expired yet.
+        public bool YieldsTo(Entry other)
+        {
+            var areOwnersKnown = Address.Owner is not null && other.Address.Owner is not null;
+            var isSameOwner = areOwnersKnown && Address.Owner == other.Address.Owner;
+            var isSuccessor = areOwnersKnown && other.Revision > Revision;
+            return !isSameOwner && (other.RemovedAt == RemovedAt ? isSuccessor : other.RemovedAt > RemovedAt);
+        }
     }
 }

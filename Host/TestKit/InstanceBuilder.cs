@@ -7,6 +7,7 @@ using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 
 namespace ActorEtcd.TestKit;
 
@@ -59,12 +60,14 @@ internal sealed class InstanceBuilder(
         var crashes = new CrashLog();
         services.AddSingleton(crashes).AddSingleton<IHostLifetime>(new TestLifetime());
         builder.Logging.AddProvider(crashes).AddFilter<CrashLog>(CrashLog.Category, LogLevel.Critical);
-        var isPlain = services.Any(static service => service.ServiceType == typeof(EtcdService));
+        services.AddSingleton(new HostContext { IsInTestKit = true });
+        var isPlain = HasPlainStore(services);
+        RedirectKeyedStores(services);
         if (isPlain)
         {
             node.Edit = WithoutListenerFlags;
             var overrides = FaultyLinks.WithFallback(store.ToHocon()).WithFallback(Unplaced);
-            services.AddSingleton(provider => new EtcdService(provider, overrides, node));
+            services.AddEtcd(static _ => { }).AddSingleton(provider => new EtcdService(provider, overrides, node));
         }
 
         var own = services.LastOrDefault(static service => service.ServiceType == typeof(AkkaConfigurationBuilder));
@@ -85,6 +88,18 @@ internal sealed class InstanceBuilder(
         return builder.Build();
     }
 
+    // They would otherwise reach the application's real data and servers.
+    private static void RedirectKeyedStores(IServiceCollection services)
+    {
+        var keyed = services.Where(static added => added.ServiceType == typeof(EtcdService) && added.IsKeyedService);
+        foreach (var added in keyed.ToList())
+        {
+            services.Remove(added);
+            services.AddEtcd()
+                .AddKeyedSingleton<Etcd>(added.ServiceKey, static (root, _) => root.GetRequiredService<Etcd>());
+        }
+    }
+
     // They name certificates, and ports that the instances cannot share.
     private static Config WithoutListenerFlags(Config section)
     {
@@ -100,6 +115,15 @@ internal sealed class InstanceBuilder(
         var root = new HoconValue();
         root.AppendValue(kept);
         return new Config(new HoconRoot(root));
+    }
+
+    private bool HasPlainStore(IServiceCollection services)
+    {
+        var usesAkka = Has<AkkaConfigurationBuilder>() || cluster.ConfigureAkka is not null;
+        var hasOptions = StoreRegistration.Has(services, key: null) && Has<IConfigureOptions<EtcdOptions>>();
+        return Has<StoreRegistration.PlainRequest>() || (hasOptions && !usesAkka);
+
+        bool Has<T>() => services.Any(static service => service.ServiceType == typeof(T));
     }
 
     private AkkaConfigurationBuilder Configure(AkkaConfigurationBuilder akka, bool isPlain)

@@ -32,12 +32,7 @@ internal sealed class MemberHost
     {
         (Host, _relays, _exited) = (host, relays, exited);
         _crashes = host.Services.GetRequiredService<CrashLog>();
-        var plain = host.Services.GetService<EtcdService>();
-        if (plain is not null)
-        {
-            EtcdService.RefuseSecondStore(host.Services);
-        }
-
+        var plain = StoreRegistration.PlainOf(host.Services);
         System = host.Services.GetService<ActorSystem>() ?? plain!.System;
         _store = plain?.System ?? System;
         Etcd = Etcd.Get(_store);

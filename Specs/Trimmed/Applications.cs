@@ -25,7 +25,8 @@ internal static partial class Applications
         await other.PutAsync("stock", """{"Count":1,"Note":"new"}""");
 
         var builder = TestHosts.NewBuilder();
-        builder.Services.AddEtcd(etcd => etcd.Endpoints = url);
+        builder.Configuration["ActorEtcd:etcd:Endpoints"] = url;
+        builder.AddEtcdClient("etcd");
         builder.AddEtcdConfiguration("stock", source => (source.Endpoints, source.IsJsonDocument) = (url, true));
         builder.Services.AddEtcdLeaderService<Leader>("job").AddEtcdDistributedLocks()
             .AddEtcdServiceRegistration("store", store => store.Urls.Add(url)).AddEtcdServiceDiscovery()

@@ -48,6 +48,9 @@ internal sealed partial class ClusterClient : IAsyncDisposable
     /// <summary>A new list applies from the next connection attempt.</summary>
     public IReadOnlyList<ClientEndpoint> Endpoints { get; set; }
 
+    /// <summary>The endpoint of the current connection, or of the latest attempt to open one.</summary>
+    public ClientEndpoint CurrentEndpoint { get => field ?? NextEndpoint; private set; }
+
     private ClientEndpoint NextEndpoint
     {
         get
@@ -355,7 +358,7 @@ internal sealed partial class ClusterClient : IAsyncDisposable
         var until = deadline.IsSet ? deadline : Deadline.After(DialTimeout);
         for (int attempt = 0; ; attempt++)
         {
-            var endpoint = NextEndpoint;
+            var endpoint = CurrentEndpoint = NextEndpoint;
 
             // Without a dial timeout, a silent endpoint must still not hide the others: each round allows more time.
             var limit = DialTimeout ?? (Endpoints.Count > 1 ? FailoverStep * (1 + (attempt / Endpoints.Count)) : until.Left);

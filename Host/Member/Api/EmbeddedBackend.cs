@@ -43,6 +43,8 @@ internal sealed class EmbeddedBackend : IEtcdBackend
 
     public string Kind => "embedded";
 
+    public (string Address, int? Port) Server { get; } = (Environment.MachineName, null);
+
     public Task<EtcdNode> Node => Volatile.Read(ref _node).Task;
 
     public EtcdHealth Health => Node switch
@@ -237,7 +239,8 @@ internal sealed class EmbeddedBackend : IEtcdBackend
         {
             // The new member could never connect, and a voter would take the quorum with it.
             throw new InvalidOperationException(
-                "this node has no peer listener; set akka.etcd.initial-cluster and listen-for-peers, and restart the application before adding a member");
+                "this node has no peer listener; set EtcdOptions.InitialCluster (or the settings initial-cluster and "
+                + "listen-for-peers), and restart the application before adding a member");
         }
 
         var node = await NodeAsync(cancellationToken).ConfigureAwait(false);

@@ -38,7 +38,7 @@ public sealed partial class Etcd : IExtension, ILiveHandle
 
     /// <summary>Sends each request once, apart from the retries that the back end knows to be safe.</summary>
     private BackendStore DirectStore => _directStore ?? LazyInitializer.EnsureInitialized(
-        ref _directStore, () => new BackendStore(Backend, new StoreTelemetry(_system.Name, Backend.Kind)));
+        ref _directStore, () => new BackendStore(Backend, new StoreTelemetry(_system.Name, Backend)));
 
     /// <summary>Returns the store of an actor system, and starts it at the first call.</summary>
     /// <exception cref="ConfigurationException">
@@ -101,5 +101,5 @@ public sealed partial class Etcd : IExtension, ILiveHandle
     internal void Connect(RemoteSettings settings) => _backend = new RemoteBackend(settings, Akka.Event.Logging.GetLogger(_system, "etcd"), _terminated.Token);
 
     private static InvalidOperationException NotEmbedded(string member)
-        => new($"Etcd.{member} needs an embedded node, but akka.etcd.endpoints names a remote cluster; use the other members of Etcd");
+        => new($"Etcd.{member} needs an embedded node, but the cluster is remote; use the other members of Etcd");
 }

@@ -10,7 +10,7 @@ public readonly record struct EtcdHealth(bool IsHealthy, string Reason)
     /// <summary>Begins the reason of a store that lacks nothing but space.</summary>
     internal const string OutOfSpace = "the store is out of space";
 
-    internal static EtcdHealth Terminated => new(IsHealthy: false, "the actor system has terminated");
+    internal static EtcdHealth Terminated => new(IsHealthy: false, "the store has been shut down");
 
     // The same checks as etcd's /health.
     internal static EtcdHealth Of(EtcdNode node)

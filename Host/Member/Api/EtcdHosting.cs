@@ -51,22 +51,39 @@ public static class EtcdHosting
             return builder;
         }
 
+        if (options.HealthCheck is { IsEnabled: true } check)
+        {
+            builder.WithHealthCheck(HealthCheckName, new SystemCheck(), check.FailureStatus, check.Tags);
+        }
+
         // A cluster starts before the extensions, and its resolver may ask for a lease at once.
         return builder
             .AddHocon(EtcdConfig.Default(), HoconAddMode.Append)
             .AddSetup(new Added())
             .WithExtension<EtcdExtension>()
-            .WithEtcdStartup()
-            .WithHealthCheck(HealthCheckName, static (system, _, _) => Task.FromResult(Check(Etcd.Get(system).Health)));
+            .WithEtcdStartup();
     }
 
     internal static bool HasStore(Config config) => StoreKeys.Any(key => config.GetString(key, string.Empty) is { Length: > 0 });
 
     // A full store is full for every instance, and they must stay in service to read and to delete.
-    internal static HealthCheckResult Check(EtcdHealth health) => health.IsHealthy ? HealthCheckResult.Healthy()
-        : health.Reason.StartsWith(EtcdHealth.OutOfSpace, StringComparison.Ordinal)
-            ? HealthCheckResult.Degraded(health.Reason)
-            : HealthCheckResult.Unhealthy(health.Reason);
+    internal static HealthCheckResult Check(EtcdHealth health, HealthStatus failure = HealthStatus.Unhealthy)
+    {
+        if (health.IsHealthy)
+        {
+            return HealthCheckResult.Healthy();
+        }
+
+        var isFull = health.Reason.StartsWith(EtcdHealth.OutOfSpace, StringComparison.Ordinal);
+        return new(isFull && failure == HealthStatus.Unhealthy ? HealthStatus.Degraded : failure, health.Reason);
+    }
+
+    private sealed class SystemCheck : IAkkaHealthCheck
+    {
+        public Task<HealthCheckResult> CheckHealthAsync(
+            AkkaHealthCheckContext context, CancellationToken cancellationToken = default)
+            => Task.FromResult(Check(Etcd.Get(context.ActorSystem).Health, context.Registration.FailureStatus));
+    }
 
     /// <summary>Marks a builder that has the store, so that further calls only change its settings.</summary>
     private sealed class Added : Akka.Actor.Setup.Setup;

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Text;
 using ActorEtcd.Host.Member.Runtime;
 using ActorEtcd.Nodes;
@@ -20,12 +21,15 @@ public sealed class EtcdOptions
 
     /// <summary>
     /// The client URLs of a remote cluster, ActorEtcd or etcd, comma-separated. The actor system then runs no node, and of the other
-    /// options only <see cref="Remote"/> applies.
+    /// options only <see cref="Remote"/> and <see cref="HealthCheck"/> apply.
     /// </summary>
     public string? Endpoints { get; set; }
 
     /// <summary>TLS, credentials and timeouts for <see cref="Endpoints"/>.</summary>
     public EtcdRemoteOptions Remote { get; } = new();
+
+    /// <summary>The store's health check. Of several calls of <c>WithEtcd</c>, the first decides.</summary>
+    public EtcdHealthCheckOptions HealthCheck { get; } = new();
 
     /// <summary>The member name, unique in the cluster.</summary>
     public string? Name { get; set; }
@@ -182,7 +186,20 @@ public sealed class EtcdOptions
     /// </summary>
     public IDictionary<string, string> Settings { get; } = new Dictionary<string, string>();
 
-    internal string ToHocon()
+    /// <summary>The connection string that should supply the endpoints, for error messages.</summary>
+    internal string? ConnectionName { get; set; }
+
+    /// <summary>The property that sets each key below <c>akka.etcd</c>.</summary>
+    internal static Dictionary<string, string> PropertiesByKey()
+    {
+        var properties = new Dictionary<string, string>();
+        new EtcdOptions().Write(properties);
+        return properties;
+    }
+
+    internal string ToHocon() => Write(properties: null);
+
+    private string Write(Dictionary<string, string>? properties)
     {
         var hocon = new StringBuilder("akka.etcd {\n");
         var paths = new HashSet<string>();
@@ -198,10 +215,10 @@ public sealed class EtcdOptions
         Add("remote.sync-endpoints", Remote.SyncEndpoints);
         Add("name", Name);
         Add("initial-cluster", InitialCluster);
-        Add("initial-cluster-state", JoinsExistingCluster ? "existing" : null);
+        Add("initial-cluster-state", JoinsExistingCluster ? "existing" : null, nameof(JoinsExistingCluster));
         Add("initial-cluster-token", InitialClusterToken);
         Add("listen-peer-urls", ListenPeerUrls);
-        Add("listen-for-peers", string.IsNullOrEmpty(InitialCluster) ? null : "on");
+        Add("listen-for-peers", string.IsNullOrEmpty(InitialCluster) ? null : "on", nameof(InitialCluster));
         Add("client-urls", ClientUrls);
         Add("heartbeat-interval", HeartbeatInterval);
         Add("election-timeout", ElectionTimeout);
@@ -265,8 +282,9 @@ public sealed class EtcdOptions
 
         return hocon.ToString();
 
-        void Add(string key, object? value)
+        void Add(string key, object? value, [CallerArgumentExpression(nameof(value))] string property = "")
         {
+            properties?.Add(key, property);
             var text = value switch
             {
                 null => null,

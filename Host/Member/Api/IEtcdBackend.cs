@@ -16,6 +16,9 @@ internal interface IEtcdBackend : ILeaseStore, IStoreSpace
     /// <summary>The name of the implementation in metrics and traces.</summary>
     string Kind { get; }
 
+    /// <summary>Where requests go at present, for traces.</summary>
+    (string Address, int? Port) Server { get; }
+
     EtcdHealth Health { get; }
 
     /// <summary>A revision that the cluster has reached, and that includes every completed request; 0 before the first contact.</summary>

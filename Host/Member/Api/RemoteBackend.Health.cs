@@ -9,7 +9,7 @@ namespace ActorEtcd.Host.Member.Api;
 // The periodic probe. It also moves idle watches away from a silent member, and keeps the token and the known revision fresh.
 internal sealed partial class RemoteBackend
 {
-    private const string Connecting = "connecting to akka.etcd.endpoints";
+    private const string Connecting = "connecting to the endpoints";
     private const int IdleSecondsMax = 30;
 
     private readonly ProbeDemand _demand;
@@ -78,7 +78,7 @@ internal sealed partial class RemoteBackend
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            return $"no member at akka.etcd.endpoints serves this client: {(failure as ClientRpcException)?.Detail ?? failure.Message}";
+            return $"no member at the endpoints serves this client: {(failure as ClientRpcException)?.Detail ?? failure.Message}";
         }
     }
 

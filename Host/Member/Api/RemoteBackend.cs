@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Net;
 using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Client.GrpcClient;
@@ -38,6 +39,13 @@ internal sealed partial class RemoteBackend : IEtcdBackend
     }
 
     public string Kind => "remote";
+
+    public (string Address, int? Port) Server => _client.CurrentEndpoint switch
+    {
+        { Address: IPEndPoint numeric, Host: var host } => (host, numeric.Port),
+        { Address: DnsEndPoint named } => (named.Host, named.Port),
+        var socket => ($"{socket.Address}", null),
+    };
 
     public long KnownRevision => Volatile.Read(ref _knownRevision);
 

@@ -9,7 +9,7 @@ namespace ActorEtcd.Host.Member.Api;
 /// <summary>The validated <c>akka.etcd.endpoints</c> and <c>akka.etcd.remote</c>.</summary>
 internal sealed record RemoteSettings(ClusterClientOptions Client, TimeSpan RequestTimeout)
 {
-    public const string NeitherIsSet = "this actor system has no store: set akka.etcd.data-directory (EtcdOptions.DataDirectory) to run a node, "
+    public const string NeitherIsSet = "there is no store: set akka.etcd.data-directory (EtcdOptions.DataDirectory) to run a node, "
         + "or akka.etcd.endpoints (EtcdOptions.Endpoints) to use a remote cluster";
 
     public const string BothAreSet = "akka.etcd.data-directory (EtcdOptions.DataDirectory) and akka.etcd.endpoints (EtcdOptions.Endpoints) are both set; "

@@ -8,7 +8,7 @@ namespace ActorEtcd.Host.Member.Api;
 /// Records the metrics and spans of one actor system's store, by OpenTelemetry's conventions for database clients. Keys and values
 /// are never recorded.
 /// </summary>
-internal sealed class StoreTelemetry(string system, string backend)
+internal sealed class StoreTelemetry(string system, IEtcdBackend backend)
 {
     private static readonly ActivitySource Source = new(EtcdTelemetry.ActivitySourceName);
     private static readonly Meter Meter = new(EtcdTelemetry.MeterName);
@@ -23,7 +23,7 @@ internal sealed class StoreTelemetry(string system, string backend)
     private static readonly UpDownCounter<long> Watches = Meter.CreateUpDownCounter<long>("actoretcd.client.watches", "{watch}", "Open watches.");
     private static readonly Counter<long> Events = Meter.CreateCounter<long>("actoretcd.client.watch.events", "{event}", "Events that watches received.");
 
-    private readonly KeyValuePair<string, object?>[] _tags = [new("db.system.name", "etcd"), new("actoretcd.backend", backend), new("actoretcd.actor_system", system)];
+    private readonly KeyValuePair<string, object?>[] _tags = [new("db.system.name", "etcd"), new("actoretcd.backend", backend.Kind), new("actoretcd.actor_system", system)];
 
     public static bool IsObserved => Duration.Enabled || Source.HasListeners();
 
@@ -44,11 +44,24 @@ internal sealed class StoreTelemetry(string system, string backend)
         {
             var type = failure is EtcdException refusal ? refusal.Error.ToString() : failure.GetType().FullName;
             tags.Add("error.type", type);
-            span?.SetTag("error.type", type).SetStatus(ActivityStatusCode.Error, failure.Message);
+
+            // The caller chose to stop waiting, as for a lock that another instance holds.
+            if (failure is not OperationCanceledException)
+            {
+                span?.SetTag("error.type", type).SetStatus(ActivityStatusCode.Error, failure.Message);
+            }
+
             throw;
         }
         finally
         {
+            // Only now, because the request may have failed over.
+            if (span is not null)
+            {
+                var (address, port) = backend.Server;
+                span.SetTag("server.address", address).SetTag("server.port", port);
+            }
+
             Duration.Record(Stopwatch.GetElapsedTime(started).TotalSeconds, tags);
         }
     }

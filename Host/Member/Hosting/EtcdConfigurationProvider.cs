@@ -108,7 +108,15 @@ internal sealed class EtcdConfigurationProvider(EtcdConfigurationSource source, 
     private Etcd Connect()
     {
         _system = ActorSystem.Create("etcd-configuration", ConfigurationFactory.ParseString(ConnectionSystem).WithFallback(source.Connection.ToHocon()));
-        return Etcd.Get(_system);
+        try
+        {
+            return Etcd.Get(_system);
+        }
+        catch (ConfigurationException invalid)
+        {
+            throw new ConfigurationException(
+                OptionNames.In(invalid.Message, nameof(EtcdConfigurationSource)), invalid.InnerException);
+        }
     }
 
     private async Task StartAsync(IEtcd etcd)

@@ -56,7 +56,7 @@ public sealed class EtcdConfigurationSource(string prefix) : IConfigurationSourc
     public IConfigurationProvider Build(IConfigurationBuilder builder)
     {
         var problem = LoadTimeout.TotalMilliseconds is < 0 or > int.MaxValue ? $"{nameof(LoadTimeout)} must be between zero and 24 days"
-            : Endpoints is not null && string.IsNullOrWhiteSpace(Endpoints) ? $"{nameof(Endpoints)} is empty; leave it null to use the store of WithEtcd"
+            : Endpoints is not null && string.IsNullOrWhiteSpace(Endpoints) ? $"{nameof(Endpoints)} is empty; leave it null to use the application's store"
             : Endpoints is not null && Store is not null ? $"{nameof(Store)} and {nameof(Endpoints)} are both set; set only one"
             : IsJsonDocument && DocumentKey is "" ? $"{nameof(IsJsonDocument)} needs a key, but the prefix is empty"
             : null;

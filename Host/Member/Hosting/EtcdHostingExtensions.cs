@@ -1,6 +1,5 @@
 using ActorEtcd.Host.Member.Api;
 using ActorEtcd.Host.Member.Hosting;
-using Akka.Actor;
 using Akka.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -16,13 +15,13 @@ public static class EtcdHostingExtensions
 {
     /// <summary>Registers the store of the application's actor system as <see cref="Etcd"/> and <see cref="IEtcd"/>.</summary>
     /// <remarks>
+    /// Without an actor system, it adds the store that <c>IOptions&lt;EtcdOptions&gt;</c> describes.
     /// An <see cref="IEtcd"/> that the application registers, before or after, takes precedence. <c>WithEtcd</c> cannot register
     /// services, because Akka.Hosting calls it after the service provider was built.
     /// </remarks>
     public static IServiceCollection AddEtcd(this IServiceCollection services)
     {
-        services.TryAddSingleton(static provider => provider.GetService<EtcdService>()?.Etcd ?? Etcd.Get(provider.GetRequiredService<ActorSystem>()));
-        services.TryAddSingleton<IEtcd>(static provider => provider.GetRequiredService<Etcd>());
+        StoreRegistration.AddDefault(services);
         return services;
     }
 
@@ -34,27 +33,41 @@ public static class EtcdHostingExtensions
     /// <param name="configure">Sets the data directory or the endpoints, and other options.</param>
     public static IServiceCollection AddEtcd(this IServiceCollection services, Action<EtcdOptions> configure)
     {
-        if (!services.Any(static service => service.ServiceType == typeof(EtcdService)))
-        {
-            services.AddSingleton(static provider => new EtcdService(provider));
-
-            // The host starts its services in this order, and stops them in reverse.
-            services.Insert(0, ServiceDescriptor.Singleton<IHostedService, EtcdService>(static provider =>
-            {
-                EtcdService.RefuseSecondStore(provider);
-                return provider.GetRequiredService<EtcdService>();
-            }));
-
-            // A web application reads these options before its host starts.
-            services.AddOptions<HealthCheckServiceOptions>().Configure<IServiceProvider>(static (health, root) =>
-            {
-                EtcdService.RefuseSecondStore(root);
-                health.Registrations.Add(
-                    new HealthCheckRegistration(EtcdHosting.HealthCheckName, static provider => provider.GetRequiredService<EtcdService>(), failureStatus: null, tags: null));
-            });
-        }
-
+        services.TryAddSingleton(new StoreRegistration.PlainRequest());
         return services.Configure(configure).AddEtcd();
+    }
+
+    /// <summary>Adds a further node or client, as keyed services and with the health check <c>etcd_NAME</c>.</summary>
+    /// <param name="name">The key of its <see cref="IEtcd"/>, and the name of its <see cref="EtcdOptions"/>.</param>
+    /// <param name="configure">Sets the data directory or the endpoints, and other options.</param>
+    public static IServiceCollection AddKeyedEtcd(
+        this IServiceCollection services, string name, Action<EtcdOptions>? configure = null)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        StoreRegistration.AddKeyed(services, name);
+        return configure is null ? services : services.Configure(name, configure);
+    }
+
+    /// <summary>Adds a client as <see cref="IEtcd"/>. An outage of its cluster only degrades the health.</summary>
+    /// <param name="connectionName">
+    /// <c>ConnectionStrings:NAME</c> holds the client URLs, comma-separated, and <c>ActorEtcd:NAME</c> other options.
+    /// </param>
+    /// <param name="configure">Overrides the configuration.</param>
+    public static IHostApplicationBuilder AddEtcdClient(
+        this IHostApplicationBuilder builder, string connectionName, Action<EtcdOptions>? configure = null)
+    {
+        builder.Services.AddEtcd(ClientOf(builder.Configuration, connectionName) + configure).AddHealthChecks();
+        return builder;
+    }
+
+    /// <summary>Like <see cref="AddEtcdClient"/>, for a further cluster. The name is also the service's key.</summary>
+    /// <inheritdoc cref="AddEtcdClient" path="/param"/>
+    public static IHostApplicationBuilder AddKeyedEtcdClient(
+        this IHostApplicationBuilder builder, string connectionName, Action<EtcdOptions>? configure = null)
+    {
+        var client = ClientOf(builder.Configuration, connectionName);
+        builder.Services.AddKeyedEtcd(connectionName, client + configure).AddHealthChecks();
+        return builder;
     }
 
     /// <summary>Adds the keys below a prefix to the configuration, and reloads it when they change.</summary>
@@ -72,22 +85,15 @@ public static class EtcdHostingExtensions
     /// Adds the keys below a prefix to the configuration, and reloads it when they change. Failures go to the
     /// application's log and to the health check <c>etcd-configuration</c>.
     /// </summary>
+    /// <remarks>The host's start blocks its thread for the values, before it creates the hosted services.</remarks>
     /// <param name="prefix">With <c>config/</c>, the key <c>config/Shop/Tax</c> is the setting <c>Shop:Tax</c>.</param>
     /// <param name="configure">Sets the options. Without endpoints, the store is that of <c>AddEtcd</c>.</param>
     public static IHostApplicationBuilder AddEtcdConfiguration(
         this IHostApplicationBuilder builder, string prefix, Action<EtcdConfigurationSource>? configure = null)
     {
         builder.Configuration.AddEtcd(prefix, configure);
-        if (!builder.Services.Any(static service => service.ServiceType == typeof(ConfigurationMonitor)))
-        {
-            builder.Services.AddSingleton<ConfigurationMonitor>().AddHostedService(MonitorOf);
-            builder.Services.Configure<HealthCheckServiceOptions>(static health => health.Registrations.Add(
-                new(ConfigurationMonitor.HealthCheckName, MonitorOf, failureStatus: null, tags: null)));
-        }
-
+        ConfigurationMonitor.AddTo(builder.Services);
         return builder;
-
-        static ConfigurationMonitor MonitorOf(IServiceProvider root) => root.GetRequiredService<ConfigurationMonitor>();
     }
 
     /// <summary>
@@ -126,5 +132,19 @@ public static class EtcdHostingExtensions
         configure?.Invoke(options);
         options.Apply(builder);
         return builder;
+    }
+
+    // Reads when the options are first needed, so that the settings of a test's host apply.
+    private static Action<EtcdOptions> ClientOf(IConfiguration configuration, string connectionName)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(connectionName);
+        return options =>
+        {
+            configuration.GetSection($"ActorEtcd:{connectionName}")
+                .Bind(options, static binder => binder.ErrorOnUnknownConfiguration = true);
+            options.ConnectionName = connectionName;
+            options.Endpoints = configuration.GetConnectionString(connectionName) ?? options.Endpoints;
+            options.HealthCheck.FailureStatus ??= HealthStatus.Degraded;
+        };
     }
 }

@@ -2,14 +2,9 @@ using ActorEtcd.Client;
 using ActorEtcd.Host.Member.Embedding;
 using Akka.Actor;
 using Akka.Configuration;
-using Akka.Hosting;
-using Akka.Hosting.Logging;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Diagnostics.HealthChecks;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
-using Microsoft.Extensions.Options;
 
 namespace ActorEtcd.Host.Member.Hosting;
 
@@ -17,33 +12,49 @@ namespace ActorEtcd.Host.Member.Hosting;
 /// The store of <c>services.AddEtcd(options)</c>, in an actor system that the application does not see. It starts when it is first
 /// resolved, at the latest before the hosted services, and stops after them or with the service provider.
 /// </summary>
-internal sealed class EtcdService : IHostedLifecycleService, IHealthCheck, IAsyncDisposable, IDisposable
+internal sealed class EtcdService : IAsyncDisposable, IDisposable
 {
-    private readonly IServiceProvider _services;
+    private const string LogCategory = "ActorEtcd.Store";
+
     private readonly ActorSystem _system;
 
     /// <param name="overrides">The test kit's settings, which take precedence over the application's.</param>
-    public EtcdService(IServiceProvider services, Akka.Configuration.Config? overrides = null, EmbeddedNodeSetup? node = null)
+    /// <param name="key">The key of the service and the name of its options; null for the default store.</param>
+    public EtcdService(
+        IServiceProvider services,
+        Akka.Configuration.Config? overrides = null,
+        EmbeddedNodeSetup? node = null,
+        string? key = null)
     {
-        _services = services;
+        var options = StoreRegistration.OptionsOf(services, key);
         var loggers = services.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance;
-        var config = ConfigurationFactory.ParseString($$"""
-            akka {
-              loggers = ["{{typeof(LoggerFactoryLogger).AssemblyQualifiedName}}"]
-              loglevel = {{(loggers.CreateLogger<ActorSystem>().IsEnabled(LogLevel.Debug) ? "DEBUG" : "INFO")}}
-              stdout-loglevel = OFF
-              log-dead-letters = off
-              coordinated-shutdown.run-by-clr-shutdown-hook = off
-            }
-            """).WithFallback(services.GetRequiredService<IOptions<EtcdOptions>>().Value.ToHocon());
+        var log = loggers.CreateLogger(key is null ? LogCategory : $"{LogCategory}.{key}");
+        var subject = (key ?? options.ConnectionName) is { } name ? $"the store '{name}'" : "the store";
+        if (overrides is null && !HasLocation(options))
+        {
+            var endpoints = options.ConnectionName is { } connection
+                ? $"ConnectionStrings:{connection}"
+                : "EtcdOptions.Endpoints";
+            throw new ConfigurationException(
+                $"{subject} is not configured: set {endpoints} to the client URLs of a cluster, "
+                + "or EtcdOptions.DataDirectory to run a node");
+        }
+
+        var config = LoggingTo(log).WithFallback(options.ToHocon());
         var setup = BootstrapSetup.Create().WithConfig(overrides?.WithFallback(config) ?? config)
-            .And(new LoggerFactorySetup(loggers))
+            .And(new StoreLogActor.Target(log))
             .And(node ?? new EmbeddedNodeSetup());
-        _system = ActorSystem.Create("etcd", setup);
+        _system = ActorSystem.Create(SystemNameOf(key), setup);
         try
         {
             Etcd = Etcd.Get(_system);
             EtcdStartup.Check(_system);
+        }
+        catch (ConfigurationException invalid)
+        {
+            Dispose();
+            throw new ConfigurationException(
+                $"{subject} cannot start: {OptionNames.In(invalid.Message)}", invalid.InnerException);
         }
         catch
         {
@@ -56,34 +67,26 @@ internal sealed class EtcdService : IHostedLifecycleService, IHealthCheck, IAsyn
 
     public ActorSystem System => _system;
 
-    /// <summary>Must run before two stores collide over the name of the health check, a port or a directory, which would hide the cause.</summary>
-    public static void RefuseSecondStore(IServiceProvider services)
-    {
-        if (services.GetService<AkkaConfigurationBuilder>()?.Configuration is { HasValue: true, Value: var config } && EtcdHosting.HasStore(config))
-        {
-            throw new ConfigurationException("WithEtcd (or akka.etcd in HOCON) and AddEtcd with options configure two stores; call AddEtcd() without options");
-        }
-    }
-
-    public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
-        => Task.FromResult(EtcdHosting.Check(Etcd.Health));
-
-    public Task StartingAsync(CancellationToken cancellationToken)
-        => EtcdStartup.LoadConfigurationAsync(_system, _services.GetService).Observed().WaitAsync(cancellationToken);
-
-    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StoppedAsync(CancellationToken cancellationToken) => TerminateAsync();
+    public static bool HasLocation(EtcdOptions options) => EtcdHosting.HasStore(options.ToHocon());
 
     public ValueTask DisposeAsync() => new(TerminateAsync());
 
     public void Dispose() => TerminateAsync().GetAwaiter().GetResult();
+
+    private static Akka.Configuration.Config LoggingTo(ILogger log) => ConfigurationFactory.ParseString($$"""
+        akka {
+          loggers = ["{{typeof(StoreLogActor).AssemblyQualifiedName}}"]
+          loglevel = {{(log.IsEnabled(LogLevel.Debug) ? "DEBUG" : "INFO")}}
+          stdout-loglevel = OFF
+          log-dead-letters = off
+          coordinated-shutdown.run-by-clr-shutdown-hook = off
+        }
+        """);
+
+    // Metrics and spans tell the stores apart by this name.
+    private static string SystemNameOf(string? key) => key is null
+        ? "etcd"
+        : $"etcd-{string.Concat(key.Select(static letter => char.IsAsciiLetterOrDigit(letter) ? letter : '-'))}";
 
     // Off the caller's synchronization context, which Dispose blocks.
     private Task TerminateAsync() => Task.Run(_system.Terminate);

@@ -6,7 +6,8 @@ using Microsoft.Extensions.Logging;
 namespace ActorEtcd.Host.Member.Hosting;
 
 /// <summary>Campaigns, runs the election's worker for one term, resigns, and campaigns again.</summary>
-internal sealed class LeaderService(IServiceProvider services, IEtcd etcd, string election, EtcdLeaderOptions options)
+internal sealed class LeaderService(
+    IServiceProvider services, IEtcd etcd, string name, string election, EtcdLeaderOptions options)
     : RetryingService(services, "ActorEtcd.Leader", $"the campaign for {election}")
 {
     private static readonly Backoff AfterFailure = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30));
@@ -30,21 +31,22 @@ internal sealed class LeaderService(IServiceProvider services, IEtcd etcd, strin
     {
         // Still linked while the instance resigns, which cancels whatever a failed worker has left running.
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop, term.Lost);
-        await using (term.ConfigureAwait(false))
+        try
         {
-            try
-            {
-                await WorkAsync(term, ended.Token).ConfigureAwait(false);
-            }
-            catch (OperationCanceledException) when (stop.IsCancellationRequested || !term.IsHeld)
-            {
-                Log.LogInformation("this instance no longer leads {Election}", election);
-            }
-            catch (Exception failure)
-            {
-                Log.LogError(failure, "the worker of {Election} failed, so this instance resigns", election);
-                return false;
-            }
+            await WorkAsync(term, ended.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (stop.IsCancellationRequested || !term.IsHeld)
+        {
+            Log.LogInformation("this instance no longer leads {Election}", election);
+        }
+        catch (Exception failure)
+        {
+            Log.LogError(failure, "the worker of {Election} failed, so this instance resigns", election);
+            return false;
+        }
+        finally
+        {
+            await ReleaseAsync([term]).ConfigureAwait(false);
         }
 
         return true;
@@ -57,7 +59,7 @@ internal sealed class LeaderService(IServiceProvider services, IEtcd etcd, strin
         var scope = Services.CreateAsyncScope();
         await using (scope.ConfigureAwait(false))
         {
-            var worker = scope.ServiceProvider.GetRequiredKeyedService<IEtcdLeaderWorker>(election);
+            var worker = scope.ServiceProvider.GetRequiredKeyedService<IEtcdLeaderWorker>(name);
             await worker.RunAsync(term, ended).ConfigureAwait(false);
 
             // Resigning would make the instances repeat finished work in turn, without a pause.

@@ -17,13 +17,18 @@ internal abstract class RetryingService(IServiceProvider services, string catego
 {
     private static readonly Backoff Retry = Backoff.Constant(TimeSpan.FromMilliseconds(500));
 
+    /// <summary>With the default drain, this fits into the ten seconds that Docker gives a container to stop.</summary>
+    private static readonly TimeSpan ReleaseTimeout = TimeSpan.FromSeconds(4);
+
     // Never disposed: it has no timer, and the work may outlast the service provider.
     private readonly CancellationTokenSource _stop = new();
     private Task? _running;
 
     protected IServiceProvider Services { get; } = services;
 
-    protected TimeProvider Time { get; } = services.GetService<TimeProvider>() ?? TimeProvider.System;
+    protected HostContext Context { get; } = services.GetRequiredService<HostContext>();
+
+    protected TimeProvider Time => Context.Time;
 
     protected ILogger Log { get; }
         = services.GetService<ILoggerFactory>()?.CreateLogger(category) ?? NullLogger.Instance;
@@ -35,11 +40,18 @@ internal abstract class RetryingService(IServiceProvider services, string catego
     /// <summary>Does not wait for the store, which may need other instances for a quorum.</summary>
     public virtual Task StartedAsync(CancellationToken cancellationToken)
     {
+        // The host stops its services in turn, so a slow one would delay the withdrawal of all the others.
+        Context.Stopping += Cancel;
+        Services.GetService<IHostApplicationLifetime>()?.ApplicationStopping.Register(Cancel);
         Start();
         return Task.CompletedTask;
     }
 
-    public virtual Task StoppingAsync(CancellationToken cancellationToken) => StopAsync(cancellationToken);
+    public virtual Task StoppingAsync(CancellationToken cancellationToken)
+    {
+        Context.BeginStop();
+        return StopAsync(cancellationToken);
+    }
 
     public async Task StopAsync(CancellationToken cancellationToken)
     {
@@ -59,6 +71,11 @@ internal abstract class RetryingService(IServiceProvider services, string catego
 
     /// <summary>Called after the last attempt.</summary>
     protected virtual Task FinishAsync() => Task.CompletedTask;
+
+    /// <summary>Revokes leases without waiting long for a silent store, where they expire anyway.</summary>
+    protected async Task ReleaseAsync(IEnumerable<IAsyncDisposable> leases)
+        => await Task.WhenAll(leases.Select(static lease => lease.DisposeAsync().AsTask()))
+            .WaitAsync(ReleaseTimeout, Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     // The application's callbacks may block or throw.
     private void Cancel() => _ = _stop.CancelAsync().Observed();

@@ -93,7 +93,7 @@ internal sealed class MemberRuntime : IFatalHandler, IAsyncDisposable
     {
         if (!StartNextLaunch(ReopenAsync, mayRecover: true))
         {
-            throw new InvalidOperationException($"the node cannot restart in this actor system: {_permanentFailure ?? "it is shutting down"}");
+            throw new InvalidOperationException($"the node cannot restart until the application does: {_permanentFailure ?? "it is shutting down"}");
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using ActorEtcd.Client;
+using ActorEtcd.Host.Member.Hosting;
 using ActorEtcd.Specs.Host.Member.Api;
 using ActorEtcd.Specs.Host.Member.Embedding;
 using ActorEtcd.Specs.Host.Member.Hosting;
@@ -168,7 +169,7 @@ public abstract class LockProviderContract(ContractStore store)
         $"{length} keys", Application.WaitTimeout, async () => (await Etcd.GetPrefixAsync(_prefix)).Length == length);
 
     private IDistributedLock LockOf(string name = "job", IEtcd? etcd = null) => new ServiceCollection()
-        .AddSingleton(etcd ?? Etcd).AddSingleton<TimeProvider>(_time)
+        .AddSingleton(etcd ?? Etcd).AddSingleton(new HostContext { Time = _time })
         .AddEtcdDistributedLocks(locks => (locks.Prefix, locks.TimeToLive) = (_prefix, Hour))
         .BuildServiceProvider().GetRequiredService<IDistributedLockProvider>().CreateLock(name);
 

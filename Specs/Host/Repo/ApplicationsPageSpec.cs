@@ -5,7 +5,9 @@ using ActorEtcd.Specs.Host.ServiceDiscovery;
 using ActorEtcd.Specs.Support;
 using Medallion.Threading;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Http.Resilience;
 using Microsoft.Extensions.Options;
+using Microsoft.Extensions.ServiceDiscovery;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Repo;
@@ -34,33 +36,46 @@ public sealed class ApplicationsPageSpec
 
         builder.Services.AddEtcd(etcd => etcd.DataDirectory = data);
 
+        var endpoints = $"http://127.0.0.1:{FreePorts.Next()}";
+        builder.Services.AddEtcd(etcd => etcd.ClientUrls = endpoints);
+        builder.Configuration["Registration:DrainDelay"] = "0";
+
+        builder.Services.Configure<EtcdRegistrationOptions>("cart", builder.Configuration.GetSection("Registration"));
+
         builder.Services.AddEtcdServiceRegistration("cart");
 
-        builder.Configuration.AddEtcd("config/");
+        builder.AddEtcdConfiguration("config/");
         builder.Services.Configure<ShopOptions>(builder.Configuration.GetSection("Shop"));
 
         builder.Services.AddEtcdLeaderService<Billing>("billing");
 
         builder.Services.AddEtcdDistributedLocks();
 
-        await using var cart = await builder.ServeAsync("two items");
+        await using var cart = await Task.Run(() => builder.ServeAsync("two items"));
         var store = cart.Services.GetRequiredService<IEtcd>();
         var options = cart.Services.GetRequiredService<IOptionsMonitor<ShopOptions>>();
         await store.PutAsync("config/Shop/Currency", "EUR");
         await TestHosts.UntilAsync("the setting", () => options.CurrentValue.Currency == "EUR");
         await Poll.UntilAsync("the leader's job", Application.WaitTimeout, async () =>
             (await store.LeaderAsync("leaders/billing"))?.CreateRevision == shop.Revision);
-        await CallAsync(store);
+        await Poll.UntilAsync("the registration", Application.WaitTimeout, async () =>
+            !(await store.GetPrefixAsync("services/cart/")).IsEmpty);
+        await CallAsync(endpoints, literal: cart.Urls.Single());
         await LockAsync(cart.Services.GetRequiredService<IDistributedLockProvider>());
         await cart.StopAsync();
     }
 
-    private static async Task CallAsync(IEtcd store)
+    private static async Task CallAsync(string endpoints, string literal)
     {
         var builder = WebHosts.NewBuilder();
-        builder.Services.AddSingleton(store);
+        builder.Configuration["ConnectionStrings:etcd"] = endpoints;
+        builder.Route("/literal", literal);
+        builder.Services.PostConfigureAll<HttpStandardResilienceOptions>(static http => http.Retry.Delay = default);
 
-        builder.Services.AddEtcdServiceDiscovery();
+        builder.AddEtcdClient("etcd");
+
+        builder.Services.AddServiceDiscovery().AddEtcdServiceDiscovery();
+        builder.Services.AddHttpClient("cart").AddStandardResilienceHandler();
         builder.Services.AddHttpClient("cart", http => http.BaseAddress = new("http://cart")).AddServiceDiscovery();
 
         builder.Services.AddReverseProxy().AddServiceDiscoveryDestinationResolver();
@@ -69,6 +84,16 @@ public sealed class ApplicationsPageSpec
         await Poll.UntilAsync("both responses", Application.WaitTimeout, async () =>
             await gateway.Client("cart").GetStringAsync("/") == "two items"
             && await gateway.Client().GetStringAsync(gateway.Urls.Single()) == "two items");
+        Assert.Equal("two items", await gateway.Client().GetStringAsync($"{gateway.Urls.Single()}/literal"));
+
+        // Of two requests, one goes to the crashed instance first.
+        await gateway.Services.GetRequiredService<IEtcd>()
+            .PutAsync("services/cart/crashed", $$"""{"Addr":"127.0.0.1:{{FreePorts.Next()}}"}""");
+        var resolver = gateway.Services.GetRequiredService<ServiceEndpointResolver>();
+        await Poll.UntilAsync("both instances", Application.WaitTimeout, async () =>
+            (await resolver.GetEndpointsAsync("http://cart", default)).Endpoints.Count == 2);
+        Assert.Equal("two items", await gateway.Client("cart").GetStringAsync("/"));
+        Assert.Equal("two items", await gateway.Client("cart").GetStringAsync("/"));
     }
 
     private static async Task LockAsync(IDistributedLockProvider locks)

@@ -32,13 +32,29 @@ public sealed class AdvertisedAddressesSpec
         "a.test:2", Assert.Single(Advertised("http://[::]:1", new() { Urls = { "http://a.test:2" } })).Address);
 
     [Theory]
-    [InlineData("http://unix:/run/a", null, "Urls must be set")]
-    [InlineData("http://[::]:1", "0.0.0.0", "Host is '0.0.0.0'")]
-    [InlineData("http://[::]:1", "a.test:80", "Host is 'a.test:80'")]
-    public void Unusable_address_names_the_option(string bound, string? host, string message) => Assert.Contains(
-        message,
-        Assert.Throws<InvalidOperationException>(() => Advertised(bound, new() { Host = host })).Message,
-        StringComparison.Ordinal);
+    [InlineData("http://[::]:1", "10.0.0.0/16", "10.0.0.7:1")]
+    [InlineData("http://[::]:1", "2001:db8::/32", "[2001:db8::7]:1")]
+    [InlineData("http://0.0.0.0:1", "2001:db8::/32", "")]
+    [InlineData("http://172.18.0.2:1 http://10.0.0.7:2", "10.0.0.0/16", "10.0.0.7:2")]
+    [InlineData("http://localhost:1", "10.0.0.0/16", "")]
+    [InlineData("http://unix:/run/a", null, "")]
+    public void Only_addresses_in_the_subnet_are_registered(string bound, string? subnet, string expected)
+    {
+        var machine = new MachineAddresses(() => "172.18.0.2 10.0.0.7 2001:db8::7".Split().Select(IPAddress.Parse));
+
+        Assert.Equal(expected, Advertised(bound, new() { Subnet = subnet }, machine).SingleOrDefault()?.Address ?? "");
+    }
+
+    [Theory]
+    [InlineData("http://*:80", "us")]
+    [InlineData("http://proxy.test", null)]
+    public void Given_url_has_an_owner_only_if_it_is_local(string url, string? owner)
+        => Assert.Equal(owner, Assert.Single(Advertised("", new() { Urls = { url } })).Owner);
+
+    [Fact]
+    public void Two_ports_of_one_scheme_are_refused() => Assert.Matches(
+        "ports 1, 2.*Urls",
+        Assert.Throws<InvalidOperationException>(() => Advertised("http://[::]:1 http://[::]:2", new())).Message);
 
     [Theory]
     [InlineData("")]
@@ -52,10 +68,13 @@ public sealed class AdvertisedAddressesSpec
         => Assert.NotEmpty(new ServiceCollection().AddEtcdServiceRegistration("_admin.cart"));
 
     // The server is never started, so nothing is bound.
-    private static EndpointRecord[] Advertised(string bound, EtcdRegistrationOptions options)
+    private static EndpointRecord[] Advertised(
+        string bound, EtcdRegistrationOptions options, MachineAddresses? machine = null)
     {
-        using var app = WebHosts.NewBuilder().Build();
+        var builder = WebHosts.NewBuilder();
+        builder.Services.AddSingleton(machine ?? MachineAddresses.OfInterfaces);
+        using var app = builder.Build();
         Array.ForEach(bound.Split(), app.Urls.Add);
-        return AdvertisedAddresses.Of(app.Services, options);
+        return new AdvertisedAddresses(app.Services, options, owner: "us").Current();
     }
 }

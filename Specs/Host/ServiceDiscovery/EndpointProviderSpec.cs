@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using ActorEtcd.Client;
+using ActorEtcd.Host.Member.Hosting;
 using ActorEtcd.Host.ServiceDiscovery;
 using ActorEtcd.Specs.Host.Member.Embedding;
 using ActorEtcd.Specs.Host.Member.Hosting;
@@ -27,7 +28,7 @@ public sealed class EndpointProviderSpec : IAsyncLifetime, IDisposable
     private volatile int[] _closedPorts = [];
 
     private ServiceEndpointResolver Resolver => (_provider ??= _services
-        .AddSingleton<IEtcd>(_etcd).AddSingleton<TimeProvider>(_time).AddSingleton<ILoggerFactory>(_log)
+        .AddSingleton<IEtcd>(_etcd).AddSingleton(new HostContext { Time = _time }).AddSingleton<ILoggerFactory>(_log)
         .AddSingleton(new ListenerProbe(address => Task.FromResult(!_closedPorts.Contains(address.Port))))
         .AddEtcdServiceDiscovery().BuildServiceProvider()).GetRequiredService<ServiceEndpointResolver>();
 
@@ -149,6 +150,38 @@ public sealed class EndpointProviderSpec : IAsyncLifetime, IDisposable
 
         _time.Advance(Minute);
         Assert.Equal("", await FoundAsync());
+    }
+
+    [Fact]
+    public async Task Last_address_is_dropped_for_good_once_another_service_has_it()
+    {
+        await ListAsync(Put("cart/1", "a:1"));
+        await ChangeAsync(Raw("cart/1", "") with { IsDelete = true });
+        Assert.Equal("http://a:1/", await FoundAsync());
+
+        await ChangeAsync(Put("payments/1", "a:1"));
+        Assert.Equal("", await FoundAsync());
+        await ChangeAsync(Raw("payments/1", "") with { IsDelete = true });
+        Assert.Equal("", await FoundAsync());
+    }
+
+    [Theory]
+    [InlineData("crashed", "successor", "")]
+    [InlineData("same", "same", "http://a:1/")]
+    [InlineData("ours", null, "http://a:1/")]
+    [InlineData(null, null, "http://a:1/")]
+    public async Task Registered_address_yields_only_to_a_later_owner(string? first, string? second, string expected)
+    {
+        await ListAsync(Owned("basket", second, revision: 3), Owned("cart", first, revision: 2));
+
+        Assert.Equal(expected, await FoundAsync());
+        Assert.Equal("http://a:1/", await FoundAsync("http://basket"));
+
+        static EtcdEvent Owned(string name, string? owner, long revision)
+        {
+            var value = new EndpointRecord("http", "a", 1) { Owner = owner }.ToJson();
+            return new(IsDelete: false, new EtcdEntry($"services/{name}/1", value, revision, revision, 1, default));
+        }
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using ActorEtcd.Client;
+using ActorEtcd.Host.Member.Hosting;
 using ActorEtcd.Specs.Host.Member.Api;
 using ActorEtcd.Specs.Host.Member.Embedding;
 using ActorEtcd.Specs.Host.Member.Hosting;
@@ -26,7 +27,8 @@ public abstract class RegistrationContract(ContractStore store)
         var entry = await EntryAsync();
 
         Assert.Equal($"{_prefix}/cart/http/{address}", entry.Key.ToString());
-        Assert.Equal($$"""{"Op":0,"Addr":"{{address}}","Metadata":null}""", entry.ToString());
+        var owner = app.Services.GetRequiredService<HostContext>().Id;
+        Assert.Equal($$"""{"Op":0,"Addr":"{{address}}","Metadata":null,"Owner":"{{owner}}"}""", entry.ToString());
         await Poll.UntilAsync("a response", Application.WaitTimeout, async () =>
             await app.Client("cart").GetStringAsync("http://cart") == "hello");
         await app.StopAsync();
@@ -68,7 +70,7 @@ public abstract class RegistrationContract(ContractStore store)
         var builder = WebHosts.NewBuilder();
 
         // Time stands still, so a registration that pauses for a retry never gets a second lease.
-        builder.Services.AddSingleton<TimeProvider>(new FakeTimeProvider());
+        builder.Services.AddSingleton(new HostContext { Time = new FakeTimeProvider() });
         builder.Services.AddSingleton<IEtcd>(etcd).AddEtcdServiceRegistration("cart", cart
             => (cart.Prefix, cart.TimeToLive, cart.DrainDelay) = (_prefix, TimeSpan.FromHours(1), TimeSpan.Zero));
         await using var app = await builder.ServeAsync("hello");
@@ -88,7 +90,7 @@ public abstract class RegistrationContract(ContractStore store)
     {
         var time = new FakeTimeProvider();
         var builder = Builder(drain: TimeSpan.FromSeconds(1));
-        builder.Services.AddSingleton<TimeProvider>(time);
+        builder.Services.AddSingleton(new HostContext { Time = time });
         await using var app = await builder.ServeAsync("hello");
         var key = (await EntryAsync()).Key;
 

@@ -27,17 +27,22 @@ internal static class WebHosts
         return app;
     }
 
-    /// <summary>Starts YARP, which forwards every request to <c>http://cart</c> and retries none.</summary>
+    /// <summary>Starts YARP, which forwards requests for its root to <c>http://cart</c> and retries none.</summary>
     public static async Task<WebApplication> ForwardAsync(this WebApplicationBuilder builder)
     {
-        var destinations = new Dictionary<string, DestinationConfig> { ["any"] = new() { Address = "http://cart" } };
-        builder.Services.AddSingleton<IProxyConfigProvider>(new InMemoryConfigProvider(
-            [new() { RouteId = "all", ClusterId = "cart", Match = new() { Path = "/" } }],
-            [new() { ClusterId = "cart", Destinations = destinations }]));
+        builder.Route("/", "http://cart");
         var app = builder.Build();
         app.MapReverseProxy();
         await app.StartAsync();
         return app;
+    }
+
+    public static void Route(this WebApplicationBuilder builder, string path, string address)
+    {
+        var destinations = new Dictionary<string, DestinationConfig> { ["any"] = new() { Address = address } };
+        builder.Services.AddSingleton<IProxyConfigProvider>(new InMemoryConfigProvider(
+            [new() { RouteId = path, ClusterId = path, Match = new() { Path = path } }],
+            [new() { ClusterId = path, Destinations = destinations }]));
     }
 
     public static HttpClient Client(this WebApplication app, string name = "")

@@ -1,3 +1,4 @@
+using ActorEtcd.Host.Member.Hosting;
 using ActorEtcd.Host.Server.Observability.Logging;
 using ActorEtcd.Persistence;
 using Akka.Actor;
@@ -28,12 +29,6 @@ internal sealed class AkkaLogActor : UntypedActor, IRequiresMessageQueue<ILogger
         }
     }
 
-    // Akka.Remote reports an unreachable member several times a second. The transport logs it once, by member id.
-    private static bool IsOfRemoting(LogEvent happened)
-        => happened.LogSource.StartsWith("remoting", StringComparison.Ordinal)
-            || happened.LogSource.Contains("/system/endpointManager", StringComparison.Ordinal)
-            || happened.LogSource.Contains("/system/transports", StringComparison.Ordinal);
-
     // Akka's own start and stop messages are debug level. Sources without a class are Akka's too.
     private static bool IsOfLibrary(LogEvent happened)
         => happened.LogClass.Namespace is not { } space || space == "Akka" || space.StartsWith("Akka.", StringComparison.Ordinal);
@@ -57,7 +52,7 @@ internal sealed class AkkaLogActor : UntypedActor, IRequiresMessageQueue<ILogger
     internal static LogSeverity SeverityOf(LogEvent happened, bool isStarting) => happened.LogLevel() switch
     {
         LogLevel.ErrorLevel when IsOfPartNeverMade(happened) => LogSeverity.Error,
-        _ when IsOfRemoting(happened) => LogSeverity.Debug,
+        _ when StoreLogActor.IsOfRemoting(happened) => LogSeverity.Debug,
         LogLevel.DebugLevel => LogSeverity.Debug,
         LogLevel.InfoLevel => IsOfLibrary(happened) ? LogSeverity.Debug : LogSeverity.Info,
         LogLevel.WarningLevel => LogSeverity.Warn,

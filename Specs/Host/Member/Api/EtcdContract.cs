@@ -325,13 +325,19 @@ public abstract partial class EtcdContract(ContractStore store) : IAsyncLifetime
 
         await Etcd.PutAsync("secret", "1");
         await RefusedAsync(EtcdError.EmptyKey, () => Etcd.GetAsync(""));
-        await (await Etcd.LockAsync("job", TimeSpan.FromHours(1))).DisposeAsync();
+        await using (await Etcd.LockAsync("job", TimeSpan.FromHours(1)))
+        {
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(
+                () => Etcd.LockAsync("job", cancellationToken: new(canceled: true)));
+        }
 
         Activity[] own = [.. spans.Where(span => span.ParentSpanId == caller.SpanId)];
         Assert.Equal(
-            ["put Unset ", "range Error EmptyKey", "campaign Unset ", "lease_revoke Unset "],
+            ["put Unset ", "range Error EmptyKey", "campaign Unset ", "campaign Unset ", "lease_revoke Unset "],
             own.Select(static span => $"{span.OperationName} {span.Status} {span.GetTagItem("error.type")}"));
         Assert.All(own, span => Assert.Equal(store.Backend, span.GetTagItem("actoretcd.backend")));
+        var server = store.Backend == "remote" ? "127.0.0.1" : Environment.MachineName;
+        Assert.All(own, span => Assert.Equal(server, span.GetTagItem("server.address")));
         Assert.DoesNotContain(own[0].Tags, static tag => tag.Value == "secret");
     }
 

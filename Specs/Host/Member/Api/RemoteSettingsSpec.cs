@@ -122,7 +122,7 @@ public sealed class RemoteSettingsSpec
 
         var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => application.Etcd.AddMemberAsync("b", $"http://127.0.0.1:{FreePorts.Next()}", asLearner: true));
 
-        Assert.Contains("akka.etcd.initial-cluster", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("EtcdOptions.InitialCluster", refusal.Message, StringComparison.Ordinal);
         Assert.Single(await application.Etcd.MembersAsync());
     }
 

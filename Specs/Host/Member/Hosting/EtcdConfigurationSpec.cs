@@ -250,7 +250,7 @@ public sealed class EtcdConfigurationSpec : IDisposable
         Refused("LoadTimeout", static source => source.LoadTimeout = TimeSpan.FromSeconds(-1));
         Refused("Endpoints is empty", static source => source.Endpoints = " ");
         Refused("Store and Endpoints", static source => source.Endpoints = $"http://127.0.0.1:{FreePorts.Next()}");
-        Refused("akka.etcd.endpoints", static source => (source.Store, source.Endpoints) = (null, $"ftp://127.0.0.1:{FreePorts.Next()}"));
+        Refused("EtcdConfigurationSource.Endpoints", static source => (source.Store, source.Endpoints) = (null, $"ftp://127.0.0.1:{FreePorts.Next()}"));
 
         void Refused(string name, Action<EtcdConfigurationSource> configure)
             => Assert.Contains(name, Assert.Throws<ConfigurationException>(() => Add(configure)).Message, StringComparison.Ordinal);

@@ -59,8 +59,8 @@ public sealed class PlainApplicationSpec : IDisposable
     }
 
     [Theory]
-    [InlineData(false, "data-directory")]
-    [InlineData(true, "election-timeout")]
+    [InlineData(false, "DataDirectory")]
+    [InlineData(true, "ElectionTimeout")]
     public async Task Invalid_option_fails_the_start_by_its_name(bool hasDirectory, string named)
     {
         var builder = TestHosts.NewBuilder();

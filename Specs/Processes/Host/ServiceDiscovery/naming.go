@@ -1,4 +1,4 @@
-// Registers a service with etcd's naming/endpoints. It responds with what the service "cart" responds.
+// Registers a service with etcd's naming/endpoints. It responds with the gRPC health of the service "cart".
 package main
 
 import (
@@ -6,12 +6,13 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"net/http/httputil"
-	"net/url"
 	"os"
 
 	"go.etcd.io/etcd/clientv3"
 	"go.etcd.io/etcd/clientv3/naming/endpoints"
+	"go.etcd.io/etcd/clientv3/naming/resolver"
+	"google.golang.org/grpc"
+	health "google.golang.org/grpc/health/grpc_health_v1"
 )
 
 func check(err error) {
@@ -23,11 +24,15 @@ func check(err error) {
 func main() {
 	client, err := clientv3.NewFromURL(os.Args[1])
 	check(err)
-	carts, err := endpoints.NewManager(client, "services/cart")
+	etcdResolver, err := resolver.NewBuilder(client)
 	check(err)
-	updates, err := carts.NewWatchChannel(context.Background())
+	conn, err := grpc.Dial("etcd:///services/cart",
+		grpc.WithResolvers(etcdResolver), grpc.WithAuthority("cart"), grpc.WithInsecure(),
+		grpc.WithDefaultServiceConfig(`{"loadBalancingPolicy":"round_robin"}`))
 	check(err)
-	cart := &url.URL{Scheme: "http", Host: (<-updates)[0].Endpoint.Addr}
+	request := &health.HealthCheckRequest{}
+	response, err := health.NewHealthClient(conn).Check(context.Background(), request, grpc.WaitForReady(true))
+	check(err)
 
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	check(err)
@@ -36,5 +41,7 @@ func main() {
 	address := listener.Addr().String()
 	check(own.AddEndpoint(context.Background(), "services/relay/"+address, endpoints.Endpoint{Addr: address}))
 	fmt.Fprintln(os.Stderr, "registered")
-	check(http.Serve(listener, httputil.NewSingleHostReverseProxy(cart)))
+	check(http.Serve(listener, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprint(w, response.Status)
+	})))
 }

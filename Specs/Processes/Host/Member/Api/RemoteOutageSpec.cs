@@ -187,8 +187,8 @@ public abstract class RemoteOutage(ServerStore store) : IAsyncLifetime
         await using var app = await Instance.ConnectAsync(proxy.Url);
         var etcd = app.Etcd;
         var held = await etcd.LockAsync("job", TimeSpan.FromHours(1));
-        Assert.Contains("akka.etcd.endpoints", (await Assert.ThrowsAsync<InvalidOperationException>(() => etcd.Node)).Message, StringComparison.Ordinal);
-        Assert.Contains("akka.etcd.endpoints", (await Assert.ThrowsAsync<InvalidOperationException>(etcd.RestartAsync)).Message, StringComparison.Ordinal);
+        Assert.Contains("the cluster is remote", (await Assert.ThrowsAsync<InvalidOperationException>(() => etcd.Node)).Message, StringComparison.Ordinal);
+        Assert.Contains("the cluster is remote", (await Assert.ThrowsAsync<InvalidOperationException>(etcd.RestartAsync)).Message, StringComparison.Ordinal);
         proxy.Freeze();
         Task[] waiting = [etcd.GetAsync("a"), etcd.WatchAsync("a").NextAsync(), etcd.LockAsync("job")];
 

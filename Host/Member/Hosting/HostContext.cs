@@ -1,0 +1,23 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+
+namespace ActorEtcd.Host.Member.Hosting;
+
+/// <summary>What the registrations, elections and locks of one host share.</summary>
+internal sealed class HostContext
+{
+    /// <summary>Raised when the first of them learns that the host stops.</summary>
+    public event Action? Stopping;
+
+    /// <summary>Tells this run of the application from the next one at its address.</summary>
+    public string Id { get; } = $"{Guid.NewGuid():N}";
+
+    /// <summary>Not the application's provider: its tests may freeze that, but leases expire in real time.</summary>
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
+    public bool IsInTestKit { get; init; }
+
+    public static void AddTo(IServiceCollection services) => services.TryAddSingleton(static _ => new HostContext());
+
+    public void BeginStop() => Stopping?.Invoke();
+}

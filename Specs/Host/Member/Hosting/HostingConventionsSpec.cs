@@ -1,0 +1,199 @@
+using ActorEtcd.Client;
+using ActorEtcd.Specs.Host.Member.Embedding;
+using ActorEtcd.Specs.Support;
+using Akka.Hosting;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using Xunit;
+
+namespace ActorEtcd.Specs.Host.Member.Hosting;
+
+/// <summary>Options, connection strings, keyed services and health checks work as in other .NET libraries.</summary>
+public sealed class HostingConventionsSpec : IDisposable
+{
+    private const string AkkaTerms = "(?i)akka|actor ?system|hocon|/user/|/system/";
+
+    private readonly TempDir _data = new();
+    private readonly HostApplicationBuilder _builder = TestHosts.NewBuilder();
+
+    /// <summary>A port of this spec at which nothing listens.</summary>
+    private readonly string _down = $"http://127.0.0.1:{FreePorts.Next()}";
+
+    public void Dispose() => _data.Dispose();
+
+    [Fact]
+    public Task Client_takes_later_settings_and_is_only_degraded_by_an_outage()
+    {
+        _builder.AddEtcdClient("etcd", static etcd => etcd.Remote.User = "code").AddKeyedEtcdClient("a.b");
+        _builder.AddKeyedEtcdClient("quiet", etcd => (etcd.Endpoints, etcd.HealthCheck.IsEnabled) = (_down, false));
+        Set($"ConnectionStrings:etcd={_down},{_down} ConnectionStrings:a.b={_down}");
+        Set("Remote:User=file Remote:Password=p HealthCheck:Tags:0=store", "ActorEtcd:etcd:");
+        Set("HealthCheck:FailureStatus=Unhealthy", "ActorEtcd:a.b:");
+        return _builder.RunAsync(async services =>
+        {
+            var etcd = services.GetRequiredService<IOptions<EtcdOptions>>().Value;
+            Assert.Equal(($"{_down},{_down}", "code", "p"), (etcd.Endpoints, etcd.Remote.User, etcd.Remote.Password));
+            Assert.Equal("etcd Degraded store, etcd_a.b Unhealthy", await HealthAsync(services));
+        });
+    }
+
+    [Theory]
+    [InlineData(false, true, null, "etcd Unhealthy store")]
+    [InlineData(false, true, HealthStatus.Degraded, "etcd Degraded store")]
+    [InlineData(true, true, null, "etcd Unhealthy store")]
+    [InlineData(true, true, HealthStatus.Degraded, "etcd Degraded store")]
+    [InlineData(true, false, null, "")]
+    public Task Health_check_follows_its_options(bool usesAkka, bool isEnabled, HealthStatus? failure, string expected)
+    {
+        _builder.Services.AddHealthChecks();
+        _ = usesAkka
+            ? _builder.Services.AddEtcd().AddAkka("shop", akka => akka.WithEtcd(Configure))
+            : _builder.Services.AddEtcd().Configure<EtcdOptions>(Configure);
+        return _builder.RunAsync(async services => Assert.Equal(expected, await HealthAsync(services)));
+
+        void Configure(EtcdOptions etcd)
+        {
+            (etcd.Endpoints, etcd.HealthCheck.IsEnabled, etcd.HealthCheck.FailureStatus) = (_down, isEnabled, failure);
+            etcd.HealthCheck.Tags.Add("store");
+        }
+    }
+
+    [Fact]
+    public Task Fake_store_needs_no_options()
+    {
+        _builder.Services.AddEtcd().AddSingleton<IEtcd>(new Fake()).AddHealthChecks();
+        return _builder.RunAsync(static async services => Assert.Empty(await HealthAsync(services)));
+    }
+
+    [Fact]
+    public async Task Keyed_store_has_its_own_data_and_no_log_line_names_akka()
+    {
+        using var log = new RecordedLog();
+        Set($"DataDirectory={_data.Path}/a InitialCluster=default={_down}", "ActorEtcd:etcd:");
+        _builder.AddEtcdClient("etcd").Services.AddSingleton<ILoggerFactory>(log)
+            .AddKeyedEtcd("b", etcd => etcd.DataDirectory = $"{_data.Path}/b");
+        await _builder.RunAsync(async services =>
+        {
+            await services.GetRequiredKeyedService<IEtcd>("b").PutAsync("a", "1");
+            Assert.Null(await services.GetRequiredService<IEtcd>().GetAsync("a"));
+            await TestHosts.UntilAsync("the node's log", () => log.Has(LogLevel.Information, "published"));
+        });
+
+        Assert.All(
+            log.Lines.Where(static line => line.Level > LogLevel.Debug),
+            line => Assert.DoesNotMatch(AkkaTerms, line.Text.Replace(_data.Path, "", StringComparison.Ordinal)));
+    }
+
+    [Theory]
+    [InlineData("Name=a", "set ConnectionStrings:etcd")]
+    [InlineData("Endpoint=URL", "'Endpoint'")]
+    [InlineData("Endpoints=URL/path", "EtcdOptions.Endpoints: ")]
+    [InlineData("Endpoints=URL DataDirectory=DIR", "EtcdOptions.DataDirectory and EtcdOptions.Endpoints are")]
+    [InlineData("Endpoints=URL Remote:CaFile=DIR/none", "EtcdOptions.Remote.CaFile: ")]
+    [InlineData("DataDirectory=DIR RetentionPeriod=1:00 RetentionRevisions=1", "RetentionPeriod or RetentionRevisions")]
+    public async Task Invalid_store_option_is_named_without_akka_terms(string settings, string expected)
+    {
+        Set(settings.Replace("URL", _down).Replace("DIR", _data.Path), "ActorEtcd:etcd:");
+        _builder.AddEtcdClient("etcd");
+
+        var message = (await Assert.ThrowsAnyAsync<Exception>(() => _builder.RunAsync())).Message;
+
+        Assert.Contains(expected, message, StringComparison.Ordinal);
+        Assert.DoesNotMatch(AkkaTerms, message.Replace(_data.Path, "", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("cart:Host=0.0.0.0", "Host is '0.0.0.0'")]
+    [InlineData("cart:Host=a.test:80", "Host is 'a.test:80'")]
+    [InlineData("cart:Urls:0=a", "Urls has 'a'")]
+    [InlineData("cart:Subnet=10.0.0.0", "Subnet is '10.0.0.0'")]
+    [InlineData("cart:Subnet=10.0.0.0/8 cart:Host=a.test", "Host and Subnet")]
+    [InlineData("cart:CheckInterval=0", "CheckInterval")]
+    [InlineData("job:TimeToLive=0", "EtcdLeaderOptions.TimeToLive")]
+    [InlineData("locks:TimeToLive=0", "EtcdDistributedLockOptions.TimeToLive")]
+    public async Task Invalid_bound_option_fails_the_start(string settings, string expected)
+    {
+        Set(settings);
+        _builder.Services.AddSingleton<IEtcd>(new Fake())
+            .AddEtcdServiceRegistration("cart").AddEtcdLeaderService<Job>("job").AddEtcdDistributedLocks()
+            .Configure<EtcdRegistrationOptions>("cart", _builder.Configuration.GetSection("cart"))
+            .Configure<EtcdLeaderOptions>(_builder.Configuration.GetSection("job"))
+            .Configure<EtcdDistributedLockOptions>(_builder.Configuration.GetSection("locks"));
+
+        var failure = await Assert.ThrowsAsync<OptionsValidationException>(() => _builder.RunAsync());
+
+        Assert.Contains(expected, failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Calls_with_and_without_a_name_apply_once_and_in_order()
+    {
+        using var services = _builder.Services
+            .PostConfigure(Append("5")).PostConfigureAll(Append("6")).PostConfigure("job", Append("7"))
+            .Configure<EtcdLeaderOptions>(static options => options.Value = "1")
+            .AddEtcdLeaderService<Job>("job", Append("2")).Configure("other", Append("x"))
+            .ConfigureAll(Append("3")).Configure(Append("4")).BuildServiceProvider();
+
+        Assert.Equal("1234567", services.GetRequiredService<IOptionsMonitor<EtcdLeaderOptions>>().Get("job").Value);
+
+        static Action<EtcdLeaderOptions> Append(string text) => options => options.Value += text;
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Stored_configuration_reaches_validation_and_constructors_of_hosted_services(bool usesAkka)
+    {
+        await TestHosts.WithNode(_data).RunAsync(
+            static services => services.GetRequiredService<IEtcd>().PutAsync("config/Currency", "EUR"));
+        var builder = usesAkka ? TestHosts.WithNode(_data) : _builder;
+        builder.Services.AddHostedService<Till>().AddOptions<Shop>().Bind(builder.Configuration)
+            .Validate(static shop => shop.Currency is not null).ValidateOnStart();
+        builder.AddEtcdConfiguration("config/", static source => source.LoadTimeout = Application.WaitTimeout);
+        if (!usesAkka)
+        {
+            builder.Services.AddEtcd(etcd => etcd.DataDirectory = _data.Path);
+        }
+
+        using var host = builder.Build();
+        await Task.Run(() => host.StartAsync());
+
+        Assert.Equal("EUR", host.Services.GetServices<IHostedService>().OfType<Till>().Single().Currency);
+        await host.StopAsync();
+    }
+
+    private static async Task<string> HealthAsync(IServiceProvider services)
+    {
+        var report = await services.GetRequiredService<HealthCheckService>().CheckHealthAsync();
+        Assert.All(report.Entries.Values, static entry => Assert.DoesNotMatch(AkkaTerms, entry.Description));
+        return string.Join(", ", report.Entries.Select(static check =>
+            $"{check.Key} {check.Value.Status} {string.Concat(check.Value.Tags.Except(["akka"]))}".Trim()));
+    }
+
+    private void Set(string settings, string section = "") => _builder.Configuration.AddInMemoryCollection(
+        settings.Split().Select(static setting => setting.Split('=', 2))
+            .Select(parts => new KeyValuePair<string, string?>(section + parts[0], parts[1])));
+
+    public sealed class Shop
+    {
+        public string? Currency { get; set; }
+    }
+
+    private sealed class Till(IOptions<Shop> shop) : BackgroundService
+    {
+        public string? Currency { get; } = shop.Value.Currency;
+
+        protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.CompletedTask;
+    }
+
+    private sealed class Job : IEtcdLeaderWorker
+    {
+        public Task RunAsync(IEtcdHeldKey term, CancellationToken cancellationToken) => Task.CompletedTask;
+    }
+
+    private sealed class Fake() : DelegatingEtcd(null!);
+}
