@@ -5,6 +5,7 @@
 #
 #   specs        every spec at full length: all variations, new seeds, longer chaos runs, and coverage-guided fuzzing
 #   trimmed      the application API's contract in a trimmed application, and in a NativeAOT one
+#   aspire       the Aspire integration and its sample, from the built packages
 #   model        the model of recovery and membership, within larger bounds
 #   mutation     all mutants of the code that decides safety, and a new sample of others
 #   deployment   the alert rules, the image's commands and the Helm chart; needs root
@@ -31,6 +32,7 @@ source "$(dirname "$0")/build.sh"
 
 # The part 'matrix' runs the one spec that needs its script.
 part_specs() { with_program && "$root/test.sh" --filter 'FullyQualifiedName!~Cells_of_the_command' "$@"; }
+part_aspire() { with_program && "$root/Specs/Aspire/run.sh" "$ACTOR_ETCD_BINARY"; }
 part_model() { "$root/Specs/Model/run.sh" long; }
 part_mutation() { "$root/Specs/Mutation/run.sh" && "$root/Specs/Mutation/run.sh" --no-build --sample $RANDOM; }
 part_deployment() { with_program && "$root/Specs/Deployment/run.sh"; }
@@ -78,7 +80,7 @@ part_disk-errors() {
     ACTOR_ETCD_BINARY=$root/.cache/program-jit/actor-etcd "$root/test.sh" --filter FullyQualifiedName~DiskErrorSpec "$@"
 }
 
-all=(specs trimmed model mutation deployment guest buckets tenants isolation applications matrix pair
+all=(specs trimmed aspire model mutation deployment guest buckets tenants isolation applications matrix pair
   kubeadm installer arm64 portable format site disk-errors)
 parts=()
 while [ $# -gt 0 ] && [[ $1 != -* ]]; do

@@ -130,7 +130,7 @@ public sealed class AppHostSpec : IDisposable
         await app.ResourceNotifications.WaitForResourceHealthyAsync("etcd", Deadline);
         var builder = new HostApplicationBuilder();
         builder.Configuration["ConnectionStrings:etcd"] = await app.GetConnectionStringAsync("etcd", Deadline);
-        builder.Services.AddEtcd(etcd => etcd.Endpoints = builder.Configuration["ConnectionStrings:etcd"]);
+        builder.AddEtcdClient("etcd");
         using var client = builder.Build();
         await client.StartAsync(Deadline);
         await use(client.Services.GetRequiredService<IEtcd>());

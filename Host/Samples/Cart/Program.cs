@@ -10,10 +10,10 @@ builder.Logging.AddSimpleConsole(console => console.SingleLine = true)
     .SetMinimumLevel(LogLevel.Error)
     .AddFilter("ActorEtcd", LogLevel.Information);
 var instance = options.GetValue<int?>("instance");
-if (builder.Configuration.GetConnectionString("etcd") is { } endpoints)
+if (builder.Configuration.GetConnectionString("etcd") is not null)
 {
     // Aspire runs the store and the instances.
-    builder.Services.AddEtcd(etcd => etcd.Endpoints = endpoints);
+    builder.AddEtcdClient("etcd");
 }
 else if (instance is { } member)
 {
