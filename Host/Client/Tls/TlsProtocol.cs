@@ -15,7 +15,7 @@ internal sealed record TlsProtocol(SslProtocols Versions, CipherSuitesPolicy? Ci
     {
         ["TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305"] = TlsCipherSuite.TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256,
         ["TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305"] = TlsCipherSuite.TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256,
-    }.ToFrozenDictionary();
+    }.ToFrozenDictionary(StringComparer.OrdinalIgnoreCase);
 
     // The suites of TLS 1.3 cannot be chosen in etcd: they are always on.
     private static readonly TlsCipherSuite[] OfTls13 =
@@ -60,7 +60,7 @@ internal sealed record TlsProtocol(SslProtocols Versions, CipherSuitesPolicy? Ci
 #pragma warning restore CA1416
     }
 
-    private static SslProtocols Version(string text, SslProtocols whenEmpty) => text switch
+    private static SslProtocols Version(string text, SslProtocols whenEmpty) => text.ToUpperInvariant() switch
     {
         "" => whenEmpty,
         "TLS1.2" => SslProtocols.Tls12,
@@ -85,6 +85,9 @@ internal sealed record TlsProtocol(SslProtocols Versions, CipherSuitesPolicy? Ci
 
     private static TlsCipherSuite Suite(string name)
         => Aliases.TryGetValue(name, out var alias) ? alias
-            : Enum.TryParse(name, out TlsCipherSuite suite) && Enum.IsDefined(suite) && !char.IsAsciiDigit(name[0]) ? suite
-            : throw new ConfigException($"unexpected TLS cipher suite \"{name}\"");
+            : Enum.TryParse(name, ignoreCase: true, out TlsCipherSuite suite)
+                && Enum.IsDefined(suite) && !char.IsAsciiDigit(name[0]) ? suite
+            : throw new ConfigException(
+                $"unexpected TLS cipher suite \"{name}\": expected an IANA name, "
+                + "such as TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256");
 }

@@ -89,7 +89,7 @@ internal static class EmbeddedSettings
         var etcd = SectionOf(config);
         return Parts(etcd.GetString("initial-cluster")).DistinctBy(static member => member.Split('=')[0]).Count() > 1
             || TextOrNull(etcd, "listen-peer-urls") is not null
-            || etcd.GetString("initial-cluster-state") == "existing"
+            || IsJoining(etcd)
             || Switch(etcd, "listen-for-peers")
             || config.GetStringList(TransportsKey, []).Contains(OwnTransport);
     }
@@ -110,12 +110,18 @@ internal static class EmbeddedSettings
             HasDefaultPeerUrls = TextOrNull(etcd, "initial-cluster") is null,
             InitialCluster = cluster,
             InitialClusterToken = etcd.GetString("initial-cluster-token"),
-            IsJoining = Value("initial-cluster-state", key => etcd.GetString(key), static state => state is "new" or "existing", "new or existing") == "existing",
+            IsJoining = IsJoining(etcd),
             ExitIfBootstrapped = false,
             ForceNewCluster = Switch(etcd, "force-new-cluster"),
             Version = Value("compat-version", key => Version.Parse(etcd.GetString(key)).ToString(3), static _ => true, "a version such as 3.5.13"),
         };
     }
+
+    private static bool IsJoining(Akka.Configuration.Config etcd) => Value(
+        "initial-cluster-state",
+        key => FixedChoices.Find(["new", "existing"], etcd.GetString(key)),
+        static state => state is not null,
+        "new or existing") == "existing";
 
     private static string[] ClientUrlsOf(Akka.Configuration.Config etcd)
         => Parts(TextOrNull(etcd, "advertise-client-urls") ?? etcd.GetString("client-urls"));

@@ -28,7 +28,9 @@ internal sealed record AutoCompaction(TimeSpan? Period, long? Revisions)
                     ? revisions == 0 ? Off : new AutoCompaction(null, revisions)
                     : throw new ConfigException($"error parsing CompactionRetention: \"{retention}\" is not a valid number of revisions");
             default:
-                throw new ConfigException(mode.Length == 0 ? "undefined auto-compaction-mode" : $"unknown auto-compaction-mode \"{mode}\"");
+                throw new ConfigException(
+                    (mode.Length == 0 ? "undefined auto-compaction-mode" : $"unknown auto-compaction-mode \"{mode}\"")
+                    + ": expected periodic or revision");
         }
     }
 }

@@ -118,12 +118,10 @@ internal sealed class FeatureGates
                 throw new ConfigException($"missing bool value for {part}");
             }
 
-            var name = part[..equals].Trim();
-            if (name is not (AllAlpha or AllBeta) && !Names.Contains(name))
-            {
-                throw new ConfigException($"unrecognized feature gate: {name}");
-            }
-
+            var written = part[..equals].Trim();
+            string[] gates = [.. Names, AllAlpha, AllBeta];
+            var name = FixedChoices.Find(gates, written)
+                ?? throw new ConfigException($"unrecognized feature gate: {written}; {FixedChoices.Expected(gates)}");
             var value = part[(equals + 1)..].Trim();
             given[name] = GoText.ParseBool(value) is { } isOn
                 ? isOn

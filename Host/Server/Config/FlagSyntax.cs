@@ -18,7 +18,8 @@ internal static class FlagSyntax
         FlagKind.Urls => FaultOfUrls(value),
         FlagKind.UrlsOrNone => value.Length == 0 ? null : FaultOfUrls(value),
         FlagKind.Origins => value is "" or "*" ? null : FaultOfUrls(string.Join(',', value.Split(',').Where(static origin => origin != "*")), allowsSockets: false),
-        FlagKind.Choice => flag.Choices.Contains(value) ? null : "invalid value",
+        FlagKind.Choice when FixedChoices.Find(flag.Choices, value) is null
+            => $"invalid value; {FixedChoices.Expected(flag.Choices)}",
         _ => null,
     };
 

@@ -24,7 +24,10 @@ public sealed class FlagValues
     /// <summary>Whether command line, environment or file gave a value.</summary>
     public bool IsGiven(string name) => _given.ContainsKey(name);
 
-    public string Text(string name) => _given.GetValueOrDefault(name, _definitions[name].Default);
+    /// <summary>The value. One of the flag's choices is returned in the letter case of its definition.</summary>
+    public string Text(string name) => _given.TryGetValue(name, out var text)
+        ? FixedChoices.Find(_definitions[name].Choices, text) ?? text
+        : _definitions[name].Default;
 
     /// <summary>Whether the value asks for something: it is neither empty nor the default.</summary>
     internal bool IsChanged(string name) => _definitions[name] is { Kind: FlagKind.Switch } flag

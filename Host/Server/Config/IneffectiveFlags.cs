@@ -177,6 +177,7 @@ internal sealed class IneffectiveFlags
     private void CheckFeatures()
     {
         _warnings.AddRange(_options.Features.WarningsFor(_flags));
+        Warn(!_options.ExtensiveMetrics, "expected basic or extensive.", ["metrics"]);
         if (_options.EnableDashboard && _flags.IsGiven("enable-dashboard") && !_options.EnableGateway)
         {
             _warnings.Add("--enable-dashboard has no effect: it needs --enable-grpc-gateway.");

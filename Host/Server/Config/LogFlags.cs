@@ -12,7 +12,7 @@ internal static class LogFlags
     {
         if (flags.Text("logger") is not ("zap" or "capnslog"))
         {
-            throw new ConfigException($"unknown logger option \"{flags.Text("logger")}\"");
+            throw new ConfigException($"unknown logger option \"{flags.Text("logger")}\": expected zap or capnslog");
         }
 
         var outputs = flags.List("log-outputs").Distinct(StringComparer.Ordinal).ToArray();

@@ -14,11 +14,17 @@ public static partial class ServerFlags
         const string section = "Logging";
         return
         [
-            new("logger", FlagKind.Text, "zap", section, "Logger: 'zap', or 'capnslog' as in etcd 3.4, with the same output."),
+            new("logger", FlagKind.Text, "zap", section, "Logger: 'zap', or 'capnslog' as in etcd 3.4, with the same output.")
+            {
+                Choices = ["zap", "capnslog"],
+            },
             new("log-outputs", FlagKind.List, "default", section, "Log outputs: default, stderr, stdout, systemd/journal or file paths."),
             new("log-output", FlagKind.List, "", section, "Deprecated: use --log-outputs.") { SpellingOf = "log-outputs" },
             new("log-level", FlagKind.Text, "info", section, "debug, info, warn, error, dpanic, panic or fatal."),
-            new("log-format", FlagKind.Text, "json", section, "json or console."),
+            new("log-format", FlagKind.Text, "json", section, "json or console.")
+            {
+                Choices = ["json", "console"],
+            },
             new("enable-log-rotation", FlagKind.Switch, "false", section, "Rotate log files."),
             new("log-rotation-config-json", FlagKind.Text, LogRotation.DefaultJson, section, "Log rotation: maximum size in MB, age in days and number of old files, local time, compression."),
             new("debug", FlagKind.Switch, "false", section, "The same as --log-level=debug."),
@@ -34,7 +40,10 @@ public static partial class ServerFlags
         return
         [
             new("enable-pprof", FlagKind.Switch, "false", section, "Serve runtime statistics at /debug/pprof/."),
-            new("metrics", FlagKind.Text, "basic", section, "'basic', or 'extensive' with latency histograms by method."),
+            new("metrics", FlagKind.Text, "basic", section, "'basic', or 'extensive' with latency histograms by method.")
+            {
+                Choices = ["basic", "extensive"],
+            },
             new("listen-metrics-urls", FlagKind.UrlsOrNone, "", section, "URLs to listen on for metrics and health checks only."),
             new("enable-distributed-tracing", FlagKind.Switch, "false", section, "Export traces over OTLP."),
             new("distributed-tracing-address", FlagKind.Text, "localhost:4317", section, "Address of the OTLP collector."),

@@ -61,7 +61,10 @@ public static partial class ServerFlags
             new("auto-promote-learners", FlagKind.Switch, "false", section, "While this member is the leader, promote learners that have stayed caught up. Set it on every member."),
             new("pre-vote", FlagKind.Switch, "true", section, "Run a pre-vote before each election, so that a member that returns does not disrupt the leader."),
             new("leader-priority", FlagKind.Signed, "0", section, "Of equally healthy voters, the one with the highest priority leads. 0 is the lowest."),
-            new("auto-compaction-mode", FlagKind.Text, "periodic", section, "Meaning of the retention: 'periodic' (time) or 'revision' (number of revisions)."),
+            new("auto-compaction-mode", FlagKind.Text, "periodic", section, "Meaning of the retention: 'periodic' (time) or 'revision' (number of revisions).")
+            {
+                Choices = ["periodic", "revision"],
+            },
             new("auto-compaction-retention", FlagKind.Text, "0", section, "History to keep: hours, a duration such as 10m, or a number of revisions; 0 disables auto compaction."),
             new("enable-v2", FlagKind.Switch, "true", section, "Serve the v2 API at /v2/. Set to true explicitly, it also leaves v2 keys open to anonymous clients until v2 auth is enabled."),
             new("discovery", FlagKind.Text, "", section, "v2 discovery URL to bootstrap the cluster with."),

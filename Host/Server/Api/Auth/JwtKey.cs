@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using ActorEtcd.Host.Client.Text;
 using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Host.Config;
 
@@ -32,6 +33,12 @@ internal sealed class JwtKey
     /// <exception cref="ConfigException">The method is unknown, or a key is missing, unreadable or of another kind.</exception>
     public static JwtKey Load(string method, byte[] publicKey, byte[] privateKey)
     {
+        string[] methods =
+        [
+            "HS256", "HS384", "HS512", "RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512",
+            "EdDSA",
+        ];
+        method = FixedChoices.Find(methods, method) ?? method;
         try
         {
             var key = method switch
@@ -41,7 +48,8 @@ internal sealed class JwtKey
                 "PS256" or "PS384" or "PS512" => Rsa(method, publicKey, privateKey, RSASignaturePadding.Pss),
                 "ES256" or "ES384" or "ES512" => Ecdsa(method, publicKey, privateKey),
                 "EdDSA" => EdDsa(method, publicKey, privateKey),
-                _ => throw new ConfigException($"unknown signature method \"{method}\""),
+                _ => throw new ConfigException(
+                    $"unknown signature method \"{method}\": {FixedChoices.Expected(methods)}"),
             };
 
             // A public key can be imported in place of the private one, and fails only here.

@@ -27,7 +27,7 @@ internal static class TokenOptions
             }
         }
 
-        return parts[0] switch
+        return parts[0].ToLowerInvariant() switch
         {
             "simple" => new SimpleTokens(simpleTtl > TimeSpan.Zero ? simpleTtl : TtlDefault, clock),
             "jwt" => Jwt(text, options, clock),
@@ -40,7 +40,8 @@ internal static class TokenOptions
     public static IEnumerable<string> IgnoredIn(string text)
     {
         var parts = text.Split(',');
-        return parts.Skip(1).Select(static option => option.Split('=')[0]).Except(parts[0] == "jwt" ? JwtOptions : []);
+        var isJwt = parts[0].Equals("jwt", StringComparison.OrdinalIgnoreCase);
+        return parts.Skip(1).Select(static option => option.Split('=')[0]).Except(isJwt ? JwtOptions : []);
     }
 
     private static JwtTokens Jwt(string text, Dictionary<string, string> options, TimeProvider clock)

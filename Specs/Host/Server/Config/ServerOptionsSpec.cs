@@ -38,7 +38,10 @@ public sealed class ServerOptionsSpec
     }
 
     [Theory]
-    [InlineData("Nothing=true", "invalid value \"Nothing=true\" for flag -feature-gates: unrecognized feature gate: Nothing")]
+    [InlineData("Nothing=true", "invalid value \"Nothing=true\" for flag -feature-gates: unrecognized feature gate: Nothing"
+        + "; expected InitialCorruptCheck, CompactHashCheck, SetMemberLocalAddr, PriorityRequest, "
+        + "StopGRPCServiceOnDefrag, TxnModeWriteWithSharedBuffer, LeaseCheckpoint, LeaseCheckpointPersist, "
+        + "FastLeaseKeepAlive, AllAlpha or AllBeta")]
     [InlineData("CompactHashCheck=x", "invalid value \"CompactHashCheck=x\" for flag -feature-gates: invalid value of CompactHashCheck=x: expected true or false")]
     public void Feature_gates_that_cannot_be_read_end_as_an_unreadable_command_line(string gates, string message)
     {

@@ -114,7 +114,7 @@ public sealed class JwtTokensSpec : IDisposable
     [InlineData("jwt,sign-method=RS256", "missing key data")]
     [InlineData("jwt,sign-method=HS256", "missing key data")]
     [InlineData("jwt,sign-method=EdDSA", "missing key data")]
-    [InlineData("jwt,sign-method=eddsa", "unknown signature method")]
+    [InlineData("jwt,sign-method=Ed25519", "unknown signature method")]
     [InlineData("jwt,sign-method=RS256,sign-method=RS256", "duplicate option")]
     [InlineData("jwt,sign-method", "unknown or duplicate option")]
     [InlineData("jwt,sign-method=RS256,ttl=x", "invalid ttl")]
