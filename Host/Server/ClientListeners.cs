@@ -69,7 +69,12 @@ internal sealed class ClientListeners : IAsyncDisposable
                 await listeners.OpenAsync(options, options.ListenHttpUrls, grpc, NoMethods(), router, budgets, loggers, logger);
             }
 
-            listeners.ReportProblem(logger);
+            // An expired certificate can be replaced while the member runs and votes.
+            if (listeners.Problem is { } problem)
+            {
+                logger.LogError("{Problem}", problem);
+            }
+
             if (options.ListenMetricsUrls.Count > 0)
             {
                 var reserved = new ClientBudgets(limits.ForProbes(), new MetricRegistry(), logger, TimeProvider.System);
@@ -96,22 +101,6 @@ internal sealed class ClientListeners : IAsyncDisposable
     }
 
     private static GrpcMethodTable NoMethods() => new(new MetricRegistry());
-
-    // A certificate can be replaced while the member runs and votes, whereas flags take a restart.
-    private void ReportProblem(ILogger logger)
-    {
-        if (Problem is not { } problem)
-        {
-            return;
-        }
-
-        if (_tls is [{ HasCipherSuite: false }, ..])
-        {
-            throw new ConfigException(problem);
-        }
-
-        logger.LogError("{Problem}", problem);
-    }
 
     private IReadOnlyList<ListenEndPoint> EndPointsOf(
         ServerOptions options, IReadOnlyList<EtcdUrl> urls, ILogger logger)

@@ -1,7 +1,6 @@
 using System.Collections.Frozen;
 using System.Net.Security;
 using System.Security.Authentication;
-using System.Security.Cryptography.X509Certificates;
 using ActorEtcd.Host.Config;
 
 namespace ActorEtcd.Host.Client.Tls;
@@ -46,18 +45,6 @@ internal sealed record TlsProtocol(SslProtocols Versions, CipherSuitesPolicy? Ci
         }
 
         return new TlsProtocol(lowest | highest, names.Length == 0 ? null : Policy(names));
-    }
-
-    /// <summary>Whether a server with this certificate has a cipher suite that current clients offer.</summary>
-    public bool Suits(X509Certificate2 certificate)
-    {
-        const string rsa = "1.2.840.113549.1.1.";
-        var signature = certificate.GetKeyAlgorithm().StartsWith(rsa, StringComparison.Ordinal) ? "RSA" : "ECDSA";
-#pragma warning disable CA1416 // There is a policy only where the platform supports one.
-        return CipherSuites is null || Versions.HasFlag(SslProtocols.Tls13) || CipherSuites.AllowedCipherSuites
-            .Select(static suite => suite.ToString().Split('_'))
-            .Any(words => words.Contains(signature) && !words.Contains("RC4") && !words.Contains("3DES"));
-#pragma warning restore CA1416
     }
 
     private static SslProtocols Version(string text, SslProtocols whenEmpty) => text.ToUpperInvariant() switch

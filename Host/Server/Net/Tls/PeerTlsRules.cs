@@ -25,14 +25,19 @@ internal sealed class PeerTlsRules
     public PeerTlsRules(TlsFiles files, bool isAutomatic, bool skipsAddresses, INameResolver resolver, ILogger logger)
     {
         _files = files;
-        _certificate = Load(files.Certificate, files.Key);
-        _clientCertificate = files.ClientCertificate is { } separate ? Load(separate.Certificate, separate.Key) : _certificate;
+        _certificate = Load(files.Certificate, files.Key, files.Protocol);
+
+        // Cipher suites restrict only the server's type of key.
+        _clientCertificate = files.ClientCertificate is { } separate
+            ? Load(separate.Certificate, separate.Key, TlsProtocol.Default)
+            : _certificate;
         _verifier = isAutomatic ? null : new CertificateVerifier(files, Rejected);
         _addresses = isAutomatic || skipsAddresses ? null : new RemoteAddressCheck(resolver);
 
-        FileMonitor<OwnCertificate> Load(string certificate, string key)
+        FileMonitor<OwnCertificate> Load(string certificate, string key, TlsProtocol protocol)
         {
-            var watch = new FileMonitor<OwnCertificate>([certificate, key], () => CertificateFiles.ReadCertificate(certificate, key), Rejected);
+            var watch = new FileMonitor<OwnCertificate>(
+                [certificate, key], () => TrialHandshake.Load(certificate, key, protocol), Rejected);
             _ = watch.Current;
             return watch;
         }

@@ -23,13 +23,13 @@ internal sealed class TlsServer
         _logger = logger;
         _certificate = new(
             [files.Certificate, files.Key],
-            () => CertificateFiles.ReadCertificate(files.Certificate, files.Key),
+            () => TrialHandshake.Load(files.Certificate, files.Key, files.Protocol),
             error => logger.LogError("failed to reload the changed certificate, keeping the previous one: {Reason}", error.Message));
         _ = _certificate.Current;
         if (files.ClientCertificate is { } separate)
         {
             // It is first used much later, but an invalid file should prevent the start.
-            _ = CertificateFiles.ReadCertificate(separate.Certificate, separate.Key);
+            _ = TrialHandshake.Load(separate.Certificate, separate.Key, TlsProtocol.Default);
         }
 
         _clients = files.RequireClientCertificate
@@ -42,14 +42,9 @@ internal sealed class TlsServer
 
     public X509Certificate2 Certificate => _certificate.Current.Certificate;
 
-    public bool HasCipherSuite => _files.Protocol.Suits(Certificate);
-
     /// <summary>Why no client can connect at present; null if one may.</summary>
     public string? Problem => Certificate switch
     {
-        _ when !HasCipherSuite => "no client can connect: none of --cipher-suites works with the key of --cert-file; "
-            + "add a suite for that type of key, or remove --tls-max-version",
-
         // The clients of a self-signed certificate, as of --auto-tls, usually do not verify it.
         var own when own.Subject != own.Issuer && CertificateChain.FaultOf(own, CertificateUse.Server) is { } fault
             => $"no client can connect: {fault}; replace --cert-file",

@@ -1,0 +1,77 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using ActorEtcd.Host.Client.Tls;
+using ActorEtcd.Host.Config;
+using ActorEtcd.Host.Server.Net.Tls;
+using ActorEtcd.Specs.Support;
+using Microsoft.Extensions.Logging.Abstractions;
+using Xunit;
+
+namespace ActorEtcd.Specs.Host.Server.Net.Tls;
+
+public sealed class TrialHandshakeSpec : IDisposable
+{
+    private readonly TempDir _dir = new();
+
+    public void Dispose() => _dir.Dispose();
+
+    [Fact]
+    public void Certificate_that_the_library_refuses_prevents_the_start_in_every_role()
+    {
+        var (weak, good) = (Weak("weak"), Good("good"));
+        foreach (var files in new[] { weak, good.WithClientCertificate(weak.Certificate, weak.Key) })
+        {
+            Refuses(weak.Certificate, () => new TlsServer(files, NullLogger.Instance));
+            Refuses(
+                weak.Certificate,
+                () => new PeerTlsRules(files, false, false, new SystemNameResolver(), NullLogger.Instance));
+        }
+    }
+
+    [Fact]
+    public void Renewal_that_the_library_refuses_keeps_the_previous_certificate()
+    {
+        var server = new TlsServer(Good("server"), NullLogger.Instance);
+        var first = server.Certificate.Thumbprint;
+
+        Weak("server");
+        Assert.Equal(first, server.Certificate.Thumbprint);
+        Good("server");
+        Assert.NotEqual(first, server.Certificate.Thumbprint);
+    }
+
+    [Fact]
+    public void Cipher_suites_are_refused_only_if_none_fits_the_key()
+    {
+        var files = Good("server");
+        TlsServer With(string suite)
+            => new(files with { Protocol = TlsProtocol.Parse("", "TLS1.2", suite) }, NullLogger.Instance);
+
+        Refuses("none of --cipher-suites", () => With("TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"));
+        Assert.Null(With("TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256").Problem);
+    }
+
+    private static void Refuses(string text, Func<object> start)
+        => Assert.Contains(text, Assert.Throws<ConfigException>(start).Message, StringComparison.Ordinal);
+
+    private TlsFiles Good(string name)
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        return Write(name, key, new CertificateRequest("CN=good", key, HashAlgorithmName.SHA256));
+    }
+
+    private TlsFiles Weak(string name)
+    {
+        using var key = RSA.Create(512);
+        return Write(name, key, new("CN=weak", key, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1));
+    }
+
+    private TlsFiles Write(string name, AsymmetricAlgorithm key, CertificateRequest request)
+    {
+        var (path, now) = (Path.Combine(_dir.Path, name), DateTimeOffset.UtcNow);
+        using var certificate = request.CreateSelfSigned(now.AddDays(-1), now.AddDays(1));
+        File.WriteAllText($"{path}.pem", certificate.ExportCertificatePem());
+        File.WriteAllText($"{path}.key", key.ExportPkcs8PrivateKeyPem());
+        return new TlsFiles($"{path}.pem", $"{path}.key") { Protocol = TlsProtocol.Default };
+    }
+}
