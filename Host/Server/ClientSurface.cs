@@ -44,6 +44,7 @@ internal sealed class ClientSurface : IClientSurface
     private readonly CancellationTokenSource _stopping = new();
     private volatile EtcdNode? _node;
     private volatile LargestPrefixesLog? _largestPrefixes;
+    private DeclaredUsers? _declared;
     private UnsentMessages? _unsent;
     private LeaderRequirement? _leader;
     private ServerTelemetry? _telemetry;
@@ -68,7 +69,8 @@ internal sealed class ClientSurface : IClientSurface
         SnapshotFileObserver = new SnapshotFileMetrics(_registry);
     }
 
-    public string? ListenerProblem => _listeners is { } listeners ? listeners.Problem : "the listeners are starting";
+    public string? ListenerProblem
+        => _listeners is { } listeners ? listeners.Problem ?? _declared?.Problem : "the listeners are starting";
 
     public IWalObserver WalObserver { get; }
 
@@ -113,7 +115,9 @@ internal sealed class ClientSurface : IClientSurface
         _node = node;
         var bcrypt = new Bcrypt(_options.BcryptCost);
         _audit = await AuditTrail.OpenAsync(_options.Audit, _log, _registry, TimeProvider.System);
-        var gate = new MemberGate(node);
+        var loggers = new HostLoggerFactory(_log);
+        _declared = _options.AuthFile is { } file ? new(file, node, bcrypt, loggers.CreateLogger("auth")) : null;
+        var gate = new MemberGate(node, _declared);
         var login = new HttpLogin(node, bcrypt);
         var v2Users = new V2AuthStore(node, bcrypt, TimeProvider.System);
         var v2Access = new V2Access(node, v2Users, login, _options.LeavesV2KeysOpen);
@@ -144,7 +148,6 @@ internal sealed class ClientSurface : IClientSurface
             Stopping = _stopping.Token,
             SlowRequests = new SlowRequests(_options.WarningRequestDuration, node.Settings.Apply.SlowBatch, _log, TimeProvider.System),
         };
-        var loggers = new HostLoggerFactory(_log);
         var info = new NodeInfo(node, _options.CompatVersion)
         {
             Ended = _system.WhenTerminated,
@@ -195,6 +198,8 @@ internal sealed class ClientSurface : IClientSurface
         Registered = (methods, router, probes);
         _listeners = await ClientListeners.StartAsync(_options, grpc, methods, router, probes, _registry, loggers);
     }
+
+    public Task ApplyUsersAsync(CancellationToken stopping) => _declared?.ApplyAsync(stopping) ?? Task.CompletedTask;
 
     public async Task DrainAsync(TimeSpan timeout)
     {

@@ -153,10 +153,12 @@ internal sealed partial class MemberLaunch(MemberRuntime member, ActorSystem sys
         member.Notify(this, host => host.OnServing(node));
         await published.ConfigureAwait(false);
         var saving = SaveMemoryQuotaAsync(node.MemoryQuota);
-        var reporting = ReportReadyAsync();
+        var reporting = Task.WhenAll(ApplyUsersAsync(), ReportReadyAsync());
         var compacting = node.Settings.AutoCompaction.CompactsNearQuota ? CompactNearQuotaAsync(node) : Task.CompletedTask;
         await Task.WhenAll(saving, reporting, PromoteLearnersAsync(node), compacting).ConfigureAwait(false);
     }
+
+    private Task ApplyUsersAsync() => surface?.ApplyUsersAsync(_stopping.Token) ?? Task.CompletedTask;
 
     // Meanwhile the member votes, and its certificate can be replaced without a restart.
     private async Task ReportReadyAsync()

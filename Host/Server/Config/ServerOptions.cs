@@ -183,6 +183,9 @@ public sealed record ServerOptions
     /// <summary>The provider of auth tokens.</summary>
     internal IAuthTokens AuthTokens { get; init; } = new SimpleTokens(TimeSpan.FromMinutes(5), TimeProvider.System);
 
+    /// <summary>Null unless the member declares users.</summary>
+    internal AuthFile? AuthFile { get; init; }
+
     public int BcryptCost { get; init; } = Bcrypt.CostDefault;
 
     /// <summary>Null without continuous backup.</summary>

@@ -127,6 +127,7 @@ public static class ServerOptionsReader
                 flags.Text("auth-token"),
                 TimeSpan.FromSeconds(flags.Number("auth-token-ttl", max: int.MaxValue)),
                 TimeProvider.System),
+            AuthFile = AuthFileOf(flags),
             BcryptCost = BcryptCostOf(flags.Number("bcrypt-cost", min: int.MinValue)),
             Backup = BackupFlags.Read(flags),
             Standby = StandbyFlags.Read(flags),
@@ -188,6 +189,15 @@ public static class ServerOptionsReader
     private static IPAddress? SourceAddressOf(IEnumerable<EtcdUrl> urls) => urls
         .Select(static url => !url.IsSocket && IPAddress.TryParse(url.Host, out var address) ? address : null)
         .FirstOrDefault(static address => address is not null && !IPAddress.IsLoopback(address) && !address.Equals(IPAddress.Any) && !address.Equals(IPAddress.IPv6Any));
+
+    private static AuthFile? AuthFileOf(FlagValues flags) => flags.TextOrNull("auth-file") switch
+    {
+        null => null,
+        _ when flags.IsChanged("standby-of") => throw new ConfigException(
+            "--auth-file cannot change a standby, which has its source's users; "
+            + "promote it and remove --standby-of first"),
+        var path => AuthFile.Read(path),
+    };
 
     private static AuditSettings? AuditOf(FlagValues flags) => flags.TextOrNull("audit-log") switch
     {

@@ -19,7 +19,7 @@ internal sealed partial class Bcrypt(int cost)
     public const int CostDefault = 10;
 
     /// <summary>bcrypt's maximum password length. Go refuses to hash longer ones.</summary>
-    private const int PasswordBytesMax = 72;
+    public const int PasswordBytesMax = 72;
 
     private readonly UserShares _slots = new("logins in progress", Math.Max(1, Environment.ProcessorCount / 2));
 

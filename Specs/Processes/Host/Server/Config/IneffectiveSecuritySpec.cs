@@ -45,6 +45,7 @@ public sealed partial class IneffectiveSecuritySpec : IDisposable
         new("tls-max-version cipher-suites", "--tls-max-version=TLS1.2 --cipher-suites=TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"),
         new("host-whitelist", $"{Https} {Client} --host-whitelist=a"),
         new("cors audit-log", "cors = \"https://a:1\", audit-log = log") { IsEmbedded = true },
+        new("auth-file", "--auth-file=a --standby-of=http://127.0.0.1:3") { IsRefused = true },
         new("auth-token", $"{Jwt},tll=5s"),
         new("auth-token", "--auth-token=simple,ttl=5s"),
         new("auth-token-ttl", $"{Jwt} --auth-token-ttl=1"),

@@ -1,0 +1,145 @@
+using System.Net;
+using ActorEtcd.Auth;
+using ActorEtcd.Client;
+using ActorEtcd.Host.Config;
+using ActorEtcd.Host.Server;
+using ActorEtcd.Host.Server.Api.Auth;
+using ActorEtcd.Messages;
+using ActorEtcd.Specs.Host.Member.Embedding;
+using ActorEtcd.Specs.Support;
+using Microsoft.Extensions.Logging.Abstractions;
+using Xunit;
+
+namespace ActorEtcd.Specs.Host.Server.Api.Auth;
+
+public sealed class AuthFileSpec : IDisposable
+{
+    private const string Shop = """
+        {'users': {'root': {'passwordFile': 'one'}, 'shop': {'passwordFile': 'one', 'roles': ['shop']}, 'tls': {}},
+         'roles': {'shop': [{'access': 'read', 'key': 'a'}, {'access': 'ReadWrite', 'prefix': 'a'}]}}
+        """;
+
+    private readonly TempDir _dir = new();
+
+    public AuthFileSpec()
+    {
+        (string, string)[] passwords =
+            [("one", "1"), ("two", "2"), ("empty", ""), ("line", "1\n"), ("long", new string('x', 73))];
+        foreach (var (name, password) in passwords)
+        {
+            File.WriteAllText(Path.Combine(_dir.Path, name), password);
+        }
+    }
+
+    public void Dispose() => _dir.Dispose();
+
+    [Theory]
+    [InlineData("{}", "needs the user root")]
+    [InlineData("{'users': {'root': {'password': 'one'}}}", "'password'")]
+    [InlineData("{'users': {'root': {}, 'root': {}}}", "Duplicate")]
+    [InlineData("{'users': {'root': {'roles': ['shop']}}}", "add that to \"roles\"")]
+    [InlineData("{'users': {'root': {'passwordFile': 'none'}}}", "none: no such file")]
+    [InlineData("{'users': {'root': {'passwordFile': 'empty'}}}", "1 to 72 bytes")]
+    [InlineData("{'users': {'root': {'passwordFile': 'long'}}}", "1 to 72 bytes")]
+    [InlineData("{'users': {'root': {'passwordFile': 'line'}}}", "line break")]
+    [InlineData("{'roles': {'root': []}}", "cannot be named")]
+    [InlineData("{'roles': {'r': [{'access': 'read'}]}}", "either \"key\" or \"prefix\"")]
+    [InlineData("{'roles': {'r': [{'access': 'all', 'key': 'a'}]}}", "expected read, write or readwrite")]
+    [InlineData("{'roles': {'r': [{'access': 'read', 'key': 'a'}, {'access': 'write', 'key': 'a'}]}}", "twice")]
+    public void Invalid_file_is_refused_with_the_reason(string json, string reason) => Assert.Contains(
+        reason, Assert.Throws<ConfigException>(() => AuthFile.Read(Write(json))).Message, StringComparison.Ordinal);
+
+    [Fact]
+    public async Task New_server_refuses_its_first_anonymous_requests()
+    {
+        string url = $"http://127.0.0.1:{FreePorts.Next()}", peer = $"http://127.0.0.1:{FreePorts.Next()}";
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        await using var server = await EtcdServer.StartAsync(
+            [
+                $"--data-dir={_dir.Path}/data", $"--listen-client-urls={url}", $"--advertise-client-urls={url}",
+                $"--listen-peer-urls={peer}", $"--initial-advertise-peer-urls={peer}", $"--auth-file={Write(Shop)}",
+            ],
+            NullLoggerFactory.Instance);
+
+        var statuses = await Task.WhenAll(PostAsync("/v3/kv/put"), PostAsync("/v3/kv/range"), PostAsync("/v2/keys/a"));
+
+        Assert.Equal([HttpStatusCode.BadRequest, HttpStatusCode.BadRequest, HttpStatusCode.Unauthorized], statuses);
+
+        // A request that times out while it is held is sent again.
+        async Task<HttpStatusCode> PostAsync(string path)
+        {
+            var status = default(HttpStatusCode);
+            await Poll.UntilAsync(path, Application.WaitTimeout, async () =>
+            {
+                using var body = new StringContent("""{"key": "YQ=="}""");
+                using var response = await http.PostAsync(new Uri(url + path), body);
+                status = response.StatusCode;
+                return status < HttpStatusCode.InternalServerError;
+            });
+            return status;
+        }
+    }
+
+    [Fact]
+    public async Task Changed_file_sets_what_differs_and_removes_nothing()
+    {
+        await using var application = Application.Start(_dir);
+        var node = await application.Etcd.Node.WaitAsync(Application.WaitTimeout);
+        var first = await ApplyAsync(node, AuthFile.Read(Write(Shop)));
+        Assert.Equal(first.Revision, (await ApplyAsync(node, AuthFile.Read(Write(Shop)))).Revision);
+
+        var auth = await ApplyAsync(node, AuthFile.Read(Write("""
+            {'users': {'root': {'passwordFile': 'two'}, 'shop': {}, 'new': {'roles': ['root']}},
+             'roles': {'shop': [{'access': 'read', 'prefix': 'a'}]}}
+            """)));
+
+        Assert.Equal("new root shop tls", string.Join(' ', auth.Users.Keys));
+        Assert.True(auth.Users["new"] is { IsRoot: true, HasNoPassword: true });
+        Assert.True(Bcrypt.IsOf(auth.Users["root"].PasswordHash, "2"u8));
+        Assert.True(Bcrypt.IsOf(auth.Users["shop"].PasswordHash, "1"u8));
+        Assert.Equal(2, auth.Roles["shop"].Permissions.Length);
+        Assert.Equal(EtcdError.None, first.CheckWrite(new("shop", first.Revision), "ab", default));
+        Assert.Equal(EtcdError.None, auth.CheckRead(new("shop", auth.Revision), "ab", default));
+        Assert.Equal(EtcdError.PermissionDenied, auth.CheckWrite(new("shop", auth.Revision), "ab", default));
+    }
+
+    [Fact]
+    public async Task Members_that_apply_at_once_all_finish_and_do_not_repeat_it()
+    {
+        await using var application = Application.Start(_dir);
+        var node = await application.Etcd.Node.WaitAsync(Application.WaitTimeout);
+        AuthFile[] files = [AuthFile.Read(Write(Shop)), AuthFile.Read(Write(Shop))];
+        await Task.WhenAll(files.Select(file => ApplyAsync(node, file)));
+        await node.AuthAsync(new AuthRequest.UserDelete("shop"), Credentials.Internal);
+
+        Assert.Null((await ApplyAsync(node, files[0])).FindUser("shop"));
+    }
+
+    [Fact]
+    public async Task Embedded_node_applies_the_file_of_its_security_section()
+    {
+        var path = Write("{'users': {'root': {}}}");
+        await using var application = Application.Start(_dir, $"akka.etcd.security.auth-file = \"{path}\"");
+        var node = await application.Etcd.Node.WaitAsync(Application.WaitTimeout);
+
+        await Poll.UntilAsync("auth", Application.WaitTimeout, () => Task.FromResult(node.Auth.IsEnabled));
+    }
+
+    private static async Task<AuthState> ApplyAsync(EtcdNode node, AuthFile file)
+    {
+        using var deadline = new CancellationTokenSource(Application.WaitTimeout);
+        var declared = new DeclaredUsers(file, node, new Bcrypt(Bcrypt.CostMin), NullLogger.Instance);
+        Assert.NotNull(declared.Problem);
+        await declared.ApplyAsync(deadline.Token);
+        Assert.Null(declared.Problem);
+        Assert.True(node.Auth.IsEnabled);
+        return node.Auth;
+    }
+
+    private string Write(string json)
+    {
+        var path = Path.Combine(_dir.Path, "auth.json");
+        File.WriteAllText(path, json.Replace('\'', '"'));
+        return path;
+    }
+}
