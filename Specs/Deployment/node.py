@@ -1,9 +1,10 @@
-"""Stands in for the scheduler, the kubelet, DNS and one Service. Each pod gets a network namespace and a new address."""
+"""Stands in for the scheduler, the kubelet, DNS and Services. Each pod gets a network namespace and a new address."""
 import base64
 import itertools
 import os
 import random
 import re
+import shlex
 import socket
 import threading
 import time
@@ -39,7 +40,7 @@ class Pod:
         self.log.touch()
         self.main = self.spec['containers'][0]
         self.user = self.spec['securityContext']['runAsUser']
-        self.process, self.conditions = None, {}
+        self.process, self.conditions, self.secrets = None, {}, {}
         self.is_deleted = self.is_ready = self.is_gone = False
 
     def has_logged(self, text):
@@ -54,7 +55,8 @@ class Pod:
         run('ip', 'link', 'add', 'name', self.network, 'up', 'master', 'pods', 'type', 'veth', 'peer', 'name', 'eth0', 'netns', self.network)
         run('ip', '-n', self.network, '-batch', '-', input=f'address add {self.address}/24 dev eth0\nlink set eth0 up\nlink set lo up\n')
         self.volumes = {volume['name']: self.prepare(volume) for volume in self.spec['volumes']}
-        for container in self.spec['initContainers']:
+        (self.node.work / f'{self.name}.exec').write_text(shlex.join(self.command(self.main, ['env'])) + ' "$@"')
+        for container in self.spec.get('initContainers', []):
             while not self.is_deleted and self.run(container) != 0:
                 time.sleep(1)
         self.report('Initialized', True)
@@ -105,7 +107,16 @@ class Pod:
             self.node.api.call('PATCH', f'{self.path}/status', {'status': status})
 
     def secret(self, name):
-        return {key: base64.b64decode(value).decode() for key, value in self.node.get(f'secrets/{name}')['data'].items()}
+        """A pod keeps the content that it started with, as its variables do."""
+        if name not in self.secrets:
+            self.secrets[name] = self.node.secret(name)
+        return self.secrets[name]
+
+    def project(self, source):
+        if secret := source.get('secret'):
+            return {item['path']: self.secret(secret['name'])[item['key']] for item in secret['items']}
+        fields = {f"metadata.annotations['{key}']": value for key, value in self.metadata['annotations'].items()}
+        return {item['path']: fields[item['fieldRef']['fieldPath']] for item in source['downwardAPI']['items']}
 
     def prepare(self, volume):
         directory, files, mode = self.node.work / self.network / volume['name'], {}, 0o444
@@ -115,9 +126,12 @@ class Pod:
             files, mode = self.node.get(f'configmaps/{source["name"]}')['data'], source['defaultMode']
         elif source := volume.get('secret'):
             files, mode = self.secret(source['secretName']), source['defaultMode']
-        elif 'projected' in volume:
+        elif volume['name'].startswith('kube-api-access'):
             token = self.node.api.call('POST', f'{self.node.path}/serviceaccounts/{self.spec["serviceAccountName"]}/token', {'spec': {}})
             files = {'token': token['status']['token'], 'ca.crt': (self.node.api.pki / 'ca.crt').read_text()}
+        elif source := volume.get('projected'):
+            files = {path: text for part in source['sources'] for path, text in self.project(part).items()}
+            mode = source['defaultMode']
         directory.mkdir(parents=True, exist_ok=True)
         for path, permissions in [(directory, 0o2770), *((directory / name, mode) for name in files)]:
             if path != directory:
@@ -146,12 +160,28 @@ class Node:
     """Runs the pods of one namespace. A pod whose name is in powered_off is killed, and runs no hook."""
 
     def __init__(self, work, image, api, namespace, service):
-        self.work, self.image, self.api, self.namespace, self.service = work, image, api, namespace, service
+        self.work, self.image, self.api, self.namespace = work, image, api, namespace
         self.path, self.pods, self.powered_off = f'/api/v1/namespaces/{namespace}', {}, set()
-        self.address, self.is_closed = f'10.77.0.{next(numbers)}', False
-        run('ip', 'address', 'add', f'{self.address}/24', 'dev', 'pods')
+        self.hosts, self.is_closed = {}, False
+        self.add_service(service)
         background(self.watch)
-        background(self.serve, socket.create_server((self.address, 2379)))
+
+    def add_host(self, name):
+        address = self.hosts[name] = f'10.77.0.{next(numbers)}'
+        run('ip', 'address', 'add', f'{address}/24', 'dev', 'pods')
+        return address
+
+    def add_service(self, name):
+        def targets():
+            selector = self.get(f'services/{name}')['spec']['selector'].items()
+            return [pod for pod in list(self.pods.values())
+                    if pod.is_ready and not pod.is_deleted and selector <= pod.metadata['labels'].items()]
+        address = self.add_host(f'{name}.{self.namespace}.svc.cluster.local')
+        background(self.serve, socket.create_server((address, 2379)), targets)
+        return address
+
+    def secret(self, name):
+        return {key: base64.b64decode(value).decode() for key, value in self.get(f'secrets/{name}')['data'].items()}
 
     def get(self, path):
         return self.api.call('GET', f'{self.path}/{path}')
@@ -169,14 +199,14 @@ class Node:
                     background(pod.live)
                 pod.is_deleted = 'deletionTimestamp' in manifest['metadata']
             hosts = {f'{pod.name}.{pod.spec["subdomain"]}.{domain}': pod.address for pod in self.pods.values() if not pod.is_gone}
-            self.image.set_hosts({**hosts, f'{self.service}.{domain}': self.address})
+            self.image.set_hosts({**hosts, **self.hosts})
             time.sleep(.5)
 
-    def serve(self, listener):
+    def serve(self, listener, targets):
         while True:
-            background(self.forward, listener.accept()[0])
+            background(self.forward, listener.accept()[0], targets)
 
-    def forward(self, client):
+    def forward(self, client, targets):
         def copy(source, target):
             try:
                 while data := source.recv(65536):
@@ -184,10 +214,9 @@ class Node:
                 target.shutdown(socket.SHUT_WR)
             except OSError:
                 pass
-        ready = [pod for pod in list(self.pods.values()) if pod.is_ready and not pod.is_deleted]
         try:
-            with client, socket.create_connection((random.choice(ready).address, 2379)) as server:
+            with client, socket.create_connection((random.choice(targets()).address, 2379)) as server:
                 background(copy, client, server)
                 copy(server, client)
-        except (IndexError, OSError):
+        except (IndexError, OSError, RuntimeError):
             pass

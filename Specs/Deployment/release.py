@@ -2,7 +2,10 @@
 import base64
 import json
 import os
+import re
+import shutil
 import time
+from pathlib import Path
 
 from image import PACKAGING, run, until
 from node import Node
@@ -29,6 +32,26 @@ class Release:
         (self.work / 'values.json').write_text(json.dumps({**self.values, **values}))
         self.helm('upgrade', '--install', 'db', PACKAGING / 'chart', '--values', self.work / 'values.json', '--force-conflicts')
         self.values.update(values)
+
+    def follow(self, page, heading, number, answer=''):
+        """Runs a page's shell block. Without a kubelet, a function stands in for 'kubectl exec POD -c etcd --'."""
+        text = (PACKAGING.parents[1] / 'docs/operating' / page).read_text()
+        section = text.split(f'\n## {heading}\n')[1].split('\n## ')[0]
+        indent, block = re.findall(r'^( *)```sh\n(.*?)```', section, re.M | re.S)[number]
+        directories = [str(Path(os.environ[program]).parent) for program in ('HELM', 'KUBECTL', 'ACTOR_ETCD_BINARY')]
+        variables = {
+            'PATH': ':'.join([*directories, '/usr/bin', '/bin']), 'HOME': self.work, 'KUBECONFIG': self.work / 'config',
+            'DOTNET_ROOT': os.environ['DOTNET_ROOT'], 'namespace': self.namespace}
+        if not variables['KUBECONFIG'].exists():
+            shutil.copy(self.api.kubeconfig, variables['KUBECONFIG'])
+            run('kubectl', 'config', 'set-context', '--current', '--namespace', self.namespace, env=variables)
+            (self.work / 'Host').symlink_to(PACKAGING.parent)
+        script = 'kubectl() { if [ "$1" = exec ]; then sh "$2.exec" "${@:6}"; else command kubectl "$@"; fi; }\n'
+        script += re.sub(f'^{indent}', '', block, flags=re.M)
+        output = run('bash', '-euo', 'pipefail', '-c', script, cwd=self.work, env=variables, input=answer)
+        if 'helm ' in block:
+            self.values = json.loads(self.helm('get', 'values', 'db', '--output', 'json'))
+        return output
 
     def create_secret(self, name, files):
         data = {key: base64.b64encode(text.encode()).decode() for key, text in files.items()}

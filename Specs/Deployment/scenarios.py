@@ -3,14 +3,20 @@ import json
 import os
 import re
 import shutil
+import signal
+import socket
+import ssl
 import sys
 import tempfile
 import urllib.request
 from pathlib import Path
 
+from clients import Client, Loop
 from control_plane import ADDRESS, ControlPlane, status_of
 from image import PACKAGING, Image, kill, run, spawn, until
+from node import background
 from release import NAME, SCRIPT, Release
+from source import start_source
 
 
 def refuses(text, action, *arguments, **options):
@@ -241,10 +247,139 @@ def objects(release):
     release.apply(
         backup={'url': 'file:///more/b', 'retention': None}, extraVolumes=[{'name': 'more', 'persistentVolumeClaim': {'claimName': 'shared'}}], affinity=None)
     assert '--backup-retention' not in json.dumps(release.api.call('GET', f'/apis/apps/v1/namespaces/objects/statefulsets/{NAME}')['spec'])
+    feature_values(release)
     refuses('replicaCount', release.apply, replicaCount=3)
     refuses('set image.repository', release.apply, image={'repository': ''})
     run(os.environ['HELM'], 'lint', '--strict', PACKAGING / 'chart', '--values', release.work / 'values.json', '--set', 'image.repository=a')
     print('ok: optional objects and invalid values', flush=True)
+
+
+def feature_values(release):
+    root, standby = {'enabled': True, 'rootPasswordSecret': 'root'}, {'endpoints': ['http://old:2379']}
+    bucket = {'url': 's3://bucket/pairs', 'credentialsSecret': 's3'}
+    for text, values in {
+        'needs auth.rootPasswordSecret': {'auth': {'enabled': True}},
+        'without auth.enabled': {'auth': {'roles': {'a': []}}},
+        'could not log in': {'auth': {**root, 'users': {'a': {'roles': ['root']}}}},
+        'add that to auth.roles': {'auth': {**root, 'users': {'a': {'passwordSecret': 'a', 'roles': ['b']}}}},
+        "missing property 'prefix'": {'auth': {**root, 'roles': {'a': [{'access': 'read'}]}}},
+        "its source's users": {'auth': root, 'standby': standby},
+        'cannot have an arbiter': {'arbiter': bucket, 'standby': standby},
+        'without standby.endpoints': {'standby': {'caSecret': 'a'}},
+        'or neither': {'standby': {**standby, 'user': 'a'}},
+        'use one Secret': {'arbiter': bucket, 'backup': {'url': 's3://bucket/b', 'credentialsSecret': 'other'}},
+        'controls --quota-backend-bytes': {'quotaBytes': 1},
+        'compaction/retention': {'compaction': {'mode': 'revision', 'retention': '1h'}},
+    }.items():
+        refuses(text, release.apply, **values)
+    release.apply(arbiter=bucket, compaction={'mode': 'revision', 'retention': 10000000})
+    container = release.api.call('GET', release.statefulset)['spec']['template']['spec']['containers'][0]
+    assert {'--auto-compaction-mode=revision', '--auto-compaction-retention=10000000'} < set(container['args'])
+    assert container['envFrom'] == [{'secretRef': {'name': 's3'}}]
+
+    # With --reuse-values, a release of an older chart lacks these.
+    release.apply(arbiter=None, standby=None, compaction=None, quotaBytes=None)
+
+
+def secured(release):
+    release.follow('helm.md', 'Install', 0)
+    trust = ssl.create_default_context(cafile=release.work / 'server.crt')
+    trust.check_hostname = False
+
+    def login(user):
+        return Client(release.pod(0).address, trust, user, release.node.secret(f'db-{user}')['password'])
+
+    # These ask the pods directly, because the Service hides a pod until it is ready.
+    anonymous = [Loop(lambda _, i=i: Client(release.pod(i).address, trust).keys('/')) for i in range(3)]
+    assert release.follow('helm.md', 'Install', 1).count(' started ') == 3
+    members = release.check('install', 3)
+    login('shop').put('/shop/a')
+    refuses('permission denied', login('shop').put, '/other')
+    assert float(re.search(r'^etcd_server_quota_backend_bytes (.*)', metrics(release.pod(0)), re.M)[1]) == 3e9
+
+    old = release.node.secret('db-root')['password']
+    release.follow('helm.md', 'Users', 0)
+    assert release.check("root's password changes", 3) == members
+    login('root').put('/other')
+    refuses('authentication failed', Client(release.pod(0).address, trust, 'root', old).put, '/other')
+
+    release.create_secret('db-report', {'password': 'a $(POD_NAME) "b'})
+    users = {'report': {'passwordSecret': 'db-report', 'roles': ['all']}}
+    release.apply(auth={**release.values['auth'], 'users': users, 'roles': {'all': [{'access': 'read', 'prefix': ''}]}})
+    assert release.check('one user is added, and another is no longer declared', 3) == members
+    login('shop').put('/shop/b')
+    assert list(login('report').keys('/shop/')) == ['/shop/a', '/shop/b']
+    refuses('permission denied', login('report').put, '/shop/c')
+    release.follow('helm.md', 'Users', 1)
+    refuses('authentication failed', login('shop').put, '/shop/c')
+    for loop in anonymous:
+        assert not loop.stop(), 'a client read without a login'
+        assert any('user name is empty' in error for error in loop.errors), loop.errors
+
+
+def pair(release):
+    certify(release, 'arbiter', 'ca', 'subjectAltName=DNS:arbiter.example.com')
+    certify(release, 'db-arbiter', 'ca', 'extendedKeyUsage=clientAuth')
+    (release.work / 'arbiter.crt').write_text(release.node.secret('arbiter')['tls.crt'])
+    address, work = release.node.add_host('arbiter.example.com'), release.work
+    arbiter = spawn(work / 'arbiter.log', f'''/usr/bin/etcd --data-dir={work}/arbiter --enable-grpc-gateway=false
+        --listen-client-urls=https://{address}:2379 --advertise-client-urls=https://{address}:2379
+        --listen-peer-urls=http://{address}:2380 --cert-file={work}/arbiter.crt --key-file={work}/arbiter.key
+        --client-cert-auth --trusted-ca-file={work}/ca.crt'''.split())
+    release.follow('helm.md', 'Two members', 0)
+    members = release.check('install', 2)
+    for other in ({'url': 'https://arbiter.example.com:2379/other'}, None):
+        refuses('set replicas to 0 first', release.apply, arbiter=other)
+
+    arbiter.send_signal(signal.SIGSTOP)
+    needed = release.pod(1)
+    release.apply(podAnnotations={'restart': '1'})
+    until('the hook to ask three times',
+          lambda: needed.is_gone or re.search(r'checks_total{result="unsafe"} ([3-9]|\d\d)', metrics(needed)))
+    assert not needed.is_gone, 'a pod stopped although the other could not continue'
+    release.ctl('put', 'k', 'v')
+    arbiter.send_signal(signal.SIGCONT)
+    assert release.check('a rollout waits for the arbiter', 2) == members
+
+    release.ctl('member', 'safe-to-stop', f'{NAME}-1', '--wait', '1m')
+    release.power(1, False)
+    release.ctl('put', 'k', 'alone')
+    release.power(1, True)
+    assert release.check('one member continues alone, and the other returns', 2) == members
+    kill(arbiter)
+
+
+def takeover(release):
+    def step(number, answer=''):
+        return release.follow('bitnami.md', 'Take over a running etcd', number, answer)
+
+    def await_writes():
+        count = len(writer.results)
+        until('more writes', lambda: len(writer.results) > count + 10)
+
+    service = start_source(release)
+    client = Client(service, None, 'shop', 'shop')
+    writer = Loop(lambda number: client.put(f'/shop/{number}'))
+    await_writes()
+    step(0)
+    until('the standby to follow', lambda: 'Dry run: nothing was changed' in step(1))
+
+    # This stands in for kubectl port-forward.
+    background(release.node.serve, socket.create_server(('127.0.0.1', 23790)), lambda: [release.pod(0)])
+    await_writes()
+    assert 'Promoted at revision' in step(2, 'yes\n')
+    await_writes()
+    release.check('the standby is promoted', 3)
+    step(3)
+    release.check('the chart manages the users', 3)
+    assert not any('standby' in flag for flag in release.pod(0).main['args'])
+    await_writes()
+    written = {f'/shop/{number}': revision for number, revision in writer.stop().items()}
+    for address in (release.pod(i).address for i in range(3)):
+        lost = written.items() - Client(address, None, 'shop', 'shop').keys('/shop/').items()
+        assert not lost, lost
+        refuses('user name is empty', Client(address).keys, '/shop/')
+    print(f'ok: all {len(written)} acknowledged writes kept their revisions', flush=True)
 
 
 def metrics(pod):
@@ -263,7 +398,8 @@ def certify(release, name, authority, extensions):
 
 
 def main():
-    scenarios = {scenario.__name__: scenario for scenario in (objects, plain, tls, disasters, backup)}
+    scenarios = {scenario.__name__: scenario
+                 for scenario in (objects, plain, tls, disasters, backup, secured, pair, takeover)}
     chosen = sys.argv[1:] or ['image', *scenarios]
     assert set(chosen) <= {'image', *scenarios}, f'choose from image, {", ".join(scenarios)}'
     assert os.getpid() == 1, 'start this with run.sh'

@@ -9,7 +9,7 @@ image:
   # Names of Secrets.
   pullSecrets: []
 
-# The number of members. Use an odd number. 0 stops the cluster and keeps its members.
+# The number of members. Use an odd number, or 2 with an arbiter. 0 stops the cluster and keeps its members.
 replicas: 3
 
 # Whether the first pod may create an empty cluster, once. Set it to false to start from a snapshot or a backup.
@@ -40,9 +40,48 @@ tls:
   peerSecret: ""
 
 auth:
-  # A Secret with the key "password". After "etcdctl auth enable", pods need root's password to change the membership, unless their
-  # client certificate has the common name root.
+  # Whether the members create root and the users and roles below, and enable auth, before they serve a client.
+  # Nothing is ever removed, and false does not disable auth again.
+  enabled: false
+  # A Secret with the key "password". Pods log in with it to change the membership. If you enable auth yourself, they
+  # need it too, unless their client certificate has the common name root.
   rootPasswordSecret: ""
+  # For example, shop: {passwordSecret: db-shop, roles: [shop]}. The Secret has the key "password". A user without one
+  # logs in with the common name of a client certificate.
+  users: {}
+  # For example, shop: [{access: readwrite, prefix: /shop/}, {access: read, key: /version}]
+  roles: {}
+
+compaction:
+  # periodic or revision.
+  mode: periodic
+  # How much history to keep: a duration such as 1h, or a number of revisions. Empty leaves compaction to the clients.
+  retention: ""
+
+# The size at which the store refuses writes. 0 is the server's default, 2 GiB.
+quotaBytes: 0
+
+# With two replicas, this lets either member continue without the other. It must not depend on their nodes.
+arbiter:
+  # https://HOST:PORT/PREFIX of another etcd, or s3://BUCKET/PREFIX.
+  url: ""
+  # For an etcd: a Secret with ca.crt, one with tls.crt and tls.key, and a user whose Secret has the key "password".
+  caSecret: ""
+  clientSecret: ""
+  user: ""
+  passwordSecret: ""
+  # For a bucket: a Secret like backup.credentialsSecret. A pod has only one set of these variables.
+  credentialsSecret: ""
+
+# Makes a new installation a read-only copy of a running etcd, until you promote it.
+standby:
+  # The client URLs of the source's members.
+  endpoints: []
+  # As for the arbiter. The user needs the root role.
+  caSecret: ""
+  clientSecret: ""
+  user: ""
+  passwordSecret: ""
 
 backup:
   # Turns on continuous backup: s3://BUCKET/PREFIX, or file:///backup together with existingClaim.

@@ -245,8 +245,9 @@ stop() {
         sleep 1
         continue
       fi
-      # Waiting is pointless if all pods stop, or if no quorum can be left.
-      ((replicas >= 3)) || return 0
+      # Waiting is pointless if all pods stop, or if the others cannot continue. Pods of an older chart run this script
+      # too, without the variable.
+      ((replicas >= ${TOLERANT_REPLICAS:-3})) || return 0
     elif [[ $status = 40[134] ]]; then
       # The release is being uninstalled.
       return

@@ -23,6 +23,7 @@ env:
   - {name: SERVICE_URL, value: {{ include "actor-etcd.serviceUrl" . | quote }}}
   - {name: BOOTSTRAP, value: {{ quote .Values.bootstrap }}}
   - {name: STOP_TIMEOUT_SECONDS, value: {{ int .Values.stopTimeoutSeconds | quote }}}
+  - {name: TOLERANT_REPLICAS, value: {{ ternary 3 2 (empty (.Values.arbiter).url) | quote }}}
   - {name: ETCDCTL_ENDPOINTS, value: "{{ $scheme }}://$(POD_NAME).{{ $domain }}:2379"}
   {{- if .Values.tls.serverSecret }}
   {{- $client := ternary "server" "client" (empty .Values.tls.clientSecret) }}
@@ -39,7 +40,7 @@ env:
   {{- with .Values.extraEnv }}
   {{- toYaml . | nindent 2 }}
   {{- end }}
-{{- with .Values.backup.credentialsSecret }}
+{{- with .Values.backup.credentialsSecret | default (.Values.arbiter).credentialsSecret }}
 envFrom:
   - secretRef: {name: {{ quote . }}}
 {{- end }}
@@ -49,6 +50,9 @@ volumeMounts:
   - {name: scripts, mountPath: /etc/etcd/scripts, readOnly: true}
   {{- range $volume, $_ := include "actor-etcd.secrets" . | fromJson }}
   - {name: {{ $volume }}, mountPath: /etc/etcd/{{ $volume }}, readOnly: true}
+  {{- end }}
+  {{- if .Values.auth.enabled }}
+  - {name: auth, mountPath: /etc/etcd/auth, readOnly: true}
   {{- end }}
   {{- if .Values.backup.existingClaim }}
   - {name: backup, mountPath: /backup}
@@ -64,6 +68,13 @@ volumeMounts:
 {{- $tls := .Values.tls -}}
 {{- range $volume, $secret := dict "server" $tls.serverSecret "client" $tls.clientSecret "peer" $tls.peerSecret "backup-key" .Values.backup.keySecret -}}
   {{- if $secret }}{{ $_ := set $secrets $volume $secret }}{{ end -}}
+{{- end -}}
+{{- range $other, $login := pick .Values "arbiter" "standby" -}}
+  {{- range $kind := list "ca" "client" "password" -}}
+    {{- with get ($login | default dict) (print $kind "Secret") -}}
+      {{- $_ := set $secrets (print $other "-" $kind) . -}}
+    {{- end -}}
+  {{- end -}}
 {{- end -}}
 {{- toJson $secrets -}}
 {{- end -}}
@@ -96,7 +107,41 @@ volumeMounts:
 {{- end }}
 {{- end }}
 {{- end }}
+{{- include "actor-etcd.featureFlags" . }}
 {{- range .Values.extraArgs }}
 - {{ include "actor-etcd.literal" . }}
+{{- end }}
+{{- end -}}
+
+{{/* Flags that extraArgs may have instead, but not as well. */}}
+{{- define "actor-etcd.featureFlags" -}}
+{{- if .Values.auth.enabled }}
+- --auth-file=/etc/etcd/auth/auth.json
+{{- end }}
+{{- with (.Values.compaction).retention }}
+- --auto-compaction-mode={{ $.Values.compaction.mode | default "periodic" }}
+- --auto-compaction-retention={{ ternary . (int64 .) (kindIs "string" .) }}
+{{- end }}
+{{- with int64 .Values.quotaBytes }}
+- --quota-backend-bytes={{ . }}
+{{- end }}
+{{- with (.Values.arbiter).url }}
+- {{ include "actor-etcd.literal" (print "--arbiter=" .) }}
+{{- end }}
+{{- with (.Values.standby).endpoints }}
+- {{ include "actor-etcd.literal" (print "--standby-of=" (join "," .)) }}
+{{- end }}
+{{- range $other, $login := pick .Values "arbiter" "standby" }}
+{{- if ($login).caSecret }}
+- --{{ $other }}-cacert=/etc/etcd/{{ $other }}-ca/ca.crt
+{{- end }}
+{{- if ($login).clientSecret }}
+- --{{ $other }}-cert=/etc/etcd/{{ $other }}-client/tls.crt
+- --{{ $other }}-key=/etc/etcd/{{ $other }}-client/tls.key
+{{- end }}
+{{- with ($login).user }}
+- {{ include "actor-etcd.literal" (printf "--%s-user=%s" $other .) }}
+- --{{ $other }}-password-file=/etc/etcd/{{ $other }}-password/password
+{{- end }}
 {{- end }}
 {{- end -}}

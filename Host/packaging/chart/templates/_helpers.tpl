@@ -54,9 +54,39 @@ labels:
 {{- end -}}
 {{- end -}}
 
+{{- define "actor-etcd.validateOtherStores" -}}
+{{- range $other, $place := dict "arbiter" "url" "standby" "endpoints" -}}
+  {{- $login := get $.Values $other | default dict -}}
+  {{- if and (not (get $login $place)) (values $login | compact) -}}
+    {{- fail (printf "the values of %s have no effect without %s.%s" $other $other $place) -}}
+  {{- else if ne (empty $login.user) (empty $login.passwordSecret) -}}
+    {{- fail (printf "set both %s.user and %s.passwordSecret, or neither" $other $other) -}}
+  {{- end -}}
+{{- end -}}
+{{- $arbiter := .Values.arbiter | default dict -}}
+{{- if and $arbiter.url (.Values.standby).endpoints -}}
+  {{- fail "a standby cannot have an arbiter: set arbiter when you remove standby, after the promotion" -}}
+{{- else if list $arbiter.credentialsSecret .Values.backup.credentialsSecret | compact | uniq | rest -}}
+  {{- fail "arbiter.credentialsSecret and backup.credentialsSecret set the same variables: use one Secret" -}}
+{{- end -}}
+{{- /* During a rollout, each member could claim a record at its own arbiter, and both would accept writes. */ -}}
+{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "actor-etcd.name" .) -}}
+{{- $previous := dig "metadata" "annotations" "actor-etcd/arbiter" "" $installed -}}
+{{- $hasPods := dig "status" "replicas" 0 $installed | int -}}
+{{- $hasThreeVoters := ge (min (dig "status" "readyReplicas" 0 $installed) .Values.replicas) 3 -}}
+{{- if and $previous (ne $previous ($arbiter.url | default "")) $hasPods (not $hasThreeVoters) -}}
+  {{- fail "a running pair cannot change arbiter.url: set replicas to 0 first, and wait until the pods are gone" -}}
+{{- end -}}
+{{- end -}}
+
 {{/* Rules that the values schema cannot explain. */}}
 {{- define "actor-etcd.validate" -}}
 {{- $owned := "name|data-dir|wal-dir|config-file|force-new-cluster|proxy|strict-reconfig-check|auto-promote-learners|advertise-client-urls|initial-advertise-peer-urls|initial-cluster.*|listen-.*|discovery.*|backup-url|backup-retention" -}}
+{{- range include "actor-etcd.featureFlags" . | fromYamlArray -}}
+  {{- $owned = print $owned "|" (splitList "=" . | first | trimPrefix "--") -}}
+{{- end -}}
+{{- include "actor-etcd.validateAuth" . -}}
+{{- include "actor-etcd.validateOtherStores" . -}}
 {{- $flags := list -}}
 {{- range .Values.extraArgs -}}
   {{- $flags = append $flags (splitList "=" . | first | trimPrefix "--") -}}

@@ -4,6 +4,10 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   {{- include "actor-etcd.metadata" (list . "") | nindent 2 }}
+  {{- with (.Values.arbiter).url }}
+  annotations:
+    actor-etcd/arbiter: {{ quote . }}
+  {{- end }}
 spec:
   replicas: {{ int .Values.replicas }}
   serviceName: {{ $name }}-peers
@@ -19,7 +23,8 @@ spec:
       labels:
         {{- merge (include "actor-etcd.selector" . | fromYaml) .Values.podLabels | toYaml | nindent 8 }}
       annotations:
-        {{- merge (dict "checksum/scripts" (.Files.Get "files/member.sh" | sha256sum)) .Values.podAnnotations | toYaml | nindent 8 }}
+        {{- $own := include "actor-etcd.authAnnotations" . | fromYaml }}
+        {{- merge $own (dict "checksum/scripts" (.Files.Get "files/member.sh" | sha256sum)) .Values.podAnnotations | toYaml | nindent 8 }}
     spec:
       serviceAccountName: {{ quote $name }}
       # A Service named etcd would add variables that look like flags, such as ETCD_PORT.
@@ -90,6 +95,9 @@ spec:
         {{- range $volume, $secret := include "actor-etcd.secrets" . | fromJson }}
         - name: {{ $volume }}
           secret: {secretName: {{ quote $secret }}, defaultMode: 288} # 0440
+        {{- end }}
+        {{- if .Values.auth.enabled }}
+        - {{ include "actor-etcd.authVolume" . | indent 10 | trim }}
         {{- end }}
         {{- with .Values.backup.existingClaim }}
         - name: backup

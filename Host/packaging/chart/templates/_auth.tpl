@@ -1,0 +1,68 @@
+{{/* The content of --auth-file. Each password file is named after its Secret. */}}
+{{- define "actor-etcd.authFile" -}}
+{{- $users := dict "root" (dict "passwordFile" (print .Values.auth.rootPasswordSecret ".password")) -}}
+{{- range $name, $user := .Values.auth.users -}}
+  {{- $entry := pick $user "roles" -}}
+  {{- with $user.passwordSecret }}{{ $_ := set $entry "passwordFile" (print . ".password") }}{{ end -}}
+  {{- $_ := set $users $name $entry -}}
+{{- end -}}
+{{- dict "users" $users "roles" .Values.auth.roles | toJson -}}
+{{- end -}}
+
+{{/* The names of the Secrets with passwords, as a JSON array. */}}
+{{- define "actor-etcd.passwordSecrets" -}}
+{{- $secrets := list .Values.auth.rootPasswordSecret -}}
+{{- range .Values.auth.users }}{{ $secrets = append $secrets .passwordSecret }}{{ end -}}
+{{- compact $secrets | uniq | toJson -}}
+{{- end -}}
+
+{{/*
+Members apply the users when they start, so a change must restart them. The Secrets' versions stand for the passwords,
+because a checksum would let everyone who can read a pod test guesses.
+*/}}
+{{- define "actor-etcd.authAnnotations" -}}
+{{- if .Values.auth.enabled -}}
+{{- $versions := list -}}
+{{- range include "actor-etcd.passwordSecrets" . | fromJsonArray -}}
+  {{- $secret := lookup "v1" "Secret" $.Release.Namespace . -}}
+  {{- $versions = append $versions (dig "metadata" "resourceVersion" "" $secret) -}}
+{{- end -}}
+actor-etcd/auth-file: {{ include "actor-etcd.authFile" . | toJson }}
+actor-etcd/password-versions: {{ join "," $versions | quote }}
+{{- end -}}
+{{- end -}}
+
+{{/* The file comes from the pod itself. A ConfigMap would change in old pods, which lack the new users' Secrets. */}}
+{{- define "actor-etcd.authVolume" -}}
+name: auth
+projected:
+  defaultMode: 288 # 0440
+  sources:
+    - downwardAPI:
+        items: [{path: auth.json, fieldRef: {fieldPath: "metadata.annotations['actor-etcd/auth-file']"}}]
+    {{- range include "actor-etcd.passwordSecrets" . | fromJsonArray }}
+    - secret: {name: {{ quote . }}, items: [{key: password, path: {{ . }}.password}]}
+    {{- end }}
+{{- end -}}
+
+{{- define "actor-etcd.validateAuth" -}}
+{{- $auth := .Values.auth -}}
+{{- if and (not $auth.enabled) (or $auth.users $auth.roles) -}}
+  {{- fail "auth.users and auth.roles have no effect without auth.enabled" -}}
+{{- else if and $auth.enabled (not $auth.rootPasswordSecret) -}}
+  {{- fail "auth.enabled needs auth.rootPasswordSecret" -}}
+{{- else if and $auth.enabled (.Values.standby).endpoints -}}
+  {{- fail "a standby has its source's users: set auth.enabled when you remove standby, after the promotion" -}}
+{{- end -}}
+{{- $hasCertificates := and .Values.tls.serverSecret .Values.tls.requireClientCertificate -}}
+{{- range $name, $user := $auth.users -}}
+  {{- if not (or $user.passwordSecret $hasCertificates) -}}
+    {{- fail (printf "the user %s could not log in: set its passwordSecret, or require client certificates" $name) -}}
+  {{- end -}}
+  {{- range without ($user.roles | default list) "root" -}}
+    {{- if not (hasKey ($auth.roles | default dict) .) -}}
+      {{- fail (printf "the user %s has the role %s: add that to auth.roles" $name .) -}}
+    {{- end -}}
+  {{- end -}}
+{{- end -}}
+{{- end -}}

@@ -1,0 +1,67 @@
+"""Applications that keep using a cluster while the chart changes it."""
+import base64
+import http.client
+import itertools
+import json
+import threading
+from concurrent.futures import Future
+
+from node import background
+
+
+def encode(text):
+    return base64.b64encode(text.encode()).decode()
+
+
+class Client:
+    """Calls the JSON API, on a new connection each time. It logs in again after a refusal."""
+
+    def __init__(self, address, trust=None, user=None, password=None):
+        self.address, self.trust, self.user, self.password, self.headers = address, trust, user, password, {}
+
+    def call(self, path, **body):
+        connection = (http.client.HTTPSConnection(self.address, 2379, timeout=20, context=self.trust) if self.trust
+                      else http.client.HTTPConnection(self.address, 2379, timeout=20))
+        try:
+            connection.request('POST', f'/v3/{path}', json.dumps(body), self.headers)
+            response = connection.getresponse()
+            if response.status != 200:
+                self.headers = {}
+                raise RuntimeError(response.read().decode())
+            return json.load(response)
+        finally:
+            connection.close()
+
+    def kv(self, method, **body):
+        if self.user and not self.headers:
+            token = self.call('auth/authenticate', name=self.user, password=self.password)['token']
+            self.headers = {'Authorization': token}
+        return self.call(f'kv/{method}', **body)
+
+    def put(self, key):
+        return self.kv('put', key=encode(key))['header']['revision']
+
+    def keys(self, directory):
+        """The revision of each key below a prefix that ends with a slash."""
+        found = self.kv('range', key=encode(directory), range_end=encode(directory[:-1] + '0'))
+        return {base64.b64decode(pair['key']).decode(): pair['mod_revision'] for pair in found.get('kvs', [])}
+
+
+class Loop:
+    """Repeats a request with increasing numbers, and keeps the result of each that succeeded."""
+
+    def __init__(self, request):
+        self.results, self.errors, self.stopping, self.stopped = {}, set(), threading.Event(), Future()
+        background(self.repeat, request)
+
+    def repeat(self, request):
+        for number in itertools.takewhile(lambda _: not self.stopping.wait(.2), itertools.count()):
+            try:
+                self.results[number] = request(number)
+            except (OSError, RuntimeError, KeyError, http.client.HTTPException) as error:
+                self.errors.add(str(error))
+        self.stopped.set_result(self.results)
+
+    def stop(self):
+        self.stopping.set()
+        return self.stopped.result()
