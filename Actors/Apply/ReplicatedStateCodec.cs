@@ -96,6 +96,7 @@ internal static class ReplicatedStateCodec
         var versions = ClusterVersions.Unknown;
         V2StateReader? v2 = null;
         StandbyState? standby = null;
+        ClusterOrigin? origin = null;
         ImmutableArray<PrefixQuota> quotas = [];
         var removed = ImmutableSortedSet.CreateBuilder<MemberId>();
         foreach (var bytes in parts.Prepend(head))
@@ -116,6 +117,7 @@ internal static class ReplicatedStateCodec
                     case 8 when hasV2: (v2 ??= new V2StateReader()).Read(reader.Bytes()); break;
                     case 9: (v2 ??= new V2StateReader()).Read(Inflated(reader.Bytes())); break;
                     case 10: standby = StandbyCodec.DecodeState(reader.Bytes()); break;
+                    case 11: origin = ClusterOriginCodec.Decode(reader.Bytes()); break;
                     default: reader.Skip(); break;
                 }
             }
@@ -126,7 +128,7 @@ internal static class ReplicatedStateCodec
             throw new MalformedMessageException("two members have the same id");
         }
 
-        var table = MemberTable.Of(clusterId, members) with { Removed = removed.ToImmutable() };
+        var table = MemberTable.Of(clusterId, members) with { Removed = removed.ToImmutable(), Origin = origin };
         return new ReplicatedState(table, leases.DrainToImmutable(), alarms.ToImmutable())
         {
             Auth = auth,
@@ -185,6 +187,11 @@ internal static class ReplicatedStateCodec
         foreach (var id in state.Members.Removed)
         {
             buffer.UInt64(7, id.Value);
+        }
+
+        if (state.Members.Origin is { } origin)
+        {
+            buffer.Message(11, origin, ClusterOriginCodec.Write);
         }
     }
 

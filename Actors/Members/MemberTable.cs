@@ -12,6 +12,9 @@ public sealed record MemberTable(ulong ClusterId, ImmutableSortedDictionary<Memb
 
     public IEnumerable<Member> Voters => Members.Values.Where(static member => !member.IsLearner);
 
+    /// <summary>Null unless a recovery has recorded it.</summary>
+    internal ClusterOrigin? Origin { get; init; }
+
     internal static MemberTable Of(ulong clusterId, IEnumerable<Member> members)
         => new(clusterId, members.ToImmutableSortedDictionary(static m => m.Id, static m => m));
 

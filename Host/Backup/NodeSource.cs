@@ -4,6 +4,7 @@ using ActorEtcd.Client;
 using ActorEtcd.Host.Backup.Format;
 using ActorEtcd.Host.Backup.Writing;
 using ActorEtcd.Host.Member.Lifecycle;
+using ActorEtcd.Members;
 using ActorEtcd.Messages;
 using ActorEtcd.Store;
 using Akka.Actor;
@@ -16,6 +17,8 @@ internal sealed class NodeSource(
     : IBackupSource
 {
     public ulong ClusterId => node.Members.ClusterId;
+
+    public ClusterOrigin? Origin => node.Members.Origin;
 
     public MemberId Self => node.Settings.Raft.Id;
 

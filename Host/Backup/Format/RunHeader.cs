@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 using ActorEtcd.Backup;
 using ActorEtcd.Log;
+using ActorEtcd.Members;
 
 namespace ActorEtcd.Host.Backup.Format;
 
@@ -15,6 +16,10 @@ internal sealed record RunHeader
     public required string Timeline { get; init; }
 
     public required ulong ClusterId { get; init; }
+
+    /// <summary>What the cluster replaced. Null before release 0.6.0, and unless a recovery has recorded it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ClusterOrigin? Origin { get; init; }
 
     /// <summary>The same in the runs that one uploader writes one after the other. Each of them begins where the last one ends.</summary>
     public required string Writer { get; init; }

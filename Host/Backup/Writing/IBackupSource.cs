@@ -1,6 +1,7 @@
 using ActorEtcd.Apply;
 using ActorEtcd.Backup;
 using ActorEtcd.Host.Backup.Format;
+using ActorEtcd.Members;
 using ActorEtcd.Store;
 
 namespace ActorEtcd.Host.Backup.Writing;
@@ -9,6 +10,8 @@ namespace ActorEtcd.Host.Backup.Writing;
 internal interface IBackupSource
 {
     ulong ClusterId { get; }
+
+    ClusterOrigin? Origin => null;
 
     MemberId Self { get; }
 

@@ -104,6 +104,7 @@ internal sealed class RunWriter
             Run = ObjectNames.NewRun(Head?.Run, _context.NewId()),
             Timeline = Timeline,
             ClusterId = source.ClusterId,
+            Origin = source.Origin,
             Writer = _id,
             Member = source.Self.Value,
             Host = _context.Host,

@@ -89,6 +89,7 @@ internal static class SchemaViews
         {
             v.Members.ClusterId,
             v.Members.Removed,
+            v.Members.Origin,
             Members = v.Members.Members.Values,
             Auth = Unless(AuthState.Initial, v.Auth),
             Versions = Unless(ClusterVersions.Unknown, v.Versions),
