@@ -79,6 +79,7 @@ internal sealed partial class MemberLaunch(MemberRuntime member, ActorSystem sys
     private async Task<EtcdNode> StartActorsAsync()
     {
         var settings = Wire();
+        await RetireReplacedPairsAsync(settings.Raft).ConfigureAwait(false);
         var started = new Pending<EtcdNode>();
         for (var tries = StopTimeout / NameRetryInterval; _root is null; tries--)
         {
