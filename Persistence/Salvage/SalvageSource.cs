@@ -54,7 +54,8 @@ internal sealed record SalvageSource(string Member, string Wal)
             var source = At(Directory.Exists(inner) ? inner : full, walDirectory);
             var database = Path.Combine(source.Member, "snap", "db");
             return source.HoldsOurFiles && !source.IsPartialImport ? source.WithoutEtcdData() : throw new EtcdDataException(File.Exists(database)
-                ? $"{path} is a data directory of etcd: convert it with `etcdutl migrate --from`, or restore {database} with --skip-hash-check"
+                ? $"{path} is a data directory of etcd: convert it with `etcdutl migrate --from`, "
+                    + $"or run `etcdutl snapshot restore {database} --skip-hash-check`"
                 : $"{path} is a directory that holds no member's data: pass a snapshot file or a data directory");
         }
 
@@ -70,6 +71,16 @@ internal sealed record SalvageSource(string Member, string Wal)
             && At(Path.GetDirectoryName(Path.GetDirectoryName(full))!, walDirectory) is { IsPartialImport: false, HoldsOurFiles: true } member
             ? member.WithoutEtcdData()
             : null;
+    }
+
+    /// <summary>Null unless the path is a data directory of etcd, or the <c>member</c> in one.</summary>
+    public static SalvageSource? FindEtcd(string path, string? walDirectory)
+    {
+        var full = DurableFiles.FullPath(path);
+        var isInner = Path.GetFileName(full) == "member" && !EtcdMemberDirectory.IsEtcd(full);
+        var data = isInner ? Path.GetDirectoryName(full)! : full;
+        var source = EtcdMemberDirectory.IsEtcd(data) ? At(Path.Combine(data, "member"), walDirectory) : null;
+        return source is { HoldsOurFiles: false } or { IsPartialImport: true } ? source : null;
     }
 
     /// <summary>

@@ -54,10 +54,13 @@ internal sealed class CtlConsole
     public LineInput Lines => _lines ??= new LineInput(In);
 
     /// <summary>Asks on standard error. The end of the input means no.</summary>
-    public async Task<bool> ConfirmAsync(string question)
+    public async Task<bool> ConfirmAsync(string question) => await AskAsync($"{question} [yes/no]") is "YES" or "Y";
+
+    /// <returns>The answer in upper case; null at the end of the input.</returns>
+    public async Task<string?> AskAsync(string question)
     {
         Out.Flush();
-        Error.Write($"{question} [yes/no] ");
+        Error.Write($"{question} ");
         Error.Flush();
         var answer = await Task.Run(Lines.ReadLine).WaitAsync(Interrupted);
         if (answer is null)
@@ -65,7 +68,7 @@ internal sealed class CtlConsole
             Error.Write("\n");
         }
 
-        return answer?.Trim().ToUpperInvariant() is "YES" or "Y";
+        return answer?.Trim().ToUpperInvariant();
     }
 
     /// <summary>Prompts for a password.</summary>

@@ -54,6 +54,16 @@ internal sealed partial class ServiceAccount
         }
     }
 
+    /// <summary>Makes the account the owner of a directory that holds no more than a new file system does.</summary>
+    public void TakeIfEmpty(string path)
+    {
+        if (_ids is { } ids && new DirectoryInfo(path) is { Exists: true, LinkTarget: null } directory
+            && directory.EnumerateFileSystemInfos().All(static entry => entry.Name == "lost+found"))
+        {
+            Check(ChangeOwner(path, ids.User, ids.Group), $"cannot change the owner of {path}");
+        }
+    }
+
     private static void Check(int result, string failure)
     {
         if (result != 0)

@@ -12,6 +12,8 @@ internal sealed class FolderMembers
 
     private static readonly string[] HarmfulFlags = ["config-file", "force-new-cluster", "standby-of"];
 
+    private static readonly string[] FlagsOfOriginal = ["-backup-url", "-arbiter"];
+
     private readonly string _root;
     private readonly ClusterFolder _folder;
     private readonly PlannedMember[] _present;
@@ -24,7 +26,7 @@ internal sealed class FolderMembers
         _present = _folder.Members();
         All = wanted.Length > 0 ? wanted : _present;
         ClusterFolder.CheckDistinct(All);
-        Array.ForEach(_present, CheckSettings);
+        Array.ForEach(_present, member => CheckSettings(member, HarmfulFlags));
         CheckJoining([.. All.Where(member => !IsPresent(member))]);
         InitialCluster = string.Join(',', All.SelectMany(PeerUrlsOf, static (member, url) => $"{member.Name}={url}"));
     }
@@ -52,6 +54,29 @@ internal sealed class FolderMembers
         {
             var settings = SettingsOf(member).Without("ETCD_FORCE_NEW_CLUSTER").Without("ETCD_STANDBY_");
             DurableFiles.Replace(SettingsPathOf(member), settings.Encode());
+        }
+    }
+
+    /// <exception cref="ConfigException">A copy would keep the original's backup or arbiter.</exception>
+    public void CheckCanDetach() => Array.ForEach(_present, member => CheckSettings(member, FlagsOfOriginal));
+
+    /// <summary>Takes the backup and the arbiter from a copy, which could otherwise spoil the original's.</summary>
+    /// <param name="retired">Receives their keys.</param>
+    public void Detach(string retired)
+    {
+        foreach (var member in All)
+        {
+            var settings = SettingsOf(member);
+            var backupKey = Path.GetFileName(settings["ETCD_BACKUP_KEY_FILE"]);
+            var files = Directory.GetFiles(Path.Combine(_root, member.Name));
+            foreach (var file in files.Where(one => PlannedArbiter.Owns(one) || Path.GetFileName(one) == backupKey))
+            {
+                DurableFiles.CreateDirectory(retired);
+                DurableFiles.Rename(file, Path.Combine(retired, $"{member.Name}-{Path.GetFileName(file)}"));
+            }
+
+            var detached = settings.Without("ETCD_BACKUP_").Without("ETCD_ARBITER");
+            DurableFiles.Replace(SettingsPathOf(member), detached.Encode());
         }
     }
 
@@ -127,13 +152,13 @@ internal sealed class FolderMembers
         PeerReachability.Check(joining, [.. staying], FurtherNames.None);
     }
 
-    private void CheckSettings(PlannedMember member)
+    private void CheckSettings(PlannedMember member, string[] harmfulFlags)
     {
         var settings = SettingsOf(member);
         var flags = settings["DAEMON_ARGS"] ?? "";
         var found = settings["ETCD_CONFIG_FILE"] is not null
             ? "ETCD_CONFIG_FILE"
-            : Array.Find(HarmfulFlags, flag => flags.Contains(flag, StringComparison.Ordinal));
+            : Array.Find(harmfulFlags, flag => flags.Contains(flag, StringComparison.Ordinal));
         if (found is not null)
         {
             throw new ConfigException($"{SettingsPathOf(member)} has {found}, which overrides the recovery's settings; "

@@ -16,6 +16,9 @@ internal sealed class FolderOutput : IRecoveryOutput
 {
     private const string Start = "systemctl enable --now --no-block actor-etcd";
 
+    private static readonly RecoveryStep CopyStep = new(
+        "The copy has no ETCD_BACKUP_URL and no ETCD_ARBITER. If it needs them, give it others than the original's.");
+
     private readonly string _root;
     private readonly FolderMembers _members;
     private readonly ImmutableArray<InitialMember> _cluster;
@@ -50,34 +53,46 @@ internal sealed class FolderOutput : IRecoveryOutput
 
     public bool HasBackup => _members.HasSetting("ETCD_BACKUP_URL");
 
+    /// <summary>The folders that <c>init standby</c> has made for this cluster.</summary>
+    public IEnumerable<string> Standbys => FolderFiles.Subfolders(_root)
+        .Where(static folder => File.Exists(Path.Combine(folder, ClusterFolder.StandbyMarker)));
+
     private string RevisionFile => Path.Combine(_root, "recovered-revisions");
 
     public RecoveryStep[] Write(RecoveredCluster cluster, RestoreProgress progress, CancellationToken cancellation)
     {
+        var isCopy = cluster.IsCopy;
+        if (isCopy)
+        {
+            _members.CheckCanDetach();
+        }
+
+        DeleteUnfinishedBundles();
+
         // Recorded first, so that no two attempts get one revision, however they end.
         var all = Attempts.Append(new(cluster.Revision, cluster.ClusterId, cluster.Checkpoint.Index, cluster.Source));
         DurableFiles.Replace(RevisionFile, Encoding.ASCII.GetBytes($"{string.Join('\n', all)}\n"));
         var directory = Path.Combine(_root, $"recovery-{cluster.Revision}");
         DurableFiles.CreateDirectory(directory);
-        _members.Update(retired: Path.Combine(directory, "former"));
+        var retired = Path.Combine(directory, "former");
+        _members.Update(retired);
+        if (isCopy)
+        {
+            _members.Detach(retired);
+        }
 
-        var install = ReplacesUnseen ? "install --replace-unseen" : "install";
-        List<string> commands = [];
         foreach (var member in _members.All)
         {
-            var path = Path.Combine(directory, $"{member.Name}.bundle");
+            var path = BundleOf(member, directory);
             progress.Say($"writing {path}");
             new MemberBundle(member.Name, IdentityOf(member.Name).Self, FilesOf(member), cluster)
                 .Write(path, progress, cancellation);
-            commands.Add($"ssh root@{member.Host} actor-etcd recover {install} < {ShellWord.Of(path)}");
         }
 
-        // Once a new quorum serves, the later writes that another host turns out to have can no longer be added.
-        var hosts = string.Join(' ', _members.All.Select(static member => member.Host));
-        commands.Add($"for host in {hosts}; do ssh root@$host {Start} < /dev/null; done");
+        var precondition = isCopy ? "the package" : "all old members stopped and the package";
         return
         [
-            new("With all old members stopped and the package on each host, install and start:", [.. commands])
+            new($"With {precondition} on each host, install and start:", HostCommandsFor(directory))
             {
                 IsChained = true,
             },
@@ -86,11 +101,41 @@ internal sealed class FolderOutput : IRecoveryOutput
                 $". {ShellWord.Of(Path.Combine(_root, ClusterFolder.Admin, "env"))}",
                 "ETCDCTL_DIAL_TIMEOUT=60s ETCDCTL_COMMAND_TIMEOUT=60s etcdctl endpoint health",
                 "etcdctl auth status && etcdctl get '' --prefix --keys-only --limit 20"),
-            new("Empty the data directories of lost hosts before they return: together they revive the old cluster. "
-                + "In a pair with an arbiter, one is enough until you delete its record there."),
-            new("The keys on lost or replaced hosts are still valid. For each, run this and the steps that it prints: "
-                + $"actor-etcd init revoke member NAME --out {ShellWord.Of(_root)}"),
+            .. isCopy ? [CopyStep] : ReplacementSteps(),
         ];
+    }
+
+    private static string BundleOf(PlannedMember member, string directory)
+        => Path.Combine(directory, $"{member.Name}.bundle");
+
+    // Once a new quorum serves, the later writes that another host turns out to have can no longer be added.
+    private string[] HostCommandsFor(string directory)
+    {
+        var flags = ReplacesUnseen ? " --replace-unseen" : "";
+        var hosts = string.Join(' ', _members.All.Select(static member => member.Host));
+        var start = $"for host in {hosts}; do ssh root@$host {Start} < /dev/null; done";
+        return [.. OnEachHost("check"), .. OnEachHost("install"), start];
+
+        IEnumerable<string> OnEachHost(string verb) => _members.All.Select(member =>
+            $"ssh root@{member.Host} actor-etcd recover {verb}{flags} < {ShellWord.Of(BundleOf(member, directory))}");
+    }
+
+    private RecoveryStep[] ReplacementSteps() =>
+    [
+        new("Empty the data directories of lost hosts before they return: together they revive the old cluster."),
+        new("The keys on lost or replaced hosts are still valid. For each, run this and the steps that it prints: "
+            + $"actor-etcd init revoke member NAME --out {ShellWord.Of(_root)}"),
+        .. Standbys.Select(static folder => new RecoveryStep(
+            $"The standby in {folder} does not follow the new cluster. Once you need none of its writes, stop its "
+            + "members, empty their data directories, check their ETCD_STANDBY_OF, and start them as a new cluster.")),
+    ];
+
+    private void DeleteUnfinishedBundles()
+    {
+        foreach (var directory in Directory.GetDirectories(_root, "recovery-*"))
+        {
+            Array.ForEach(Directory.GetFiles(directory, $"*.bundle{DurableFiles.TemporaryExtension}"), File.Delete);
+        }
     }
 
     private (MemberId Self, MemberTable Members) IdentityOf(string name)

@@ -36,7 +36,10 @@ internal sealed class MemberOutput : IRecoveryOutput
         cluster.CreateMember(_paths, _self, _name, progress, cancellation);
         RecoveryStep others = new(
             "Recover every other member from the same sources before you start any. Each must report this cluster id.");
-        RecoveryStep start = new($"Stop all old members. Start {_name} on {_paths.Data}, and check your keys.");
+        var first = cluster.IsCopy
+            ? "Give the copy neither the original's backup URL nor its arbiter"
+            : "Stop all old members";
+        RecoveryStep start = new($"{first}. Start {_name} on {_paths.Data}, and check your keys.");
         return Members.Members.Count > 1 ? [others, start] : [start];
     }
 

@@ -8,7 +8,7 @@ using ActorEtcd.Host.Tools.Utl;
 
 namespace ActorEtcd.Host.Tools.Recovery;
 
-/// <summary><c>actor-etcd recover</c> and <c>actor-etcd recover install</c>.</summary>
+/// <summary><c>actor-etcd recover</c>, and its commands for the hosts.</summary>
 internal static class RecoverCommand
 {
     private const string Program = "actor-etcd";
@@ -27,27 +27,41 @@ internal static class RecoverCommand
         "Installs a stopped member from a file of 'recover --out', and keeps what that replaces.",
         RecoverFlags.Install,
         static arguments => OnConsoleAsync(
-            arguments, (console, progress) => InstallAsync(arguments, console, progress)));
+            arguments, (console, progress) => InstallAsync(arguments, console, progress, onlyChecks: false)));
+
+    private static readonly UtlCommand Check = new(
+        "recover check",
+        "[flags] < NAME.bundle",
+        "Fails if 'recover install' would refuse this host. It replaces nothing.",
+        RecoverFlags.Install,
+        static arguments => OnConsoleAsync(
+            arguments, (console, progress) => InstallAsync(arguments, console, progress, onlyChecks: true)));
 
     /// <summary>The commands as completion sees them.</summary>
     public static CtlCommand Tree() => new("recover", Recover.Help, run: null, [.. Recover.Flags.Select(CtlFlag.Of)])
     {
-        Children = [new("install", Install.Help, run: null, [.. Install.Flags.Select(CtlFlag.Of)])],
+        Children =
+        [
+            new("check", Check.Help, run: null, [.. Check.Flags.Select(CtlFlag.Of)]),
+            new("install", Install.Help, run: null, [.. Install.Flags.Select(CtlFlag.Of)]),
+        ],
     };
 
     /// <summary>Runs with the arguments after "recover".</summary>
     /// <param name="console">Replaces the process's console.</param>
     public static Task<int> RunAsync(string[] arguments, CtlConsole? console = null) => UtlTool.ReportErrorsAsync(
         console,
-        () => arguments is ["install", .. var rest]
-            ? UtlTool.RunAsync(Program, Install, rest, console)
+        () => arguments is [("check" or "install") and var verb, .. var rest]
+            ? UtlTool.RunAsync(Program, verb == "check" ? Check : Install, rest, console)
             : UtlTool.RunAsync(Program, Recover, arguments is [] ? ["--help"] : arguments, console));
 
-    private static Task InstallAsync(UtlArguments arguments, CtlConsole console, RestoreProgress progress)
+    private static Task InstallAsync(
+        UtlArguments arguments, CtlConsole console, RestoreProgress progress, bool onlyChecks)
     {
         if (arguments.Positional.Count > 0 || (console.IsProcess && !Console.IsInputRedirected))
         {
-            throw CtlException.BadArguments($"give the file as input: {Program} recover install < NAME.bundle");
+            var verb = onlyChecks ? "check" : "install";
+            throw CtlException.BadArguments($"give the file as input: {Program} recover {verb} < NAME.bundle");
         }
 
         var account = new ServiceAccount(arguments.Given("user"));
@@ -55,6 +69,7 @@ internal static class RecoverCommand
         var install = new HostInstall(MemberBundle.Read(console.In), directory, account, progress)
         {
             DataDirectory = arguments.Given("data-dir"),
+            OnlyChecks = onlyChecks,
             ReplacesUnseen = arguments.Flags.Switch("replace-unseen"),
         };
         console.Out.WriteLine(install.Run(console.Terminated));

@@ -21,6 +21,8 @@ internal static class RecoverFlags
         .. BackupCommands.Target,
         new("choose", FlagKind.Text, "", Own, "Use this source: its path, or the id of a timeline."),
         new("accept-loss", FlagKind.Switch, "false", Own, "Use the source of --choose even if it is damaged."),
+        new("replacement", FlagKind.Switch, "false", Own, "The new cluster replaces the old; implied at its address."),
+        new("copy", FlagKind.Switch, "false", Own, "The old cluster lives on, and keeps its backup and its arbiter."),
         new("yes", FlagKind.Switch, "false", Own, "Do not ask before writing. This makes no choice."),
         new("bump-revision", FlagKind.Number, "1000000000", Own, "How far to go above the highest known revision."),
         new("mark-compacted", FlagKind.Switch, "true", Own, "Always on."),

@@ -38,6 +38,7 @@ internal sealed record RecoveryReport(SourceFacts[] Sources, RecoveryPlan Plan, 
             .Field("chosen", Plan.Chosen?.Name ?? "")
             .Field("reason", Plan.Reason)
             .Field("candidates", Plan.Candidates.Select(static source => source.Name))
+            .Field("recommended", Plan.Recommended?.Name ?? "")
             .Field("losses", Plan.Losses);
         if (State is not null)
         {
@@ -62,7 +63,14 @@ internal sealed record RecoveryReport(SourceFacts[] Sources, RecoveryPlan Plan, 
         => string.Concat(lines.Select(static line => Printable(line) + "\n"));
 
     private static IEnumerable<string> NotesOf(SourceFacts source)
-        => source.Damage.Append(source.Unusable).Append(source.Origin).OfType<string>();
+        => source.Damage.Concat([source.Unusable, source.Incident, OriginOf(source)]).OfType<string>();
+
+    private static string? OriginOf(SourceFacts source) => source.Origin switch
+    {
+        { IsCopy: true } => "it was recovered as a copy",
+        { Replaced: [var last, ..] } => $"it has replaced cluster {last.ClusterId:x}",
+        _ => null,
+    };
 
     private static string KindOf(SourceFacts source) => (source.IsStandby ? "standby " : "") + source.Kind switch
     {
@@ -129,7 +137,11 @@ internal sealed record RecoveryReport(SourceFacts[] Sources, RecoveryPlan Plan, 
     private IEnumerable<string> CandidateLines() => Plan.Candidates
         .Select(static source => $"  --choose {ShellWord.Of(source.Name)}{(source.IsComplete ? "" : " --accept-loss")}")
         .Prepend(Plan.Candidates.IsEmpty ? "No source can be used." : "The candidates are:")
-        .Prepend("");
+        .Prepend(Plan.Recommended is { } best
+            ? $"Recommended: {best.Name}. No complete candidate has a higher revision, except possible copies."
+            : null)
+        .Prepend("")
+        .OfType<string>();
 
     private string[] ChoiceLines(SourceFacts chosen, Applier state) =>
     [

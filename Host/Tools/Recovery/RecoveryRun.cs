@@ -7,6 +7,7 @@ using ActorEtcd.Host.Tools.Recovery.Sources;
 using ActorEtcd.Host.Tools.Restore;
 using ActorEtcd.Host.Tools.Utl;
 using ActorEtcd.Host.Tools.Utl.Backup;
+using ActorEtcd.Members;
 
 namespace ActorEtcd.Host.Tools.Recovery;
 
@@ -36,17 +37,14 @@ internal sealed class RecoveryRun(UtlArguments arguments, CtlConsole console, Re
             await sources.AddAsync(given, console.Interrupted);
         }
 
-        var isBackupGiven = sources.Facts.Any(static source => source.Kind == SourceKind.Timeline);
-        if (output is FolderOutput { HasBackup: true } && !isBackupGiven)
-        {
-            progress.Warn("the members have an ETCD_BACKUP_URL, which may hold later writes; give it as --from too");
-        }
-
         var request = new RecoveryRequest(
             arguments.Given("choose") is { } choice ? sources.Resolve(choice) : null,
             arguments.Flags.Switch("accept-loss"),
             sources.IsForEarlierState,
-            target.Time);
+            target.Time)
+        {
+            Revision = target.Revision,
+        };
         var scratch = arguments.Given("scratch-dir") ?? output?.ScratchParent ?? Path.GetTempPath();
         using var selection = new SourceSelection(sources, target, Path.GetFullPath(scratch), progress)
         {
@@ -59,7 +57,7 @@ internal sealed class RecoveryRun(UtlArguments arguments, CtlConsole console, Re
         var report = new RecoveryReport(sources.Facts, plan, state, checked(known + bump));
         try
         {
-            report = await CarryOutAsync(report, selection, output, sources);
+            report = await CarryOutAsync(report, selection, output, sources, request);
         }
         finally
         {
@@ -68,10 +66,16 @@ internal sealed class RecoveryRun(UtlArguments arguments, CtlConsole console, Re
     }
 
     private async Task<RecoveryReport> CarryOutAsync(
-        RecoveryReport report, SourceSelection selection, IRecoveryOutput? output, SourceSet sources)
+        RecoveryReport report,
+        SourceSelection selection,
+        IRecoveryOutput? output,
+        SourceSet sources,
+        RecoveryRequest request)
     {
         (IsJson ? console.Error : console.Out).Write(report.PlanText());
-        if (report.Plan.Chosen is null)
+        console.Out.Flush();
+        WarnOfMissingSources(output as FolderOutput, report.Sources);
+        if (report.Plan.Chosen is not { } chosen)
         {
             var remedy = report.Plan.Candidates.IsEmpty
                 ? "Give another source with --from, or ask for another state"
@@ -85,27 +89,84 @@ internal sealed class RecoveryRun(UtlArguments arguments, CtlConsole console, Re
             return report;
         }
 
-        if (!arguments.Flags.Switch("yes") && !await console.ConfirmAsync($"Write {output.Description}?"))
+        var origin = await ConfirmAsync(output, selection.State.Members) switch
         {
-            throw new CtlException(CtlExit.Error, "nothing was written; answer yes, or give --yes");
+            Purpose.Replacement => Replacement.OriginOf(chosen, report.Sources, request.IsEarlierState),
+            Purpose.Copy => new ClusterOrigin(IsCopy: true, chosen.Revision, []),
+            _ => null,
+        };
+        var members = output.Members with { Origin = origin };
+        var cluster = RecoveredCluster.Of(selection.State, selection.Storage, members, report.Revision) with
+        {
+            Source = chosen.Identity,
+        };
+
+        // A copy gives up nothing, so a host of the original refuses its bundle.
+        if (origin is not { IsCopy: true })
+        {
+            var seen = SeenData.Of(sources, output.Attempts);
+            cluster = cluster with { Seen = request.IsWithin(chosen) ? seen.GivingUpAfter(chosen.Log) : seen };
         }
 
-        var cluster = RecoveredCluster.Of(selection.State, selection.Storage, output.Members, report.Revision) with
-        {
-            Seen = SeenData.Of(sources, output.Attempts),
-            Source = report.Plan.Chosen.Identity,
-        };
         var steps = output.Write(cluster, progress, console.Interrupted);
-        return report with { ClusterId = cluster.ClusterId, Steps = [.. StepsAtArbiter(sources), .. steps] };
+        return report with { ClusterId = cluster.ClusterId, Steps = [.. StepsAtArbiter(chosen, origin), .. steps] };
     }
 
-    // The new cluster has another id and no epoch, so it neither uses these records nor deletes them.
-    private static IEnumerable<RecoveryStep> StepsAtArbiter(SourceSet sources) => sources.Facts
-        .Where(static source => source is { HasArbiter: true, Log.ClusterId: not 0 })
-        .DistinctBy(static source => source.Log.ClusterId)
-        .Select(static source => new RecoveryStep(
-            $"Stop the old pair, and delete what its arbiter has in {source.Log.ClusterId:x}/ below the prefix of "
-            + "--arbiter. Otherwise one old member that returns can serve alone."));
+    private async Task<Purpose> ConfirmAsync(IRecoveryOutput output, MemberTable old)
+    {
+        var purpose = PurposeChoice.Of(arguments, old, output.Members);
+        if (purpose == Purpose.Replacement)
+        {
+            progress.Say("The new cluster replaces the old one. For a rehearsal or for staging, give --copy.");
+        }
+
+        if (!arguments.Flags.Switch("yes"))
+        {
+            if (!await console.ConfirmAsync($"Write {output.Description}?"))
+            {
+                throw new CtlException(CtlExit.Error, "nothing was written; answer yes, or give --yes");
+            }
+
+            purpose = purpose == Purpose.Undeclared ? await PurposeChoice.AskAsync(console) : purpose;
+        }
+
+        if (purpose == Purpose.Undeclared)
+        {
+            progress.Warn(PurposeChoice.Warning);
+        }
+
+        return purpose;
+    }
+
+    private void WarnOfMissingSources(FolderOutput? folder, SourceFacts[] sources)
+    {
+        if (folder is { HasBackup: true } && !sources.Any(static source => source.Kind == SourceKind.Timeline))
+        {
+            progress.Warn("the members have an ETCD_BACKUP_URL, which may hold later writes; give it as --from too");
+        }
+
+        foreach (var standby in folder?.Standbys.Where(IsMissing) ?? [])
+        {
+            progress.Warn($"the standby in {standby} may hold later writes; stop one of its members, fetch its data "
+                + "directory, and give that as --from too");
+        }
+
+        bool IsMissing(string standby)
+            => !MemberFolder.In(standby).Any(member => sources.Any(source => source.Host == member.Name));
+    }
+
+    private static RecoveryStep[] StepsAtArbiter(SourceFacts chosen, ClusterOrigin? origin)
+    {
+        // A snapshot does not show whether its two voters had an arbiter.
+        var mayBePair = chosen.HasArbiter || chosen is { Kind: SourceKind.Snapshot, Voters.Length: 2 };
+        var retired = origin?.Replaced.FirstOrDefault(static log => log.Record != 0);
+        var clusterId = retired?.ClusterId ?? chosen.Log.ClusterId;
+        var byHand = $"delete {(clusterId == 0 ? "OLD-CLUSTER-ID" : $"{clusterId:x}")}/ below that arbiter's prefix. "
+            + "Otherwise one old member that returns can serve alone.";
+        return origin is { IsCopy: true } || !mayBePair ? []
+            : retired is null ? [new($"If this replaces a pair with an arbiter, stop that pair, and {byHand}")]
+            : [new($"The new members shut out the old pair at its arbiter. If they use another one or none, {byHand}")];
+    }
 
     private IRecoveryOutput? OpenOutput() => arguments.Given("out") is { } root
         ? new FolderOutput(root, [.. arguments.Flags.List("member").Select(PlannedMember.Parse)])
@@ -132,6 +193,7 @@ internal sealed class RecoveryRun(UtlArguments arguments, CtlConsole console, Re
             (flags.IsGiven("member") && !flags.IsGiven("out"), "--member needs --out"),
             (flags.IsGiven("replace-unseen") && !flags.IsGiven("out"), "--replace-unseen needs --out"),
             (flags.Switch("accept-loss") && !flags.IsGiven("choose"), "--accept-loss needs --choose"),
+            (flags.Switch("copy") && flags.Switch("replacement"), "give either --copy or --replacement"),
             (!flags.Switch("mark-compacted"), "a recovery always marks its revision as compacted"),
         ];
         if (Array.Find(rules, static rule => rule.IsWrong).Message is { } message)

@@ -258,7 +258,8 @@ internal sealed class BackupReplay(BackupArchive archive, BackupTimeline timelin
                 + "so the member that uploaded it may have diverged from its log";
             if (!SkipsHashCheck)
             {
-                throw new NotRestorableException($"{difference} (--skip-hash-check accepts that)", lastRestorable);
+                throw new NotRestorableException(
+                    $"{difference} ('etcdutl backup restore --skip-hash-check' accepts that)", lastRestorable);
             }
 
             progress.Warn(difference);

@@ -129,7 +129,7 @@ quorum() {
 
   # The first attempt ends after one host, and the second gives a member another address.
   step 'Recover from a lost quorum' 2; printed Chosen
-  first=$(grep -m 1 '^    ssh' output | sed 's/ &&$//')
+  first=$(grep -m 1 '^    ssh.*recover install' output | sed 's/ &&$//')
   eval "$first"
   ssh root@127.10.0.1 systemctl enable --now --no-block actor-etcd
   crash 127.10.0.1
@@ -206,13 +206,12 @@ incident() {
   retry step 'Set up' 3
 
   # A working cluster goes back in time. Its backup has everything that the hosts have.
-  timeline=$(grep -oP 'timeline \K\w+(?=.*equals the cluster)' output)
   before=$(date -u +%Y-%m-%dT%H:%M:%S.%NZ)
   retry etcdctl put /app/colour mistake
   retry step 'Set up' 3
   for number in 1 2 3; do ssh root@127.10.0.$number systemctl stop actor-etcd; done
   page=restore
-  flags="--to-time $before --choose $timeline" step 'Restore the continuous backup' 1
+  flags="--to-time $before" step 'Restore the continuous backup' 1
   paste_commands
   has /app/colour red
 }

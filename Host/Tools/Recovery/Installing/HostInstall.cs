@@ -27,6 +27,9 @@ internal sealed class HostInstall(
     /// <summary>Whether the host may have writes that no source of the recovery had.</summary>
     public bool ReplacesUnseen { get; init; }
 
+    /// <summary>Whether to stop after the checks, so that no host is replaced while another would refuse.</summary>
+    public bool OnlyChecks { get; init; }
+
     /// <summary>Called before each change that replaces something; specs inject failures here.</summary>
     public Action? BeforeStep { get; init; }
 
@@ -35,6 +38,7 @@ internal sealed class HostInstall(
     {
         var paths = PathsOf(_settings);
         CheckSameDirectories(paths);
+        TakeNewVolumes(paths);
         using var asMember = account.Impersonate();
         DanglingLinkException.ThrowIfAny(paths.Snap, paths.Segments, paths.Wal);
 
@@ -65,6 +69,11 @@ internal sealed class HostInstall(
             progress.Warn($"the link {paths.Member} becomes a directory, and the previous data stays in {target}");
         }
 
+        if (OnlyChecks)
+        {
+            return $"{bundle.Name} can be installed";
+        }
+
         swap.Prepare();
         bundle.Cluster.CreateMember(swap.Staged, bundle.Self, bundle.Name, progress, cancellation);
         var kept = Enumerable.Range(1, int.MaxValue)
@@ -89,6 +98,26 @@ internal sealed class HostInstall(
                     + "run 'systemctl stop actor-etcd' on every old member, and repeat this command",
                 running);
         }
+    }
+
+    // On a new host root owns them, because systemd hands over the state directory only at the first start.
+    private void TakeNewVolumes(ImportPaths paths)
+    {
+        if (IsWithin(paths.Data, WorkingDirectory))
+        {
+            DurableFiles.CreateDirectory(WorkingDirectory);
+            account.TakeIfEmpty(WorkingDirectory);
+        }
+
+        account.TakeIfEmpty(paths.Data);
+
+        // The account could make "member" a link, and so be given a directory elsewhere.
+        if (!IsWithin(paths.Wal, paths.Member))
+        {
+            account.TakeIfEmpty(paths.Wal);
+        }
+
+        static bool IsWithin(string path, string root) => $"{path}/".StartsWith($"{root}/", StringComparison.Ordinal);
     }
 
     private ImportPaths PathsOf(SettingsText settings)
@@ -117,9 +146,16 @@ internal sealed class HostInstall(
 
         // No flag lets revisions repeat.
         var isBelow = host.Facts.Revision < bundle.Cluster.Revision;
-        if ((ReplacesUnseen && isBelow) || bundle.Cluster.Seen.Includes(host))
+        var isGivenUp = ReplacesUnseen || bundle.Cluster.Seen.GivesUp(host);
+        if ((isGivenUp && isBelow) || bundle.Cluster.Seen.Includes(host))
         {
             return;
+        }
+
+        if (bundle.Cluster.IsCopy && isBelow)
+        {
+            throw new EtcdDataException($"{old.Member} has data, and this file is that of a copy; nothing was changed. "
+                + "If this is no host of the original, add --replace-unseen to give up its data");
         }
 
         var alternative = isBelow

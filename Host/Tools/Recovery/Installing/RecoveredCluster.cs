@@ -21,6 +21,8 @@ internal sealed record RecoveredCluster(
     /// <summary>The identity of the chosen source. A bundle does not hold it.</summary>
     public string Source { get; init; } = "";
 
+    public bool IsCopy => ReplicatedStateCodec.DecodeHead(Checkpoint.State.Memory).Members.Origin is { IsCopy: true };
+
     public static RecoveredCluster Of(Applier applier, ISegmentStorage storage, MemberTable members, long revision)
     {
         var seed = MemberSeed.OfNewCluster(MemberId.None, "", members, applier, revision - applier.Store.Revision);

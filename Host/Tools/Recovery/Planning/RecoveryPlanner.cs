@@ -3,8 +3,8 @@ using ActorEtcd.Log;
 namespace ActorEtcd.Host.Tools.Recovery.Planning;
 
 /// <summary>
-/// Chooses the source of a recovery, as a pure function. The data directories decide which history is meant, and the
-/// complete source that goes furthest in it wins. Whatever could be a copy's or could be newer is left to the operator.
+/// Chooses the source of a recovery, as a pure function. A complete source wins if it covers all others, apart from
+/// those that a recovery has replaced or that have forked from a named directory. The rest is left to the operator.
 /// </summary>
 internal sealed class RecoveryPlanner
 {
@@ -16,6 +16,9 @@ internal sealed class RecoveryPlanner
     /// <summary>In the order of preference among sources that go equally far.</summary>
     private readonly SourceFacts[] _sources;
 
+    /// <summary>Those that are not superseded at the requested state.</summary>
+    private readonly SourceFacts[] _current;
+
     private RecoveryPlanner(IReadOnlyList<SourceFacts> sources, RecoveryRequest request)
     {
         (_request, _given) = (request, sources);
@@ -26,6 +29,10 @@ internal sealed class RecoveryPlanner
                 .Select(source => source with { Log = source.Log.WithCommitsOf(logs) })
                 .OrderBy(static source => (!source.IsComplete, source.IsTorn, source.Kind, source.Member.Value)),
         ];
+
+        // A replacement has no state from before it began, and a damaged one may lack what its original still has.
+        var begun = _sources.Where(one => !_sources.Any(old => request.IsWithin(old) && one.Supersedes(old))).ToList();
+        _current = [.. begun.Where(old => !begun.Exists(one => one.IsComplete && one.Supersedes(old)))];
     }
 
     public static RecoveryPlan Plan(IReadOnlyList<SourceFacts> sources, RecoveryRequest request)
@@ -33,16 +40,6 @@ internal sealed class RecoveryPlanner
         var planner = new RecoveryPlanner(sources, request);
         return request.Choice is { } name ? planner.Follow(name) : planner.Choose();
     }
-
-    // A copy of a machine's memory repeats the nonce, but the archive shows its fork.
-    private static bool Covers(SourceFacts one, SourceFacts other)
-    {
-        var areBranches = one.ArchiveDirectory is not null && one.ArchiveDirectory == other.ArchiveDirectory;
-        return one.Name == other.Name || (!areBranches && one.Log.Covers(other.Log));
-    }
-
-    private static SourceFacts? FurthestOf(SourceFacts[] sources)
-        => sources.FirstOrDefault(one => sources.All(other => Covers(one, other)));
 
     private static bool IsQuorum(IEnumerable<MemberId> members, SourceFacts of)
         => RaftConfiguration.OfVoters(of.Voters).IsQuorum(members.Contains);
@@ -56,154 +53,115 @@ internal sealed class RecoveryPlanner
 
     private RecoveryPlan Choose()
     {
-        var anchors = Anchors();
-        var isDecided = anchors is [{ Kind: SourceKind.Directory }, ..] or [_];
-        if (!isDecided || FurthestOf(anchors) is not { } anchor)
+        // Taking the highest term or revision instead would prefer a busy staging copy to its original.
+        SourceFacts[] rivals = [.. _current.Where(source => !IsUnreadable(source) && !IsForkedTimeline(source))];
+        if (Array.Find(rivals, one => rivals.All(other => Reaches(one, other))) is not { } furthest)
         {
-            var reason = isDecided
-                ? "the data directories are not proved to have one history"
-                : "no data directory shows which history is meant";
-            return Ask(reason, _sources);
+            return Ask("the sources are not proved to have one history", _current);
         }
 
-        SourceFacts[] history = [.. _sources.Where(source => Covers(anchor, source) || Covers(source, anchor))];
-        if (FurthestOf(history) is not { } furthest)
+        if (Array.Find(rivals, earlier => !IsSameCluster(earlier, furthest)) is { } original)
         {
-            return Ask($"the backup forks after the end of {anchor.Name}, so a branch may be a copy's", _sources);
+            return Ask($"{furthest.Name} continues {original.Name}, but may belong to a copy", _current);
         }
 
-        SourceFacts[] rivals = [.. _sources.Except(history).Where(other => MayBeNewer(other, anchor, furthest))];
-        var doubt = anchors.Select(earlier => SignOfCopy(earlier, furthest, history))
-            .Concat(rivals.Select(rival => $"{rival.Name} cannot be compared with {furthest.Name}, and may be newer"))
-            .FirstOrDefault(static found => found is not null);
-        return doubt is not null ? Ask(doubt, _sources)
-            : _request.IsEarlierState ? TakeEarlier(furthest, anchor, history)
-            : TakeLatest(furthest, anchor);
-    }
-
-    /// <summary>The sources that say best which history is meant: directories, or else timelines.</summary>
-    private SourceFacts[] Anchors() =>
-    [
-        .. _sources
-            .Where(source => !IsContinued(source))
-            .GroupBy(source => (HasNoLog: source.Log.LastIndex == 0, IsOfStandby(source), source.Kind))
-            .MinBy(static group => group.Key)!,
-    ];
-
-    // If the leader changes during the first upload, each leader begins a timeline.
-    private bool IsContinued(SourceFacts timeline) => !timeline.Addresses.IsEmpty && _sources.Any(later =>
-        later.Origin is null
-        && later.Log.LastIndex > timeline.Log.LastIndex
-        && Covers(later, timeline)
-        && timeline.Addresses.All(later.Addresses.Contains));
-
-    private bool IsOfStandby(SourceFacts source) => _sources
-        .Where(other => other.Keys is not null && other.Log.ClusterId == source.Log.ClusterId)
-        .MaxBy(static other => other.Log.LastIndex) is { IsStandby: true };
-
-    // Changes of users and leases make no revision, so an equal one may be newer too.
-    private bool MayBeNewer(SourceFacts other, SourceFacts anchor, SourceFacts furthest)
-    {
-        var isRelated = anchor.Log.SharedWith(other.Log) is not null;
-        return isRelated ? !RulesOut(anchor, other) : other.Revision >= furthest.CommittedRevision;
-    }
-
-    // A later leader may be a copy's, which can commit a tail that the original replaced. Its commits prove no fork.
-    private bool RulesOut(SourceFacts anchor, SourceFacts other)
-    {
-        var witnesses = _given.Select(static source => source.Log).Where(log => log.LastTerm <= anchor.Log.LastTerm);
-        return _given.First(source => source.Name == anchor.Name).Log.WithCommitsOf(witnesses).HasForkedFrom(other.Log);
-    }
-
-    /// <summary>Why the leaders after the end of a directory may not be those of its own cluster.</summary>
-    private string? SignOfCopy(SourceFacts earlier, SourceFacts later, SourceFacts[] history)
-    {
-        if (later.Log.LastTerm == earlier.Log.LastTerm || earlier.Voters.IsEmpty)
+        // What a quorum has stored may have been acknowledged, even if no member had saved the commit index yet.
+        var overwritten = rivals.Where(furthest.HasReplacedTailOf).ToList();
+        if (overwritten.Exists(one => IsQuorum(overwritten.Select(static other => other.Member), of: one)))
         {
-            return null;
+            return Ask($"{furthest.Name} lacks the last entries of a quorum's directories", _current);
         }
 
-        var hasOtherVoters = !later.Voters.IsEmpty && !IsQuorum(later.Voters, of: earlier);
-        var wasCommitted = later.Log.CommitIndex > later.Log.SharedWith(earlier.Log);
-        var hasPredecessor = later.Origin is not null
-            || history.Count(source => source.Kind == SourceKind.Timeline && !IsContinued(source)) > 1;
-        var isNewTimeline = hasPredecessor
-            && history.All(source => source.Kind != SourceKind.Directory
-                || later.FirstIndex > later.Log.SharedWith(source.Log));
-        var sign = hasOtherVoters ? "with other members, as a forced copy would"
-            : wasCommitted && HasQuorumUpTo(earlier) ? "without a quorum's directories, which are old or were copied"
-            : isNewTimeline ? "in a new timeline, as a copy of the cluster would"
-            : null;
-        return sign is null ? null : $"{later.Name} continues {earlier.Name} {sign}";
+        return _request.IsEarlierState ? TakeEarlier(furthest, rivals) : TakeLatest(furthest);
+
+        static bool IsUnreadable(SourceFacts source) => source is { HasLostEnd: true, Log.LastIndex: 0, Revision: < 2 };
+
+        // Snapshots and standbys are compared by their keys, and of several equal logs only one is replayed.
+        bool Reaches(SourceFacts one, SourceFacts other) => one.Covers(other) || rivals.Any(via =>
+            (one.Kind == SourceKind.Snapshot || via.IsStandby) && one.Covers(via) && via.Covers(other));
+    }
+
+    private bool IsForkedTimeline(SourceFacts source) => source.Kind == SourceKind.Timeline && _given
+        .Where(static named => named.Kind == SourceKind.Directory)
+        .Any(named => named.Log.WithCommitsOf(WitnessesOf(named)).HasForkedFrom(source.Log));
+
+    // A later leader may be a copy's, and commit a tail that the original replaced. The original would seem the fork.
+    private IEnumerable<SourceLog> WitnessesOf(SourceFacts directory)
+        => _given.Select(static source => source.Log).Where(log => log.LastTerm <= directory.Log.LastTerm);
+
+    /// <summary>
+    /// A copy of an idle cluster covers it too, and its writes would pass for the cluster's. So later leaders count
+    /// only if they have the same members, and their timeline is that of a directory or began without an incident.
+    /// </summary>
+    private bool IsSameCluster(SourceFacts earlier, SourceFacts later)
+    {
+        var hasSameVoters = earlier is not { Kind: SourceKind.Directory, Voters.IsEmpty: false }
+            || later.Voters.IsEmpty || later.Log.SharedWith(earlier.Log) is null || IsQuorum(later.Voters, of: earlier);
+        var isNamed = later.Kind != SourceKind.Timeline || _sources.Any(source =>
+            source.Kind == SourceKind.Directory && later.Log.SharedWith(source.Log) >= later.FirstIndex);
+        var hasSameAddresses = earlier.Kind != SourceKind.Timeline
+            || (!earlier.Addresses.IsEmpty && earlier.Addresses.All(later.Addresses.Contains));
+        return later.Log.LastTerm == earlier.Log.LastTerm
+            || (hasSameVoters && (isNamed || (later.Incident is null && hasSameAddresses)));
     }
 
     /// <summary>Whether the source has the whole logs of a quorum, and so everything that was committed.</summary>
     private bool HasQuorumUpTo(SourceFacts source) => IsQuorum(WholeLogsIn(source), of: source);
 
     private IEnumerable<MemberId> WholeLogsIn(SourceFacts source) =>
-        _sources.Where(other => !other.HasLostEnd && Covers(source, other)).Select(static other => other.Member);
+        _sources.Where(other => !other.HasLostEnd && source.Covers(other)).Select(static other => other.Member);
 
-    private RecoveryPlan TakeLatest(SourceFacts furthest, SourceFacts anchor)
+    // Falling back to a complete source would silently drop the writes that only the damaged one has.
+    private RecoveryPlan TakeLatest(SourceFacts furthest)
     {
-        if (!furthest.IsComplete)
-        {
-            return Ask($"{furthest.Name} goes furthest, but is damaged", _sources);
-        }
-
-        var reach = $"no source goes further in the history of {anchor.Name}";
-        var reason = furthest.IsTorn ? reach
-            : _sources.Length == 1 ? "it is complete, and the only source"
-            : $"it is complete, and {reach}";
-        return AskAboutLostEnd(furthest, anchor) ?? Take(furthest, reason);
+        var reach = _sources.Length == 1 ? "the only source" : "no source goes further in its history";
+        return !furthest.IsComplete ? Ask($"{furthest.Name} goes furthest, but is damaged", _current)
+            : AskAboutLostEnd(furthest) ?? Take(furthest, furthest.IsTorn ? reach : $"it is complete, and {reach}");
     }
 
-    // Often the copy is incomplete, and the original is not.
-    private RecoveryPlan? AskAboutLostEnd(SourceFacts furthest, SourceFacts anchor)
+    // A directory that was fetched incompletely looks outdated, although its host may have the latest writes.
+    private RecoveryPlan? AskAboutLostEnd(SourceFacts furthest)
     {
-        var cutOff = _sources.FirstOrDefault(source => source.HasLostEnd && !RulesOut(anchor, source));
-        if (cutOff is null || HasQuorumUpTo(furthest))
-        {
-            return null;
-        }
-
-        var doubt = cutOff.IsTorn
+        var cutOff = _sources.FirstOrDefault(source => source.HasLostEnd && !IsForkedTimeline(source));
+        var doubt = cutOff is { IsTorn: true }
             ? "ends in a torn write, and may have had later writes unless a crash has caused that"
             : "is damaged, and may have had later writes; try to fetch it again";
-        return Ask($"{cutOff.Name} {doubt}", _sources);
+        return cutOff is null || HasQuorumUpTo(furthest) ? null : Ask($"{cutOff.Name} {doubt}", _current);
     }
 
-    // A timeline has the times, and the changes of users between two revisions.
-    private RecoveryPlan TakeEarlier(SourceFacts furthest, SourceFacts anchor, SourceFacts[] history)
+    private RecoveryPlan TakeEarlier(SourceFacts furthest, SourceFacts[] history)
     {
+        // A replaced tail gives a revision other writes than clients saw. A snapshot does not show whether it has
+        // replaced one. A timeline has the times, and the changes of users between two revisions.
         var chosen = history
-            .Where(source => source.IsComplete && !HasReplacedTail(source, furthest))
+            .Where(source => source.IsComplete && !furthest.HasReplacedTailOf(source))
+            .Where(source => furthest.Kind != SourceKind.Snapshot || source.CommittedRevision >= _request.Revision)
             .MaxBy(static source => (source.Kind == SourceKind.Timeline, source.Log.LastIndex));
-        if (chosen?.Time < _request.Time && !Covers(chosen!, furthest))
+        if (chosen is null)
         {
-            return Ask($"{chosen!.Name} ends before that time, and {furthest.Name} may have writes up to it", history);
+            return Ask($"no complete source in the history of {furthest.Name} has that state", _current);
         }
 
-        if (chosen?.Time < _request.Time && AskAboutLostEnd(furthest, anchor) is { } question)
-        {
-            return question;
-        }
-
-        return chosen is null
-            ? Ask($"no complete source in the history of {furthest.Name} has that state", _sources)
-            : Take(chosen, $"it has that state of the history of {furthest.Name}");
+        // A backup that lagged looks like that of an idle cluster, but lacks writes from before the time.
+        var question = !(chosen.Time < _request.Time) ? null
+            : chosen.Covers(furthest) ? AskAboutLostEnd(furthest)
+            : Ask($"{chosen.Name} ends before that time, and {furthest.Name} may have writes up to it", history);
+        return question ?? Take(chosen, $"it has that state of the history of {furthest.Name}");
     }
 
-    private static bool HasReplacedTail(SourceFacts source, SourceFacts by)
-        => source.Name != by.Name && by.Log.SharedWith(source.Log) < source.Log.LastIndex;
-
-    private static RecoveryPlan Ask(string reason, SourceFacts[] among)
+    private RecoveryPlan Ask(string reason, SourceFacts[] among)
     {
-        return new(null, reason) { Candidates = [.. among.Where(one => one.Unusable is null && !IsRedundant(one))] };
+        SourceFacts[] candidates = [.. among.Where(one => one.Unusable is null && !IsRedundant(one))];
+        var recommended = candidates
+            .Where(one => one is { IsComplete: true, Incident: null, Origin: not { IsCopy: true } })
+            .Where(one => !IsForkedTimeline(one) && among.All(other => !one.Covers(other) || IsSameCluster(other, one)))
+            .MaxBy(static one => one.Revision);
+        return new(null, reason) { Candidates = [.. candidates], Recommended = recommended };
 
         bool IsRedundant(SourceFacts source) => among.Any(other => other.IsComplete
             && other.Log.LastTerm == source.Log.LastTerm
-            && Covers(other, source)
-            && (!Covers(source, other) || Array.IndexOf(among, other) < Array.IndexOf(among, source)));
+            && other.Covers(source)
+            && (!source.Covers(other) || Array.IndexOf(among, other) < Array.IndexOf(among, source)));
     }
 
     private RecoveryPlan Take(SourceFacts chosen, string reason)
@@ -226,13 +184,15 @@ internal sealed class RecoveryPlanner
     {
         if (chosen.Log.SharedWith(other.Log) is not { } shared)
         {
-            return $"whatever only {other.Name} has: it has no history that can be compared";
+            return chosen.Supersedes(other) ? $"whatever an earlier recovery gave up when it replaced {other.Name}"
+                : chosen.Covers(other) ? $"nothing of {other.Name}, as far as it can be compared without its log"
+                : $"whatever only {other.Name} has: it has no history that can be compared";
         }
 
         var entries = $"log entries {shared + 1} to {other.Log.LastIndex} of {other.Name}";
         return shared == other.Log.LastIndex ? null
-            : Covers(chosen, other) ? $"{entries}, which a later leader replaced and no source knows as committed"
-            : Covers(other, chosen) ? entries
+            : chosen.Covers(other) ? $"{entries}, which a later leader replaced and no source knows as committed"
+            : other.Covers(chosen) ? entries
             : $"{entries}, which are another history: that of a copy, or one that a rollback abandoned";
     }
 }

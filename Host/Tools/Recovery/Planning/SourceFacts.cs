@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorEtcd.Members;
 using ActorEtcd.Messages;
 
 namespace ActorEtcd.Host.Tools.Recovery.Planning;
@@ -34,8 +35,14 @@ internal sealed record SourceFacts(string Name, SourceKind Kind)
     /// <summary>Those at the end of the log; empty if they are unknown.</summary>
     public ImmutableArray<MemberId> Voters { get; init; } = [];
 
+    /// <summary>The name of their record at an arbiter, or 0.</summary>
+    public ulong Record { get; init; }
+
     /// <summary>Whether they are a pair of which either may have continued alone.</summary>
-    public bool HasArbiter { get; init; }
+    public bool HasArbiter => Record != 0;
+
+    /// <summary>What the recovery that made its cluster has recorded.</summary>
+    public ClusterOrigin? Origin { get; init; }
 
     /// <summary>The index at which a timeline begins.</summary>
     public long FirstIndex { get; init; }
@@ -44,7 +51,7 @@ internal sealed record SourceFacts(string Name, SourceKind Kind)
     public string? ArchiveDirectory { get; init; }
 
     /// <summary>How a timeline came about, if its cluster noticed that it was a copy or was rolled back.</summary>
-    public string? Origin { get; init; }
+    public string? Incident { get; init; }
 
     /// <summary>The URLs of the members at the end of a timeline; empty if they are not recorded.</summary>
     public ImmutableArray<string> Addresses { get; init; } = [];
@@ -62,6 +69,11 @@ internal sealed record SourceFacts(string Name, SourceKind Kind)
 
     /// <summary>That of the state at the end of the log; null unless a replay has reached it without a loss.</summary>
     public ulong? Hash { get; init; }
+
+    /// <summary>The hashes of its keys at the revisions of the sources, as far as its replay had those.</summary>
+    public ImmutableDictionary<long, uint> KeyHashes { get; init; } = [];
+
+    public bool HasV2Data { get; init; }
 
     /// <summary>What the source had, or may have had, and cannot give.</summary>
     public ImmutableArray<string> Damage { get; init; } = [];

@@ -6,7 +6,7 @@ namespace ActorEtcd.Host.Tools.Recovery.Planning;
 /// The outline of a source's log. Terms and indexes alone prove nothing, because every copy of a cluster elects leaders
 /// and writes. Two logs share an entry only if they have it from a leadership with the same nonce.
 /// </summary>
-/// <param name="Terms">Up to the last entry. Null for a snapshot, and for an archive from before release 0.5.0.</param>
+/// <param name="Terms">Up to the last entry. Null for snapshots, etcd, and archives before release 0.5.0.</param>
 internal sealed record SourceLog(ulong ClusterId, TermHistory? Terms, long LastTerm, long LastIndex, long CommitIndex)
 {
     public static readonly SourceLog Unknown = new(0, null, 0, 0, 0);
@@ -36,6 +36,10 @@ internal sealed record SourceLog(ulong ClusterId, TermHistory? Terms, long LastT
     public bool Covers(SourceLog other) => SharedWith(other) is { } shared
         && (shared == other.LastIndex
             || (other.CommitIndex <= shared && LastTerm > other.LastTerm && !RepeatsTermOf(other)));
+
+    /// <summary>Whether an entry has the term and the index at which the other ends. A copy may have one too.</summary>
+    public bool HasPositionOf(SourceLog other)
+        => other.LastIndex <= LastIndex && Terms?.At(other.LastIndex)?.Term == other.LastTerm;
 
     /// <summary>Whether both logs end with the same entry, and so must lead to the same state.</summary>
     public bool HasSameEnd(SourceLog other) => LastIndex == other.LastIndex && SharedWith(other) == LastIndex;

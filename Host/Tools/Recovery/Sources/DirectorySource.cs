@@ -27,6 +27,7 @@ internal sealed class DirectorySource : RecoverySource
         var replay = LogSalvage.Best(files, _segments, warn);
         var (log, metadata) = (replay.Log, files.ReadMetadata());
         var store = log.Manifest?.Store ?? StoreManifest.Empty;
+        var head = log.Manifest is { } manifest ? ReplicatedStateCodec.DecodeHead(manifest.State.Memory) : null;
         var self = new MemberId(metadata?.MemberId ?? 0);
 
         // Until its removal is committed, the other member of a pair may still continue alone.
@@ -44,9 +45,10 @@ internal sealed class DirectorySource : RecoverySource
             Time = files.WalFiles.Max(static file => (DateTimeOffset?)File.GetLastWriteTimeUtc(file)),
             Member = self,
             StateFrom = (self, index),
-            Alarms = [.. AlarmsAfter(log.Manifest, log.Entries)],
+            Alarms = [.. AlarmsAfter(head, log.Entries)],
             Voters = group.Voters,
-            HasArbiter = !group.Epoch.IsNone,
+            Record = group.Epoch.Record,
+            Origin = head?.Members.Origin,
             Damage = [.. store.AllSegments.Select(_segments.DefectOf).OfType<string>(), .. replay.Losses],
             HasLostEnd = !replay.Losses.IsEmpty || replay.LooksTorn || files.WasRecovering,
             IsTorn = replay is { LooksTorn: true, Losses.IsEmpty: true } && !files.WasRecovering,
@@ -68,10 +70,12 @@ internal sealed class DirectorySource : RecoverySource
     public long? LastWriteIndex { get; }
 
     /// <summary>Identifies the content of the files, whatever their damage.</summary>
-    public string Hash()
+    public string Hash() => Hash(_files, Facts.Member);
+
+    public static string Hash(SalvageSource files, MemberId owner)
     {
-        var ofFiles = _files.DataFiles.SelectMany(static file => SHA256.HashData(SalvageSource.Read(file)));
-        return $"{Facts.Member}/{Convert.ToHexString(SHA256.HashData(ofFiles.ToArray()))}";
+        var ofFiles = files.DataFiles.SelectMany(static file => SHA256.HashData(SalvageSource.Read(file)));
+        return $"{owner}/{Convert.ToHexString(SHA256.HashData(ofFiles.ToArray()))}";
     }
 
     public override Task<Applier> ReplayAsync(
@@ -99,10 +103,9 @@ internal sealed class DirectorySource : RecoverySource
     }
 
     // An alarm concerns other sources too, so it must be known even if this one is never replayed.
-    private static HashSet<AlarmMember> AlarmsAfter(CheckpointManifest? checkpoint, IEnumerable<LogEntry> entries)
+    private static HashSet<AlarmMember> AlarmsAfter(ReplicatedState? checkpoint, IEnumerable<LogEntry> entries)
     {
-        HashSet<AlarmMember> alarms =
-            checkpoint is null ? [] : [.. ReplicatedStateCodec.DecodeHead(checkpoint.State.Memory).Alarms];
+        HashSet<AlarmMember> alarms = [.. checkpoint?.Alarms ?? []];
         foreach (var (action, member, type) in entries.Select(CommandOf).OfType<AlarmRequest>())
         {
             if (action == AlarmAction.Activate)

@@ -8,7 +8,7 @@ using ActorEtcd.V2;
 
 namespace ActorEtcd.Host.Tools.Recovery.Sources;
 
-/// <summary>A snapshot file of ActorEtcd or etcd. It has no log, so only its revision can be compared.</summary>
+/// <summary>A snapshot file of ActorEtcd or etcd. It has no log, only a position in one.</summary>
 internal sealed class SnapshotSource(string path, RestoreTarget wanted) : RecoverySource(Describe(path, wanted))
 {
     public override Task<Applier> ReplayAsync(
@@ -16,7 +16,8 @@ internal sealed class SnapshotSource(string path, RestoreTarget wanted) : Recove
     {
         Facts = Facts with { Damage = HashDefect() is { } defect ? [defect] : [] };
         using var database = EtcdDatabase.Open(Facts.Name);
-        var applier = newStore().Load(database, MemberTable.Of(0, []), V2State.Initial);
+        var members = MemberTable.Of(0, database.Members.DistinctBy(static member => member.Id));
+        var applier = newStore().Load(database, members, V2State.Initial);
         applier.Store.SetQuotas(database.ReadQuotas());
         Facts = Facts with { StateFrom = (MemberId.None, 0), Alarms = [.. applier.Alarms] };
         return Task.FromResult(applier);
@@ -31,6 +32,8 @@ internal sealed class SnapshotSource(string path, RestoreTarget wanted) : Recove
         var hasTarget = target.Revision is null || target.Revision == database.Revision;
         return new SourceFacts(path, SourceKind.Snapshot)
         {
+            Log = new SourceLog(0, Terms: null, database.Term, database.ConsistentIndex, database.ConsistentIndex),
+            Voters = database.Configuration?.Voters ?? [],
             Revision = database.Revision,
             Time = File.GetLastWriteTimeUtc(path),
             Unusable = hasTarget ? RefusalOfTime(target) : $"it gives only revision {database.Revision}",

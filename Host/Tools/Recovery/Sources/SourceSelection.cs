@@ -1,9 +1,11 @@
+using System.Collections.Immutable;
 using ActorEtcd.Apply;
 using ActorEtcd.Host.Member.Import;
 using ActorEtcd.Host.Tools.Recovery.Planning;
 using ActorEtcd.Host.Tools.Restore;
 using ActorEtcd.Persistence.EtcdData;
 using ActorEtcd.Store;
+using ActorEtcd.V2;
 
 namespace ActorEtcd.Host.Tools.Recovery.Sources;
 
@@ -75,7 +77,12 @@ internal sealed class SourceSelection(
         try
         {
             var applier = await source.ReplayAsync(NewStore, target, cancellation);
-            source.Facts = source.Facts with { Keys = applier.Store.View.KeyCount };
+            source.Facts = source.Facts with
+            {
+                Keys = applier.Store.View.KeyCount,
+                KeyHashes = KeyHashesOf(applier.Store.View),
+                HasV2Data = applier.V2.State.Sum.Digest != V2State.Initial.Sum.Digest,
+            };
             _replayed = (source.Facts.Name, applier);
         }
         catch (Exception refusal) when (refusal is NotRestorableException or EtcdDataException)
@@ -85,6 +92,20 @@ internal sealed class SourceSelection(
                 : "";
             source.Facts = source.Facts with { Unusable = refusal.Message + offer };
         }
+    }
+
+    // Each hash reads all keys, and only snapshots and standbys need them. All clusters are equal at revision 1.
+    private ImmutableDictionary<long, uint> KeyHashesOf(StoreView view)
+    {
+        var all = sources.Facts;
+        var hasSeveralClusters = all.DistinctBy(static source => source.Log.ClusterId).Count() > 1;
+        var logs = all.Select(static source => source.Log);
+        return (hasSeveralClusters ? all : [])
+            .Select(source => source with { Log = source.Log.WithCommitsOf(logs) })
+            .SelectMany(static source => new[] { source.Revision, source.CommittedRevision })
+            .Where(revision => revision > 1 && revision >= view.CompactRevision && revision <= view.Revision)
+            .Distinct()
+            .ToImmutableDictionary(static at => at, at => view.HashKvOfSource(at, at, bumpedRevision: 0));
     }
 
     private StateImport NewStore()

@@ -5,6 +5,7 @@ using ActorEtcd.Host.Client.Text;
 using ActorEtcd.Host.Tools.Recovery.Planning;
 using ActorEtcd.Host.Tools.Restore;
 using ActorEtcd.Persistence.Bbolt;
+using ActorEtcd.Persistence.EtcdData;
 using ActorEtcd.Persistence.Salvage;
 
 namespace ActorEtcd.Host.Tools.Recovery.Sources;
@@ -29,6 +30,8 @@ internal sealed class SourceSet(RestoreTarget target, RestoreProgress progress) 
 
     public IEnumerable<DirectorySource> Directories => _sources.OfType<DirectorySource>();
 
+    public IEnumerable<EtcdSource> EtcdDirectories => _sources.OfType<EtcdSource>();
+
     public RecoverySource this[string name] => _sources.Single(source => source.Facts.Name == name);
 
     public async Task AddAsync(string given, CancellationToken cancellation)
@@ -46,16 +49,24 @@ internal sealed class SourceSet(RestoreTarget target, RestoreProgress progress) 
         }
 
         progress.Say($"reading {name}");
-        if (SalvageSource.Find(name, WalDirectory) is not { } files)
+        var ofEtcd = SalvageSource.FindEtcd(name, WalDirectory);
+        if ((ofEtcd ?? SalvageSource.Find(name, WalDirectory)) is not { } files)
         {
             AddSnapshot(name);
             return;
         }
 
-        if (WalDirectory is not null && Directories.Any())
+        if (WalDirectory is not null && Facts.Any(static source => source.Kind == SourceKind.Directory))
         {
             throw CtlException.BadArguments(
                 "--source-wal-dir fits only one data directory; copy each WAL to member/wal in its directory instead");
+        }
+
+        if (ofEtcd is not null)
+        {
+            _held.Add(EtcdMemberDirectory.LockDatabase(Path.GetDirectoryName(files.Member)!));
+            _sources.Add(new EtcdSource(name, files, WarnOnce));
+            return;
         }
 
         _held.Add(files.Lock());

@@ -4,6 +4,7 @@ using ActorEtcd.Host.Backup.Reading;
 using ActorEtcd.Host.Member.Import;
 using ActorEtcd.Host.Tools.Recovery.Planning;
 using ActorEtcd.Host.Tools.Restore;
+using ActorEtcd.Members;
 
 namespace ActorEtcd.Host.Tools.Recovery.Sources;
 
@@ -39,7 +40,7 @@ internal sealed class TimelineSource(
                     StateFrom = (new MemberId(baseRun.Member), baseRun.Start.Index),
                     Alarms = [.. applier.Alarms],
                     Hash = isAtEnd ? HashOf(applier) : null,
-                    HasArbiter = !applier.Configuration.Epoch.IsNone,
+                    Record = applier.Configuration.Epoch.Record,
                     IsStandby = isStandby,
                     Damage = damage.Count == 0 ? [] : [.. damage, $"writes after revision {point.Revision} are lost"],
                 };
@@ -66,7 +67,8 @@ internal sealed class TimelineSource(
             FirstIndex = timeline.Slices[0].Run.Start.Index,
             ArchiveDirectory = $"{url}/{timeline.Directory}",
             Addresses = [.. timeline.Addresses.Select(static address => address.Url)],
-            Origin = timeline.Incident switch
+            Origin = timeline.Slices.Select(static slice => slice.Run.Origin).OfType<ClusterOrigin>().LastOrDefault(),
+            Incident = timeline.Incident switch
             {
                 { Kind: IncidentKind.Copied } copy => $"it began with data of {copy.Other}, at other addresses",
                 { Kind: IncidentKind.Reverted } back => $"it began without the last entries of {back.Other}",

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using ActorEtcd.Host.Tools.Recovery.Planning;
 using ActorEtcd.Log;
 using ActorEtcd.Messages;
@@ -11,6 +12,9 @@ namespace ActorEtcd.Specs.Host.Tools.Recovery;
 /// </summary>
 public sealed class RecoveryPlannerSpec
 {
+    private const string Unproved = "not proved to have one history";
+    private const string MayBeCopy = "may belong to a copy";
+
     [Theory]
     [InlineData("aa aaa", "", "m2")]
     [InlineData("aa|aaa aab", "", "m2")]
@@ -20,7 +24,7 @@ public sealed class RecoveryPlannerSpec
     [InlineData("aaa", "aabbbb", "m1")]
     [InlineData("aa|a", "aaa aabbbb", "m1")]
     [InlineData("aab", "aabb aaBBBB", "t1")]
-    [InlineData("aaa", "A", "m1")]
+    [InlineData("aa aa", "aabb", "t1")]
     [InlineData("", "aab", "t1")]
     public void Furthest_source_in_the_history_of_the_directories_wins(string members, string timelines, string name)
     {
@@ -30,18 +34,19 @@ public sealed class RecoveryPlannerSpec
     }
 
     [Theory]
-    [InlineData("aaa aabb", "", "not proved to have one history")]
-    [InlineData("aa|b aaBc", "", "not proved to have one history")]
-    [InlineData("aa AAAA", "", "not proved to have one history")]
-    [InlineData("aa", "aaa aabb", "forks after the end of m1")]
-    [InlineData("aa", "aa aabb", "in a new timeline")]
-    [InlineData("aa|a", "aa aabb", "in a new timeline")]
-    [InlineData("aa|a aa|a", "aabb", "without a quorum's directories")]
-    [InlineData("A", "A aaa", "may be newer")]
-    [InlineData("aa|b", "aaa", "may be newer")]
-    [InlineData("aa|a", "aabb aaaBB", "may be newer")]
-    [InlineData("aa|a", "aabb aaacc", "may be newer")]
-    [InlineData("", "aa aabb", "no data directory")]
+    [InlineData("aaa aabb", "", Unproved)]
+    [InlineData("aa|b aaBc", "", Unproved)]
+    [InlineData("aa AAAA", "", Unproved)]
+    [InlineData("aa", "aaa aabb", Unproved)]
+    [InlineData("aa", "aa aabb", MayBeCopy)]
+    [InlineData("aa|a", "aa aabb", MayBeCopy)]
+    [InlineData("aa|a aa|a", "aabb", "last entries of a quorum's directories")]
+    [InlineData("A", "A aaa", Unproved)]
+    [InlineData("aa|b", "aaa", Unproved)]
+    [InlineData("aa|a", "aabb aaaBB", Unproved)]
+    [InlineData("aa|a", "aabb aaacc", Unproved)]
+    [InlineData("", "aa aabb", MayBeCopy)]
+    [InlineData("aaa", "A", Unproved)]
     public void Source_that_may_be_a_copy_or_newer_needs_a_choice(string members, string timelines, string reason)
         => AssertAsks(reason, Sources(members, timelines));
 
@@ -49,7 +54,7 @@ public sealed class RecoveryPlannerSpec
     public void Directory_of_a_pair_may_be_outdated_unless_the_other_is_given_too()
     {
         SourceFacts[] pair =
-            [.. Sources("aa|a aabb", "").Select(static m => m with { Voters = m.Voters[..2], HasArbiter = true })];
+            [.. Sources("aa|a aabb", "").Select(static m => m with { Voters = m.Voters[..2], Record = 1 })];
         Assert.Contains("whatever member 2 wrote alone", Plan(pair[0]).Losses[1], StringComparison.Ordinal);
         Assert.Equal("m2", Plan(pair).Chosen?.Name);
         Assert.DoesNotContain("alone", string.Join('\n', Plan(pair).Losses), StringComparison.Ordinal);
@@ -57,16 +62,16 @@ public sealed class RecoveryPlannerSpec
 
     [Fact]
     public void Forced_copy_that_continues_the_survivor_needs_a_choice()
-        => AssertAsks("forced copy", Member(1, "aa"), Timeline(1, "aaabb") with { Voters = [new(1)] });
+        => AssertAsks(MayBeCopy, Member(1, "aa"), Timeline(1, "aaabb") with { Voters = [new(1)] });
 
     [Fact]
     public void Timeline_that_began_as_a_copy_needs_a_choice_even_without_the_original()
-        => AssertAsks("in a new timeline", Member(1, "aa"), Timeline(2, "aabb") with { Origin = "a copy" });
+        => AssertAsks(MayBeCopy, Member(1, "aa"), Timeline(2, "aabb") with { Incident = "a copy" });
 
     [Fact]
     public void Original_is_a_candidate_although_a_copy_has_committed_the_tail_that_it_replaced()
     {
-        var plan = Plan(Member(1, "aa|a"), Timeline(1, "aabb"), Timeline(2, "aaaBB") with { Origin = "a rollback" });
+        var plan = Plan(Member(1, "aa|a"), Timeline(1, "aabb"), Timeline(2, "aaaBB") with { Incident = "a rollback" });
         Assert.Null(plan.Chosen);
         Assert.Equal(["m1", "t1", "t2"], plan.Candidates.Select(static source => source.Name));
     }
@@ -88,35 +93,98 @@ public sealed class RecoveryPlannerSpec
         var second = Timeline(2, "aabb") with { Addresses = ["m1", "m2"] };
         Assert.Equal("t2", Plan(first, second).Chosen?.Name);
         Assert.Equal("t2", Plan(Member(1, "aa"), first, second).Chosen?.Name);
-        AssertAsks("no data directory", first, second with { Addresses = ["staging"] });
-        AssertAsks("no data directory", first, second with { Origin = "a rollback" });
-        AssertAsks("no data directory", first with { Log = Timeline(1, "aaa").Log }, second);
+        AssertAsks(MayBeCopy, first, second with { Addresses = ["staging"] });
+        AssertAsks(MayBeCopy, first, second with { Incident = "a rollback" });
+        AssertAsks(Unproved, first with { Log = Timeline(1, "aaa").Log }, second);
     }
 
     [Fact]
     public void Branches_of_a_fork_with_one_nonce_need_a_choice() => AssertAsks(
-        "forks",
+        Unproved,
         Member(1, "aaa"),
         Timeline(1, "aaa") with { ArchiveDirectory = "one" },
         Timeline(2, "aaaaa") with { ArchiveDirectory = "one" });
 
     [Fact]
-    public void Source_without_a_comparable_history_needs_a_choice_unless_it_is_older_than_the_commit()
+    public void Source_without_a_comparable_history_needs_a_choice_and_the_higher_revision_is_recommended()
     {
         var log = Timeline(1, "aaaaaaaaa").Log;
         SourceFacts[] others =
         [
             new("snapshot", SourceKind.Snapshot),
             Timeline(1, "a") with { Log = log with { Terms = null } },
-            Member(2, "a") with { Log = log with { ClusterId = 8 }, IsStandby = true },
+            Member(2, "a") with { Log = log with { ClusterId = 8 } },
         ];
         foreach (var other in others)
         {
-            AssertAsks("may be newer", Member(1, "aaa|aa"), other with { Revision = 3 });
-            var plan = Plan(Member(1, "aaa|aa"), other with { Revision = 2 });
-            Assert.Equal("m1", plan.Chosen?.Name);
-            Assert.Contains("no history that can be compared", plan.Losses[^1], StringComparison.Ordinal);
+            AssertAsks(Unproved, Member(1, "aaa"), other with { Revision = 2 });
+            Assert.Equal("m1", Plan(Member(1, "aaa"), other with { Revision = 2 }).Recommended?.Name);
+            Assert.Equal(other.Name, Plan(Member(1, "aaa"), other with { Revision = 4 }).Recommended?.Name);
+            var copy = other with { Revision = 4, Origin = new(IsCopy: true, 3, []) };
+            Assert.Equal("m1", Plan(Member(1, "aaa"), copy).Recommended?.Name);
         }
+    }
+
+    [Fact]
+    public void Standby_needs_a_choice_only_if_it_may_be_ahead()
+    {
+        var standby = Member(2, "A") with { Log = Member(2, "A").Log with { ClusterId = 8 }, IsStandby = true };
+        AssertAsks(Unproved, Member(1, "aaa|aa"), standby with { Revision = 3 });
+        Assert.Equal("m1", Plan(Member(1, "aaa|aa"), standby with { Revision = 2 }).Chosen?.Name);
+    }
+
+    [Theory]
+    [InlineData("aa", "m1")]
+    [InlineData("aaa", "m1")]
+    [InlineData("aaaa", "db")]
+    [InlineData("aaab", "db")]
+    [InlineData("AA", null)]
+    [InlineData("AAAA", null)]
+    [InlineData("aabb", null)]
+    public void Snapshot_is_compared_by_its_position_and_its_keys(string log, string? chosen)
+        => Assert.Equal(chosen, Plan(Hashed(Member(1, "aaa")), Snapshot(log)).Chosen?.Name);
+
+    [Fact]
+    public void Later_snapshot_needs_a_choice_if_it_is_compacted_has_other_members_or_would_lose_v2_keys()
+    {
+        var (member, snapshot) = (Hashed(Member(1, "aaa")), Snapshot("aaab"));
+        AssertAsks(Unproved, member, snapshot with { KeyHashes = snapshot.KeyHashes.Remove(3) });
+        AssertAsks(Unproved, member, snapshot with { Voters = [new(1)] });
+        AssertAsks(Unproved, member with { HasV2Data = true }, snapshot);
+    }
+
+    [Fact]
+    public void Replacement_supersedes_only_what_its_recovery_has_seen()
+    {
+        var next = ReplacementOf(Member(1, "aaa"));
+        Assert.Equal(next.Name, Plan(Member(2, "aa"), Timeline(1, "aaa"), Snapshot("aa"), next).Chosen?.Name);
+        Assert.Equal("t9", Plan(Timeline(1, "aaa"), ReplacementOf(next)).Chosen?.Name);
+        AssertAsks(Unproved, Timeline(1, "AA"), next);
+        AssertAsks(Unproved, Timeline(1, "aaa"), next with { Origin = null });
+        Assert.Equal(["t1", "t8"], Candidates(Member(2, "aa"), Timeline(1, "aaab"), next));
+        Assert.Equal(["t1", "t8"], Candidates(Timeline(1, "aaa"), next with { Damage = ["holes"] }));
+
+        static IEnumerable<string> Candidates(params SourceFacts[] all) => Plan(all).Candidates.Select(one => one.Name);
+    }
+
+    [Fact]
+    public void Replacement_that_gave_up_writes_supersedes_their_timeline_but_no_directory_and_no_other_cluster()
+    {
+        var other = Timeline(2, "AA") with { Log = Timeline(2, "AA").Log with { ClusterId = 3 }, Record = 5 };
+        var next = ReplacementOf(Member(1, "aa"), Timeline(1, "aaaa"), other);
+        Assert.Equal(next.Name, Plan(Timeline(1, "aaaa"), next).Chosen?.Name);
+        AssertAsks(Unproved, Member(2, "aaaa"), next);
+        Assert.DoesNotContain(next.Origin!.Replaced, static log => log.ClusterId == 3);
+    }
+
+    [Theory]
+    [InlineData(2, "t1")]
+    [InlineData(100, "t8")]
+    public void Earlier_state_comes_from_the_cluster_that_served_then(long revision, string chosen)
+    {
+        var request = new RecoveryRequest(IsEarlierState: true) { Revision = revision };
+        var old = Timeline(1, "aaa");
+        Assert.Equal(chosen, RecoveryPlanner.Plan([old, ReplacementOf(old)], request).Chosen?.Name);
     }
 
     [Fact]
@@ -165,7 +233,7 @@ public sealed class RecoveryPlannerSpec
     [Fact]
     public void Chosen_member_of_a_pair_is_not_asked_for_again()
     {
-        var holder = Member(1, "aaa") with { HasArbiter = true, Voters = [new(1), new(2)], HasLostEnd = true };
+        var holder = Member(1, "aaa") with { Record = 1, Voters = [new(1), new(2)], HasLostEnd = true };
         var plan = RecoveryPlanner.Plan([holder, Member(2, "aa")], new(Choice: "m1"));
         Assert.StartsWith("any change after the end of m1", Assert.Single(plan.Losses), StringComparison.Ordinal);
     }
@@ -218,6 +286,30 @@ public sealed class RecoveryPlannerSpec
 
     private static SourceFacts Member(int number, string log)
         => Source($"m{number}", SourceKind.Directory, log) with { Member = new((ulong)number) };
+
+    private static SourceFacts ReplacementOf(SourceFacts chosen, params SourceFacts[] others)
+    {
+        var next = Timeline((int)chosen.Log.ClusterId + 1, "aa");
+        return next with
+        {
+            Log = next.Log with { ClusterId = chosen.Log.ClusterId + 1 },
+            Revision = chosen.Revision + 100,
+            Origin = Replacement.OriginOf(chosen, [chosen, .. others], isEarlierState: false),
+        };
+    }
+
+    private static SourceFacts Snapshot(string log)
+    {
+        var source = Hashed(Source("db", SourceKind.Snapshot, log));
+        return source with { Log = source.Log with { ClusterId = 0, Terms = null } };
+    }
+
+    // Each leadership writes other keys.
+    private static SourceFacts Hashed(SourceFacts source) => source with
+    {
+        KeyHashes = Enumerable.Range(1, (int)source.Revision)
+            .ToImmutableDictionary(static at => (long)at, at => source.Log.Terms!.At(at)!.Value.Nonce),
+    };
 
     // Further timelines begin with their last leadership.
     private static SourceFacts Timeline(int number, string log) => Source($"t{number}", SourceKind.Timeline, log) with

@@ -1,3 +1,5 @@
+using System.Text;
+using ActorEtcd.Apply;
 using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Tools.Init;
 using ActorEtcd.Host.Tools.Platform;
@@ -203,9 +205,10 @@ public sealed class RecoverSpec : IAsyncLifetime, IDisposable
     public async Task Install_over_an_earlier_attempt_needs_the_source_of_that_attempt()
     {
         (await RunAsync(From, "--yes", "--data-dir", At("survivor"))).Succeeded();
-        (await InstallAsync(await BundleAsync("--from", At("survivor")))).Succeeded();
+        string[] survivor = ["--from", At("survivor"), "--choose", At("survivor")];
+        (await InstallAsync(await BundleAsync(survivor))).Succeeded();
         (await InstallAsync(await BundleAsync())).Failed(Unseen);
-        (await InstallAsync(await BundleAsync("--from", At("survivor")))).Succeeded();
+        (await InstallAsync(await BundleAsync(survivor))).Succeeded();
     }
 
     [Fact]
@@ -270,7 +273,7 @@ public sealed class RecoverSpec : IAsyncLifetime, IDisposable
         (await InstallAsync(await BundleAsync("--member=m1=10.0.0.1"))).Succeeded();
         await ServeAsync(settings, "role add reader");
         (await InstallAsync(await BundleAsync())).Failed(Unseen);
-        (await InstallAsync(await BundleAsync("--from", settings.DataDir))).Succeeded();
+        (await InstallAsync(await BundleAsync("--from", settings.DataDir, "--choose", settings.DataDir))).Succeeded();
     }
 
     [Fact]
@@ -390,9 +393,105 @@ public sealed class RecoverSpec : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Printed_commands_start_no_member_before_all_are_installed() => Assert.Matches(
-        @":\n(    ssh \S+ actor-etcd recover install < .* &&\n){2}    for host in .* systemctl enable ",
+    public async Task Printed_commands_start_no_member_before_all_are_checked_and_installed() => Assert.Matches(
+        @":\n(    ssh \S+ actor-etcd recover check < .* &&\n){2}"
+            + @"(    ssh \S+ actor-etcd recover install < .* &&\n){2}    for host in .* systemctl enable ",
         (await RunAsync(From, "--yes", "--out", At("cluster"))).Succeeded());
+
+    [Fact]
+    public async Task Check_refuses_what_an_install_would_and_replaces_nothing()
+    {
+        (await RunAsync(From, "--yes", "--bump-revision=1", "--data-dir", At("host/data"))).Succeeded();
+        var (bundle, before) = (await BundleAsync(), Fingerprint(At("host")));
+        string[] check = ["check", "--user=", "--config-dir", At("host/etc"), "--data-dir", At("host/data")];
+        (await RunAsync(bundle, check)).Failed(Unseen);
+        (await RunAsync(bundle, [.. check, "--replace-unseen"])).Succeeded();
+        Assert.Equal(before, Fingerprint(At("host")));
+    }
+
+    [Theory]
+    [InlineData("--member=m1=10.0.0.1 --yes", "", false)]
+    [InlineData("--member=m1=10.0.0.1 --yes --copy", "", true)]
+    [InlineData("--member=m1=10.0.0.9 --yes --replacement", "", false)]
+    [InlineData("--member=m1=10.0.0.9", "yes\nreplacement\n", false)]
+    [InlineData("--member=m1=10.0.0.9", "yes\ncopy\n", true)]
+    [InlineData("--member=m1=10.0.0.9", "yes\n", null)]
+    [InlineData("--member=m1=10.0.0.9 --yes", "", null)]
+    public async Task Purpose_is_recorded_and_a_copy_gets_neither_the_backup_nor_the_arbiter_nor_the_hosts(
+        string flags, string answers, bool? isCopy)
+    {
+        string[] shared = ["ETCD_BACKUP_URL", "ETCD_BACKUP_KEY_FILE", "ETCD_ARBITER"];
+        await File.AppendAllLinesAsync(At("cluster/m1/etcd.conf"), shared.Select(static name => $"{name}=/etc/etcd/k"));
+        await File.WriteAllTextAsync(At("cluster/m1/k"), "secret");
+        (await InstallAsync(await BundleAsync())).Succeeded();
+
+        var result = await RunAsync(
+            Encoding.ASCII.GetBytes(answers), ["--from", At("host/data"), "--out", At("cluster"), .. flags.Split(' ')]);
+        result.Succeeded();
+        var bytes = await File.ReadAllBytesAsync(At($"cluster/recovery-{(2 * Billion) + 4}/m1.bundle"));
+        using var input = new MemoryStream(bytes);
+        var bundle = MemberBundle.Read(input);
+        var settings = SettingsText.Decode(bundle.Settings[SettingsText.FileName]);
+        var state = ReplicatedStateCodec.Decode(bundle.Cluster.Checkpoint.State.Memory);
+        Assert.Equal(isCopy, state.Members.Origin?.IsCopy);
+        Assert.Equal(isCopy is null, result.Errors.Contains("neither --replacement nor", StringComparison.Ordinal));
+        Assert.All(shared, name => Assert.Equal(isCopy == true, settings[name] is null));
+        Assert.Equal(isCopy != true, bundle.Settings.ContainsKey("k"));
+        Assert.Equal(isCopy != true, (await InstallAsync(bytes)).ExitCode == 0);
+    }
+
+    [Fact]
+    public async Task Default_peer_address_does_not_make_a_replacement()
+    {
+        (await RunAsync(From, "--yes", "--data-dir", At("first"))).Succeeded();
+        var result = await RunAsync("--from", At("first"), "--yes", "--data-dir", At("second"));
+        Assert.Contains("neither --replacement nor", result.Errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Standby_of_the_folder_is_named_before_the_confirmation()
+    {
+        InitCommand.Run(["standby", "dr", "--member=s1=10.0.1.1", "--out", At("cluster")], DateTimeOffset.UtcNow);
+        (await RunAsync(From, "--out", At("cluster"))).Failed($"standby in {At("cluster/dr")} may hold later writes");
+    }
+
+    [Fact]
+    public async Task Directory_of_a_killed_etcd_is_recovered_and_replaced_unless_it_has_run_since()
+    {
+        var settings = MemberSettings.Alone(_dir.Path, "m1") with { DataDir = At("host/data") };
+        var outdated = await PutAndRecoverAsync("a");
+        var current = await PutAndRecoverAsync("b");
+        (await RunAsync("--from", At("host/data/member"))).Succeeded();
+        (await InstallAsync(outdated)).Failed(Unseen);
+        (await InstallAsync(current)).Succeeded();
+        Assert.Equal(["a", "b"], Read(settings.DataDir).Keys);
+
+        async Task<byte[]> PutAndRecoverAsync(string key)
+        {
+            await using var etcd = MemberProcess.Of(ServerKind.Etcd, settings);
+            await etcd.StartAndWaitAsync();
+            await ServerPair.PutAsync(etcd, key);
+            await etcd.KillAsync();
+            return await BundleAsync("--from", settings.DataDir, "--choose", settings.DataDir);
+        }
+    }
+
+    [Fact]
+    public async Task Temporary_files_of_a_killed_run_are_deleted_but_not_those_of_a_running_one()
+    {
+        using var running = new ScratchStore(At("cluster"), new RestoreProgress(static _ => { }));
+        var used = Directory.GetDirectories(At("cluster"), "actor-etcd-restore-*");
+        string[] left = ["actor-etcd-restore-1/LOCK", "actor-etcd-restore-1/1.seg", "recovery-1/m1.bundle.tmp"];
+        foreach (var file in left.Select(name => new FileInfo(At($"cluster/{name}"))))
+        {
+            file.Directory!.Create();
+            await File.WriteAllTextAsync(file.FullName, "1");
+        }
+
+        await BundleAsync();
+        Assert.Equal(used, Directory.GetDirectories(At("cluster"), "actor-etcd-restore-*"));
+        Assert.Empty(Directory.GetFiles(At("cluster/recovery-1")));
+    }
 
     private static async Task ServeAsync(MemberSettings settings, params string[] commands)
     {

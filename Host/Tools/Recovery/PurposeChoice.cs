@@ -1,0 +1,52 @@
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Tools.Output;
+using ActorEtcd.Host.Tools.Utl;
+using ActorEtcd.Members;
+
+namespace ActorEtcd.Host.Tools.Recovery;
+
+internal enum Purpose
+{
+    /// <summary>As in release 0.5.0, the new cluster keeps all settings and claims nothing about the old one.</summary>
+    Undeclared,
+    Replacement,
+    Copy,
+}
+
+/// <summary>Finds out whether the new cluster replaces its source or copies it.</summary>
+internal static class PurposeChoice
+{
+    public const string Warning = "the new cluster has no peer address of the old one, and neither --replacement nor "
+        + "--copy was given. As a copy, it must not keep the original's backup URL or arbiter. As a replacement, it "
+        + "does not shut out an old pair, and its next recovery may need a choice";
+
+    /// <summary>Single members have these on any machine.</summary>
+    private static readonly string[] DefaultAddresses = ["localhost:2380", "0.0.0.0:2380"];
+
+    public static Purpose Of(UtlArguments arguments, MemberTable old, MemberTable next)
+    {
+        var takesAddress = AddressesOf(old).Intersect(AddressesOf(next), StringComparer.OrdinalIgnoreCase).Any();
+        return arguments.Flags.Switch("copy") ? Purpose.Copy
+            : arguments.Flags.Switch("replacement") || takesAddress ? Purpose.Replacement
+            : Purpose.Undeclared;
+    }
+
+    public static async Task<Purpose> AskAsync(CtlConsole console)
+    {
+        const string Question = "Does the new cluster replace the old one, or is it a copy? [replacement/copy]";
+        return await console.AskAsync(Question) switch
+        {
+            "REPLACEMENT" or "REPLACE" => Purpose.Replacement,
+            "COPY" => Purpose.Copy,
+
+            // A script for release 0.5.0 answers only the confirmation, or pipes in the output of "yes".
+            null or "YES" or "Y" => Purpose.Undeclared,
+            _ => throw new CtlException(CtlExit.Error, "nothing was written; give --replacement or --copy"),
+        };
+    }
+
+    private static IEnumerable<string> AddressesOf(MemberTable table) => table.Members.Values
+        .SelectMany(static member => member.PeerUrls)
+        .Select(static url => url.Split("://")[^1].TrimEnd('/'))
+        .Except(DefaultAddresses);
+}
