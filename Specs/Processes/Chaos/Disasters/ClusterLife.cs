@@ -25,6 +25,12 @@ internal sealed class ClusterLife(string root, Random random)
     private ImmutableDictionary<string, long> _acknowledged = [];
     private ImmutableDictionary<string, long> _archived = [];
 
+    /// <summary>A moment of production, after which its clients kept writing until the members failed.</summary>
+    public (DateTimeOffset Time, long Revision) BeforeMistake { get; private set; }
+
+    /// <summary>The directories after a CORRUPT alarm, which names the member of the first.</summary>
+    public string[] Alarmed { get; private set; } = [];
+
     private string Archive => Path.Combine(root, "backup");
 
     public async Task<List<Remnant>> RunAsync(int seed)
@@ -49,6 +55,7 @@ internal sealed class ClusterLife(string root, Random random)
             await accident();
         }
 
+        await RaiseAlarmAsync(cluster);
         return _remnants;
 
         async Task CopyAsync()
@@ -76,7 +83,8 @@ internal sealed class ClusterLife(string root, Random random)
         {
             var settings = MemberSettings.Alone(root, "recovered");
             var sources = last.Select(static remnant => $"--from={remnant.Path}");
-            (await RecoverTool.RunAsync([.. sources, "--yes", .. BackupTool.FlagsOf(settings)])).Succeeded();
+            string[] flags = ["--yes", "--replacement", .. BackupTool.FlagsOf(settings)];
+            (await RecoverTool.RunAsync([.. sources, .. flags])).Succeeded();
             _acknowledged = production;
             await RunAloneAsync(settings, Era.Recovered);
         }
@@ -100,13 +108,19 @@ internal sealed class ClusterLife(string root, Random random)
         random.Shuffle(order);
         var kept = new Remnant[order.Length];
         await WriteAsync(cluster.Members[order[0]], era);
-        var snapshot = await cluster.Members[order[0]].SaveSnapshotAsync(root);
-        _remnants.Add(new Remnant(snapshot, SourceKind.Snapshot, _acknowledged));
+        await SaveSnapshotAsync(order[0]);
         await CrashAsync(order[0], isQuorum: false);
+
+        if (era == Era.Production)
+        {
+            await WriteAndArchiveAsync(cluster.Members[order[1]], era);
+            BeforeMistake = (DateTimeOffset.UtcNow, _acknowledged.Values.Max());
+        }
 
         await WriteAndArchiveAsync(cluster.Members[order[1]], era);
         var leader = await cluster.LeaderAsync() ?? order[1];
         await WriteAsync(cluster.Members[leader], era);
+        await SaveSnapshotAsync(leader);
         await CrashAsync(order[1..].Single(place => place != leader), isQuorum: true);
         await using (var channel = await cluster.Members[leader].ConnectAsync())
         {
@@ -118,11 +132,30 @@ internal sealed class ClusterLife(string root, Random random)
         await KeepAsync(Archive, SourceKind.Timeline, _archived);
         return kept;
 
+        async Task SaveSnapshotAsync(int place) => _remnants.Add(
+            new Remnant(await cluster.Members[place].SaveSnapshotAsync(root), SourceKind.Snapshot, _acknowledged));
+
         // A member that the quorum did not need may apply entries before it has written them.
         async Task CrashAsync(int place, bool isQuorum)
         {
             await (isQuorum ? cluster.CrashAsync([place], random) : cluster.Members[place].TerminateAsync());
             kept[place] = await KeepAsync(cluster.Members[place].Settings.DataDir, SourceKind.Directory, _acknowledged);
+        }
+    }
+
+    private async Task RaiseAlarmAsync(ChaosCluster cluster)
+    {
+        await cluster.StartAllAsync();
+        var members = cluster.Members.OrderBy(_ => random.Next()).ToList();
+        var id = (await members[0].CallAsync(EtcdMethods.Status, new StatusRequest())).Header.MemberId;
+        var activate = AlarmRequest.Types.AlarmAction.Activate;
+        await members[0].CallAsync(
+            EtcdMethods.Alarm, new AlarmRequest { Action = activate, MemberID = id, Alarm = AlarmType.Corrupt });
+        Alarmed = [.. members.Select(member => Path.Combine(root, $"alarmed-{member.Settings.Name}"))];
+        foreach (var (member, copy) in members.Zip(Alarmed))
+        {
+            await member.TerminateAsync();
+            await DirectoryCopy.MakeAsync(member.Settings.DataDir, copy);
         }
     }
 

@@ -17,13 +17,8 @@ internal sealed record Disaster(Era[] History, Remnant[] Sources)
 
     public IEnumerable<string> Flags => Sources.Select(static source => $"--from={source.Path}");
 
-    /// <summary>Whether one cluster wrote all sources and none is damaged, so that nothing needs a choice.</summary>
-    public bool IsPlain => Sources.All(source => !source.IsDamaged
-        && source.Eras.All(era => era != Era.Recovered && History.Contains(era)));
-
-    /// <summary>Whether the sources are the intact directories and the backup that a single crash has left.</summary>
-    public bool IsOfOneCrash => IsPlain
-        && Sources.All(source => source.Kind != SourceKind.Snapshot && source.Eras.Max() == Sources[0].Eras.Max());
+    /// <summary>Whether one cluster and its replacement wrote all sources, and none is damaged.</summary>
+    public bool IsPlain => Sources.All(source => !source.IsDamaged && source.Eras.All(History.Contains));
 
     public static async Task<Disaster> DrawAsync(List<Remnant> remnants, Random random, string scratch)
     {
@@ -45,7 +40,10 @@ internal sealed record Disaster(Era[] History, Remnant[] Sources)
             sources[victim] = await DamageAsync(sources[victim], random, scratch);
         }
 
-        return new Disaster(history, [.. sources.OrderBy(_ => random.Next())]);
+        // Production has been declared as replaced, so whoever names its replacement wants that one's writes too.
+        var isReplaced = history[^1] == Era.Production && sources.Any(static one => one.Eras.Contains(Era.Recovered));
+        Era[] wanted = isReplaced ? [.. history, Era.Recovered] : history;
+        return new Disaster(wanted, [.. sources.OrderBy(_ => random.Next())]);
 
         bool IsOwn(Remnant remnant) => remnant.Eras.All(history.Contains);
 

@@ -13,10 +13,10 @@ namespace ActorEtcd.Specs.Processes.Chaos.Disasters;
 /// <summary>
 /// <c>recover</c> on generated disasters. The result has every acknowledged write that an intact source of the history
 /// holds and none of another history, or the command refuses and offers a candidate that gives such a result.
+/// It refuses no plain disaster, except for a torn WAL.
 /// </summary>
 public sealed class DisasterSpec(ITestOutputHelper output)
 {
-    private readonly List<string> _needless = [];
     private int _refusals;
     private int _earlierStates;
 
@@ -26,7 +26,8 @@ public sealed class DisasterSpec(ITestOutputHelper output)
         var seed = SpecEnvironment.NextSeed();
         output.WriteLine($"seed {seed}");
         using var root = new TempDir();
-        var remnants = await new ClusterLife(root.Path, new Random(seed)).RunAsync(seed);
+        var life = new ClusterLife(root.Path, new Random(seed));
+        var remnants = await life.RunAsync(seed);
         var before = RecoverTool.Fingerprint(root.Path);
         var (seeds, count, plain) = (new Random(seed), SpecEnvironment.Length(brief: 80, full: 1000), 0);
         for (var done = 0; done < count; done++)
@@ -49,8 +50,10 @@ public sealed class DisasterSpec(ITestOutputHelper output)
             await CheckInstallAsync(fetched, directories);
         }
 
-        output.WriteLine($"{count} disasters, {_refusals} refusals, {_earlierStates} earlier states; "
-            + $"{_needless.Count} needless refusals in {plain} plain disasters:\n{string.Join('\n', _needless)}");
+        await CheckRollbackAsync(remnants, $"--to-revision={life.BeforeMistake.Revision}");
+        await CheckRollbackAsync(remnants, $"--to-time={life.BeforeMistake.Time.UtcDateTime:O}");
+        await CheckAlarmAsync(life.Alarmed);
+        output.WriteLine($"{count} disasters, {plain} plain, {_refusals} refusals, {_earlierStates} earlier states");
         Assert.Equal(before, RecoverTool.Fingerprint(root.Path));
         Assert.NotEqual(0, _refusals);
         Assert.NotEqual(0, _earlierStates);
@@ -58,7 +61,6 @@ public sealed class DisasterSpec(ITestOutputHelper output)
         // The shares depend on the timing of elections, which no seed repeats.
         if (SpecEnvironment.IsLong)
         {
-            Assert.InRange(_needless.Count, 0, plain / 3);
             Assert.InRange(_refusals, 1, count * 3 / 4);
         }
     }
@@ -104,18 +106,53 @@ public sealed class DisasterSpec(ITestOutputHelper output)
         InitCommand.Run(["--member=m1=10.0.0.1", "--out", folder], DateTimeOffset.UtcNow);
         string[] sources = ["--from", fetched.Path, "--from", copy.Path, "--choose", fetched.Path];
         (await RecoverTool.RunAsync([.. sources, "--yes", "--out", folder])).Succeeded();
-        var file = Directory.GetFiles(folder, "*.bundle", SearchOption.AllDirectories).Single();
-        var bundle = await File.ReadAllBytesAsync(file);
         var seen = fetched.Holds.SetItems(copy.Holds);
         foreach (var host in hosts.Where(host => host == fetched || !host.Holds.Keys.All(seen.ContainsKey)))
         {
-            var data = Path.Combine(scratch.Path, Path.GetFileName(host.Path));
-            await DirectoryCopy.MakeAsync(host.Path, data);
-            var result = await RecoverTool.RunAsync(
-                bundle, "install", "--user=", "--data-dir", data, "--config-dir", $"{data}.etc");
-            var expected = host == fetched ? "is installed" : "has not seen";
-            var isRight = result.All.Contains(expected, StringComparison.Ordinal);
-            Assert.True(isRight, $"{fetched.Path} over {host.Path}: {result.All}");
+            await InstallAsync(folder, host, host == fetched ? "is installed" : "has not seen");
+        }
+    }
+
+    /// <summary>The hosts have writes that the backup lacks. Only those of its own history are given up.</summary>
+    private static async Task CheckRollbackAsync(List<Remnant> remnants, string target)
+    {
+        using var scratch = new TempDir();
+        var folder = Path.Combine(scratch.Path, "cluster");
+        var backup = remnants.First(static one => one.Kind == SourceKind.Timeline && one.Eras.Contains(Era.Production));
+        InitCommand.Run(["--member=m1=10.0.0.1", "--out", folder], DateTimeOffset.UtcNow);
+        var result = await RecoverTool.RunAsync("--from", backup.Path, target, "--yes", "--out", folder);
+
+        // After an election at that very time, the backup cannot tell the revision.
+        if (result.ExitCode != 0 && result.All.Contains("is uncertain", StringComparison.Ordinal))
+        {
+            return;
+        }
+
+        result.Succeeded();
+        foreach (var host in remnants.Where(static remnant => remnant.Kind == SourceKind.Directory))
+        {
+            await InstallAsync(folder, host, host.Eras.Max() <= Era.Production ? "is installed" : "has not seen");
+        }
+    }
+
+    private static async Task InstallAsync(string folder, Remnant host, string expected)
+    {
+        var file = Directory.GetFiles(folder, "*.bundle", SearchOption.AllDirectories).Single();
+        var data = $"{folder}.{Path.GetFileName(host.Path)}";
+        await DirectoryCopy.MakeAsync(host.Path, data);
+        var result = await RecoverTool.RunAsync(
+            await File.ReadAllBytesAsync(file), "install", "--user=", $"--data-dir={data}", $"--config-dir={data}.etc");
+        Assert.True(result.All.Contains(expected, StringComparison.Ordinal), $"over {host.Path}: {result.All}");
+    }
+
+    private static async Task CheckAlarmAsync(string[] directories)
+    {
+        for (var count = 1; count <= directories.Length; count++)
+        {
+            var result = await RecoverTool.RunAsync([.. directories[..count].Select(static path => $"--from={path}")]);
+            Assert.DoesNotContain($"Chosen: {directories[0]}", result.Output, StringComparison.Ordinal);
+            Assert.DoesNotContain($"Recommended: {directories[0]}", result.Output, StringComparison.Ordinal);
+            Assert.Contains("which a CORRUPT alarm names", result.Output, StringComparison.Ordinal);
         }
     }
 
@@ -133,12 +170,8 @@ public sealed class DisasterSpec(ITestOutputHelper output)
 
         _refusals++;
         Assert.False(Path.Exists(directory) || report.TryGetProperty("chosen", out _), result.Errors);
-        var hasSeveralTimelines = report.GetProperty("sources").GetArrayLength() > disaster.Sources.Length;
-        Assert.False(disaster.IsOfOneCrash && !hasSeveralTimelines, $"{disaster} needs no choice\n{result.Errors}");
-        if (disaster.IsPlain)
-        {
-            _needless.Add(report.GetProperty("reason").ToString());
-        }
+        var isTorn = report.GetProperty("reason").ToString().Contains("torn write", StringComparison.Ordinal);
+        Assert.True(!disaster.IsPlain || isTorn, $"{disaster} needs no choice\n{result.Errors}");
 
         string[] candidates = report.TryGetProperty("candidates", out var listed)
             ? [.. listed.EnumerateArray().Select(static name => name.ToString())]
