@@ -10,6 +10,7 @@ namespace ActorEtcd.Specs.Processes.Host.Tools.Recovery;
 public sealed class ReplacedPairSpec
 {
     [Fact]
+    [Trait("Category", "Long")]
     public Task Only_a_replacement_deletes_the_old_record_and_only_its_first_start_waits_for_that()
         => ServerPair.RunAsync(async pair =>
         {
