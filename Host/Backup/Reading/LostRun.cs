@@ -18,6 +18,9 @@ internal sealed record LostRun(string Run, BackupProblem Problem, long? End)
         var runs = logs.Keys.Concat(pieces).Select(ObjectNames.RunOf).OfType<string>().Union(tree.Broken.Keys).Union(children.Select(static parent => parent.Key))
             .Where(run => !tree.Runs.ContainsKey(run) && !tree.IsPruned(run))
             .Order(StringComparer.Ordinal);
+
+        // A bucket with versioning goes on listing the emptied folders of a timeline that an operator has deleted.
+        var hasObjects = tree.Listed.Count > 0 || pieces.Any();
         return [.. (await ReadAhead.AllAsync(runs, ReadAsync, cancellation).ConfigureAwait(false)).OfType<LostRun>()];
 
         async Task<LostRun?> ReadAsync(string run, CancellationToken token)
@@ -27,8 +30,9 @@ internal sealed record LostRun(string Run, BackupProblem Problem, long? End)
             var end = log.Select(static file => file.Last).Concat(children[run].Select(static child => child.Parent!.Point.Index)).Max(static index => (long?)index);
 
             // A file system can keep the empty directory of a deleted run. And a run may have begun since the listing.
+            var hasTrace = end is not null || (hasObjects && ObjectNames.SequenceOf(run) > newest);
             var isLost = tree.Broken.ContainsKey(run) || children.Contains(run)
-                || ((end is not null || ObjectNames.SequenceOf(run) > newest) && !await archive.ExistsAsync(problem.Name, token).ConfigureAwait(false));
+                || (hasTrace && !await archive.ExistsAsync(problem.Name, token).ConfigureAwait(false));
             return isLost ? new LostRun(run, problem, end) : null;
         }
     }
