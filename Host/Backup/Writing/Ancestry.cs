@@ -60,17 +60,25 @@ internal static class Ancestry
 
     /// <summary>
     /// Whether the member has replaced an address that the run records for it. Adding or dropping one does not count,
-    /// nor does a change of scheme. A member that the run does not know compares the two clusters.
+    /// nor does a change of scheme. A member that the run does not know asks the same of those that it does know:
+    /// a copy that was forced from one member has dropped the others, but still lists that member's peer URL.
     /// </summary>
     public static bool HasMoved(IBackupSource member, RunHeader run)
     {
         var (recorded, present) = (run.Addresses ?? [], member.Addresses);
-        var (then, now) = (Endpoints(recorded.Where(IsOwn)), Endpoints(present.Where(IsOwn)));
-        return then.Count > 0
-            ? !then.IsSubsetOf(now) && !now.IsSubsetOf(then)
+        var (before, after) = (recorded.ToLookup(MemberOf), present.ToLookup(MemberOf));
+        var common = recorded.Select(MemberOf).Where(after.Contains).ToList();
+        return before.Contains(member.Self.Value) ? HasReplaced(member.Self.Value)
+            : common.Count > 0 ? common.TrueForAll(HasReplaced)
             : recorded.Count > 0 && !Endpoints(recorded).Overlaps(Endpoints(present));
 
-        bool IsOwn(MemberAddress address) => address.Member == member.Self.Value;
+        static ulong MemberOf(MemberAddress address) => address.Member;
+
+        bool HasReplaced(ulong id)
+        {
+            var (then, now) = (Endpoints(before[id]), Endpoints(after[id]));
+            return !then.IsSubsetOf(now) && !now.IsSubsetOf(then);
+        }
     }
 
     private static HashSet<string> Endpoints(IEnumerable<MemberAddress> addresses) => addresses
