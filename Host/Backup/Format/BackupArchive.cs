@@ -54,6 +54,13 @@ internal sealed class BackupArchive(IBackupTarget target, BackupKey? key) : IDis
     public Task WriteAsync<T>(string name, T content, JsonTypeInfo<T> type, CancellationToken cancellation) =>
         PutAsync(name, Encode(name, content, type), cancellation);
 
+    /// <summary>Stores an empty object beside a run's header.</summary>
+    public Task MarkAsync(string directory, string run, string suffix, CancellationToken cancellation)
+    {
+        var name = ObjectNames.OfRun(directory, run, suffix);
+        return PutAsync(name, Encode(name, []), cancellation);
+    }
+
     public async Task PutAsync(string name, byte[] encoded, CancellationToken cancellation)
     {
         var timeout = RequestTimeout + TimeSpan.FromSeconds(encoded.Length / BytesPerSecondMin);

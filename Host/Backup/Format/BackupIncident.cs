@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace ActorEtcd.Host.Backup.Format;
 
 /// <summary>The numbers are part of the format.</summary>
@@ -22,6 +24,10 @@ internal enum IncidentKind
 /// <param name="OtherRevision">Where that timeline ended then.</param>
 internal sealed record BackupIncident(IncidentKind Kind, long Revision, string Other, long OtherRevision)
 {
+    /// <summary>Whether the member has run since the two histories were one, so its disk was not put back.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool WasRunning { get; init; }
+
     public static Task<bool> IsAcceptedAsync(BackupArchive archive, string directory, CancellationToken cancellation) =>
         archive.ExistsAsync(ObjectNames.Acceptance(directory), cancellation);
 
@@ -46,6 +52,11 @@ internal sealed record BackupIncident(IncidentKind Kind, long Revision, string O
             IncidentKind.Reverted when hasOtherGrown =>
                 $"a cluster began timeline {timeline} at revision {Revision} with data of timeline {Other}, which has "
                 + $"since grown beyond revision {OtherRevision}. So a cluster and its copy have both used this URL. "
+                + $"Stop the copy, or give it another backup URL. Then run: {accept}",
+            IncidentKind.Reverted when WasRunning =>
+                $"the cluster began timeline {timeline} at revision {Revision}, because timeline {Other} went on to "
+                + $"revision {OtherRevision} with other entries while its uploading member kept running. Unless "
+                + "machines were put back to snapshots, a cluster and its copy have both used this URL. "
                 + $"Stop the copy, or give it another backup URL. Then run: {accept}",
             IncidentKind.Reverted =>
                 $"the cluster began timeline {timeline} at revision {Revision}, because it lacks the last entries of "

@@ -11,7 +11,9 @@ internal static partial class ObjectNames
     public const string HeaderSuffix = ".run";
     public const string BaseSuffix = ".base";
     public const string EndSuffix = ".end";
-    public const string PrunedSuffix = FileTarget.MarkerSuffix;
+    public const string PrunedSuffix = FileTarget.PrunedSuffix;
+    public const string KeptSuffix = FileTarget.KeptSuffix;
+    public const string ReleasedSuffix = FileTarget.ReleasedSuffix;
 
     private const int SequenceDigits = 9;
     private const int IdDigits = 12;

@@ -60,6 +60,13 @@ internal sealed record RunHeader
     /// <summary>The run that this one continues, and from where. If that is before the start, the entries between are a gap.</summary>
     public required RunLink? Parent { get; init; }
 
+    /// <summary>
+    /// The first term in which the uploader's process saw a leader, if the parent ends in an earlier one. The process
+    /// then knows that end only from its disk, which may be a copy. Null before release 0.6.0.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? ColdStartTerm { get; init; }
+
     /// <summary>Whether the uploader set out to store a base at the start.</summary>
     public required bool PlansBase { get; init; }
 

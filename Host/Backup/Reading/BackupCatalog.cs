@@ -8,11 +8,15 @@ namespace ActorEtcd.Host.Backup.Reading;
 /// <param name="Problems">Those that may hide a timeline.</param>
 internal sealed record BackupCatalog(ImmutableArray<BackupTimeline> Timelines, ImmutableArray<BackupProblem> Problems)
 {
+    /// <summary>Those that are not released, oldest first.</summary>
+    public ImmutableArray<ColdStart> ColdStarts { get; init; } = [];
+
     /// <exception cref="BackupUnreadableException">Everything in the archive needs another key or a newer release.</exception>
     public static async Task<BackupCatalog> ReadAsync(BackupArchive archive, CancellationToken cancellation)
     {
         List<BackupTimeline> timelines = [];
         List<BackupProblem> problems = [];
+        List<ColdStart> starts = [];
         BackupUnreadableException? unreadable = null;
         foreach (var directory in await archive.ListDirectoriesAsync(cancellation).ConfigureAwait(false))
         {
@@ -20,10 +24,12 @@ internal sealed record BackupCatalog(ImmutableArray<BackupTimeline> Timelines, I
             {
                 var found = await BackupDirectory.ReadAsync(archive, directory, cancellation).ConfigureAwait(false);
                 timelines.AddRange(found.Timelines);
+                starts.AddRange(found.Timelines.Concat(found.Kept).SelectMany(found.ColdStartsIn));
                 problems.AddRange(found.Doubts.Select(static doubt => doubt with { Message = $"{doubt.Message}; it may belong to another timeline" }));
 
                 // Retention always keeps a run.
-                if (found is { Timelines: [], Doubts: [] } && found.Tree.RunsWith(ObjectNames.PrunedSuffix).Any())
+                string[] markers = [ObjectNames.PrunedSuffix, ObjectNames.KeptSuffix];
+                if (found is { Timelines: [], Doubts: [] } && markers.SelectMany(found.Tree.RunsWith).Any())
                 {
                     problems.Add(new BackupProblem(BackupProblemKind.Missing, directory, $"all runs of {directory} are missing"));
                 }
@@ -37,6 +43,11 @@ internal sealed record BackupCatalog(ImmutableArray<BackupTimeline> Timelines, I
 
         return timelines.Count == 0 && unreadable is not null
             ? throw unreadable
-            : new BackupCatalog([.. timelines.OrderByDescending(static timeline => timeline.End.Time)], [.. problems]);
+            : new BackupCatalog([.. timelines.OrderByDescending(static timeline => timeline.End.Time)], [.. problems])
+            {
+                ColdStarts = [.. starts.DistinctBy(static start => start.Id).OrderBy(static start => start.Last.Time)],
+            };
     }
+
+    public ColdStart? ColdStartNamed(string? id) => ColdStarts.FirstOrDefault(start => start.Id == id?.Trim());
 }

@@ -12,6 +12,11 @@ internal sealed record BackupDirectory(RunTree Tree, BackupTimeline[] Timelines,
 {
     private const int ReadsMax = 5;
 
+    /// <summary>The stretches that retention has kept for cold starts, and cut off from their timeline.</summary>
+    public required BackupTimeline[] Kept { get; init; }
+
+    public required RunTail[] Tails { get; init; }
+
     public bool HasOneHistory => Timelines.Length == 1 && Doubts.Length == 0;
 
     /// <summary>Reads again if retention has run meanwhile, because half a pass looks like a loss or a fork.</summary>
@@ -29,20 +34,45 @@ internal sealed record BackupDirectory(RunTree Tree, BackupTimeline[] Timelines,
         }
     }
 
+    public ColdStart[] ColdStartsIn(BackupTimeline timeline) => [.. ColdStart.In(timeline, Tree, Tails)];
+
     private static async Task<BackupDirectory> ReadOnceAsync(BackupArchive archive, string directory, CancellationToken cancellation)
     {
         var tree = await RunTree.ReadAsync(archive, directory, int.MaxValue, cancellation).ConfigureAwait(false);
         var tails = await tree.ReadTailsAsync(cancellation).ConfigureAwait(false);
         var found = await new TimelineFinder(archive, tree).FindAsync(tails, cancellation).ConfigureAwait(false);
         var lost = await LostRun.FindAsync(archive, tree, cancellation).ConfigureAwait(false);
-        string[] leftovers = [.. lost.Where(run => found is [var only] && run.IsLeftover(tree, only)).Select(static run => run.Run)];
+        var kept = Array.FindAll(found, timeline => tree.EndsKeptStretch(timeline.Slices[^1].Run.Run));
+        BackupTimeline[] current = [.. found.Except(kept)];
+
+        // A run after a kept stretch may be that of an original which has come back, so it is no leftover.
+        string[] leftovers =
+        [
+            .. lost.Where(run => current.Length == 1 && found.All(timeline => run.IsLeftover(tree, timeline)))
+                .Select(static run => run.Run),
+        ];
         var bridged = found.SelectMany(static timeline => timeline.Slices.Skip(1)).Select(static slice => slice.Run.Parent!.Run);
-        BackupProblem[] doubts = [.. lost.ExceptBy(bridged.Concat(leftovers), static run => run.Run).Select(static run => run.Problem), .. LostEnds(tree, tails, found)];
-        var timelines = found
-            .Select(timeline => doubts.Length == 0 && found.Count(other => other.Id == timeline.Id) == 1 ? timeline : AsBranch(timeline))
+        BackupProblem[] doubts =
+        [
+            .. lost.ExceptBy(bridged.Concat(leftovers), static run => run.Run).Select(static run => run.Problem),
+            .. LostEnds(tree, tails, found),
+            .. LostContinuations(kept, current),
+        ];
+        var timelines = current
+            .Select(timeline => doubts.Length == 0 && current.Count(other => other.Id == timeline.Id) == 1
+                ? timeline
+                : AsBranch(timeline))
             .Select(timeline => timeline.EndingWith(Array.Find(lost, run => run.MayContinue(timeline))?.Problem));
-        return new BackupDirectory(tree, [.. timelines], doubts, leftovers);
+        return new BackupDirectory(tree, [.. timelines], doubts, leftovers) { Kept = kept, Tails = tails };
     }
+
+    // Retention leaves a timeline after each kept stretch. If that is gone, another branch must not pass for it.
+    private static IEnumerable<BackupProblem> LostContinuations(BackupTimeline[] kept, BackupTimeline[] current) =>
+        from stretch in kept
+        let last = stretch.Slices[^1].Run
+        where !current.Any(timeline => timeline.Slices[0].Run.Start.Index > last.Start.Index)
+        let name = ObjectNames.OfRun(stretch.Directory, last.Run, ObjectNames.HeaderSuffix)
+        select new BackupProblem(BackupProblemKind.Missing, name, $"the runs after {name} are missing");
 
     // Only its positions could tell the unreadable end of a run beside a timeline from a fork, however short it is.
     private static IEnumerable<BackupProblem> LostEnds(RunTree tree, RunTail[] tails, BackupTimeline[] timelines)

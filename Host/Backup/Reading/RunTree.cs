@@ -63,6 +63,11 @@ internal sealed class RunTree
 
     public bool IsPruned(string run) => _listed.Contains(run + ObjectNames.PrunedSuffix);
 
+    /// <summary>Whether retention has kept the run for a cold start, and deletes the one that continued it.</summary>
+    public bool EndsKeptStretch(string run) => _listed.Contains(run + ObjectNames.KeptSuffix);
+
+    public bool IsReleased(string run) => _listed.Contains(run + ObjectNames.ReleasedSuffix);
+
     /// <summary>Why a run is not among the readable ones.</summary>
     public BackupProblem ProblemOf(string run) => Broken.GetValueOrDefault(run) ?? BackupProblem.Missing(ObjectNames.OfRun(Directory, run, ObjectNames.HeaderSuffix));
 

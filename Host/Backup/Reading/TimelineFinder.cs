@@ -20,7 +20,8 @@ internal sealed class TimelineFinder(BackupArchive archive, RunTree tree)
             var isRedundant = false;
             for (var at = 0; at < found.Count && !isRedundant; at++)
             {
-                if (!await PassesAsync(found[at], tip, cancellation).ConfigureAwait(false))
+                if (!MayAbsorb(found[at], path)
+                    || !await PassesAsync(found[at], tip, cancellation).ConfigureAwait(false))
                 {
                     continue;
                 }
@@ -44,6 +45,14 @@ internal sealed class TimelineFinder(BackupArchive archive, RunTree tree)
 
         RunTail[] passed = [.. tails.ExceptBy(found.Select(static timeline => timeline.Slices[^1].Run.Run), static tail => tail.Run.Run)];
         return [.. found.Select(timeline => WithBrokenTail(timeline, passed))];
+    }
+
+    // A kept stretch can touch the runs after it. As their spare branch it would expire; they as its would be hidden.
+    private bool MayAbsorb(BackupTimeline longer, BackupTimeline branch)
+    {
+        var last = longer.Slices[^1].Run;
+        var followsKept = tree.EndsKeptStretch(last.Run) && branch.Slices[0].Run.Start.Index > last.Start.Index;
+        return !followsKept && !tree.EndsKeptStretch(branch.Slices[^1].Run.Run);
     }
 
     // A short branch, such as that of a follower that stopped, looks like the longest if the newest objects of another cannot be read.

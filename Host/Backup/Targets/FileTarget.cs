@@ -8,8 +8,8 @@ namespace ActorEtcd.Host.Backup.Targets;
 /// </summary>
 internal sealed class FileTarget(string root) : IBackupTarget
 {
-    /// <summary>Objects with this suffix may use the reserve, because retention writes them in order to free space.</summary>
-    public const string MarkerSuffix = ".pruned";
+    /// <summary>These markers may use the reserve, because they are written in order to free space.</summary>
+    public const string PrunedSuffix = ".pruned", KeptSuffix = ".kept", ReleasedSuffix = ".released";
 
     private const long ReserveBytesMax = 1L << 30;
 
@@ -28,9 +28,12 @@ internal sealed class FileTarget(string root) : IBackupTarget
         {
             // The volume may be the member's own.
             var (available, total) = Space(root);
-            if (available - content.Length < Math.Min(total / 10, ReserveBytesMax) && !name.EndsWith(MarkerSuffix, StringComparison.Ordinal))
+            var isMarker = Path.GetExtension(name) is PrunedSuffix or KeptSuffix or ReleasedSuffix;
+            if (available - content.Length < Math.Min(total / 10, ReserveBytesMax) && !isMarker)
             {
-                throw new IOException($"only {available >> 20} MiB are free; enlarge the volume or shorten the retention");
+                throw new IOException(
+                    $"only {available >> 20} MiB are free; enlarge the volume or shorten the retention, "
+                    + "and see 'etcdutl backup release'");
             }
 
             Write(PathOf(name), content);

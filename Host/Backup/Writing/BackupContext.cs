@@ -51,6 +51,18 @@ internal sealed record BackupContext(BackupArchive Archive, IBackupSource Source
     /// <summary>A new base is due at this age, so that retention can delete in small steps.</summary>
     public TimeSpan BaseAge => Retention == TimeSpan.Zero || Retention > TimeSpan.FromHours(4) ? TimeSpan.FromHours(1) : Retention / 4;
 
+    /// <summary>
+    /// The first term in which this process saw a leader. A copy of a disk has the original's log, but never hears from
+    /// its leaders. So only from this term on is the log known to be that of the cluster in which the process runs.
+    /// </summary>
+    public long FirstTerm { get; private set; } = long.MaxValue;
+
+    public void NoteLeadership()
+    {
+        var (leader, term) = Source.Leadership;
+        FirstTerm = leader.IsNone ? FirstTerm : Math.Min(FirstTerm, term);
+    }
+
     /// <summary>Called when this member has written or seen a run of its cluster.</summary>
     public void MarkTarget()
     {

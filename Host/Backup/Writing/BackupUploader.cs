@@ -161,6 +161,7 @@ internal sealed class BackupUploader(BackupContext context)
             await CloseAsync(end, startsBase: false, cancellation).ConfigureAwait(false);
         }
 
+        context.NoteLeadership();
         Publish();
         _catchUp = _isStandIn && _catchUp.IsCompleted ? BoundCommitTimesAsync(cancellation) : _catchUp;
 
@@ -323,6 +324,7 @@ internal sealed class BackupUploader(BackupContext context)
     private async Task FinishAsync(CancellationToken cancellation)
     {
         var current = _source.Leadership;
+        context.NoteLeadership();
         var isResponsible = current.Leader == _source.Self || HasNoSuccessor(current.Leader);
         if (_writer is null && isResponsible)
         {

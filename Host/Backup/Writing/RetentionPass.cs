@@ -12,12 +12,12 @@ internal sealed record RetentionHold(string Cause, string Branch, bool IsOverdue
 /// <summary>
 /// Deletes the runs of this uploader's timeline that lie before the newest usable base outside the retention, then the pieces that no
 /// base names. Each run is marked first, so readers ignore what an interrupted pass leaves behind, and the next pass finishes it.
-/// It deletes nothing in a directory that has or may hide a fork.
+/// It deletes nothing in a directory that has or may hide a fork, and spares the state before each
+/// <see cref="ColdStart"/>.
 /// </summary>
 internal sealed class RetentionPass(BackupContext context, string directory)
 {
     private readonly BackupArchive _archive = context.Archive;
-    private readonly DateTimeOffset _now = context.Feed.Times.NowWithoutStepsOf(context.Retention);
     private readonly Deleter _deleter = new(context.Archive);
 
     /// <param name="head">The uploader's newest run.</param>
@@ -41,29 +41,49 @@ internal sealed class RetentionPass(BackupContext context, string directory)
         }
 
         var check = new TimelineCheck(_archive, directory, pieces, readsAll: false, bytesRead: null);
-        var kept = await OldestNeededAsync(own, newest, check, cancellation).ConfigureAwait(false);
+        var starts = found.HasOneHistory ? found.ColdStartsIn(own) : [];
+        var retention = RetentionWith(starts);
+        var kept = await OldestNeededAsync(own, newest, retention, check, cancellation).ConfigureAwait(false);
         if (!found.HasOneHistory)
         {
             var cause = found.Doubts is [var doubt, ..] ? doubt.Message : $"it has {found.Timelines.Length} timelines";
             return new RetentionHold(cause, own.Id, IsOverdue: kept is not null && kept.Run != own.Slices[0].Run.Run);
         }
 
-        var pruned = tree.RunsWith(ObjectNames.PrunedSuffix).Concat(found.Leftovers).ToHashSet();
-        if (kept is not null)
-        {
-            // The newest base's pieces may be part of one in progress, even if another branch has replaced its run.
-            string[] expired = [.. Expired(own, kept).Where(run => run != newest.Run && !tree.IsPruned(run))];
-            foreach (var run in expired)
-            {
-                var marker = ObjectNames.OfRun(directory, run, ObjectNames.PrunedSuffix);
-                await _archive.PutAsync(marker, _archive.Encode(marker, []), cancellation).ConfigureAwait(false);
-                pruned.Add(run);
-            }
+        var outside = own.Slices.TakeWhile(slice => kept is not null && slice.Run.Run != kept.Run).Count();
+        var expiring = await ExpiringAsync(found, starts, outside, check, cancellation).ConfigureAwait(false);
+        var released = Array.FindAll(found.Kept, stretch => found.ColdStartsIn(stretch).Length == 0);
 
-            if (expired.Length > 0)
-            {
-                context.Log(LogLevel.InfoLevel, $"backup: retention deletes the revisions before {kept.Start.Revision}");
-            }
+        // These markers come first. Without one, a stretch that is cut off looks like a fork.
+        foreach (var at in expiring.Where(at => at > 0 && !expiring.Contains(at - 1)))
+        {
+            var last = own.Slices[at - 1].Run.Run;
+            await _archive.MarkAsync(directory, last, ObjectNames.KeptSuffix, cancellation).ConfigureAwait(false);
+        }
+
+        // The newest base's pieces may be part of one in progress, even if another branch has replaced its run.
+        var needed = found.Kept.Except(released).SelectMany(RunsOf).Append(newest.Run);
+        var pruned = tree.RunsWith(ObjectNames.PrunedSuffix).Concat(found.Leftovers).ToHashSet();
+        var expired = released.SelectMany(RunsOf).Except(RunsOf(own))
+            .Concat(kept is null ? [] : Expired(own, outside, expiring));
+        foreach (var run in expired.Except(needed).Where(run => !tree.IsPruned(run)))
+        {
+            await _archive.MarkAsync(directory, run, ObjectNames.PrunedSuffix, cancellation).ConfigureAwait(false);
+            pruned.Add(run);
+        }
+
+        if (kept is not null && expiring.Count > 0)
+        {
+            context.Log(LogLevel.InfoLevel, $"backup: retention deletes the revisions before {kept.Start.Revision}");
+        }
+
+        var keepsOlderStates = expiring.Count < outside || released.Length < found.Kept.Length;
+        if (keepsOlderStates || retention > context.Retention)
+        {
+            context.Log(
+                LogLevel.InfoLevel,
+                "backup: retention keeps older states from before a cold start, because a restart of all members "
+                + "cannot be told from the start of a copy. 'etcdutl backup release' lists them, and lets them expire");
         }
 
         await DeleteRunsAsync(tree, pruned, cancellation).ConfigureAwait(false);
@@ -83,11 +103,63 @@ internal sealed class RetentionPass(BackupContext context, string directory)
         .SelectMany(static slice => slice.Run.ClockSteps ?? [])
         .Any(step => step.By < TimeSpan.Zero && -step.By < BackupContext.ClockLeadMax && run.Start.Time <= step.To);
 
-    private async Task<RunHeader?> OldestNeededAsync(BackupTimeline own, RunLink newest, TimelineCheck check, CancellationToken cancellation)
+    // In the order in which they can be marked.
+    private static IEnumerable<string> RunsOf(BackupTimeline timeline) =>
+        timeline.Redundant.Concat(timeline.Slices).Select(static slice => slice.Run.Run);
+
+    // A branch that crossed the cut would end where nothing is left to compare it with, and so pass for a fork.
+    private static bool CanCutAfter(BackupTimeline own, int at, RunTail[] tails)
     {
+        var (last, cut) = (own.Slices[at].Run, own.Slices[at].End.Index);
+        var earlier = own.Slices.Take(at).Select(static slice => slice.Run.Run).ToHashSet();
+        var isCrossed = own.Redundant.Any(slice => slice.Run.Parent?.Point.Index <= cut && cut <= slice.End.Index)
+            || tails.Any(tail => earlier.Contains(tail.Run.Run) && tail.Reach >= cut)
+            || tails.Any(tail => tail.Run.Run == last.Run && tail.Reach > cut);
+        return !isCrossed && last.Start.Index < cut && own.Slices[at + 1].Run.Parent?.Run == last.Run;
+    }
+
+    // A staging copy that keeps one hour would otherwise delete the week that its original was promised.
+    private TimeSpan RetentionWith(ColdStart[] starts) => starts
+        .Select(static start => start.Previous.Retention)
+        .Select(static recorded => recorded == TimeSpan.Zero ? TimeSpan.MaxValue : recorded)
+        .Append(context.Retention)
+        .Max();
+
+    /// <summary>The numbers of the slices outside the retention that no cold start needs.</summary>
+    private async Task<SortedSet<int>> ExpiringAsync(
+        BackupDirectory found, ColdStart[] starts, int outside, TimelineCheck check, CancellationToken cancellation)
+    {
+        SortedSet<int> expiring = [.. Enumerable.Range(0, outside)];
+        foreach (var (own, at, _) in starts.TakeWhile(start => start.At <= outside && expiring.Count > 0))
+        {
+            // Where nothing before it can expire, a base need not be downloaded in every pass.
+            var bases = own.Slices.Take(at).Where((slice, number) => slice.HasBase && number > expiring.Min);
+            var intact = await NewestIntactAsync(own, bases, check, cancellation).ConfigureAwait(false);
+            var first = own.Slices.TakeWhile(slice => intact is not null && slice.Run.Run != intact.Run).Count();
+
+            // The run after the start stays too. If the original writes again, the two then show a fork.
+            var last = Enumerable.Range(at, outside - at)
+                .FirstOrDefault(end => CanCutAfter(own, end, found.Tails), outside);
+            expiring.RemoveWhere(slice => first <= slice && slice <= last);
+        }
+
+        return expiring;
+    }
+
+    private Task<RunHeader?> OldestNeededAsync(
+        BackupTimeline own, RunLink newest, TimeSpan retention, TimelineCheck check, CancellationToken cancellation)
+    {
+        var now = context.Feed.Times.NowWithoutStepsOf(retention);
         var bases = own.Slices.Where(slice => slice.HasBase && slice.Run.Start.Index <= newest.Point.Index
             && ObjectNames.SequenceOf(slice.Run.Run) <= ObjectNames.SequenceOf(newest.Run));
-        foreach (var slice in bases.Reverse().Where(slice => _now - slice.Run.Start.Time >= context.Retention && !NeedsEarlierStep(own, slice.Run)))
+        var old = bases.Where(slice => now - slice.Run.Start.Time >= retention && !NeedsEarlierStep(own, slice.Run));
+        return NewestIntactAsync(own, old, check, cancellation);
+    }
+
+    private async Task<RunHeader?> NewestIntactAsync(
+        BackupTimeline own, IEnumerable<RunSlice> bases, TimelineCheck check, CancellationToken cancellation)
+    {
+        foreach (var slice in bases.Reverse())
         {
             if (await check.CheckBaseAsync(slice.Run.Run, cancellation).ConfigureAwait(false) is null
                 && await CanReplaceAsync(slice.Run.Run, own.Bases[0].Run, check, cancellation).ConfigureAwait(false))
@@ -117,16 +189,21 @@ internal sealed class RetentionPass(BackupContext context, string directory)
     }
 
     // Redundant runs come first, because only the timeline's own runs prove that they are redundant.
-    private static string[] Expired(BackupTimeline own, RunHeader kept)
+    private static string[] Expired(BackupTimeline own, int outside, SortedSet<int> expiring)
     {
-        var redundant = own.Redundant.GroupBy(static slice => slice.Run.Run)
-            .Where(run => run.All(slice => slice.End.Index <= kept.Start.Index))
-            .Select(static run => run.Key);
+        var spared = Enumerable.Range(0, outside).Except(expiring)
+            .Select(at => (First: own.Slices[at].Run.Start.Index, Last: EndOf(at))).ToList();
+        var redundant = own.Redundant.GroupBy(static slice => slice.Run.Run, static slice => slice.End.Index)
+            .Where(ends => ends.Max() <= own.Slices[outside].Run.Start.Index)
+            .Where(ends => !spared.Exists(range => range.First <= ends.Max() && ends.Max() <= range.Last))
+            .Select(static ends => ends.Key);
 
         // The next run's link names another one if a header between them is lost.
-        var older = own.Slices.Zip(own.Slices.Skip(1)).TakeWhile(pair => pair.First.Run.Run != kept.Run)
-            .SelectMany(static pair => new[] { pair.First.Run.Run, pair.Second.Run.Parent!.Run });
-        return [.. redundant.Union(older)];
+        var older = expiring.SelectMany(at => new[] { own.Slices[at].Run.Run, own.Slices[at + 1].Run.Parent!.Run });
+        var staying = own.Slices.Where((_, at) => !expiring.Contains(at)).Select(static slice => slice.Run.Run);
+        return [.. redundant.Union(older).Except(staying)];
+
+        long EndOf(int at) => (expiring.Contains(at + 1) ? own.Slices[at].End : own.Slices[at + 1].Run.Start).Index;
     }
 
     private async Task DeleteRunsAsync(RunTree tree, HashSet<string> pruned, CancellationToken cancellation)

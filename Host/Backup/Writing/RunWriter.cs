@@ -116,6 +116,7 @@ internal sealed class RunWriter
             Retention = _context.Retention,
             Start = start.NotBefore(End.Time),
             Parent = Head is null ? null : new RunLink(Head.Run, End),
+            ColdStartTerm = Head is not null && End.Position.Term < _context.FirstTerm ? _context.FirstTerm : null,
             PlansBase = plansBase,
             Base = Base,
             IsCovered = IsCovered && start.Index == End.Index,

@@ -85,7 +85,7 @@ internal sealed class Takeover(BackupContext context)
         var isStranger = origin is null && related[Relation.Foreign].Count() == tips.Length;
         var beforeWipe = tips.Where(tip => isStranger && IsLoss(tip) && tip.End.Revision > context.Feed.Last.Revision)
             .MaxBy(static tip => tip.End.Revision);
-        var incident = (rivals.Find(IsLoss) ?? beforeWipe) is { } lost ? IncidentOf(IncidentKind.Reverted, lost)
+        var incident = (rivals.Find(IsLoss) ?? beforeWipe) is { } lost ? RevertedFrom(lost)
             : origin is not null && HasMoved(origin) ? IncidentOf(IncidentKind.Copied, origin)
             : null;
         return new Choice(own, own is not null && incident is null && !isForced && CanContinue(own), incident);
@@ -94,11 +94,18 @@ internal sealed class Takeover(BackupContext context)
         bool IsLoss(ArchiveTip tip) => !HasMoved(tip) && (!isForced || tip.End.Revision > context.Feed.Last.Revision);
 
         // A cluster that was rolled back can descend from a spare tip, so all tips of the directory must agree.
-        bool CanContinue(ArchiveTip tip) => !IsInFuture(tip) && related[Relation.Foreign]
-            .Concat(related[Relation.OtherState])
-            .Concat(related[Relation.Unknown].Where(other => other.End.Index > tip.End.Index))
-            .All(other => other.Tree != tip.Tree);
+        bool CanContinue(ArchiveTip tip) => !IsInFuture(tip) && !tip.Tree.EndsKeptStretch(tip.Tail.Run.Run)
+            && related[Relation.Foreign]
+                .Concat(related[Relation.OtherState])
+                .Concat(related[Relation.Unknown].Where(other => other.End.Index > tip.End.Index))
+                .All(other => other.Tree != tip.Tree);
     }
+
+    private BackupIncident RevertedFrom(ArchiveTip tip) => IncidentOf(IncidentKind.Reverted, tip) with
+    {
+        WasRunning = Ancestry.SharedUpTo(context.Feed, tip.Tail) is { } shared
+            && context.Feed.Terms.At(shared)?.Term >= context.FirstTerm,
+    };
 
     private bool HasMoved(ArchiveTip tip) => Ancestry.HasMoved(context.Source, tip.Tail.Run);
 

@@ -165,7 +165,12 @@ internal sealed class TimelineWriter(BackupContext context, RunWriter runs) : IA
     }
 
     private async Task<bool> IsHeadDeletedAsync(CancellationToken cancellation) => runs.Head is { } head
-        && !await context.Archive.ExistsAsync(NameOf(head), cancellation).ConfigureAwait(false);
+        && (!await context.Archive.ExistsAsync(NameOf(head), cancellation).ConfigureAwait(false)
+            || await EndsKeptStretchAsync(head, cancellation).ConfigureAwait(false));
+
+    // Another uploader has continued such a run long ago. Readers would overlook what this one added to it.
+    private Task<bool> EndsKeptStretchAsync(RunHeader head, CancellationToken cancellation) =>
+        context.Archive.ExistsAsync(ObjectNames.OfRun(runs.Directory, head.Run, ObjectNames.KeptSuffix), cancellation);
 
     private string NameOf(RunHeader head) => ObjectNames.OfRun(runs.Directory, head.Run, ObjectNames.HeaderSuffix);
 
@@ -338,6 +343,7 @@ internal sealed class TimelineWriter(BackupContext context, RunWriter runs) : IA
             }
         }
 
+        IsAbandoned = IsAbandoned || await EndsKeptStretchAsync(head, cancellation).ConfigureAwait(false);
         _probedAt = context.Now;
         if (runs.End.Time - context.UtcNow >= BackupContext.ClockLeadMax)
         {

@@ -7,6 +7,7 @@ using ActorEtcd.Host.Backup.Writing;
 using ActorEtcd.Log;
 using ActorEtcd.Messages;
 using ActorEtcd.Specs.Actors.Apply;
+using ActorEtcd.Specs.Support;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
@@ -162,6 +163,20 @@ internal sealed class BackupRig
                 await (settles ? uploader.Settled : Task.CompletedTask);
             }
         }
+    }
+
+    /// <summary>Copies the archive to a directory, for the tools.</summary>
+    public async Task<TempDir> SaveAsync()
+    {
+        var dir = new TempDir();
+        foreach (var (name, content) in Target.Objects)
+        {
+            var file = new FileInfo(Path.Combine(dir.Path, name));
+            file.Directory!.Create();
+            await File.WriteAllBytesAsync(file.FullName, content);
+        }
+
+        return dir;
     }
 
     public async Task<BackupTimeline> TimelineAsync() => Assert.Single(await Replay.TimelinesAsync(Archive));

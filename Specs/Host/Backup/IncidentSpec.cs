@@ -77,7 +77,7 @@ public sealed class IncidentSpec
     [Fact]
     public async Task Verify_fails_with_both_revisions_until_the_command_that_it_prints_has_run()
     {
-        using var dir = await SaveAsync(await RevertedAsync(earlyPuts: 0));
+        using var dir = await (await RevertedAsync(earlyPuts: 0)).SaveAsync();
 
         var message = (await BackupTool.RunAsync("verify", dir.Path)).Failed("actor-etcd recover --from");
         Assert.Matches("at revision 5, .* reaches revision 9", message);
@@ -101,7 +101,7 @@ public sealed class IncidentSpec
         await original.RunAsync();
         await copy.RunAsync();
         await original.RunAsync(puts: laterPuts);
-        using var dir = await SaveAsync(original);
+        using var dir = await original.SaveAsync();
 
         var message = (await BackupTool.RunAsync("verify", dir.Path)).Failed("another backup URL");
 
@@ -130,6 +130,54 @@ public sealed class IncidentSpec
         await RestartAsync(original);
         Assert.Equal(timeline.Id, (await original.AssertRestorableAsync()).Id);
         Assert.Equal((true, false), (copy.Leader.Status.HasIncident, original.Leader.Status.HasIncident));
+    }
+
+    [Fact]
+    public async Task Member_that_a_forced_copy_has_dropped_does_not_take_the_copy_for_lost_writes()
+    {
+        var original = new BackupRig().Start(2);
+        original.Leader.Urls = ["http://member0:2380", "http://member0:2379"];
+        await original.RunAsync(puts: 1);
+        await original.RunAsync();
+        var id = (await original.TimelineAsync()).Id;
+        var copy = original.Clone(isForced: true);
+        copy.Leader.Urls = ["http://member0:2380", "http://staging:2379"];
+        await copy.RunAsync(puts: 1);
+
+        await RestartAsync(original, leader: 1);
+
+        Assert.Equal((id, false), ((await original.AssertRestorableAsync()).Id, original.Leader.Status.HasIncident));
+    }
+
+    [Fact]
+    public async Task Cluster_that_kept_running_is_not_told_to_recover_from_a_copy_with_its_addresses()
+    {
+        var original = new BackupRig().Start(2);
+        await original.RunAsync(puts: 1);
+        await original.RunAsync();
+        await original.Clone().RunAsync(puts: 1);
+
+        original.Elect(1);
+        await original.RunAsync();
+
+        using var dir = await original.SaveAsync();
+        var message = (await BackupTool.RunAsync("verify", dir.Path)).Failed("a cluster and its copy");
+        Assert.DoesNotContain("actor-etcd recover", message, StringComparison.Ordinal);
+        Assert.False(original.Leader.HasLogged("actor-etcd recover"));
+    }
+
+    [Fact]
+    public async Task Deleted_timeline_whose_folders_stay_listed_is_not_reported()
+    {
+        var former = new BackupRig().Start();
+        await former.RunAsync(puts: 1);
+        var deleted = former.Target.Names("");
+        await new BackupRig { Target = former.Target, ClusterId = 8 }.Start().RunAsync(puts: 1);
+        using var dir = await former.SaveAsync();
+
+        Array.ForEach(deleted, name => File.Delete(Path.Combine(dir.Path, name)));
+
+        (await BackupTool.RunAsync("verify", dir.Path)).Succeeded();
     }
 
     [Theory]
@@ -181,19 +229,6 @@ public sealed class IncidentSpec
         Assert.False(new TargetMarker(path, url).IsSet(8));
         Assert.False(new TargetMarker(path, url with { Endpoint = "http://localhost" }).IsSet(7));
         Assert.NotNull(new TargetMarker(Path.Combine(path, "unwritable"), url).Set(7));
-    }
-
-    private static async Task<TempDir> SaveAsync(BackupRig rig)
-    {
-        var dir = new TempDir();
-        foreach (var (name, content) in rig.Target.Objects)
-        {
-            var file = new FileInfo(Path.Combine(dir.Path, name));
-            file.Directory!.Create();
-            await File.WriteAllBytesAsync(file.FullName, content);
-        }
-
-        return dir;
     }
 
     // The cluster goes back from revision 9 to 5, and may write before its first upload.

@@ -88,6 +88,16 @@ internal static class BackupCommands
             "Ends the report of a reverted or copied cluster, or of a vanished backup. It deletes nothing.",
             [KeyFile, Timeline],
             BackupIncidents.AcceptAsync),
+        Command(
+            "release",
+            " [--yes]",
+            "Lists the states that retention keeps from before restarts of all members, and lets them expire.",
+            [
+                KeyFile,
+                Timeline,
+                new("yes", FlagKind.Switch, "false", Own, "Release them: none is the start of a copy of the cluster."),
+            ],
+            BackupReleaseCommand.RunAsync),
     ];
 
     private static UtlCommand Command(string name, string usage, string help, FlagDefinition[] flags, Func<BackupInvocation, Task<int>> run)

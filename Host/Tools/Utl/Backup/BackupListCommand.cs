@@ -41,6 +41,13 @@ internal static class BackupListCommand
             .Concat(timelines.SelectMany(static timeline => timeline.Problems.Select(problem => $"timeline {timeline.Id}: {problem}")))
             .ToList()
             .ForEach(invocation.Progress.Warn);
+        if (!catalog.ColdStarts.IsEmpty)
+        {
+            invocation.Progress.Say(
+                $"retention also keeps the last state before each cold start ({catalog.ColdStarts.Length} so far); "
+                + "'backup release' lists them");
+        }
+
         return CtlExit.Success;
     }
 

@@ -17,6 +17,13 @@ internal static class TimelineChoice
     /// <exception cref="CtlException">The operator has to choose.</exception>
     public static BackupTimeline Of(ITimelineSource source, BackupCatalog catalog, TimelineOwner? owner = null)
     {
+        if (catalog.ColdStartNamed(source.TimelineName) is { } start)
+        {
+            var before = start.TimelineBefore();
+            WarnOfSuccessor(source, catalog, before);
+            return before;
+        }
+
         var isNamed = source.TimelineName is not null;
         var name = source.TimelineName?.Trim() ?? "";
         BackupTimeline[] matching =

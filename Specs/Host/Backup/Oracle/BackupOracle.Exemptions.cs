@@ -15,8 +15,6 @@ internal sealed partial class BackupOracle
     public const string StandInExemption = "histories in which an uploader adds to a run that another has deleted";
     public const string ForkExemption = "histories of one cluster with a branch that ends where another cannot restore";
     public const string BranchExemption = "histories whose only readable branch has the times of another clock";
-    public const string CloneRetentionExemption = "histories in which an unnoticed clone expires the original's runs";
-    public const string InheritedExemption = "histories in which a revision restores as an unnoticed clone had it";
     public const string CutOffExemption = "histories that refuse the time of a write that a cut-off follower uploaded";
     public const string FractionExemption = "histories in which a follower dates a write less than a second late";
     public const string EmptyUndoExemption = "histories in which an undo from a named foreign timeline writes nothing";
@@ -29,10 +27,6 @@ internal sealed partial class BackupOracle
         [StandInExemption] = 10,
         [ForkExemption] = 10,
         [BranchExemption] = 10,
-
-        // A third of the histories have a clone with the original's addresses, mostly of an idle cluster.
-        [CloneRetentionExemption] = 180,
-        [InheritedExemption] = 100,
         [CutOffExemption] = 10,
         [FractionExemption] = 10,
         [EmptyUndoExemption] = 10,
@@ -110,19 +104,6 @@ internal sealed partial class BackupOracle
 
         static bool Restores(BackupTimeline timeline, long index) =>
             timeline.Ranges.Any(range => range.First.Index <= index && index <= range.Last.Index);
-    }
-
-    /// <summary>
-    /// The revision at which a clone was copied lasts until its first put. That excuses only a clone that has continued
-    /// the original's directory, where the original has archived no later revision.
-    /// </summary>
-    private bool IsInherited(BackupTimeline timeline, TrueState state)
-    {
-        var archived = _uploads
-            .Where(one => one.Value.Cluster == rig && one.Key.StartsWith(timeline.Directory, StringComparison.Ordinal))
-            .Max(static one => (long?)one.Value.Position.Revision);
-        var isOfClone = _clones.Values.Any(clone => clone.Revision == state.Revision && clone.History.Has(state));
-        return ExemptIf(isOfClone && archived == state.Revision, InheritedExemption);
     }
 
     /// <summary>A follower that is cut off knows no commit times, and may have uploaded an owed one.</summary>

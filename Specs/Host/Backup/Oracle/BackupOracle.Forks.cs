@@ -27,13 +27,13 @@ internal sealed partial class BackupOracle
     /// <summary>Where the timeline with each branch's id has ended.</summary>
     private readonly Dictionary<string, TrueState> _branchEnds = [];
 
-    /// <summary>Each clone's history, and the revision at which it was copied.</summary>
-    private readonly Dictionary<BackupRig, (TrueHistory History, long Revision)> _clones = [];
+    /// <summary>Each clone's history.</summary>
+    private readonly Dictionary<BackupRig, TrueHistory> _clones = [];
 
     public TrueHistory AddClone(BackupRig clone)
     {
         Histories.Insert(0, new TrueHistory(Present.States));
-        _clones[clone] = (Histories[0], Present.States[^1].Revision);
+        _clones[clone] = Histories[0];
         return Histories[0];
     }
 
@@ -49,21 +49,18 @@ internal sealed partial class BackupOracle
             }
 
             NoteExpiry(parts[0], run, cluster.Retention);
-
-            // A clone that nothing tells from a restart applies its own retention to what it has inherited.
             _prunedRuns[run] = true;
-            if (cluster != rig && _uploads.Values.Any(upload => upload.Run == run && upload.Cluster == rig))
-            {
-                Exempt(CloneRetentionExemption);
-                WasCorrupted = WasDeleted = true;
-            }
+        }
+        else if (name.EndsWith(ObjectNames.KeptSuffix, StringComparison.Ordinal))
+        {
+            count(cluster == rig ? "stretches kept by the cluster" : "stretches kept by a clone");
         }
         else if (name.EndsWith(ObjectNames.HeaderSuffix, StringComparison.Ordinal))
         {
             var header = JsonSerializer.Deserialize(Content(), ArchiveJson.Default.RunHeader)!;
             _uploads[name] = (run, header.Start.Position, cluster);
             _headers[run] = header;
-            _authors[run] = cluster == rig ? Present : _clones[cluster].History;
+            _authors[run] = cluster == rig ? Present : _clones[cluster];
             NoteAddition(header.Parent?.Run, cluster);
             var uploader = cluster.Members.Find(member => member.Self.Value == header.Member);
             if (uploader is not null && uploader.Leadership.Leader != uploader.Self)

@@ -27,7 +27,11 @@ internal sealed partial class BackupOracle
     // While any object of a timeline is left, no other timeline may pass for the only one.
     private async Task CheckLostKindsAsync(string directory)
     {
-        string[] kinds = ["/segments/", "/log/", ObjectNames.HeaderSuffix, ObjectNames.BaseSuffix, ObjectNames.EndSuffix, ObjectNames.PrunedSuffix];
+        string[] kinds =
+        [
+            "/segments/", "/log/", ObjectNames.HeaderSuffix, ObjectNames.BaseSuffix, ObjectNames.EndSuffix,
+            ObjectNames.PrunedSuffix, ObjectNames.KeptSuffix,
+        ];
         var names = rig.Target.Names(directory).ToLookup(name => kinds.First(kind => name.Contains(kind, StringComparison.Ordinal)));
         for (var subset = 1; subset < 1 << names.Count; subset++)
         {

@@ -190,19 +190,22 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
             || IsRetained(Present.States.FindLast(state => state.Revision == promise.Revision)!.Committed)).ToArray();
         if (!WasCorrupted && kept.Length > 0)
         {
-            BackupRange[] ranges = [.. timelines.SelectMany(static timeline => timeline.Ranges)];
+            // A clone may have continued the timeline. Only then may the operator have to name its cold start.
+            var starts = _clones.Count == 0 ? [] : (await BackupCatalog.ReadAsync(rig.Archive, default)).ColdStarts;
+            var ofClones = starts.Where(start => _clones.ContainsValue(_authors[start.Run.Run]));
+            BackupTimeline[] sources = [.. timelines, .. ofClones.Select(static start => start.TimelineBefore())];
+            BackupRange[] ranges = [.. sources.SelectMany(static timeline => timeline.Ranges)];
             var unlisted = kept.Select(static promise => promise.Revision).Distinct()
                 .Where(owed => !ranges.Any(range => range.First.Revision <= owed && owed <= range.Last.Revision));
             Assert.False(unlisted.Any(), $"no timeline lists the promised revisions {string.Join(", ", unlisted)}");
 
             // Without a gap, the revisions between two promises are owed too.
             var revision = HadGap || timelines.Length > 1 ? kept[random.Next(kept.Length)].Revision : random.NextInt64(kept[0].Revision, kept.Max(static promise => promise.Revision) + 1);
-            var attempts = await AttemptsAsync(timelines, new RestoreTarget(Revision: revision));
-            var restored = timelines.Zip(attempts).Where(pair => pair.Second.State?.Revision == revision)
-                .Select(pair => (Of: pair.First, State: HistoryOf(pair.First)[pair.Second.State!.Index])).ToList();
+            var attempts = await AttemptsAsync(sources, new RestoreTarget(Revision: revision));
+            var restored = sources.Zip(attempts).Where(pair => pair.Second.State?.Revision == revision)
+                .Select(pair => HistoryOf(pair.First)[pair.Second.State!.Index]);
             Assert.True(
-                restored.Exists(one => Present.Has(one.State))
-                    || restored.Exists(one => IsInherited(one.Of, one.State)),
+                restored.Any(Present.Has),
                 $"the metric has called revision {revision} restorable: {string.Join("; ", attempts.AsEnumerable())}");
         }
     }

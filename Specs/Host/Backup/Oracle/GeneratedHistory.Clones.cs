@@ -47,7 +47,14 @@ internal sealed partial class GeneratedHistory
             await TickAsync(TimeSpan.FromSeconds(_random.Next(1, 20)));
         }
 
-        await (_random.Next(3) == 0 ? CheckAsync(times: 2) : Task.CompletedTask);
+        // The cluster may stay idle until the clone's retention has passed its last state.
+        var outlasts = _rig.Retention > TimeSpan.Zero && _random.Next(3) == 0;
+        for (var round = 0; outlasts && round < 16; round++)
+        {
+            await TickAsync(round % 2 == 0 ? (_rig.Retention + clone.Retention) / 4 : BackupRig.Tick);
+        }
+
+        await (outlasts || _random.Next(3) == 0 ? CheckAsync(times: 2) : Task.CompletedTask);
     }
 
     private async Task TickClonesAsync()

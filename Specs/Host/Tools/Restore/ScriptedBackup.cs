@@ -22,6 +22,7 @@ internal sealed class ScriptedBackup : IBackupSource, IDisposable
     {
         _url = directory;
         _context = new BackupContext(BackupArchive.Open(directory, keyFile), this, new BackupStatus(TimeProvider.System), TimeSpan.FromDays(1), static (_, _) => { });
+        _context.NoteLeadership();
         _runs = new RunWriter(_context, AppliedStore.Term);
         Feed.Begin(BackupPositions.Of(Source.Applier, 0, 0));
         Hashes[1] = Source.Store.View.HashKv(0);
@@ -44,7 +45,7 @@ internal sealed class ScriptedBackup : IBackupSource, IDisposable
 
     public IReadOnlyList<MemberAddress> Addresses => [];
 
-    public (MemberId Leader, long Term) Leadership => (Self, AppliedStore.Term);
+    public (MemberId Leader, long Term) Leadership => (Self, Feed.Last.Position.Term);
 
     public bool IsForced => false;
 
