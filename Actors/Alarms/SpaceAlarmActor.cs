@@ -17,6 +17,7 @@ namespace ActorEtcd.Alarms;
 /// CaughtUp            confirms that first, because a replay passes through states that are long compacted
 /// AlarmsAtStart       recorded
 /// ShareExceeded       logged, at a limited rate for each limit
+/// CompactedEarly      logged, at a limited rate
 /// LeadershipChanged   recorded
 /// </code>
 /// An alarm is cleared only after some space was freed, because an operator or one large request can raise it far below
@@ -34,6 +35,7 @@ internal sealed class SpaceAlarmActor : UntypedActor, IWithTimers
     private readonly Dictionary<string, TimeSpan> _logsShareAt = [];
     private readonly HashSet<AlarmMember> _inherited = [];
     private TimeSpan _warnsAt;
+    private TimeSpan _logsCompactionAt;
     private TimeSpan _quietUntil;
     private TimeSpan _raisesAt;
     private bool _clears;
@@ -82,6 +84,7 @@ internal sealed class SpaceAlarmActor : UntypedActor, IWithTimers
         {
             case QuotaExceeded: Raise(SpaceAlarmSettings.CheckInterval); break;
             case ShareExceeded exceeded: Log(exceeded); break;
+            case CompactedEarly compacted: Log(compacted); break;
             case Check when NeedsMemoryAlarm: CatchUp(); break;
             case CaughtUp when NeedsMemoryAlarm: Raise(SpaceAlarmSettings.RetryInterval); break;
             case CaughtUp: break;
@@ -109,6 +112,23 @@ internal sealed class SpaceAlarmActor : UntypedActor, IWithTimers
                 share.Held,
                 share.What,
                 share.Limit);
+        }
+    }
+
+    private void Log(CompactedEarly compacted)
+    {
+        if (Now >= _logsCompactionAt)
+        {
+            _logsCompactionAt = Now + SpaceAlarmSettings.RefusalLogInterval;
+            var (quota, limit) = UsedBytes > LiveBytes
+                ? ("memory", "the memory limit")
+                : ("storage", "--quota-backend-bytes");
+            _log.Warning(
+                "compacted early, at revision {0}, because the {1} quota is nearly full; "
+                + "to keep the history of the whole retention, raise {2}",
+                compacted.Revision,
+                quota,
+                limit);
         }
     }
 

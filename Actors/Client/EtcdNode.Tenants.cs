@@ -21,10 +21,11 @@ public sealed partial class EtcdNode
     /// <inheritdoc cref="RequestCounters.QuotaRefusals"/>
     internal long QuotaRefusals => _running.Counters.QuotaRefusals;
 
-    /// <summary>Null if the store has no quota, or compacts near it: a limit would keep it from getting there.</summary>
-    internal HistoryLimits? HistoryLimits => field ??= Settings.AutoCompaction.CompactsNearQuota || Settings.QuotaBytes >= UnlimitedBytes
-        ? null
-        : new HistoryLimits(Settings.QuotaBytes, MemoryQuota.ShareOf, () => UsedBytesOf(View));
+    /// <summary>Null if the store has no quota, or compacts only near it, which a limit would prevent.</summary>
+    internal HistoryLimits? HistoryLimits
+        => field ??= Settings.AutoCompaction.CompactsOnlyNearQuota || Settings.QuotaBytes >= UnlimitedBytes
+            ? null
+            : new HistoryLimits(Settings.QuotaBytes, MemoryQuota.ShareOf, () => UsedBytesOf(View));
 
     /// <summary>The caller must have validated the quota and checked for root, because even a refused command ends the rollback window.</summary>
     internal ValueTask<OpResult> ChangeQuotaAsync(QuotaRequest request, Credentials credentials) => SubmitAsync(request, credentials);

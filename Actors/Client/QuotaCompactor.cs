@@ -26,6 +26,10 @@ internal sealed class QuotaCompactor(EtcdNode node, NodeActors actors)
     private Task<EtcdError>? _compaction;
     private long _bytesAfterCompaction;
     private long _bytesAwaitingSpace;
+    private long _earlyCompactions;
+
+    /// <summary>How often this member has compacted regardless of its retention.</summary>
+    public long EarlyCompactions => Volatile.Read(ref _earlyCompactions);
 
     /// <summary>Starts a compaction if one is due. Does not wait for it.</summary>
     public void CompactIfNearQuota()
@@ -47,7 +51,10 @@ internal sealed class QuotaCompactor(EtcdNode node, NodeActors actors)
         // Current values alone may exceed the threshold. Compacting at every write would then leave watchers no history, so wait until
         // half of the remaining space is used. An alarm stops that growth, and clears only when space is freed.
         var after = Volatile.Read(ref _bytesAfterCompaction);
-        var isDue = live >= after + ((quota - after) / 2) || node.Alarms.Any(static alarm => alarm.Alarm == AlarmType.NoSpace);
+
+        // No compaction clears a fence, and the standby that set it still needs the newest history.
+        var isFull = node.Alarms.Any(static alarm => alarm is { Alarm: AlarmType.NoSpace, IsFence: false });
+        var isDue = live >= after + ((quota - after) / 2) || isFull;
         if (isDue && view.CompactRevision < view.Revision)
         {
             _ = CompactOnceAsync(view);
@@ -149,7 +156,14 @@ internal sealed class QuotaCompactor(EtcdNode node, NodeActors actors)
                     return EtcdError.NoSpace;
                 }
 
-                await node.CompactAsync(new CompactionRequest(compacted + ((before.Revision - compacted + 1) / 2))).ConfigureAwait(false);
+                var revision = compacted + ((before.Revision - compacted + 1) / 2);
+                await node.CompactAsync(new CompactionRequest(revision)).ConfigureAwait(false);
+                if (node.Settings.AutoCompaction.HasRetention)
+                {
+                    Interlocked.Increment(ref _earlyCompactions);
+                    actors.Space.Tell(new CompactedEarly(revision));
+                }
+
                 await AwaitCompactionAsync().ConfigureAwait(false);
             }
 

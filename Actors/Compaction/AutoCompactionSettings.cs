@@ -19,4 +19,9 @@ public sealed record AutoCompactionSettings(TimeSpan? Period, long? Revisions)
 
     /// <summary>Whether this member compacts when history would otherwise exhaust its quota.</summary>
     internal bool CompactsNearQuota { get; init; }
+
+    internal bool HasRetention => Period is not null || Revisions is not null;
+
+    /// <summary>Whether compaction near the quota is routine, and not a last resort that cuts a retention.</summary>
+    internal bool CompactsOnlyNearQuota => CompactsNearQuota && !HasRetention;
 }

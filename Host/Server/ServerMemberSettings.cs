@@ -31,7 +31,11 @@ internal static class ServerMemberSettings
         QuotaBytes = options.QuotaBytes,
         TxnOpsMax = options.TxnOpsMax,
         RequestBytesMax = options.RequestBytesMax,
-        AutoCompaction = new AutoCompactionSettings(options.AutoCompaction.Period, options.AutoCompaction.Revisions),
+        AutoCompaction = new AutoCompactionSettings(options.AutoCompaction.Period, options.AutoCompaction.Revisions)
+        {
+            // Without a retention, the history belongs to the application, which compacts it.
+            CompactsNearQuota = options.AutoCompaction != AutoCompaction.Off,
+        },
         HashCheck = new HashCheckSettings
         {
             CheckAtStart = options.Corruption.CheckAtStart,

@@ -120,7 +120,7 @@ public sealed class EtcdOptions
     /// <summary>Compacts all but this many revisions, every five minutes; 0 for no retention by count.</summary>
     public long? RetentionRevisions { get; set; }
 
-    /// <summary>Without a retention, compacts the cluster's history when it would exhaust this node's quota. On by default.</summary>
+    /// <summary>Compacts the cluster's history near this node's quota, even within a retention. On by default.</summary>
     public bool? CompactNearQuota { get; set; }
 
     /// <summary>Compares this member's data with its peers' before serving.</summary>

@@ -56,7 +56,10 @@ internal static class EmbeddedSettings
             QuotaBytes = Size(etcd, "quota-bytes", long.MaxValue),
             TxnOpsMax = Count(etcd, "max-txn-ops"),
             RequestBytesMax = (int)Size(etcd, "max-request-bytes", int.MaxValue / 2),
-            AutoCompaction = AutoCompactionOf(etcd),
+            AutoCompaction = AutoCompactionOf(etcd) with
+            {
+                CompactsNearQuota = Switch(etcd, "auto-compaction.near-quota"),
+            },
             HashCheck = new HashCheckSettings
             {
                 CheckAtStart = Switch(etcd, "initial-corrupt-check"),
@@ -146,7 +149,7 @@ internal static class EmbeddedSettings
     private static AutoCompactionSettings AutoCompactionOf(Akka.Configuration.Config etcd)
         => (Duration(etcd, "auto-compaction.retention-period"), Number(etcd, "auto-compaction.retention-revisions")) switch
         {
-            ({ Ticks: 0 }, 0) => new(null, null) { CompactsNearQuota = Switch(etcd, "auto-compaction.near-quota") },
+            ({ Ticks: 0 }, 0) => new(null, null),
             (var period, 0) => new(period, null),
             ({ Ticks: 0 }, var revisions) => new(null, revisions),
             _ => throw new ConfigurationException("akka.etcd.auto-compaction: set either retention-period or retention-revisions"),

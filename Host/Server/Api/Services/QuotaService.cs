@@ -66,7 +66,7 @@ internal sealed class QuotaService(EtcdNode node, ResponseHeaders headers)
         await node.LinearizeAsync();
         node.RefuseWhileLoading();
         var response = new QuotaListResponse { Header = headers.Message(), Quotas = { StatusOf(node) } };
-        if (!node.Settings.AutoCompaction.CompactsNearQuota)
+        if (!node.Settings.AutoCompaction.CompactsOnlyNearQuota)
         {
             response.FreeBytes = Math.Max(0, node.Settings.QuotaBytes - SpaceUse.LiveBytes(node.View, node.V2.State));
             response.FreeMemoryBytes = Math.Max(0, node.MemoryQuota.EnforcedBytes - node.MemoryBytes);

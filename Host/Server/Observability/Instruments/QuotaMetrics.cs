@@ -22,6 +22,10 @@ internal static class QuotaMetrics
             "actor_etcd_memory_quota_used_bytes",
             "The estimated memory of the key index, leases, users and v2 keys.",
             () => node.MemoryBytes);
+        registry.CounterOf(
+            "actor_etcd_early_compactions_total",
+            "Compactions that this member started regardless of its retention, because a quota was nearly full.",
+            () => node.Compactor.EarlyCompactions);
         registry.GaugeOf("actor_etcd_prefix_quotas", "The number of prefix quotas.", () => node.View.Quotas.Accounts.Length);
         registry.GaugeOf(
             "actor_etcd_prefix_quota_max_use_ratio",

@@ -82,6 +82,25 @@ public sealed class MemoryQuotaSpec : NodeSpecBase
     }
 
     [Fact]
+    public async Task Node_with_a_retention_reports_an_early_compaction_and_still_limits_the_history_of_a_prefix()
+    {
+        Settings = Settings with
+        {
+            QuotaBytes = 1 << 30,
+            AutoCompaction = new(TimeSpan.FromHours(1), null) { CompactsNearQuota = true },
+            Bootstrap = Settings.Bootstrap with { Quotas = [new PrefixQuota("a/")] },
+        };
+        var node = await StartAsync();
+        Assert.Equal(EtcdError.PrefixQuotaExceeded, await FillAsync(_ => node.PutAsync(PutOf("a/k", "")).AsTask()));
+        Assert.Equal(0, node.Compactor.EarlyCompactions);
+
+        Sys.EventStream.Subscribe(TestActor, typeof(Akka.Event.Warning));
+        Assert.Equal(EtcdError.None, await FillAsync(_ => node.PutAsync(PutOf("k", "")).AsTask()));
+        await FishForMessageAsync(
+            static line => $"{line}".Contains("because the memory quota is nearly full", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task Burst_of_transactions_is_admitted_only_as_far_as_it_fits()
     {
         var node = new EdgeNode(TestActor, static settings => settings with { MemoryQuotaBytes = Quota }).Node;

@@ -74,12 +74,20 @@ public sealed class EmbeddedQuotaSpec : IDisposable
 
     [Theory]
     [InlineData("near-quota = off")]
-    [InlineData("retention-period = 1h")]
+    [InlineData("near-quota = off, retention-period = 1h")]
     public async Task History_that_the_application_asked_for_is_kept(string setting)
     {
-        await using var application = Application.Start(_data, $"{Quota}akka.etcd.auto-compaction.{setting}");
+        await using var application = Application.Start(_data, $"{Quota}akka.etcd.auto-compaction {{ {setting} }}");
         Assert.Equal(EtcdError.NoSpace, (await Assert.ThrowsAsync<EtcdException>(() => OverwriteAsync(application.Etcd, 4, 300_000))).Error);
         Assert.True((await application.Etcd.Node).View.CompactRevision <= 0);
+    }
+
+    [Fact]
+    public async Task Retention_that_does_not_fit_is_compacted_early()
+    {
+        await using var application = Application.Start(_data, $"{Quota}akka.etcd.auto-compaction.retention-period=1h");
+        await OverwriteAsync(application.Etcd, 4, 300_000);
+        Assert.NotEqual(0, (await application.Etcd.Node).Compactor.EarlyCompactions);
     }
 
     [Fact]

@@ -83,6 +83,13 @@ public sealed class EmbeddedSettingsSpec : IDisposable
     }
 
     [Theory]
+    [InlineData("auto-compaction-retention=0", false)]
+    [InlineData("auto-compaction-retention=1h", true)]
+    [InlineData("auto-compaction-mode=revision auto-compaction-retention=7", true)]
+    public void Server_compacts_near_its_quota_only_with_a_retention(string flags, bool compacts)
+        => Assert.Equal(compacts, SettingsOf(flags).AutoCompaction.CompactsNearQuota);
+
+    [Theory]
     [InlineData("pre-vote = maybe")]
     [InlineData("leader-priority = -1")]
     [InlineData("max-txn-ops = -1")]
@@ -173,11 +180,13 @@ public sealed class EmbeddedSettingsSpec : IDisposable
         _ => null,
     };
 
-    private static string OfFlags(string flags)
+    private static string OfFlags(string flags) => Describe(SettingsOf(flags));
+
+    private static MemberSettings SettingsOf(string flags)
     {
         string[] arguments = ["--data-dir=/data", .. flags.Split(' ').Select(static flag => $"--{flag}")];
         var parsed = FlagParser.Parse(ServerFlags.All, arguments, new Dictionary<string, string>(), static _ => { });
-        return Describe(ServerMemberSettings.Of(ServerOptionsReader.Read(parsed)));
+        return ServerMemberSettings.Of(ServerOptionsReader.Read(parsed));
     }
 
     private static string OfOptions(Action<EtcdOptions> configure)
