@@ -8,13 +8,19 @@ namespace ActorEtcd;
 internal static class MemoryCost
 {
     /// <summary>A key in the index, without its bytes and its changes.</summary>
-    public const int Key = 80;
+    public const int Key = 112;
 
-    /// <summary>A put or delete that is not compacted.</summary>
-    public const int Change = 80;
+    /// <summary>A put or delete that is not compacted: 41 bytes, and compacted ones that its leaf still has.</summary>
+    public const int Change = 48;
 
-    /// <summary>A key while its delete is applied: the tombstone, the watch event and the copied index.</summary>
-    public const int Deletion = 400;
+    /// <summary>
+    /// Added for each change of the largest leaf. A compaction or a split copies a leaf's changes while readers hold
+    /// the original, and the history of a few busy keys can be nearly the whole index.
+    /// </summary>
+    public const int CopiedChange = 24;
+
+    /// <summary>A key while its delete is applied: the tombstone, the result and the copied index.</summary>
+    public const int Deletion = 160;
 
     /// <summary>A lease, with its timer on the leader.</summary>
     public const int Lease = 384;
@@ -25,11 +31,14 @@ internal static class MemoryCost
     /// <summary>A user, role or permission, without its names and keys.</summary>
     public const int AuthItem = 256;
 
-    /// <summary>The v2 store keeps UTF-16 strings, and counts UTF-8.</summary>
-    public const int V2Factor = 2;
+    /// <summary>
+    /// The v2 store keeps UTF-16 strings, and counts UTF-8. Half as much again allows for its copies: each checkpoint
+    /// encodes it, and it stays in memory while the leader's is loaded.
+    /// </summary>
+    public const int V2Factor = 3;
 
     public const string OutOfMemory
-        = "the keys do not fit in memory; raise the memory limit, to about 1 GiB for each 900,000 keys, and try again";
+        = "the keys do not fit in memory; raise the memory limit, to about 1 GiB for each million keys, and try again";
 
     public const string FullHeap = "the heap is full; raise the memory limit or DOTNET_GCHeapHardLimit, "
         + "and start this member again with its data";

@@ -303,12 +303,12 @@ internal sealed class HashCheckActor : UntypedActor, IWithTimers
         return true;
     }
 
-    // Returns null on a corrupt record, after notifying the scrubber.
+    // Returns null while a checkpoint replaces the index, and on a corrupt record, after notifying the scrubber.
     private KvHash? HashOf(long revision)
     {
         try
         {
-            var hash = _views.Current.HashKv(revision);
+            KvHash? hash = _views.Current is { HasIndex: true } view ? view.HashKv(revision) : null;
             _retries.Pass();
             return hash;
         }

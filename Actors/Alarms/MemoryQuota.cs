@@ -29,9 +29,12 @@ internal sealed class MemoryQuota(long configuredBytes, ViewSource views, Replic
     /// <summary>The latest extended quota of an earlier launch; 0 if there was none.</summary>
     public long EarlierBytes { get; init; }
 
-    /// <summary>What one large delete or its events may take. An eighth of the heap is left for the rest.</summary>
+    /// <summary>What one large delete or its events may take. Clients' buffers have a quarter of the heap.</summary>
     public long SpareBytes
-        => HeapBytes == 0 ? long.MaxValue : Math.Max(HeapBytes / 64, (HeapBytes / 8 * 7) - UsedBytes);
+        => HeapBytes == 0 ? long.MaxValue : Math.Max(HeapBytes / 64, (HeapBytes / 4 * 3) - UsedBytes);
+
+    /// <summary>Whether a checkpoint that fills the quota can be loaded while the present store serves reads.</summary>
+    public bool HasSpaceForSecondIndex => UsedBytes <= configuredBytes / 2;
 
     public long ConfiguredBytes => configuredBytes;
 

@@ -35,5 +35,5 @@ internal static class SpaceUse
     public static long WithOvershoot(long memoryQuotaBytes) => memoryQuotaBytes + (memoryQuotaBytes / 8);
 
     /// <summary>How far deletes can take a full store. A standby must follow a source with the same memory.</summary>
-    public static long WithTombstones(long memoryQuotaBytes) => WithOvershoot(memoryQuotaBytes) / 2 * 3;
+    public static long WithTombstones(long memoryQuotaBytes) => WithOvershoot(memoryQuotaBytes) / 3 * 4;
 }

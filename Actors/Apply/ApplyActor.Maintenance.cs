@@ -53,6 +53,13 @@ internal sealed partial class ApplyActor
     private void DoMaintenance()
     {
         _upkeepScheduled = false;
+
+        // Without the index, a rewrite would take every record for garbage.
+        if (!HasIndex)
+        {
+            return;
+        }
+
         var store = _applier.Store;
         var wasCompacting = store.IsCompacting;
         ReclaimWhenFull();
@@ -134,7 +141,7 @@ internal sealed partial class ApplyActor
 
     private void EndCompaction()
     {
-        if (_awaitingCompaction.Count == 0 || _applier.Store.IsCompacting)
+        if (_awaitingCompaction.Count == 0 || _applier.Store.IsCompacting || !HasIndex)
         {
             return;
         }

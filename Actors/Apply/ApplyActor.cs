@@ -19,6 +19,7 @@ namespace ActorEtcd.Apply;
 /// ApplyCommitted                      applies and publishes; sends results, events, lease changes and AppliedTo. An entry that reads a
 ///                                     corrupt record waits for the repair, as do later ones
 /// ApplyWaiting                        retries the waiting entries
+/// ReleaseIndex                        frees the index; reads fail and maintenance pauses until ReplaceState
 /// ReplaceState                        switches to the state of the leader's checkpoint
 /// Maintenance                              runs one bounded slice of compaction or segment rewriting, and repeats while work remains
 /// AwaitCompaction                     responds when the index holds no compacted revision
@@ -83,6 +84,8 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
+    private bool HasIndex => _applier.Store.View.HasIndex;
+
     public static Props Props(
         Applier applier,
         CheckpointManifest manifest,
@@ -120,12 +123,14 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
             case MaintenanceDue: OnMaintenanceDue(); break;
             case AwaitCompaction wait: Await(wait.Done); break;
             case Defragment defragment: Begin(defragment); break;
+            case ReleaseIndex: Release(); break;
             case ReplaceState replace: Replace(replace); break;
             case CheckpointNow: TakeCheckpoint(); break;
             case CheckpointNeeded needed: RequireCheckpoint(needed.Index); break;
             case CheckpointTaken taken: EndCheckpoint(taken); break;
             case CheckpointFailed: FailCheckpoint(); break;
             case ListLeases list: list.Reply.TryComplete([.. _applier.Leases.Records.Select(static l => l.Id)]); break;
+            case CaptureState capture when !HasIndex: capture.Fail(EtcdError.TimeoutWaitAppliedIndex); break;
             case CaptureState capture: Capture(capture.Reply); break;
             case CaptureBase capture: capture.Reply.TryComplete(CapturedBase.Of(_applier, _index, _term)); break;
             case ListLeaseKeys list: list.Reply.TryComplete([.. _applier.Leases.KeysOf(list.Id)]); break;
@@ -363,6 +368,19 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
         _listeners.Watch.Tell(WatchEvents.OfBatch(batch.Changes, _settings.SpareBytes) is { } events
             ? new EventsApplied(batch.View, events)
             : (object)new StoreReplaced(batch.View));
+    }
+
+    private void Release()
+    {
+        // Raft sends no entries during an install, but those that wait for a repair still need the index.
+        if (_waiting.Count == 0)
+        {
+            _log.Info("freeing the key index to load a checkpoint; this member serves no reads until it is loaded");
+            _applier.Store.ReleaseIndex();
+            _views.Current = _applier.Store.View;
+        }
+
+        Sender.Tell(new IndexReleased());
     }
 
     private void Replace(ReplaceState replace)

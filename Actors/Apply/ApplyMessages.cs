@@ -9,6 +9,11 @@ namespace ActorEtcd.Apply;
 /// <summary>Install actor to apply actor: replace the state with a checkpoint from the leader. The response is <see cref="StateReplaced"/>.</summary>
 internal sealed record ReplaceState(Applier Applier, CheckpointManifest Manifest) : INodeMessage;
 
+/// <summary>Install actor to apply actor: free the index. The response is <see cref="IndexReleased"/>.</summary>
+internal sealed record ReleaseIndex : INodeMessage;
+
+internal sealed record IndexReleased : INodeMessage;
+
 /// <summary>The apply actor has switched to this checkpoint's state.</summary>
 internal sealed record StateReplaced(CheckpointManifest Manifest) : INodeMessage;
 

@@ -15,7 +15,10 @@ internal readonly record struct AuthSum(ulong Digest, long Bytes)
         ? default
         : new(AuthDigest.Of(role), CostOf(role.Name) + role.Permissions.Sum(CostOf));
 
-    private static long CostOf(string name) => MemoryCost.AuthItem + (sizeof(char) * name.Length);
+    private static long CostOf(string name) => CostOf(sizeof(char) * name.Length);
 
-    private static long CostOf(Permission range) => MemoryCost.AuthItem + range.Key.Length + range.RangeEnd.Length;
+    private static long CostOf(Permission range) => CostOf(range.Key.Length + range.RangeEnd.Length);
+
+    // Half as much again, because users and roles stay in memory while those of a checkpoint are loaded.
+    private static long CostOf(int textBytes) => (MemoryCost.AuthItem + textBytes) * 3L / 2;
 }

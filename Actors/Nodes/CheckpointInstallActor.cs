@@ -1,3 +1,4 @@
+using ActorEtcd.Alarms;
 using ActorEtcd.Apply;
 using ActorEtcd.Auth;
 using ActorEtcd.Log;
@@ -10,7 +11,8 @@ namespace ActorEtcd.Nodes;
 /// <summary>
 /// Replaces this member's log and state with a fetched checkpoint, then stops. Raft applies nothing meanwhile.
 /// <code>
-/// ResettingLog: LogResetDone      the reset is durable; opens the state
+/// ResettingLog: LogResetDone      the reset is durable; opens the state, or first has a large index released
+/// ResettingLog: IndexReleased     opens the state
 /// OpeningState: StateOpened       passes the state to the apply actor
 /// OpeningState: StateCorrupted      asks the root for a repair
 /// OpeningState: SegmentRepaired     opens the state again
@@ -37,14 +39,18 @@ internal sealed class CheckpointInstallActor : UntypedActor
 
     private void ResettingLog(object message)
     {
-        if (message is LogResetDone)
+        switch (message)
         {
-            Open();
-            Become(OpeningState);
-        }
-        else
-        {
-            Unhandled(message);
+            case LogResetDone when !_parts.Memory.HasSpaceForSecondIndex:
+                _parts.Apply.Tell(new ReleaseIndex());
+                break;
+            case LogResetDone or IndexReleased:
+                Open();
+                Become(OpeningState);
+                break;
+            default:
+                Unhandled(message);
+                break;
         }
     }
 
@@ -87,4 +93,5 @@ internal sealed class CheckpointInstallActor : UntypedActor
 }
 
 /// <summary>The components that take part in installing a checkpoint.</summary>
-internal sealed record CheckpointInstallParts(IActorRef Log, IActorRef Opener, IActorRef Apply, IActorRef Raft, IAuthTokens AuthTokens);
+internal sealed record CheckpointInstallParts(
+    IActorRef Log, IActorRef Opener, IActorRef Apply, IActorRef Raft, IAuthTokens AuthTokens, MemoryQuota Memory);

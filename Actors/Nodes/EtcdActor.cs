@@ -160,7 +160,8 @@ internal sealed class EtcdActor : UntypedActor
                 Start(opened);
                 break;
             case InstallCheckpoint install:
-                var parts = new CheckpointInstallParts(_logActor, _opener, _apply, _raft, _settings.AuthTokens);
+                var parts = new CheckpointInstallParts(
+                    _logActor, _opener, _apply, _raft, _settings.AuthTokens, _node!.Memory);
                 Context.ActorOf(CheckpointInstallActor.Props(install.Manifest, parts), $"install-{install.Manifest.Index}");
                 break;
             case MembersChanged changed:

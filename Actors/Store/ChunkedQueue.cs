@@ -23,6 +23,12 @@ internal sealed class ChunkedQueue<T>
         _last.Enqueue(item);
     }
 
+    public void Clear()
+    {
+        _chunks.Clear();
+        _last = null;
+    }
+
     public T Peek() => _chunks.Peek().Peek();
 
     public bool TryPeek(out T item)

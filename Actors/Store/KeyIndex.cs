@@ -15,8 +15,10 @@ internal sealed class KeyIndex
 
     private readonly InnerNode[] _path = new InnerNode[DepthMax];
     private readonly int[] _pathIndex = new int[DepthMax];
+    private readonly LargestLeaf _largest = new();
     private TreeNode _root = new LeafNode(epoch: 0, new RevisionList());
     private long _epoch;
+    private long _bytes;
     private int _depth;
     private LeafNode _leaf;
     private int _index;
@@ -28,13 +30,13 @@ internal sealed class KeyIndex
     public SegmentTable Segments { get; set; } = SegmentTable.Empty;
 
     /// <summary>The <see cref="MemoryCost"/> of all keys and changes.</summary>
-    public long MemoryBytes { get; private set; }
+    public long MemoryBytes => _bytes + (_largest.Changes * MemoryCost.CopiedChange);
 
     /// <summary>The tree as the writer sees it, until the next change.</summary>
     public KeyTree Tree => new(_root, Segments);
 
     /// <summary>The newest change of the sought key, or null.</summary>
-    public RevisionNode? Head => _isFound ? new RevisionNode(Segments, _leaf.Revisions, _leaf.Slots[_index].Head) : null;
+    public RevisionNode? Head => _isFound ? _leaf.HeadOf(_index, Segments) : null;
 
     /// <summary>The index's own copy of the sought key; only when there is a <see cref="Head"/>.</summary>
     public byte[] Key => _leaf.Slots[_index].Key;
@@ -73,7 +75,7 @@ internal sealed class KeyIndex
     public void Push(RevisionEntry change)
     {
         CheckFound();
-        MemoryBytes += MemoryCost.Change;
+        CountChanges(1);
         if (change.IsTombstone || _leaf.Slots[_index].IsTombstone)
         {
             Own();
@@ -93,14 +95,14 @@ internal sealed class KeyIndex
     public void Pop()
     {
         CheckFound();
-        if (_leaf.Revisions[_leaf.Slots[_index].Head].Older == 0)
+        if (ChangeCount() == 1)
         {
             Remove();
             return;
         }
 
         Own();
-        MemoryBytes -= MemoryCost.Change;
+        CountChanges(-1);
         _leaf.Pop(_index);
         UpdatePath();
     }
@@ -110,7 +112,7 @@ internal sealed class KeyIndex
     {
         CheckFound();
         Own();
-        MemoryBytes -= (ChangeCount() - count) * MemoryCost.Change;
+        CountChanges(count - ChangeCount());
         _leaf.KeepNewest(_index, count);
         UpdatePath();
     }
@@ -120,13 +122,14 @@ internal sealed class KeyIndex
     {
         Invariant.Check(!_isFound, "inserted a key that the index holds");
         Own();
-        MemoryBytes += MemoryCost.OfNewKey(key.Length);
+        _bytes += key.Length + MemoryCost.Key;
         if (_leaf.Count == TreeNode.Width)
         {
             InsertSplitting(key, change);
         }
         else
         {
+            CountChanges(1);
             _leaf.Insert(_index, key, change);
             UpdatePath();
         }
@@ -139,7 +142,8 @@ internal sealed class KeyIndex
     {
         CheckFound();
         Own();
-        MemoryBytes -= Key.Length + MemoryCost.Key + (ChangeCount() * MemoryCost.Change);
+        _bytes -= Key.Length + MemoryCost.Key;
+        CountChanges(-ChangeCount());
         _leaf.RemoveAt(_index);
         UpdatePath();
         _isFound = false;
@@ -162,7 +166,14 @@ internal sealed class KeyIndex
         }
     }
 
-    private long ChangeCount() => _leaf.Revisions[_leaf.Slots[_index].Head].Older + 1;
+    private int ChangeCount() => _leaf.HeadOf(_index, Segments).Older + 1;
+
+    // Call it before the sought leaf changes.
+    private void CountChanges(int added)
+    {
+        _bytes += (long)added * MemoryCost.Change;
+        _largest.Resize(_leaf.Kept, _leaf.Kept + added);
+    }
 
     private void CheckFound() => Invariant.Check(_isFound, "changed a key that the index does not hold");
 
@@ -215,19 +226,20 @@ internal sealed class KeyIndex
 
     private void InsertSplitting(byte[] key, RevisionEntry change)
     {
-        // For ascending inserts only the new key moves to the right leaf, so leaves stay full.
-        var right = _leaf.SplitAt(_index == TreeNode.Width ? TreeNode.Width : TreeNode.Width / 2);
-        if (_index > _leaf.Count || right.Count == 0)
+        // Ascending inserts leave the leaves nearly full. The last key moves too: if the gap after it stayed with the
+        // full leaf, each of a descending run of keys in that gap would get a leaf of its own.
+        var left = _leaf;
+        var right = left.SplitAt(_index == TreeNode.Width ? TreeNode.Width - 1 : TreeNode.Width / 2);
+        _largest.Resize(left.Kept + right.Kept, left.Kept);
+        _largest.Resize(0, right.Kept);
+        if (_index > left.Count)
         {
-            right.Insert(_index - _leaf.Count, key, change);
-            (var left, _leaf, _index) = (_leaf, right, _index - _leaf.Count);
-            AddRight(_depth - 1, left, right.Slots[0].Key, right);
+            (_leaf, _index) = (right, _index - left.Count);
         }
-        else
-        {
-            _leaf.Insert(_index, key, change);
-            AddRight(_depth - 1, _leaf, right.Slots[0].Key, right);
-        }
+
+        CountChanges(1);
+        _leaf.Insert(_index, key, change);
+        AddRight(_depth - 1, left, right.Slots[0].Key, right);
     }
 
     // Invariant: left is the child that the path names at this level, changed in place; right is new beside it.
@@ -292,7 +304,10 @@ internal sealed class KeyIndex
         var right = parent.Slots[leftIndex + 1];
         if (left is LeafNode leaf)
         {
-            leaf.TakeAll((LeafNode)right.Child);
+            var taken = (LeafNode)right.Child;
+            _largest.Resize(leaf.Kept, leaf.Kept + taken.Kept);
+            _largest.Resize(taken.Kept, 0);
+            leaf.TakeAll(taken);
         }
         else
         {

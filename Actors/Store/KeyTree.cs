@@ -24,7 +24,7 @@ internal readonly struct KeyTree(TreeNode root, SegmentTable segments)
 
         var leaf = (LeafNode)node;
         var index = leaf.LowerBound(key);
-        return leaf.Holds(index, key) ? NodeOf(leaf, index) : null;
+        return leaf.Holds(index, key) ? leaf.HeadOf(index, segments) : null;
     }
 
     /// <summary>The number of live keys below the given one.</summary>
@@ -124,7 +124,7 @@ internal readonly struct KeyTree(TreeNode root, SegmentTable segments)
         var last = range.IsUnbounded ? leaf.Count : leaf.LowerBound(range.End);
         for (var index = first; index < last; index++)
         {
-            if (!visitor.Visit(leaf.Slots[index].Key, NodeOf(leaf, index)))
+            if (!visitor.Visit(leaf.Slots[index].Key, leaf.HeadOf(index, segments)))
             {
                 return false;
             }
@@ -132,6 +132,4 @@ internal readonly struct KeyTree(TreeNode root, SegmentTable segments)
 
         return last == leaf.Count;
     }
-
-    private RevisionNode NodeOf(LeafNode leaf, int index) => new(segments, leaf.Revisions, leaf.Slots[index].Head);
 }

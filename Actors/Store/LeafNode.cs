@@ -5,8 +5,8 @@ internal sealed class LeafNode(long epoch, RevisionList revisions) : TreeNode(ep
 {
     private LeafSlots _slots;
 
-    // The number of reachable changes. The list may also hold compacted ones.
-    private int _kept;
+    /// <summary>The number of reachable changes. The list may also hold compacted ones.</summary>
+    public int Kept { get; private set; }
 
     /// <summary>The changes of this leaf's keys. Copies and split halves of a leaf may share the list.</summary>
     public RevisionList Revisions { get; private set; } = revisions;
@@ -17,7 +17,7 @@ internal sealed class LeafNode(long epoch, RevisionList revisions) : TreeNode(ep
 
     public override LeafNode Clone(long epoch)
     {
-        var copy = new LeafNode(epoch, Revisions) { Count = Count, Live = Live, Skip = Skip, _kept = _kept };
+        var copy = new LeafNode(epoch, Revisions) { Count = Count, Live = Live, Skip = Skip, Kept = Kept };
         Slots.CopyTo(copy.All);
         return copy;
     }
@@ -59,13 +59,16 @@ internal sealed class LeafNode(long epoch, RevisionList revisions) : TreeNode(ep
     public bool Holds(int index, ReadOnlySpan<byte> key) =>
         index < Count && _slots[index].Key.AsSpan().SequenceEqual(key);
 
+    public RevisionNode HeadOf(int index, SegmentTable segments) =>
+        new(segments, Revisions, Slots[index].Head, Slots[index].Dropped);
+
     public void Insert(int index, byte[] key, RevisionEntry change)
     {
         All[index..Count].CopyTo(All[(index + 1)..]);
         ref var slot = ref _slots[index];
         slot = new LeafSlot { Digest = KeyDigest.Of(key, Skip), Key = key };
         slot.SetHead(Revisions.Add(change, RevisionList.None), change.IsTombstone);
-        _kept++;
+        Kept++;
         Count++;
         var common = Count == 1 ? key.Length : key.AsSpan().CommonPrefixLength(_slots[index == 0 ? 1 : 0].Key);
         if (common < Skip || Count == 1)
@@ -78,7 +81,7 @@ internal sealed class LeafNode(long epoch, RevisionList revisions) : TreeNode(ep
 
     public void RemoveAt(int index)
     {
-        _kept -= ChangesOf(Slots.Slice(index, 1));
+        Kept -= ChangesOf(Slots.Slice(index, 1));
         Live -= _slots[index].IsTombstone ? 0 : 1;
         All[(index + 1)..Count].CopyTo(All[index..]);
         Count--;
@@ -92,23 +95,28 @@ internal sealed class LeafNode(long epoch, RevisionList revisions) : TreeNode(ep
         ref var slot = ref _slots[index];
         Live += (change.IsTombstone ? 0 : 1) - (slot.IsTombstone ? 0 : 1);
         slot.SetHead(Revisions.Add(change, slot.Head), change.IsTombstone);
-        _kept++;
+        Kept++;
     }
 
     /// <summary>Removes the newest change of a key that has older ones.</summary>
-    public void Pop(int index) => SetHead(index, Revisions[_slots[index].Head].Prev);
-
-    /// <summary>Keeps only the given number of newest changes of a key.</summary>
-    public void KeepNewest(int index, int count) =>
-        SetHead(index, Revisions.AddNewest(Revisions, _slots[index].Head, count));
-
-    private void SetHead(int index, int head)
+    public void Pop(int index)
     {
         ref var slot = ref _slots[index];
-        ref readonly var change = ref Revisions[head];
-        Live += (change.IsTombstone ? 0 : 1) - (slot.IsTombstone ? 0 : 1);
-        _kept += change.Older - Revisions[slot.Head].Older;
-        slot.SetHead(head, change.IsTombstone);
+        var head = Revisions[slot.Head].Prev;
+        var isTombstone = Revisions[head].IsTombstone;
+        Live += (isTombstone ? 0 : 1) - (slot.IsTombstone ? 0 : 1);
+        Kept--;
+        slot.SetHead(head, isTombstone);
+        Tidy();
+    }
+
+    /// <summary>Keeps only the given number of newest changes of a key.</summary>
+    public void KeepNewest(int index, int count)
+    {
+        // They stay in place. With a copy of them, a compaction would enlarge the index just when the memory is full.
+        var dropped = ChangesOf(Slots.Slice(index, 1)) - count;
+        _slots[index].Dropped += dropped;
+        Kept -= dropped;
         Tidy();
     }
 
@@ -116,7 +124,7 @@ internal sealed class LeafNode(long epoch, RevisionList revisions) : TreeNode(ep
     {
         var added = All.Slice(Count, right.Count);
         right.Slots.CopyTo(added);
-        if (right._kept <= _kept)
+        if (right.Kept <= Kept)
         {
             Move(added, right.Revisions, Revisions);
         }
@@ -126,7 +134,7 @@ internal sealed class LeafNode(long epoch, RevisionList revisions) : TreeNode(ep
             Revisions = right.Revisions;
         }
 
-        _kept += right._kept;
+        Kept += right.Kept;
         Count += right.Count;
         Live += right.Live;
         RecomputeDigest();
@@ -144,14 +152,14 @@ internal sealed class LeafNode(long epoch, RevisionList revisions) : TreeNode(ep
             right.Live += slot.IsTombstone ? 0 : 1;
         }
 
-        right._kept = ChangesOf(moved);
+        right.Kept = ChangesOf(moved);
         moved.Clear();
         Count = index;
         Live -= right.Live;
-        _kept -= right._kept;
+        Kept -= right.Kept;
 
         // The side with fewer changes gets a list of its own: a key with a long history is not copied with each split near it.
-        var smaller = right._kept <= _kept ? right : this;
+        var smaller = right.Kept <= Kept ? right : this;
         var own = new RevisionList();
         Move(smaller.Slots, Revisions, own);
         smaller.Revisions = own;
@@ -167,16 +175,16 @@ internal sealed class LeafNode(long epoch, RevisionList revisions) : TreeNode(ep
         var changes = 0;
         foreach (ref readonly var slot in slots)
         {
-            changes += Revisions[slot.Head].Older + 1;
+            changes += Revisions[slot.Head].Older + 1 - slot.Dropped;
         }
 
         return changes;
     }
 
-    // The cost of copying is amortized over the dropped changes.
+    // The cost of copying is amortized over the dropped changes. MemoryCost.Change allows for those that remain.
     private void Tidy()
     {
-        if (2 * (Revisions.Count - _kept) > _kept + RevisionList.ChunkLength)
+        if (Revisions.Count - Kept > (Kept / 4) + (RevisionList.ChunkLength / 2))
         {
             var tidied = new RevisionList();
             Move(Slots, Revisions, tidied);
@@ -188,7 +196,8 @@ internal sealed class LeafNode(long epoch, RevisionList revisions) : TreeNode(ep
     {
         foreach (ref var slot in slots)
         {
-            slot.SetHead(to.AddNewest(from, slot.Head, from[slot.Head].Older + 1), slot.IsTombstone);
+            slot.SetHead(to.AddNewest(from, slot.Head, from[slot.Head].Older + 1 - slot.Dropped), slot.IsTombstone);
+            slot.Dropped = 0;
         }
     }
 

@@ -8,6 +8,9 @@ internal struct LeafSlot
     public ulong Digest;
     public byte[] Key;
 
+    /// <summary>How many of the oldest changes in the key's chain are compacted. Older views still read them.</summary>
+    public int Dropped;
+
     // Twice the index of the change in the leaf's list, and one more for a tombstone.
     private int _head;
 

@@ -7,7 +7,13 @@ internal sealed partial class MvccStore
 {
     // Keys with a superseded change or a tombstone, in revision order. Compaction visits only these, so its cost depends on the garbage
     // and not on the size of the store.
+    //
+    // Invariant: each tombstone is queued, and so is the second change of each key whose first is a put. No compaction
+    // removes a later change without these, so the queues need not grow with every put.
     private readonly ChunkedQueue<Garbage> _garbage = new();
+
+    // The puts that a compaction has made the second change of their key. They arrive in no order.
+    private readonly PriorityQueue<byte[], long> _revisits = new();
 
     // A tombstone at the compact revision itself stays until the next compaction, since watchers may begin there.
     private readonly ChunkedQueue<Garbage> _tombstonesAtCompaction = new();
@@ -19,6 +25,7 @@ internal sealed partial class MvccStore
     /// <summary>Whether superseded changes remain to be removed.</summary>
     public bool IsCompacting =>
         (_garbage.TryPeek(out var next) && next.Main <= _compactRevision)
+        || (_revisits.TryPeek(out _, out var main) && main <= _compactRevision)
         || (_tombstonesAtCompaction.TryPeek(out next) && next.Main < _compactRevision);
 
     /// <summary>The number of superseded changes removed since the store was opened.</summary>
@@ -39,6 +46,14 @@ internal sealed partial class MvccStore
         while (items < itemsMax && IsCompacting)
         {
             // An item is dequeued only after success, because a corrupt record may force a retry.
+            if (_revisits.TryPeek(out var key, out var main) && main <= _compactRevision)
+            {
+                // What the cut queues lies above the compact revision, so this item stays the first.
+                items += 1 + CutHistory(new Garbage(main, key));
+                _revisits.Dequeue();
+                continue;
+            }
+
             var queue = _tombstonesAtCompaction.TryPeek(out var tombstone) && tombstone.Main < _compactRevision
                 ? _tombstonesAtCompaction
                 : _garbage;
@@ -47,7 +62,21 @@ internal sealed partial class MvccStore
             _keptTombstoneBytes -= queue == _tombstonesAtCompaction ? MemoryCost.OfNewKey(done.Key.Length) : 0;
         }
 
+        if (_revisits.Count < _revisits.Capacity / 4)
+        {
+            _revisits.TrimExcess();
+        }
+
         return IsCompacting;
+    }
+
+    // Requires that the index has sought the key, and does not have the change yet.
+    private void ScheduleCut(long main, byte[] key, bool isTombstone)
+    {
+        if (isTombstone || _index.Head is { Older: 0, IsTombstone: false })
+        {
+            _garbage.Enqueue(new Garbage(main, key));
+        }
     }
 
     private void KeepTombstone(Garbage tombstone)
@@ -110,6 +139,11 @@ internal sealed partial class MvccStore
         else
         {
             _index.KeepNewest(remaining);
+        }
+
+        if (remaining > 1 && _index.Head?.WithOlder(1) is { IsTombstone: false } second)
+        {
+            _revisits.Enqueue(key, second.Main);
         }
 
         return work + remaining;

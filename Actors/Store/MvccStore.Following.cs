@@ -149,11 +149,6 @@ internal sealed partial class MvccStore
         var frame = segment.Reserve(length);
         record.Record.Span.CopyTo(frame[RecordFrame.HeaderSize..]);
         var key = _index.Head is null ? kv.Key.ToArray() : _index.Key;
-        if (before.Version > 0)
-        {
-            _garbage.Enqueue(new Garbage(record.Revision.Main, key));
-        }
-
         var (revision, stored) = AppendFrame(segment, frame, key, record.IsTombstone, Generation.Of(kv));
         _changes.Add(new StoreChange(revision, key, stored, previousLease, kv.Lease, record.IsTombstone));
         return true;
@@ -165,15 +160,11 @@ internal sealed partial class MvccStore
         var kv = KeyValue.Parse(frame.Payload);
         _index.Seek(kv.Key);
         var head = _index.Head;
-        var (before, previousLease) = StateOf(head);
+        var (_, previousLease) = StateOf(head);
         CountForQuotas(kv, frame.PayloadLength, frame.IsTombstone);
         SettleQuotas();
         var key = head is null ? kv.Key.ToArray() : _index.Key;
-        if (frame.IsTombstone || before.Version > 0)
-        {
-            _garbage.Enqueue(new Garbage(frame.Main, key));
-        }
-
+        ScheduleCut(frame.Main, key, frame.IsTombstone);
         var change = new RevisionEntry(frame.Revision, frame.IsTombstone, Generation.Of(kv), SegmentTable.PlaceOf(segment, offset));
         if (head is null)
         {

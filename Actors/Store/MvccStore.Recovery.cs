@@ -112,7 +112,7 @@ internal sealed partial class MvccStore
         var place = SegmentTable.PlaceOf(segment, offset);
         var change = new RevisionEntry(frame.Revision, frame.IsTombstone, Generation.Of(kv), place);
         var key = head is null ? kv.Key.ToArray() : _index.Key;
-        NoteGarbage(frame, key, head);
+        NoteGarbage(frame, key);
         if (head is null)
         {
             _index.Insert(key, change);
@@ -126,14 +126,11 @@ internal sealed partial class MvccStore
         }
     }
 
-    private void NoteGarbage(RecordFrame frame, byte[] key, RevisionNode? head)
+    private void NoteGarbage(RecordFrame frame, byte[] key)
     {
         if (frame.Main > _compactRevision)
         {
-            if (frame.IsTombstone || head is { IsTombstone: false })
-            {
-                _garbage.Enqueue(new Garbage(frame.Main, key));
-            }
+            ScheduleCut(frame.Main, key, frame.IsTombstone);
         }
         else if (frame.IsTombstone)
         {

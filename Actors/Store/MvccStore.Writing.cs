@@ -42,11 +42,6 @@ internal sealed partial class MvccStore
         KeyValueEncoding.Write(
             frame[RecordFrame.HeaderSize..], request.Key.Span, create, main, version, value, lease);
         var key = head is null ? request.Key.ToArray() : _index.Key;
-        if (before.Version > 0)
-        {
-            _garbage.Enqueue(new Garbage(main, key));
-        }
-
         var (revision, record) = AppendFrame(segment, frame, key, tombstone: false, generation);
         _changes.Add(new StoreChange(revision, key, record, previous.Lease, lease, IsTombstone: false));
         var hasPrevKv = request.PrevKv && before.Version > 0;
@@ -99,7 +94,6 @@ internal sealed partial class MvccStore
         var frame = segment.Reserve(RecordFrame.HeaderSize + size);
         KeyValueEncoding.Write(frame[RecordFrame.HeaderSize..], key.Span, 0, 0, 0, default, LeaseId.None);
         var ownKey = _index.Key;
-        _garbage.Enqueue(new Garbage(_revision + 1, ownKey));
         var (revision, record) = AppendFrame(segment, frame, ownKey, tombstone: true, default);
         if (many is null)
         {
@@ -131,6 +125,7 @@ internal sealed partial class MvccStore
         segment.CountLive(frame.Length);
         var revision = new Revision(main, _sub++);
         var change = new RevisionEntry(revision, tombstone, generation, SegmentTable.PlaceOf(segment, offset));
+        ScheduleCut(main, key, tombstone);
         if (_index.Head is null)
         {
             _index.Insert(key, change);

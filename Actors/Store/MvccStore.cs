@@ -16,8 +16,8 @@ internal sealed partial class MvccStore
     private readonly ISegmentStorage _storage;
     private readonly ILeaseSet _leases;
     private readonly StoreSettings _settings;
-    private readonly KeyIndex _index = new();
     private readonly ImmutableArray<StoreChange>.Builder _changes = ImmutableArray.CreateBuilder<StoreChange>();
+    private KeyIndex _index = new();
 
     // In order of revision; the last one is appended to unless it is sealed.
     private ImmutableArray<Segment> _segments = [];
@@ -142,6 +142,7 @@ internal sealed partial class MvccStore
     public PublishedBatch Publish(long appliedIndex, long term)
     {
         Invariant.Check(_sub == 0, $"published in the middle of a request, after {_sub} changes");
+        Invariant.Check(_view.HasIndex, $"published entry {appliedIndex} after the index was released");
         var view = NewView(appliedIndex, term);
         _newCompactions = [];
         var changes = _changes.Capacity > SpareItemsMax ? _changes.DrainToImmutable() : _changes.ToImmutable();
@@ -160,6 +161,17 @@ internal sealed partial class MvccStore
         {
             StagedSegments = _staged.Count,
         };
+    }
+
+    /// <summary>Frees the index for that of the store that replaces this one. Nothing may change afterwards.</summary>
+    public void ReleaseIndex()
+    {
+        _index = new KeyIndex();
+        _garbage.Clear();
+        _tombstonesAtCompaction.Clear();
+        _revisits.Clear();
+        _revisits.TrimExcess();
+        Volatile.Write(ref _view, _view.WithoutIndex());
     }
 
     /// <summary>Drops all segments except those of the store that replaces this one.</summary>

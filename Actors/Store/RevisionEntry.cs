@@ -1,8 +1,11 @@
+using System.Runtime.InteropServices;
+
 namespace ActorEtcd.Store;
 
 /// <summary>
 /// One change of a key in the index. Immutable except for <see cref="Place"/>, which changes when the segment is rewritten.
 /// </summary>
+[StructLayout(LayoutKind.Auto)] // Padding would otherwise make its 40 bytes 48.
 internal struct RevisionEntry(Revision revision, bool tombstone, Generation generation, long place)
 {
     private const uint TombstoneFlag = 1;
@@ -32,7 +35,7 @@ internal struct RevisionEntry(Revision revision, bool tombstone, Generation gene
         ? null
         : new Generation(Main - _age, _version, (_subAndFlags & LeaseFlag) != 0);
 
-    /// <summary>The number of older changes of the key in the index. If it is 0, the two links below are undefined.</summary>
+    /// <summary>The number of older changes of the key in its list. With 0, the two links below are undefined.</summary>
     public int Older { get; set; }
 
     /// <summary>The next older change.</summary>

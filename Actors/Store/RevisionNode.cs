@@ -4,7 +4,7 @@ namespace ActorEtcd.Store;
 /// A cursor on one change of a key, leading to older changes and to the record. It stays valid when newer changes are added or the
 /// record moves.
 /// </summary>
-internal readonly struct RevisionNode(SegmentTable segments, RevisionList list, int index)
+internal readonly struct RevisionNode(SegmentTable segments, RevisionList list, int index, int dropped)
 {
     /// <summary>The position in the leaf's list.</summary>
     public int Index => index;
@@ -21,7 +21,7 @@ internal readonly struct RevisionNode(SegmentTable segments, RevisionList list, 
     public Generation Generation => list[index].Generation ?? Generation.Of(KeyValue.Parse(Record().Span));
 
     /// <summary>How many older changes of the key there are.</summary>
-    public int Older => list[index].Older;
+    public int Older => list[index].Older - dropped;
 
     public RevisionNode? Prev => Older == 0 ? null : Other(list[index].Prev);
 
@@ -52,13 +52,25 @@ internal readonly struct RevisionNode(SegmentTable segments, RevisionList list, 
                 return Other(at);
             }
 
-            if (entry.Older == 0)
+            if (entry.Older <= dropped)
             {
                 return null;
             }
 
             at = list[entry.Jump].Main > main ? entry.Jump : entry.Prev;
         }
+    }
+
+    /// <summary>The change that has the given number of older ones, which must not exceed this one's.</summary>
+    public RevisionNode WithOlder(int older)
+    {
+        var (at, depth) = (index, older + dropped);
+        while (list[at].Older > depth)
+        {
+            at = list[list[at].Jump].Older >= depth ? list[at].Jump : list[at].Prev;
+        }
+
+        return Other(at);
     }
 
     /// <summary>Exactly this change, or null.</summary>
@@ -73,5 +85,5 @@ internal readonly struct RevisionNode(SegmentTable segments, RevisionList list, 
         return node is { } found && found.Main == main && found.Sub == sub ? found : null;
     }
 
-    private RevisionNode Other(int other) => new(segments, list, other);
+    private RevisionNode Other(int other) => new(segments, list, other, dropped);
 }

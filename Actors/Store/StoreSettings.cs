@@ -13,5 +13,5 @@ public sealed record StoreSettings
     public double RewriteLiveRatio { get; init; } = 0.5;
 
     /// <summary>The part of the heap limit that the replicated state may take.</summary>
-    internal int MemoryQuotaPercent { get; init; } = 25;
+    internal int MemoryQuotaPercent { get; init; } = 40;
 }

@@ -11,11 +11,11 @@ namespace ActorEtcd.Store;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StoreView
 {
-    private readonly KeyTree _keys;
     private readonly ImmutableArray<Segment> _segments;
 
     /// <summary>The published length of the last segment, which the writer may have taken further since.</summary>
     private readonly int _lastLength;
+    private KeyTree? _keys;
 
     internal StoreView(
         KeyTree keys,
@@ -27,6 +27,7 @@ public sealed class StoreView
         StoreSize size)
     {
         _keys = keys;
+        KeyCount = keys.Live;
         _segments = keys.Segments.All;
         _lastLength = _segments.IsEmpty ? 0 : _segments[^1].Length;
         Revision = revision;
@@ -72,20 +73,33 @@ public sealed class StoreView
     internal ImmutableArray<(long Previous, long Revision)> NewCompactions { get; init; } = [];
 
     /// <summary>The number of live keys.</summary>
-    public int KeyCount => _keys.Live;
+    public int KeyCount { get; }
+
+    /// <summary>False while a checkpoint is loaded in place of this store. Reads of keys then throw.</summary>
+    internal bool HasIndex => _keys is not null;
+
+    // etcd's clients try another member after this error.
+    private KeyTree Keys => _keys ?? throw new EtcdException(EtcdError.TimeoutWaitAppliedIndex);
+
+    internal StoreView WithoutIndex()
+    {
+        var copy = (StoreView)MemberwiseClone();
+        copy._keys = null;
+        return copy;
+    }
 
     /// <summary>Throws <see cref="EtcdException"/> with FutureRev or Compacted.</summary>
     public RangeResult Range(RangeRequest request) =>
-        RangeEvaluation.Run(_keys, request, Revision, CompactRevision);
+        RangeEvaluation.Run(Keys, request, Revision, CompactRevision);
 
     /// <summary>Evaluates a transaction that only reads. Throws <see cref="EtcdException"/> with FutureRev or Compacted.</summary>
-    internal TxnResult Txn(TxnRequest request) => TxnReads.Run(_keys, request, Revision, CompactRevision);
+    internal TxnResult Txn(TxnRequest request) => TxnReads.Run(Keys, request, Revision, CompactRevision);
 
     /// <summary>The record of a key at a revision (0: newest); false when it does not exist there.</summary>
     internal bool TryGet(Bytes key, long revision, out ReadOnlyMemory<byte> record)
     {
         CheckReadable(revision);
-        var head = _keys.Find(key.Span);
+        var head = Keys.Find(key.Span);
         if (head?.At(revision <= 0 ? Revision : revision) is { IsTombstone: false } node)
         {
             record = node.Record();
@@ -97,14 +111,14 @@ public sealed class StoreView
     }
 
     /// <summary>Whether the view's newest revision deleted the key.</summary>
-    internal bool IsDeletedLast(Bytes key) => _keys.Find(key.Span)?.At(Revision) is { IsTombstone: true } node && node.Main == Revision;
+    internal bool IsDeletedLast(Bytes key) => Keys.Find(key.Span)?.At(Revision) is { IsTombstone: true } node && node.Main == Revision;
 
     /// <summary>
     /// A key's record before a revision; empty if it did not exist. Valid for the revisions that this view added, even if the same
     /// batch compacted them.
     /// </summary>
     internal ReadOnlyMemory<byte> RecordBefore(Bytes key, long revision) =>
-        _keys.Find(key.Span)?.At(revision - 1) is { IsTombstone: false } node ? node.Record() : default;
+        Keys.Find(key.Span)?.At(revision - 1) is { IsTombstone: false } node ? node.Record() : default;
 
     /// <summary>
     /// The changes from a main revision to another, both included, in order. At the compact revision itself only
@@ -122,7 +136,7 @@ public sealed class StoreView
 
     /// <summary>Like <see cref="Events"/>, but may omit the changes of keys outside the range.</summary>
     internal IEnumerable<StoreRecord> EventsCovering(KeyBounds range, long fromRevision, long toRevision) =>
-        fromRevision > CompactRevision && RangeHistory.Find(_keys, range, fromRevision, Math.Min(toRevision, Revision)) is { } changes
+        fromRevision > CompactRevision && RangeHistory.Find(Keys, range, fromRevision, Math.Min(toRevision, Revision)) is { } changes
             ? changes.Select(static change => new StoreRecord(change.Revision, change.Record(), change.IsTombstone))
             : Events(fromRevision, toRevision);
 
@@ -142,17 +156,17 @@ public sealed class StoreView
     {
         CheckReadable(revision);
         var at = revision <= 0 ? Revision : revision;
-        return new KvHash(KvHasher.Hash(this, _keys, CompactRevision, at), CompactRevision, at);
+        return new KvHash(KvHasher.Hash(this, Keys, CompactRevision, at), CompactRevision, at);
     }
 
     /// <summary>The hash that an etcd with this history reports, if it is compacted at least as far as this view.</summary>
     /// <inheritdoc cref="KvHasher.Hash"/>
     internal uint HashKvOfSource(long revision, long compactRevision, long bumpedRevision)
-        => KvHasher.Hash(this, _keys, compactRevision, revision, bumpedRevision);
+        => KvHasher.Hash(this, Keys, compactRevision, revision, bumpedRevision);
 
     /// <summary>What <see cref="HashKv"/> gave at the revision of one of <see cref="NewCompactions"/>, just before it.</summary>
     internal KvHash HashKvBefore((long Previous, long Revision) compaction)
-        => new(KvHasher.Hash(this, _keys, compaction.Previous, compaction.Revision), compaction.Previous, compaction.Revision);
+        => new(KvHasher.Hash(this, Keys, compaction.Previous, compaction.Revision), compaction.Previous, compaction.Revision);
 
     /// <summary>
     /// Reports the size of each key in the range, in order and including deleted ones, and returns the number of their records. The
@@ -161,7 +175,7 @@ public sealed class StoreView
     internal long MeasureKeys(KeyBounds range, Action<Bytes, KeySize> measured)
     {
         var visitor = new KeySizeVisitor(Revision, measured);
-        _keys.Visit(range, ref visitor);
+        Keys.Visit(range, ref visitor);
         return visitor.Records;
     }
 
@@ -169,12 +183,13 @@ public sealed class StoreView
     internal long CountIndexed(KeyBounds range, long limit)
     {
         var counter = new Countdown { Left = limit };
-        _keys.Visit(range, ref counter);
+        Keys.Visit(range, ref counter);
         return limit - counter.Left;
     }
 
-    /// <summary>Reads only the length, without verifying the record; 0 if the key has none.</summary>
-    internal int NewestRecordBytesOf(Bytes key) => _keys.Find(key.Span)?.At(Revision) is { } node ? KeySizeVisitor.LengthOf(node) : 0;
+    /// <summary>Reads only the length, without verifying the record; 0 if the key has none or is unknown.</summary>
+    internal int NewestRecordBytesOf(Bytes key) =>
+        _keys?.Find(key.Span)?.At(Revision) is { } node ? KeySizeVisitor.LengthOf(node) : 0;
 
     /// <summary>A hash of all that is stored, for Maintenance.Hash.</summary>
     internal uint Hash() => HashKv(0).Hash;
@@ -243,7 +258,7 @@ public sealed class StoreView
 
     private bool IsKept(StoreRecord record)
     {
-        return _keys.Find(record.Key)?.At(CompactRevision) is { } newest
+        return Keys.Find(record.Key)?.At(CompactRevision) is { } newest
             && newest.Revision == record.Revision
             && (!record.IsTombstone || record.Revision.Main == CompactRevision);
     }

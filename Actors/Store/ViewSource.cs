@@ -19,7 +19,7 @@ internal sealed class ViewSource(StoreView initial)
         get => _current;
         set
         {
-            if (!value.NewCompactions.IsEmpty)
+            if (value is { NewCompactions.IsEmpty: false, HasIndex: true })
             {
                 Compacted?.Invoke(value);
                 HistoryShrank?.Invoke();

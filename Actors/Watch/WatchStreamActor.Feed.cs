@@ -127,12 +127,12 @@ internal sealed partial class WatchStreamActor
     }
 
     /// <summary>Sends history from the watcher's cursor through <paramref name="last"/>, or less if the slice budget runs out.</summary>
-    /// <returns>False if the watcher must wait for a corrupt record to be repaired, or for memory.</returns>
+    /// <returns>False if the watcher must wait for the repair of a record, for memory or for a checkpoint.</returns>
     private bool Deliver(Watcher watcher, StoreView view, long last)
     {
         try
         {
-            var hasMemory = _history.Deliver(view, watcher, last);
+            var hasMemory = view.HasIndex && _history.Deliver(view, watcher, last);
             watcher.RetryBudget?.Pass();
             if (!hasMemory && _history.IsStuck(watcher))
             {

@@ -69,7 +69,7 @@ public sealed class EtcdOptions
     /// <summary>The storage quota in live bytes.</summary>
     public long? QuotaBytes { get; set; }
 
-    /// <summary>The part of the heap limit for the key index, leases and users, from 1 to 100; 25 by default.</summary>
+    /// <summary>The part of the heap limit for the key index, leases and users, from 1 to 100; 40 by default.</summary>
     public int? MemoryQuotaPercent { get; set; }
 
     /// <summary>Directory of the write-ahead log, for example on its own disk. By default it is in the data directory.</summary>
@@ -120,7 +120,7 @@ public sealed class EtcdOptions
     /// <summary>Compacts all but this many revisions, every five minutes; 0 for no retention by count.</summary>
     public long? RetentionRevisions { get; set; }
 
-    /// <summary>Compacts the cluster's history near this node's quota, even within a retention. On by default.</summary>
+    /// <summary>Compacts the cluster's history near this node's quota, despite any retention. On by default.</summary>
     public bool? CompactNearQuota { get; set; }
 
     /// <summary>Compares this member's data with its peers' before serving.</summary>

@@ -168,11 +168,11 @@ public sealed class SpaceAlarmActorSpec : LongTimeoutTestKit
     [InlineData(true)]
     public void Full_memory_raises_the_alarm_unless_the_rest_of_the_log_compacts_it(bool compacts)
     {
-        _views.Current = _applied.Apply([.. Enumerable.Repeat(AppliedStore.Put("a", ""), 2000)]).View;
+        _views.Current = _applied.Apply([.. Enumerable.Repeat(AppliedStore.Put("a", ""), 3000)]).View;
         Pass(SpaceAlarmSettings.CheckInterval);
         var barrier = _gateway.ExpectMsg<AwaitRead>();
 
-        _views.Current = _applied.Apply(compacts ? new CompactionRequest(2000) : AppliedStore.Put("a", "")).View;
+        _views.Current = _applied.Apply(compacts ? new CompactionRequest(3000) : AppliedStore.Put("a", "")).View;
         barrier.Read.TryComplete(true);
         Settle();
         Assert.Equal(!compacts, _gateway.HasMessages);

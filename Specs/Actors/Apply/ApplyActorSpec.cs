@@ -261,6 +261,30 @@ public sealed class ApplyActorSpec : LongTimeoutTestKit
     }
 
     [Fact]
+    public void Released_index_fails_reads_and_pauses_maintenance_until_the_state_is_replaced()
+    {
+        var read = new RangeRequest { Key = "a" };
+        Commit(AppliedStore.Put("a", "1"), AppliedStore.Put("a", "2"), new CompactionRequest(3));
+        CheckpointIsQuiet();
+        var before = _views.Current;
+
+        _apply.Tell(new ReleaseIndex(), TestActor);
+        ExpectMsg<IndexReleased>();
+        _apply.Tell(new Defragment(new Pending<bool>()));
+        CheckpointIsQuiet();
+
+        var refusal = Assert.Throws<EtcdException>(() => _views.Current.Range(read));
+        Assert.Equal((EtcdError.TimeoutWaitAppliedIndex, 3), (refusal.Error, _views.Current.Revision));
+        Assert.Single(before.Range(read).Kvs);
+
+        var leader = new AppliedStore();
+        leader.Apply([.. Enumerable.Repeat(AppliedStore.Put("a", "3"), 5)]);
+        _apply.Tell(new ReplaceState(leader.Applier, leader.Checkpoint()), TestActor);
+        ExpectMsg<StateReplaced>();
+        Assert.Single(_views.Current.Range(read).Kvs);
+    }
+
+    [Fact]
     public void Segments_of_a_replaced_store_are_given_up()
     {
         CommitPuts(3);

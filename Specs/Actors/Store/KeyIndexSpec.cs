@@ -120,6 +120,45 @@ public class KeyIndexSpec
     }
 
     [Fact]
+    public void Largest_leaf_counts_for_its_copy_through_a_split_a_join_and_a_compaction()
+    {
+        const int History = 4096;
+        var index = new KeyIndex();
+        foreach (var key in Enumerable.Range(0, TreeNode.Width))
+        {
+            Add(key, changes: key is 0 or TreeNode.Width - 1 ? History : 1);
+        }
+
+        Assert.Equal(2 * History, CopiedChanges(keys: TreeNode.Width, histories: 2));
+        Add(TreeNode.Width, changes: 1);
+        Assert.Equal(History, CopiedChanges(keys: TreeNode.Width + 1, histories: 2));
+        foreach (var key in Enumerable.Range(1, TreeNode.Width - 2))
+        {
+            index.Seek([(byte)key]);
+            index.Remove();
+        }
+
+        Assert.Equal(2 * History, CopiedChanges(keys: 3, histories: 2));
+        index.Seek([0]);
+        index.KeepNewest(1);
+        Assert.Equal(History, CopiedChanges(keys: 3, histories: 1));
+
+        long CopiedChanges(int keys, int histories)
+            => (index.MemoryBytes - (keys * MemoryCost.OfNewKey(1)) - (histories * (History - 1) * MemoryCost.Change))
+                / MemoryCost.CopiedChange;
+
+        void Add(int key, int changes)
+        {
+            index.Seek([(byte)key]);
+            index.Insert([(byte)key], default);
+            for (var change = 1; change < changes; change++)
+            {
+                index.Push(default);
+            }
+        }
+    }
+
+    [Fact]
     public async Task Readers_see_whole_batches_while_the_writer_continues()
     {
         // Every batch is a transaction that writes the same number to all keys; a compaction and a rewrite run along.

@@ -76,9 +76,10 @@ internal sealed class NodeInfo(EtcdNode node, string version) : IServerInfo
             await node.RangeAsync(ProbeRequest, Credentials.Internal);
             return null;
         }
-        catch (EtcdException refusal) when (serializable && refusal.Error == EtcdError.StandbyLoading)
+        catch (EtcdException refusal)
+            when (serializable && refusal.Error is EtcdError.StandbyLoading or EtcdError.TimeoutWaitAppliedIndex)
         {
-            // Liveness probes read this way, and a restart would only delay the copy.
+            // Liveness probes read this way, and a restart would only delay the copy or the checkpoint.
             return null;
         }
         catch (EtcdException refusal)

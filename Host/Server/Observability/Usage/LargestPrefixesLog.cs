@@ -40,7 +40,7 @@ internal sealed class LargestPrefixesLog(SizeCache sizes, Func<long> v2Bytes, Lo
                 ("history-bytes", found.Total.HistoryBytes),
                 ("v2-bytes", v2Bytes()));
         }
-        catch (Exception failure) when (failure is GrpcStatusException or CorruptedDataException)
+        catch (Exception failure) when (failure is GrpcStatusException or CorruptedDataException or EtcdException)
         {
             log.Write(LogSeverity.Warn, Caller, "failed to find the largest prefixes; run 'etcdctl top'", ("error", failure.Message));
         }

@@ -1,6 +1,7 @@
 using ActorEtcd.Apply;
 using ActorEtcd.Auth;
 using ActorEtcd.Client;
+using ActorEtcd.Host.Server.Api.Services;
 using ActorEtcd.Messages;
 using ActorEtcd.Specs.Actors.Client;
 using ActorEtcd.Specs.Actors.Watch;
@@ -41,7 +42,7 @@ public sealed class MemoryQuotaSpec : NodeSpecBase
         });
 
         Assert.Equal(EtcdError.NoSpace, refusal);
-        Assert.InRange(node.MemoryBytes, Quota - 1, kind == "roles" ? Quota * 7 / 4 : Quota + 1000);
+        Assert.InRange(node.MemoryBytes, Quota - 1, kind == "roles" ? Quota * 8 / 5 : Quota + 1000);
         await UntilAsync(() => !node.Alarms.IsEmpty);
     }
 
@@ -199,7 +200,7 @@ public sealed class MemoryQuotaSpec : NodeSpecBase
     public async Task History_at_the_start_is_compacted_by_a_node_that_may_and_refuses_no_put()
     {
         Settings = Settings with { AutoCompaction = Settings.AutoCompaction with { CompactsNearQuota = true } };
-        var node = await InheritAsync(1100, static _ => "k");
+        var node = await InheritAsync(1800, static _ => "k");
         await UntilAsync(() =>
         {
             node.Compactor.CompactIfNearQuota();
@@ -212,9 +213,9 @@ public sealed class MemoryQuotaSpec : NodeSpecBase
     public async Task History_of_a_prefix_at_the_start_may_grow_by_a_quarter()
     {
         Settings = Settings with { Bootstrap = Settings.Bootstrap with { Quotas = [new PrefixQuota("a/")] } };
-        var node = await InheritAsync(200, static _ => "a/k");
+        var node = await InheritAsync(400, static _ => "a/k");
         Assert.Equal(EtcdError.PrefixQuotaExceeded, await FillAsync(_ => node.PutAsync(PutOf("a/k", "")).AsTask()));
-        Assert.InRange(node.View.Revision, 245, 255);
+        Assert.InRange(node.View.Revision, 495, 505);
     }
 
     [Fact]
@@ -232,13 +233,13 @@ public sealed class MemoryQuotaSpec : NodeSpecBase
     [Fact]
     public async Task Deletes_that_fit_the_heap_only_alone_are_not_admitted_together()
     {
-        var node = await InheritAsync(400, static number => $"{number:d4}");
+        var node = await InheritAsync(500, static number => $"{number:d4}");
 
         await Assert.ThrowsAsync<EtcdException>(
-            () => Task.WhenAll(DeleteAsync("0000", "0180"), DeleteAsync("0180", "0360")));
+            () => Task.WhenAll(DeleteAsync("0000", "0200"), DeleteAsync("0200", "0400")));
 
-        Assert.Equal(220, node.View.KeyCount);
-        await DeleteAsync("0180", "0300");
+        Assert.Equal(300, node.View.KeyCount);
+        await DeleteAsync("0200", "0320");
 
         async Task DeleteAsync(string from, string to) => await node.DeleteRangeAsync(new DeleteRangeRequest(from, to));
     }
@@ -261,6 +262,37 @@ public sealed class MemoryQuotaSpec : NodeSpecBase
         var wide = sink.WaitFor(static update => update is { WatchId: 0, Created: false }, "the wide watcher");
         var narrow = sink.WaitFor(static update => update is { WatchId: 1, Created: false }, "the narrow watcher");
         Assert.Equal((cancels, cancels ? 0 : 1500, 500), (wide.Canceled, wide.Events.Length, narrow.Events.Length));
+    }
+
+    [Fact]
+    public async Task Member_that_has_released_its_index_fails_reads_but_passes_the_liveness_probe()
+    {
+        var node = new EdgeNode(TestActor).Node;
+        node.Views.Current = node.View.WithoutIndex();
+
+        var refusal = await FillAsync(_ => node.RangeAsync(All with { Serializable = true }).AsTask());
+        Assert.Equal(EtcdError.TimeoutWaitAppliedIndex, refusal);
+        Assert.Null(await new NodeInfo(node, "").TryReadAsync(serializable: true, CancellationToken.None));
+    }
+
+    [Fact]
+    public async Task Watch_of_history_waits_while_the_index_is_released()
+    {
+        var (node, sink) = (await StartAsync(), new RecordingSink());
+        var revision = (await node.PutAsync(PutOf("k", ""))).Revision;
+        var view = node.View;
+        node.Views.Current = view.WithoutIndex();
+        var stream = await node.OpenWatchStreamAsync(sink);
+
+        // The last watcher is created after the first has tried to read.
+        for (var watchers = 1; watchers <= 3; watchers++)
+        {
+            stream.Tell(new CreateWatch(new WatchRange("a", "z")) { StartRevision = revision });
+            sink.WaitUntil(updates => updates.Count(static update => update.Created) == watchers, "the watcher");
+        }
+
+        node.Views.Current = view;
+        sink.WaitFor(static update => update is { WatchId: 0, Events.Length: 1 }, "the event");
     }
 
     [Fact]

@@ -14,22 +14,23 @@ namespace ActorEtcd.Specs.Processes.Host.Cluster;
 public sealed class NearLimitUpgradeSpec
 {
     private const int Heap = 128 << 20;
-    private const int MemoryQuota = Heap / 4;
+    private const int MemoryQuota = Heap / 5 * 2;
+    private const int MemoryQuotaOf040 = Heap / 4;
     private const int StorageQuota = 64 << 20;
     private const int KeyLength = 60;
     private const int Batch = 1000;
 
     [LongFact]
     public Task Keys_of_0_3_0_above_the_memory_quota_stop_no_write()
-        => UpgradeAsync(OldRelease.V030, member => PutKeysAsync(member, percent: 140));
+        => UpgradeAsync(OldRelease.V030, member => PutKeysAsync(member, MemoryQuota / 4 * 5));
 
     [LongFact]
     public Task Keys_of_0_4_0_near_the_memory_quota_stop_no_write()
-        => UpgradeAsync(OldRelease.V040, member => PutKeysAsync(member, percent: 97));
+        => UpgradeAsync(OldRelease.V040, member => PutKeysAsync(member, MemoryQuotaOf040 / 100 * 97));
 
     [LongFact]
     public Task Member_that_returns_with_less_memory_than_its_peers_stops_no_write()
-        => UpgradeAsync(OldRelease.V040, member => PutKeysAsync(member, percent: 140), otherHeap: 4 * Heap);
+        => UpgradeAsync(OldRelease.V040, member => PutKeysAsync(member, MemoryQuota / 4 * 5), otherHeap: 4 * Heap);
 
     [LongFact]
     public Task History_of_0_3_0_above_the_memory_share_of_its_prefix_stops_no_write()
@@ -97,9 +98,9 @@ public sealed class NearLimitUpgradeSpec
     private static Task<LeaseGrantResponse> GrantAsync(EtcdChannel channel)
         => channel.UntilDoneAsync(EtcdMethods.LeaseGrant, new LeaseGrantRequest { TTL = 3600 });
 
-    private static Task PutKeysAsync(MemberProcess member, int percent) => PutAsync(
+    private static Task PutKeysAsync(MemberProcess member, int bytes) => PutAsync(
         member,
-        MemoryQuota / 100 * percent / (int)MemoryCost.OfNewKey(KeyLength),
+        bytes / (int)MemoryCost.OfNewKey(KeyLength),
         static put => $"k/{put:d8}".PadRight(KeyLength));
 
     private static async Task PutAsync(MemberProcess member, int count, Func<int, string> keyOf)

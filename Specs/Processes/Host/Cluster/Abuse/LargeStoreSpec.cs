@@ -47,7 +47,7 @@ public sealed class LargeStoreSpec
     [Fact]
     public async Task Second_restart_does_not_extend_the_quota_again()
     {
-        await using var member = await InheritAsync(keys: 20_000, keyLength: 700);
+        await using var member = await InheritAsync(keys: 30_000, keyLength: 700);
         var file = Path.Combine(member.Process.Settings.DataDir, "member", "memory-quota");
         await Poll.UntilAsync("the saved quota", Within, () => Task.FromResult(File.Exists(file)));
         var first = await MetricAsync(member.Process, Enforced);

@@ -1,0 +1,80 @@
+using System.Runtime.CompilerServices;
+using ActorEtcd.Messages;
+using ActorEtcd.Specs.Actors.Store;
+using ActorEtcd.Specs.Support;
+using ActorEtcd.Store;
+using Xunit;
+using Xunit.Abstractions;
+
+namespace ActorEtcd.Specs.Host.Actors.Client;
+
+/// <summary>Compares what the memory quota counts for an index with what the garbage collector finds.</summary>
+[Collection(AloneCollection.Name)]
+public sealed class MemoryCostSpec(ITestOutputHelper output)
+{
+    private const int Keys = 50_000;
+    private const int Changes = 150_000;
+    private const int AttemptsMax = 3;
+
+    [Theory]
+    [InlineData("ascending keys")]
+    [InlineData("scattered keys")]
+    [InlineData("descending keys after a full leaf")]
+    [InlineData("deleted keys")]
+    [InlineData("history")]
+    [InlineData("history after a small compaction")]
+    public void Index_takes_about_what_it_counts(string shape)
+    {
+        // What earlier specs have left running can allocate or free memory during a measurement.
+        var ratios = Enumerable.Range(0, AttemptsMax).Select(_ => HeapPerCountedByte(shape));
+        Assert.Contains(ratios, static ratio => ratio is > 0.55 and < 1.05);
+    }
+
+    // Not inlined, so that no local variable keeps a view alive.
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static long Fill(MvccStore store, string shape)
+    {
+        var numbers = Enumerable.Range(0, Keys);
+        var keys = shape switch
+        {
+            "ascending keys" => numbers,
+            "scattered keys" or "deleted keys" => numbers.Select(static number => number * 7919 % Keys),
+            "descending keys after a full leaf" => numbers.Take(TreeNode.Width).Concat(numbers.Reverse()),
+            _ => Enumerable.Range(0, Changes).Select(static number => number % 1000),
+        };
+        foreach (var key in keys)
+        {
+            store.Put(new PutRequest(Bytes.FromUtf8($"{key:d20}"), Bytes.Empty));
+        }
+
+        if (shape == "deleted keys")
+        {
+            store.DeleteRange(new DeleteRangeRequest("0", "1"));
+        }
+        else if (shape == "history after a small compaction")
+        {
+            store.Compact(Changes / 6);
+            store.CompactSlice(int.MaxValue);
+        }
+
+        return store.Publish(1, 1).View.IndexBytes;
+    }
+
+    private double HeapPerCountedByte(string shape)
+    {
+        var store = new MvccStore(new MemorySegmentStorage(), new AllLeases(), new StoreSettings());
+        var counted = Fill(store, shape);
+        var before = HeapBytes();
+        store.ReleaseIndex();
+        var taken = before - HeapBytes();
+        GC.KeepAlive(store);
+        output.WriteLine($"{shape}: counts {counted} bytes and takes {taken}");
+        return (double)taken / counted;
+
+        static long HeapBytes()
+        {
+            GC.Collect();
+            return GC.GetGCMemoryInfo(GCKind.FullBlocking).PromotedBytes;
+        }
+    }
+}
