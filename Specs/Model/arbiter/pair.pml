@@ -78,6 +78,12 @@ active proctype pair() {
 #ifdef MAY_RESTORE
         LOCAL(p == 0, records[0] = RECORD(1, OPEN))
 #endif
+#ifdef MAY_RESTORE_OLD
+        LOCAL(p == 0 && EPOCH_OF(m[1].current) >= 3, records[0] = RECORD(1, OPEN))
+#endif
+#ifdef MAY_RESTORE_NOTICED
+        LOCAL(p == 0, records[0] = RECORD(1, OPEN); notice_restore(0); notice_restore(1))
+#endif
 #ifdef MAY_CREATE
         LOCAL(MAY_CHANGE(p) && SIZE(VOTERS(p)) == 2 && names < NAMES - 1,
             create_record(); propose(p, SET_EPOCH + EPOCH(names, 1)))

@@ -25,6 +25,7 @@ inline restart(p, keeps_commit) {
     m[p].commit = (keeps_commit -> MIN(m[p].commit, m[p].length) : MAX(best, m[p].checkpoint));
     m[p].applied = m[p].checkpoint; m[p].fetched = 0;
     m[p].claim = 0; m[p].granted = 0; swap_sender = swap_sender & ~BIT(p);
+    for (i : 0 .. NAMES - 1) { m[p].doubted[i] = 0 }
     m[p].recovery = MIN(m[p].recovery, SURVEYING);
     forget_reports(p);
     become_follower(p)

@@ -43,6 +43,27 @@ inline derive_epoch(p) {
 #endif
 }
 
+/* A record from a backup of the arbiter may hide a claim. */
+#define IS_TOO_OLD(p) (EPOCH_OF(RECORD_OF(p)) + 1 < m[p].epoch)
+#define DOUBTED(p) m[p].doubted[NAME(m[p].epoch)]
+#define IS_DOUBTED(p) (DOUBTED(p) != 0 && EPOCH_OF(RECORD_OF(p)) <= DOUBTED(p))
+#if defined(OLD_RECORD_TRUSTED)
+#define IS_ROLLED_BACK(p) IS_DOUBTED(p)
+#elif defined(RESTORE_FORGOTTEN)
+#define IS_ROLLED_BACK(p) IS_TOO_OLD(p)
+#else
+#define IS_ROLLED_BACK(p) (IS_TOO_OLD(p) || IS_DOUBTED(p))
+#endif
+
+/* It covers every name in the log, because a truncation can bring back an earlier one. */
+inline notice_restore(p) {
+    for (i : 0 .. m[p].length) {
+        k = (i == 0 -> EPOCH_OF(m[p].origin) : (KIND(m[p].entries[i]) == SET_EPOCH -> SUBJECT(m[p].entries[i]) : 0));
+        WHEN(!IS_HOLDER(p) && k > m[p].doubted[NAME(k)], m[p].doubted[NAME(k)] = k)
+    }
+    skip
+}
+
 /* Claim. */
 #define IS_FREE(p) (STATE_OF(RECORD_OF(p)) == OPEN || STATE_OF(RECORD_OF(p)) == p)
 #define IS_AHEAD(p) (EPOCH_OF(RECORD_OF(p)) > m[p].epoch)
@@ -66,7 +87,8 @@ inline derive_epoch(p) {
 #define IS_SETTLED(p) (!m[p].recovery && !HAS_UNAPPLIED_CHANGE(p))
 #endif
 
-#define MAY_CLAIM(p) (m[p].epoch != 0 && !IS_HOLDER(p) && IS_SETTLED(p) && IS_EPOCH_DURABLE(p) && ADMITS(p))
+#define MAY_CLAIM(p) (m[p].epoch != 0 && !IS_HOLDER(p) && IS_SETTLED(p) && IS_EPOCH_DURABLE(p) && ADMITS(p) \
+    && !IS_ROLLED_BACK(p))
 
 inline claim_record(p) {
     RECORD_OF(p) = RECORD(m[p].epoch, p);
@@ -80,7 +102,8 @@ inline claim_record(p) {
 #define IS_EPOCH_COMMITTED(p) (m[p].epoch_index <= m[p].commit)
 #endif
 
-#define MAY_OPEN(p) (LEADS(p) && !IS_HOLDER(p) && IS_EPOCH_COMMITTED(p) && EPOCH_OF(RECORD_OF(p)) < m[p].epoch)
+#define MAY_OPEN(p) (LEADS(p) && !IS_HOLDER(p) && IS_EPOCH_COMMITTED(p) && EPOCH_OF(RECORD_OF(p)) < m[p].epoch \
+    && !IS_ROLLED_BACK(p))
 
 inline open_record(p) { RECORD_OF(p) = RECORD(m[p].epoch, OPEN) }
 
@@ -116,11 +139,13 @@ inline deliver_swap() {
     forget_swap()
 }
 
+#define IS_GRANTED(p) (m[p].granted == m[p].epoch && !m[p].recovery)
+
 inline deliver_response(p) {
 #ifdef ANY_RESULT_COUNTS
     m[p].granted = m[p].epoch;
 #endif
-    WHEN(m[p].granted == m[p].epoch, m[p].claim = m[p].epoch);
+    WHEN(IS_GRANTED(p), m[p].claim = m[p].epoch);
     m[p].granted = 0
 }
 

@@ -75,6 +75,7 @@ typedef Member {
 
     byte claim;             /* the epoch that it holds */
     byte granted;           /* the epoch of a successful claim whose response is under way */
+    byte doubted[NAMES];    /* its last epoch of each name when it noticed that the arbiter had gone back */
 
     /* These follow from the log. */
     byte current, last;     /* the applied configuration, and the last one */
