@@ -144,7 +144,7 @@ internal sealed class ClusterReadiness
         [
             .. state == Protection.Protected || isPeerHolder ? Array.Empty<string>() : [reason],
             .. Members.Where(static entry => !entry.Member.IsLearner && entry.Problem.Length > 0)
-                .Where(entry => !isPeerHolder || entry.Member.Id != member.Id)
+                .Where(entry => entry.Member.Id != member.Id)
                 .Select(static entry => $"{NameOf(entry.Member)} {entry.Problem}"),
         ];
         return problems.Length == 0

@@ -67,6 +67,17 @@ public sealed class ClusterReadinessSpec
     }
 
     [Fact]
+    public void Sick_member_of_a_protected_pair_is_safe_to_stop()
+    {
+        var open = new PairReadiness(IsHolder: false, CanSparePeer: true, "");
+        var sick = Ready(1) with { Pair = open, Problem = "has a full disk" };
+
+        var readiness = ClusterReadiness.Of(TableOf("RR"), [sick, Ready(2) with { Pair = open }]);
+
+        Assert.Equal(StopOutcome.Safe, readiness.Judge("m1").Outcome);
+    }
+
+    [Fact]
     public void Learner_beside_a_holder_is_not_promoted()
     {
         MemberReadiness[] reports = [Ready(1) with { Pair = new(true, true, "") }, Ready(2), Ready(3)];
