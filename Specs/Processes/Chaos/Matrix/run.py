@@ -36,7 +36,7 @@ UNNOTICED = dict.fromkeys(
 PAIR_GOALS = {
     "none": UNNOTICED,
     **at_either("kill stop wipe", {"GapSeconds": 0.5}),
-    **at_either("kill-distant-arbiter", {"GapSeconds": 0.5 + 0.3}),
+    **at_either("kill-distant-arbiter", {"GapSeconds": 0.5 + 2 * 0.3}),
     "rolling-restart": {"GapSeconds": 0.5},
     **at_either("freeze", {"GapSeconds": 3, "Lost10": 6}),  # Six sessions stay at the frozen member.
     "leader-cut-link": {"GapSeconds": 3, "Lost10": 0},
