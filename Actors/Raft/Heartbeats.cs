@@ -55,7 +55,10 @@ internal static class Heartbeats
     public static void Send(RaftState s, Leadership leading, Progress progress, List<RaftEffect> fx)
     {
         progress.SentRound = leading.Reads.Current;
-        var isUnheard = progress.HeardAt == progress.AddedAt || s.Now - progress.HeardAt >= s.Settings.ElectionTimeout;
+
+        // The follower of a pair counts a deaf leader's silence from then on.
+        var silenceMax = s.Pair.Epoch.IsNone ? s.Settings.ElectionTimeout : s.Settings.Grace;
+        var isUnheard = progress.HeardAt == progress.AddedAt || s.Now - progress.HeardAt >= silenceMax;
         fx.Add(new RaftEffect.Send(new PeerMessage.Heartbeat(
             s.Id, progress.Id, s.Term, s.Log.CommitIndex, leading.Reads.Current, s.Now.Ticks, isUnheard, LogRetention.ReplicatedIndex(leading))));
     }

@@ -57,7 +57,8 @@ internal abstract record PeerMessage(MemberId From, MemberId To, long Term) : IN
 
     /// <summary>
     /// <paramref name="SentAtTicks"/> comes back in the reply, for measuring the round trip. <paramref name="IsUnheard"/>: no response of
-    /// the receiver has arrived in this term, or for an election timeout. <paramref name="ReplicatedIndex"/> is for <see cref="LogRetention"/>.
+    /// the receiver has arrived in this term, or for an election timeout, or in a pair for the grace period.
+    /// <paramref name="ReplicatedIndex"/> is for <see cref="LogRetention"/>.
     /// </summary>
     public sealed record Heartbeat(
         MemberId From, MemberId To, long Term, long CommitIndex, long ReadRound, long SentAtTicks, bool IsUnheard = false, long ReplicatedIndex = 0)

@@ -85,14 +85,14 @@ internal static class RaftCore
     }
 
     /// <summary>The transport cannot reconnect to a member. That matters for the leader, and in a pair.</summary>
-    public static void PeerDown(RaftState s, MemberId member, List<RaftEffect> fx, bool hasRefused = false)
+    public static void PeerDown(RaftState s, MemberId member, List<RaftEffect> fx, bool isStranger = false)
     {
         if (s.Role == RaftRole.Follower && s.Leader == member)
         {
             Failover.Begin(s, fx);
         }
 
-        Arbitration.OnPeerDown(s, member, hasRefused, fx);
+        Arbitration.OnPeerDown(s, member, isStranger, fx);
         Finish(s, fx);
     }
 
@@ -224,6 +224,11 @@ internal static class RaftCore
     public static void Persisted(RaftState s, long sequence, List<RaftEffect> fx)
     {
         Durability.Persisted(s, sequence, fx);
+        if (s.Pair.Evidence.AwaitsWrite)
+        {
+            Arbitration.Check(s, fx);
+        }
+
         Finish(s, fx);
     }
 

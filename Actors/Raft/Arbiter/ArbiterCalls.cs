@@ -2,7 +2,7 @@ namespace ActorEtcd.Raft.Arbiter;
 
 /// <summary>
 /// Chooses and paces a member's calls to the arbiter. One is awaited at a time, so results arrive in the record's own
-/// order. A claim replaces any other call.
+/// order. A claim, and a read for its evidence, replace any other call.
 /// </summary>
 internal sealed class ArbiterCalls(RaftSettings settings)
 {
@@ -54,6 +54,11 @@ internal sealed class ArbiterCalls(RaftSettings settings)
             return null;
         }
 
+        if (call is ArbiterCall.Read)
+        {
+            s.Pair.Evidence.ReadEnded(s, s.Now - _awaited.Since, hasFailed: response.Failure is not null);
+        }
+
         _awaited = default;
         if (call is ArbiterCall.Delete)
         {
@@ -76,15 +81,26 @@ internal sealed class ArbiterCalls(RaftSettings settings)
         return Failure is null ? call : null;
     }
 
-    private ArbiterCall.Swap? Claim(RaftState s)
+    private ArbiterCall? Claim(RaftState s)
     {
-        // A vote that is being written may be the first sign of a hung disk.
-        var couldServe = !s.Health.IsStopping && !s.IsWritingVote && !s.Health.Disk.IsStalled(s.Now);
+        var pair = s.Pair;
+        var isClaiming = _awaited.Call is ArbiterCall.Swap { Next.IsOpen: false };
+        if (isClaiming || !MayRetry(s, settings.Grace))
+        {
+            return null;
+        }
+
+        if (pair.Evidence.NeedsRead)
+        {
+            pair.Evidence.ReadBegan();
+            return new ArbiterCall.Read(pair.Epoch.Record);
+        }
 
         // A holder finds another record only if the arbiter's store has gone back to a backup.
-        var isWanted = s.Pair.IsHolder ? s.Pair.Record != PairRules.HeldHere(s) : s.Pair.Peer.HasFailed && couldServe;
-        var isClaiming = _awaited.Call is ArbiterCall.Swap { Next.IsOpen: false };
-        return isWanted && !isClaiming && MayRetry(s, settings.Grace) ? PairRules.Claim(s) : null;
+        var isWanted = pair.IsHolder
+            ? pair.Record != PairRules.HeldHere(s)
+            : pair.Peer.HasFailed && pair.Evidence.Suffices(s);
+        return isWanted ? PairRules.Claim(s) : null;
     }
 
     private ArbiterCall? Upkeep(RaftState s)
@@ -103,7 +119,8 @@ internal sealed class ArbiterCalls(RaftSettings settings)
             return isNew ? new ArbiterCall.Create(_creating) : new ArbiterCall.Read(_creating);
         }
 
-        var isReadDue = !pair.Epoch.IsNone && (IsReadRequested || !pair.HasRead || s.Now - _endedAt >= ReadInterval(s));
+        var isUnknown = !pair.HasRead || PairRules.IsRolledBack(s, pair.Record);
+        var isReadDue = !pair.Epoch.IsNone && (IsReadRequested || isUnknown || s.Now - _endedAt >= ReadInterval(s));
         return (ArbiterCall?)PairRules.Open(s) ?? (isReadDue ? new ArbiterCall.Read(pair.Epoch.Record) : null);
     }
 
@@ -124,7 +141,7 @@ internal sealed class ArbiterCalls(RaftSettings settings)
     /// <summary>A record that the log has given up would still admit a removed member or an older copy.</summary>
     private ArbiterCall.Delete? Deletion(RaftState s, List<RaftEffect> fx)
     {
-        var name = s.Pair.Named.FirstOrDefault(named => named != s.Pair.Epoch.Record);
+        var name = s.Pair.Named.Keys.FirstOrDefault(named => named != s.Pair.Epoch.Record);
         var isSettled = s.Pair.ChangeIndex <= s.Log.AppliedIndex && s is { Leader.IsNone: false, Recovery: null };
         if (name == 0 || !isSettled || !s.Configuration.IsVoter(s.Id) || s.Now < _nextDeletionAt)
         {

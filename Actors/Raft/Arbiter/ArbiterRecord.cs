@@ -13,6 +13,8 @@ internal sealed record ArbiterRecord(long Epoch, MemberId Holder)
 
     public bool IsOpen => Epoch > 0 && Holder.IsNone;
 
+    public bool Precedes(ArbiterRecord other) => Epoch == other.Epoch ? IsOpen && !other.IsOpen : Epoch < other.Epoch;
+
     /// <summary>Whether a member in that epoch has every committed entry, and so may claim the record.</summary>
     public bool Admits(MemberId member, long epoch) => Epoch <= epoch && (IsOpen || Holder == member);
 }

@@ -22,6 +22,7 @@ internal static class Arbitration
         pair.Schedule.Check(s, fx);
         if (pair.IsConfigured)
         {
+            pair.Evidence.Check(s, fx);
             pair.Calls.Check(s, fx);
         }
     }
@@ -31,20 +32,20 @@ internal static class Arbitration
     {
         if (message.From == PairRules.PeerOf(s))
         {
-            s.Pair.Peer.Heard(s.Now);
+            s.Pair.Peer.Heard(s.Now, message);
         }
     }
 
-    public static void OnPeerDown(RaftState s, MemberId member, bool hasRefused, List<RaftEffect> fx)
+    public static void OnPeerDown(RaftState s, MemberId member, bool isStranger, List<RaftEffect> fx)
     {
         if (member == PairRules.PeerOf(s))
         {
-            if (hasRefused)
+            if (isStranger)
             {
                 s.Pair.Peer.Refused();
             }
 
-            s.Pair.Peer.Gone();
+            s.Pair.Peer.Gone(s.Now);
             Check(s, fx);
         }
     }
@@ -52,10 +53,19 @@ internal static class Arbitration
     public static void OnResponse(RaftState s, ArbiterResponse response, List<RaftEffect> fx)
     {
         var pair = s.Pair;
-        if (pair.Calls.End(s, response) is { } call)
+        var call = pair.Calls.End(s, response);
+        var isOlderThanSeen = call?.Name == pair.Epoch.Record
+            && pair.Record is { } seen && response.Record?.Precedes(seen) == true;
+        if (!pair.IsHolder && (isOlderThanSeen || response.Restores > pair.Restores))
+        {
+            pair.Doubted = new(pair.Named);
+        }
+
+        pair.Restores = Math.Max(pair.Restores, response.Restores);
+        if (call is not null)
         {
             pair.Sighting = (call.Name, PairRules.IsRolledBack(s, response.Record) ? null : response.Record);
-            if (!pair.IsHolder && PairRules.Grants(s, call, response.Record))
+            if (!pair.IsHolder && PairRules.Grants(s, call, pair.Record))
             {
                 BecomeHolder(s, fx);
             }

@@ -65,7 +65,10 @@ internal sealed class EpochSchedule(RaftSettings settings)
     {
         var (pair, epoch) = (s.Pair, s.Pair.Epoch);
         var following = epoch with { Number = epoch.Number + 1 };
-        var hasAged = s.Log.CommitIndex > _begun.Index && s.Now - _begun.At >= RenewalPeriods * settings.HealthPeriod;
+
+        // A peer that alone has noticed a restore of the arbiter trusts the record again in the next epoch.
+        var needsRenewal = s.Log.CommitIndex > _begun.Index || Arbitration.PeerReport(s) == ArbiterReport.Blocked;
+        var hasAged = needsRenewal && s.Now - _begun.At >= RenewalPeriods * settings.HealthPeriod;
         var isSpent = pair.Record is { } record && record.Epoch == epoch.Number
             && (!record.IsOpen || _begun.Term != s.Term || hasAged);
 

@@ -35,4 +35,8 @@ internal abstract record ArbiterCall(ulong Name)
 /// <param name="Id">That of the call.</param>
 /// <param name="Record">The record after the call, changed or not; null if it is missing or unreadable.</param>
 /// <param name="Failure">Why the outcome is unknown; null if the store has responded.</param>
-internal sealed record ArbiterResponse(long Id, ArbiterRecord? Record, string? Failure = null) : INodeMessage;
+internal sealed record ArbiterResponse(long Id, ArbiterRecord? Record, string? Failure = null) : INodeMessage
+{
+    /// <summary>How often the store was seen to go back. A flag could get lost with an abandoned call.</summary>
+    public int Restores { get; init; }
+}

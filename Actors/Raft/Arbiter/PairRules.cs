@@ -42,7 +42,7 @@ internal static class PairRules
         {
             if (!named.IsNone)
             {
-                pair.Named.Add(named.Record);
+                pair.Named[named.Record] = Math.Max(named.Number, pair.Named.GetValueOrDefault(named.Record));
             }
         }
     }
@@ -50,15 +50,21 @@ internal static class PairRules
     /// <summary>The swap that makes this member the holder; null if the rules forbid it.</summary>
     public static ArbiterCall.Swap? Claim(RaftState s) =>
         s.Pair.Record is { } record && record.Admits(s.Id, s.Pair.Epoch.Number) && MayHold(s)
+        && !IsRolledBack(s, record)
             ? new ArbiterCall.Swap(s.Pair.Epoch.Record, record, HeldHere(s))
             : null;
 
     /// <summary>
-    /// An epoch begins only once the record has reached the one before it. An older record thus comes from a backup
-    /// of the arbiter, may hide a claim, and counts as missing. Only the holder knows better, and claims it again.
+    /// A record from a backup of the arbiter may hide a claim, and counts as missing. It shows by its age, because an
+    /// epoch begins only once the record has reached the one before it. After a restore that this member has noticed,
+    /// only a record of a later epoch is known to be new. The holder knows better, and claims the record again.
     /// </summary>
-    public static bool IsRolledBack(RaftState s, ArbiterRecord? record) =>
-        !s.Pair.IsHolder && record?.Epoch < s.Pair.Epoch.Number - 1;
+    public static bool IsRolledBack(RaftState s, ArbiterRecord? record)
+    {
+        var epoch = s.Pair.Epoch;
+        var isDoubted = s.Pair.Doubted.TryGetValue(epoch.Record, out var doubted) && record?.Epoch <= doubted;
+        return !s.Pair.IsHolder && (isDoubted || record?.Epoch < epoch.Number - 1);
+    }
 
     /// <summary>Whether the call's result makes this member the holder. One for another epoch does not.</summary>
     public static bool Grants(RaftState s, ArbiterCall call, ArbiterRecord? result) =>
@@ -74,6 +80,7 @@ internal static class PairRules
         var (pair, epoch) = (s.Pair, s.Pair.Epoch);
         var isCommitted = s.Leading is not null && s.Recovery is null && pair.ChangeIndex <= s.Log.AppliedIndex;
         return isCommitted && !pair.IsHolder && pair.Record is { } record && record.Epoch < epoch.Number
+            && !IsRolledBack(s, record)
             ? new ArbiterCall.Swap(epoch.Record, record, new ArbiterRecord(epoch.Number, MemberId.None))
             : null;
     }

@@ -19,14 +19,25 @@ internal sealed class PairState(RaftSettings settings)
     /// <summary>The voters that count for a holder.</summary>
     public RaftConfiguration Alone { get; } = RaftConfiguration.OfVoters(settings.Id);
 
-    /// <summary>The records that this launch has found in its log and has not deleted.</summary>
-    public SortedSet<ulong> Named { get; } = [];
+    /// <summary>The last epoch of each record that this launch has found in its log and has not deleted.</summary>
+    public SortedDictionary<ulong, long> Named { get; } = [];
 
     public PeerMonitor Peer { get; } = new(settings);
 
     public EpochSchedule Schedule { get; } = new(settings);
 
     public ArbiterCalls Calls { get; } = new(settings);
+
+    public ClaimEvidence Evidence { get; } = new(settings);
+
+    /// <summary>The highest <see cref="ArbiterResponse.Restores"/> so far.</summary>
+    public int Restores { get; set; }
+
+    /// <summary>
+    /// <see cref="Named"/> as of when this launch last noticed that the arbiter had gone back. The present record
+    /// would not suffice, because a truncation can bring back an earlier one.
+    /// </summary>
+    public Dictionary<ulong, long> Doubted { get; set; } = [];
 
     /// <summary>The last result of a read or a swap. It steers calls and reports, and grants nothing.</summary>
     public (ulong Name, ArbiterRecord? Record) Sighting { get; set; }

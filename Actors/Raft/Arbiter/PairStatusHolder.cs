@@ -5,6 +5,7 @@ internal sealed class PairStatusHolder
 {
     private volatile PairStatus _current = PairStatus.Off;
     private volatile bool _hearsPeer;
+    private volatile bool _hasMetPeer;
     private TaskCompletionSource<PairStatus>? _requested;
 
     public PairStatus Current
@@ -18,6 +19,13 @@ internal sealed class PairStatusHolder
     {
         get => _hearsPeer;
         set => _hearsPeer = value;
+    }
+
+    /// <summary>Whether this launch has accepted a message of its peer.</summary>
+    public bool HasMetPeer
+    {
+        get => _hasMetPeer;
+        set => _hasMetPeer = value;
     }
 
     /// <summary>A member's name, if it has published one. Set before the Raft actor starts.</summary>

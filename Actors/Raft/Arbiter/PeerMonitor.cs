@@ -12,13 +12,28 @@ internal sealed class PeerMonitor(RaftSettings settings)
     /// <summary>For a peer that responds. An ordinary election takes up to two.</summary>
     private const int ElectionTimeouts = 3;
 
+    /// <summary>For how long after one silence a leader gets only half the time for the next.</summary>
+    private const int RelapsePeriods = 10;
+
     private TimeSpan? _startedAt;
     private TimeSpan? _heardAt;
+    private TimeSpan? _respondedAt;
+    private TimeSpan? _lostAt;
+    private TimeSpan? _lapsedAt;
     private TimeSpan? _recoveryAskedAt;
     private TimeSpan? _leaderlessSince;
     private TimeSpan? _suspectSince;
     private (long Term, long Index, TimeSpan Since) _awaited;
-    private bool _isGone;
+    private bool _missesLeader;
+    private bool _isUnheard;
+
+    /// <summary>Whether the transport has failed to reconnect since the peer's last message.</summary>
+    public bool IsGone { get; private set; }
+
+    public bool HasMet => _heardAt is not null;
+
+    /// <summary>Whether it has failed, or will count as failed unless it responds soon.</summary>
+    public bool IsSuspect { get; private set; }
 
     /// <summary>Whether the pair cannot serve as long as it needs the peer.</summary>
     public bool HasFailed { get; private set; }
@@ -27,23 +42,37 @@ internal sealed class PeerMonitor(RaftSettings settings)
     public TimeSpan? HealthySince { get; private set; }
 
     /// <summary>
-    /// Something has responded in the place of a peer that this launch has not met. The pair may have been restored or
-    /// created anew, with another record. So a member starts alone only if nothing responds, whatever the reason.
+    /// A member with other data has identified itself in the place of a peer that this launch has not met. The pair
+    /// may have been created again, which retires no record. A failed TLS handshake shows nothing of the kind.
     /// </summary>
     public bool IsReplaced { get; private set; }
 
-    public bool IsHeard(TimeSpan now) => !_isGone && now - _heardAt < settings.ElectionTimeout;
+    public bool IsHeard(TimeSpan now) => !IsGone && now - _heardAt < settings.ElectionTimeout;
 
-    public void Heard(TimeSpan now)
+    public void Heard(TimeSpan now, PeerMessage message)
     {
+        // The last messages of a process can arrive after the report of its exit.
+        if (now - _lostAt < settings.HeartbeatInterval / 2)
+        {
+            return;
+        }
+
+        // A peer that receives nothing goes on sending, which must not end its silence.
+        _isUnheard = message is PeerMessage.Heartbeat heartbeat ? heartbeat.IsUnheard : _isUnheard;
+        var mayBeDeaf = message is PeerMessage.RequestPreVote || (_isUnheard && Terms.IsOfLeader(message));
+        if (!mayBeDeaf || _respondedAt is null)
+        {
+            (_respondedAt, _lapsedAt, _missesLeader) = (now, _missesLeader ? now : _lapsedAt, false);
+        }
+
         _leaderlessSince = _heardAt is null ? null : _leaderlessSince;
-        (_heardAt, _isGone, IsReplaced) = (now, false, false);
+        (_heardAt, IsGone, IsReplaced) = (now, false, false);
     }
 
     /// <summary>The transport cannot reconnect to it.</summary>
-    public void Gone() => _isGone = true;
+    public void Gone(TimeSpan now) => (_lostAt, IsGone) = (IsHeard(now) ? now : _lostAt, true);
 
-    /// <summary>Its address responds, but one side does not accept the other.</summary>
+    /// <summary>What responds at its address has another cluster id, member id or history.</summary>
     public void Refused() => IsReplaced = _heardAt is null;
 
     public void AskedToRecover(TimeSpan now) => _recoveryAskedAt = now;
@@ -57,12 +86,14 @@ internal sealed class PeerMonitor(RaftSettings settings)
         var isSuspect = follower is null ? BlocksElection(s) : BlocksLeader(s, follower);
         _suspectSince = isSuspect ? _suspectSince ?? now : null;
 
-        // After a pause of this process, the messages that disprove the suspicion are still queued.
-        var isConfirmed = now - _suspectSince >= (follower is null ? settings.Grace : settings.HeartbeatInterval / 2);
+        // After a pause of this process, the messages that disprove the suspicion are still queued. After a brief
+        // fault of its network, TCP has yet to repeat them.
+        var isConfirmed = now - _suspectSince >= settings.Grace;
         var mayBeStarting = _heardAt is null && now - _startedAt < MeetingTimeouts * timeout;
-        HasFailed = !mayBeStarting && !IsReplaced && (_isGone || isConfirmed || now - _recoveryAskedAt < timeout);
+        HasFailed = !mayBeStarting && !IsReplaced && (IsGone || isConfirmed || now - _recoveryAskedAt < timeout);
+        IsSuspect = HasFailed || (!mayBeStarting && !IsReplaced && isSuspect);
 
-        var keepsUp = follower is { Match: > 0, Report.CanLead: true } && !HasFailed;
+        var keepsUp = follower is { Match: > 0, Report.CanLead: true } && !IsSuspect;
         HealthySince = keepsUp ? HealthySince ?? now : null;
     }
 
@@ -79,11 +110,15 @@ internal sealed class PeerMonitor(RaftSettings settings)
 
     private bool BlocksElection(RaftState s)
     {
-        var isSilent = _heardAt is null || s.Now - _heardAt >= settings.ElectionTimeout;
+        // Otherwise a leader that loses packets could block the pair with one late message a second.
+        var isRelapse = s.Now - _lapsedAt < RelapsePeriods * settings.HealthPeriod;
+        var silence = s.Now - _respondedAt ?? TimeSpan.MaxValue;
+        var isSilent = silence >= settings.ElectionTimeout / (isRelapse ? 2 : 1);
+        _missesLeader |= !s.Leader.IsNone && silence >= settings.ElectionTimeout / 2;
 
         // A leader that asks for a campaign votes at once, unless its disk hangs.
         var wasAsked = s.CampaignIsTransfer && s.Vote == s.Id;
-        var timeouts = isSilent ? 0 : wasAsked ? 0.5 : ElectionTimeouts;
-        return s.Now - _leaderlessSince >= timeouts * settings.ElectionTimeout;
+        var timeouts = wasAsked || isRelapse ? 0.5 : ElectionTimeouts;
+        return isSilent || s.Now - _leaderlessSince >= timeouts * settings.ElectionTimeout;
     }
 }

@@ -19,6 +19,9 @@ internal sealed class HealthState(RaftSettings settings, PersistPipeline writes)
 
     public bool IsStopping { get; set; }
 
+    /// <summary>Kept current only at a member with an arbiter.</summary>
+    public bool IsDiskFull { get; set; }
+
     /// <summary>Until then, this member leads by an operator's choice, which overrides priorities.</summary>
     public TimeSpan ChosenUntil { get; set; }
 

@@ -38,6 +38,7 @@ internal sealed partial class RaftActor
             (_refresh, StateData.Pair.Calls.IsReadRequested) = (request, true);
         }
 
+        StateData.Health.IsDiskFull = _status.Serving.Space.IsFull;
         RaftCore.ArbiterTimeout(StateAtNow(), _effects);
         PublishPair();
         return ExecuteEffects();

@@ -196,7 +196,7 @@ internal sealed partial class RaftActor : FSM<RaftRole, RaftState>, IWithTimers
             case ArbiterResponse m:
                 return OnArbiterResponse(m);
             case PeerDown m:
-                RaftCore.PeerDown(StateAtNow(), m.Member, _effects, m.HasRefused);
+                RaftCore.PeerDown(StateAtNow(), m.Member, _effects, m.IsStranger);
                 return ExecuteEffects();
             case ForwardNotSent m:
                 Proposing.OnRefused(StateAtNow(), m.Refusal, _effects);
@@ -360,6 +360,7 @@ internal sealed partial class RaftActor : FSM<RaftRole, RaftState>, IWithTimers
         PublishOutage();
         _status.Serving.Observe(s);
         _status.Pair.HearsPeer = s.Pair.Peer.IsHeard(s.Now);
+        _status.Pair.HasMetPeer = s.Pair.Peer.HasMet;
         if (s.Pair.IsHolder != _status.Pair.Current.IsHolder)
         {
             PublishPair();

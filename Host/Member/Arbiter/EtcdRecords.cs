@@ -1,3 +1,4 @@
+using System.Globalization;
 using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
@@ -25,8 +26,12 @@ internal sealed class EtcdRecords(
 
     private volatile int _preferred;
 
-    /// <summary>The cluster id in the last result. A member reads before it swaps, so it is known by then.</summary>
-    private volatile string? _cluster;
+    /// <summary>That of the last result. A member reads before it swaps, so the cluster is known by then.</summary>
+    private volatile ResponseHeader? _header;
+
+    private int _restores;
+
+    public int Restores => Volatile.Read(ref _restores);
 
     // The put never runs and makes no revision, but etcd checks the permission and the quota for both branches.
     public string? Read(string name) => Run(new() { Success = { Get(name) }, Failure = { Put(name, "unused") } });
@@ -72,7 +77,7 @@ internal sealed class EtcdRecords(
     private RequestOp[] SetOriginOnce(string name)
     {
         var origin = name + OriginSuffix;
-        return _cluster is { } cluster
+        return _header?.ClusterId.ToString("x", CultureInfo.InvariantCulture) is { } cluster
             ? [new() { RequestTxn = new() { Compare = { IsMissing(origin) }, Success = { Put(origin, cluster) } } }]
             : [];
     }
@@ -85,6 +90,7 @@ internal sealed class EtcdRecords(
     {
         var (first, begun, running) = (_preferred, 0, new List<Task<Outcome>>());
         var failures = new string?[_endpoints.Length];
+        var earlier = _header;
         var copies = new HashSet<int>();
         var attempts = mayRepeat ? _endpoints.Length + 1 : 1;
         while (begun < attempts || running.Count > 0)
@@ -106,7 +112,8 @@ internal sealed class EtcdRecords(
                     && copies.Add(outcome.Endpoint) && copies.Count == _endpoints.Length;
                 if (outcome.Failure is null || hasOnlyCopies)
                 {
-                    (_preferred, _cluster) = (outcome.Endpoint, outcome.Cluster);
+                    CountRestore(earlier, outcome.Header);
+                    (_preferred, _header) = (outcome.Endpoint, outcome.Header);
                     return outcome.Text;
                 }
 
@@ -116,6 +123,15 @@ internal sealed class EtcdRecords(
         }
 
         throw new IOException(string.Join("; ", failures.OfType<string>()));
+    }
+
+    /// <param name="earlier">Received before the call began, because concurrent calls may end in any order.</param>
+    private void CountRestore(ResponseHeader? earlier, ResponseHeader? later)
+    {
+        if (earlier is not null && (later?.ClusterId != earlier.ClusterId || later.Revision < earlier.Revision))
+        {
+            Interlocked.Increment(ref _restores);
+        }
     }
 
     private Outcome Attempt(int index, TxnRequest request)
@@ -129,8 +145,8 @@ internal sealed class EtcdRecords(
             var cluster = $"{response.Header?.ClusterId:x}";
             var isCopy = TextOf(response.Responses[^2]) is { } origin && origin != cluster;
             return isPair ? new(index, Failure: $"it {ArbiterSettings.InOwnCluster}", IsRefusal: true)
-                : isCopy ? new(index, Failure: HasCopy, IsRefusal: true, Cluster: cluster)
-                : new(index, TextOf(response.Responses[^1]), Cluster: cluster);
+                : isCopy ? new(index, Failure: HasCopy, IsRefusal: true, Header: response.Header)
+                : new(index, TextOf(response.Responses[^1]), Header: response.Header);
         }
         catch (GrpcCallException failure)
         {
@@ -147,5 +163,9 @@ internal sealed class EtcdRecords(
     }
 
     private sealed record Outcome(
-        int Endpoint, string? Text = null, string? Failure = null, bool IsRefusal = false, string? Cluster = null);
+        int Endpoint,
+        string? Text = null,
+        string? Failure = null,
+        bool IsRefusal = false,
+        ResponseHeader? Header = null);
 }

@@ -6,6 +6,9 @@ namespace ActorEtcd.Host.Member.Arbiter;
 /// </summary>
 internal interface IRecordStore : IDisposable
 {
+    /// <summary>How often a response has shown that the store was restored or exchanged.</summary>
+    int Restores => 0;
+
     /// <summary>Also fails if the store would refuse a write, because the member could then not claim.</summary>
     string? Read(string name);
 

@@ -19,6 +19,9 @@ internal sealed class MemberArbiter(IRecordStore store, ulong clusterId, Func<Et
     /// <summary>Less than Raft waits, so that it learns the cause of a failure.</summary>
     private const int TimeoutPeriods = 4;
 
+    /// <summary>Set before the first call. Null for a member that its data does not list yet.</summary>
+    public LoneStart? LoneStart { get; set; }
+
     /// <summary>Does not contact the store.</summary>
     public static MemberArbiter Of(ArbiterSettings settings, RaftSettings raft, ulong clusterId, Func<EtcdNode?> node)
     {
@@ -54,7 +57,13 @@ internal sealed class MemberArbiter(IRecordStore store, ulong clusterId, Func<Et
     {
         try
         {
-            return new ArbiterResponse(call.Id, RecordText.Parse(Run(call, $"{clusterId:x}/{call.Name:x}")));
+            var record = RecordText.Parse(Run(call, $"{clusterId:x}/{call.Name:x}"));
+
+            // Every claim follows a successful read.
+            var mayStartAlone = call is ArbiterCall.Read && node() is not { Pair.HasMetPeer: true };
+            return mayStartAlone && LoneStart?.Obstacle(record) is { } obstacle
+                ? new ArbiterResponse(call.Id, Record: null, obstacle)
+                : new ArbiterResponse(call.Id, record) { Restores = store.Restores };
         }
         catch (EtcdException refusal) when (refusal.Error == EtcdError.NotCapable)
         {

@@ -1,4 +1,5 @@
 using ActorEtcd.Client;
+using ActorEtcd.Host.Member.Arbiter;
 using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Raft.Arbiter;
 using Akka.Event;
@@ -16,6 +17,9 @@ internal sealed partial class MemberLaunch
 
     /// <summary>Two stops that begin within this time count as simultaneous.</summary>
     private static readonly TimeSpan StopSkew = TimeSpan.FromSeconds(1);
+
+    private LoneStart? LoneStartOf(ActorEtcd.Members.Member? self) =>
+        self is null ? null : new(member.Settings.Startup, self, member.Settings.PeerTls, PeerUrls.Resolve);
 
     private async Task<PairReadiness?> PairReadinessAsync()
     {

@@ -125,6 +125,7 @@ internal sealed partial class MemberLaunch(MemberRuntime member, ActorSystem sys
         };
         _storage.Connect(settings, WalServices.Get(system), member.Log, surface);
         _arbiter = ArbiterOf(settings.Raft, start.ClusterId);
+        _arbiter?.LoneStart = LoneStartOf(start.Known.Find(start.Self));
         var raft = settings.Raft with { HeartbeatTimer = ThreadTimer.Start, Arbiter = _arbiter };
         settings = _backup.Attach(settings with { Raft = raft });
         return surface?.Instrument(settings, start.Known) ?? settings;

@@ -29,14 +29,12 @@ internal sealed class DialAttempts(Action<DialResult> done)
         {
             // Sorted, so that a repeated failure has the same text and is logged with backoff.
             var failures = _results.Select(static each => each.Failure).Distinct().Order(StringComparer.Ordinal);
-            var hasRefused = _results.Exists(static each => each.HasRefused);
             done(_results.Find(static each => each.HasConnected)
                 ?? _results.Find(static each => each.Failure is null)
-                ?? new DialResult(Failure: string.Join("; ", failures), HasRefused: hasRefused));
+                ?? new DialResult(Failure: string.Join("; ", failures)));
         }
     }
 }
 
 /// <summary>The result of a dial. It has neither connected nor failed if the peer has promised to connect instead.</summary>
-/// <param name="HasRefused">A process has responded, and either side has ended the handshake.</param>
-internal sealed record DialResult(bool HasConnected = false, string? Failure = null, bool HasRefused = false);
+internal sealed record DialResult(bool HasConnected = false, string? Failure = null);

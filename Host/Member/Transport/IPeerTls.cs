@@ -20,6 +20,9 @@ internal interface IPeerTls
     /// <exception cref="System.Security.Authentication.AuthenticationException">The certificate is not valid for that address.</exception>
     void CheckCaller(SslStream stream, IPAddress? caller);
 
+    /// <summary>Why this member's certificate is invalid whoever has issued it; null if it is not.</summary>
+    string? OwnFault();
+
     /// <summary>A one-line reason for a connection failure. Call it on the connection's thread.</summary>
     string ReasonOf(Exception failure) => failure.Message;
 }

@@ -67,14 +67,13 @@ internal sealed class PeerDialer(PeerTransportSetup setup, PeerTransportSettings
         void Dial(PeerUrl url, EndPoint address)
         {
             PeerLink? link;
-            var hasRefused = false;
             try
             {
-                link = Connect(member, url, address, isQuery, ref hasRefused);
+                link = Connect(member, url, address, isQuery);
             }
             catch (Exception failure) when (IsExpected(failure))
             {
-                attempts.End(new DialResult(Failure: $"dial {url}: {setup.ReasonOf(failure)}", HasRefused: hasRefused));
+                attempts.End(new DialResult(Failure: $"dial {url}: {setup.ReasonOf(failure)}"));
                 return;
             }
 
@@ -87,7 +86,7 @@ internal sealed class PeerDialer(PeerTransportSetup setup, PeerTransportSettings
     }
 
     /// <returns>Null if a peer of release 0.1.0 declines because it is dialing this member.</returns>
-    private PeerLink? Connect(MemberId member, PeerUrl url, EndPoint place, bool isQuery, ref bool hasRefused)
+    private PeerLink? Connect(MemberId member, PeerUrl url, EndPoint place, bool isQuery)
     {
         Stream? stream = null;
         var isTcp = place is IPEndPoint;
@@ -135,8 +134,6 @@ internal sealed class PeerDialer(PeerTransportSetup setup, PeerTransportSettings
                 throw new IOException("no response to the handshake", failure);
             }
 
-            // An accepted connection alone shows nothing, because a port forwarder accepts for a dead process too.
-            hasRefused = stream is SslStream || failure is AuthenticationException or InvalidAssociationException;
             throw;
         }
     }

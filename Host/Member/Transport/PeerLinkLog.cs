@@ -11,6 +11,13 @@ internal sealed class PeerLinkLog(ILoggingAdapter log, LogBackoff backoff, Actio
     /// <summary>How the refusal of a second process under one member id begins.</summary>
     public const string MemberIdInUse = "member ID in use";
 
+    /// <summary>How the refusal of a dial that has reached another member begins.</summary>
+    public const string MemberIdMismatch = "member ID mismatch";
+
+    public static bool NamesStranger(string failure) =>
+        failure.Contains($"refused: {ClusterIdMismatch}", StringComparison.Ordinal)
+        || failure.Contains($"refused: {MemberIdMismatch}", StringComparison.Ordinal);
+
     public void RefusedProcess(MemberId member, string reason)
     {
         if (backoff.IsDue($"{MemberIdInUse} {member}", reason))

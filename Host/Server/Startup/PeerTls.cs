@@ -34,6 +34,8 @@ internal sealed class PeerTls(PeerTlsRules rules) : IPeerTls
         }
     }
 
+    public string? OwnFault() => rules.OwnFault();
+
     public string ReasonOf(Exception failure) => PeerTlsRules.ReasonOf(failure);
 
     // etcd: Config.PeerSelfCert.

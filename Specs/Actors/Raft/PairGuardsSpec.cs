@@ -49,6 +49,16 @@ public sealed class PairGuardsSpec
     }
 
     [Fact]
+    public void Record_that_a_truncation_brings_back_is_not_claimed_after_a_restore()
+    {
+        var member = FollowerThatRead(OpenAt(1)).Receive(Append(1, 1, 1, 0, Epoch(2, new(RecordName + 1, 1))));
+
+        member.Tick().Respond(null, restores: 1).Receive(Append(2, 1, 1, 0, Entry(2, 2))).Settle();
+
+        Assert.False(member.Tick().Respond(OpenAt(1), restores: 1).LosePeer().IsClaiming);
+    }
+
+    [Fact]
     public void Command_with_the_bytes_of_an_epoch_begins_none()
     {
         var command = Epoch(3, new(RecordName, 3)) with { Kind = EntryKind.Command };

@@ -71,7 +71,26 @@ internal sealed class PairMember : IArbiter
 
     public PairMember Propose(byte[] change) => Do((s, fx) => RaftCore.ProposeConfigurationChange(s, change, fx));
 
-    public PairMember LosePeer() => Do(static (s, fx) => RaftCore.PeerDown(s, Second, fx));
+    public PairMember SuspectPeer() => Do(static (s, fx) => RaftCore.PeerDown(s, Second, fx));
+
+    public PairMember LosePeer() => SuspectPeer().Prove();
+
+    public PairMember Flush() => Do(static (s, fx) => RaftCore.Persisted(s, s.Persist.Requested, fx));
+
+    /// <summary>Completes the fsync and the reads that precede a claim, if the member has asked for them.</summary>
+    public PairMember Prove()
+    {
+        if (State.Pair.Evidence.AwaitsWrite)
+        {
+            Flush();
+            while (Call is ArbiterCall.Read)
+            {
+                Respond(State.Pair.Record);
+            }
+        }
+
+        return this;
+    }
 
     public PairMember Tick(double milliseconds = 100)
     {
@@ -93,11 +112,11 @@ internal sealed class PairMember : IArbiter
         return this;
     }
 
-    public PairMember Respond(ArbiterRecord? record, string? failure = null)
+    public PairMember Respond(ArbiterRecord? record, string? failure = null, int restores = 0)
     {
         var response = new ArbiterResponse(Assert.IsAssignableFrom<ArbiterCall>(Call).Id, record, failure);
         Call = null;
-        return Do((s, fx) => RaftCore.ArbiterResponded(s, response, fx));
+        return Do((s, fx) => RaftCore.ArbiterResponded(s, response with { Restores = restores }, fx));
     }
 
     public PairMember Succeed() => Respond(Assert.IsType<ArbiterCall.Swap>(Call).Next);
@@ -105,7 +124,7 @@ internal sealed class PairMember : IArbiter
     /// <summary>Flushes the log and applies what is committed.</summary>
     public PairMember Settle()
     {
-        Core.Flush();
+        Flush();
         while (State.Log.AppliedIndex < State.Log.CommitIndex)
         {
             var entry = State.Log[State.Log.AppliedIndex + 1];

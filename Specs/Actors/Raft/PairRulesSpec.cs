@@ -91,11 +91,58 @@ public sealed class PairRulesSpec
     [InlineData(2, true)]
     public void Member_in_epoch_3_takes_a_record_from_before_epoch_2_as_missing(long restored, bool claims)
     {
-        var member = FollowerThatRead(new(3, Second)).ReceiveChange(Encoded(SetEpoch, Second, new(RecordName, 3)));
+        var member = FollowerThatRead(null).ReceiveChange(Encoded(SetEpoch, Second, new(RecordName, 3)));
 
-        member.Settle().LosePeer().Tick(1_000).Respond(OpenAt(restored));
+        member.Settle().LosePeer().Tick(1_000).Respond(OpenAt(restored)).Prove();
 
         Assert.Equal((claims, !claims), (member.IsClaiming, member.Reason == PairReason.RecordMissing));
+    }
+
+    [Theory]
+    [InlineData(1, 2, 0)]
+    [InlineData(2, 0, 0)]
+    [InlineData(1, 0, 1)]
+    public void Member_that_saw_the_arbiter_go_back_claims_only_in_a_later_epoch(long seen, ulong holder, int restores)
+    {
+        var member = FollowerThatRead(new(seen, new(holder))).Tick(600).Tick(400);
+
+        member.Respond(OpenAt(1), restores: restores).Settle().LosePeer();
+        member.Tick(1_000).Respond(OpenAt(1), restores: restores).Prove();
+        Assert.Equal((false, PairReason.RecordMissing), (member.IsClaiming, member.Reason));
+
+        member.ReceiveChange(SecondEpoch).Settle().Tick(1_000).Respond(OpenAt(2), restores: restores);
+        Assert.True(member.LosePeer().IsClaiming);
+    }
+
+    [Fact]
+    public void Claim_whose_response_shows_a_restore_grants_nothing() =>
+        Assert.False(FollowerThatRead(OpenAt(1)).LosePeer().Respond(new(1, Me), restores: 1).State.Pair.IsHolder);
+
+    [Fact]
+    public void Claim_follows_an_fsync_and_a_read_that_began_after_the_suspicion()
+    {
+        var member = FollowerThatRead(OpenAt(1)).Tick(600).SuspectPeer();
+        Assert.Single(member.Core.Effects.OfType<RaftEffect.WriteTermAndVote>());
+
+        Assert.Null(member.Respond(OpenAt(1)).Call);
+        Assert.IsType<ArbiterCall.Read>(member.Flush().Call);
+        Assert.True(member.Respond(OpenAt(1)).IsClaiming);
+    }
+
+    [Fact]
+    public void Peer_that_responds_before_the_evidence_is_complete_prevents_the_claim() => Assert.False(
+        FollowerThatRead(OpenAt(1)).SuspectPeer().Flush().Tick()
+            .Receive(Append(1, 1, 1, 1)).Respond(OpenAt(1)).IsClaiming);
+
+    [Fact]
+    public void Member_with_a_full_disk_claims_late_and_on_new_evidence()
+    {
+        var member = FollowerThatRead(OpenAt(1));
+        member.State.Health.IsDiskFull = true;
+
+        Assert.False(member.LosePeer().IsClaiming);
+        Assert.False(member.Tick(2_500).IsClaiming);
+        Assert.True(member.Prove().IsClaiming);
     }
 
     [Fact]
@@ -104,7 +151,7 @@ public sealed class PairRulesSpec
         var member = FollowerThatRead(OpenAt(1)).ReceiveChange(SecondEpoch).LosePeer();
 
         Assert.False(member.IsClaiming);
-        Assert.True(member.Settle().Tick().IsClaiming);
+        Assert.True(member.Settle().Tick().Prove().IsClaiming);
     }
 
     [Fact]
@@ -113,7 +160,7 @@ public sealed class PairRulesSpec
         var member = FollowerThatRead(OpenAt(1)).ReceiveChange(SecondEpoch).Settle();
 
         Assert.False(member.Receive(Append(1, 2, 1, 2)).LosePeer().IsClaiming);
-        Assert.True(member.Settle().Tick().IsClaiming);
+        Assert.True(member.Settle().Tick().Prove().IsClaiming);
     }
 
     [Fact]
@@ -167,7 +214,7 @@ public sealed class PairRulesSpec
     [Fact]
     public void Holder_that_readmits_its_peer_opens_the_record_only_after_both_have_the_epoch()
     {
-        var member = Holder().TickWithPeer(30);
+        var member = Holder().Tick().TickWithPeer(30);
         Assert.True(member.State.Pair.IsHolder);
 
         member.TickWithPeer(1).Settle().Respond(new(1, Me)).Tick();
@@ -197,7 +244,7 @@ public sealed class PairRulesSpec
         var member = LeaderThatRead(OpenAt(1)).Receive(RecoveryRequest);
         Assert.Empty(member.Core.Sent<PeerMessage.RecoveryStatusReply>());
 
-        member.Tick().Succeed().Receive(RecoveryRequest);
+        member.Tick().Prove().Succeed().Receive(RecoveryRequest);
 
         Assert.Single(member.Core.Sent<PeerMessage.RecoveryStatusReply>());
     }
@@ -218,7 +265,7 @@ public sealed class PairRulesSpec
     {
         var member = Holder().Do(static (s, fx) => LogRecovery.Begin(s, "it is an older copy", fx)).Tick();
 
-        Assert.Equal((false, false), (member.State.Pair.IsHolder, member.IsClaiming));
+        Assert.Equal((false, false), (member.State.Pair.IsHolder, member.Prove().IsClaiming));
     }
 
     [Fact]
@@ -264,11 +311,11 @@ public sealed class PairRulesSpec
     {
         var returned = new PairMember().Tick(0).Respond(OpenAt(1)).Do(FindAnotherCluster).LosePeer().Tick(20_000);
 
-        Assert.Equal((false, PairReason.PeerReplaced), (returned.IsClaiming, returned.Reason));
-        Assert.True(FollowerThatRead(OpenAt(1)).Do(FindAnotherCluster).IsClaiming);
+        Assert.Equal((false, PairReason.PeerReplaced), (returned.Prove().IsClaiming, returned.Reason));
+        Assert.True(FollowerThatRead(OpenAt(1)).Do(FindAnotherCluster).Prove().IsClaiming);
 
         static void FindAnotherCluster(RaftState s, List<RaftEffect> fx) =>
-            RaftCore.PeerDown(s, Second, fx, hasRefused: true);
+            RaftCore.PeerDown(s, Second, fx, isStranger: true);
     }
 
     [Fact]
@@ -276,7 +323,7 @@ public sealed class PairRulesSpec
     {
         var member = new PairMember().Tick(0).Respond(OpenAt(1)).LosePeer();
 
-        Assert.False(member.Tick(9_900).IsClaiming);
-        Assert.True(member.Tick().IsClaiming);
+        Assert.False(member.Tick(9_900).Prove().IsClaiming);
+        Assert.True(member.Tick().Prove().IsClaiming);
     }
 }

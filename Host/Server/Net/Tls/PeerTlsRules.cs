@@ -101,6 +101,10 @@ internal sealed class PeerTlsRules
     public static string ReasonOf(Exception failure)
         => failure is AuthenticationException && OpenSslHandshake.Expected?.Refusal is { } refusal ? refusal.Message : TlsFailure.TextOf(failure);
 
+    /// <summary>Null if peers verify nothing. The issuer is not judged, because they may trust other CAs.</summary>
+    public string? OwnFault() =>
+        _verifier is null ? null : CertificateChain.FaultOf(_certificate.Current.Certificate, CertificateUse.Server);
+
     private void Expect(CertificateUse? use, string? host) => OpenSslHandshake.Expected = new ExpectedHandshake
     {
         Others = use is not { } known ? null : (certificate, sent) =>

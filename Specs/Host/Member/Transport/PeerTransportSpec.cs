@@ -216,7 +216,7 @@ public sealed class PeerTransportSpec : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Peer_whose_address_serves_another_member_is_reported_as_refusing()
+    public async Task Peer_whose_address_serves_another_member_is_reported_as_a_stranger()
     {
         _ = Start(_two);
         var three = PeerSystem.NewMember(3) with { PeerUrls = _two.PeerUrls };
@@ -226,7 +226,7 @@ public sealed class PeerTransportSpec : IAsyncLifetime
 
         Tell(one, three);
 
-        Assert.Equal(new PeerDown(three.Id, HasRefused: true), await reports.ReceiveAsync(WaitTimeout));
+        Assert.Equal(new PeerDown(three.Id, IsStranger: true), await reports.ReceiveAsync(WaitTimeout));
     }
 
     [Fact]

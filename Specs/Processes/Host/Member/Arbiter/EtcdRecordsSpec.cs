@@ -143,6 +143,26 @@ public sealed class EtcdRecordsSpec
         Assert.Empty((await source.Channel.UnaryAsync(EtcdMethods.Range, all)).Kvs);
     }
 
+    [Fact]
+    public async Task Store_with_a_lower_revision_or_another_cluster_id_counts_as_restored()
+    {
+        await using var first = await SingleServer.StartAsync(ServerKind.Etcd);
+        await using var other = await SingleServer.StartAsync(ServerKind.Etcd);
+        using var route = new TcpProxy(other.Process.Settings.ClientPort);
+        using var store = Open(new() { Arbiter = $"{route.Url}/pairs" });
+        Assert.Equal((null, 0), (store.Read("r"), store.Restores));
+
+        route.SwitchTo(first.Process.Settings.ClientPort);
+        route.Break(resetsClient: true, resetsServer: true);
+        Assert.Equal((null, 1), (store.Read("r"), store.Restores));
+        Assert.Equal(("a", 1), (store.Swap("r", expected: null, "a"), store.Restores));
+
+        await first.Process.KillAsync();
+        Directory.Delete(first.Process.Settings.DataDir, recursive: true);
+        await first.Process.StartAndWaitAsync();
+        Assert.Equal((null, null, 2), (store.Read("r"), store.Read("r"), store.Restores));
+    }
+
     private static EtcdRecords Open(EtcdOptions options, TimeSpan? timeout = null)
         => new(ArbiterSettingsSpec.OfHocon(options.ToHocon()), timeout ?? Timeout, clusterId: 1, static _ => false);
 
