@@ -25,6 +25,9 @@ internal sealed class SimArbiter(Random random, Action<TimeSpan, Action> after, 
 
     public HashSet<MemberId> CutOff { get; } = [];
 
+    /// <summary>How long the member's network holds a response (true) or a request that is sent now.</summary>
+    public Func<MemberId, bool, TimeSpan> Hold { get; set; } = static (_, _) => TimeSpan.Zero;
+
     public Action<ulong, ArbiterRecord>? Written { get; set; }
 
     public int Calls { get; private set; }
@@ -45,19 +48,19 @@ internal sealed class SimArbiter(Random random, Action<TimeSpan, Action> after, 
     public void Send(MemberId from, ArbiterCall call, Func<ArbiterRecord?> execute, Action<ArbiterResponse> respond)
     {
         Calls++;
-        Travel(() =>
+        Travel(isResponse: false, () =>
         {
             var record = execute();
-            Travel(() => respond(new ArbiterResponse(call.Id, record)));
+            Travel(isResponse: true, () => respond(new ArbiterResponse(call.Id, record)));
         });
 
-        void Travel(Action arrive)
+        void Travel(bool isResponse, Action arrive)
         {
             var isFaulty = random.NextDouble() < FaultRate;
             var isLost = CutOff.Contains(from) || (isFaulty && random.Next(2) == 0);
             if (!isLost)
             {
-                after((isFaulty ? DelayMax : Latency / 2) * random.NextDouble(), arrive);
+                after(Hold(from, isResponse) + ((isFaulty ? DelayMax : Latency / 2) * random.NextDouble()), arrive);
             }
 
             if ((isLost || isFaulty) && random.Next(2) == 0)

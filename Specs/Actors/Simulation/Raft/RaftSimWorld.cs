@@ -74,6 +74,9 @@ internal sealed class RaftSimWorld
     /// <summary>Links that hold their messages until a time, as TCP does while it retransmits.</summary>
     public Dictionary<(int From, int To), TimeSpan> StalledUntil { get; } = [];
 
+    /// <summary>How long a message from one member to another is held, if it is sent now.</summary>
+    public Func<int, int, TimeSpan>? Hold { get; set; }
+
     /// <summary>Added to the delay of every message.</summary>
     public TimeSpan Latency { get; set; }
 
@@ -153,6 +156,11 @@ internal sealed class RaftSimWorld
 
         var copies = !_isHealed && Random.NextDouble() < Settings.DuplicateRate ? 2 : 1;
         var epoch = _networkEpoch;
+        if (Hold is not null && StalledUntil.GetValueOrDefault((from, to)) <= Now)
+        {
+            StalledUntil[(from, to)] = Now + Hold(from, to);
+        }
+
         for (var copy = 0; copy < copies; copy++)
         {
             var (due, resumed) = (Now + Latency + Delay(), StalledUntil.GetValueOrDefault((from, to)));
