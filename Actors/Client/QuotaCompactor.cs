@@ -31,6 +31,9 @@ internal sealed class QuotaCompactor(EtcdNode node, NodeActors actors)
     /// <summary>How often this member has compacted regardless of its retention.</summary>
     public long EarlyCompactions => Volatile.Read(ref _earlyCompactions);
 
+    /// <summary>No compaction clears a fence, and the standby that set it still needs the newest history.</summary>
+    private bool IsFenced => node.Alarms.Any(static alarm => alarm.IsFence);
+
     /// <summary>Starts a compaction if one is due. Does not wait for it.</summary>
     public void CompactIfNearQuota()
     {
@@ -42,7 +45,7 @@ internal sealed class QuotaCompactor(EtcdNode node, NodeActors actors)
         }
 
         var (live, quota) = (node.UsedBytesOf(view), node.Settings.QuotaBytes);
-        if (live < quota / 5 * 4 || node.IsActiveStandby)
+        if (live < quota / 5 * 4 || node.IsActiveStandby || IsFenced)
         {
             Volatile.Write(ref _bytesAfterCompaction, 0);
             return;
@@ -51,10 +54,7 @@ internal sealed class QuotaCompactor(EtcdNode node, NodeActors actors)
         // Current values alone may exceed the threshold. Compacting at every write would then leave watchers no history, so wait until
         // half of the remaining space is used. An alarm stops that growth, and clears only when space is freed.
         var after = Volatile.Read(ref _bytesAfterCompaction);
-
-        // No compaction clears a fence, and the standby that set it still needs the newest history.
-        var isFull = node.Alarms.Any(static alarm => alarm is { Alarm: AlarmType.NoSpace, IsFence: false });
-        var isDue = live >= after + ((quota - after) / 2) || isFull;
+        var isDue = live >= after + ((quota - after) / 2) || node.Alarms.Any(static a => a.Alarm == AlarmType.NoSpace);
         if (isDue && view.CompactRevision < view.Revision)
         {
             _ = CompactOnceAsync(view);
@@ -102,17 +102,17 @@ internal sealed class QuotaCompactor(EtcdNode node, NodeActors actors)
         var waiting = Interlocked.Add(ref _bytesAwaitingSpace, cost);
         try
         {
-            for (var round = 0; node.View is var view && ExceedsQuota(size, view); round++)
+            for (var round = 0; ExceedsQuota(size, node.View); round++)
             {
                 Refuse(round == CompactionRoundsMax || waiting > node.Settings.Requests.PendingBytesMax ? EtcdError.TooManyRequests : EtcdError.None);
-                if (!CompactsFor(size))
+                if (!CompactsFor(size) || IsFenced)
                 {
                     await AwaitCompactionAsync().ConfigureAwait(false);
                     CheckQuota(size);
                     return;
                 }
 
-                var error = await CompactOnceAsync(view).ConfigureAwait(false);
+                var error = await CompactUnlessItFitsAsync(node.View).ConfigureAwait(false);
                 if (error != EtcdError.NoSpace)
                 {
                     Refuse(error);
@@ -127,20 +127,25 @@ internal sealed class QuotaCompactor(EtcdNode node, NodeActors actors)
         {
             Interlocked.Add(ref _bytesAwaitingSpace, -cost);
         }
+
+        Task<EtcdError> CompactUnlessItFitsAsync(StoreView view)
+            => ExceedsQuota(size, view) ? CompactOnceAsync(view) : Task.FromResult(EtcdError.None);
     }
 
     /// <summary>Joins the running compaction, or starts one.</summary>
     /// <param name="before">The view that was found too large. A compaction may have finished since, and must not be repeated.</param>
     public Task<EtcdError> CompactOnceAsync(StoreView before)
     {
+        // A view would keep the old index alive while a checkpoint is installed, when both may not fit in memory.
+        var found = (before.Size.LiveBytes, before.CompactRevision, before.Revision);
         lock (_compactionGate)
         {
-            return _compaction is { IsCompleted: false } ? _compaction : _compaction = CompactOlderHalfAsync(before);
+            return _compaction is { IsCompleted: false } ? _compaction : _compaction = CompactOlderHalfAsync(found);
         }
     }
 
     /// <returns><see cref="EtcdError.NoSpace"/> if no history is left.</returns>
-    private async Task<EtcdError> CompactOlderHalfAsync(StoreView before)
+    private async Task<EtcdError> CompactOlderHalfAsync((long LiveBytes, long CompactRevision, long Revision) before)
     {
         // Leave the lock first: telling an actor can run it on this thread.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
@@ -148,7 +153,7 @@ internal sealed class QuotaCompactor(EtcdNode node, NodeActors actors)
         {
             // Another member's compaction may be freeing the space already.
             await AwaitCompactionAsync().ConfigureAwait(false);
-            if (node.View.Size.LiveBytes >= before.Size.LiveBytes)
+            if (node.View.Size.LiveBytes >= before.LiveBytes)
             {
                 var compacted = Math.Max(before.CompactRevision, 0);
                 if (compacted >= before.Revision)
