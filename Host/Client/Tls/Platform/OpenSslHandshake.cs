@@ -104,7 +104,7 @@ internal static unsafe partial class OpenSslHandshake
         if (handshake.Certificate is { } shown)
         {
             ClearCertificates(ssl);
-            UseCertificate(ssl, shown.Certificate.Handle);
+            _ = UseCertificate(ssl, shown.Certificate.Handle);
             UsePrivateKey(ssl, shown.Key);
             foreach (var issuer in shown.Issuers)
             {
