@@ -2,7 +2,7 @@ namespace ActorEtcd.Raft.Arbiter;
 
 /// <summary>
 /// Chooses and paces a member's calls to the arbiter. One is awaited at a time, so results arrive in the record's own
-/// order. A claim, and a read for its evidence, replace any other call.
+/// order. A claim replaces any other call, and a read for its evidence any but a read that is still on time.
 /// </summary>
 internal sealed class ArbiterCalls(RaftSettings settings)
 {
@@ -92,6 +92,12 @@ internal sealed class ArbiterCalls(RaftSettings settings)
 
         if (pair.Evidence.NeedsRead)
         {
+            // A concurrent call needs a new connection, whose handshakes would look like lost packets.
+            if (_awaited.Call is ArbiterCall.Read && !pair.Evidence.IsLate(s.Now - _awaited.Since))
+            {
+                return null;
+            }
+
             pair.Evidence.ReadBegan();
             return new ArbiterCall.Read(pair.Epoch.Record);
         }
@@ -106,7 +112,8 @@ internal sealed class ArbiterCalls(RaftSettings settings)
     private ArbiterCall? Upkeep(RaftState s)
     {
         var pair = s.Pair;
-        if (!MayRetry(s, settings.HealthPeriod))
+        var wouldDelayEvidence = pair.Evidence.AwaitsWrite && !s.Health.Disk.IsStalled(s.Now);
+        if (wouldDelayEvidence || !MayRetry(s, settings.HealthPeriod))
         {
             return null;
         }

@@ -73,12 +73,14 @@ internal sealed class ClaimEvidence(RaftSettings settings)
         _troubleAt = hasSlowDisk ? s.Now : _troubleAt;
     }
 
+    public bool IsLate(TimeSpan read) => read > (2 * _usualRead) + JitterMax;
+
     public void ReadBegan() => _step = Step.Reading;
 
     /// <summary>Call it for every read, because the others show how long one usually takes.</summary>
     public void ReadEnded(RaftState s, TimeSpan took, bool hasFailed)
     {
-        var isLate = HasRival(s) && took > (2 * _usualRead) + JitterMax;
+        var isLate = HasRival(s) && IsLate(took);
         if (!hasFailed)
         {
             _usualRead = took > _usualRead ? _usualRead + ((took - _usualRead) / SmoothingReads) : took;

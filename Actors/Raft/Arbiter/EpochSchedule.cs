@@ -17,6 +17,9 @@ internal sealed class EpochSchedule(RaftSettings settings)
     /// <summary>Bounds the writes that a copy of a directory can lack while the record still admits it.</summary>
     private const int RenewalPeriods = 60;
 
+    /// <summary>A peer often notices a wiped arbiter only as it reads the new record, and doubts that.</summary>
+    private const int NewRecordPeriods = 3;
+
     private (long Term, long Index, TimeSpan At) _begun;
     private TimeSpan? _readmittedAt;
     private int _doublings;
@@ -67,8 +70,10 @@ internal sealed class EpochSchedule(RaftSettings settings)
         var following = epoch with { Number = epoch.Number + 1 };
 
         // A peer that alone has noticed a restore of the arbiter trusts the record again in the next epoch.
-        var needsRenewal = s.Log.CommitIndex > _begun.Index || Arbitration.PeerReport(s) == ArbiterReport.Blocked;
-        var hasAged = needsRenewal && s.Now - _begun.At >= RenewalPeriods * settings.HealthPeriod;
+        var isPeerBlocked = Arbitration.PeerReport(s) == ArbiterReport.Blocked;
+        var needsRenewal = s.Log.CommitIndex > _begun.Index || isPeerBlocked;
+        var periods = isPeerBlocked && epoch.Number == 1 ? NewRecordPeriods : RenewalPeriods;
+        var hasAged = needsRenewal && s.Now - _begun.At >= periods * settings.HealthPeriod;
         var isSpent = pair.Record is { } record && record.Epoch == epoch.Number
             && (!record.IsOpen || _begun.Term != s.Term || hasAged);
 

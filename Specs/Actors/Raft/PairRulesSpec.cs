@@ -130,6 +130,25 @@ public sealed class PairRulesSpec
     }
 
     [Fact]
+    public void Routine_read_does_not_begin_during_the_fsync_for_a_claim()
+    {
+        var member = FollowerThatRead(OpenAt(1));
+        member.Core.After(2_000);
+
+        Assert.Null(member.SuspectPeer().Call);
+    }
+
+    [Fact]
+    public void Read_for_a_claim_replaces_an_earlier_read_only_once_that_is_late()
+    {
+        var member = FollowerThatRead(OpenAt(1)).Tick(600);
+        var earlier = Assert.IsType<ArbiterCall.Read>(member.Call);
+
+        Assert.Same(earlier, member.SuspectPeer().Flush().Call);
+        Assert.True(member.Tick(200).Respond(OpenAt(1)).IsClaiming);
+    }
+
+    [Fact]
     public void Peer_that_responds_before_the_evidence_is_complete_prevents_the_claim() => Assert.False(
         FollowerThatRead(OpenAt(1)).SuspectPeer().Flush().Tick()
             .Receive(Append(1, 1, 1, 1)).Respond(OpenAt(1)).IsClaiming);
@@ -236,6 +255,18 @@ public sealed class PairRulesSpec
         Assert.NotEqual(RecordName, name);
 
         Assert.Equal(new ArbiterEpoch(name, 1), member.Respond(ArbiterRecord.Closed).State.Pair.Epoch);
+    }
+
+    [Theory]
+    [InlineData((int)ArbiterReport.Ready, 1)]
+    [InlineData((int)ArbiterReport.Blocked, 2)]
+    public void New_record_gets_another_epoch_soon_only_if_the_peer_doubts_it(int report, long epoch)
+    {
+        var member = LeaderThatRead(null).TickWithPeer(1).Respond(ArbiterRecord.Closed);
+
+        member.TickWithPeer(1).Respond(ArbiterRecord.Closed).Succeed().TickWithPeer(40, (ArbiterReport)report);
+
+        Assert.Equal(epoch, member.State.Pair.Epoch.Number);
     }
 
     [Fact]
