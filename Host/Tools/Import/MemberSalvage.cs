@@ -23,7 +23,8 @@ internal sealed class MemberSalvage(
     /// <summary>Whether the caller compares the source with those of the other members.</summary>
     public bool IsCompared { get; init; }
 
-    public bool WasStandby { get; private set; }
+    /// <summary>The id of the cluster that the member followed as a standby.</summary>
+    public ulong? StandbyOf { get; private set; }
 
     /// <summary>Whether the member may have had later entries.</summary>
     public bool HasLostTail { get; private set; }
@@ -137,7 +138,7 @@ internal sealed class MemberSalvage(
     private StandbyState? LeaveStandby(Applier applier)
     {
         var standby = applier.Standby;
-        WasStandby = standby is { IsActive: true };
+        StandbyOf = standby is { IsActive: true } ? standby.SourceClusterId : null;
         if (standby is { Phase: StandbyPhase.Loading })
         {
             throw new EtcdDataException($"{source.Member} belongs to a standby that had not finished its first copy of its source; there is nothing to restore");

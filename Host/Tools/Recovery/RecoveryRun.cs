@@ -157,10 +157,11 @@ internal sealed class RecoveryRun(UtlArguments arguments, CtlConsole console, Re
 
     private static RecoveryStep[] StepsAtArbiter(SourceFacts chosen, ClusterOrigin? origin)
     {
-        // A snapshot does not show whether its two voters had an arbiter.
-        var mayBePair = chosen.HasArbiter || chosen is { Kind: SourceKind.Snapshot, Voters.Length: 2 };
+        // Neither a standby nor a snapshot shows whether its source had an arbiter.
+        var mayBePair = chosen.HasArbiter || chosen.IsStandby
+            || chosen is { Kind: SourceKind.Snapshot, Voters.Length: 2 };
         var retired = origin?.Replaced.FirstOrDefault(static log => log.Record != 0);
-        var clusterId = retired?.ClusterId ?? chosen.Log.ClusterId;
+        var clusterId = retired?.ClusterId ?? chosen.StandbyOf ?? chosen.Log.ClusterId;
         var byHand = $"delete {(clusterId == 0 ? "OLD-CLUSTER-ID" : $"{clusterId:x}")}/ below that arbiter's prefix. "
             + "Otherwise one old member that returns can serve alone.";
         return origin is { IsCopy: true } || !mayBePair ? []

@@ -39,10 +39,11 @@ internal static class Coverage
             && HaveSameKeys(snapshot, other, revision) == true;
     }
 
-    // A standby has no writes of its own, and the revisions of its source.
+    // A standby has no writes of its own, and the revisions of its source. Those of a recovered cluster prove nothing.
     private static bool IsAheadOfStandby(SourceFacts one, SourceFacts other)
         => other.IsStandby && one is { IsReplayed: true, IsStandby: false } && one.Log.ClusterId != other.Log.ClusterId
-            && (HaveSameKeys(one, other, other.Revision) ?? one.CommittedRevision > other.Revision);
+            && (HaveSameKeys(one, other, other.Revision)
+                ?? (one.Log.ClusterId == other.StandbyOf && one.CommittedRevision > other.Revision));
 
     /// <summary>Null if either has no hash of that revision, as after a compaction.</summary>
     private static bool? HaveSameKeys(SourceFacts one, SourceFacts other, long revision)

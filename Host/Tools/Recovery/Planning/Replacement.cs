@@ -31,6 +31,7 @@ internal static class Replacement
         // Unrelated clusters may share a backup URL. They must lose neither their records nor their timelines.
         bool IsReplaced(SourceFacts source) => source.Log is { ClusterId: not 0, Terms: not null }
             && (ClustersOf(source).Intersect(ClustersOf(chosen)).Any()
+                || source.Log.ClusterId == chosen.StandbyOf
                 || (!source.IsStandby && (chosen.Covers(source) || source.Covers(chosen)) && !chosen.IsStandby));
     }
 

@@ -56,7 +56,10 @@ internal sealed record SourceFacts(string Name, SourceKind Kind)
     /// <summary>The URLs of the members at the end of a timeline; empty if they are not recorded.</summary>
     public ImmutableArray<string> Addresses { get; init; } = [];
 
-    public bool IsStandby { get; init; }
+    /// <summary>The id of the cluster that it follows. Only a replay shows that.</summary>
+    public ulong? StandbyOf { get; init; }
+
+    public bool IsStandby => StandbyOf is not null;
 
     /// <summary>
     /// Whose state it has, and as of which index. A timeline has that of the uploader of the replayed base. The member

@@ -87,7 +87,7 @@ internal sealed class DirectorySource : RecoverySource
         {
             Revision = applier.Store.Revision,
             Hash = salvage.Losses is [] ? HashOf(applier) : null,
-            IsStandby = salvage.WasStandby,
+            StandbyOf = salvage.StandbyOf,
             Damage = [.. salvage.Losses],
             HasLostEnd = Facts.HasLostEnd || salvage.HasLostTail,
         };

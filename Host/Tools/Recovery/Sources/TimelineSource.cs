@@ -17,7 +17,8 @@ internal sealed class TimelineSource(
         Func<StateImport> newStore, RestoreTarget target, CancellationToken cancellation)
     {
         List<string> damage = [];
-        var (wantsLatest, isStandby) = (target == RestoreTarget.Latest, false);
+        var wantsLatest = target == RestoreTarget.Latest;
+        ulong? standbyOf = null;
         while (true)
         {
             long? start = null;
@@ -26,7 +27,7 @@ internal sealed class TimelineSource(
                 Visit = state =>
                 {
                     start ??= state.Point.Index;
-                    isStandby = state.Applier.Standby is { IsActive: true };
+                    standbyOf = state.Applier.Standby is { IsActive: true } standby ? standby.SourceClusterId : null;
                 },
             };
             try
@@ -41,7 +42,7 @@ internal sealed class TimelineSource(
                     Alarms = [.. applier.Alarms],
                     Hash = isAtEnd ? HashOf(applier) : null,
                     Record = applier.Configuration.Epoch.Record,
-                    IsStandby = isStandby,
+                    StandbyOf = standbyOf,
                     Damage = damage.Count == 0 ? [] : [.. damage, $"writes after revision {point.Revision} are lost"],
                 };
                 return applier;

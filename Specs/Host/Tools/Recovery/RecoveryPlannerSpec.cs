@@ -128,7 +128,7 @@ public sealed class RecoveryPlannerSpec
     [Fact]
     public void Standby_needs_a_choice_only_if_it_may_be_ahead()
     {
-        var standby = Member(2, "A") with { Log = Member(2, "A").Log with { ClusterId = 8 }, IsStandby = true };
+        var standby = Member(2, "A") with { Log = Member(2, "A").Log with { ClusterId = 8 }, StandbyOf = 7 };
         AssertAsks(Unproved, Member(1, "aaa|aa"), standby with { Revision = 3 });
         Assert.Equal("m1", Plan(Member(1, "aaa|aa"), standby with { Revision = 2 }).Chosen?.Name);
     }
@@ -268,6 +268,19 @@ public sealed class RecoveryPlannerSpec
         AssertAsks("is damaged", Divergence.Mark([.. sources]));
     }
 
+    [Fact]
+    public void Replacement_from_a_standby_retires_the_record_of_the_pair_that_it_followed()
+    {
+        var pair = Member(1, "aa") with { Record = 5 };
+        var other = pair with { Name = "other", Log = pair.Log with { ClusterId = 3 }, Record = 6 };
+        var replaced = ReplacementOf(Standby("AAA"), pair, other).Origin!.Replaced;
+        Assert.Equal(5UL, Assert.Single(replaced, static log => log.Record != 0).Record);
+    }
+
+    [Fact]
+    public void Raised_revision_does_not_cover_a_standby_that_the_recovery_left_out()
+        => AssertAsks(Unproved, ReplacementOf(Member(1, "aa")), Standby("AAA"));
+
     private static RecoveryPlan Plan(params SourceFacts[] sources) => RecoveryPlanner.Plan(sources, new());
 
     private static void AssertAsks(string reason, params SourceFacts[] sources)
@@ -297,6 +310,9 @@ public sealed class RecoveryPlannerSpec
             Origin = Replacement.OriginOf(chosen, [chosen, .. others], isEarlierState: false),
         };
     }
+
+    private static SourceFacts Standby(string log)
+        => Member(9, log) with { Log = Member(9, log).Log with { ClusterId = 20 }, StandbyOf = 7 };
 
     private static SourceFacts Snapshot(string log)
     {
