@@ -138,7 +138,7 @@ internal sealed record RecoveryReport(SourceFacts[] Sources, RecoveryPlan Plan, 
         .Select(static source => $"  --choose {ShellWord.Of(source.Name)}{(source.IsComplete ? "" : " --accept-loss")}")
         .Prepend(Plan.Candidates.IsEmpty ? "No source can be used." : "The candidates are:")
         .Prepend(Plan.Recommended is { } best
-            ? $"Recommended: {best.Name}. No complete candidate has a higher revision, except possible copies."
+            ? $"Recommended: {best.Name}, which seems to go furthest of the complete ones. That is no proof."
             : null)
         .Prepend("")
         .OfType<string>();

@@ -22,7 +22,7 @@ internal sealed record RecoveryPlan(SourceFacts? Chosen, string Reason)
     /// <summary>Without a chosen source, those that are worth choosing.</summary>
     public ImmutableArray<SourceFacts> Candidates { get; init; } = [];
 
-    /// <summary>The complete candidate with the highest revision, leaving out known copies and forks.</summary>
+    /// <summary>The complete candidate that seems to go furthest; null if it may be a copy.</summary>
     public SourceFacts? Recommended { get; init; }
 
     /// <summary>What the chosen source lacks or may lack.</summary>

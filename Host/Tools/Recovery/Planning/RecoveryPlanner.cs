@@ -152,11 +152,9 @@ internal sealed class RecoveryPlanner
     private RecoveryPlan Ask(string reason, SourceFacts[] among)
     {
         SourceFacts[] candidates = [.. among.Where(one => one.Unusable is null && !IsRedundant(one))];
-        var recommended = candidates
-            .Where(one => one is { IsComplete: true, Incident: null, Origin: not { IsCopy: true } })
-            .Where(one => !IsForkedTimeline(one) && among.All(other => !one.Covers(other) || IsSameCluster(other, one)))
-            .MaxBy(static one => one.Revision);
-        return new(null, reason) { Candidates = [.. candidates], Recommended = recommended };
+        var best = Recommendation.Among(candidates.Where(one => !IsForkedTimeline(one)), among);
+        var mayBeCopy = best is not null && among.Any(other => best.Covers(other) && !IsSameCluster(other, best));
+        return new(null, reason) { Candidates = [.. candidates], Recommended = mayBeCopy ? null : best };
 
         bool IsRedundant(SourceFacts source) => among.Any(other => other.IsComplete
             && other.Log.LastTerm == source.Log.LastTerm

@@ -281,6 +281,25 @@ public sealed class RecoveryPlannerSpec
     public void Raised_revision_does_not_cover_a_standby_that_the_recovery_left_out()
         => AssertAsks(Unproved, ReplacementOf(Member(1, "aa")), Standby("AAA"));
 
+    [Fact]
+    public void Timelines_of_which_either_may_be_the_cluster_get_no_recommendation()
+    {
+        var first = Timeline(1, "aaaa") with { Addresses = ["m1"] };
+        var undeclared = ReplacementOf(first) with { Origin = null, Addresses = ["staging"] };
+        Assert.Null(Plan(first, Timeline(2, "aaaabb") with { Incident = "moved" }).Recommended);
+        Assert.Null(Plan(first, Timeline(2, "aab") with { Incident = "a rollback" }).Recommended);
+        Assert.Null(Plan(Member(1, "aaaa"), first, undeclared).Recommended);
+        Assert.Equal("t8", Plan(first, undeclared with { Addresses = ["m1"] }).Recommended?.Name);
+        Assert.Equal("t1", Plan(first, Timeline(2, "A") with { Incident = "restarted empty" }).Recommended?.Name);
+    }
+
+    [Fact]
+    public void Deposed_leader_of_etcd_is_not_recommended_for_its_unacknowledged_writes()
+    {
+        var ofEtcd = Sources("aa|aaaa aab|b", "").Select(one => one with { Log = one.Log with { Terms = null } });
+        Assert.Equal("m2", Plan([.. ofEtcd]).Recommended?.Name);
+    }
+
     private static RecoveryPlan Plan(params SourceFacts[] sources) => RecoveryPlanner.Plan(sources, new());
 
     private static void AssertAsks(string reason, params SourceFacts[] sources)
