@@ -29,6 +29,7 @@ internal sealed class RecoveryRun(UtlArguments arguments, CtlConsole console, Re
 
         using var sources = new SourceSet(target, progress)
         {
+            Choice = arguments.Given("choose"),
             KeyFile = arguments.Given("backup-key-file"),
             WalDirectory = arguments.Given("source-wal-dir"),
         };

@@ -4,6 +4,7 @@ using ActorEtcd.Host.Tools.Restore;
 using ActorEtcd.Host.Tools.Utl.Backup;
 using ActorEtcd.Messages;
 using ActorEtcd.Specs.Host.Backup.Oracle;
+using ActorEtcd.Specs.Host.Tools.Recovery;
 using ActorEtcd.Specs.Host.Tools.Restore;
 using Xunit;
 
@@ -177,6 +178,20 @@ public sealed class ColdStartRetentionSpec
         (await BackupTool.RunAsync("verify", dir.Path, "--timeline", id)).Succeeded();
         (await BackupTool.RunAsync("release", dir.Path, "--yes")).Succeeded();
         (await BackupTool.RunAsync("verify", dir.Path, "--timeline", id)).Failed("there is no timeline");
+    }
+
+    [Fact]
+    public async Task Recovery_that_chooses_a_cold_start_gives_the_state_before_it()
+    {
+        var original = await RunningAsync(Hour);
+        var copy = original.Clone();
+        await ChurnAsync(copy, hours: 3);
+        var id = Assert.Single((await CatalogAsync(copy)).ColdStarts).Id;
+        using var dir = await copy.SaveAsync();
+
+        var report = (await RecoverTool.RunAsync("--from", dir.Path, "--choose", id, "-wjson")).Report();
+
+        Assert.Equal(original.Leader.Position.Revision, report.GetProperty("sourceRevision").GetInt64());
     }
 
     private static Task<BackupCatalog> CatalogAsync(BackupRig rig) => BackupCatalog.ReadAsync(rig.Archive, default);

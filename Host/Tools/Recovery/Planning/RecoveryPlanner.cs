@@ -175,7 +175,13 @@ internal sealed class RecoveryPlanner
         var unseen = chosen.HasArbiter && !_request.IsEarlierState ? chosen.Voters.Except(seen) : [];
         var alone = unseen.Select(member => $"whatever member {member} wrote alone after that: this pair has an "
             + $"arbiter, so {chosen.Name} may be far behind. Use that member's directory too, if it still exists");
-        return new(chosen, reason) { Losses = [later, .. alone, .. chosen.Damage, .. others.OfType<string>()] };
+        var ofCopy = _sources.Where(IsBypassed).Take(1).Select(one => $"whatever a COPY has changed: {chosen.Name} "
+            + $"went on without a quorum's directories. Unless those are outdated, give --choose {one.Name}");
+        string[] losses = [later, .. ofCopy, .. alone, .. chosen.Damage, .. others.OfType<string>()];
+        return new(chosen, reason) { Losses = [.. losses] };
+
+        bool IsBypassed(SourceFacts one) => one.Log.LastTerm < chosen.Log.LastTerm
+            && chosen.Log.CommitIndex > chosen.Log.SharedWith(one.Log) && HasQuorumUpTo(one);
     }
 
     private static string? LossOf(SourceFacts other, SourceFacts chosen)

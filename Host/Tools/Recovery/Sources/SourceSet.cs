@@ -20,6 +20,9 @@ internal sealed class SourceSet(RestoreTarget target, RestoreProgress progress) 
 
     public string? KeyFile { get; init; }
 
+    /// <summary>The state before a cold start is a source only if it is chosen.</summary>
+    public string? Choice { get; init; }
+
     /// <summary>The WAL directory of the only data directory.</summary>
     public string? WalDirectory { get; init; }
 
@@ -124,7 +127,8 @@ internal sealed class SourceSet(RestoreTarget target, RestoreProgress progress) 
                 CtlExit.Error, $"there is no backup at {url}; mount its volume, correct the URL, or leave it out");
         }
 
-        foreach (var timeline in catalog.Timelines)
+        BackupTimeline[] kept = catalog.ColdStartNamed(Choice) is { } start ? [start.TimelineBefore()] : [];
+        foreach (var timeline in catalog.Timelines.Concat(kept))
         {
             // A replica of a backup has the same ids.
             var name = Facts.Any(source => source.Name == timeline.Id) ? $"{timeline.Id}@{url}" : timeline.Id;

@@ -300,6 +300,16 @@ public sealed class RecoveryPlannerSpec
         Assert.Equal("m2", Plan([.. ofEtcd]).Recommended?.Name);
     }
 
+    [Theory]
+    [InlineData("aa aa", true)]
+    [InlineData("aa", false)]
+    [InlineData("aa aab", false)]
+    public void Backup_that_went_on_without_a_quorum_of_directories_is_reported(string members, bool isReported)
+    {
+        var losses = string.Join('\n', Plan(Sources(members, "aabb")).Losses);
+        Assert.Equal(isReported, losses.Contains("COPY", StringComparison.Ordinal));
+    }
+
     private static RecoveryPlan Plan(params SourceFacts[] sources) => RecoveryPlanner.Plan(sources, new());
 
     private static void AssertAsks(string reason, params SourceFacts[] sources)
