@@ -33,7 +33,7 @@ internal static class PurposeChoice
 
     public static async Task<Purpose> AskAsync(CtlConsole console)
     {
-        const string Question = "Does the new cluster replace the old one, or is it a copy? [replacement/copy]";
+        const string Question = "Does the new cluster replace its source, or is it a copy? [replacement/copy]";
         return await console.AskAsync(Question) switch
         {
             "REPLACEMENT" or "REPLACE" => Purpose.Replacement,

@@ -118,7 +118,8 @@ internal sealed class RecoveryRun(UtlArguments arguments, CtlConsole console, Re
         var purpose = PurposeChoice.Of(arguments, old, output.Members);
         if (purpose == Purpose.Replacement)
         {
-            progress.Say("The new cluster replaces the old one. For a rehearsal or for staging, give --copy.");
+            progress.Say("The new cluster replaces the old one. For a rehearsal or for staging, give --copy, "
+                + "and never the original's own folder.");
         }
 
         if (!arguments.Flags.Switch("yes"))
