@@ -167,7 +167,7 @@ internal sealed class RecoveryPlanner
         var endsBeforeTime = chosen.Time < _request.Time;
         var later = _request.IsEarlierState && !endsBeforeTime
                 ? "every change after the requested state, including revocations of access"
-            : !_request.IsEarlierState && chosen.IsComplete && HasQuorumUpTo(chosen)
+            : !_request.IsEarlierState && chosen is { IsComplete: true, IsStandby: false } && HasQuorumUpTo(chosen)
                 ? "no acknowledged write, unless the members ran after their directories were copied"
             : $"any change after the end of {chosen.Name}, including revocations of access";
         var others = _sources.Where(other => other.Name != chosen.Name).Select(other => LossOf(other, chosen));

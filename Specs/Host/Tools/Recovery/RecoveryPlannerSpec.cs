@@ -310,6 +310,10 @@ public sealed class RecoveryPlannerSpec
         Assert.Equal(isReported, losses.Contains("COPY", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public void Quorum_of_a_standby_may_lack_acknowledged_writes() => Assert.StartsWith(
+        "any change after", Plan(Standby("AAA") with { Voters = [new(9)] }).Losses[0], StringComparison.Ordinal);
+
     private static RecoveryPlan Plan(params SourceFacts[] sources) => RecoveryPlanner.Plan(sources, new());
 
     private static void AssertAsks(string reason, params SourceFacts[] sources)
