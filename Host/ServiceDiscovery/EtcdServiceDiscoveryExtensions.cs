@@ -25,18 +25,12 @@ public static class EtcdServiceDiscoveryExtensions
             throw new ArgumentException($"'{name}' cannot be the host of a URL; use a name like 'cart'", nameof(name));
         }
 
-        SharedOptionsFactory<EtcdRegistrationOptions>.AddTo(services, name, configure);
-        if (services.Any(added => added.ServiceType == typeof(Registration) && Equals(added.ServiceKey, name)))
-        {
-            return services;
-        }
-
+        var optionsOf = SharedOptionsFactory<EtcdRegistrationOptions>.AddTo(services, name, configure);
         HostContext.AddTo(services);
         return services.AddSingleton<IValidateOptions<EtcdRegistrationOptions>>(new RegistrationValidator(name))
-            .AddSingleton<IHostedService>(provider => provider.GetRequiredKeyedService<Registration>(name))
-            .AddKeyedSingleton(name, (provider, _) =>
+            .AddSingleton<IHostedService>(provider =>
             {
-                var options = provider.GetRequiredService<IOptionsMonitor<EtcdRegistrationOptions>>().Get(name);
+                var options = optionsOf(provider);
                 var target = KeyNames.Folder(options.Prefix) + name;
                 return new Registration(provider, provider.GetRequiredService<IEtcd>(), target, options);
             });

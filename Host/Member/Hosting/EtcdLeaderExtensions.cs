@@ -2,7 +2,6 @@ using System.Diagnostics.CodeAnalysis;
 using ActorEtcd.Host.Member.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Options;
 
 #pragma warning disable IDE0130 // Applications import one namespace.
 namespace ActorEtcd.Client;
@@ -20,20 +19,19 @@ public static class EtcdLeaderExtensions
         where TWorker : class, IEtcdLeaderWorker
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
-        if (services.Any(added => added.ServiceType == typeof(IEtcdLeaderWorker) && Equals(added.ServiceKey, name)))
-        {
-            throw new ArgumentException($"'{name}' already has a worker; give each worker its own name", nameof(name));
-        }
-
         HostContext.AddTo(services);
-        SharedOptionsFactory<EtcdLeaderOptions>.AddTo(services, name, configure)
+        var optionsOf = SharedOptionsFactory<EtcdLeaderOptions>.AddTo(services, name, configure);
+        services.AddOptions<EtcdLeaderOptions>(name)
             .Validate(static options => options.TimeToLive > TimeSpan.Zero, Invalid("TimeToLive must be above zero"))
             .Validate(static options => options.Prefix is not null, Invalid("Prefix must not be null"));
-        return services.AddKeyedScoped<IEtcdLeaderWorker, TWorker>(name).AddSingleton<IHostedService>(provider =>
+        var workerKey = new object();
+        return services.AddKeyedScoped<IEtcdLeaderWorker, TWorker>(workerKey).AddSingleton<IHostedService>(provider =>
         {
-            var options = provider.GetRequiredService<IOptionsMonitor<EtcdLeaderOptions>>().Get(name);
+            var options = optionsOf(provider);
             var election = KeyNames.Queue(options.Prefix, name);
-            return new LeaderService(provider, provider.GetRequiredService<IEtcd>(), name, election, options);
+            return provider.GetRequiredService<HostContext>().Elections.Add(election)
+                ? new LeaderService(provider, provider.GetRequiredService<IEtcd>(), workerKey, election, options)
+                : throw new InvalidOperationException($"'{name}' already has a worker; give each worker its own name");
         });
 
         string Invalid(string problem) => $"the election '{name}': {nameof(EtcdLeaderOptions)}.{problem}";

@@ -17,6 +17,9 @@ internal sealed class HostContext
 
     public bool IsInTestKit { get; init; }
 
+    /// <summary>The elections that have a worker. Of two workers in one election, only one would run.</summary>
+    public HashSet<string> Elections { get; } = [];
+
     public static void AddTo(IServiceCollection services) => services.TryAddSingleton(static _ => new HostContext());
 
     public void BeginStop() => Stopping?.Invoke();

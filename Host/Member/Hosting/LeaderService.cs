@@ -7,7 +7,7 @@ namespace ActorEtcd.Host.Member.Hosting;
 
 /// <summary>Campaigns, runs the election's worker for one term, resigns, and campaigns again.</summary>
 internal sealed class LeaderService(
-    IServiceProvider services, IEtcd etcd, string name, string election, EtcdLeaderOptions options)
+    IServiceProvider services, IEtcd etcd, object workerKey, string election, EtcdLeaderOptions options)
     : RetryingService(services, "ActorEtcd.Leader", $"the campaign for {election}")
 {
     private static readonly Backoff AfterFailure = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30));
@@ -59,7 +59,7 @@ internal sealed class LeaderService(
         var scope = Services.CreateAsyncScope();
         await using (scope.ConfigureAwait(false))
         {
-            var worker = scope.ServiceProvider.GetRequiredKeyedService<IEtcdLeaderWorker>(name);
+            var worker = scope.ServiceProvider.GetRequiredKeyedService<IEtcdLeaderWorker>(workerKey);
             await worker.RunAsync(term, ended).ConfigureAwait(false);
 
             // Resigning would make the instances repeat finished work in turn, without a pause.

@@ -12,17 +12,23 @@ internal sealed class SharedOptionsFactory<
     IServiceProvider services) : IOptionsFactory<T>
     where T : class, new()
 {
-    public static OptionsBuilder<T> AddTo(IServiceCollection services, string name, Action<T>? configure)
+    /// <returns>Creates and validates this call's options. Another call may use the name with another prefix.</returns>
+    public static Func<IServiceProvider, T> AddTo(IServiceCollection services, string name, Action<T>? configure)
     {
-        services.TryAddSingleton<IOptionsFactory<T>>(static provider => new SharedOptionsFactory<T>(provider));
-        return services.AddOptions<T>(name).Configure(options => configure?.Invoke(options)).ValidateOnStart();
+        var call = new Call(name, configure);
+        services.AddOptions().AddSingleton<IConfigureOptions<T>>(call)
+            .TryAddSingleton<IOptionsFactory<T>>(static provider => new SharedOptionsFactory<T>(provider));
+        return provider => new SharedOptionsFactory<T>(provider)
+            .Create(name, setup => setup == call || setup is not Call);
     }
 
-    public T Create(string name)
+    public T Create(string name) => Create(name, static _ => true);
+
+    private T Create(string name, Func<IConfigureOptions<T>, bool> applies)
     {
         var options = new T();
         var hasName = name != Options.DefaultName;
-        foreach (var setup in services.GetServices<IConfigureOptions<T>>())
+        foreach (var setup in services.GetServices<IConfigureOptions<T>>().Where(applies))
         {
             // A set-up whose name is null applies to any name, and must not run twice.
             setup.Configure(options);
@@ -48,4 +54,6 @@ internal sealed class SharedOptionsFactory<
             select failure).Distinct().ToArray();
         return failures.Length == 0 ? options : throw new OptionsValidationException(name, typeof(T), failures);
     }
+
+    private sealed class Call(string name, Action<T>? configure) : ConfigureNamedOptions<T>(name, configure);
 }

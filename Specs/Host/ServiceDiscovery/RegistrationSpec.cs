@@ -35,8 +35,7 @@ public sealed class RegistrationSpec(ContractStore.Embedded store) : IClassFixtu
     public async Task All_names_are_withdrawn_while_a_job_still_runs(bool isSignal)
     {
         var (builder, job) = (Builder(), new Job());
-        builder.Services.AddEtcdServiceRegistration("basket").AddEtcdLeaderService<Job>(_prefix)
-            .AddKeyedSingleton<IEtcdLeaderWorker>(_prefix, job);
+        builder.Services.AddEtcdServiceRegistration("basket").AddEtcdLeaderService<Worker>(_prefix).AddSingleton(job);
         using var host = builder.Build();
         await host.StartAsync();
         await job.Begun.Task.WaitAsync(Application.WaitTimeout);
@@ -75,7 +74,7 @@ public sealed class RegistrationSpec(ContractStore.Embedded store) : IClassFixtu
     public Task Instance_is_registered_unless_its_own_check_is_unhealthy(string selector)
     {
         var (builder, status) = (Builder(), HealthStatus.Healthy);
-        builder.Services.AddEtcdServiceRegistration("cart", cart => cart.HealthCheck = selector).AddHealthChecks()
+        builder.Services.Configure<EtcdRegistrationOptions>(all => all.HealthCheck = selector).AddHealthChecks()
             .AddCheck("database", () => new(status), ["ready"]).AddCheck("other", () => HealthCheckResult.Unhealthy());
         return builder.RunAsync(async _ =>
         {
@@ -153,6 +152,14 @@ public sealed class RegistrationSpec(ContractStore.Embedded store) : IClassFixtu
         await member.StopAsync().WaitAsync(Application.WaitTimeout);
     }
 
+    [Fact]
+    public Task One_name_is_registered_below_each_of_two_prefixes()
+    {
+        var builder = Builder();
+        builder.Services.AddEtcdServiceRegistration("cart", cart => cart.Prefix = $"{_prefix}/new");
+        return builder.RunAsync(_ => RegisteredAsync(Address, Address));
+    }
+
     private HostApplicationBuilder Builder(string url = $"http://{Address}")
     {
         var builder = TestHosts.NewBuilder();
@@ -176,16 +183,19 @@ public sealed class RegistrationSpec(ContractStore.Embedded store) : IClassFixtu
             addresses.SequenceEqual(
                 (await Etcd.GetPrefixAsync(_prefix)).Select(static entry => entry.Key.ToString().Split('/')[^1])));
 
-    private sealed class Job : IEtcdLeaderWorker
+    private sealed class Job
     {
         public TaskCompletionSource Begun { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public TaskCompletionSource End { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    }
 
+    private sealed class Worker(Job job) : IEtcdLeaderWorker
+    {
         public Task RunAsync(IEtcdHeldKey term, CancellationToken cancellationToken)
         {
-            Begun.TrySetResult();
-            return End.Task;
+            job.Begun.TrySetResult();
+            return job.End.Task;
         }
     }
 

@@ -102,8 +102,30 @@ public sealed class LeaderServiceSpec(ContractStore.Embedded store, ITestOutputH
     }
 
     [Fact]
-    public void Second_worker_for_one_election_is_refused() => Assert.Throws<ArgumentException>(
-        static () => new ServiceCollection().AddEtcdLeaderService<Worker>("a").AddEtcdLeaderService<Witness>("a"));
+    public async Task Second_worker_for_one_election_is_refused()
+    {
+        var builder = TestHosts.NewBuilder();
+        builder.Services.AddSingleton<IEtcd>(Etcd).AddEtcdLeaderService<Worker>("a").AddEtcdLeaderService<Witness>("a");
+
+        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => builder.RunAsync());
+
+        Assert.Matches("already has a worker", refusal.Message);
+    }
+
+    [Fact]
+    public Task One_name_below_two_prefixes_is_two_elections()
+    {
+        var builder = TestHosts.NewBuilder();
+        builder.Services.AddSingleton<IEtcd>(Etcd).AddSingleton(_workers)
+            .AddEtcdLeaderService<Worker>(_name, static election => election.Prefix = "tenant")
+            .AddEtcdLeaderService<Worker>(_name);
+        return builder.RunAsync(async _ =>
+        {
+            Worker[] workers = [await NextAsync(), await NextAsync()];
+            Array.ForEach(workers, static worker => worker.Work.SetResult());
+            Assert.Equal(["leaders", "tenant"], workers.Select(static one => $"{one.Term.Key}".Split('/')[0]).Order());
+        });
+    }
 
     [Fact]
     [Trait("Category", "Extended")]
