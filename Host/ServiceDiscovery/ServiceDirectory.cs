@@ -120,7 +120,7 @@ internal sealed partial class ServiceDirectory : RetryingService
             }
             else if (EndpointRecord.FromEntry(instance, change.Value) is { } address)
             {
-                ServiceOf(name).Put(key, address, change.Revision);
+                ServiceOf(name).Put(key, address, _updates, change.Revision);
             }
             else
             {

@@ -52,9 +52,9 @@ internal sealed class ServiceInstances
         return latest is null ? [] : [.. latest];
     }
 
-    public void Put(string key, EndpointRecord address, long revision)
+    public void Put(string key, EndpointRecord address, long update, long revision)
     {
-        _entries[key] = new Entry(address, revision);
+        _entries[key] = new Entry(address, (update, revision));
         Signal();
     }
 
@@ -63,6 +63,12 @@ internal sealed class ServiceInstances
         if (_entries.TryGetValue(key, out var entry) && entry.RemovedAt == Never)
         {
             entry.RemovedAt = update;
+            if (entry.IsTaken)
+            {
+                // It would reappear if its successor were forgotten first.
+                _entries.Remove(key);
+            }
+
             Signal();
         }
     }
@@ -84,24 +90,24 @@ internal sealed class ServiceInstances
         _changed = null;
     }
 
-    private sealed class Entry(EndpointRecord address, long revision)
+    private sealed class Entry(EndpointRecord address, (long Update, long Revision) putAt)
     {
         public EndpointRecord Address => address;
 
-        public long Revision => revision;
+        public (long Update, long Revision) PutAt => putAt;
 
         public long RemovedAt { get; set; } = Never;
 
         public bool IsTaken { get; set; }
 
         // One process may register several names, and only the owner tells that from a crashed predecessor whose
-        // lease has not expired yet.
+        // lease has not expired yet. A successor that has withdrawn may still listen.
         public bool YieldsTo(Entry other)
         {
             var areOwnersKnown = Address.Owner is not null && other.Address.Owner is not null;
-            var isSameOwner = areOwnersKnown && Address.Owner == other.Address.Owner;
-            var isSuccessor = areOwnersKnown && other.Revision > Revision;
-            return !isSameOwner && (other.RemovedAt == RemovedAt ? isSuccessor : other.RemovedAt > RemovedAt);
+            return areOwnersKnown
+                ? Address.Owner != other.Address.Owner && other.PutAt.CompareTo(PutAt) > 0
+                : other.RemovedAt > RemovedAt;
         }
     }
 }

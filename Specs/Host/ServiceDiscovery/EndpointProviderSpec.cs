@@ -176,12 +176,30 @@ public sealed class EndpointProviderSpec : IAsyncLifetime, IDisposable
 
         Assert.Equal(expected, await FoundAsync());
         Assert.Equal("http://a:1/", await FoundAsync("http://basket"));
+    }
 
-        static EtcdEvent Owned(string name, string? owner, long revision)
-        {
-            var value = new EndpointRecord("http", "a", 1) { Owner = owner }.ToJson();
-            return new(IsDelete: false, new EtcdEntry($"services/{name}/1", value, revision, revision, 1, default));
-        }
+    [Fact]
+    public async Task Crashed_instance_stays_hidden_after_its_successor_has_withdrawn()
+    {
+        await ListAsync(Owned("cart", "crashed", revision: 2), Owned("basket", "successor", revision: 3));
+
+        await ChangeAsync(Raw("basket/1", "") with { IsDelete = true });
+        Assert.Equal("", await FoundAsync());
+        _time.Advance(Minute);
+        await ChangeAsync(Raw("cart/1", "") with { IsDelete = true });
+        Assert.Equal("http://a:1/", await FoundAsync("http://basket"));
+        _time.Advance(Minute);
+        await ChangeAsync(Put("other/1", "b:1"));
+        Assert.Equal("", await FoundAsync());
+    }
+
+    [Fact]
+    public async Task Successor_with_a_lower_revision_after_a_restore_is_found()
+    {
+        await ListAsync(Owned("basket", "stopped", revision: 9));
+        await ListAsync(Owned("cart", "successor", revision: 2));
+
+        Assert.Equal("http://a:1/", await FoundAsync());
     }
 
     [Fact]
@@ -234,6 +252,12 @@ public sealed class EndpointProviderSpec : IAsyncLifetime, IDisposable
         Assert.Equal("", await FoundAsync("http://other"));
         await ListAsync(Put("cart/1", "a:1"));
         Assert.Equal("http://a:1/", await FoundAsync());
+    }
+
+    private static EtcdEvent Owned(string name, string? owner, long revision)
+    {
+        var value = new EndpointRecord("http", "a", 1) { Owner = owner }.ToJson();
+        return new(IsDelete: false, new EtcdEntry($"services/{name}/1", value, revision, revision, 1, default));
     }
 
     private static EtcdEvent Put(string key, string address) => Raw(key, $$"""{"Op":0,"Addr":"{{address}}"}""");
