@@ -93,8 +93,11 @@ internal sealed class AdvertisedAddresses
     private EndpointRecord? Advertise(EndpointRecord listener)
     {
         var host = _host ?? (listener.IsWildcard ? LocalHost(allowsV6: listener.Host == "[::]") : listener.Host);
-        return host is null ? null : listener with { Host = host };
+        var mayBeShared = _host is not null && !IsOfMachine(_host);
+        return host is null ? null : listener with { Host = host, Owner = mayBeShared ? null : listener.Owner };
     }
+
+    private bool IsOfMachine(string host) => IPAddress.TryParse(host, out var given) && _machine.List().Contains(given);
 
     private string? LocalHost(bool allowsV6)
     {

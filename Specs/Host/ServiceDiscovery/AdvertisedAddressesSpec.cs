@@ -51,6 +51,17 @@ public sealed class AdvertisedAddressesSpec
     public void Given_url_has_an_owner_only_if_it_is_local(string url, string? owner)
         => Assert.Equal(owner, Assert.Single(Advertised("", new() { Urls = { url } })).Owner);
 
+    [Theory]
+    [InlineData("192.0.2.1", "us")]
+    [InlineData("192.0.2.2", null)]
+    [InlineData("proxy.test", null)]
+    public void Given_host_has_an_owner_only_if_it_is_local(string host, string? owner)
+    {
+        var machine = new MachineAddresses(static () => [IPAddress.Parse("192.0.2.1")]);
+
+        Assert.Equal(owner, Assert.Single(Advertised("http://[::]:1", new() { Host = host }, machine)).Owner);
+    }
+
     [Fact]
     public void Two_ports_of_one_scheme_are_refused() => Assert.Matches(
         "ports 1, 2.*Urls",
