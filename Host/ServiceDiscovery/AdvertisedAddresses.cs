@@ -37,6 +37,9 @@ internal sealed class AdvertisedAddresses
     /// <summary>Whether the web server is that of <c>WebApplicationFactory</c>.</summary>
     public bool IsInMemory { get; }
 
+    public bool HasSeveralPortsOfOneScheme => _listeners.DistinctBy(static url => (url.Scheme, url.Port)).Count()
+        > _listeners.DistinctBy(static url => url.Scheme).Count();
+
     // Unix sockets and named pipes have a path, and so yield null.
     public static EndpointRecord? ParseUrl(string url) => EndpointRecord.FromAddress(
         url.Replace("://*", "://[::]", StringComparison.Ordinal).Replace("://+", "://[::]", StringComparison.Ordinal));
@@ -54,14 +57,7 @@ internal sealed class AdvertisedAddresses
     {
         // A caller on another machine would take a loopback address for its own.
         EndpointRecord[] external = [.. bound.Where(static listener => !listener.IsLoopback)];
-        var chosen = external.Length > 0 ? external : bound;
-
-        // Callers use all ports in turn, and the server does not tell which is only for HTTP/2 or for management.
-        var ambiguous = chosen.GroupBy(static listener => listener.Scheme, static listener => listener.Port)
-            .FirstOrDefault(static ports => ports.Distinct().Count() > 1);
-        return ambiguous is null ? chosen : throw new InvalidOperationException(
-            $"the web server has the {ambiguous.Key} ports {string.Join(", ", ambiguous.Distinct())}; set "
-            + $"EtcdRegistrationOptions.Urls to those for callers, such as {ambiguous.Key}://*:{ambiguous.First()}");
+        return external.Length > 0 ? external : bound;
     }
 
     private static (bool IsInMemory, ICollection<string> Urls) WebServerOf(IServiceProvider services)

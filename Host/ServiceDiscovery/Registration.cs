@@ -27,6 +27,16 @@ internal sealed class Registration(
     {
         _advertised = new AdvertisedAddresses(Services, options, Context.Id);
         _health = options.HealthCheck is { } check ? new FollowedHealth(Services, check) : null;
+
+        // The server does not tell what a port is for, and ports that serve alike must keep working.
+        if (options.Urls.Count == 0 && _advertised.HasSeveralPortsOfOneScheme)
+        {
+            Log.LogWarning(
+                "callers of {Target} use all ports of the web server in turn; if one is only for gRPC or management, "
+                + "set EtcdRegistrationOptions.Urls to the others, such as http://*:8080",
+                target);
+        }
+
         return base.StartedAsync(cancellationToken);
     }
 

@@ -62,11 +62,6 @@ public sealed class AdvertisedAddressesSpec
         Assert.Equal(owner, Assert.Single(Advertised("http://[::]:1", new() { Host = host }, machine)).Owner);
     }
 
-    [Fact]
-    public void Two_ports_of_one_scheme_are_refused() => Assert.Matches(
-        "ports 1, 2.*Urls",
-        Assert.Throws<InvalidOperationException>(() => Advertised("http://[::]:1 http://[::]:2", new())).Message);
-
     [Theory]
     [InlineData("")]
     [InlineData("shop/cart")]

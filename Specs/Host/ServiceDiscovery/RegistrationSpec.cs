@@ -160,6 +160,19 @@ public sealed class RegistrationSpec(ContractStore.Embedded store) : IClassFixtu
         return builder.RunAsync(_ => RegisteredAsync(Address, Address));
     }
 
+    [Fact]
+    public async Task Two_ports_of_one_scheme_are_registered_with_a_warning()
+    {
+        using var log = new RecordedLog();
+        var builder = WebHosts.NewBuilder();
+        builder.WebHost.UseUrls("http://127.0.0.1:0", "http://127.0.0.1:0");
+        SetUp(builder.Services, drain: default).AddSingleton<ILoggerFactory>(log);
+        await using var app = await builder.ServeAsync("hello");
+
+        await RegisteredAsync([.. app.Urls.Select(static url => new Uri(url).Authority).Order(StringComparer.Ordinal)]);
+        Assert.True(log.Has(LogLevel.Warning, "all ports"));
+    }
+
     private HostApplicationBuilder Builder(string url = $"http://{Address}")
     {
         var builder = TestHosts.NewBuilder();
