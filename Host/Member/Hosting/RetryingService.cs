@@ -22,6 +22,7 @@ internal abstract class RetryingService(IServiceProvider services, string catego
 
     // Never disposed: it has no timer, and the work may outlast the service provider.
     private readonly CancellationTokenSource _stop = new();
+    private RegisteredWaitHandle? _stopSignal;
     private Task? _running;
 
     protected IServiceProvider Services { get; } = services;
@@ -42,7 +43,13 @@ internal abstract class RetryingService(IServiceProvider services, string catego
     {
         // The host stops its services in turn, so a slow one would delay the withdrawal of all the others.
         Context.Stopping += Cancel;
-        Services.GetService<IHostApplicationLifetime>()?.ApplicationStopping.Register(Cancel);
+        if (Services.GetService<IHostApplicationLifetime>()?.ApplicationStopping is { } stopping)
+        {
+            // The token's callbacks also run in turn, but its handle is set before the first.
+            _stopSignal = ThreadPool.RegisterWaitForSingleObject(
+                stopping.WaitHandle, (_, _) => Cancel(), state: null, Timeout.Infinite, executeOnlyOnce: true);
+        }
+
         Start();
         return Task.CompletedTask;
     }
@@ -62,7 +69,11 @@ internal abstract class RetryingService(IServiceProvider services, string catego
 
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public virtual void Dispose() => Cancel();
+    public virtual void Dispose()
+    {
+        _stopSignal?.Unregister(waitObject: null);
+        Cancel();
+    }
 
     protected void Start() => _running ??= Task.Run(() => RunAsync(_stop.Token));
 

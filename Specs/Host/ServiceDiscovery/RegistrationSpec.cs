@@ -173,6 +173,17 @@ public sealed class RegistrationSpec(ContractStore.Embedded store) : IClassFixtu
         Assert.True(log.Has(LogLevel.Warning, "all ports"));
     }
 
+    [Fact]
+    public Task Callback_that_blocks_the_stop_does_not_delay_the_withdrawal() => Builder().RunAsync(async services =>
+    {
+        await RegisteredAsync(Address);
+        var lifetime = services.GetRequiredService<IHostApplicationLifetime>();
+        var withdrawal = RegisteredAsync();
+        lifetime.ApplicationStopping.Register(withdrawal.Wait);
+
+        await Task.WhenAll(Task.Run(lifetime.StopApplication), withdrawal);
+    });
+
     private HostApplicationBuilder Builder(string url = $"http://{Address}")
     {
         var builder = TestHosts.NewBuilder();
