@@ -140,10 +140,20 @@ public static class EtcdHostingExtensions
         ArgumentException.ThrowIfNullOrEmpty(connectionName);
         return options =>
         {
+            // The credentials of one cluster would go to the other, and so would its data.
+            if (options.ConnectionName is { } first && first != connectionName)
+            {
+                throw new InvalidOperationException(
+                    $"AddEtcdClient was called for '{first}' and '{connectionName}'; use AddKeyedEtcdClient for one");
+            }
+
             configuration.GetSection($"ActorEtcd:{connectionName}")
                 .Bind(options, static binder => binder.ErrorOnUnknownConfiguration = true);
             options.ConnectionName = connectionName;
-            options.Endpoints = configuration.GetConnectionString(connectionName) ?? options.Endpoints;
+
+            // Aspire passes only the second spelling where the name of a variable cannot have a hyphen.
+            options.Endpoints = configuration.GetConnectionString(connectionName)
+                ?? configuration.GetConnectionString(connectionName.Replace('-', '_')) ?? options.Endpoints;
             options.HealthCheck.FailureStatus ??= HealthStatus.Degraded;
         };
     }

@@ -166,6 +166,26 @@ public sealed class HostingConventionsSpec : IDisposable
         await host.StopAsync();
     }
 
+    [Fact]
+    public async Task Second_client_without_a_key_is_refused()
+    {
+        Set($"ConnectionStrings:a={_down} ConnectionStrings:b={_down}");
+        _builder.AddEtcdClient("a").AddEtcdClient("a").AddEtcdClient("b");
+
+        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => _builder.RunAsync());
+
+        Assert.Matches("'a' and 'b'.*AddKeyedEtcdClient", refusal.Message);
+    }
+
+    [Fact]
+    public void Connection_string_is_found_under_the_portable_name_of_aspire()
+    {
+        Set($"ConnectionStrings:shop_etcd={_down}");
+        using var services = _builder.AddEtcdClient("shop-etcd").Services.BuildServiceProvider();
+
+        Assert.Equal(_down, services.GetRequiredService<IOptions<EtcdOptions>>().Value.Endpoints);
+    }
+
     private static async Task<string> HealthAsync(IServiceProvider services)
     {
         var report = await services.GetRequiredService<HealthCheckService>().CheckHealthAsync();
