@@ -19,7 +19,7 @@ public static class EtcdDistributedLockExtensions
         const string Type = nameof(EtcdDistributedLockOptions);
         HostContext.AddTo(services);
         services.AddOptions<EtcdDistributedLockOptions>().Configure(options => configure?.Invoke(options))
-            .Validate(static options => options.TimeToLive > TimeSpan.Zero, $"{Type}.TimeToLive must be above zero")
+            .Validate(static options => TimeToLiveOption.IsValid(options.TimeToLive), $"{Type}.{TimeToLiveOption.Rule}")
             .Validate(static options => options.Prefix is not null, $"{Type}.Prefix must not be null")
             .ValidateOnStart();
         return services.AddSingleton<IDistributedLockProvider>(static provider => new Provider(

@@ -1,5 +1,6 @@
 using System.Net;
 using ActorEtcd.Client;
+using ActorEtcd.Host.Member.Hosting;
 using Microsoft.Extensions.Options;
 
 namespace ActorEtcd.Host.ServiceDiscovery;
@@ -16,7 +17,7 @@ internal sealed class RegistrationValidator(string service) : IValidateOptions<E
     private static string? ProblemOf(EtcdRegistrationOptions options) => options switch
     {
         { Prefix: null } => "Prefix must not be null",
-        { TimeToLive.TotalDays: <= 0 or > 1 } => "TimeToLive must be above zero and at most a day",
+        _ when !TimeToLiveOption.IsValid(options.TimeToLive) => TimeToLiveOption.Rule,
         { CheckInterval.TotalDays: <= 0 or > 1 } => "CheckInterval must be above zero and at most a day",
         { DrainDelay.TotalDays: < 0 or > 1 } => "DrainDelay must be between zero and a day",
         { Host: not null, Subnet: not null } => "Host and Subnet are both set; set only one",

@@ -22,7 +22,7 @@ public static class EtcdLeaderExtensions
         HostContext.AddTo(services);
         var optionsOf = SharedOptionsFactory<EtcdLeaderOptions>.AddTo(services, name, configure);
         services.AddOptions<EtcdLeaderOptions>(name)
-            .Validate(static options => options.TimeToLive > TimeSpan.Zero, Invalid("TimeToLive must be above zero"))
+            .Validate(static options => TimeToLiveOption.IsValid(options.TimeToLive), Invalid(TimeToLiveOption.Rule))
             .Validate(static options => options.Prefix is not null, Invalid("Prefix must not be null"));
         var workerKey = new object();
         return services.AddKeyedScoped<IEtcdLeaderWorker, TWorker>(workerKey).AddSingleton<IHostedService>(provider =>

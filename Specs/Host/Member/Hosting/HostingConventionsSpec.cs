@@ -114,6 +114,8 @@ public sealed class HostingConventionsSpec : IDisposable
     [InlineData("cart:Subnet=10.0.0.0/8 cart:Host=a.test", "Host and Subnet")]
     [InlineData("cart:CheckInterval=0", "CheckInterval")]
     [InlineData("job:TimeToLive=0", "EtcdLeaderOptions.TimeToLive")]
+    [InlineData("job:TimeToLive=10", "00:00:10")]
+    [InlineData("locks:TimeToLive=10", "00:00:10")]
     [InlineData("locks:TimeToLive=0", "EtcdDistributedLockOptions.TimeToLive")]
     public async Task Invalid_bound_option_fails_the_start(string settings, string expected)
     {
