@@ -97,11 +97,17 @@ internal sealed class DeclaredUsers(AuthFile file, EtcdNode node, Bcrypt bcrypt,
             await ChangeAsync(new AuthRequest.RoleAdd(name), $"added the role {name}");
         }
 
-        foreach (var permission in role.Permissions.Except(stored?.Permissions ?? []))
+        foreach (var permission in role.Permissions)
         {
+            // A role can have one range several times, and then the widest access counts.
+            var onKey = (stored?.Permissions ?? []).Where(known => known.Key == permission.Key).ToArray();
+            if (onKey.Where(known => known.RangeEnd == permission.RangeEnd).Distinct().SequenceEqual([permission]))
+            {
+                continue;
+            }
+
             // As in etcd, a grant replaces only the first permission on its key. A later one would keep its access.
-            var later = (stored?.Permissions ?? []).Where(known => known.Key == permission.Key).Skip(1);
-            if (later.Any(known => known.RangeEnd == permission.RangeEnd))
+            if (onKey.Skip(1).Any(known => known.RangeEnd == permission.RangeEnd))
             {
                 var revoke = new AuthRequest.RoleRevokePermission(name, permission.Key, permission.RangeEnd);
                 await ChangeAsync(revoke, $"revoked a permission of the role {name} to replace it");
@@ -129,7 +135,8 @@ internal sealed class DeclaredUsers(AuthFile file, EtcdNode node, Bcrypt bcrypt,
         else if (stored.HasNoPassword != (password is null))
         {
             logger.LogWarning(
-                "--auth-file cannot add or remove the password of the existing user {User}; delete the user first",
+                "--auth-file cannot add or remove the password of the existing user {User}; "
+                + "see 'Declare users in a file' in docs/operating/security.md",
                 name);
         }
         else if (password is not null && !await bcrypt.IsOfAsync(stored.PasswordHash, password))

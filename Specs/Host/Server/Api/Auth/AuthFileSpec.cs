@@ -104,6 +104,22 @@ public sealed class AuthFileSpec : IDisposable
     }
 
     [Fact]
+    public async Task Range_that_a_role_has_twice_gets_only_the_declared_access()
+    {
+        await using var application = Application.Start(_dir);
+        var node = await application.Etcd.Node.WaitAsync(Application.WaitTimeout);
+        await ApplyAsync(node, AuthFile.Read(Write(Shop)));
+        var narrowed = AuthFile.Read(Write(Shop.Replace("ReadWrite", "read", StringComparison.Ordinal)));
+        var byHand = new AuthRequest.RoleGrantPermission("shop", narrowed.Roles[0].Permissions[1]);
+        await node.AuthAsync(byHand, Credentials.Internal);
+
+        var auth = await ApplyAsync(node, narrowed);
+
+        Assert.Equal(EtcdError.None, auth.CheckRead(new("shop", auth.Revision), "ab", default));
+        Assert.Equal(EtcdError.PermissionDenied, auth.CheckWrite(new("shop", auth.Revision), "ab", default));
+    }
+
+    [Fact]
     public async Task Members_that_apply_at_once_all_finish_and_do_not_repeat_it()
     {
         await using var application = Application.Start(_dir);
