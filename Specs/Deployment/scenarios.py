@@ -263,6 +263,7 @@ def feature_values(release):
         'could not log in': {'auth': {**root, 'users': {'a': {'roles': ['root']}}}},
         'add that to auth.roles': {'auth': {**root, 'users': {'a': {'passwordSecret': 'a', 'roles': ['b']}}}},
         "missing property 'prefix'": {'auth': {**root, 'roles': {'a': [{'access': 'read'}]}}},
+        'twice': {'auth': {**root, 'roles': {'a': [{'access': 'read', 'key': 'a'}, {'access': 'write', 'key': 'a'}]}}},
         "its source's users": {'auth': root, 'standby': standby},
         'cannot have an arbiter': {'arbiter': bucket, 'standby': standby},
         'without standby.endpoints': {'standby': {'caSecret': 'a'}},
@@ -276,6 +277,10 @@ def feature_values(release):
     container = release.api.call('GET', release.statefulset)['spec']['template']['spec']['containers'][0]
     assert {'--auto-compaction-mode=revision', '--auto-compaction-retention=10000000'} < set(container['args'])
     assert container['envFrom'] == [{'secretRef': {'name': 's3'}}]
+
+    # A pair of an older chart has its arbiter there.
+    extra = 'image.repository=a,extraArgs={--arbiter=s3://bucket/pairs}'
+    assert 'TOLERANT_REPLICAS, value: "2"' in release.helm('template', PACKAGING / 'chart', '--set', extra)
 
     # With --reuse-values, a release of an older chart lacks these.
     release.apply(arbiter=None, standby=None, compaction=None, quotaBytes=None)

@@ -54,6 +54,13 @@ projected:
 {{- else if and $auth.enabled (.Values.standby).endpoints -}}
   {{- fail "a standby has its source's users: set auth.enabled when you remove standby, after the promotion" -}}
 {{- end -}}
+{{- range $name, $permissions := $auth.roles -}}
+  {{- $ranges := list -}}
+  {{- range $permissions }}{{ $ranges = append $ranges (omit . "access") }}{{ end -}}
+  {{- if ne (len $ranges) (len (uniq $ranges)) -}}
+    {{- fail (printf "the role %s names a key or prefix twice: keep one, with readwrite for both" $name) -}}
+  {{- end -}}
+{{- end -}}
 {{- $hasCertificates := and .Values.tls.serverSecret .Values.tls.requireClientCertificate -}}
 {{- range $name, $user := $auth.users -}}
   {{- if not (or $user.passwordSecret $hasCertificates) -}}

@@ -23,7 +23,7 @@ env:
   - {name: SERVICE_URL, value: {{ include "actor-etcd.serviceUrl" . | quote }}}
   - {name: BOOTSTRAP, value: {{ quote .Values.bootstrap }}}
   - {name: STOP_TIMEOUT_SECONDS, value: {{ int .Values.stopTimeoutSeconds | quote }}}
-  - {name: TOLERANT_REPLICAS, value: {{ ternary 3 2 (empty (.Values.arbiter).url) | quote }}}
+  - {name: TOLERANT_REPLICAS, value: {{ ternary 3 2 (empty (include "actor-etcd.arbiter" .)) | quote }}}
   - {name: ETCDCTL_ENDPOINTS, value: "{{ $scheme }}://$(POD_NAME).{{ $domain }}:2379"}
   {{- if .Values.tls.serverSecret }}
   {{- $client := ternary "server" "client" (empty .Values.tls.clientSecret) }}

@@ -54,6 +54,17 @@ labels:
 {{- end -}}
 {{- end -}}
 
+{{/* The arbiter of a container, if any. It need not come from arbiter.url, which older charts did not have. */}}
+{{- define "actor-etcd.arbiterOf" -}}
+{{- range .args }}{{ if hasPrefix "--arbiter=" . }}{{ trimPrefix "--arbiter=" . }}{{ end }}{{ end -}}
+{{- range .env }}{{ if eq .name "ETCD_ARBITER" }}{{ or .value .valueFrom "" }}{{ end }}{{ end -}}
+{{- end -}}
+
+{{- define "actor-etcd.arbiter" -}}
+{{- $flags := include "actor-etcd.flags" . | fromYamlArray -}}
+{{- include "actor-etcd.arbiterOf" (dict "args" $flags "env" .Values.extraEnv) -}}
+{{- end -}}
+
 {{- define "actor-etcd.validateOtherStores" -}}
 {{- range $other, $place := dict "arbiter" "url" "standby" "endpoints" -}}
   {{- $login := get $.Values $other | default dict -}}
@@ -71,10 +82,11 @@ labels:
 {{- end -}}
 {{- /* During a rollout, each member could claim a record at its own arbiter, and both would accept writes. */ -}}
 {{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "actor-etcd.name" .) -}}
-{{- $previous := dig "metadata" "annotations" "actor-etcd/arbiter" "" $installed -}}
+{{- $container := dig "spec" "template" "spec" "containers" (list dict) $installed | first -}}
+{{- $previous := include "actor-etcd.arbiterOf" $container -}}
 {{- $hasPods := dig "status" "replicas" 0 $installed | int -}}
 {{- $hasThreeVoters := ge (min (dig "status" "readyReplicas" 0 $installed) .Values.replicas) 3 -}}
-{{- if and $previous (ne $previous ($arbiter.url | default "")) $hasPods (not $hasThreeVoters) -}}
+{{- if and $previous (ne $previous (include "actor-etcd.arbiter" .)) $hasPods (not $hasThreeVoters) -}}
   {{- fail "a running pair cannot change arbiter.url: set replicas to 0 first, and wait until the pods are gone" -}}
 {{- end -}}
 {{- end -}}

@@ -4,10 +4,6 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   {{- include "actor-etcd.metadata" (list . "") | nindent 2 }}
-  {{- with (.Values.arbiter).url }}
-  annotations:
-    actor-etcd/arbiter: {{ quote . }}
-  {{- end }}
 spec:
   replicas: {{ int .Values.replicas }}
   serviceName: {{ $name }}-peers
