@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # How test.sh, long.sh and .ci/run build.
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
+published=$root/.cache/program/actor-etcd
 
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_CLI_UI_LANGUAGE=en
 
@@ -18,5 +19,5 @@ compile() {
 with_program() {
   [ -z "${ACTOR_ETCD_BINARY:-}" ] || return 0
   echo "publishing the program"
-  compile publish "$root/Host" -o "$root/.cache/program" && export ACTOR_ETCD_BINARY=$root/.cache/program/actor-etcd
+  compile publish "$root/Host" -o "${published%/*}" && export ACTOR_ETCD_BINARY=$published
 }
