@@ -7,9 +7,15 @@ namespace ActorEtcd.Specs.Host.Repo;
 /// <summary>The product creates files through <c>OwnerOnly</c>. BannedSymbols cannot distinguish opening a file from creating one.</summary>
 public sealed partial class FileCreationSpec
 {
-    /// <summary>The server's log holds no values, and is often collected by another user. Standard input is already open.</summary>
+    /// <summary>
+    /// The server's log holds no values, and is often collected by another user. Standard input is already open. The
+    /// Aspire package writes only peer URLs, and its members create their own directories.
+    /// </summary>
     private static readonly string[] Exempt =
-        ["Persistence/Platform/OwnerOnly.cs", "Host/Samples/", "Host/Server/Observability/Logging/", "Host/Tools/Platform/StandardInput.cs"];
+    [
+        "Persistence/Platform/OwnerOnly.cs", "Host/Samples/", "Host/Server/Observability/Logging/",
+        "Host/Tools/Platform/StandardInput.cs", "Host/Aspire/ClusterFolder.cs",
+    ];
 
     [Fact]
     public void Files_and_directories_are_created_in_one_place()
