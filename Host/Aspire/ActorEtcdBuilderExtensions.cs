@@ -30,7 +30,7 @@ public static class ActorEtcdBuilderExtensions
         // Aspire's proxy would accept connections for a stopped member, and so delay the clients' failover.
         var executables = Enumerable.Range(0, members)
             .Select(index => builder.AddExecutable($"{name}-{index + 1}", "actor-etcd", ".")
-                .WithHttpEndpoint(port + index ?? LoopbackPorts.Take(), name: Client, isProxied: false)
+                .WithHttpEndpoint(port + index ?? LoopbackPorts.ForClients(), name: Client, isProxied: false)
                 .WithHealthAndDashboard())
             .ToArray();
         var cluster = new ActorEtcdResource(name, executables, ClientUrlsOf(executables));

@@ -18,7 +18,8 @@ internal sealed class ClusterFolder : IDisposable
         var list = Path.Combine(_path, "peer-urls");
         if (!File.Exists(list))
         {
-            File.WriteAllLines(list, cluster.Members.Select(static _ => $"http://127.0.0.1:{LoopbackPorts.Take()}"));
+            var urls = cluster.Members.Select(static _ => $"http://127.0.0.1:{LoopbackPorts.ForPeers()}");
+            File.WriteAllLines(list, urls);
         }
 
         // Two new members beside an old one would form a second, empty cluster behind the same connection string.

@@ -11,10 +11,15 @@ internal static class LoopbackPorts
 {
     private static readonly ConcurrentDictionary<int, bool> Taken = new();
 
-    public static int Take()
+    public static int ForClients() => Take(first: 20_000);
+
+    /// <summary>These outlive the run, so no later run may give them to clients.</summary>
+    public static int ForPeers() => Take(first: 25_000);
+
+    private static int Take(int first)
     {
         var listeners = IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners();
-        return Enumerable.Range(20_000, 10_000)
+        return Enumerable.Range(first, 5_000)
             .Except(listeners.Select(static listener => listener.Port))
             .Shuffle()
             .First(static port => Taken.TryAdd(port, true));
