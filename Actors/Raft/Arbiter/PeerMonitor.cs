@@ -43,7 +43,7 @@ internal sealed class PeerMonitor(RaftSettings settings)
 
     /// <summary>
     /// A member with other data has identified itself in the place of a peer that this launch has not met. The pair
-    /// may have been created again, which retires no record. A failed TLS handshake shows nothing of the kind.
+    /// may have been created again, which retires no record. An unknown CA is such a sign; a wrong clock is not.
     /// </summary>
     public bool IsReplaced { get; private set; }
 
@@ -72,7 +72,7 @@ internal sealed class PeerMonitor(RaftSettings settings)
     /// <summary>The transport cannot reconnect to it.</summary>
     public void Gone(TimeSpan now) => (_lostAt, IsGone) = (IsHeard(now) ? now : _lostAt, true);
 
-    /// <summary>What responds at its address has another cluster id, member id or history.</summary>
+    /// <summary>What responds at its address has another cluster id, member id, CA or history.</summary>
     public void Refused() => IsReplaced = _heardAt is null;
 
     public void AskedToRecover(TimeSpan now) => _recoveryAskedAt = now;

@@ -1,3 +1,4 @@
+using ActorEtcd.Host.Client.Tls;
 using Akka.Event;
 
 namespace ActorEtcd.Host.Member.Transport;
@@ -14,8 +15,10 @@ internal sealed class PeerLinkLog(ILoggingAdapter log, LogBackoff backoff, Actio
     /// <summary>How the refusal of a dial that has reached another member begins.</summary>
     public const string MemberIdMismatch = "member ID mismatch";
 
+    /// <summary>A cluster that was created again with a new CA never gets as far as naming its id.</summary>
     public static bool NamesStranger(string failure) =>
-        failure.Contains($"refused: {ClusterIdMismatch}", StringComparison.Ordinal)
+        failure.Contains(CertificateChain.UnknownAuthority, StringComparison.Ordinal)
+        || failure.Contains($"refused: {ClusterIdMismatch}", StringComparison.Ordinal)
         || failure.Contains($"refused: {MemberIdMismatch}", StringComparison.Ordinal);
 
     public void RefusedProcess(MemberId member, string reason)

@@ -47,6 +47,21 @@ public sealed class PeerTlsRulesSpec : IDisposable
         => Assert.Equal((null, null), await ShakeHandsAsync(FilesOf(_root, "one"), FilesOf(_root, "two")));
 
     [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Refused_peer_is_a_stranger_only_if_it_has_another_authority(bool hasAnother)
+    {
+        using var other = new TestAuthority(_dir.Path, "other");
+        var issued = hasAnother ? other.Issue("new") : _root.Issue("expired", validFor: TimeSpan.FromHours(1));
+        var peer = FilesOf(_root, "unused") with { Certificate = issued.CertificatePath, Key = issued.KeyPath };
+
+        var (one, two) = await ShakeHandsAsync(peer, peer);
+
+        Assert.Contains("x509", one + two, StringComparison.Ordinal);
+        Assert.Equal(hasAnother, PeerLinkLog.NamesStranger(one + two));
+    }
+
+    [Theory]
     [InlineData(null, AnyUsage, true)]
     [InlineData(AnyUsage, null, true)]
     [InlineData(null, CodeSigning, false)]
