@@ -14,6 +14,8 @@ internal sealed class ConfigurationMonitor(IServiceProvider services) : IHostedS
 {
     public const string HealthCheckName = "etcd-configuration";
 
+    private const string ConsoleLifetime = "Microsoft.Extensions.Hosting.Internal.ConsoleLifetime";
+
     private IEnumerable<EtcdConfigurationProvider> Providers
         => EtcdStartup.ProvidersOf(services.GetService<IConfiguration>());
 
@@ -26,6 +28,15 @@ internal sealed class ConfigurationMonitor(IServiceProvider services) : IHostedS
 
         services.AddSingleton<ConfigurationMonitor>();
         StoreRegistration.AddFirst(services, static root => root.GetRequiredService<ConfigurationMonitor>().Load());
+
+        // Other lifetimes stay as they are, because applications cast them, as for a Windows service's exit code.
+        var lifetime = services.LastOrDefault(static service => service.ServiceType == typeof(IHostLifetime));
+        if (lifetime?.ImplementationType is { FullName: ConsoleLifetime } console)
+        {
+            services.AddSingleton(console);
+            services[services.IndexOf(lifetime)] = ServiceDescriptor.Singleton<IHostLifetime>(
+                root => new LoadingLifetime((IHostLifetime)root.GetRequiredService(console), root));
+        }
 
         // All instances have the same problem, and can serve with their last values.
         services.Configure<EtcdHealthCheckOptions>(
@@ -46,17 +57,35 @@ internal sealed class ConfigurationMonitor(IServiceProvider services) : IHostedS
             problems is "" ? HealthCheckResult.Healthy() : new(context.Registration.FailureStatus, problems));
     }
 
-    // The host creates all hosted services before it starts one. Without blocking here, an IOptions that one of their
-    // constructors reads would keep its defaults for good.
+    // The host creates all hosted services before it starts one, and an IOptions that a constructor reads would keep
+    // its defaults for good. So this blocks, unless the lifetime has loaded the values.
     private ConfigurationMonitor Load()
     {
-        _ = StoreRegistration.PlainOf(services);
         var stopping = services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? default;
-        Task.WhenAll(Providers.Select(provider => provider.AttachAsync(Store, services.GetService<ILoggerFactory>())))
-            .Observed().WaitAsync(stopping).GetAwaiter().GetResult();
+        LoadAsync(stopping).GetAwaiter().GetResult();
         return this;
+    }
+
+    private Task LoadAsync(CancellationToken cancellationToken)
+    {
+        _ = StoreRegistration.PlainOf(services);
+        var loggers = services.GetService<ILoggerFactory>();
+        return Task.WhenAll(Providers.Select(provider => provider.AttachAsync(Store, loggers)))
+            .Observed().WaitAsync(cancellationToken);
     }
 
     private IEtcd Store() => services.GetService<IEtcd>() ?? throw new ConfigurationException(
         $"the configuration has no store: set {nameof(EtcdConfigurationSource)}.Endpoints, or call Services.AddEtcd");
+
+    /// <summary>The lifetime is all that the host awaits before it creates the hosted services.</summary>
+    private sealed class LoadingLifetime(IHostLifetime inner, IServiceProvider root) : IHostLifetime
+    {
+        public async Task WaitForStartAsync(CancellationToken cancellationToken)
+        {
+            await inner.WaitForStartAsync(cancellationToken).ConfigureAwait(false);
+            await root.GetRequiredService<ConfigurationMonitor>().LoadAsync(cancellationToken).ConfigureAwait(false);
+        }
+
+        public Task StopAsync(CancellationToken cancellationToken) => inner.StopAsync(cancellationToken);
+    }
 }

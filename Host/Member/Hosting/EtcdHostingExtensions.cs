@@ -85,7 +85,7 @@ public static class EtcdHostingExtensions
     /// Adds the keys below a prefix to the configuration, and reloads it when they change. Failures go to the
     /// application's log and to the health check <c>etcd-configuration</c>.
     /// </summary>
-    /// <remarks>The host's start blocks its thread for the values, before it creates the hosted services.</remarks>
+    /// <remarks>The host's start waits for the values before it creates the hosted services.</remarks>
     /// <param name="prefix">With <c>config/</c>, the key <c>config/Shop/Tax</c> is the setting <c>Shop:Tax</c>.</param>
     /// <param name="configure">Sets the options. Without endpoints, the store is that of <c>AddEtcd</c>.</param>
     public static IHostApplicationBuilder AddEtcdConfiguration(

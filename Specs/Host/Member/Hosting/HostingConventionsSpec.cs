@@ -188,6 +188,19 @@ public sealed class HostingConventionsSpec : IDisposable
         Assert.Equal(_down, services.GetRequiredService<IOptions<EtcdOptions>>().Value.Endpoints);
     }
 
+    [Fact]
+    public async Task Start_that_waits_for_stored_configuration_frees_its_thread_and_can_be_cancelled()
+    {
+        _builder.AddEtcdConfiguration("config/").Services.AddEtcd(etcd => etcd.Endpoints = _down);
+        using var host = _builder.Build();
+        using var cancel = new CancellationTokenSource();
+
+        var start = host.StartAsync(cancel.Token);
+        await cancel.CancelAsync();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => start);
+    }
+
     private static async Task<string> HealthAsync(IServiceProvider services)
     {
         var report = await services.GetRequiredService<HealthCheckService>().CheckHealthAsync();
