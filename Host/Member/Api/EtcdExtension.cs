@@ -21,6 +21,7 @@ public sealed class EtcdExtension : ExtensionIdProvider<Etcd>
     public override Etcd CreateExtension(ExtendedActorSystem system)
     {
         ClusteringExtension.Check(system);
+        IgnoredOptions.Check(system);
         var config = EmbeddedSettings.SectionOf(system.Settings.Config);
         var remote = RemoteSettings.Read(config);
         var etcd = new Etcd(system);

@@ -201,6 +201,26 @@ public sealed class HostingConventionsSpec : IDisposable
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => start);
     }
 
+    [Fact]
+    public async Task Akka_client_that_ignores_the_configured_store_is_refused()
+    {
+        _builder.Services.AddAkka("shop", akka => akka.WithEtcd(etcd => etcd.Endpoints = _down))
+            .Configure<EtcdOptions>(etcd => etcd.DataDirectory = _data.Path);
+
+        var refusal = await Assert.ThrowsAnyAsync<Exception>(() => _builder.RunAsync());
+
+        Assert.Contains("IOptions<EtcdOptions>", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public Task Akka_client_takes_the_configured_options()
+    {
+        _builder.Services.Configure<EtcdOptions>(etcd => etcd.Endpoints = _down).AddAkka(
+            "shop", static (akka, root) => akka.WithEtcd(root.GetRequiredService<IOptions<EtcdOptions>>().Value));
+        _builder.Services.AddHealthChecks();
+        return _builder.RunAsync(static async services => Assert.Equal("etcd Unhealthy", await HealthAsync(services)));
+    }
+
     private static async Task<string> HealthAsync(IServiceProvider services)
     {
         var report = await services.GetRequiredService<HealthCheckService>().CheckHealthAsync();
