@@ -123,7 +123,10 @@ internal sealed record RemoteSettings(ClusterClientOptions Client, TimeSpan Requ
         }
         catch (ArgumentException)
         {
-            throw new ConfigurationException($"{EndpointsKey}: \"{text}\" is not of the form http://host:port, https://host:port or unix://path");
+            // Connection strings of other libraries have parts such as ";Password=".
+            var shown = text.Split('=', 2) is [var start, _] ? $"{start}=..." : text;
+            throw new ConfigurationException(
+                $"{EndpointsKey}: \"{shown}\" is not of the form http://host:port, https://host:port or unix://path");
         }
     }
 

@@ -25,6 +25,9 @@ public sealed class RemoteSettingsSpec
     [InlineData("http://:2379")]
     [InlineData("unix://")]
     [InlineData("http://ann:secret@a:2379")]
+    [InlineData("Endpoint=http://a:2379;Password=secret")]
+    [InlineData("a:2379,password=secret")]
+    [InlineData("http://a:2379?password=secret")]
     public void Malformed_endpoint_is_refused_by_name(string endpoints)
     {
         var message = RefusalOf(etcd => etcd.Endpoints = endpoints);
