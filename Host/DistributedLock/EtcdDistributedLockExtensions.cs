@@ -18,14 +18,18 @@ public static class EtcdDistributedLockExtensions
     {
         const string Type = nameof(EtcdDistributedLockOptions);
         HostContext.AddTo(services);
-        services.AddOptions<EtcdDistributedLockOptions>().Configure(options => configure?.Invoke(options))
+        var optionsOf = SharedOptionsFactory<EtcdDistributedLockOptions>
+            .AddTo(services, Options.DefaultName, configure);
+        services.AddOptions<EtcdDistributedLockOptions>()
             .Validate(static options => TimeToLiveOption.IsValid(options.TimeToLive), $"{Type}.{TimeToLiveOption.Rule}")
             .Validate(static options => options.Prefix is not null, $"{Type}.Prefix must not be null")
             .ValidateOnStart();
-        return services.AddSingleton<IDistributedLockProvider>(static provider => new Provider(
-            provider.GetRequiredService<IEtcd>(),
-            provider.GetRequiredService<IOptions<EtcdDistributedLockOptions>>().Value,
-            provider.GetRequiredService<HostContext>().Time));
+        return services.AddSingleton<IDistributedLockProvider>(root =>
+        {
+            var options = optionsOf(root);
+            TimeToLiveOption.WarnOfDays(root, options.Prefix, options.TimeToLive);
+            return new Provider(root.GetRequiredService<IEtcd>(), options, root.GetRequiredService<HostContext>().Time);
+        });
     }
 
     private sealed class Provider(IEtcd etcd, EtcdDistributedLockOptions options, TimeProvider time)

@@ -26,6 +26,8 @@ internal sealed class FollowedHealth
     /// <returns>Why the instance should get no calls, or null.</returns>
     public async Task<string?> ProblemAsync(TimeSpan limit, TimeProvider time, CancellationToken stop)
     {
+        // A TTL may exceed the range of a timer.
+        limit = limit.TotalDays > 1 ? TimeSpan.FromDays(1) : limit;
         using var timeout = new CancellationTokenSource(limit, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, stop);
         try

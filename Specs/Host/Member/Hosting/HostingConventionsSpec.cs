@@ -2,6 +2,7 @@ using ActorEtcd.Client;
 using ActorEtcd.Specs.Host.Member.Embedding;
 using ActorEtcd.Specs.Support;
 using Akka.Hosting;
+using Medallion.Threading;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -114,8 +115,6 @@ public sealed class HostingConventionsSpec : IDisposable
     [InlineData("cart:Subnet=10.0.0.0/8 cart:Host=a.test", "Host and Subnet")]
     [InlineData("cart:CheckInterval=0", "CheckInterval")]
     [InlineData("job:TimeToLive=0", "EtcdLeaderOptions.TimeToLive")]
-    [InlineData("job:TimeToLive=10", "00:00:10")]
-    [InlineData("locks:TimeToLive=10", "00:00:10")]
     [InlineData("locks:TimeToLive=0", "EtcdDistributedLockOptions.TimeToLive")]
     public async Task Invalid_bound_option_fails_the_start(string settings, string expected)
     {
@@ -219,6 +218,35 @@ public sealed class HostingConventionsSpec : IDisposable
             "shop", static (akka, root) => akka.WithEtcd(root.GetRequiredService<IOptions<EtcdOptions>>().Value));
         _builder.Services.AddHealthChecks();
         return _builder.RunAsync(static async services => Assert.Equal("etcd Unhealthy", await HealthAsync(services)));
+    }
+
+    [Fact]
+    public void Time_to_live_of_days_is_accepted_with_a_warning()
+    {
+        using var log = new RecordedLog();
+        var days = TimeSpan.FromDays(10);
+        _builder.Services.AddSingleton<IEtcd>(new Fake()).AddSingleton<ILoggerFactory>(log)
+            .AddEtcdServiceRegistration("cart", cart => cart.TimeToLive = days)
+            .AddEtcdLeaderService<Job>("job", job => job.TimeToLive = days)
+            .AddEtcdDistributedLocks(locks => locks.TimeToLive = days);
+        using var host = _builder.Build();
+
+        _ = host.Services.GetServices<IHostedService>();
+        _ = host.Services.GetRequiredService<IDistributedLockProvider>();
+
+        Assert.Equal(3, log.Lines.Count(static line => line.Text.Contains("is 10 days", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public Task Second_lock_provider_does_not_inherit_the_prefix_of_the_first()
+    {
+        _builder.Services.AddEtcd(etcd => etcd.DataDirectory = _data.Path)
+            .AddEtcdDistributedLocks(static locks => locks.Prefix = "first/").AddEtcdDistributedLocks();
+        return _builder.RunAsync(static async services =>
+        {
+            await using var held = await services.GetRequiredService<IDistributedLockProvider>().AcquireLockAsync("a");
+            Assert.Single(await services.GetRequiredService<IEtcd>().GetPrefixAsync("locks/"));
+        });
     }
 
     private static async Task<string> HealthAsync(IServiceProvider services)
