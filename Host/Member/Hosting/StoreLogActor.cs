@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Actor.Setup;
-using Akka.Dispatch;
 using Akka.Event;
 using Microsoft.Extensions.Logging;
 using AkkaLevel = Akka.Event.LogLevel;
@@ -9,7 +8,7 @@ using LogLevel = Microsoft.Extensions.Logging.LogLevel;
 namespace ActorEtcd.Host.Member.Hosting;
 
 /// <summary>Logs for an application that does not see the actor system, and so has no use for actor paths.</summary>
-internal sealed class StoreLogActor : UntypedActor, IRequiresMessageQueue<ILoggerMessageQueueSemantics>
+internal sealed class StoreLogActor : UntypedActor
 {
     private readonly ILogger _log = Context.System.Settings.Setup.Get<Target>().Value.Log;
 
@@ -28,6 +27,16 @@ internal sealed class StoreLogActor : UntypedActor, IRequiresMessageQueue<ILogge
         else if (message is LogEvent happened && LevelOf(happened) is var level && _log.IsEnabled(level))
         {
             _log.Log(level, happened.Cause, "{Message}", OptionNames.In($"{happened.Message}"));
+        }
+    }
+
+    // A stop overtakes the queued lines. Akka's mailbox for loggers would print them to standard output.
+    protected override void PostStop()
+    {
+        var queue = ((ActorCell)Context).Mailbox!.MessageQueue;
+        while (queue.TryDequeue(out var envelope))
+        {
+            OnReceive(envelope.Message);
         }
     }
 

@@ -1,4 +1,5 @@
 using ActorEtcd.Client;
+using ActorEtcd.Host.Member.Hosting;
 using ActorEtcd.Specs.Host.Member.Embedding;
 using ActorEtcd.Specs.Support;
 using Akka.Hosting;
@@ -247,6 +248,22 @@ public sealed class HostingConventionsSpec : IDisposable
             await using var held = await services.GetRequiredService<IDistributedLockProvider>().AcquireLockAsync("a");
             Assert.Single(await services.GetRequiredService<IEtcd>().GetPrefixAsync("locks/"));
         });
+    }
+
+    [Fact]
+    public async Task Lines_that_are_queued_at_the_stop_reach_the_log_of_the_application()
+    {
+        using var log = new RecordedLog();
+        _builder.Services.AddSingleton<ILoggerFactory>(log).AddEtcd(etcd => etcd.Endpoints = _down);
+        await _builder.RunAsync(static async services =>
+        {
+            var system = services.GetRequiredService<EtcdService>().System;
+            var logger = await system.ActorSelection("/system/log*StoreLogActor").ResolveOne(Application.WaitTimeout);
+            ((Akka.Actor.IInternalActorRef)logger).Suspend();
+            system.EventStream.Publish(new Akka.Event.Warning("etcd", typeof(Etcd), "last words"));
+        });
+
+        Assert.True(log.Has(LogLevel.Warning, "last words"));
     }
 
     private static async Task<string> HealthAsync(IServiceProvider services)
