@@ -22,6 +22,7 @@ internal sealed partial class ServiceDirectory : RetryingService
     private readonly Task _ready;
     private readonly Lock _gate = new();
     private readonly Dictionary<string, ServiceInstances> _services = new(StringComparer.OrdinalIgnoreCase);
+    private readonly ServiceInstances.Claims _claims = new();
     private long _updates;
     private long _updatesAtSweep;
 
@@ -130,11 +131,11 @@ internal sealed partial class ServiceDirectory : RetryingService
             }
         }
 
-        ServiceInstances.HideTaken(_services.Values);
+        _claims.HideTaken();
     }
 
     private ServiceInstances ServiceOf(string name)
-        => _services.TryGetValue(name, out var service) ? service : _services[name] = new();
+        => _services.TryGetValue(name, out var service) ? service : _services[name] = new(_claims);
 
     private void Sweep()
     {

@@ -5,7 +5,7 @@ namespace ActorEtcd.Host.ServiceDiscovery;
 
 /// <summary>The registrations of one service, and those that were removed lately. Not thread-safe.</summary>
 [SuppressMessage("Reliability", "CA1001", Justification = "A cancellation source without a timer holds no resources.")]
-internal sealed class ServiceInstances
+internal sealed class ServiceInstances(ServiceInstances.Claims claims)
 {
     private const long Never = long.MaxValue;
 
@@ -19,26 +19,6 @@ internal sealed class ServiceInstances
     public bool IsCalled { get; set; }
 
     public IChangeToken Changed => new CancellationChangeToken((_changed ??= new()).Token);
-
-    /// <summary>Hides each entry whose address now belongs to another process, as when an IP is reused.</summary>
-    public static void HideTaken(IEnumerable<ServiceInstances> services)
-    {
-        var addresses = services
-            .SelectMany(static service => service._entries.Values, static (service, entry) => (service, entry))
-            .GroupBy(static claim => (claim.entry.Address.Host, claim.entry.Address.Port));
-        foreach (var claims in addresses)
-        {
-            foreach (var (service, entry) in claims)
-            {
-                var isTaken = claims.Any(other => entry.YieldsTo(other.entry));
-                if (entry.IsTaken != isTaken)
-                {
-                    entry.IsTaken = isTaken;
-                    service.Signal();
-                }
-            }
-        }
-    }
 
     /// <summary>
     /// The registered addresses, or else those that were removed last. When the store is cut off, all leases expire
@@ -54,7 +34,9 @@ internal sealed class ServiceInstances
 
     public void Put(string key, EndpointRecord address, long update, long revision)
     {
-        _entries[key] = new Entry(address, (update, revision));
+        Drop(key);
+        _entries[key] = new Entry(this, address, (update, revision));
+        claims.Edit(address).Add(_entries[key]);
         Signal();
     }
 
@@ -63,10 +45,11 @@ internal sealed class ServiceInstances
         if (_entries.TryGetValue(key, out var entry) && entry.RemovedAt == Never)
         {
             entry.RemovedAt = update;
+            claims.Edit(entry.Address);
             if (entry.IsTaken)
             {
                 // It would reappear if its successor were forgotten first.
-                _entries.Remove(key);
+                Drop(key);
             }
 
             Signal();
@@ -79,7 +62,7 @@ internal sealed class ServiceInstances
     {
         foreach (var (key, _) in _entries.Where(entry => entry.Value.RemovedAt <= removedUpTo))
         {
-            _entries.Remove(key);
+            Drop(key);
         }
     }
 
@@ -90,8 +73,58 @@ internal sealed class ServiceInstances
         _changed = null;
     }
 
-    private sealed class Entry(EndpointRecord address, (long Update, long Revision) putAt)
+    private void Drop(string key)
     {
+        if (_entries.Remove(key, out var entry))
+        {
+            claims.Edit(entry.Address).Remove(entry);
+        }
+    }
+
+    /// <summary>The entries of all services by address, so that a change costs the same among any number.</summary>
+    public sealed class Claims
+    {
+        private readonly Dictionary<(string Host, int Port), List<Entry>> _byAddress = [];
+        private readonly HashSet<(string Host, int Port)> _edited = [];
+
+        /// <summary>Returns the entries of an address, and marks them for <see cref="HideTaken"/>.</summary>
+        public List<Entry> Edit(EndpointRecord address)
+        {
+            var key = (address.Host, address.Port);
+            _edited.Add(key);
+            return _byAddress.TryGetValue(key, out var rivals) ? rivals : _byAddress[key] = [];
+        }
+
+        /// <summary>Hides each entry whose address now belongs to another process, as when an IP is reused.</summary>
+        public void HideTaken()
+        {
+            foreach (var address in _edited)
+            {
+                var rivals = _byAddress[address];
+                foreach (var entry in rivals)
+                {
+                    var isTaken = rivals.Exists(entry.YieldsTo);
+                    if (entry.IsTaken != isTaken)
+                    {
+                        entry.IsTaken = isTaken;
+                        entry.Service.Signal();
+                    }
+                }
+
+                if (rivals.Count == 0)
+                {
+                    _byAddress.Remove(address);
+                }
+            }
+
+            _edited.Clear();
+        }
+    }
+
+    public sealed class Entry(ServiceInstances service, EndpointRecord address, (long Update, long Revision) putAt)
+    {
+        public ServiceInstances Service => service;
+
         public EndpointRecord Address => address;
 
         public (long Update, long Revision) PutAt => putAt;
