@@ -66,7 +66,7 @@ internal sealed class ConfigurationMonitor(IServiceProvider services) : IHostedS
         return this;
     }
 
-    private Task LoadAsync(CancellationToken cancellationToken)
+    public Task LoadAsync(CancellationToken cancellationToken)
     {
         _ = StoreRegistration.PlainOf(services);
         var loggers = services.GetService<ILoggerFactory>();
