@@ -70,7 +70,14 @@ public static class FlagParser
                 var value = given.GetValueOrDefault(flag.Name) ?? environment.GetValueOrDefault(flag.EnvironmentVariable);
                 if (!string.IsNullOrEmpty(value) && value != fromFile.GetValueOrDefault(flag.Name, flag.Default))
                 {
-                    warn($"--{flag.Name} has no effect: {file} replaces all flags and environment variables; set it there.");
+                    var reason = $"{file} replaces all flags and environment variables; set it there.";
+                    if (flag.Name == "auth-file")
+                    {
+                        // Without it, a new cluster would be open to everyone.
+                        throw new ConfigException($"cannot use --auth-file or {flag.EnvironmentVariable}: {reason}");
+                    }
+
+                    warn($"--{flag.Name} has no effect: {reason}");
                 }
             }
 

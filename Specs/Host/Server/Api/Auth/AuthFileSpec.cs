@@ -34,6 +34,21 @@ public sealed class AuthFileSpec : IDisposable
     public void Dispose() => _dir.Dispose();
 
     [Theory]
+    [InlineData("--auth-file=users.json", "ETCD_NAME")]
+    [InlineData("--name=a", "ETCD_AUTH_FILE")]
+    public void Configuration_file_that_would_discard_it_is_refused(string flag, string variable)
+    {
+        var yaml = Path.Combine(_dir.Path, "etcd.yml");
+        var variables = new Dictionary<string, string> { [variable] = "users.json" };
+        FlagValues Parse() => FlagParser.Parse(ServerFlags.All, [$"--config-file={yaml}", flag], variables, _ => { });
+
+        File.WriteAllText(yaml, "name: a");
+        Assert.Contains("--auth-file", Assert.Throws<ConfigException>(Parse).Message, StringComparison.Ordinal);
+        File.WriteAllText(yaml, "auth-file: users.json");
+        Assert.Equal("users.json", Parse().Text("auth-file"));
+    }
+
+    [Theory]
     [InlineData("{}", "needs the user root")]
     [InlineData("{'users': {'root': {'password': 'one'}}}", "'password'")]
     [InlineData("{'users': {'root': {}, 'root': {}}}", "Duplicate")]
