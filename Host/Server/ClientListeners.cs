@@ -27,8 +27,12 @@ internal sealed class ClientListeners : IAsyncDisposable
     }
 
     /// <inheritdoc cref="TlsServer.Problem"/>
-    public string? Problem => _tls.Contains(null) ? null : _tls.FirstOrDefault()?.Problem;
+    public string? Problem => RequiredTls?.Problem;
 
+    /// <summary>Null if clients can connect without TLS.</summary>
+    private TlsServer? RequiredTls => _tls.Contains(null) ? null : _tls.FirstOrDefault();
+
+    /// <param name="servesOnlyListeners">Whether no peer and no application in this process needs the member.</param>
     /// <exception cref="ListenException">An address cannot be listened on. Nothing stays bound.</exception>
     /// <exception cref="ConfigException">A TLS file is missing or invalid.</exception>
     public static async Task<ClientListeners> StartAsync(
@@ -38,7 +42,8 @@ internal sealed class ClientListeners : IAsyncDisposable
         HttpRouter router,
         HttpRouter probes,
         MetricRegistry registry,
-        ILoggerFactory loggers)
+        ILoggerFactory loggers,
+        bool servesOnlyListeners)
     {
         var logger = loggers.CreateLogger("server");
         var limits = ClientLimits.OfProcess().With(options.ClientLimits, grpc.MaxReceiveBytes);
@@ -69,7 +74,12 @@ internal sealed class ClientListeners : IAsyncDisposable
                 await listeners.OpenAsync(options, options.ListenHttpUrls, grpc, NoMethods(), router, budgets, loggers, logger);
             }
 
-            // An expired certificate can be replaced while the member runs and votes.
+            if (servesOnlyListeners && listeners.RequiredTls?.HandshakeFault is { } fault)
+            {
+                throw new ConfigException(fault);
+            }
+
+            // A certificate can be replaced while the member runs and votes.
             if (listeners.Problem is { } problem)
             {
                 logger.LogError("{Problem}", problem);

@@ -44,6 +44,7 @@ internal sealed class ClientSurface : IClientSurface
     private readonly CancellationTokenSource _stopping = new();
     private volatile EtcdNode? _node;
     private volatile LargestPrefixesLog? _largestPrefixes;
+    private bool _startsAlone;
     private DeclaredUsers? _declared;
     private UnsentMessages? _unsent;
     private LeaderRequirement? _leader;
@@ -69,6 +70,9 @@ internal sealed class ClientSurface : IClientSurface
         SnapshotFileObserver = new SnapshotFileMetrics(_registry);
     }
 
+    /// <summary>Whether the process is only a server, so no application calls the node directly.</summary>
+    public bool OwnsProcess { get; init; }
+
     public string? ListenerProblem
         => _listeners is { } listeners ? listeners.Problem ?? _declared?.Problem : "the listeners are starting";
 
@@ -82,6 +86,7 @@ internal sealed class ClientSurface : IClientSurface
     public EtcdSettings Instrument(EtcdSettings settings, MemberTable known)
     {
         var self = settings.Raft.Id;
+        _startsAlone = known.Members.Count == 1;
         ProcessMetrics.Register(_registry);
         PeerTraffic.Get(_system).Observer = _peerStats;
         var snapshots = new SnapshotMetrics(_registry);
@@ -196,7 +201,8 @@ internal sealed class ClientSurface : IClientSurface
         }
 
         Registered = (methods, router, probes);
-        _listeners = await ClientListeners.StartAsync(_options, grpc, methods, router, probes, _registry, loggers);
+        _listeners = await ClientListeners.StartAsync(
+            _options, grpc, methods, router, probes, _registry, loggers, OwnsProcess && _startsAlone);
     }
 
     public Task ApplyUsersAsync(CancellationToken stopping) => _declared?.ApplyAsync(stopping) ?? Task.CompletedTask;

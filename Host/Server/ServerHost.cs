@@ -28,7 +28,8 @@ internal sealed class ServerHost(ActorSystem system, ServerOptions options, LogW
 
     public static MemberLog LogTo(LogWriter log) => (level, message, fields) => log.Write(SeverityOf(level), Caller, message, fields);
 
-    public IClientSurface? CreateClientSurface() => Surface = new ClientSurface(system, options, log);
+    public IClientSurface? CreateClientSurface()
+        => Surface = new ClientSurface(system, options, log) { OwnsProcess = ownsProcess };
 
     public void OnStarting()
     {

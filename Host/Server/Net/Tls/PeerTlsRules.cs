@@ -14,8 +14,8 @@ namespace ActorEtcd.Host.Server.Net.Tls;
 internal sealed class PeerTlsRules
 {
     private readonly TlsFiles _files;
-    private readonly FileMonitor<OwnCertificate> _certificate;
-    private readonly FileMonitor<OwnCertificate> _clientCertificate;
+    private readonly FileMonitor<TrialHandshake.Result> _certificate;
+    private readonly FileMonitor<TrialHandshake.Result> _clientCertificate;
     private readonly CertificateVerifier? _verifier;
     private readonly RemoteAddressCheck? _addresses;
 
@@ -34,13 +34,8 @@ internal sealed class PeerTlsRules
         _verifier = isAutomatic ? null : new CertificateVerifier(files, Rejected);
         _addresses = isAutomatic || skipsAddresses ? null : new RemoteAddressCheck(resolver);
 
-        FileMonitor<OwnCertificate> Load(string certificate, string key, TlsProtocol protocol)
-        {
-            var watch = new FileMonitor<OwnCertificate>(
-                [certificate, key], () => TrialHandshake.Load(certificate, key, protocol), Rejected);
-            _ = watch.Current;
-            return watch;
-        }
+        FileMonitor<TrialHandshake.Result> Load(string certificate, string key, TlsProtocol protocol)
+            => TrialHandshake.Monitor(certificate, key, protocol, logger, Rejected);
 
         void Rejected(Exception error) => logger.LogError("failed to reload a changed TLS file, keeping the previous one: {Reason}", error.Message);
     }
@@ -55,7 +50,7 @@ internal sealed class PeerTlsRules
         Expect(asks ? CertificateUse.Client : null, host: null);
         return new()
         {
-            ServerCertificateContext = _certificate.Current.ForAccepting(OpenSslHandshake.Expected),
+            ServerCertificateContext = _certificate.Current.Own.ForAccepting(OpenSslHandshake.Expected),
             EnabledSslProtocols = _files.Protocol.Versions,
             CipherSuitesPolicy = _files.Protocol.CipherSuites,
             ClientCertificateRequired = asks,
@@ -82,7 +77,7 @@ internal sealed class PeerTlsRules
             AllowTlsResume = false,
             RemoteCertificateValidationCallback = Verify(CertificateUse.Server, host),
         };
-        _clientCertificate.Current.ShowBy(options);
+        _clientCertificate.Current.Own.ShowBy(options);
         return options;
     }
 
@@ -101,9 +96,14 @@ internal sealed class PeerTlsRules
     public static string ReasonOf(Exception failure)
         => failure is AuthenticationException && OpenSslHandshake.Expected?.Refusal is { } refusal ? refusal.Message : TlsFailure.TextOf(failure);
 
-    /// <summary>Null if peers verify nothing. The issuer is not judged, because they may trust other CAs.</summary>
-    public string? OwnFault() =>
-        _verifier is null ? null : CertificateChain.FaultOf(_certificate.Current.Certificate, CertificateUse.Server);
+    /// <summary>Why no peer can connect, or null. The issuer is not judged, as peers may trust other CAs.</summary>
+    public string? OwnFault()
+    {
+        var (own, fault) = _certificate.Current;
+        return fault
+            ?? (_files.RequireClientCertificate ? _clientCertificate.Current.Fault : null)
+            ?? (_verifier is null ? null : CertificateChain.FaultOf(own.Certificate, CertificateUse.Server));
+    }
 
     private void Expect(CertificateUse? use, string? host) => OpenSslHandshake.Expected = new ExpectedHandshake
     {

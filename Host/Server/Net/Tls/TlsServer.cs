@@ -12,7 +12,7 @@ namespace ActorEtcd.Host.Server.Net.Tls;
 internal sealed class TlsServer
 {
     private readonly TlsFiles _files;
-    private readonly FileMonitor<OwnCertificate> _certificate;
+    private readonly FileMonitor<TrialHandshake.Result> _certificate;
     private readonly CertificateVerifier? _clients;
     private readonly ILogger _logger;
 
@@ -21,30 +21,34 @@ internal sealed class TlsServer
     {
         _files = files;
         _logger = logger;
-        _certificate = new(
-            [files.Certificate, files.Key],
-            () => TrialHandshake.Load(files.Certificate, files.Key, files.Protocol),
-            error => logger.LogError("failed to reload the changed certificate, keeping the previous one: {Reason}", error.Message));
-        _ = _certificate.Current;
+        _certificate = TrialHandshake.Monitor(files.Certificate, files.Key, files.Protocol, logger, Rejected);
         if (files.ClientCertificate is { } separate)
         {
             // It is first used much later, but an invalid file should prevent the start.
-            _ = TrialHandshake.Load(separate.Certificate, separate.Key, TlsProtocol.Default);
+            _ = TrialHandshake.Monitor(separate.Certificate, separate.Key, TlsProtocol.Default, logger, Rejected);
         }
 
         _clients = files.RequireClientCertificate
             ? new CertificateVerifier(files, error => logger.LogError("failed to reload a changed TLS file, keeping the previous one: {Reason}", error.Message))
             : null;
+
+        void Rejected(Exception error) => logger.LogError(
+            "failed to reload the changed certificate, keeping the previous one: {Reason}", error.Message);
     }
 
     /// <summary>Whether clients must present a certificate, and its common name is their user name.</summary>
     public bool AuthenticatesUsers => _clients is not null && _files.CommonNameIsUser;
 
-    public X509Certificate2 Certificate => _certificate.Current.Certificate;
+    public X509Certificate2 Certificate => _certificate.Current.Own.Certificate;
+
+    /// <summary>Why the TLS library cannot present the certificate; null if it can.</summary>
+    public string? HandshakeFault => _certificate.Current.Fault;
 
     /// <summary>Why no client can connect at present; null if one may.</summary>
     public string? Problem => Certificate switch
     {
+        _ when HandshakeFault is { } failure => $"no client can connect: {failure}",
+
         // The clients of a self-signed certificate, as of --auto-tls, usually do not verify it.
         var own when own.Subject != own.Issuer && CertificateChain.FaultOf(own, CertificateUse.Server) is { } fault
             => $"no client can connect: {fault}; replace --cert-file",
@@ -63,7 +67,7 @@ internal sealed class TlsServer
         var handshake = OpenSslHandshake.Expected;
         var options = new SslServerAuthenticationOptions
         {
-            ServerCertificateContext = _certificate.Current.ForAccepting(handshake),
+            ServerCertificateContext = _certificate.Current.Own.ForAccepting(handshake),
             EnabledSslProtocols = _files.Protocol.Versions,
             CipherSuitesPolicy = _files.Protocol.CipherSuites,
             ApplicationProtocols = [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11],

@@ -3,6 +3,7 @@ using System.Net.Security;
 using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Host.Client.Tls.Platform;
 using ActorEtcd.Host.Config;
+using Microsoft.Extensions.Logging;
 
 namespace ActorEtcd.Host.Server.Net.Tls;
 
@@ -16,22 +17,53 @@ internal static class TrialHandshake
     private static readonly PipeOptions Inline = new(
         readerScheduler: PipeScheduler.Inline, pauseWriterThreshold: 0, useSynchronizationContext: false);
 
-    /// <summary>Reads a certificate that the TLS library can present. Whether others trust it is not tested.</summary>
-    /// <exception cref="ConfigException">A file is invalid, or the handshake fails.</exception>
-    public static OwnCertificate Load(string certificatePath, string keyPath, TlsProtocol protocol)
+    /// <summary>
+    /// Reads a certificate, now and whenever it changes, and tests whether the TLS library can present it. A failure
+    /// is only logged, because the member may work without that certificate. Whether others trust it is not tested.
+    /// </summary>
+    /// <param name="rejected">Called for a renewal that is invalid, or that fails where the previous one works.</param>
+    /// <exception cref="ConfigException">A file is missing or invalid.</exception>
+    public static FileMonitor<Result> Monitor(
+        string certificatePath, string keyPath, TlsProtocol protocol, ILogger logger, Action<Exception> rejected)
     {
-        var own = CertificateFiles.ReadCertificate(certificatePath, keyPath);
+        var previousWorks = false;
+        var monitor = new FileMonitor<Result>([certificatePath, keyPath], Read, rejected);
+        _ = monitor.Current;
+        return monitor;
+
+        Result Read()
+        {
+            var own = CertificateFiles.ReadCertificate(certificatePath, keyPath);
+            var fault = FaultOf(own, certificatePath, protocol);
+            if (fault is null)
+            {
+                previousWorks = true;
+            }
+            else if (previousWorks)
+            {
+                throw new ConfigException(fault);
+            }
+            else
+            {
+                logger.LogError("{Problem}", fault);
+            }
+
+            return new Result(own, fault);
+        }
+    }
+
+    private static string? FaultOf(OwnCertificate own, string certificatePath, TlsProtocol protocol)
+    {
         if (FailureOf(own, protocol) is not { } failure)
         {
-            return own;
+            return null;
         }
 
         var worksWithOtherSuites = FailureOf(own, protocol with { CipherSuites = null }) is null;
         var advice = worksWithOtherSuites
             ? "none of --cipher-suites works with its key, so add a suite for that type of key"
             : "replace it with one that this machine's TLS library accepts";
-        throw new ConfigException(
-            $"cannot use the certificate {certificatePath}: a trial handshake failed ({failure}); {advice}");
+        return $"cannot use the certificate {certificatePath}: a trial handshake failed ({failure}); {advice}";
     }
 
     private static string? FailureOf(OwnCertificate own, TlsProtocol protocol)
@@ -79,6 +111,9 @@ internal static class TrialHandshake
         CertificateChainPolicy = CertificateChain.PolicyFor([]),
         RemoteCertificateValidationCallback = static (_, certificate, _, _) => certificate is not null,
     };
+
+    /// <summary>A certificate, and why its handshake failed; null if it succeeded.</summary>
+    internal sealed record Result(OwnCertificate Own, string? Fault);
 
     private sealed class DuplexStream(Stream input, Stream output) : Stream
     {

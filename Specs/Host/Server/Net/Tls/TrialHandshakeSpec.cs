@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using ActorEtcd.Host.Client.Tls;
-using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Server.Net.Tls;
 using ActorEtcd.Specs.Support;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -16,16 +15,27 @@ public sealed class TrialHandshakeSpec : IDisposable
     public void Dispose() => _dir.Dispose();
 
     [Fact]
-    public void Certificate_that_the_library_refuses_prevents_the_start_in_every_role()
+    public void Certificate_that_the_library_refuses_is_a_problem_until_it_is_replaced()
     {
-        var (weak, good) = (Weak("weak"), Good("good"));
-        foreach (var files in new[] { weak, good.WithClientCertificate(weak.Certificate, weak.Key) })
-        {
-            Refuses(weak.Certificate, () => new TlsServer(files, NullLogger.Instance));
-            Refuses(
-                weak.Certificate,
-                () => new PeerTlsRules(files, false, false, new SystemNameResolver(), NullLogger.Instance));
-        }
+        var files = Weak("own");
+        var (server, peer) = (new TlsServer(files, NullLogger.Instance), PeerOf(files));
+        Assert.Contains(files.Certificate, server.Problem, StringComparison.Ordinal);
+        Assert.Contains(files.Certificate, peer.OwnFault(), StringComparison.Ordinal);
+
+        Good("own");
+        Assert.Null(server.Problem);
+        Assert.Null(peer.OwnFault());
+    }
+
+    [Fact]
+    public void Client_certificate_that_the_library_refuses_is_a_problem_only_if_peers_ask_for_it()
+    {
+        var weak = Weak("weak");
+        var files = Good("good").WithClientCertificate(weak.Certificate, weak.Key);
+
+        Assert.Null(new TlsServer(files, NullLogger.Instance).Problem);
+        Assert.Null(PeerOf(files).OwnFault());
+        Assert.NotNull(PeerOf(files with { RequireClientCertificate = true }).OwnFault());
     }
 
     [Fact]
@@ -41,18 +51,19 @@ public sealed class TrialHandshakeSpec : IDisposable
     }
 
     [Fact]
-    public void Cipher_suites_are_refused_only_if_none_fits_the_key()
+    public void Cipher_suites_are_a_problem_only_if_none_fits_the_key()
     {
         var files = Good("server");
         TlsServer With(string suite)
             => new(files with { Protocol = TlsProtocol.Parse("", "TLS1.2", suite) }, NullLogger.Instance);
 
-        Refuses("none of --cipher-suites", () => With("TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"));
+        Assert.Contains(
+            "none of --cipher-suites", With("TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256").Problem, StringComparison.Ordinal);
         Assert.Null(With("TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256").Problem);
     }
 
-    private static void Refuses(string text, Func<object> start)
-        => Assert.Contains(text, Assert.Throws<ConfigException>(start).Message, StringComparison.Ordinal);
+    private static PeerTlsRules PeerOf(TlsFiles files)
+        => new(files, isAutomatic: true, skipsAddresses: false, new SystemNameResolver(), NullLogger.Instance);
 
     private TlsFiles Good(string name)
     {
