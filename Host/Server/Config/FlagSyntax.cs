@@ -13,7 +13,7 @@ internal static class FlagSyntax
     {
         FlagKind.Number => GoInteger.TryParse(value, out var number) && number >= 0 && char.IsAsciiDigit(value[0]) ? null : ParseError,
         FlagKind.Signed => GoInteger.TryParse(value, out var number) && number <= long.MaxValue ? null : ParseError,
-        FlagKind.Switch => GoText.ParseBool(value) is null ? ParseError : null,
+        FlagKind.Switch => GoText.ParseBool(value) is null ? $"{ParseError}; expected true or false" : null,
         FlagKind.Duration => GoDuration.TryParse(value, out _) ? null : ParseError,
         FlagKind.Urls => FaultOfUrls(value),
         FlagKind.UrlsOrNone => value.Length == 0 ? null : FaultOfUrls(value),

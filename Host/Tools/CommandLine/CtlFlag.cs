@@ -11,7 +11,7 @@ namespace ActorEtcd.Host.Tools.CommandLine;
 /// <param name="Short">The single-letter shorthand, or '\0' for none.</param>
 internal sealed record CtlFlag(string Name, CtlFlagKind Kind, string Default, string Help, char Short = '\0') : IFlag
 {
-    /// <summary>The allowed values, for shell completion.</summary>
+    /// <summary>The values that the shell completes. They are accepted in any letter case.</summary>
     public string[] Choices { get; init; } = [];
 
     public bool IsSwitch => Kind == CtlFlagKind.Switch;

@@ -53,7 +53,7 @@ internal sealed class CtlFlagValues
             value = _values[flag.Name] + "," + value;
         }
 
-        _values[flag.Name] = value;
+        _values[flag.Name] = FixedChoices.Find(flag.Choices, value) ?? value;
         if (byCommandLine)
         {
             _given.Add(flag.Name);

@@ -93,13 +93,13 @@ internal static class CheckCommands
         CtlFlag.Switch("auto-defrag", "Defragment the members afterwards."),
     ];
 
-    private static string ModelOf(CtlContext context) => context.Flags.Text("load") switch
+    private static string ModelOf(CtlContext context) => context.Flags.Text("load").ToLowerInvariant() switch
     {
         "s" or "small" => "s",
         "m" or "medium" => "m",
         "l" or "large" => "l",
-        "xl" or "xLarge" => "xl",
-        var other => throw new CtlException(CtlExit.BadFeature, $"unknown load option {other}"),
+        "xl" or "xlarge" => "xl",
+        _ => throw new CtlException(CtlExit.BadFeature, $"unknown load option {context.Flags.Text("load")}"),
     };
 
     private static async Task<List<ClusterClient>> ClientsAsync(CtlContext context, int count)

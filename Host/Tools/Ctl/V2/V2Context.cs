@@ -1,3 +1,4 @@
+using ActorEtcd.Host.Client.Text;
 using ActorEtcd.Host.Tools.Output;
 
 namespace ActorEtcd.Host.Tools.Ctl.V2;
@@ -15,7 +16,8 @@ internal sealed class V2Context
 
     public CtlWriter Out => Console.Out;
 
-    public string Format => Globals.Text("output");
+    public string Format
+        => FixedChoices.Find(["simple", "extended", "json"], Globals.Text("output")) ?? Globals.Text("output");
 
     /// <summary>Creates a client and, unless <c>--no-sync</c> is set, syncs its endpoints with the member list.</summary>
     public async Task<V2Client> ConnectAsync(bool syncs = true)

@@ -3,6 +3,8 @@ using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Member.Embedding;
 using ActorEtcd.Host.Server.Api.Auth;
 using ActorEtcd.Host.Server.Config;
+using ActorEtcd.Host.Tools.CommandLine;
+using ActorEtcd.Host.Tools.Ctl.Commands;
 using ActorEtcd.Specs.Support;
 using Akka.Configuration;
 using Xunit;
@@ -59,9 +61,21 @@ public sealed class FixedChoicesSpec : IDisposable
         Assert.True(EmbeddedSettings.HasTransport(hocon));
     }
 
+    [Fact]
+    public void Choices_of_etcdctl_ignore_letter_case_and_other_values_keep_it()
+    {
+        var flags = new CtlFlagValues([.. CtlFlags.Globals, .. KvRequests.GetFlags]);
+        flags.Parse(["-w", "JSON", "--consistency=S", "--user=JSON"]);
+
+        Assert.Equal("json", flags.Text("write-out"));
+        Assert.True(KvRequests.IsSerializable(flags));
+        Assert.Equal("JSON", flags.Text("user"));
+    }
+
     [Theory]
     [InlineData("--initial-cluster-state=fresh", "expected new or existing")]
     [InlineData("--proxy=maybe", "expected off, readonly or on")]
+    [InlineData("--enable-v2=yes", "expected true or false")]
     [InlineData("--logger=other", "expected zap or capnslog")]
     [InlineData("--auto-compaction-mode=never", "expected periodic or revision")]
     [InlineData("--feature-gates=Nothing=true", "CompactHashCheck")]
