@@ -20,6 +20,21 @@ internal sealed record Disaster(Era[] History, Remnant[] Sources)
     /// <summary>Whether one cluster and its replacement wrote all sources, and none is damaged.</summary>
     public bool IsPlain => Sources.All(source => !source.IsDamaged && source.Eras.All(History.Contains));
 
+    /// <summary>
+    /// Whether the directories of a quorum are given, one of them from before a restart of the whole cluster that
+    /// another source has seen. Disk images that ran instead of the stopped members would leave the same sources.
+    /// </summary>
+    public bool HasOutdatedQuorum
+    {
+        get
+        {
+            var original = Sources.Where(static one => !one.Eras.Contains(Era.Recovered)).ToList();
+            var directories = original.FindAll(static one => one.Kind == SourceKind.Directory);
+            return directories.DistinctBy(static one => one.Path.Split('-')[^1]).Count() > 1
+                && directories.Exists(old => original.Exists(one => one.Eras.Max() > old.Eras.Max()));
+        }
+    }
+
     public static async Task<Disaster> DrawAsync(List<Remnant> remnants, Random random, string scratch)
     {
         var history = Histories[random.Next(Histories.Length)];

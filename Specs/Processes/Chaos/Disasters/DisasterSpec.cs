@@ -1,3 +1,4 @@
+using System.Text.Json;
 using ActorEtcd.Host.Tools.Init;
 using ActorEtcd.Host.Tools.Recovery.Planning;
 using ActorEtcd.Persistence.Import;
@@ -13,7 +14,7 @@ namespace ActorEtcd.Specs.Processes.Chaos.Disasters;
 /// <summary>
 /// <c>recover</c> on generated disasters. The result has every acknowledged write that an intact source of the history
 /// holds and none of another history, or the command refuses and offers a candidate that gives such a result.
-/// It refuses no plain disaster, except for a torn WAL.
+/// It refuses no plain disaster, except for a torn WAL and for sources that a disk image could have left as well.
 /// </summary>
 public sealed class DisasterSpec(ITestOutputHelper output)
 {
@@ -97,6 +98,15 @@ public sealed class DisasterSpec(ITestOutputHelper output)
     private static Task<EtcdctlResult> RecoverAsync(Disaster disaster, string directory, params string[] flags)
         => RecoverTool.RunAsync([.. disaster.Flags, "--yes", "-wjson", "--data-dir", directory, .. flags]);
 
+    // A snapshot does not show whether a term that no log has is the cluster's or a disk image's.
+    private static bool HasSnapshotOfUnknownLeader(JsonElement report)
+    {
+        var terms = report.GetProperty("sources").EnumerateArray().ToLookup(
+            static source => source.GetProperty("kind").ValueEquals("snapshot"),
+            static source => source.TryGetProperty("term", out var term) ? term.GetInt64() : (long?)null);
+        return terms[true].Max() > terms[false].Max();
+    }
+
     /// <summary>No host loses a write that no source had, although a copy among them has higher revisions.</summary>
     private static async Task CheckInstallAsync(Remnant fetched, Remnant[] hosts)
     {
@@ -170,8 +180,11 @@ public sealed class DisasterSpec(ITestOutputHelper output)
 
         _refusals++;
         Assert.False(Path.Exists(directory) || report.TryGetProperty("chosen", out _), result.Errors);
-        var isTorn = report.GetProperty("reason").ToString().Contains("torn write", StringComparison.Ordinal);
-        Assert.True(!disaster.IsPlain || isTorn, $"{disaster} needs no choice\n{result.Errors}");
+        var reason = report.GetProperty("reason").ToString();
+        var isInDoubt = reason.Contains("torn write", StringComparison.Ordinal)
+            || (disaster.HasOutdatedQuorum && reason.Contains("without a quorum's", StringComparison.Ordinal))
+            || HasSnapshotOfUnknownLeader(report);
+        Assert.True(!disaster.IsPlain || isInDoubt, $"{disaster} needs no choice\n{result.Errors}");
 
         string[] candidates = report.TryGetProperty("candidates", out var listed)
             ? [.. listed.EnumerateArray().Select(static name => name.ToString())]
