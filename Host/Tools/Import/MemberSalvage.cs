@@ -26,6 +26,9 @@ internal sealed class MemberSalvage(
     /// <summary>The id of the cluster that the member followed as a standby.</summary>
     public ulong? StandbyOf { get; private set; }
 
+    /// <summary>The cluster id that a promoted standby has taken over.</summary>
+    public ulong? ReportedId { get; private set; }
+
     /// <summary>Whether the member may have had later entries.</summary>
     public bool HasLostTail { get; private set; }
 
@@ -139,6 +142,7 @@ internal sealed class MemberSalvage(
     {
         var standby = applier.Standby;
         StandbyOf = standby is { IsActive: true } ? standby.SourceClusterId : null;
+        ReportedId = standby is { IsActive: false, IsDetached: false } ? standby.SourceClusterId : null;
         if (standby is { Phase: StandbyPhase.Loading })
         {
             throw new EtcdDataException($"{source.Member} belongs to a standby that had not finished its first copy of its source; there is nothing to restore");

@@ -165,6 +165,7 @@ internal sealed class RecoveryRun(UtlArguments arguments, CtlConsole console, Re
         var retired = origin?.Replaced.FirstOrDefault(static log => log.Record != 0);
         var clusterId = retired?.ClusterId ?? chosen.StandbyOf ?? chosen.Log.ClusterId;
         var byHand = $"delete {(clusterId == 0 ? "OLD-CLUSTER-ID" : $"{clusterId:x}")}/ below that arbiter's prefix. "
+            + (retired is null && chosen.IsStandby ? "A pair that began as a standby has another id there. " : "")
             + "Otherwise one old member that returns can serve alone.";
         return origin is { IsCopy: true } || !mayBePair ? []
             : retired is null ? [new($"If this replaces a pair with an arbiter, stop that pair, and {byHand}")]

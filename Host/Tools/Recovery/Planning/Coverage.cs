@@ -25,25 +25,19 @@ internal static class Coverage
     private static bool HasPassed(SourceFacts one, SourceFacts snapshot) => one.IsReplayed && snapshot.IsReplayed
         && one.Log.HasPositionOf(snapshot.Log)
         && one.Revision >= snapshot.Revision
-        && HaveSameKeys(one, snapshot, snapshot.Revision) != false;
+        && (HaveSameKeys(one, snapshot, snapshot.Revision) ?? snapshot.Unusable is not null);
 
-    // Here a mistake would discard a whole log, so the keys must be shown to be equal. A snapshot has no v2 keys.
+    // A later term may be that of a disk image, and may lack acknowledged writes. A snapshot has no v2 keys.
     private static bool IsSnapshotAfter(SourceFacts snapshot, SourceFacts other)
-    {
-        var isLaterTerm = snapshot.Log.LastTerm > other.Log.LastTerm;
-        var (index, revision) = isLaterTerm
-            ? (other.Log.CommitIndex, other.CommittedRevision)
-            : (other.Log.LastIndex, other.Revision);
-        var isLater = snapshot.Log.LastTerm >= other.Log.LastTerm && snapshot.Log.LastIndex > index;
-        return isLater && !other.HasV2Data && snapshot.Voters.SequenceEqual(other.Voters)
-            && HaveSameKeys(snapshot, other, revision) == true;
-    }
+        => snapshot.Log.LastTerm == other.Log.LastTerm && snapshot.Log.LastIndex > other.Log.LastIndex
+            && !other.HasV2Data && snapshot.Voters.SequenceEqual(other.Voters)
+            && HaveSameKeys(snapshot, other, other.Revision) == true;
 
-    // A standby has no writes of its own, and the revisions of its source. Those of a recovered cluster prove nothing.
+    // A standby has the revisions of its source. At an equal one, it may have a later revocation of access.
     private static bool IsAheadOfStandby(SourceFacts one, SourceFacts other)
-        => other.IsStandby && one is { IsReplayed: true, IsStandby: false } && one.Log.ClusterId != other.Log.ClusterId
-            && (HaveSameKeys(one, other, other.Revision)
-                ?? (one.Log.ClusterId == other.StandbyOf && one.CommittedRevision > other.Revision));
+        => one is { IsReplayed: true, IsStandby: false } && other.Follows(one)
+            && one.Log.ClusterId != other.Log.ClusterId && one.CommittedRevision > other.Revision
+            && HaveSameKeys(one, other, other.Revision) != false;
 
     /// <summary>Null if either has no hash of that revision, as after a compaction.</summary>
     private static bool? HaveSameKeys(SourceFacts one, SourceFacts other, long revision)

@@ -13,9 +13,14 @@ internal static class Recommendation
         var best = rivals.Where(one => !rivals.Exists(other => IsDeposed(one, other))).MaxBy(one => one.Revision);
         var isClear = best is { Incident: null }
             && !rivals.Exists(other => best.Log.HasForkedFrom(other.Log))
+            && !rivals.Exists(other => IsTied(best, other))
             && !IsStranger(best, all);
         return isClear ? best : null;
     }
+
+    // Changes of users and leases make no revision, so either may have the later ones.
+    private static bool IsTied(SourceFacts one, SourceFacts other)
+        => one.Revision == other.Revision && !one.Covers(other) && !IsDeposed(other, one);
 
     // A leader that lost its quorum can have the highest revision through writes that nobody acknowledged.
     private static bool IsDeposed(SourceFacts one, SourceFacts by) => by.Log.ClusterId == one.Log.ClusterId

@@ -44,6 +44,11 @@ internal sealed class RecoveryPlanner
     private static bool IsQuorum(IEnumerable<MemberId> members, SourceFacts of)
         => RaftConfiguration.OfVoters(of.Voters).IsQuorum(members.Contains);
 
+    // A snapshot shows no sign of a copy, so the log that it continues is examined in its place.
+    private static SourceFacts LogOf(SourceFacts source, SourceFacts[] among) => among
+        .Where(one => source.Kind == SourceKind.Snapshot && one.Kind != SourceKind.Snapshot && source.Covers(one))
+        .MaxBy(static one => one.Log.LastIndex) ?? source;
+
     private RecoveryPlan Follow(string name) => _sources.Single(source => source.Name == name) switch
     {
         { Unusable: { } reason } => Ask($"{name} cannot be used: {reason}", _sources),
@@ -60,19 +65,9 @@ internal sealed class RecoveryPlanner
             return Ask("the sources are not proved to have one history", _current);
         }
 
-        if (Array.Find(rivals, earlier => !IsSameCluster(earlier, furthest)) is { } original)
-        {
-            return Ask($"{furthest.Name} continues {original.Name}, but may belong to a copy", _current);
-        }
-
-        // What a quorum has stored may have been acknowledged, even if no member had saved the commit index yet.
-        var overwritten = rivals.Where(furthest.HasReplacedTailOf).ToList();
-        if (overwritten.Exists(one => IsQuorum(overwritten.Select(static other => other.Member), of: one)))
-        {
-            return Ask($"{furthest.Name} lacks the last entries of a quorum's directories", _current);
-        }
-
-        return _request.IsEarlierState ? TakeEarlier(furthest, rivals) : TakeLatest(furthest);
+        return SignOfCopy(LogOf(furthest, rivals), rivals) is { } sign ? Ask(sign, _current)
+            : _request.IsEarlierState ? TakeEarlier(furthest, rivals)
+            : TakeLatest(furthest);
 
         static bool IsUnreadable(SourceFacts source) => source is { HasLostEnd: true, Log.LastIndex: 0, Revision: < 2 };
 
@@ -81,8 +76,31 @@ internal sealed class RecoveryPlanner
             (one.Kind == SourceKind.Snapshot || via.IsStandby) && one.Covers(via) && via.Covers(other));
     }
 
+    private string? SignOfCopy(SourceFacts later, SourceFacts[] others)
+    {
+        // What a quorum has stored may have been acknowledged, even if no member had saved the commit index yet.
+        var overwritten = others.Where(one => later.Covers(one) && later.HasReplacedTailOf(one)).ToList();
+        return Array.Find(others, one => later.Covers(one) && !IsSameCluster(one, later)) is { } original
+                ? $"{later.Name} continues {original.Name}, but may belong to a copy"
+            : overwritten.Exists(one => IsQuorum(overwritten.Select(static other => other.Member), of: one))
+                ? $"{later.Name} lacks the last entries of a quorum's directories"
+            : Array.Find(others, one => MayBeImageOf(one, later)) is { } stopped
+                ? $"{later.Name} continues {stopped.Name} without a quorum's directories, which are old or were copied"
+            : null;
+    }
+
+    // A cluster commits nothing while a quorum is stopped, but images of its disks do. They begin with a cold start.
+    private bool MayBeImageOf(SourceFacts earlier, SourceFacts later)
+    {
+        var wentOn = later.Kind == SourceKind.Snapshot || later.Log.CommitIndex > later.Log.SharedWith(earlier.Log);
+        var keptRunning = _sources.Any(backup => backup.RunningSinceTerm <= backup.Log.LastTermSharedWith(earlier.Log)
+            && backup.Log.LastTermSharedWith(later.Log) == later.Log.LastTerm);
+        return earlier.Kind == SourceKind.Directory && later.Log.LastTerm > earlier.Log.LastTerm
+            && wentOn && !keptRunning && HasQuorumUpTo(earlier);
+    }
+
     private bool IsForkedTimeline(SourceFacts source) => source.Kind == SourceKind.Timeline && _given
-        .Where(static named => named.Kind == SourceKind.Directory)
+        .Where(named => named.Kind == SourceKind.Directory && _current.Any(one => one.Name == named.Name))
         .Any(named => named.Log.WithCommitsOf(WitnessesOf(named)).HasForkedFrom(source.Log));
 
     // A later leader may be a copy's, and commit a tail that the original replaced. The original would seem the fork.
@@ -153,7 +171,7 @@ internal sealed class RecoveryPlanner
     {
         SourceFacts[] candidates = [.. among.Where(one => one.Unusable is null && !IsRedundant(one))];
         var best = Recommendation.Among(candidates.Where(one => !IsForkedTimeline(one)), among);
-        var mayBeCopy = best is not null && among.Any(other => best.Covers(other) && !IsSameCluster(other, best));
+        var mayBeCopy = best is not null && SignOfCopy(LogOf(best, among), among) is not null;
         return new(null, reason) { Candidates = [.. candidates], Recommended = mayBeCopy ? null : best };
 
         bool IsRedundant(SourceFacts source) => among.Any(other => other.IsComplete
@@ -175,13 +193,7 @@ internal sealed class RecoveryPlanner
         var unseen = chosen.HasArbiter && !_request.IsEarlierState ? chosen.Voters.Except(seen) : [];
         var alone = unseen.Select(member => $"whatever member {member} wrote alone after that: this pair has an "
             + $"arbiter, so {chosen.Name} may be far behind. Use that member's directory too, if it still exists");
-        var ofCopy = _sources.Where(IsBypassed).Take(1).Select(one => $"whatever a COPY has changed: {chosen.Name} "
-            + $"went on without a quorum's directories. Unless those are outdated, give --choose {one.Name}");
-        string[] losses = [later, .. ofCopy, .. alone, .. chosen.Damage, .. others.OfType<string>()];
-        return new(chosen, reason) { Losses = [.. losses] };
-
-        bool IsBypassed(SourceFacts one) => one.Log.LastTerm < chosen.Log.LastTerm
-            && chosen.Log.CommitIndex > chosen.Log.SharedWith(one.Log) && HasQuorumUpTo(one);
+        return new(chosen, reason) { Losses = [later, .. alone, .. chosen.Damage, .. others.OfType<string>()] };
     }
 
     private static string? LossOf(SourceFacts other, SourceFacts chosen)

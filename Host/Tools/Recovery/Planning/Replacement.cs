@@ -28,10 +28,14 @@ internal static class Replacement
 
         bool IsKept(SourceFacts source) => isWhole && chosen.Covers(source);
 
+        bool IsSnapshotOf(SourceFacts source) => chosen is { Kind: SourceKind.Snapshot, Voters.IsEmpty: false }
+            && chosen.Voters.SequenceEqual(source.Voters);
+
         // Unrelated clusters may share a backup URL. They must lose neither their records nor their timelines.
         bool IsReplaced(SourceFacts source) => source.Log is { ClusterId: not 0, Terms: not null }
             && (ClustersOf(source).Intersect(ClustersOf(chosen)).Any()
-                || source.Log.ClusterId == chosen.StandbyOf
+                || chosen.Follows(source)
+                || IsSnapshotOf(source)
                 || (!source.IsStandby && (chosen.Covers(source) || source.Covers(chosen)) && !chosen.IsStandby));
     }
 

@@ -47,6 +47,9 @@ internal sealed record SourceFacts(string Name, SourceKind Kind)
     /// <summary>The index at which a timeline begins.</summary>
     public long FirstIndex { get; init; }
 
+    /// <summary>The term after which a timeline is known to have no cold start.</summary>
+    public long? RunningSinceTerm { get; init; }
+
     /// <summary>Timelines with the same value are branches of one fork.</summary>
     public string? ArchiveDirectory { get; init; }
 
@@ -60,6 +63,9 @@ internal sealed record SourceFacts(string Name, SourceKind Kind)
     public ulong? StandbyOf { get; init; }
 
     public bool IsStandby => StandbyOf is not null;
+
+    /// <summary>The id that a promoted standby reports instead of its log's. Only a replay shows that.</summary>
+    public ulong? ReportedId { get; init; }
 
     /// <summary>
     /// Whose state it has, and as of which index. A timeline has that of the uploader of the replayed base. The member
@@ -100,4 +106,6 @@ internal sealed record SourceFacts(string Name, SourceKind Kind)
 
     /// <summary>A revision that is known to be committed. An entry makes at most one.</summary>
     public long CommittedRevision => Revision - (Log.LastIndex - Log.CommitIndex);
+
+    public bool Follows(SourceFacts other) => StandbyOf == (other.ReportedId ?? other.Log.ClusterId);
 }

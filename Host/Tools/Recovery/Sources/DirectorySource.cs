@@ -88,6 +88,7 @@ internal sealed class DirectorySource : RecoverySource
             Revision = applier.Store.Revision,
             Hash = salvage.Losses is [] ? HashOf(applier) : null,
             StandbyOf = salvage.StandbyOf,
+            ReportedId = salvage.ReportedId,
             Damage = [.. salvage.Losses],
             HasLostEnd = Facts.HasLostEnd || salvage.HasLostTail,
         };

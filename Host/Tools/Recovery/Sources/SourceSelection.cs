@@ -99,10 +99,8 @@ internal sealed class SourceSelection(
     {
         var all = sources.Facts;
         var hasSeveralClusters = all.DistinctBy(static source => source.Log.ClusterId).Count() > 1;
-        var logs = all.Select(static source => source.Log);
         return (hasSeveralClusters ? all : [])
-            .Select(source => source with { Log = source.Log.WithCommitsOf(logs) })
-            .SelectMany(static source => new[] { source.Revision, source.CommittedRevision })
+            .Select(static source => source.Revision)
             .Where(revision => revision > 1 && revision >= view.CompactRevision && revision <= view.Revision)
             .Distinct()
             .ToImmutableDictionary(static at => at, at => view.HashKvOfSource(at, at, bumpedRevision: 0));

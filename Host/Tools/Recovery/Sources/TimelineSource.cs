@@ -5,6 +5,7 @@ using ActorEtcd.Host.Member.Import;
 using ActorEtcd.Host.Tools.Recovery.Planning;
 using ActorEtcd.Host.Tools.Restore;
 using ActorEtcd.Members;
+using ActorEtcd.Messages;
 
 namespace ActorEtcd.Host.Tools.Recovery.Sources;
 
@@ -18,7 +19,7 @@ internal sealed class TimelineSource(
     {
         List<string> damage = [];
         var wantsLatest = target == RestoreTarget.Latest;
-        ulong? standbyOf = null;
+        StandbyState? standby = null;
         while (true)
         {
             long? start = null;
@@ -27,7 +28,7 @@ internal sealed class TimelineSource(
                 Visit = state =>
                 {
                     start ??= state.Point.Index;
-                    standbyOf = state.Applier.Standby is { IsActive: true } standby ? standby.SourceClusterId : null;
+                    standby = state.Applier.Standby;
                 },
             };
             try
@@ -42,7 +43,8 @@ internal sealed class TimelineSource(
                     Alarms = [.. applier.Alarms],
                     Hash = isAtEnd ? HashOf(applier) : null,
                     Record = applier.Configuration.Epoch.Record,
-                    StandbyOf = standbyOf,
+                    StandbyOf = standby is { IsActive: true } ? standby.SourceClusterId : null,
+                    ReportedId = standby is { IsActive: false, IsDetached: false } ? standby.SourceClusterId : null,
                     Damage = damage.Count == 0 ? [] : [.. damage, $"writes after revision {point.Revision} are lost"],
                 };
                 return applier;
@@ -59,6 +61,7 @@ internal sealed class TimelineSource(
     private static SourceFacts Describe(string name, string url, BackupTimeline timeline)
     {
         var end = timeline.End;
+        var lastStart = timeline.Slices.LastOrDefault(static slice => !slice.Run.IsWarm) ?? timeline.Slices[0];
         return new SourceFacts(name, SourceKind.Timeline)
         {
             Log = new SourceLog(timeline.ClusterId, timeline.Terms, end.Position.Term, end.Index, end.Index),
@@ -66,6 +69,7 @@ internal sealed class TimelineSource(
             Host = timeline.Host,
             Time = end.Time,
             FirstIndex = timeline.Slices[0].Run.Start.Index,
+            RunningSinceTerm = lastStart.End.Position.Term,
             ArchiveDirectory = $"{url}/{timeline.Directory}",
             Addresses = [.. timeline.Addresses.Select(static address => address.Url)],
             Origin = timeline.Slices.Select(static slice => slice.Run.Origin).OfType<ClusterOrigin>().LastOrDefault(),

@@ -14,6 +14,7 @@ public sealed class RecoveryPlannerSpec
 {
     private const string Unproved = "not proved to have one history";
     private const string MayBeCopy = "may belong to a copy";
+    private const string MayBeImage = "without a quorum's directories";
 
     [Theory]
     [InlineData("aa aaa", "", "m2")]
@@ -24,7 +25,7 @@ public sealed class RecoveryPlannerSpec
     [InlineData("aaa", "aabbbb", "m1")]
     [InlineData("aa|a", "aaa aabbbb", "m1")]
     [InlineData("aab", "aabb aaBBBB", "t1")]
-    [InlineData("aa aa", "aabb", "t1")]
+    [InlineData("aa aab", "aabb", "t1")]
     [InlineData("", "aab", "t1")]
     public void Furthest_source_in_the_history_of_the_directories_wins(string members, string timelines, string name)
     {
@@ -41,6 +42,8 @@ public sealed class RecoveryPlannerSpec
     [InlineData("aa", "aa aabb", MayBeCopy)]
     [InlineData("aa|a", "aa aabb", MayBeCopy)]
     [InlineData("aa|a aa|a", "aabb", "last entries of a quorum's directories")]
+    [InlineData("aa aa", "aabb", MayBeImage)]
+    [InlineData("aa aa aabb", "", MayBeImage)]
     [InlineData("A", "A aaa", Unproved)]
     [InlineData("aa|b", "aaa", Unproved)]
     [InlineData("aa|a", "aabb aaaBB", Unproved)]
@@ -137,7 +140,7 @@ public sealed class RecoveryPlannerSpec
     [InlineData("aa", "m1")]
     [InlineData("aaa", "m1")]
     [InlineData("aaaa", "db")]
-    [InlineData("aaab", "db")]
+    [InlineData("aaab", null)]
     [InlineData("AA", null)]
     [InlineData("AAAA", null)]
     [InlineData("aabb", null)]
@@ -147,7 +150,7 @@ public sealed class RecoveryPlannerSpec
     [Fact]
     public void Later_snapshot_needs_a_choice_if_it_is_compacted_has_other_members_or_would_lose_v2_keys()
     {
-        var (member, snapshot) = (Hashed(Member(1, "aaa")), Snapshot("aaab"));
+        var (member, snapshot) = (Hashed(Member(1, "aaa")), Snapshot("aaaa"));
         AssertAsks(Unproved, member, snapshot with { KeyHashes = snapshot.KeyHashes.Remove(3) });
         AssertAsks(Unproved, member, snapshot with { Voters = [new(1)] });
         AssertAsks(Unproved, member with { HasV2Data = true }, snapshot);
@@ -278,6 +281,15 @@ public sealed class RecoveryPlannerSpec
     }
 
     [Fact]
+    public void Replacement_retires_the_record_of_a_pair_that_reported_another_id_or_has_compacted_the_snapshot()
+    {
+        var pair = Member(1, "aaa") with { Record = 5, ReportedId = 4 };
+        SourceFacts[] choices = [Standby("AAAA") with { StandbyOf = 4 }, Snapshot("aa")];
+        Assert.All(choices, chosen =>
+            Assert.Contains(ReplacementOf(chosen, pair).Origin!.Replaced, static log => log.Record == 5));
+    }
+
+    [Fact]
     public void Raised_revision_does_not_cover_a_standby_that_the_recovery_left_out()
         => AssertAsks(Unproved, ReplacementOf(Member(1, "aa")), Standby("AAA"));
 
@@ -301,14 +313,43 @@ public sealed class RecoveryPlannerSpec
     }
 
     [Theory]
-    [InlineData("aa aa", true)]
-    [InlineData("aa", false)]
-    [InlineData("aa aab", false)]
-    public void Backup_that_went_on_without_a_quorum_of_directories_is_reported(string members, bool isReported)
+    [InlineData("aa aa", 2, "t1")]
+    [InlineData("aa aa", 3, null)]
+    [InlineData("aa aa aabbb", 2, "m3")]
+    [InlineData("aa aa aabbc", 2, null)]
+    public void Source_that_went_on_without_a_quorum_wins_only_if_the_backup_rules_out_a_cold_start(
+        string members, long runningSince, string? chosen)
     {
-        var losses = string.Join('\n', Plan(Sources(members, "aabb")).Losses);
-        Assert.Equal(isReported, losses.Contains("COPY", StringComparison.Ordinal));
+        var plan = Plan([.. Sources(members, ""), Timeline(1, "aabb") with { RunningSinceTerm = runningSince }]);
+        Assert.Equal(chosen, plan.Chosen?.Name);
+        Assert.Null(plan.Recommended);
     }
+
+    [Fact]
+    public void Snapshot_of_a_possible_copy_is_neither_chosen_nor_recommended()
+    {
+        SourceFacts[] seconds = [Member(2, "aa|a"), Timeline(2, "aabb") with { Incident = "a copy" }];
+        var plans = seconds.Select(static one => Plan(Hashed(Member(1, "aa|a")), Hashed(one), Snapshot("aabbb")));
+        Assert.All(plans, static plan => Assert.Null(plan.Chosen ?? plan.Recommended));
+    }
+
+    [Fact]
+    public void Compacted_log_covers_only_a_snapshot_that_cannot_give_the_wanted_state()
+    {
+        AssertAsks(Unproved, Member(1, "AAA"), Snapshot("aa"));
+        Assert.Equal("m1", Plan(Member(1, "aaa"), Snapshot("aa") with { Unusable = "no times" }).Chosen?.Name);
+    }
+
+    [Fact]
+    public void Standby_with_the_same_keys_may_have_later_changes_of_users()
+    {
+        var plan = Plan(Hashed(Member(1, "aaa")), Hashed(Standby("aaa")));
+        Assert.Null(plan.Chosen ?? plan.Recommended);
+    }
+
+    [Fact]
+    public void Superseded_directory_does_not_rule_out_a_timeline_that_no_recovery_has_seen()
+        => AssertAsks(Unproved, Member(1, "aab"), Timeline(1, "aaaaa"), ReplacementOf(Member(1, "aab")));
 
     [Fact]
     public void Quorum_of_a_standby_may_lack_acknowledged_writes() => Assert.StartsWith(
