@@ -130,7 +130,7 @@ public sealed partial class EmbeddingPageSpec
 
     [Fact]
     public void No_other_page_has_code_that_is_not_run() => Assert.Equal(
-        ["applications.md", "clients.md", "embedding.md", "hosting.md", "journal-migration.md", "persistence.md", "remote.md", "testkit.md"],
+        ["applications.md", "aspire.md", "clients.md", "embedding.md", "hosting.md", "journal-migration.md", "persistence.md", "remote.md", "testkit.md"],
         Repository.Files("docs", ".md").Where(static page => Block().IsMatch(Repository.Read(page))).Select(Path.GetFileName).Order());
 
     private static async Task TwiceAsync(Func<Task> example)
