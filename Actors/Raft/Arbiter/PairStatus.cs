@@ -83,8 +83,7 @@ internal sealed record PairStatus(PairReason Reason, MemberId Peer, string? Fail
         PairReason.RecordNotOpen => $"the arbiter's record is not open yet, which needs {peer}",
         PairReason.PeerNotReady => $"{peer} is not ready",
         PairReason.PeerBlocked => $"{peer} has not read an open record; if this lasts, see its log",
-        PairReason.PeerReplaced => $"a member with other data or another CA has responded at the address of {peer}; "
-            + "see the log. "
+        PairReason.PeerReplaced => $"the address of {peer} has responded, but not as this member's peer; see the log. "
             + "If the pair was restored or created anew, one of the two data directories is obsolete. Repair or stop "
             + "the wrong member, and restart the other if it still waits",
         _ => $"this member has no leader, and waits for {peer}",

@@ -42,8 +42,8 @@ internal sealed class PeerMonitor(RaftSettings settings)
     public TimeSpan? HealthySince { get; private set; }
 
     /// <summary>
-    /// A member with other data has identified itself in the place of a peer that this launch has not met. The pair
-    /// may have been created again, which retires no record. An unknown CA is such a sign; a wrong clock is not.
+    /// Something else has responded in the place of a peer that this launch has not met. The pair
+    /// may have been created again, which retires no record. Only a wrong clock is known to be harmless.
     /// </summary>
     public bool IsReplaced { get; private set; }
 
@@ -72,7 +72,7 @@ internal sealed class PeerMonitor(RaftSettings settings)
     /// <summary>The transport cannot reconnect to it.</summary>
     public void Gone(TimeSpan now) => (_lostAt, IsGone) = (IsHeard(now) ? now : _lostAt, true);
 
-    /// <summary>What responds at its address has another cluster id, member id, CA or history.</summary>
+    /// <summary>Its address responds, but one side does not accept the other.</summary>
     public void Refused() => IsReplaced = _heardAt is null;
 
     public void AskedToRecover(TimeSpan now) => _recoveryAskedAt = now;

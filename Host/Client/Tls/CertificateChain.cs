@@ -11,8 +11,6 @@ namespace ActorEtcd.Host.Client.Tls;
 /// </summary>
 internal static class CertificateChain
 {
-    public const string UnknownAuthority = "certificate signed by unknown authority";
-
     private const string ServerAuthentication = "1.3.6.1.5.5.7.3.1";
     private const string ClientAuthentication = "1.3.6.1.5.5.7.3.2";
     private const string AnyUsage = "2.5.29.37.0";
@@ -90,7 +88,7 @@ internal static class CertificateChain
         var trusted = isComplete ? all.Length - 1 : Array.FindIndex(all, element => IsTrusted(element.Certificate, authorities));
         if (trusted < 0)
         {
-            throw Refused($"{UnknownAuthority} ({presented.Subject})");
+            throw Refused($"certificate signed by unknown authority ({presented.Subject})");
         }
 
         var used = all[..(trusted + 1)];
@@ -158,7 +156,7 @@ internal static class CertificateChain
 
     private static string TextOf(X509ChainStatus[] faults)
         => faults.Any(static fault => fault.Status == X509ChainStatusFlags.NotValidForUsage) ? WrongUsage
-            : faults.Any(static fault => fault.Status == X509ChainStatusFlags.NotSignatureValid) ? $"{UnknownAuthority} (the signature does not match the issuer's key)"
+            : faults.Any(static fault => fault.Status == X509ChainStatusFlags.NotSignatureValid) ? "certificate signed by unknown authority (the signature does not match the issuer's key)"
             : string.Join("; ", faults.Select(static fault => fault.StatusInformation.Trim()));
 
     private static string TextOf(DateTime time) => time.ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture);

@@ -6,6 +6,9 @@ namespace ActorEtcd.Host.Client.Tls;
 /// <summary>The hooks that <see cref="OpenSslHandshake"/> applies to one handshake.</summary>
 internal sealed class ExpectedHandshake
 {
+    /// <summary>Whether a refusal for dates gets its own alert. etcd's clients send none.</summary>
+    public bool ReportsDates { get; init; }
+
     private byte[]? _accepted;
 
     public bool HasBegun { get; set; }

@@ -36,6 +36,11 @@ internal static class TlsFailure
         return false;
     }
 
+    /// <summary>Whether either side has found a certificate expired or not yet valid.</summary>
+    public static bool IsAboutDates(string reason) =>
+        reason.Contains("x509: certificate has expired or is not yet valid", StringComparison.Ordinal)
+        || reason.Contains("remote error: tls: expired certificate", StringComparison.Ordinal);
+
     public static string TextOf(Exception error) => KnownTextOf(error) ?? error.GetBaseException().Message;
 
     /// <summary>Null if the error has no Go equivalent.</summary>

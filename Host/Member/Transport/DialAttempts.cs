@@ -29,12 +29,14 @@ internal sealed class DialAttempts(Action<DialResult> done)
         {
             // Sorted, so that a repeated failure has the same text and is logged with backoff.
             var failures = _results.Select(static each => each.Failure).Distinct().Order(StringComparer.Ordinal);
+            var hasRefused = _results.Exists(static each => each.HasRefused);
             done(_results.Find(static each => each.HasConnected)
                 ?? _results.Find(static each => each.Failure is null)
-                ?? new DialResult(Failure: string.Join("; ", failures)));
+                ?? new DialResult(Failure: string.Join("; ", failures), HasRefused: hasRefused));
         }
     }
 }
 
 /// <summary>The result of a dial. It has neither connected nor failed if the peer has promised to connect instead.</summary>
-internal sealed record DialResult(bool HasConnected = false, string? Failure = null);
+/// <param name="HasRefused">A process has responded, and the handshake failed for another reason than dates.</param>
+internal sealed record DialResult(bool HasConnected = false, string? Failure = null, bool HasRefused = false);

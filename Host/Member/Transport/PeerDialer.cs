@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Persistence.Platform;
 using Akka.Remote.Transport;
 
@@ -67,13 +68,17 @@ internal sealed class PeerDialer(PeerTransportSetup setup, PeerTransportSettings
         void Dial(PeerUrl url, EndPoint address)
         {
             PeerLink? link;
+            var hasRefused = false;
             try
             {
-                link = Connect(member, url, address, isQuery);
+                link = Connect(member, url, address, isQuery, ref hasRefused);
             }
             catch (Exception failure) when (IsExpected(failure))
             {
-                attempts.End(new DialResult(Failure: $"dial {url}: {setup.ReasonOf(failure)}"));
+                // A wrong clock at one machine must not look like another cluster, which would stop the whole pair.
+                var reason = setup.ReasonOf(failure);
+                hasRefused &= !TlsFailure.IsAboutDates(reason);
+                attempts.End(new DialResult(Failure: $"dial {url}: {reason}", HasRefused: hasRefused));
                 return;
             }
 
@@ -86,7 +91,7 @@ internal sealed class PeerDialer(PeerTransportSetup setup, PeerTransportSettings
     }
 
     /// <returns>Null if a peer of release 0.1.0 declines because it is dialing this member.</returns>
-    private PeerLink? Connect(MemberId member, PeerUrl url, EndPoint place, bool isQuery)
+    private PeerLink? Connect(MemberId member, PeerUrl url, EndPoint place, bool isQuery, ref bool hasRefused)
     {
         Stream? stream = null;
         var isTcp = place is IPEndPoint;
@@ -134,6 +139,8 @@ internal sealed class PeerDialer(PeerTransportSetup setup, PeerTransportSettings
                 throw new IOException("no response to the handshake", failure);
             }
 
+            // An accepted connection alone shows nothing, because a port forwarder accepts for a dead process too.
+            hasRefused = stream is SslStream || failure is AuthenticationException or InvalidAssociationException;
             throw;
         }
     }

@@ -1,4 +1,3 @@
-using ActorEtcd.Host.Client.Tls;
 using Akka.Event;
 
 namespace ActorEtcd.Host.Member.Transport;
@@ -11,15 +10,6 @@ internal sealed class PeerLinkLog(ILoggingAdapter log, LogBackoff backoff, Actio
 
     /// <summary>How the refusal of a second process under one member id begins.</summary>
     public const string MemberIdInUse = "member ID in use";
-
-    /// <summary>How the refusal of a dial that has reached another member begins.</summary>
-    public const string MemberIdMismatch = "member ID mismatch";
-
-    /// <summary>A cluster that was created again with a new CA never gets as far as naming its id.</summary>
-    public static bool NamesStranger(string failure) =>
-        failure.Contains(CertificateChain.UnknownAuthority, StringComparison.Ordinal)
-        || failure.Contains($"refused: {ClusterIdMismatch}", StringComparison.Ordinal)
-        || failure.Contains($"refused: {MemberIdMismatch}", StringComparison.Ordinal);
 
     public void RefusedProcess(MemberId member, string reason)
     {

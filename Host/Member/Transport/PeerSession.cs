@@ -381,9 +381,8 @@ internal sealed class PeerSession
                 DropHeld();
                 _context.Links.Failed(_member, failure);
                 var inUse = failure.IndexOf(PeerLinkLog.MemberIdInUse, StringComparison.Ordinal);
-                var isStranger = PeerLinkLog.NamesStranger(failure);
                 _context.System.EventStream.Publish(
-                    inUse < 0 ? new PeerDown(_member, isStranger) : new MemberIdInUse(_member, failure[inUse..]));
+                    inUse < 0 ? new PeerDown(_member, result.HasRefused) : new MemberIdInUse(_member, failure[inUse..]));
             }
         }
     }

@@ -23,6 +23,7 @@ internal static unsafe partial class OpenSslHandshake
     private const int HandshakeStart = 0x10;
     private const int DemandCertificate = 0x03;
     private const int AddChainCertificate = 89;
+    private const int CertificateExpired = 10;
     private const int CertificateRejected = 28;
     private const int Ed25519Algorithm = 1087;
 
@@ -125,7 +126,9 @@ internal static unsafe partial class OpenSslHandshake
             using var presented = new X509Certificate2(GetCertificate(verification));
             if (Current.Value is { } handshake && !handshake.HasAccepted(presented) && !IsAcceptable(presented, verification, handshake))
             {
-                SetVerificationError(verification, CertificateRejected);
+                // This chooses the alert, by which the other side tells a wrong clock from a revoked key.
+                var isAboutDates = handshake.ReportsDates && TlsFailure.IsAboutDates(handshake.Refusal?.Message ?? "");
+                SetVerificationError(verification, isAboutDates ? CertificateExpired : CertificateRejected);
                 return No;
             }
         }

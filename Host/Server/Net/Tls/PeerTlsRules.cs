@@ -107,6 +107,7 @@ internal sealed class PeerTlsRules
 
     private void Expect(CertificateUse? use, string? host) => OpenSslHandshake.Expected = new ExpectedHandshake
     {
+        ReportsDates = true,
         Others = use is not { } known ? null : (certificate, sent) =>
         {
             _verifier!.Check(certificate, sent, known, host);

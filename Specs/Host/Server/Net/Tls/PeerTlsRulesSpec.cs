@@ -49,7 +49,7 @@ public sealed class PeerTlsRulesSpec : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Refused_peer_is_a_stranger_only_if_it_has_another_authority(bool hasAnother)
+    public async Task Refusal_tells_both_sides_whether_it_is_about_dates(bool hasAnother)
     {
         using var other = new TestAuthority(_dir.Path, "other");
         var issued = hasAnother ? other.Issue("new") : _root.Issue("expired", validFor: TimeSpan.FromHours(1));
@@ -58,7 +58,7 @@ public sealed class PeerTlsRulesSpec : IDisposable
         var (one, two) = await ShakeHandsAsync(peer, peer);
 
         Assert.Contains("x509", one + two, StringComparison.Ordinal);
-        Assert.Equal(hasAnother, PeerLinkLog.NamesStranger(one + two));
+        Assert.All([one, two], reason => Assert.Equal(!hasAnother, TlsFailure.IsAboutDates(reason!)));
     }
 
     [Theory]
