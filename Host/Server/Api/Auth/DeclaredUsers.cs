@@ -129,22 +129,24 @@ internal sealed class DeclaredUsers(AuthFile file, EtcdNode node, Bcrypt bcrypt,
         var stored = node.Auth.FindUser(name);
         if (stored is null)
         {
-            var hash = password is null ? "" : await HashAsync(password);
-            await ChangeAsync(new AuthRequest.UserAdd(name, hash, password is null), $"added the user {name}");
+            await ChangeAsync(new AuthRequest.UserAdd(name, await HashAsync(password)), $"added the user {name}");
         }
-        else if (stored.HasNoPassword != (password is null))
+        else if (stored.HasNoPassword && password is not null)
         {
             logger.LogWarning(
-                "--auth-file cannot add or remove the password of the existing user {User}; "
+                "--auth-file cannot give a password to the user {User}, who was added with --no-password; "
                 + "see 'Declare users in a file' in docs/operating/security.md",
                 name);
         }
-        else if (password is not null && !await bcrypt.IsOfAsync(stored.PasswordHash, password))
+        else if (!await HasPasswordAsync(stored, password))
         {
             var change = new AuthRequest.UserChangePassword(name, await HashAsync(password));
-            await ChangeAsync(change, $"changed the password of the user {name}");
+            await ChangeAsync(change, $"{(password is null ? "removed" : "changed")} the password of the user {name}");
         }
     }
+
+    private async Task<bool> HasPasswordAsync(AuthUser user, string? password)
+        => password is null ? user.PasswordHash.IsEmpty : await bcrypt.IsOfAsync(user.PasswordHash, password);
 
     private async Task GrantRolesAsync(string name, string[] roles)
     {
@@ -160,7 +162,9 @@ internal sealed class DeclaredUsers(AuthFile file, EtcdNode node, Bcrypt bcrypt,
         }
     }
 
-    private async Task<string> HashAsync(string password) => Convert.ToBase64String(await bcrypt.HashAsync(password));
+    // No password matches an empty hash. Unlike etcd's --no-password, it can be set and replaced later.
+    private async Task<string> HashAsync(string? password)
+        => password is null ? "" : Convert.ToBase64String(await bcrypt.HashAsync(password));
 
     private async Task ChangeAsync(AuthRequest request, string done)
     {

@@ -104,18 +104,49 @@ public sealed class AuthFileSpec : IDisposable
         Assert.Equal(first.Revision, (await ApplyAsync(node, AuthFile.Read(Write(Shop)))).Revision);
 
         var auth = await ApplyAsync(node, AuthFile.Read(Write("""
-            {'users': {'root': {'passwordFile': 'two'}, 'shop': {}, 'new': {'roles': ['root']}},
+            {'users': {'root': {'passwordFile': 'two'}, 'new': {'roles': ['root']}},
              'roles': {'shop': [{'access': 'read', 'prefix': 'a'}]}}
             """)));
 
         Assert.Equal("new root shop tls", string.Join(' ', auth.Users.Keys));
-        Assert.True(auth.Users["new"] is { IsRoot: true, HasNoPassword: true });
+        Assert.True(auth.Users["new"] is { IsRoot: true, PasswordHash.IsEmpty: true });
         Assert.True(Bcrypt.IsOf(auth.Users["root"].PasswordHash, "2"u8));
         Assert.True(Bcrypt.IsOf(auth.Users["shop"].PasswordHash, "1"u8));
         Assert.Equal(2, auth.Roles["shop"].Permissions.Length);
         Assert.Equal(EtcdError.None, first.CheckWrite(new("shop", first.Revision), "ab", default));
         Assert.Equal(EtcdError.None, auth.CheckRead(new("shop", auth.Revision), "ab", default));
         Assert.Equal(EtcdError.PermissionDenied, auth.CheckWrite(new("shop", auth.Revision), "ab", default));
+    }
+
+    [Fact]
+    public async Task Password_that_is_no_longer_declared_stops_working_until_it_is_declared_again()
+    {
+        await using var application = Application.Start(_dir);
+        var node = await application.Etcd.Node.WaitAsync(Application.WaitTimeout);
+        await ApplyAsync(node, AuthFile.Read(Write(Shop)));
+        var path = Write("{'users': {'root': {'passwordFile': 'one'}, 'shop': {'roles': ['root']}}}");
+
+        var without = await ApplyAsync(node, AuthFile.Read(path));
+        var repeated = await ApplyAsync(node, AuthFile.Read(path));
+        var rolledBack = await ApplyAsync(node, AuthFile.Read(Write(Shop)));
+
+        Assert.False(Bcrypt.IsOf(without.Users["shop"].PasswordHash, "1"u8));
+        Assert.False(Bcrypt.IsOf(without.Users["shop"].PasswordHash, ""u8));
+        Assert.Equal(without.Revision, repeated.Revision);
+        Assert.True(Bcrypt.IsOf(rolledBack.Users["shop"].PasswordHash, "1"u8));
+    }
+
+    [Fact]
+    public async Task User_that_was_declared_without_a_password_can_get_one()
+    {
+        await using var application = Application.Start(_dir);
+        var node = await application.Etcd.Node.WaitAsync(Application.WaitTimeout);
+        await ApplyAsync(node, AuthFile.Read(Write("{'users': {'root': {}}}")));
+
+        var root = (await ApplyAsync(node, AuthFile.Read(Write(Shop)))).Users["root"];
+
+        Assert.False(root.HasNoPassword);
+        Assert.True(Bcrypt.IsOf(root.PasswordHash, "1"u8));
     }
 
     [Fact]
