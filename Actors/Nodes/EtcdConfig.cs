@@ -41,7 +41,7 @@ internal static class EtcdConfig
             PendingReadsMax = Count(raft, "pending-reads-max"),
             CatchUpEntries = Count(raft, "catch-up-entries"),
             CatchUpBytesMax = Bytes(raft, "catch-up-bytes-max"),
-            CheckQuorum = raft.GetBoolean("check-quorum", true),
+            CheckQuorum = HoconSwitch.Read(raft, $"{Root}.raft.", "check-quorum", unset: true),
         };
     }
 

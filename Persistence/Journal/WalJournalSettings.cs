@@ -26,7 +26,7 @@ internal sealed record WalJournalSettings(
 
         return new WalJournalSettings(
             directory, segmentBytes, Id(config, "cluster-id"), Id(config, "member-id"),
-            config.GetBoolean("refuse-replay-of-deleted", false));
+            HoconSwitch.Read(config, "", "refuse-replay-of-deleted"));
     }
 
     private static ulong Id(Config config, string key)

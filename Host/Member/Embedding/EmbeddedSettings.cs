@@ -157,7 +157,7 @@ internal static class EmbeddedSettings
 
     private static string? TextOrNull(Akka.Configuration.Config etcd, string key) => etcd.GetString(key) is { Length: > 0 } text ? text : null;
 
-    public static bool Switch(Akka.Configuration.Config etcd, string key) => Value(key, key => etcd.GetBoolean(key), static _ => true, "on or off");
+    public static bool Switch(Akka.Configuration.Config etcd, string key) => HoconSwitch.Read(etcd, "akka.etcd.", key);
 
     private static int Count(Akka.Configuration.Config etcd, string key) => Value(key, key => etcd.GetInt(key), static count => count >= 0, "a number of 0 or more");
 

@@ -90,12 +90,9 @@ internal sealed class ServerPlugin : IServerPlugin
         {
             var flag = ServerFlags.All.FirstOrDefault(flag => flag.Name == name && SectionOf(flag) == section)
                 ?? throw new ConfigurationException($"akka.etcd.{section}: \"{name}\" is not a setting of this section; see reference.conf");
-            yield return (flag.Kind, HoconText.Of(value, $"akka.etcd.{section}.{name}")) switch
-            {
-                (FlagKind.Switch, "on" or "yes") => $"--{name}=true",
-                (FlagKind.Switch, "off" or "no") => $"--{name}=false",
-                (_, var text) => $"--{name}={text}",
-            };
+            var text = HoconText.Of(value, $"akka.etcd.{section}.{name}");
+            var isOn = flag.Kind == FlagKind.Switch ? HoconSwitch.Parse(text) : null;
+            yield return $"--{name}={isOn switch { true => "true", false => "false", null => text }}";
         }
     }
 

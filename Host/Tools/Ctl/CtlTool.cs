@@ -54,7 +54,7 @@ internal static class CtlTool
             case CtlException { Message.Length: 0 } reported:
                 return reported.ExitCode;
             case CtlException rejection:
-                console.Error.WriteLine($"Error: {rejection.Message}");
+                console.Error.WriteLine($"Error: {rejection.Describe(console.ErrorIsTerminal())}");
                 return rejection.ExitCode;
             case ClientRpcException refused:
                 console.Error.WriteLine($"Error: {refused.Message}");

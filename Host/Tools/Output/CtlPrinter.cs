@@ -40,7 +40,8 @@ internal abstract class CtlPrinter
         "json" => new JsonPrinter(options),
         "protobuf" => new ProtobufPrinter(options),
         "table" => new TablePrinter(options),
-        _ => throw new CtlException(CtlExit.BadFeature, "unsupported output format"),
+        _ => throw CtlException.BadChoice(
+            CtlExit.BadFeature, "unsupported output format", "simple", "fields", "json", "protobuf", "table"),
     };
 
     /// <summary>

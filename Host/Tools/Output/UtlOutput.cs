@@ -21,7 +21,8 @@ internal static class UtlOutput
         "table" => new CtlTable([.. fields.Select(static field => field.Heading)], [[.. fields.Select(static field => field.Text)]]).Draw(drawsBoxes),
         "json" => Json(fields) + "\n",
         "protobuf" => throw new CtlException(CtlExit.BadFeature, "protobuf not supported as output format"),
-        _ => throw new CtlException(CtlExit.BadFeature, "unsupported output format"),
+        _ => throw CtlException.BadChoice(
+            CtlExit.BadFeature, "unsupported output format", "simple", "fields", "json", "table"),
     };
 
     /// <summary>Formats a size in SI units, with one decimal place for values below 10.</summary>

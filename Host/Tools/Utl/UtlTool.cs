@@ -89,7 +89,8 @@ internal static class UtlTool
         }
         catch (CtlException refusal)
         {
-            return Refuse(refusal.Message, refusal.ExitCode);
+            var isTerminal = console?.ErrorIsTerminal() ?? !Console.IsErrorRedirected;
+            return Refuse(refusal.Describe(isTerminal), refusal.ExitCode);
         }
         catch (EtcdException refusal)
         {

@@ -99,7 +99,8 @@ internal static class CheckCommands
         "m" or "medium" => "m",
         "l" or "large" => "l",
         "xl" or "xlarge" => "xl",
-        _ => throw new CtlException(CtlExit.BadFeature, $"unknown load option {context.Flags.Text("load")}"),
+        _ => throw CtlException.BadChoice(
+            CtlExit.BadFeature, $"unknown load option {context.Flags.Text("load")}", "s", "m", "l", "xl"),
     };
 
     private static async Task<List<ClusterClient>> ClientsAsync(CtlContext context, int count)

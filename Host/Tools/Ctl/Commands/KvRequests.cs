@@ -138,7 +138,8 @@ internal static class KvRequests
     {
         "s" => true,
         "l" => false,
-        var other => throw new CtlException(CtlExit.BadFeature, $"unknown consistency flag {GoText.Quote(other)}"),
+        var other => throw CtlException.BadChoice(
+            CtlExit.BadFeature, $"unknown consistency flag {GoText.Quote(other)}", "l", "s"),
     };
 
     private static void Exclude(bool isWrong, string reason)
@@ -173,7 +174,8 @@ internal static class KvRequests
         "" => RangeRequest.Types.SortOrder.None,
         "ASCEND" => RangeRequest.Types.SortOrder.Ascend,
         "DESCEND" => RangeRequest.Types.SortOrder.Descend,
-        _ => throw new CtlException(CtlExit.BadFeature, $"bad sort order {text}"),
+        _ => throw CtlException.BadChoice(
+            CtlExit.BadFeature, $"bad sort order {text}", "ASCEND", "DESCEND"),
     };
 
     private static RangeRequest.Types.SortTarget TargetOf(string text) => text.ToUpperInvariant() switch
@@ -183,6 +185,7 @@ internal static class KvRequests
         "MODIFY" => RangeRequest.Types.SortTarget.Mod,
         "VALUE" => RangeRequest.Types.SortTarget.Value,
         "VERSION" => RangeRequest.Types.SortTarget.Version,
-        _ => throw new CtlException(CtlExit.BadFeature, $"bad sort target {text}"),
+        _ => throw CtlException.BadChoice(
+            CtlExit.BadFeature, $"bad sort target {text}", "KEY", "CREATE", "MODIFY", "VALUE", "VERSION"),
     };
 }

@@ -53,7 +53,8 @@ internal static class RoleCommands
             "READ" => Permission.Types.Type.Read,
             "WRITE" => Permission.Types.Type.Write,
             "READWRITE" => Permission.Types.Type.Readwrite,
-            _ => throw CtlException.BadArguments($"invalid permission type: {context.Arguments[1]}"),
+            _ => throw CtlException.BadChoice(
+                CtlExit.BadArguments, $"invalid permission type: {context.Arguments[1]}", "read", "write", "readwrite"),
         };
         var (key, end) = RangeOf(context.Flags, [.. context.Arguments.Skip(2)]);
         var request = new AuthRoleGrantPermissionRequest

@@ -1,10 +1,13 @@
 using System.Security.Authentication;
+using System.Text;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Member.Embedding;
 using ActorEtcd.Host.Server.Api.Auth;
 using ActorEtcd.Host.Server.Config;
 using ActorEtcd.Host.Tools.CommandLine;
+using ActorEtcd.Host.Tools.Ctl;
 using ActorEtcd.Host.Tools.Ctl.Commands;
+using ActorEtcd.Host.Tools.Output;
 using ActorEtcd.Specs.Support;
 using Akka.Configuration;
 using Xunit;
@@ -71,6 +74,33 @@ public sealed class FixedChoicesSpec : IDisposable
         Assert.True(KvRequests.IsSerializable(flags));
         Assert.Equal("JSON", flags.Text("user"));
     }
+
+    [Theory]
+    [InlineData(true, "Error: bad sort order up; expected ASCEND or DESCEND\n")]
+    [InlineData(false, "Error: bad sort order up\n")]
+    public async Task Unknown_choice_of_etcdctl_lists_the_choices_on_a_terminal(bool isTerminal, string expected)
+    {
+        using var errors = new MemoryStream();
+        var console = new CtlConsole
+        {
+            In = Stream.Null,
+            Out = new(Stream.Null),
+            Error = new(errors),
+            Environment = new Dictionary<string, string>(),
+            ErrorIsTerminal = () => isTerminal,
+        };
+
+        await CtlTool.RunAsync(["get", "a", "--order=up", $"--endpoints=127.0.0.1:{FreePorts.Next()}"], console);
+
+        Assert.Equal(expected, Encoding.UTF8.GetString(errors.ToArray()));
+    }
+
+    [Theory]
+    [InlineData("True", true)]
+    [InlineData("OFF", false)]
+    [InlineData("yes", true)]
+    public void Boolean_of_HOCON_ignores_letter_case(string text, bool expected)
+        => Assert.Equal(expected, EmbeddedSettings.Switch($"pre-vote = {text}", "pre-vote"));
 
     [Theory]
     [InlineData("--initial-cluster-state=fresh", "expected new or existing")]
