@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Prints the layers whose specs a filter of 'dotnet test' can match, so that test.sh builds no others.
-# It understands parts of names, joined by '|'. For any other filter, and if nothing matches, it prints every layer.
+# It understands parts of names, joined by '|'. For any other filter, or an unknown part, it prints every layer.
 set -u
 cd "$(dirname "$0")"
 all=(Actors Persistence Host Processes)
@@ -15,6 +15,11 @@ names() {
       if (/ abstract /) abstract[name] = class; else concrete[class] = 1
     }
     /^(public |    : )/ && match($0, / : [A-Za-z0-9_]+/) { base[class] = substr($0, RSTART + 3, RLENGTH - 3) }
+    /^    public .*class [A-Za-z0-9_]+ : / {
+      split(substr($0, index($0, "class ")), word, /[^A-Za-z0-9_]+/)
+      concrete[class "+" word[2]] = 1
+      base[class "+" word[2]] = word[3]
+    }
     /^    public / && match($0, /[A-Za-z0-9_]+\(/) { specs[class] = specs[class] " " substr($0, RSTART, RLENGTH - 1) }
     END {
       for (class in concrete)
@@ -23,6 +28,14 @@ names() {
     }'
 }
 
+every_layer() { printf '%s\n' "${all[@]}"; exit; }
+
 parts=${1//FullyQualifiedName[~=]/}
-[[ $parts =~ ^[A-Za-z0-9_.|]+$ ]] && names | grep -iF "${parts//|/$'\n'}" | cut -d. -f3 | sort -u | grep . ||
-  printf '%s\n' "${all[@]}"
+[[ $parts =~ ^[A-Za-z0-9_.|]+$ ]] || every_layer
+known=$(names)
+
+# An unknown part may name specs that the patterns above miss. The run would pass on the other parts alone.
+for part in ${parts//|/ }; do
+  grep -qiF "$part" <<< "$known" || every_layer
+done
+grep -iF "${parts//|/$'\n'}" <<< "$known" | cut -d. -f3 | sort -u
