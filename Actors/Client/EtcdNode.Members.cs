@@ -71,6 +71,9 @@ public sealed partial class EtcdNode
             await RequireAdminAsync(credentials).ConfigureAwait(false);
         }
 
+        // A change without a member cannot be decoded, so it would get no response until it times out.
+        Refuse(change.Id.IsNone ? EtcdError.MemberNotFound : EtcdError.None);
+
         var requestId = NextRequestId();
         var payload = ConfigurationChangeCodec.Encode(change.ToConfigurationChange(requestId) with { CheckedVoters = checkedVoters });
         var pending = new PendingCommand(requestId, payload, isChange: true) { Caller = credentials.Caller };

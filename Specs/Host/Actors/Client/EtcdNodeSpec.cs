@@ -55,6 +55,19 @@ public sealed class EtcdNodeSpec : NodeSpecBase
     }
 
     [Fact]
+    public async Task Change_of_the_member_with_id_zero_is_refused_as_not_found()
+    {
+        Settings = Settings with { StrictReconfigurationCheck = false };
+        var node = await StartAsync();
+        await AssertNotFoundAsync(node.MemberRemoveAsync(MemberId.None).AsTask());
+        await AssertNotFoundAsync(node.MemberPromoteAsync(MemberId.None).AsTask());
+        await AssertNotFoundAsync(node.MemberUpdateAsync(MemberId.None, ["http://127.0.0.1:2"]).AsTask());
+
+        static async Task AssertNotFoundAsync(Task change)
+            => Assert.Equal(EtcdError.MemberNotFound, (await Assert.ThrowsAsync<EtcdException>(() => change)).Error);
+    }
+
+    [Fact]
     public async Task Malformed_requests_are_refused_before_anything_is_proposed()
     {
         Settings = Settings with { RequestBytesMax = 100, TxnOpsMax = 1 };
