@@ -79,7 +79,7 @@ internal sealed class CertificateLedger(string folder)
 
     public bool Has(CertificateFile certificate) => Has(Issued, certificate);
 
-    /// <summary>The rule of the printed copies: a <see cref="SerialsFile"/> must have the host's lines.</summary>
+    /// <summary>The rule of a recovery: a <see cref="SerialsFile"/> must have the host's lines.</summary>
     public static bool IsOutdated(byte[]? ofFolder, byte[]? ofHost)
     {
         var (known, installed) = (LinesOf(ofFolder), LinesOf(ofHost));

@@ -10,7 +10,7 @@ internal static class InitCommand
 {
     private const int ProxyPort = 23790;
 
-    private const string Usage = """
+    private const string Usage = $"""
         Usage:
           actor-etcd init --member m1=HOST --member m2=HOST --member m3=HOST --out DIR
               Write the settings and certificates of a new cluster: DIR/m1 and so on, DIR/admin and DIR/ca.
@@ -33,7 +33,8 @@ internal static class InitCommand
           actor-etcd init rotate trust | issue | retire --out DIR
               Replace both CAs and all keys, in these three phases.
 
-        Each prints the remaining commands. None connects to a host.
+        Each prints the remaining commands. None connects to a host. The printed commands use these:
+        {TransferCommands.Usage}
 
         """;
 
@@ -44,6 +45,7 @@ internal static class InitCommand
         new("out", FlagKind.Text, "", "Init", "The cluster's folder."),
         new("days", FlagKind.Number, "365", "Init", "How long certificates are valid. The CAs last ten years."),
         new("password-login", FlagKind.Switch, "false", "Init", "For a client of the JSON API or the gRPC proxy."),
+        new("old-hosts", FlagKind.Switch, "false", "Init", "Print commands that also suit hosts with 0.5.0 or older."),
         .. PlannedArbiter.Flags,
         new("help", FlagKind.Switch, "false", "Init", "Show this text."),
         new("h", FlagKind.Switch, "false", "Init", "Show this text."),
@@ -54,7 +56,15 @@ internal static class InitCommand
     {
         try
         {
-            await Console.Out.WriteLineAsync(Run(arguments, DateTimeOffset.UtcNow));
+            if (arguments is ["pack" or "install" or "script", ..] and not [_, "--help" or "-h"])
+            {
+                TransferCommands.Run(arguments);
+            }
+            else
+            {
+                await Console.Out.WriteLineAsync(Run(arguments, DateTimeOffset.UtcNow));
+            }
+
             return 0;
         }
         catch (Exception failure) when (failure is ConfigException or IOException or UnauthorizedAccessException
@@ -104,6 +114,7 @@ internal static class InitCommand
             (["rotate"] or ["rotate", _], 0) => tasks.Rotate(words.ElementAtOrDefault(1)),
             _ => throw new ConfigException($"give either --member flags or one of these commands.\n\n{Usage}"),
         };
+        steps = HostCommands.ForHosts(steps, areOld: flags.Switch("old-hosts"));
         var revokesMachine = words is ["replace", _] or ["revoke", "member", _];
         return arbiter?.AddTo(root, steps) ?? steps + (revokesMachine ? PlannedArbiter.NoteOnLeak(root) : "");
 

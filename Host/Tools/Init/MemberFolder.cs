@@ -24,6 +24,11 @@ internal sealed record MemberFolder(string Cluster, string Name)
         return [.. all.Where(one => !all.Any(one.IsCopyOf))];
     }
 
+    public static MemberFolder At(string path) => new(Path.GetDirectoryName(path) ?? "", Path.GetFileName(path));
+
+    public static bool IsPlainName(string file)
+        => file.All(static one => char.IsAsciiLetterOrDigit(one) || one is '.' or '_' or '-');
+
     public static ConfigException NoneIn(string cluster) => new(
         $"{cluster} has no member's folder; check --out, or copy /etc/etcd of each host back to its member's folder. "
         + "'init member' and 'init replace' can also write them again, given a --member NAME=HOST for every member");
@@ -54,9 +59,8 @@ internal sealed record MemberFolder(string Cluster, string Name)
     {
         var path = Find(kind.ListSetting) is { Length: > 0 } given ? given : OnHost + kind.ListFile;
         var name = Path.GetFileName(path);
-        var isPlain = name.All(static one => char.IsAsciiLetterOrDigit(one) || one is '.' or '_' or '-');
         var isInFolder = path == OnHost + name && (name == kind.ListFile || Has(name));
-        return isPlain && isInFolder ? name : throw new ConfigException(
+        return IsPlainName(name) && isInFolder ? name : throw new ConfigException(
             $"cannot add to {Name}'s list {path}; copy it to {Path.Combine(Location, kind.ListFile)}, "
             + $"and set ETCD_{kind.ListSetting}={OnHost}{kind.ListFile} in that folder and on the host");
     }

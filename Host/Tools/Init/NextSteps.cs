@@ -4,7 +4,7 @@ namespace ActorEtcd.Host.Tools.Init;
 internal sealed class NextSteps(string root)
 {
     // Root owns the files, so that the service's account cannot change what root and systemd read.
-    public const string Pack = "tar --owner=root --group=etcd --mode=u=rwX,g=rX,o=";
+    private const string Pack = "tar --owner=root --group=etcd --mode=u=rwX,g=rX,o=";
     private const string NameColumn = "$3";
     private const string PeerUrlColumn = "$4";
     private const string MarkFormed = "sed -i /^ETCD_INITIAL_CLUSTER_STATE=/s/new/existing/";

@@ -194,6 +194,7 @@ part_cluster() {
   before=$(served_certificate)
   follow_init 'Renew the certificates'
   served_certificate | grep -vF "$before"
+  expect root:etcd:640 "$(stat -c %U:%G:%a /hosts/10.0.0.1/etc/server-key.pem)"
 
   pids > pids
   dpkg -i actor-etcd_*.deb

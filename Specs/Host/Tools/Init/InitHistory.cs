@@ -62,8 +62,14 @@ internal sealed partial class InitHistory(string home, int seed)
         return (counts.Sum(static one => one.Refused), counts.Sum(static one => one.Admitted));
     }
 
-    [GeneratedRegex(@"-C '?(?<folder>[^'\n]+?)'? -cf - (?<files>[^|]+) \|\s+ssh root@(?<host>\S+)")]
+    [GeneratedRegex(@"(-C|init pack) '?(?<folder>[^'\n]+?)'? (-cf - )?(?<parts>\S+) \| ssh root@(?<host>\S+)")]
     private static partial Regex PrintedCopy();
+
+    [GeneratedRegex(@"\(for parts in (?<rounds>[^;]+); do(?<body>.+?)done;", RegexOptions.Singleline)]
+    private static partial Regex PrintedLoop();
+
+    private static string Unroll(Match loop) => string.Concat(loop.Groups["rounds"].Value.Split(' ')
+        .Select(parts => loop.Groups["body"].Value.Replace("$parts", parts, StringComparison.Ordinal)));
 
     private T Pick<T>(params T[] all) => all[_random.Next(all.Length)];
 
@@ -167,10 +173,12 @@ internal sealed partial class InitHistory(string home, int seed)
     private bool Follow(Copy copy, string? printed, bool needsAll = false)
     {
         bool succeeded = printed is not null;
-        foreach (var parts in PrintedCopy().Matches(printed ?? "").Select(static line => line.Groups))
+        var lines = PrintedCopy().Matches(PrintedLoop().Replace(printed ?? "", Unroll));
+        Assert.Equal(succeeded, lines.Count > 0);
+        foreach (var line in lines.Select(static line => line.Groups))
         {
-            var (folder, files, name) = (parts["folder"].Value, parts["files"].Value.Split(' '), parts["host"].Value);
-            if (files is ["."] && succeeded)
+            var (folder, parts, name) = (line["folder"].Value, line["parts"].Value.Split(','), line["host"].Value);
+            if (parts is ["."] && succeeded)
             {
                 AddHost(name, folder);
             }
@@ -180,7 +188,7 @@ internal sealed partial class InitHistory(string home, int seed)
             }
             else if (succeeded || !needsAll)
             {
-                bool isTaken = host.Receive(folder, files);
+                bool isTaken = host.Receive(folder, parts);
                 _inLedger = isTaken && name == Steady ? [.. copy.HeardOf] : _inLedger;
                 succeeded &= isTaken;
             }

@@ -1,6 +1,8 @@
 using System.Security.Cryptography.X509Certificates;
 using ActorEtcd.Host.Client.Tls;
+using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Tools.Init;
+using ActorEtcd.Host.Tools.Platform;
 
 namespace ActorEtcd.Specs.Host.Tools.Init;
 
@@ -72,16 +74,19 @@ internal sealed class SimulatedHost
         Start();
     }
 
-    public bool Receive(string folder, string[] files)
+    public bool Receive(string folder, string[] parts)
     {
-        byte[] offered = File.ReadAllBytes(Path.Combine(folder, CertificateLedger.SerialsFile));
-        if (CertificateLedger.IsOutdated(offered, File.ReadAllBytes(Ledger)))
+        // These hosts have no settings of their own: they always read the standard lists.
+        var update = HostUpdate.Of(MemberFolder.At(folder), parts) with { Lists = [] };
+        try
+        {
+            new HostFolder(Settings, new ServiceAccount(null)).Install(update, DateTimeOffset.UtcNow);
+            return true;
+        }
+        catch (ConfigException refusal) when (refusal.Message.Contains("outdated", StringComparison.Ordinal))
         {
             return false;
         }
-
-        Array.ForEach(files, file => File.Copy(Path.Combine(folder, file), At(file), overwrite: true));
-        return true;
     }
 
     /// <returns>False if TLS fails between the two, of which the real host warns.</returns>

@@ -28,11 +28,13 @@ public sealed partial class InitSpec
         Assert.All(Certificates(), one => Assert.True(Admits("m1", one)));
     }
 
-    private async Task FollowAsync(string printed)
+    private async Task<string> FollowAsync(string printed)
     {
+        string programs = Directory.CreateDirectory(Path.Combine(_dir.Path, Path.GetRandomFileName())).FullName;
+        PageCommandsSpec.LinkPrograms(programs);
         string standIns = Path.Combine(Repository.Root, "Specs/Repo/Runbooks/host");
         var commands = printed.Split('\n').Where(static line => line.StartsWith("    ", StringComparison.Ordinal));
-        await PageCommandsSpec.RunAsync(
-            $"export HOSTS=$PWD PATH='{standIns}':$PATH\n{string.Join('\n', commands)} || true", _dir.Path);
+        return await PageCommandsSpec.RunAsync(
+            $"export HOSTS=$PWD PATH='{standIns}:{programs}':$PATH\n{string.Join('\n', commands)} || true", _dir.Path);
     }
 }

@@ -43,9 +43,9 @@ public sealed partial class InitSpec : IDisposable
     }
 
     [Fact]
-    public void Every_printed_copy_leaves_the_files_to_root()
+    public void Copy_to_a_new_host_leaves_the_files_to_root()
     {
-        string[] printed = [Init(Three), Init(Fourth), Init("renew")];
+        string[] printed = [Init(Three), Init(Fourth)];
 
         Assert.All(printed, static text =>
         {

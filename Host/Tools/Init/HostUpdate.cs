@@ -1,0 +1,131 @@
+using System.Formats.Tar;
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
+using ActorEtcd.Host.Client.Tls;
+using ActorEtcd.Host.Config;
+
+namespace ActorEtcd.Host.Tools.Init;
+
+/// <summary>
+/// Files of a member's folder on their way to its running host. They travel as a tar archive, so that
+/// <c>install.sh</c> can unpack them on a host whose release lacks <c>init install</c>.
+/// </summary>
+/// <param name="Lists">The file that each setting of a revocation list must name.</param>
+internal sealed record HostUpdate(Dictionary<string, byte[]> Files, Dictionary<string, string> Lists)
+{
+    public const string Ledger = CertificateLedger.SerialsFile;
+
+    private const string ListsEntry = ".lists";
+    private const string ValidityEntry = ".validity";
+    private const string ServerCertificate = "server.pem";
+
+    private static readonly string[] KeyFiles =
+        [ServerCertificate, "server-key.pem", "peer.pem", "peer-key.pem", "standby.pem", "standby-key.pem"];
+
+    /// <summary>The ledger is part of every update. Nothing else that was not asked for leaves the folder.</summary>
+    public static HostUpdate Of(MemberFolder member, string[] parts)
+    {
+        var lists = parts.Contains("lists")
+            ? TrustKind.Both.ToDictionary(static kind => kind.ListSetting, member.ListOf)
+            : [];
+        var names = parts.SelectMany(FilesOf).Where(member.Has).Append(Ledger).Distinct();
+        var files = names.ToDictionary(name => name, name => File.ReadAllBytes(Path.Combine(member.Location, name)));
+        return new(files, lists);
+
+        IEnumerable<string> FilesOf(string part) => part switch
+        {
+            "cas" => TrustKind.Both.Select(static kind => kind.Bundle),
+            "keys" => KeyFiles,
+            "lists" => lists.Values,
+            "revocations" => [KnownRevocations.FileName],
+            "ledger" => [],
+            _ => throw new ConfigException($"invalid part \"{part}\": use cas, keys, lists, revocations or ledger"),
+        };
+    }
+
+    /// <exception cref="ConfigException">The input is something else, or truncated.</exception>
+    public static HostUpdate Read(Stream input)
+    {
+        var files = ReadEntries(input);
+        files.Remove(ValidityEntry);
+        files.Remove(ListsEntry, out var listed);
+        Dictionary<string, string> lists = [];
+        foreach (var line in Encoding.UTF8.GetString(listed ?? []).Split('\n', StringSplitOptions.RemoveEmptyEntries))
+        {
+            if (line.Split(' ') is not [var setting, var file] || !files.ContainsKey(file))
+            {
+                throw Invalid();
+            }
+
+            lists[setting] = file;
+        }
+
+        return files.ContainsKey(Ledger) ? new(files, lists) : throw Invalid();
+    }
+
+    /// <summary>Null without certificates. Those of a member are issued together, so one stands for all.</summary>
+    public (DateTimeOffset Start, DateTimeOffset End)? Validity()
+    {
+        if (!Files.TryGetValue(ServerCertificate, out var pem))
+        {
+            return null;
+        }
+
+        using var certificate = X509Certificate2.CreateFromPem(Encoding.UTF8.GetString(pem));
+        return (new DateTimeOffset(certificate.NotBefore), new DateTimeOffset(certificate.NotAfter));
+    }
+
+    public void Write(Stream output)
+    {
+        using var archive = new TarWriter(output, leaveOpen: true);
+        Add(ListsEntry, Encoding.UTF8.GetBytes(string.Concat(Lists.Select(static one => $"{one.Key} {one.Value}\n"))));
+        if (Validity() is var (start, end))
+        {
+            Add(ValidityEntry, Encoding.UTF8.GetBytes($"{start.ToUnixTimeSeconds()} {end.ToUnixTimeSeconds()}\n"));
+        }
+
+        // The ledger is last, so an archive that has it is complete. Otherwise a broken connection could install a
+        // certificate without its key.
+        foreach (var (name, content) in Files.OrderBy(static file => file.Key == Ledger))
+        {
+            Add(name, content);
+        }
+
+        void Add(string name, byte[] content)
+        {
+            using var data = new MemoryStream(content);
+            archive.WriteEntry(new GnuTarEntry(TarEntryType.RegularFile, name)
+            {
+                DataStream = data,
+                UserName = "root",
+                GroupName = "etcd",
+            });
+        }
+    }
+
+    private static Dictionary<string, byte[]> ReadEntries(Stream input)
+    {
+        Dictionary<string, byte[]> files = [];
+        try
+        {
+            using var archive = new TarReader(input, leaveOpen: true);
+            while (archive.GetNextEntry() is { } entry)
+            {
+                using var content = new MemoryStream();
+                entry.DataStream?.CopyTo(content);
+                var isPlainFile = entry.EntryType == TarEntryType.RegularFile && MemberFolder.IsPlainName(entry.Name);
+                files[entry.Name] = isPlainFile && content.Length == entry.Length ? content.ToArray() : throw Invalid();
+            }
+        }
+        catch (Exception defect) when (defect is InvalidDataException or EndOfStreamException or NotSupportedException
+            or OverflowException or FormatException or InvalidOperationException)
+        {
+            throw Invalid();
+        }
+
+        return files;
+    }
+
+    private static ConfigException Invalid()
+        => new("NOT COPIED: the input is incomplete, or not from 'actor-etcd init pack'. Repeat the printed command");
+}

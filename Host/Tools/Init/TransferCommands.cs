@@ -1,0 +1,74 @@
+using ActorEtcd.Host.Config;
+using ActorEtcd.Host.Tools.Platform;
+
+namespace ActorEtcd.Host.Tools.Init;
+
+/// <summary><c>init pack</c> and <c>init install</c>, the two ends of the pipes that <c>init</c> prints.</summary>
+internal static class TransferCommands
+{
+    public const string Usage = """
+          actor-etcd init pack DIR/MEMBER PARTS | ssh root@HOST actor-etcd init install
+              Update a running host, unless the folder is outdated. PARTS lists cas, keys, lists, revocations or ledger.
+              install also takes --config-dir (/etc/etcd), and the --user (etcd) whose group may read the files.
+          actor-etcd init script
+              Print a shell script that stands in for 'init install' on a host with release 0.5.0 or older.
+        """;
+
+    public static IReadOnlyList<FlagDefinition> InstallFlags { get; } =
+    [
+        new("config-dir", FlagKind.Text, "/etc/etcd", "Init", "Where the settings and certificates are."),
+        new("user", FlagKind.Text, "etcd", "Init", "The account of the member, if root runs this; empty for root."),
+    ];
+
+    public static void Run(string[] arguments)
+    {
+        switch (arguments)
+        {
+            case ["pack", var folder, var parts] when Console.IsOutputRedirected:
+                Pack(folder, parts);
+                break;
+            case ["install", .. var rest] when Console.IsInputRedirected:
+                Install(rest);
+                break;
+            case ["script"]:
+                Console.Write(Script());
+                break;
+            default:
+                throw Misuse();
+        }
+    }
+
+    public static string Script()
+    {
+        using var text = new StreamReader(typeof(TransferCommands).Assembly.GetManifestResourceStream("install.sh")!);
+        return text.ReadToEnd().ReplaceLineEndings("\n");
+    }
+
+    private static ConfigException Misuse()
+        => new("use 'actor-etcd init pack DIR/MEMBER PARTS | ssh root@HOST actor-etcd init install'; see --help");
+
+    private static void Pack(string folder, string parts)
+    {
+        using var output = Console.OpenStandardOutput();
+        HostUpdate.Of(MemberFolder.At(folder), parts.Split(',')).Write(output);
+    }
+
+    private static void Install(string[] arguments)
+    {
+        var flags = FlagParser.ParseTool(FlagParser.ToolDialect, InstallFlags, arguments, out var words);
+        if (words.Count > 0)
+        {
+            throw Misuse();
+        }
+
+        // Closing the pipe before its end would make the sender fail.
+        using var pipe = Console.OpenStandardInput();
+        using var input = new MemoryStream();
+        pipe.CopyTo(input);
+        input.Position = 0;
+
+        var account = new ServiceAccount(flags.TextOrNull("user"));
+        var host = new HostFolder(Path.GetFullPath(flags.Text("config-dir")), account);
+        host.Install(HostUpdate.Read(input), DateTimeOffset.UtcNow);
+    }
+}

@@ -1,0 +1,182 @@
+using ActorEtcd.Host.Config;
+using ActorEtcd.Host.Tools.Init;
+using ActorEtcd.Host.Tools.Platform;
+using ActorEtcd.Specs.Processes.Repo;
+using Xunit;
+
+namespace ActorEtcd.Specs.Processes.Host.Tools.Init;
+
+/// <summary><c>init install</c>, and the script that must do the same on an older host.</summary>
+public sealed partial class InitSpec
+{
+    private string Etc => Path.Combine(_dir.Path, "etc");
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Host_gets_only_the_named_parts_and_keeps_them_from_other_users(bool isOld)
+    {
+        var before = Deploy();
+        Init("revoke member m1");
+
+        Assert.Empty(await InstallAsync(Pack("lists,revocations"), isOld));
+
+        string[] changed = [.. OnHost().Except(before).Select(static file => file.Key).Order(StringComparer.Ordinal)];
+        Assert.Equal(["ledger.txt", "peer-revoked.crl", "revocations.txt", "revoked.crl"], changed);
+        Assert.All(changed, name => Assert.Equal(Read($"m1/{name}"), OnHost()[name]));
+        string mode = isOld || Environment.IsPrivilegedProcess ? "640" : "600";
+        await PageCommandsSpec.RunAsync($"[ $(stat -c %u:%a revoked.crl) = $UID:{mode} ]", Etc);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Host_refuses_an_outdated_folder_wrong_dates_and_another_cluster(bool isOld)
+    {
+        Deploy();
+        byte[] outdated = Pack("keys");
+        Init("renew");
+        Assert.Empty(await InstallAsync(Pack("ledger"), isOld));
+        await AssertRefusedAsync(outdated, isOld, "outdated");
+
+        foreach (int daysAgo in (int[])[-2, 400])
+        {
+            Init("renew", daysAgo);
+            await AssertRefusedAsync(Pack("keys"), isOld, "not valid");
+        }
+
+        Directory.Delete(Root, recursive: true);
+        Init("--member m1=a");
+        await AssertRefusedAsync(Pack("cas"), isOld, "outdated");
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Truncated_update_changes_nothing(bool isOld)
+    {
+        const int HalfOfTarBlock = 256;
+        Deploy();
+        Init("revoke member m1");
+        byte[] update = Pack("keys");
+
+        for (int length = 0; length < update.AsSpan().LastIndexOfAnyExcept((byte)0); length += HalfOfTarBlock)
+        {
+            await AssertRefusedAsync(update[..length], isOld, "incomplete");
+        }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Revocation_adds_a_missing_list_once_and_never_replaces_that_of_the_host(bool isOld)
+    {
+        const string Own = "ETCD_PEER_CRL_FILE=/own.crl";
+        Deploy();
+        await File.WriteAllTextAsync(Path.Combine(Etc, "etcd.conf"), Own);
+
+        Assert.Contains("NOT REVOKED", await InstallAsync(Pack("lists"), isOld), StringComparison.Ordinal);
+        Assert.Contains("NOT REVOKED", await InstallAsync(Pack("lists"), isOld), StringComparison.Ordinal);
+
+        Assert.Equal($"{Own}\nETCD_CLIENT_CRL_FILE={Etc}/revoked.crl\n", OnHost()["etcd.conf"]);
+    }
+
+    [Fact]
+    public async Task Interrupted_update_shuts_out_older_folders_and_can_be_repeated()
+    {
+        Deploy();
+        byte[] outdated = Pack("keys");
+        Init("revoke member m1");
+        string obstacle = Path.Combine(Etc, "peer.pem");
+        File.Delete(obstacle);
+        Directory.CreateDirectory(obstacle);
+        await Assert.ThrowsAnyAsync<IOException>(() => InstallAsync(Pack("keys"), isOld: false));
+        Directory.Delete(obstacle);
+
+        await AssertRefusedAsync(outdated, isOld: false, "outdated");
+        Assert.Empty(await InstallAsync(Pack("keys"), isOld: false));
+        Assert.Equal(Read("m1/peer-key.pem"), OnHost()["peer-key.pem"]);
+    }
+
+    [Fact]
+    public async Task Input_of_another_kind_or_with_a_path_is_refused()
+    {
+        Deploy();
+        var update = HostUpdate.Of(new MemberFolder(Root, "m1"), []);
+        update.Files["../ca.pem"] = [];
+        using var archive = new MemoryStream();
+        update.Write(archive);
+
+        await AssertRefusedAsync(archive.ToArray(), isOld: false, "not from");
+        await AssertRefusedAsync(await File.ReadAllBytesAsync(Path.Combine(Etc, "ca.pem")), isOld: false, "not from");
+    }
+
+    [Fact]
+    public async Task Host_that_is_down_stops_a_rotation_before_any_host_has_new_keys()
+    {
+        Init("--member m1=a --member m2=b");
+        Init("rotate trust");
+        await File.WriteAllTextAsync(Path.Combine(_dir.Path, "b"), "a file here makes the stand-in for ssh fail");
+
+        string output = await FollowAsync(Init("rotate issue --old-hosts"));
+
+        Assert.DoesNotContain("Every member has", output, StringComparison.Ordinal);
+        var copied = Directory.GetFiles(Path.Combine(_dir.Path, "a/etc")).Select(Path.GetFileName);
+        Assert.Equal("ca.pem ledger.txt peer-ca.pem", string.Join(' ', copied.Order(StringComparer.Ordinal)));
+    }
+
+    private Dictionary<string, string> Deploy()
+    {
+        Init("--member m1=a", daysAgo: 500);
+        Init("renew");
+        Directory.CreateDirectory(Etc);
+        foreach (string file in Directory.GetFiles(Path.Combine(Root, "m1")))
+        {
+            File.WriteAllText(Path.Combine(Etc, Path.GetFileName(file)), WithHostPaths(File.ReadAllText(file)));
+        }
+
+        return OnHost();
+    }
+
+    private string WithHostPaths(string text) => text.Replace("/etc/etcd", Etc, StringComparison.Ordinal);
+
+    // Throws if a temporary directory was left behind.
+    private Dictionary<string, string> OnHost()
+        => Directory.GetFileSystemEntries(Etc).ToDictionary(static file => Path.GetFileName(file), File.ReadAllText);
+
+    private byte[] Pack(string parts)
+    {
+        using var archive = new MemoryStream();
+        HostUpdate.Of(new MemberFolder(Root, "m1"), parts.Split(',')).Write(archive);
+        return archive.ToArray();
+    }
+
+    private async Task AssertRefusedAsync(byte[] update, bool isOld, string reason)
+    {
+        var before = OnHost();
+        Assert.Contains(reason, await InstallAsync(update, isOld), StringComparison.Ordinal);
+        Assert.Equal(before, OnHost());
+    }
+
+    /// <returns>The refusal, or an empty text.</returns>
+    private async Task<string> InstallAsync(byte[] update, bool isOld)
+    {
+        if (isOld)
+        {
+            await File.WriteAllBytesAsync(Path.Combine(_dir.Path, "update"), update);
+            await File.WriteAllTextAsync(Path.Combine(_dir.Path, "script"), WithHostPaths(TransferCommands.Script()));
+            return await PageCommandsSpec.RunAsync("sh script < update 2> log || { cat log; echo failed; }", _dir.Path);
+        }
+
+        try
+        {
+            using var input = new MemoryStream(update);
+            new HostFolder(Etc, new ServiceAccount("root")).Install(HostUpdate.Read(input), DateTimeOffset.UtcNow);
+            return "";
+        }
+        catch (ConfigException refusal)
+        {
+            return refusal.Message;
+        }
+    }
+}
