@@ -8,9 +8,10 @@ namespace ActorEtcd.Raft;
 internal static class Committing
 {
     /// <summary>
-    /// Writes the entries together with <paramref name="commitIndex"/>. A leader proposes a membership change only after the previous
-    /// one is committed. A member that holds the second therefore knows, even after a crash, that the first is committed, and never
-    /// campaigns with a configuration that is two changes old.
+    /// Writes the entries together with <paramref name="commitIndex"/>. A leader proposes a membership change only
+    /// after the previous one is committed, so a member that holds the second knows, even after a crash, that the first
+    /// is committed. Otherwise it could campaign with a configuration that is two changes old. A quorum of that one
+    /// need not overlap with a current quorum, so a term could get two leaders.
     /// </summary>
     public static void AppendAndWrite(
         RaftState s, ImmutableArray<LogEntry> entries, long commitIndex, List<RaftEffect> fx)

@@ -11,6 +11,9 @@ internal static class Following
     public static void OnHeartbeat(RaftState s, PeerMessage.Heartbeat m, List<RaftEffect> fx)
     {
         Heard(s, m.From, fx);
+
+        // If the link works only towards this member, heartbeats arrive while all that it forwards is lost. Taking them
+        // for contact would keep its clients waiting here instead of moving to another member.
         if (!m.IsUnheard)
         {
             s.Health.Outage.InContact(s.Now);
@@ -56,7 +59,9 @@ internal static class Following
 
         if (m.PrevIndex < s.Log.BaseIndex)
         {
-            // Everything up to the commit index equals the log of every later leader.
+            // The previous entry is compacted here, so its term cannot be compared. A rejection would send the leader
+            // further back, where nothing can match either. Everything up to the commit index equals the log of every
+            // later leader, so that much can be acknowledged.
             Accept(s, m.From, s.Log.CommitIndex, fx);
             return;
         }
@@ -98,7 +103,10 @@ internal static class Following
         Durability.SendWhenDurable(
             s, new PeerMessage.AppendReply(s.Id, leader, s.Term, Accepted: true, index, 0, 0), fx);
 
-    /// <summary>The leader's commit index applies only to entries that were matched against its log in this term.</summary>
+    /// <summary>
+    /// The leader's commit index applies only to entries that were matched against its log in this term. A heartbeat
+    /// names no previous entry, so this member could otherwise apply what a deposed leader has left at those indexes.
+    /// </summary>
     private static void CommitVerified(RaftState s, long leaderCommit, List<RaftEffect> fx)
     {
         s.Health.Outage.Lag.LeaderCommitted(leaderCommit, s.Now);
@@ -110,8 +118,8 @@ internal static class Following
     }
 
     /// <summary>
-    /// Truncation happens here alone: at the first entry that differs, never because a message is short or
-    /// old, and never below the commit index.
+    /// Truncation happens here alone: at the first entry that differs, and never below the commit index. If a short or
+    /// delayed message cut off the entries behind it, this member would lose some that the leader has counted.
     /// </summary>
     private static void AppendSuffix(
         RaftState s, ImmutableArray<LogEntry> entries, long commitIndex, List<RaftEffect> fx)
@@ -130,7 +138,10 @@ internal static class Following
 
     private static void Refuse(RaftState s, PeerMessage.AppendEntries m, List<RaftEffect> fx)
     {
-        if (m.PrevIndex <= m.MatchIndex && s.Recovery is null)
+        // A member that lacks what it has acknowledged runs on an older copy of its directory. The leader would ignore
+        // its rejections as stale, and its vote could elect a leader that lacks committed entries.
+        var wasAcknowledged = m.PrevIndex <= m.MatchIndex;
+        if (wasAcknowledged && s.Recovery is null)
         {
             LogRecovery.Begin(s, $"the data directory is an older copy: entry {m.PrevIndex} was acknowledged to the leader and is missing", fx);
             return;

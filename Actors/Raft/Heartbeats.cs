@@ -31,7 +31,9 @@ internal static class Heartbeats
     }
 
     /// <summary>
-    /// Starts a grace period after the leader was starved of CPU, because responses from peers and the disk may still be queued.
+    /// Starts a grace period after the leader was starved of CPU. Responses from peers and the disk may still be
+    /// queued, so it would otherwise step down, or hand over, for a silence that was its own. A leader that heard no
+    /// quorum at its last check gets none, or repeated pauses could keep an isolated one in office.
     /// </summary>
     public static void StartGrace(RaftState s, Leadership leading)
     {
@@ -91,7 +93,8 @@ internal static class Heartbeats
         }
         else if (s.Now - progress.ReportedAt >= s.Settings.ElectionTimeout)
         {
-            // The member may have been rolled back to release 0.2.0.
+            // The member may have been rolled back to release 0.2.0, which sends no reports. Its last one would
+            // otherwise steer the leadership for the rest of the term.
             progress.Report = null;
         }
 

@@ -40,7 +40,10 @@ internal sealed class PersistPipeline
         return Requested;
     }
 
-    /// <summary>Entries from the index on were replaced: writes under way do not make them durable any more.</summary>
+    /// <summary>
+    /// Entries from the index on were replaced. If the writes under way kept their indexes, the new entries would count
+    /// as durable when only the old ones are, and a crash could lose an entry that was committed on that basis.
+    /// </summary>
     public void Truncated(long fromIndex)
     {
         foreach (var write in _writes)
@@ -52,7 +55,7 @@ internal sealed class PersistPipeline
     /// <summary>Holds the message back until every write asked for so far is on disk.</summary>
     public void Defer(PeerMessage message)
     {
-        // A leader repeats its question for as long as the disk hangs.
+        // A leader repeats its empty append for as long as the disk hangs, so equal responses would pile up here.
         if (_lastDeferred != (Requested, message))
         {
             _lastDeferred = (Requested, message);

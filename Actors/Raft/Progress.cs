@@ -108,7 +108,10 @@ internal sealed class Progress(MemberId id)
         ProbeSent = true;
     }
 
-    /// <summary>The member has lost its log: nothing that it has acknowledged counts any more.</summary>
+    /// <summary>
+    /// The member has lost its log. If its acknowledgements still counted, the leader would commit entries that no
+    /// quorum has, and would never send it the lost ones again.
+    /// </summary>
     public void LostLog(long lastIndex)
     {
         State = ProgressState.Probe;
@@ -135,8 +138,9 @@ internal sealed class Progress(MemberId id)
     }
 
     /// <summary>
-    /// The member holds the log up to the index in memory. That opens the window, so that it can apply what others commit while its own
-    /// disk hangs. <see cref="Match"/> stays, and with it every quorum.
+    /// The member holds the log up to the index in memory. That opens the window, so that it can apply what others
+    /// commit while its own disk hangs. <see cref="Match"/> must stay: if memory counted towards a quorum, a crash of
+    /// the member could lose a committed entry.
     /// </summary>
     public void Received(long index)
     {
@@ -164,9 +168,11 @@ internal sealed class Progress(MemberId id)
     /// </summary>
     public bool Refused(long refused, long guess)
     {
-        if (refused <= Match && (Match > 0 || State == ProgressState.Replicate))
+        // A delayed rejection would make the leader send again what the member has acknowledged since. If the member
+        // has lost its log instead, its recovery request resets the match index.
+        var isStale = refused <= Match && (Match > 0 || State == ProgressState.Replicate);
+        if (isStale)
         {
-            // A stale rejection. If the member has lost its log instead, its recovery request resets the match index.
             return false;
         }
 

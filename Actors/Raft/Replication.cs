@@ -77,8 +77,8 @@ internal static class Replication
         RaftState s, Leadership leading, Progress progress, long index, List<RaftEffect> fx)
     {
         var moved = progress.Accepted(index);
-        if (progress.State == ProgressState.Probe
-            || (progress.State == ProgressState.Checkpoint && progress.Match >= s.Log.BaseIndex))
+        var isPastCheckpoint = progress.State == ProgressState.Checkpoint && progress.Match >= s.Log.BaseIndex;
+        if (progress.State == ProgressState.Probe || isPastCheckpoint)
         {
             progress.BecomeReplicate();
         }
@@ -93,7 +93,9 @@ internal static class Replication
     }
 
     /// <summary>
-    /// Sends an empty append, which the follower rejects if an earlier one was lost. At most once per heartbeat interval.
+    /// Sends an empty append, which the follower rejects if an earlier one was lost. Heartbeats do not check the log,
+    /// so a lost last append would otherwise stay missing until the next write. Read rounds cause thousands of
+    /// heartbeat responses per second, so this is limited to once per heartbeat interval.
     /// </summary>
     public static void Nudge(RaftState s, Progress progress, List<RaftEffect> fx)
     {
@@ -116,8 +118,9 @@ internal static class Replication
     }
 
     /// <summary>
-    /// The entries that the follower needs are gone from memory, so it gets the checkpoint, once the entries after that are back. A member
-    /// that does not respond is not sent one.
+    /// The entries that the follower needs are gone from memory, so it gets the checkpoint. The entries after that must
+    /// be back in memory first, or the follower would install it and still be too far behind to replicate. A member
+    /// that does not respond is not sent one, because those entries would be loaded for nothing.
     /// </summary>
     public static void SendCheckpoint(RaftState s, Progress progress, List<RaftEffect> fx)
     {

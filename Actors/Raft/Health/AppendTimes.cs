@@ -36,7 +36,8 @@ internal sealed class AppendTimes
             return null;
         }
 
-        // A later leader may have replaced the entry with one that it had committed before.
+        // A later leader may have replaced the entry with one that it had committed before this append. The time of the
+        // append would then be later than that commit, and no longer a lower bound.
         var entry = committed[(int)Math.Max(0, append.First - committed[0].Index)];
         return entry.Term == _term ? (entry.Index, append.At) : null;
     }

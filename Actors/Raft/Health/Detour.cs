@@ -19,12 +19,18 @@ internal sealed class Detour(RaftSettings settings)
     public static Progress? Find(RaftState s, Leadership leading)
     {
         var relay = leading.Members.FirstOrDefault(static member => member.Report is { ReachesLeaderless: true });
-        var isUsable = relay?.Report is { } report && s.Configuration.Voters.Length == 3
-            && s.Now - relay.ReportedAt < s.Settings.Grace
-            && report.FlushTime < s.Settings.SlowFlush && s.Health.Disk.Worst(s.Now) < s.Settings.SlowFlush;
-        return isUsable && s.Configuration.Voters.Any(IsSilent) ? relay : null;
+        if (relay?.Report is not { } report || s.Configuration.Voters.Length != 3)
+        {
+            return null;
+        }
 
-        bool IsSilent(MemberId voter) => voter != s.Id && voter != relay!.Id
+        // An old report may describe a link that has failed since. With a slow disk, the election would stop all
+        // clients for long in order to help those of one follower.
+        var isFresh = s.Now - relay.ReportedAt < s.Settings.Grace;
+        var areDisksFast = report.FlushTime < s.Settings.SlowFlush && s.Health.Disk.Worst(s.Now) < s.Settings.SlowFlush;
+        return isFresh && areDisksFast && s.Configuration.Voters.Any(IsSilent) ? relay : null;
+
+        bool IsSilent(MemberId voter) => voter != s.Id && voter != relay.Id
             && s.Now - leading.Find(voter)!.HeardAt >= SilentPeriods * s.Settings.HealthPeriod;
     }
 

@@ -8,7 +8,10 @@ internal sealed class DiskMonitor(RaftSettings settings, PersistPipeline writes)
 {
     private const int SlowPeriods = 5;
 
-    /// <summary>Longer than <see cref="SlowPeriods"/>, so that of equally slow disks a follower's never looks healthy first.</summary>
+    /// <summary>
+    /// Longer than <see cref="SlowPeriods"/>. If all disks are slow and a follower forgot that first, it would look
+    /// healthy to the leader, and the leadership would move to a disk that is no better.
+    /// </summary>
     private const int RememberedPeriods = 10;
 
     private TimeSpan _previous;
@@ -18,8 +21,10 @@ internal sealed class DiskMonitor(RaftSettings settings, PersistPipeline writes)
     /// <summary>Call it before the pipeline learns of the acknowledgement.</summary>
     public void Flushed(TimeSpan now)
     {
-        // One slow flush can be acknowledged in several parts.
-        if (writes.IsIdle || (_last.Took >= settings.SlowFlush && now - _last.At < settings.SlowFlush / 4))
+        // One slow flush can be acknowledged in several parts. If the later parts counted as flushes, they would be
+        // very fast ones, and the disk would never show the two slow flushes in a row that make it sick.
+        var isRestOfSlowFlush = _last.Took >= settings.SlowFlush && now - _last.At < settings.SlowFlush / 4;
+        if (writes.IsIdle || isRestOfSlowFlush)
         {
             return;
         }
@@ -30,12 +35,18 @@ internal sealed class DiskMonitor(RaftSettings settings, PersistPipeline writes)
 
     public bool IsStalled(TimeSpan now) => Waited(now) >= settings.ElectionTimeout;
 
-    /// <summary>The flush time by which a leader is judged: that of a stall, or the shorter of the last two.</summary>
+    /// <summary>
+    /// The flush time by which a leader is judged: that of a stall, or the shorter of the last two. Healthy disks have
+    /// a slow flush now and then, and each would otherwise cost an election.
+    /// </summary>
     public TimeSpan Sustained(TimeSpan now) => IsStalled(now) ? Waited(now)
         : now - _last.At >= SlowPeriods * settings.HealthPeriod ? TimeSpan.Zero
         : _previous < _last.Took ? _previous : _last.Took;
 
-    /// <summary>The flush time by which a successor is judged: the longest of the present one, the last two and a recent slow spell.</summary>
+    /// <summary>
+    /// The flush time by which a successor is judged: the longest of the present one, the last two and a recent slow
+    /// spell. Otherwise a disk that is slow in bursts would get the leadership back between any two of them.
+    /// </summary>
     public TimeSpan Worst(TimeSpan now)
     {
         var since = now - (RememberedPeriods * settings.HealthPeriod);

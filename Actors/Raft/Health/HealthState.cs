@@ -25,7 +25,10 @@ internal sealed class HealthState(RaftSettings settings, PersistPipeline writes)
     /// <summary>Until then, this member leads by an operator's choice, which overrides priorities.</summary>
     public TimeSpan ChosenUntil { get; set; }
 
-    /// <summary>Whether a follower asks for entries ahead of its disk. One more window may be under way when it stops.</summary>
+    /// <summary>
+    /// Whether a follower asks for entries ahead of its disk. Without this limit, they would fill its heap while the
+    /// disk hangs. One more window may be under way when it stops asking.
+    /// </summary>
     public static bool HasRoom(RaftState s) => s.Persist.Bytes < s.Settings.InFlightBytesMax;
 
     public DiskHealth DiskAt(TimeSpan now)
@@ -37,10 +40,12 @@ internal sealed class HealthState(RaftSettings settings, PersistPipeline writes)
     private FollowerReport Report(RaftState s)
     {
         _nextReportAt = s.Now + (settings.HeartbeatInterval / 2);
-        var canLead = !IsStopping && s.Recovery is null && s.Install is null && !Disk.IsStalled(s.Now)
-            && s.Log.CommitIndex - s.Log.AppliedIndex <= settings.UnappliedEntriesMax;
+        var hasWholeLog = s.Recovery is null && s.Install is null;
+        var keepsUpWithApply = s.Log.CommitIndex - s.Log.AppliedIndex <= settings.UnappliedEntriesMax;
+        var canLead = !IsStopping && hasWholeLog && !Disk.IsStalled(s.Now) && keepsUpWithApply;
 
-        // The report's arrival proves the link to the leader, on which probes can wait behind entries.
+        // Probes to the leader can wait behind entries, so under load that link would look broken, and this member
+        // unfit to take over. It is left out, because the report's arrival proves that it works.
         var unreached = s.Configuration.Voters
             .RemoveAll(id => id == s.Id || id == s.Leader || Links.IsSteady(id, s.Now));
         var received = !writes.IsIdle && HasRoom(s) ? s.VerifiedIndex : 0;

@@ -3,7 +3,10 @@ namespace ActorEtcd.Raft.Health;
 /// <summary>Which peers respond to this member's probes. A response shows that the link works in both directions.</summary>
 internal sealed class LinkMonitor(RaftSettings settings)
 {
-    /// <summary>Long enough for a member that returns to reconnect to all of its peers.</summary>
+    /// <summary>
+    /// A member that returns reconnects to its peers one after another. Without this wait, the first of them would
+    /// reach more voters than the leader, and a restart could move the leadership.
+    /// </summary>
     private const int SteadyPeriods = 5;
 
     private readonly Dictionary<MemberId, (TimeSpan RespondedAt, TimeSpan SteadyAt)> _links = [];

@@ -5,10 +5,15 @@ internal sealed class OutageMonitor
 {
     private const int IsolatedPeriods = 2;
 
-    /// <summary>The default request timeout, so that no election fails a request that it would not have timed out.</summary>
+    /// <summary>
+    /// The default request timeout. With less, a slow election would fail requests that could still have succeeded.
+    /// </summary>
     private const int ElectionPeriods = 7;
 
-    /// <summary>Longer than an ordinary election, in which the next endpoint may be the frozen leader.</summary>
+    /// <summary>
+    /// Longer than an ordinary election. Otherwise the healthy members would send their clients away during it, and the
+    /// next endpoint may be the frozen leader.
+    /// </summary>
     private const int SuspectPeriods = 3;
 
     private const int LaggingPeriods = SuspectPeriods + ElectionPeriods;
@@ -42,7 +47,8 @@ internal sealed class OutageMonitor
 
     public void Check(RaftState s)
     {
-        // A member that runs checks at least twice in a period.
+        // A member that runs checks at least twice in a period, so a longer gap is a pause of its own. If that counted
+        // as silence of its peers, it would wake up, take itself for isolated and fail its requests.
         var gap = s.Now - (_checkedAt > _contactAt ? _checkedAt : _contactAt);
         PausedFor += gap > s.Settings.HealthPeriod ? gap : TimeSpan.Zero;
         _checkedAt = s.Now;
@@ -50,7 +56,8 @@ internal sealed class OutageMonitor
         var found = Find(s);
         _foundAt = found == Outage.None ? null : _foundAt ?? s.Now;
 
-        // After a pause of this process, the messages that disprove the suspicion are still queued.
+        // After a pause of this process, the messages that disprove the suspicion are still queued. Without the grace
+        // period, the member would end watches and fail requests just before it reads them.
         Current = s.Now - _foundAt >= s.Settings.Grace ? found : Outage.None;
         Suspected = found == Outage.None ? Suspect(s) : found;
     }
@@ -80,11 +87,18 @@ internal sealed class OutageMonitor
     {
         var (period, silence) = (s.Settings.HealthPeriod, s.Now - _contactAt);
         var waited = silence - PausedFor;
+        var isBlockedByDisk = s.Health.Disk.IsStalled(s.Now) && (s.Install is not null || !HealthState.HasRoom(s));
+        var isIsolated = _withoutQuorumAt == s.Now && waited >= IsolatedPeriods * period;
+
+        // An election can begin only once a quorum is connected. Counting from the last contact alone would fail the
+        // requests that arrive during the ordinary election after a partition.
+        var hadTimeToElect = waited >= ElectionPeriods * period && s.Now - _withoutQuorumAt >= ElectionPeriods * period;
+        var lagsBehindLiveLeader = silence < period && Lag.Of(s) >= LaggingPeriods * period;
         return s.Leading is not null ? Outage.None
-            : s.Health.Disk.IsStalled(s.Now) && (s.Install is not null || !HealthState.HasRoom(s)) ? Outage.Backlog
-            : _withoutQuorumAt == s.Now && waited >= IsolatedPeriods * period ? Outage.Isolated
-            : waited >= ElectionPeriods * period && s.Now - _withoutQuorumAt >= ElectionPeriods * period ? Outage.NoLeader
-            : silence < period && Lag.Of(s) >= LaggingPeriods * period ? Outage.Lagging
+            : isBlockedByDisk ? Outage.Backlog
+            : isIsolated ? Outage.Isolated
+            : hadTimeToElect ? Outage.NoLeader
+            : lagsBehindLiveLeader ? Outage.Lagging
             : Outage.None;
     }
 

@@ -1,10 +1,14 @@
 namespace ActorEtcd.Raft.Health;
 
 /// <summary>
-/// Moves leadership to the best voter: the one that reaches the most voters, then one with a healthy disk, then the higher priority.
-/// It uses the ordinary transfer, so a wrong report can cost an election but no data. Against flapping, the leader is judged by its
-/// present state and a successor by its recent worst, and the successor must be better for a whole period.
-/// A successor counts as no faster than the quorum that would have to elect it and store its entries.
+/// Moves leadership to the best voter: the one that reaches the most voters, then one with a healthy disk, then the
+/// higher priority. Raft alone keeps a leader with a slow disk or a broken link for as long as a quorum hears it. This
+/// uses the ordinary transfer, so a wrong report can cost an election but no data.
+/// <para>
+/// The leader is judged by its present state and a successor by its recent worst, or two members with passing faults
+/// would hand the leadership back and forth. A successor counts as no faster than the quorum that would have to elect
+/// it and store its entries. Otherwise a fast member among slow ones would get a slow election, and no faster commits.
+/// </para>
 /// </summary>
 internal sealed class Placement
 {
@@ -43,15 +47,17 @@ internal sealed class Placement
         {
             var isBetter = (relay is null || progress == relay) && ReasonFor(s, own, progress) is not null;
             progress.BetterSince = isBetter ? progress.BetterSince ?? s.Now : null;
-            if (progress.BetterSince is not null && (best is null || (RankOf(s, progress), progress.BetterSince).CompareTo((RankOf(s, best), best.BetterSince)) < 0))
+            if (isBetter && (best is null || Outranks(s, progress, best)))
             {
                 best = progress;
             }
         }
 
-        if (best is not null && s.Transfer is null && s.Now >= _nextAttemptAt && IsDue(s, own, best, relay))
+        var mayAttempt = s.Transfer is null && s.Now >= _nextAttemptAt;
+        if (best is not null && mayAttempt && IsDue(s, own, best, relay))
         {
-            // An attempt that fails has paused proposals for an election timeout.
+            // An attempt that fails has paused proposals for an election timeout. Without a backoff, a successor that
+            // looks better and cannot win would keep them paused nearly all the time.
             _attempts = Math.Min(_attempts + 1, BackoffDoublingsMax);
             _nextAttemptAt = s.Now + ((1 << _attempts) * s.Settings.ElectionTimeout);
             fx.Add(new RaftEffect.LeaderMoving(best.Id, ReasonFor(s, own, best)!.Value, own.FlushTime));
@@ -70,17 +76,27 @@ internal sealed class Placement
         .ThenByDescending(static progress => progress.Match)
         .FirstOrDefault()?.Id ?? MemberId.None;
 
-    // A peer that responds only to probes, as at the start of its recovery, would be no better off with another leader.
     private static FollowerReport OwnReport(RaftState s, Leadership leading) => new(
         CanLead: true,
-        s.Configuration.Voters.Count(id => id != s.Id && s.Now - leading.Find(id)!.HeardAt >= s.Health.Links.SilenceMax && !s.Health.Links.IsUp(id, s.Now)),
+        s.Configuration.Voters.Count(id => id != s.Id && IsUnreached(s, leading.Find(id)!)),
         s.Health.Disk.Sustained(s.Now),
         s.Now < s.Health.ChosenUntil ? int.MaxValue : s.Settings.LeaderPriority);
+
+    // At the start of its recovery, a peer responds only to probes. The followers then reach it, so if the leader went
+    // by heartbeats alone, it would hand over to a member that is no better off.
+    private static bool IsUnreached(RaftState s, Progress voter)
+        => s.Now - voter.HeardAt >= s.Health.Links.SilenceMax && !s.Health.Links.IsUp(voter.Id, s.Now);
+
+    private static bool Outranks(RaftState s, Progress one, Progress other)
+        => (RankOf(s, one), one.BetterSince).CompareTo((RankOf(s, other), other.BetterSince)) < 0;
 
     private static bool IsResponsiveVoter(RaftState s, Progress progress)
         => progress.Id != s.Id && s.Configuration.IsVoter(progress.Id) && s.Now - progress.HeardAt < s.Settings.ElectionTimeout;
 
-    /// <summary>Silent here for so long that the others would report it too if it were down.</summary>
+    /// <summary>
+    /// Silent here for so long that the others would report it too if it were down. Any sooner, a voter that has just
+    /// crashed would count towards the quorum of a successor that has not noticed yet.
+    /// </summary>
     private static bool IsHidden(RaftState s, Progress voter) => voter.Id != s.Id && s.Configuration.IsVoter(voter.Id)
         && s.Now - voter.HeardAt >= 2 * s.Health.Links.SilenceMax && !s.Health.Links.IsUp(voter.Id, s.Now);
 
@@ -114,7 +130,11 @@ internal sealed class Placement
             : null;
     }
 
-    /// <summary>Within the period, reports show simultaneous faults. Only a stall is worth a slow election.</summary>
+    /// <summary>
+    /// A fault that hits all members shows at the leader first, because reports take time. Without the wait of one
+    /// period, it would hand over to a member that is just as sick. A slow election stops reads too, so it is worse
+    /// than a slow leader, and only a stalled disk justifies it.
+    /// </summary>
     private bool IsDue(RaftState s, FollowerReport own, Progress successor, Progress? relay)
     {
         var flush = SuccessorFlush(s, successor);
@@ -124,7 +144,10 @@ internal sealed class Placement
         return (isUrgent || isQuick) && isCertain;
     }
 
-    /// <summary>Only a leader without a quick quorum of its own relies on voters that it cannot see.</summary>
+    /// <summary>
+    /// The disk of a voter that the leader cannot see may be slow. Relying on it could trade a quick quorum for a slow
+    /// one, so only a leader without a quick quorum does.
+    /// </summary>
     private TimeSpan? SuccessorFlush(RaftState s, Progress successor)
     {
         if (successor.Id == s.Id || FlushOf(s, successor) is null)
@@ -158,6 +181,8 @@ internal sealed class Placement
             return isStalled || s.Health.IsStopping ? null : s.Health.Disk.Worst(s.Now);
         }
 
+        // A voter that has stored no more than the stalled leader may hang on the same storage. It could then not write
+        // its vote, and the transfer would leave the cluster without a leader, even for reads.
         var sharesStall = isStalled && voter.Match <= s.Log.DurableIndex;
         var isReliable = IsResponsiveVoter(s, voter) && IsCaughtUp(voter) && voter.Report is not { CanLead: false };
         return isReliable && !sharesStall ? voter.Report?.FlushTime ?? TimeSpan.Zero : null;

@@ -1,8 +1,9 @@
 namespace ActorEtcd.Raft.Health;
 
 /// <summary>
-/// Decides when a follower claims its leader priority: after a time without faults, which doubles whenever it is handed the leadership.
-/// The member keeps this itself, because a leader's memory ends with its term.
+/// Decides when a follower claims its leader priority: after a time without faults, which doubles whenever it is handed
+/// the leadership. Otherwise a preferred member that fails under a leader's load would take over again and again, at
+/// the cost of two elections each time. The member keeps this itself, because a leader's memory ends with its term.
 /// </summary>
 internal sealed class PriorityClaim(RaftSettings settings)
 {

@@ -12,7 +12,10 @@ internal sealed class SilenceMonitor(RaftSettings settings)
     /// <summary>By default, one pause that causes a false suspicion takes the margin to the election timeout.</summary>
     private const int DelayFactor = 4;
 
-    /// <summary>How long a new leader is only observed.</summary>
+    /// <summary>
+    /// How long a new leader is only observed. Until its delays are known, the margin may be too narrow for them, and
+    /// each leader on an uneven network would be replaced in turn.
+    /// </summary>
     private const int LearningPeriods = 5;
 
     private static readonly TimeSpan HalfLife = TimeSpan.FromMinutes(10);
@@ -30,7 +33,10 @@ internal sealed class SilenceMonitor(RaftSettings settings)
 
     private TimeSpan Margin => _floor + (DelayFactor * _worst.Delay);
 
-    /// <summary>The last part of the margin, in which this member is known to run and queued messages arrive.</summary>
+    /// <summary>
+    /// The last part of the margin, in which this member is known to run. Without it, a member that wakes from a pause
+    /// would suspect a leader whose heartbeats wait in its own queue.
+    /// </summary>
     private TimeSpan Confirmation => settings.HeartbeatInterval / 2;
 
     private TimeSpan DoubtAt => _leader.HeardAt + Margin - Confirmation;
@@ -42,7 +48,10 @@ internal sealed class SilenceMonitor(RaftSettings settings)
         (_leader.HeardAt, _doubtedAt) = (now, null);
     }
 
-    /// <summary>A suspect that returns was only late, even if it has been replaced.</summary>
+    /// <summary>
+    /// A suspect that returns was only late, even if it has been replaced. Unless that widens the margin, each further
+    /// pause of the same length costs another election.
+    /// </summary>
     public void PeerHeard(MemberId peer, TimeSpan now)
     {
         if (peer == _suspect.Id)
@@ -75,7 +84,8 @@ internal sealed class SilenceMonitor(RaftSettings settings)
 
     private void Note(TimeSpan delay, TimeSpan now)
     {
-        // A longer silence is a failure, which no election timeout would have waited out.
+        // A longer silence is a failure, which no election timeout would have waited out. If it counted as a delay, one
+        // crash would turn off the early detection of the next.
         if (delay >= TimeSpan.Zero && delay < 2 * settings.ElectionTimeout)
         {
             var remembered = _worst.Delay * Math.Pow(0.5, (now - _worst.At) / HalfLife);
