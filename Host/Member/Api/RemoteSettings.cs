@@ -95,7 +95,7 @@ internal sealed record RemoteSettings(ClusterClientOptions Client, TimeSpan Requ
     {
         try
         {
-            return EndpointOf(text);
+            return EndpointOf(text, index: 0);
         }
         catch (ConfigurationException)
         {
@@ -109,7 +109,7 @@ internal sealed record RemoteSettings(ClusterClientOptions Client, TimeSpan Requ
         : throw new ConfigurationException($"akka.etcd.{key} is invalid, expected at most one day");
 
     // The parser is as lenient as etcdctl, and would turn a typing error into an endless wait.
-    private static ClientEndpoint EndpointOf(string text)
+    private static ClientEndpoint EndpointOf(string text, int index)
     {
         if (text.Contains('@', StringComparison.Ordinal) && !text.StartsWith("unix", StringComparison.Ordinal))
         {
@@ -123,10 +123,10 @@ internal sealed record RemoteSettings(ClusterClientOptions Client, TimeSpan Requ
         }
         catch (ArgumentException)
         {
-            // Connection strings of other libraries have parts such as ";Password=".
-            var shown = text.Split('=', 2) is [var start, _] ? $"{start}=..." : text;
+            // The text is not repeated, because any part of a malformed connection string may belong to a password.
             throw new ConfigurationException(
-                $"{EndpointsKey}: \"{shown}\" is not of the form http://host:port, https://host:port or unix://path");
+                $"{EndpointsKey}: entry {index + 1} of the comma-separated list is not of the form http://host:port, "
+                + "https://host:port or unix://path");
         }
     }
 

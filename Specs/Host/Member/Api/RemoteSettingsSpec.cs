@@ -27,6 +27,8 @@ public sealed class RemoteSettingsSpec
     [InlineData("http://ann:secret@a:2379")]
     [InlineData("Endpoint=http://a:2379;Password=secret")]
     [InlineData("a:2379,password=secret")]
+    [InlineData("http://ann:secret,secret@a:2379")]
+    [InlineData("http://a:2379;password:secret,secret")]
     [InlineData("http://a:2379?password=secret")]
     public void Malformed_endpoint_is_refused_by_name(string endpoints)
     {
