@@ -1,4 +1,6 @@
+using System.Net.Sockets;
 using System.Reflection;
+using System.Runtime.ExceptionServices;
 using ActorEtcd.Auth;
 using ActorEtcd.Host.Member.Embedding;
 using ActorEtcd.Host.Member.Runtime;
@@ -47,9 +49,19 @@ internal sealed class EmbeddedMember : IExtension
             Plugin?.ReportIneffectiveSettings(transport is null ? [] : transport.Listen);
             System = NodeSystem.Start(system, Runtime, transport);
         }
-        catch
+        catch (Exception failure)
         {
             Runtime.DisposeAsync().AsTask().GetAwaiter().GetResult();
+
+            // Akka.Remote buries a listener's failure, such as a busy port, in several exceptions of its own.
+            for (var cause = failure.InnerException; cause is not null; cause = cause.InnerException)
+            {
+                if (cause is SocketException)
+                {
+                    ExceptionDispatchInfo.Throw(cause);
+                }
+            }
+
             throw;
         }
 

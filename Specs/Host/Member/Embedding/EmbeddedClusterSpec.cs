@@ -89,7 +89,8 @@ public sealed class EmbeddedClusterSpec : IDisposable
         using var other = new TcpListener(IPAddress.Loopback, new Uri(_cluster.Split(',')[0].Split('=')[1]).Port);
         other.Start();
         using var host = Start(Names[0]);
-        var failure = await Assert.ThrowsAnyAsync<Exception>(() => host.StartAsync().WaitAsync(Application.WaitTimeout));
+        var failure = await Assert.ThrowsAsync<SocketException>(
+            () => host.StartAsync().WaitAsync(Application.WaitTimeout));
         Assert.Contains($"{other.LocalEndpoint}: Address already in use", failure.Message, StringComparison.Ordinal);
     }
 
