@@ -58,7 +58,7 @@ internal sealed class InstanceBuilder(
         var services = builder.Services;
         cluster.ConfigureHost?.Invoke(builder, instance);
         var crashes = new CrashLog();
-        services.AddSingleton(crashes).AddSingleton<IHostLifetime>(static root => new TestLifetime(root));
+        services.AddSingleton(crashes).AddSingleton<IHostLifetime>(new TestLifetime());
         builder.Logging.AddProvider(crashes).AddFilter<CrashLog>(CrashLog.Category, LogLevel.Critical);
         services.AddSingleton(new HostContext { IsInTestKit = true });
         var isPlain = HasPlainStore(services);
@@ -150,10 +150,9 @@ internal sealed class InstanceBuilder(
     }
 
     /// <summary>The default lifetime would take Ctrl+C and SIGTERM from the test's process.</summary>
-    private sealed class TestLifetime(IServiceProvider root) : IHostLifetime
+    private sealed class TestLifetime : IHostLifetime
     {
-        public Task WaitForStartAsync(CancellationToken cancellationToken)
-            => root.GetService<ConfigurationMonitor>()?.LoadAsync(cancellationToken) ?? Task.CompletedTask;
+        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
         public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }

@@ -11,6 +11,12 @@ namespace ActorEtcd.Client;
 /// <param name="identifier">Its name, which is the end of its plug-in id.</param>
 public sealed class EtcdJournalOptions(bool isDefaultPlugin = true, string identifier = NamedPlugin.DefaultIdentifier) : JournalOptions(isDefaultPlugin)
 {
+    /// <summary>The default plug-in. <c>IOptions</c> needs a constructor without parameters.</summary>
+    public EtcdJournalOptions()
+        : this(isDefaultPlugin: true)
+    {
+    }
+
     /// <inheritdoc/>
     public override string Identifier { get; set; } = identifier;
 

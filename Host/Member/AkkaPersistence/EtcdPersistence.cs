@@ -34,6 +34,13 @@ public static class EtcdPersistence
     {
         var options = new EtcdPersistenceOptions();
         configure?.Invoke(options);
+        return builder.WithEtcdPersistence(options);
+    }
+
+    /// <summary>Like the overload with a callback, for existing options, such as those of <c>IOptions</c>.</summary>
+    public static AkkaConfigurationBuilder WithEtcdPersistence(
+        this AkkaConfigurationBuilder builder, EtcdPersistenceOptions options)
+    {
         if (options.ToHocon() is { Length: > 0 } hocon)
         {
             AdapterBindings.Merge(builder, JournalPluginId, () => builder.AddHocon(hocon, HoconAddMode.Prepend));

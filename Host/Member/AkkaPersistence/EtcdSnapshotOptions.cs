@@ -11,6 +11,12 @@ namespace ActorEtcd.Client;
 /// <param name="identifier">Its name, which is the end of its plug-in id.</param>
 public sealed class EtcdSnapshotOptions(bool isDefaultPlugin = true, string identifier = NamedPlugin.DefaultIdentifier) : SnapshotOptions(isDefaultPlugin)
 {
+    /// <summary>The default plug-in. <c>IOptions</c> needs a constructor without parameters.</summary>
+    public EtcdSnapshotOptions()
+        : this(isDefaultPlugin: true)
+    {
+    }
+
     /// <inheritdoc/>
     public override string Identifier { get; set; } = identifier;
 

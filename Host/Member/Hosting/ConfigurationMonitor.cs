@@ -10,11 +10,14 @@ using Microsoft.Extensions.Options;
 namespace ActorEtcd.Host.Member.Hosting;
 
 /// <summary>Gives the application's loggers and store to its configuration sources, and reports their health.</summary>
-internal sealed class ConfigurationMonitor(IServiceProvider services) : IHostedService, IHealthCheck
+internal sealed class ConfigurationMonitor(IServiceProvider services)
+    : IHostedService, IHealthCheck, IOptionsFactory<EtcdConfigurationSource>
 {
     public const string HealthCheckName = "etcd-configuration";
 
-    private const string ConsoleLifetime = "Microsoft.Extensions.Hosting.Internal.ConsoleLifetime";
+    private CancellationToken _startAborted;
+
+    public bool HasUnloadedSource => Providers.Any(static provider => !provider.IsStarted);
 
     private IEnumerable<EtcdConfigurationProvider> Providers
         => EtcdStartup.ProvidersOf(services.GetService<IConfiguration>());
@@ -28,15 +31,9 @@ internal sealed class ConfigurationMonitor(IServiceProvider services) : IHostedS
 
         services.AddSingleton<ConfigurationMonitor>();
         StoreRegistration.AddFirst(services, static root => root.GetRequiredService<ConfigurationMonitor>().Load());
-
-        // Other lifetimes stay as they are, because applications cast them, as for a Windows service's exit code.
-        var lifetime = services.LastOrDefault(static service => service.ServiceType == typeof(IHostLifetime));
-        if (lifetime?.ImplementationType is { FullName: ConsoleLifetime } console)
-        {
-            services.AddSingleton(console);
-            services[services.IndexOf(lifetime)] = ServiceDescriptor.Singleton<IHostLifetime>(
-                root => new LoadingLifetime((IHostLifetime)root.GetRequiredService(console), root));
-        }
+        services.AddSingleton<IOptionsFactory<EtcdConfigurationSource>>(
+            static root => root.GetRequiredService<ConfigurationMonitor>());
+        HostDecorator.AddTo(services);
 
         // All instances have the same problem, and can serve with their last values.
         services.Configure<EtcdHealthCheckOptions>(
@@ -57,35 +54,55 @@ internal sealed class ConfigurationMonitor(IServiceProvider services) : IHostedS
             problems is "" ? HealthCheckResult.Healthy() : new(context.Registration.FailureStatus, problems));
     }
 
+    /// <summary>The source with this prefix, or the first one for options without a name.</summary>
+    public EtcdConfigurationSource Create(string name)
+    {
+        var named = Providers.FirstOrDefault(provider => name == Options.DefaultName || provider.Name == name);
+        return named?.Configure(services) ?? throw new InvalidOperationException(
+            $"no configuration source has the prefix '{name}'; spell it as in the call of AddEtcdConfiguration");
+    }
+
+    /// <summary>Gives <see cref="Load"/> a thread of its own to block, and the start's token and timeout.</summary>
+    public async Task StartHostAsync(IHost host, CancellationToken cancellationToken)
+    {
+        using var aborted = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        aborted.CancelAfter(StartupTimeout() ?? Timeout.InfiniteTimeSpan);
+        _startAborted = aborted.Token;
+        await Task.Factory.StartNew(
+            () => host.StartAsync(cancellationToken),
+            CancellationToken.None,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default).Unwrap().ConfigureAwait(false);
+    }
+
     // The host creates all hosted services before it starts one, and an IOptions that a constructor reads would keep
-    // its defaults for good. So this blocks, unless the lifetime has loaded the values.
+    // its defaults for good. So this runs as the first of them is created, where nothing can be awaited.
     private ConfigurationMonitor Load()
     {
+        foreach (var provider in Providers)
+        {
+            provider.Configure(services);
+        }
+
+        _ = StoreRegistration.PlainOf(services);
+        var loggers = services.GetService<ILoggerFactory>();
         var stopping = services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? default;
-        LoadAsync(stopping).GetAwaiter().GetResult();
+        using var aborted = CancellationTokenSource.CreateLinkedTokenSource(stopping, _startAborted);
+        Task.WhenAll(Providers.Select(provider => provider.AttachAsync(Store, loggers)))
+            .Observed().WaitAsync(aborted.Token).GetAwaiter().GetResult();
         return this;
     }
 
-    public Task LoadAsync(CancellationToken cancellationToken)
+    // A reference would force the whole hosting package on every application. The trimmer follows constant names.
+    private TimeSpan? StartupTimeout()
     {
-        _ = StoreRegistration.PlainOf(services);
-        var loggers = services.GetService<ILoggerFactory>();
-        return Task.WhenAll(Providers.Select(provider => provider.AttachAsync(Store, loggers)))
-            .Observed().WaitAsync(cancellationToken);
+        const string HostOptions = "Microsoft.Extensions.Hosting.HostOptions, Microsoft.Extensions.Hosting";
+        const string Name = $"Microsoft.Extensions.Options.IOptions`1[[{HostOptions}]], Microsoft.Extensions.Options";
+        return Type.GetType(Name) is { } service && services.GetService(service) is IOptions<object> options
+            ? Type.GetType(HostOptions)?.GetProperty("StartupTimeout")?.GetValue(options.Value) as TimeSpan?
+            : null;
     }
 
     private IEtcd Store() => services.GetService<IEtcd>() ?? throw new ConfigurationException(
         $"the configuration has no store: set {nameof(EtcdConfigurationSource)}.Endpoints, or call Services.AddEtcd");
-
-    /// <summary>The lifetime is all that the host awaits before it creates the hosted services.</summary>
-    private sealed class LoadingLifetime(IHostLifetime inner, IServiceProvider root) : IHostLifetime
-    {
-        public async Task WaitForStartAsync(CancellationToken cancellationToken)
-        {
-            await inner.WaitForStartAsync(cancellationToken).ConfigureAwait(false);
-            await root.GetRequiredService<ConfigurationMonitor>().LoadAsync(cancellationToken).ConfigureAwait(false);
-        }
-
-        public Task StopAsync(CancellationToken cancellationToken) => inner.StopAsync(cancellationToken);
-    }
 }

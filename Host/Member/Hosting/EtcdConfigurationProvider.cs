@@ -34,8 +34,6 @@ internal sealed class EtcdConfigurationProvider(EtcdConfigurationSource source, 
 
     /// <summary>Completes with null after the first listing, or with the error that rejected it.</summary>
     private readonly TaskCompletionSource<string?> _loaded = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly IConfigurationContent _content
-        = source.IsJsonDocument ? new ConfigurationDocument(source.DocumentKey) : new ConfigurationKeys(source.Prefix);
 
     /// <summary>The newest revision that is in the content, but not yet in the settings.</summary>
     private readonly Channel<long> _changed
@@ -48,7 +46,13 @@ internal sealed class EtcdConfigurationProvider(EtcdConfigurationSource source, 
     private volatile string? _outage;
     private List<(Bytes Key, string Reason)> _ignored = [];
     private ActorSystem? _system;
-    private bool _isStarted;
+    private IConfigurationContent _content = ContentOf(source);
+    private bool _isConfigured;
+
+    public bool IsStarted { get; private set; }
+
+    /// <summary>The name of the source's options: its prefix, as it was given.</summary>
+    public string Name => source.DocumentKey;
 
     /// <summary>Why the settings may differ from the store's, or null.</summary>
     public string? Problem
@@ -62,7 +66,7 @@ internal sealed class EtcdConfigurationProvider(EtcdConfigurationSource source, 
     public override void Load()
     {
         _ = _listAgain?.CancelAsync();
-        if (_isStarted || (source.Store is null && source.Endpoints is null))
+        if (IsStarted || (source.Store is null && source.Endpoints is null))
         {
             return;
         }
@@ -79,19 +83,35 @@ internal sealed class EtcdConfigurationProvider(EtcdConfigurationSource source, 
         }
     }
 
+    /// <summary>Applies the application's options, unless the source has loaded before there were any.</summary>
+    public EtcdConfigurationSource Configure(IServiceProvider services)
+    {
+        if (!IsStarted && !_isConfigured)
+        {
+            _isConfigured = true;
+            SharedOptions.Configure(services, Name, source, static _ => true);
+            (_content, _log) = (ContentOf(source), LoggerOf(source.LoggerFactory));
+        }
+
+        source.Validate();
+        return SharedOptions.Validate(services, Name, source);
+    }
+
     /// <summary>Supplies the application's loggers, and its store if the source has none.</summary>
     public Task AttachAsync(Func<IEtcd> etcd, ILoggerFactory? loggers)
     {
         if (_log is StandardErrorLogger && loggers is not null)
         {
             _log = LoggerOf(loggers);
-            if (_isStarted)
+            if (IsStarted)
             {
                 ReportStart();
             }
         }
 
-        return _isStarted ? Task.CompletedTask : StartAsync(etcd());
+        return IsStarted
+            ? Task.CompletedTask
+            : StartAsync(source.Endpoints is null ? source.Store ?? etcd() : Connect());
     }
 
     public void Dispose()
@@ -101,6 +121,9 @@ internal sealed class EtcdConfigurationProvider(EtcdConfigurationSource source, 
     }
 
     public override string ToString() => $"{nameof(EtcdConfigurationProvider)} for '{source.Prefix}'";
+
+    private static IConfigurationContent ContentOf(EtcdConfigurationSource source)
+        => source.IsJsonDocument ? new ConfigurationDocument(source.DocumentKey) : new ConfigurationKeys(source.Prefix);
 
     private static ILogger LoggerOf(ILoggerFactory? loggers)
         => loggers?.CreateLogger(typeof(EtcdConfigurationSource).FullName!) ?? new StandardErrorLogger();
@@ -121,7 +144,7 @@ internal sealed class EtcdConfigurationProvider(EtcdConfigurationSource source, 
 
     private async Task StartAsync(IEtcd etcd)
     {
-        _isStarted = true;
+        IsStarted = true;
         _ = Task.Run(() => FollowAsync(etcd, _stop.Token));
         _ = Task.Run(() => ReloadAsync(_stop.Token));
         await ((Task)_loaded.Task).WaitAsync(source.LoadTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -55,11 +55,20 @@ public sealed class EtcdConfigurationSource(string prefix) : IConfigurationSourc
     /// <exception cref="ConfigurationException">An option is invalid; the message names it.</exception>
     public IConfigurationProvider Build(IConfigurationBuilder builder)
     {
+        Validate();
+        return new EtcdConfigurationProvider(this, TimeProvider.System);
+    }
+
+    internal void Validate()
+    {
         var problem = LoadTimeout.TotalMilliseconds is < 0 or > int.MaxValue ? $"{nameof(LoadTimeout)} must be between zero and 24 days"
             : Endpoints is not null && string.IsNullOrWhiteSpace(Endpoints) ? $"{nameof(Endpoints)} is empty; leave it null to use the application's store"
             : Endpoints is not null && Store is not null ? $"{nameof(Store)} and {nameof(Endpoints)} are both set; set only one"
             : IsJsonDocument && DocumentKey is "" ? $"{nameof(IsJsonDocument)} needs a key, but the prefix is empty"
             : null;
-        return problem is null ? new EtcdConfigurationProvider(this, TimeProvider.System) : throw new ConfigurationException($"{nameof(EtcdConfigurationSource)}.{problem}");
+        if (problem is not null)
+        {
+            throw new ConfigurationException($"{nameof(EtcdConfigurationSource)}.{problem}");
+        }
     }
 }

@@ -85,7 +85,10 @@ public static class EtcdHostingExtensions
     /// Adds the keys below a prefix to the configuration, and reloads it when they change. Failures go to the
     /// application's log and to the health check <c>etcd-configuration</c>.
     /// </summary>
-    /// <remarks>The host's start waits for the values before it creates the hosted services.</remarks>
+    /// <remarks>
+    /// The host's start waits for the values before it creates the hosted services. Unless the callback sets endpoints
+    /// or a store, the source also takes the <see cref="EtcdConfigurationSource"/> options named after its prefix.
+    /// </remarks>
     /// <param name="prefix">With <c>config/</c>, the key <c>config/Shop/Tax</c> is the setting <c>Shop:Tax</c>.</param>
     /// <param name="configure">Sets the options. Without endpoints, the store is that of <c>AddEtcd</c>.</param>
     public static IHostApplicationBuilder AddEtcdConfiguration(
@@ -105,9 +108,16 @@ public static class EtcdHostingExtensions
     /// <exception cref="Akka.Configuration.ConfigurationException">An option is invalid; the message names it.</exception>
     public static AkkaConfigurationBuilder WithEtcdClustering(this AkkaConfigurationBuilder builder, Action<EtcdClusteringOptions>? configure = null)
     {
-        Trimming.Refuse(nameof(WithEtcdClustering));
         var options = new EtcdClusteringOptions();
         configure?.Invoke(options);
+        return builder.WithEtcdClustering(options);
+    }
+
+    /// <summary>Like the overload with a callback, for existing options, such as those of <c>IOptions</c>.</summary>
+    public static AkkaConfigurationBuilder WithEtcdClustering(
+        this AkkaConfigurationBuilder builder, EtcdClusteringOptions options)
+    {
+        Trimming.Refuse(nameof(WithEtcdClustering));
         options.Apply(builder);
         return builder;
     }
@@ -130,6 +140,13 @@ public static class EtcdHostingExtensions
     {
         var options = new EtcdDiscoveryOptions();
         configure?.Invoke(options);
+        return builder.WithEtcdDiscovery(options);
+    }
+
+    /// <summary>Like the overload with a callback, for existing options, such as those of <c>IOptions</c>.</summary>
+    public static AkkaConfigurationBuilder WithEtcdDiscovery(
+        this AkkaConfigurationBuilder builder, EtcdDiscoveryOptions options)
+    {
         options.Apply(builder);
         return builder;
     }

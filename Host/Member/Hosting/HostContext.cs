@@ -6,7 +6,7 @@ namespace ActorEtcd.Host.Member.Hosting;
 /// <summary>What the registrations, elections and locks of one host share.</summary>
 internal sealed class HostContext
 {
-    /// <summary>Raised when the first of them learns that the host stops.</summary>
+    /// <summary>Raised as soon as the host stops.</summary>
     public event Action? Stopping;
 
     /// <summary>Tells this run of the application from the next one at its address.</summary>

@@ -1,6 +1,5 @@
 using ActorEtcd.Client;
 using Akka.Actor;
-using Akka.Configuration;
 using Akka.DependencyInjection;
 using Akka.Event;
 using Microsoft.Extensions.Options;
@@ -9,7 +8,7 @@ namespace ActorEtcd.Host.Member.Hosting;
 
 /// <summary>
 /// <c>WithEtcd</c> has no access to the services. A test that redirects the store with <c>Configure</c> would thus
-/// write to the production cluster.
+/// write to the production cluster without a warning.
 /// </summary>
 internal static class IgnoredOptions
 {
@@ -29,13 +28,9 @@ internal static class IgnoredOptions
             return;
         }
 
-        if (Differs("akka.etcd.endpoints", options.Endpoints))
-        {
-            throw new ConfigurationException(Problem);
-        }
-
-        // An application may derive its directory from the configured one, and must keep starting.
-        if (Differs("akka.etcd.data-directory", options.DataDirectory))
+        // An application may derive its store from the configured one, and must keep starting.
+        if (Differs("akka.etcd.endpoints", options.Endpoints)
+            || Differs("akka.etcd.data-directory", options.DataDirectory))
         {
             Logging.GetLogger(system, "etcd").Warning(Problem);
         }

@@ -27,32 +27,8 @@ internal sealed class SharedOptionsFactory<
     private T Create(string name, Func<IConfigureOptions<T>, bool> applies)
     {
         var options = new T();
-        var hasName = name != Options.DefaultName;
-        foreach (var setup in services.GetServices<IConfigureOptions<T>>().Where(applies))
-        {
-            // A set-up whose name is null applies to any name, and must not run twice.
-            setup.Configure(options);
-            if (hasName && setup is IConfigureNamedOptions<T> named and not ConfigureNamedOptions<T> { Name: null })
-            {
-                named.Configure(name, options);
-            }
-        }
-
-        foreach (var setup in services.GetServices<IPostConfigureOptions<T>>())
-        {
-            setup.PostConfigure(Options.DefaultName, options);
-            if (hasName && setup is not PostConfigureOptions<T> { Name: null })
-            {
-                setup.PostConfigure(name, options);
-            }
-        }
-
-        var failures = (
-            from validator in services.GetServices<IValidateOptions<T>>()
-            from applied in new[] { Options.DefaultName, name }
-            from failure in validator.Validate(applied, options).Failures ?? []
-            select failure).Distinct().ToArray();
-        return failures.Length == 0 ? options : throw new OptionsValidationException(name, typeof(T), failures);
+        SharedOptions.Configure(services, name, options, applies);
+        return SharedOptions.Validate(services, name, options);
     }
 
     private sealed class Call(string name, Action<T>? configure) : ConfigureNamedOptions<T>(name, configure);

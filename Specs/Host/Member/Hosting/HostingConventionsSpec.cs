@@ -1,9 +1,14 @@
+using System.Net;
+using System.Net.Sockets;
 using ActorEtcd.Client;
 using ActorEtcd.Host.Member.Hosting;
 using ActorEtcd.Specs.Host.Member.Embedding;
+using ActorEtcd.Specs.Host.ServiceDiscovery;
 using ActorEtcd.Specs.Support;
+using Akka.Configuration;
 using Akka.Hosting;
 using Medallion.Threading;
+using Microsoft.AspNetCore.TestHost;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -201,22 +206,128 @@ public sealed class HostingConventionsSpec : IDisposable
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => start);
     }
 
-    [Fact]
-    public async Task Akka_client_that_ignores_the_configured_store_is_refused()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Start_under_another_lifetime_ends_at_its_token_or_timeout(bool hasTimeout)
     {
-        _builder.Services.AddAkka("shop", akka => akka.WithEtcd(etcd => etcd.Endpoints = _down))
-            .Configure<EtcdOptions>(etcd => etcd.DataDirectory = _data.Path);
+        var builder = WebHosts.NewBuilder();
+        builder.AddEtcdConfiguration("config/").Services.AddEtcd(etcd => etcd.Endpoints = _down).Configure<HostOptions>(
+            host => host.StartupTimeout = hasTimeout ? TimeSpan.FromMilliseconds(200) : Timeout.InfiniteTimeSpan);
+        builder.WebHost.UseTestServer();
+        using var cancel = new CancellationTokenSource();
+        var loading = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        builder.Services.Configure<EtcdOptions>(_ => loading.SetResult());
+        await using var app = builder.Build();
 
-        var refusal = await Assert.ThrowsAnyAsync<Exception>(() => _builder.RunAsync());
+        var start = app.StartAsync(hasTimeout ? default : cancel.Token);
+        await Task.WhenAny(loading.Task, start);
+        await cancel.CancelAsync();
 
-        Assert.Contains("IOptions<EtcdOptions>", refusal.Message, StringComparison.Ordinal);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => start);
+    }
+
+    [Fact]
+    public async Task Configuration_source_takes_the_options_named_after_its_prefix()
+    {
+        await using var store = Application.Start(_data);
+        await store.Etcd.PutAsync("shop.json", """{"Currency":"EUR"}""");
+        await store.Etcd.PutAsync("config/Tax", "7");
+        Set("source:IsJsonDocument=true");
+        _builder.AddEtcdConfiguration("config/").AddEtcdConfiguration("shop.json").Services
+            .Configure<EtcdConfigurationSource>(all => all.Store = store.Etcd)
+            .AddOptions<EtcdConfigurationSource>("shop.json").BindConfiguration("source").ValidateOnStart();
+
+        await _builder.RunAsync(services =>
+        {
+            Assert.Equal(("EUR", "7"), (_builder.Configuration["Currency"], _builder.Configuration["Tax"]));
+            Assert.Equal("config/", services.GetRequiredService<IOptions<EtcdConfigurationSource>>().Value.Prefix);
+            return Task.CompletedTask;
+        });
+    }
+
+    [Theory]
+    [InlineData("LoadTimeout=-1", "EtcdConfigurationSource.LoadTimeout")]
+    [InlineData("Optional=true", "own rule")]
+    [InlineData("Endpoints=URL LoadTimeout=0", "could not be loaded from Endpoints")]
+    public async Task Bound_option_of_a_configuration_source_can_fail_the_start(string settings, string expected)
+    {
+        Set(settings.Replace("URL", _down));
+        _builder.AddEtcdConfiguration("config/").Services.AddOptions<EtcdConfigurationSource>()
+            .Bind(_builder.Configuration).Validate(static source => !source.Optional, "own rule");
+
+        Assert.Matches(expected, (await Assert.ThrowsAnyAsync<Exception>(() => _builder.RunAsync())).Message);
+    }
+
+    [Theory]
+    [InlineData("clustering:Lease:Prefix", "akka.etcd.coordination.prefix")]
+    [InlineData("clustering:Discovery:Prefix", "akka.discovery.etcd.prefix")]
+    [InlineData("lease:Prefix", "akka.etcd.coordination.prefix")]
+    [InlineData("discovery:Prefix", "akka.discovery.etcd.prefix")]
+    [InlineData("persistence:Prefix", "akka.persistence.journal.etcd.prefix")]
+    [InlineData("journal:Prefix", "akka.persistence.journal.etcd.prefix")]
+    [InlineData("snapshots:Prefix", "akka.persistence.snapshot-store.etcd.prefix")]
+    public void Bound_akka_option_reaches_the_actor_system(string option, string key)
+    {
+        Set($"{option}=/bound/");
+        using var services = AddAkkaWithBoundOptions().BuildServiceProvider();
+
+        var config = services.GetRequiredService<AkkaConfigurationBuilder>().Configuration.Value;
+
+        Assert.Equal("/bound/", config.GetString(key));
+    }
+
+    [Theory]
+    [InlineData("clustering:Lease:RetryInterval=0", "EtcdLeaseOptions.RetryInterval")]
+    [InlineData("discovery:TimeToLive=10", "EtcdDiscoveryOptions.TimeToLive")]
+    public async Task Invalid_bound_akka_option_fails_the_start(string setting, string expected)
+    {
+        Set(setting);
+        AddAkkaWithBoundOptions();
+
+        Assert.Matches(expected, (await Assert.ThrowsAsync<ConfigurationException>(() => _builder.RunAsync())).Message);
+    }
+
+    [Fact]
+    public async Task Busy_peer_port_is_named_without_akka_terms()
+    {
+        using var log = new RecordedLog();
+        using var other = new TcpListener(IPAddress.Loopback, new Uri(_down).Port);
+        other.Start();
+        _builder.Services.AddSingleton<ILoggerFactory>(log)
+            .AddEtcd(etcd => (etcd.DataDirectory, etcd.InitialCluster) = (_data.Path, $"default={_down}"));
+
+        var failure = await Assert.ThrowsAsync<SocketException>(() => _builder.RunAsync());
+
+        Assert.Matches($"^cannot listen for peers on {other.LocalEndpoint}", failure.Message);
+        Assert.All(
+            log.Lines.Where(static line => line.Level > LogLevel.Debug),
+            line => Assert.DoesNotMatch(AkkaTerms, line.Text.Replace(_data.Path, "", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public async Task Akka_client_that_ignores_the_configured_store_starts_with_a_warning()
+    {
+        using var log = new RecordedLog();
+        _builder.Services.AddSingleton<ILoggerFactory>(log)
+            .Configure<EtcdOptions>(etcd => etcd.DataDirectory = _data.Path)
+            .AddAkka("shop", akka => akka.WithEtcd(etcd => etcd.Endpoints = _down)
+                .ConfigureLoggers(static loggers => loggers.ClearLoggers().AddLoggerFactory()));
+
+        await _builder.RunAsync(
+            _ => TestHosts.UntilAsync("the warning", () => log.Has(LogLevel.Warning, "IOptions<EtcdOptions>")));
     }
 
     [Fact]
     public Task Akka_client_takes_the_configured_options()
     {
-        _builder.Services.Configure<EtcdOptions>(etcd => etcd.Endpoints = _down).AddAkka(
-            "shop", static (akka, root) => akka.WithEtcd(root.GetRequiredService<IOptions<EtcdOptions>>().Value));
+        Set($"Etcd:Endpoints={_down}");
+        var builder = _builder;
+
+        builder.Services.Configure<EtcdOptions>(builder.Configuration.GetSection("Etcd"));
+        builder.Services.AddAkka("shop", (akka, services) =>
+            akka.WithEtcd(services.GetRequiredService<IOptions<EtcdOptions>>().Value));
+
         _builder.Services.AddHealthChecks();
         return _builder.RunAsync(static async services => Assert.Equal("etcd Unhealthy", await HealthAsync(services)));
     }
@@ -272,6 +383,27 @@ public sealed class HostingConventionsSpec : IDisposable
         Assert.All(report.Entries.Values, static entry => Assert.DoesNotMatch(AkkaTerms, entry.Description));
         return string.Join(", ", report.Entries.Select(static check =>
             $"{check.Key} {check.Value.Status} {string.Concat(check.Value.Tags.Except(["akka"]))}".Trim()));
+    }
+
+    private IServiceCollection AddAkkaWithBoundOptions()
+    {
+        return _builder.Services
+            .Configure<EtcdClusteringOptions>(_builder.Configuration.GetSection("clustering"))
+            .Configure<EtcdLeaseOptions>(_builder.Configuration.GetSection("lease"))
+            .Configure<EtcdDiscoveryOptions>(_builder.Configuration.GetSection("discovery"))
+            .Configure<EtcdPersistenceOptions>(_builder.Configuration.GetSection("persistence"))
+            .Configure<EtcdJournalOptions>(_builder.Configuration.GetSection("journal"))
+            .Configure<EtcdSnapshotOptions>(_builder.Configuration.GetSection("snapshots"))
+            .AddAkka("shop", static (akka, root) => akka
+                .WithEtcdClustering(Of<EtcdClusteringOptions>(root))
+                .WithEtcdLease(Of<EtcdLeaseOptions>(root))
+                .WithEtcdDiscovery(Of<EtcdDiscoveryOptions>(root))
+                .WithEtcdPersistence(Of<EtcdJournalOptions>(root), Of<EtcdSnapshotOptions>(root))
+                .WithEtcdPersistence(Of<EtcdPersistenceOptions>(root)));
+
+        static T Of<T>(IServiceProvider root)
+            where T : class
+            => root.GetRequiredService<IOptions<T>>().Value;
     }
 
     private void Set(string settings, string section = "") => _builder.Configuration.AddInMemoryCollection(
