@@ -15,6 +15,8 @@ internal sealed class AdvertisedAddresses
 
     private readonly MachineAddresses _machine;
     private readonly EndpointRecord[] _listeners;
+    private readonly EndpointRecord[] _bound;
+    private readonly string _owner;
     private readonly IPNetwork? _subnet;
     private readonly string? _host;
     private bool _hadNetwork;
@@ -27,11 +29,13 @@ internal sealed class AdvertisedAddresses
         _subnet = options.Subnet is null ? null : IPNetwork.Parse(options.Subnet);
         _host = options.Host is null ? null : ParseHost(options.Host);
         (IsInMemory, var bound) = WebServerOf(services);
+        _listeners = options.Urls.Count > 0 ? [.. InSubnet(options.Urls)] : Choose([.. InSubnet(bound)]);
+        _owner = owner;
 
-        // A given host may be a proxy that several services share.
-        _listeners = options.Urls.Count > 0
-            ? [.. InSubnet(options.Urls).Select(url => url.IsWildcard ? url with { Owner = owner } : url)]
-            : [.. Choose([.. InSubnet(bound)]).Select(url => url with { Owner = owner })];
+        // Without a web server, a wildcard stands for a listener of the application's own.
+        _bound = bound.Count > 0 || IsInMemory
+            ? [.. bound.Select(ParseUrl).OfType<EndpointRecord>()]
+            : [.. _listeners.Where(static url => url.IsWildcard)];
     }
 
     /// <summary>Whether the web server is that of <c>WebApplicationFactory</c>.</summary>
@@ -89,11 +93,17 @@ internal sealed class AdvertisedAddresses
     private EndpointRecord? Advertise(EndpointRecord listener)
     {
         var host = _host ?? (listener.IsWildcard ? LocalHost(allowsV6: listener.Host == "[::]") : listener.Host);
-        var mayBeShared = _host is not null && !IsOfMachine(_host);
-        return host is null ? null : listener with { Host = host, Owner = mayBeShared ? null : listener.Owner };
+        var address = host is null ? null : listener with { Host = host };
+        return address is not null && IsBound(address) ? address with { Owner = _owner } : address;
     }
 
-    private bool IsOfMachine(string host) => IPAddress.TryParse(host, out var given) && _machine.List().Contains(given);
+    // Any other address may be that of a proxy, which several services share.
+    private bool IsBound(EndpointRecord address) => _bound.Any(listener => listener.Port == address.Port
+        && (listener.IsWildcard ? IsOfMachine(address) : listener.Host == address.Host));
+
+    private bool IsOfMachine(EndpointRecord address) => address.IsLoopback
+        || address.Host.Equals(Dns.GetHostName(), StringComparison.OrdinalIgnoreCase)
+        || (IPAddress.TryParse(address.Host, out var given) && _machine.List().Contains(given));
 
     private string? LocalHost(bool allowsV6)
     {

@@ -49,6 +49,10 @@ internal sealed record EndpointRecord(string? Scheme, string Host, int Port)
             : null;
     }
 
+    /// <summary>A key for the log. Any client of the store may have chosen it.</summary>
+    public static string Printable(string key)
+        => string.Concat(key.Select(static letter => char.IsControl(letter) ? '?' : letter));
+
     public string KeyBelow(string target) => Scheme is null ? $"{target}/{Address}" : $"{target}/{Scheme}/{Address}";
 
     public string ToJson()

@@ -27,6 +27,7 @@ public static class EtcdServiceDiscoveryExtensions
 
         var optionsOf = SharedOptionsFactory<EtcdRegistrationOptions>.AddTo(services, name, configure);
         HostContext.AddTo(services);
+        HostDecorator.AddTo(services);
         return services.AddSingleton<IValidateOptions<EtcdRegistrationOptions>>(new RegistrationValidator(name))
             .AddSingleton<IHostedService>(provider =>
             {

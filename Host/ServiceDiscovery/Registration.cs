@@ -13,6 +13,7 @@ internal sealed class Registration(
     private FollowedHealth? _health;
     private EndpointRecord[] _addresses = [];
     private bool _mayHaveCallers;
+    private bool _mayHavePredecessors;
     private IEtcdKeptLease? _newest;
 
     /// <summary>
@@ -46,7 +47,7 @@ internal sealed class Registration(
         if (!wanted.SequenceEqual(_addresses))
         {
             await WithdrawAsync().ConfigureAwait(false);
-            _addresses = wanted;
+            (_addresses, _mayHavePredecessors) = (wanted, true);
         }
 
         if (problem is not null)
@@ -103,6 +104,14 @@ internal sealed class Registration(
     /// <summary>Writes the keys, and returns when they must be written again.</summary>
     private async Task HoldAsync(CancellationToken stop)
     {
+        // Only once, or two machines with the same private address would delete each other's keys without end.
+        if (_mayHavePredecessors)
+        {
+            await new Predecessors(etcd, KeyNames.Folder(options.Prefix), target, Log).DeleteAsync(_addresses, stop)
+                .ConfigureAwait(false);
+            _mayHavePredecessors = false;
+        }
+
         if (_newest is null || _newest.Lost.IsCancellationRequested)
         {
             _newest = await etcd.GrantLeaseAsync(options.TimeToLive, stop).ConfigureAwait(false);

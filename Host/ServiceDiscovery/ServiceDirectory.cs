@@ -126,7 +126,7 @@ internal sealed partial class ServiceDirectory : RetryingService
             else
             {
                 ServiceOf(name).Remove(key, _updates);
-                var printable = string.Concat(key.Select(static letter => char.IsControl(letter) ? '?' : letter));
+                var printable = EndpointRecord.Printable(key);
                 Log.LogWarning("skipped '{Key}': its value must be JSON whose Addr is a host and a port", printable);
             }
         }
@@ -144,7 +144,7 @@ internal sealed partial class ServiceDirectory : RetryingService
         {
             foreach (var (name, service) in _services)
             {
-                service.Forget(removedUpTo: canRegister ? _updatesAtSweep : 0);
+                service.Settle(upTo: canRegister ? _updatesAtSweep : 0);
 
                 // Composite tokens release their callbacks only at a signal. This also stands in for the resolver's
                 // polling of other providers, which our token turns off.

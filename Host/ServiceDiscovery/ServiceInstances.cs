@@ -34,9 +34,12 @@ internal sealed class ServiceInstances(ServiceInstances.Claims claims)
 
     public void Put(string key, EndpointRecord address, long update, long revision)
     {
+        // A service that registers again after an outage is no successor of those that shared its address before.
+        var rivals = claims.Edit(address);
+        var former = rivals.Find(rival => rival.Service == this && rival.Address == address && !rival.IsTaken);
         Drop(key);
-        _entries[key] = new Entry(this, address, (update, revision));
-        claims.Edit(address).Add(_entries[key]);
+        _entries[key] = new Entry(this, address, (update, revision)) { ArrivedAt = former?.ArrivedAt ?? update };
+        rivals.Add(_entries[key]);
         Signal();
     }
 
@@ -46,23 +49,26 @@ internal sealed class ServiceInstances(ServiceInstances.Claims claims)
         {
             entry.RemovedAt = update;
             claims.Edit(entry.Address);
-            if (entry.IsTaken)
-            {
-                // It would reappear if its successor were forgotten first.
-                Drop(key);
-            }
-
             Signal();
         }
     }
 
     public void RemoveAll(long update) => _entries.Keys.ToList().ForEach(key => Remove(key, update));
 
-    public void Forget(long removedUpTo)
+    /// <summary>Forgets old removals, and notes that the registered instances were alive at that update.</summary>
+    /// <param name="upTo">An update since which instances have had time to register again, or to expire.</param>
+    public void Settle(long upTo)
     {
-        foreach (var (key, _) in _entries.Where(entry => entry.Value.RemovedAt <= removedUpTo))
+        foreach (var (key, entry) in _entries)
         {
-            Drop(key);
+            if (!entry.IsRemoved)
+            {
+                entry.AliveAt = Math.Max(entry.AliveAt, upTo);
+            }
+            else if (entry.RemovedAt <= upTo)
+            {
+                Drop(key);
+            }
         }
     }
 
@@ -103,7 +109,8 @@ internal sealed class ServiceInstances(ServiceInstances.Claims claims)
                 var rivals = _byAddress[address];
                 foreach (var entry in rivals)
                 {
-                    var isTaken = rivals.Exists(entry.YieldsTo);
+                    // A removed entry must not reappear when its successor is forgotten.
+                    var isTaken = entry is { IsRemoved: true, IsTaken: true } || rivals.Exists(entry.YieldsTo);
                     if (entry.IsTaken != isTaken)
                     {
                         entry.IsTaken = isTaken;
@@ -127,20 +134,28 @@ internal sealed class ServiceInstances(ServiceInstances.Claims claims)
 
         public EndpointRecord Address => address;
 
-        public (long Update, long Revision) PutAt => putAt;
+        public (long Update, long Revision) PutAt { get; } = putAt;
+
+        /// <summary>The update since which its service has had this address.</summary>
+        public long ArrivedAt { get; init; }
+
+        /// <summary>The last update at which its instance is taken to have run.</summary>
+        public long AliveAt { get; set; } = putAt.Update;
+
+        public bool IsRemoved => RemovedAt != Never;
 
         public long RemovedAt { get; set; } = Never;
 
         public bool IsTaken { get; set; }
 
-        // One process may register several names, and only the owner tells that from a crashed predecessor whose
-        // lease has not expired yet. A successor that has withdrawn may still listen.
+        // A successor deletes the entries of crashed instances, but may lack the permission. Without owners, only the
+        // fallback yields, and not to a service that it has run beside: the two may share a proxy.
         public bool YieldsTo(Entry other)
         {
             var areOwnersKnown = Address.Owner is not null && other.Address.Owner is not null;
             return areOwnersKnown
                 ? Address.Owner != other.Address.Owner && other.PutAt.CompareTo(PutAt) > 0
-                : other.RemovedAt > RemovedAt;
+                : IsRemoved && other.ArrivedAt > AliveAt;
         }
     }
 }

@@ -46,10 +46,14 @@ public sealed class AdvertisedAddressesSpec
     }
 
     [Theory]
-    [InlineData("http://*:80", "us")]
-    [InlineData("http://proxy.test", null)]
-    public void Given_url_has_an_owner_only_if_it_is_local(string url, string? owner)
-        => Assert.Equal(owner, Assert.Single(Advertised("", new() { Urls = { url } })).Owner);
+    [InlineData("", "http://*:80", "us")]
+    [InlineData("", "http://proxy.test", null)]
+    [InlineData("http://[::]:1", "http://*:80", null)]
+    [InlineData("http://[::]:1", "http://127.0.0.1:1", "us")]
+    [InlineData("http://192.0.2.1:1", "http://192.0.2.1:1", "us")]
+    [InlineData("http://127.0.0.1:1", "http://192.0.2.1:1", null)]
+    public void Given_url_has_an_owner_only_if_it_is_bound(string bound, string url, string? owner)
+        => Assert.Equal(owner, Assert.Single(Advertised(bound, new() { Urls = { url } })).Owner);
 
     [Theory]
     [InlineData("192.0.2.1", "us")]
@@ -80,7 +84,7 @@ public sealed class AdvertisedAddressesSpec
         var builder = WebHosts.NewBuilder();
         builder.Services.AddSingleton(machine ?? MachineAddresses.OfInterfaces);
         using var app = builder.Build();
-        Array.ForEach(bound.Split(), app.Urls.Add);
+        Array.ForEach(bound.Split(' ', StringSplitOptions.RemoveEmptyEntries), app.Urls.Add);
         return new AdvertisedAddresses(app.Services, options, owner: "us").Current();
     }
 }

@@ -193,6 +193,49 @@ public sealed class EndpointProviderSpec : IAsyncLifetime, IDisposable
         Assert.Equal("", await FoundAsync());
     }
 
+    [Theory]
+    [InlineData(true, "cart", "basket")]
+    [InlineData(false, "cart", "basket")]
+    [InlineData(false, "basket", "cart")]
+    public async Task Services_that_share_an_address_keep_it_through_an_outage(bool isListed, string first, string last)
+    {
+        await (isListed ? ListAsync(Put("cart/1", "a:1"), Put("basket/1", "a:1")) : ListAsync(Put("cart/1", "a:1")));
+        await ChangeAsync(Put("basket/1", "a:1"));
+        _time.Advance(isListed ? TimeSpan.Zero : 2 * Minute);
+
+        foreach (var change in new[] { Deleted($"{first}/1"), Deleted($"{last}/1"), Put($"{last}/2", "a:1") })
+        {
+            await ChangeAsync(change);
+            Assert.Equal(("http://a:1/", "http://a:1/"), (await FoundAsync(), await FoundAsync("http://basket")));
+        }
+    }
+
+    [Fact]
+    public async Task Instance_that_expires_soon_after_another_service_has_come_is_no_fallback()
+    {
+        await ListAsync(Put("cart/1", "a:1"));
+        await ChangeAsync(Put("basket/1", "a:1"));
+        await ChangeAsync(Deleted("basket/1"));
+        _time.Advance(Minute);
+
+        await ChangeAsync(Deleted("cart/1"));
+
+        Assert.Equal("", await FoundAsync());
+        _time.Advance(Minute);
+        await ChangeAsync(Put("other/1", "b:1"));
+        Assert.Equal("", await FoundAsync());
+    }
+
+    [Fact]
+    public async Task Service_that_takes_its_address_back_is_a_successor_again()
+    {
+        await ListAsync(Put("basket/1", "a:1"));
+        await ListAsync(Put("cart/1", "a:1"));
+        await ListAsync(Put("basket/1", "a:1"));
+
+        Assert.Equal("", await FoundAsync());
+    }
+
     [Fact]
     public async Task Successor_with_a_lower_revision_after_a_restore_is_found()
     {
@@ -261,6 +304,8 @@ public sealed class EndpointProviderSpec : IAsyncLifetime, IDisposable
     }
 
     private static EtcdEvent Put(string key, string address) => Raw(key, $$"""{"Op":0,"Addr":"{{address}}"}""");
+
+    private static EtcdEvent Deleted(string key) => Raw(key, "") with { IsDelete = true };
 
     private static EtcdEvent Raw(string key, string value)
         => new(IsDelete: false, new EtcdEntry($"services/{key}", value, 1, 1, 1, default));

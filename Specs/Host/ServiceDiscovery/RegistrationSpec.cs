@@ -2,6 +2,7 @@ using System.Net;
 using ActorEtcd.Client;
 using ActorEtcd.Host.Member.Hosting;
 using ActorEtcd.Host.ServiceDiscovery;
+using ActorEtcd.Messages;
 using ActorEtcd.Specs.Host.Member.Api;
 using ActorEtcd.Specs.Host.Member.Embedding;
 using ActorEtcd.Specs.Host.Member.Hosting;
@@ -184,6 +185,73 @@ public sealed class RegistrationSpec(ContractStore.Embedded store) : IClassFixtu
         await Task.WhenAll(Task.Run(lifetime.StopApplication), withdrawal);
     });
 
+    [Fact]
+    public Task Later_service_that_blocks_the_stop_does_not_delay_the_withdrawal()
+    {
+        var builder = Builder();
+        builder.Services.AddHostedService(_ => new SlowToStop(() => RegisteredAsync()));
+        return builder.RunAsync(_ => RegisteredAsync(Address));
+    }
+
+    [Fact]
+    public async Task Successor_deletes_only_the_entries_of_other_processes_at_its_address()
+    {
+        var (builder, context) = (OwnerBuilder(), new HostContext());
+        builder.Services.AddSingleton(context);
+        await PutAsync("crashed", owner: "other");
+        await PutAsync("go");
+        await PutAsync("neighbour", port: 2);
+        await PutAsync("own", context.Id);
+        await Etcd.PutAsync($"{_prefix}/old/static", $$"""{"Addr":"{{Address}}"}""");
+
+        await builder.RunAsync(_ => RegisteredAsync(Address, "neighbour", "own", "static"));
+
+        await RegisteredAsync("neighbour", "own", "static");
+    }
+
+    [Fact]
+    public Task Instance_that_writes_its_key_again_deletes_nothing() => OwnerBuilder().RunAsync(async _ =>
+    {
+        await RegisteredAsync(Address);
+        await PutAsync("alive", owner: "other");
+
+        Assert.True(await Etcd.DeleteAsync($"{_prefix}/cart/http/{Address}"));
+
+        await RegisteredAsync(Address, "alive");
+    });
+
+    [Fact]
+    public async Task Instance_behind_a_proxy_deletes_nothing()
+    {
+        await PutAsync("proxy", owner: "other");
+
+        await Builder().RunAsync(_ => RegisteredAsync(Address, "proxy"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Entry_that_has_moved_or_may_not_be_deleted_stays_beside_the_registration(bool isDenied)
+    {
+        await PutAsync("go");
+        var builder = OwnerBuilder();
+        builder.Services.AddSingleton<IEtcd>(new InterceptedDeletion(
+            Etcd, () => isDenied ? throw new EtcdException(EtcdError.PermissionDenied) : PutAsync("go", port: 2)));
+
+        await builder.RunAsync(_ => RegisteredAsync(Address, "go"));
+    }
+
+    private Task<LeaseId> PutAsync(string instance, string? owner = null, int port = 1) => Etcd.PutExpiringAsync(
+        $"{_prefix}/old/{instance}", new EndpointRecord(null, "127.0.0.1", port) { Owner = owner }.ToJson(), Hour);
+
+    /// <summary>An application that has <see cref="Address"/> to itself.</summary>
+    private HostApplicationBuilder OwnerBuilder()
+    {
+        var builder = Builder("http://*:1");
+        builder.Services.AddSingleton(new MachineAddresses(static () => []));
+        return builder;
+    }
+
     private HostApplicationBuilder Builder(string url = $"http://{Address}")
     {
         var builder = TestHosts.NewBuilder();
@@ -220,6 +288,29 @@ public sealed class RegistrationSpec(ContractStore.Embedded store) : IClassFixtu
         {
             job.Begun.TrySetResult();
             return job.End.Task;
+        }
+    }
+
+    private sealed class SlowToStop(Func<Task> stopping) : BackgroundService, IHostedLifecycleService
+    {
+        public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StoppingAsync(CancellationToken cancellationToken) => stopping();
+
+        public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.CompletedTask;
+    }
+
+    private sealed class InterceptedDeletion(Etcd inner, Func<Task> before) : DelegatingEtcd(inner)
+    {
+        public override async Task<EtcdTransactionResult> CommitAsync(
+            TxnRequest request, CancellationToken cancellationToken = default)
+        {
+            await (request.Success is [DeleteRangeRequest] ? before() : Task.CompletedTask);
+            return await base.CommitAsync(request, cancellationToken);
         }
     }
 
