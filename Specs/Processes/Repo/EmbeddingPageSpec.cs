@@ -18,7 +18,10 @@ public sealed partial class EmbeddingPageSpec
     [InlineData("docs/embedding/applications.md", "Specs/Host/Repo/ApplicationsPageSpec.cs")]
     [InlineData("docs/embedding/aspire.md", "Host/Samples/CartAppHost/AppHost.cs")]
     [InlineData("docs/embedding/embedding.md", "Specs/Processes/Repo/EmbeddingPageSpec.cs")]
-    [InlineData("docs/embedding/hosting.md", "Specs/Processes/Repo/HostingPageSpec.cs")]
+    [InlineData(
+        "docs/embedding/hosting.md",
+        "Specs/Processes/Repo/HostingPageSpec.cs",
+        "Specs/Host/Member/Hosting/HostingConventionsSpec.cs")]
     [InlineData("docs/embedding/journal-migration.md", "Specs/Processes/Host/Member/AkkaPersistence/Sql/SqlOracleSpec.cs")]
     [InlineData("docs/embedding/persistence.md", "Specs/Host/Member/AkkaPersistence/PluginApplicationSpec.cs")]
     [InlineData("docs/embedding/remote.md", "Specs/Processes/Host/Member/Api/TwentyInstancesSpec.cs")]
