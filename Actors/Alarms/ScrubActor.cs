@@ -18,6 +18,9 @@ namespace ActorEtcd.Alarms;
 /// </summary>
 internal sealed class ScrubActor : UntypedActor, IWithTimers
 {
+    /// <summary>How many times faster it reads while there are segments that the start did not verify.</summary>
+    private const int FirstPassSpeedup = 8;
+
     /// <summary>The pause before each pass over the segments.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(5);
 
@@ -147,7 +150,8 @@ internal sealed class ScrubActor : UntypedActor, IWithTimers
         }
 
         _counters.CountVerified(verified.Length);
-        Next(TimeSpan.FromSeconds((double)verified.Length / _bytesPerSecond));
+        var speedup = _storage.HasUnverified ? FirstPassSpeedup : 1;
+        Next(TimeSpan.FromSeconds((double)verified.Length / _bytesPerSecond / speedup));
     }
 
     private void Next(TimeSpan after) => Timers.StartSingleTimer(nameof(Due), Due.Instance, after);

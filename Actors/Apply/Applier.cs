@@ -56,15 +56,10 @@ internal sealed class Applier : ILeaseSet
 
         _store = open(this);
         _standby = new StandbyStore(_store, new StandbyLeases(_leases, _leaseChanges), _auth) { State = state.Standby };
-        _store.SetQuotas(state.Quotas);
+        _store.RestoreQuotasAndLeases(state.Quotas, _leases.Count > 0 ? _leases.Attach : null);
         if (state.Standby is not null || !state.Quotas.IsEmpty)
         {
             _store.Publish(_store.View.AppliedIndex, _store.View.AppliedTerm);
-        }
-
-        if (_leases.Count > 0)
-        {
-            _store.VisitLeasedKeys(_leases.Attach);
         }
     }
 

@@ -98,7 +98,7 @@ public sealed record EtcdSettings
 
     public IReadObserver Reads { get; init; } = SilentReadObserver.Instance;
 
-    /// <summary>The rate at which the scrubber verifies sealed segments.</summary>
+    /// <summary>The rate at which the scrubber verifies sealed segments. Its first pass may be faster.</summary>
     public long ScrubBytesPerSecond { get; init; } = 4L * 1024 * 1024;
 
     /// <summary>The etcd version that this member publishes.</summary>

@@ -15,7 +15,7 @@ internal sealed record OpenState(CheckpointManifest Manifest, bool IsStart) : IN
 /// <summary>The state is in memory. The receiver owns the applier from here on.</summary>
 internal sealed record StateOpened(Applier Applier, CheckpointManifest Manifest) : INodeMessage;
 
-/// <summary>Opens stores from checkpoints, which reads whole segments and so belongs on the disk dispatcher.</summary>
+/// <summary>Opens stores from checkpoints, which reads many files and so belongs on the disk dispatcher.</summary>
 internal sealed class StateOpenerActor(EtcdSettings settings) : UntypedActor
 {
     public static Props Props(EtcdSettings settings)

@@ -10,13 +10,17 @@ namespace ActorEtcd.Store;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface ISegmentStorage
 {
+    /// <summary>Whether <see cref="Open"/> has left verifying some segments to <see cref="VerifyNext"/>.</summary>
+    internal bool HasUnverified => false;
+
     /// <summary>A new, empty segment to append to.</summary>
     Segment Create(int capacity);
 
     /// <summary>
     /// Opens and verifies a segment, truncated to the manifest's length. A larger capacity makes it appendable. It always returns a new
     /// object, because readers of a store that is being replaced still use the old one. Throws <see cref="SegmentCorruptedException"/>
-    /// and <see cref="SegmentUnreadableException"/>.
+    /// and <see cref="SegmentUnreadableException"/>. A segment whose records are verified on each read may be left to
+    /// <see cref="VerifyNext"/>.
     /// </summary>
     Segment Open(SegmentInfo info, int capacity);
 

@@ -1,6 +1,9 @@
+using ActorEtcd.Messages;
+
 namespace ActorEtcd.Store;
 
 // Recovery: reads the segments of a manifest in order and rebuilds the key index, skipping compacted records.
+// It learns of records only through a SegmentReader, so that it reads no page of a segment that has a summary.
 internal sealed partial class MvccStore
 {
     /// <summary>
@@ -16,15 +19,17 @@ internal sealed partial class MvccStore
         long appliedTerm)
     {
         var store = new MvccStore(storage, leases, settings, manifest);
+        var loading = new Loading();
         for (var position = 0; position < manifest.Segments.Length; position++)
         {
             var info = manifest.Segments[position];
             var isLast = position == manifest.Segments.Length - 1;
             var isStaged = position >= manifest.Segments.Length - manifest.StagedSegments;
-            store.Load(info, capacity: isLast && !info.IsSealed ? settings.SegmentCapacity : info.Length, isStaged);
+            var capacity = isLast && !info.IsSealed ? settings.SegmentCapacity : info.Length;
+            store.Load(info, capacity, isStaged, loading);
         }
 
-        // The scan touched every page. Release them; readers fault in what they need.
+        // A scan touches every page. Release them; readers fault in what they need.
         foreach (var segment in store._segments.Concat(store._staged).Where(segment => segment.IsSealed))
         {
             segment.ReleasePages();
@@ -34,14 +39,52 @@ internal sealed partial class MvccStore
         return store;
     }
 
-    /// <summary>Reports each live key that has a lease, in the index's own memory.</summary>
-    public void VisitLeasedKeys(Action<LeaseId, Bytes> found)
+    /// <summary>
+    /// Completes a store that has just been opened: counts the use of its quotas, and reports each live key that has a
+    /// lease, in the index's own memory.
+    /// </summary>
+    public void RestoreQuotasAndLeases(IEnumerable<PrefixQuota> quotas, Action<LeaseId, Bytes>? attach)
     {
-        var visitor = new LeasedKeyVisitor(found);
-        _index.Tree.Visit(KeyBounds.All, ref visitor, skipsDeleted: true);
+        Quotas = QuotaTable.Empty.Successor(quotas, new KeyIndex().Tree);
+        if (Quotas.IsEmpty && attach is null)
+        {
+            return;
+        }
+
+        byte[] buffer = [];
+        foreach (var segment in _segments)
+        {
+            var reader = new SegmentReader(segment, segment.ReadSummary(ref buffer), isVerified: false);
+            while (reader.TryRead(out var record))
+            {
+                RestoreUse(record, record.Lease.IsNone ? null : attach);
+            }
+
+            segment.ReleasePages();
+        }
     }
 
-    private void Load(SegmentInfo info, int capacity, bool isStaged)
+    private void RestoreUse(in RecordSummary record, Action<LeaseId, Bytes>? attach)
+    {
+        var account = Quotas.Innermost(record.Key);
+        if (account is null && attach is null)
+        {
+            return;
+        }
+
+        _index.Seek(record.Key);
+        if (_index.Head is { IsTombstone: false } head && head.Revision == record.Revision)
+        {
+            account?.Add(QuotaUse.OfPut(record.Key.Length, record.ValueLength));
+            attach?.Invoke(record.Lease, _index.Key);
+        }
+        else if (account is not null && _index.Head?.Find(record.Main, record.Sub) is not null)
+        {
+            account.Add(QuotaUse.OfHistory(record.Length, record.IsTombstone));
+        }
+    }
+
+    private void Load(SegmentInfo info, int capacity, bool isStaged, Loading loading)
     {
         var segment = _storage.Open(info, capacity);
         segment.ResetCounts();
@@ -54,19 +97,22 @@ internal sealed partial class MvccStore
             TakeSegments(_segments.Add(segment));
         }
 
-        var offset = Segment.HeaderSize;
-        while (offset < info.Length)
+        var ends = loading.Ends[segment] = new List<int>(info.MinRevision <= _compactRevision ? info.Records : 0);
+        var reader = new SegmentReader(segment, segment.ReadSummary(ref loading.Buffer), isVerified: true);
+        while (reader.TryRead(out var record))
         {
-            var frame = segment.UncheckedFrameAt(offset);
-            CheckOrder(segment, frame, offset, isStaged);
-            segment.Note(offset, frame.Length, frame.Main);
-            segment.CountLive(frame.Length);
-            if (!isStaged)
+            CheckOrder(segment, record.Main, reader.Offset, isStaged);
+            segment.Note(reader.Offset, record.Length, record.Main);
+            segment.CountLive(record.Length);
+            if (record.Main <= _compactRevision)
             {
-                LoadChange(segment, offset, frame);
+                ends.Add(reader.Offset + record.Length);
             }
 
-            offset += frame.Length;
+            if (!isStaged)
+            {
+                LoadChange(segment, reader.Offset, record, loading);
+            }
         }
 
         if (info.IsSealed || capacity <= info.Length)
@@ -75,32 +121,31 @@ internal sealed partial class MvccStore
         }
     }
 
-    private void CheckOrder(Segment segment, RecordFrame frame, int offset, bool isStaged)
+    private void CheckOrder(Segment segment, long main, int offset, bool isStaged)
     {
-        if (frame.PayloadLength <= 0 || frame.Length > segment.Length - offset || (frame.Main > _revision) != isStaged)
+        if ((main > _revision) != isStaged)
         {
             throw new SegmentCorruptedException(
                 $"{segment.Id}",
                 offset,
-                $"invalid record of {frame.PayloadLength} bytes at revision {frame.Main}; the store is at revision {_revision}");
+                $"invalid record at revision {main}; the store is at revision {_revision}");
         }
     }
 
-    private void LoadChange(Segment segment, int offset, RecordFrame frame)
+    private void LoadChange(Segment segment, int offset, in RecordSummary record, Loading loading)
     {
-        var kv = KeyValue.Parse(frame.Payload);
-        _index.Seek(kv.Key);
+        _index.Seek(record.Key);
         var head = _index.Head;
-        var isCompacted = frame.Main <= _compactRevision;
+        var isCompacted = record.Main <= _compactRevision;
         if (isCompacted && head is { } superseded)
         {
-            CountDead(superseded);
+            loading.CountDead(superseded);
         }
 
-        if (frame.IsTombstone && frame.Main < _compactRevision)
+        if (record.IsTombstone && record.Main < _compactRevision)
         {
-            segment.CountDead(frame.Length);
-            segment.DeadTombstoneBytes += frame.Length;
+            segment.CountDead(record.Length);
+            segment.DeadTombstoneBytes += record.Length;
             if (head is not null)
             {
                 _index.Remove();
@@ -110,9 +155,9 @@ internal sealed partial class MvccStore
         }
 
         var place = SegmentTable.PlaceOf(segment, offset);
-        var change = new RevisionEntry(frame.Revision, frame.IsTombstone, Generation.Of(kv), place);
-        var key = head is null ? kv.Key.ToArray() : _index.Key;
-        NoteGarbage(frame, key);
+        var change = new RevisionEntry(record.Revision, record.IsTombstone, record.Generation, place);
+        var key = head is null ? record.Key.ToArray() : _index.Key;
+        NoteGarbage(record, key);
         if (head is null)
         {
             _index.Insert(key, change);
@@ -126,28 +171,32 @@ internal sealed partial class MvccStore
         }
     }
 
-    private void NoteGarbage(RecordFrame frame, byte[] key)
+    private void NoteGarbage(in RecordSummary record, byte[] key)
     {
-        if (frame.Main > _compactRevision)
+        if (record.Main > _compactRevision)
         {
-            ScheduleCut(frame.Main, key, frame.IsTombstone);
+            ScheduleCut(record.Main, key, record.IsTombstone);
         }
-        else if (frame.IsTombstone)
+        else if (record.IsTombstone)
         {
-            KeepTombstone(new Garbage(frame.Main, key));
+            KeepTombstone(new Garbage(record.Main, key));
         }
     }
 
-    private readonly struct LeasedKeyVisitor(Action<LeaseId, Bytes> found) : IKeyVisitor
+    private sealed class Loading
     {
-        public bool Visit(Bytes key, RevisionNode head)
-        {
-            if (StateOf(head).Lease is { IsNone: false } lease)
-            {
-                found(lease, key);
-            }
+        public byte[] Buffer = [];
 
-            return true;
+        /// <summary>Where each record up to the compact revision ends, because the index has no lengths.</summary>
+        public Dictionary<Segment, List<int>> Ends { get; } = [];
+
+        public void CountDead(RevisionNode node)
+        {
+            var (segment, offset) = node.Place();
+            var ends = Ends[segment];
+            var length = ends[offset == Segment.HeaderSize ? 0 : ends.BinarySearch(offset) + 1] - offset;
+            segment.CountDead(length);
+            segment.DeadTombstoneBytes += node.IsTombstone ? length : 0;
         }
     }
 }

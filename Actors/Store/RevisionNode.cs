@@ -29,8 +29,9 @@ internal readonly struct RevisionNode(SegmentTable segments, RevisionList list, 
     /// <exception cref="SegmentCorruptedException">The record is corrupt.</exception>
     public ReadOnlyMemory<byte> Record()
     {
-        var (segment, offset) = Place();
-        return segment.RecordAt(offset);
+        ref readonly var entry = ref list[index];
+        var (segment, offset) = segments.Find(in entry);
+        return segment.RecordAt(offset, entry.Main, entry.Sub);
     }
 
     /// <summary>The location of the record.</summary>

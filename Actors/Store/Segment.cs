@@ -61,7 +61,7 @@ public abstract class Segment : MemoryManager<byte>
     /// <summary>Whether the segment accepts no more records.</summary>
     public bool IsSealed { get; private set; }
 
-    /// <summary>Whether the bytes are mapped from disk and may have become corrupt since they were verified.</summary>
+    /// <summary>Whether the bytes are mapped from disk and may be corrupt.</summary>
     protected virtual bool MayRot => false;
 
     internal void Seal() => IsSealed = true;
@@ -182,6 +182,22 @@ public abstract class Segment : MemoryManager<byte>
     /// <summary>The payload of the frame at the offset.</summary>
     /// <exception cref="SegmentCorruptedException">The record is corrupt.</exception>
     internal ReadOnlyMemory<byte> RecordAt(int offset) => CreateMemory(offset + RecordFrame.HeaderSize, FrameAt(offset).PayloadLength);
+
+    /// <summary>The same for a known revision. After a lost write, another intact record can be in its place.</summary>
+    internal ReadOnlyMemory<byte> RecordAt(int offset, long main, int sub)
+    {
+        var frame = FrameAt(offset);
+        return frame.Main == main && frame.Sub == sub
+            ? CreateMemory(offset + RecordFrame.HeaderSize, frame.PayloadLength)
+            : throw new SegmentCorruptedException($"{Id:x16}", offset, "record revision mismatch") { SegmentId = Id };
+    }
+
+    /// <summary>
+    /// Each encoded <see cref="RecordSummary"/>, in the buffer or in a larger one that replaces it. If the result is
+    /// empty, the segment has been verified instead.
+    /// </summary>
+    /// <exception cref="SegmentCorruptedException">The segment has no summary, and is corrupt.</exception>
+    internal virtual ReadOnlySpan<byte> ReadSummary(scoped ref byte[] buffer) => [];
 
     /// <summary>The frame at the offset.</summary>
     /// <exception cref="SegmentCorruptedException">The record is corrupt.</exception>

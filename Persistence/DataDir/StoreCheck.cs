@@ -14,9 +14,13 @@ internal static class StoreCheck
     private const int ReadersMax = 4;
 
     /// <summary>Finds a segment of the checkpoint that is missing or corrupt.</summary>
-    public static string? FindCorrupt(DataDirectory data, StoreManifest manifest)
+    /// <param name="skipsSummarized">Leaves the segments that have a current summary to the member's scrubber.</param>
+    public static string? FindCorrupt(DataDirectory data, StoreManifest manifest, bool skipsSummarized = false)
     {
-        foreach (var info in Suspects(data, [.. manifest.AllSegments]))
+        bool IsSkipped(SegmentInfo info) =>
+            skipsSummarized && new SummaryFile(PinnedDirectories.None, PathOf(data, info), info).IsCurrent();
+
+        foreach (var info in Suspects(data, [.. manifest.AllSegments], IsSkipped))
         {
             var path = PathOf(data, info);
             if (!data.Files.Exists(path))
@@ -26,7 +30,7 @@ internal static class StoreCheck
 
             try
             {
-                if (!MatchesChecksum(data.Files, path, info))
+                if (!IsSkipped(info) && !MatchesChecksum(data.Files, path, info))
                 {
                     SegmentCheck.Verify(path, data.Files.ReadAll(path), info);
                 }
@@ -66,7 +70,8 @@ internal static class StoreCheck
 
     private static string PathOf(DataDirectory data, SegmentInfo info) => Path.Combine(data.SegmentsPath, FileSegmentStorage.NameOf(info.Id));
 
-    private static IEnumerable<SegmentInfo> Suspects(DataDirectory data, SegmentInfo[] segments)
+    private static IEnumerable<SegmentInfo> Suspects(
+        DataDirectory data, SegmentInfo[] segments, Func<SegmentInfo, bool> isSkipped)
     {
         var isIntact = new bool[segments.Length];
         if (segments.Sum(static info => (long)info.Length) > SequentialBytesMax)
@@ -75,7 +80,8 @@ internal static class StoreCheck
             {
                 try
                 {
-                    isIntact[at] = MatchesChecksum(data.Files, PathOf(data, segments[at]), segments[at]);
+                    isIntact[at] = isSkipped(segments[at])
+                        || MatchesChecksum(data.Files, PathOf(data, segments[at]), segments[at]);
                 }
                 catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
                 {

@@ -24,6 +24,10 @@ internal sealed class FileSegment : Segment
     private SafeFileHandle? _file;
     private bool _isMapped;
     private bool _isMistrusted;
+    private bool _hasTriedSummary;
+
+    /// <summary>The manifest's entry, if the segment was opened from a file and may have a summary.</summary>
+    private SegmentInfo? _summarized;
 
     /// <summary>A new, empty segment. The first flush creates its file.</summary>
     public FileSegment(long id, string path, int capacity, SegmentDisk disk)
@@ -62,9 +66,12 @@ internal sealed class FileSegment : Segment
     /// <summary>Whether a manifest on disk may name the segment.</summary>
     public bool MayBeNamed { get; set; }
 
+    /// <summary>Whether this process has neither written the segment nor verified its checksum.</summary>
+    public bool IsUnverified { get; set; }
+
     protected override bool MayRot => _isMapped;
 
-    /// <summary>Opens a segment's file, truncates it to the manifest's length and verifies it.</summary>
+    /// <summary>Opens a segment's file, truncates it to the manifest's length, and verifies it now or later.</summary>
     /// <param name="mayCopy">On the portable path, keep a sealed segment in memory instead of mapping it.</param>
     public static FileSegment Open(SegmentInfo info, string path, int capacity, SegmentDisk disk, bool mayCopy)
     {
@@ -118,6 +125,20 @@ internal sealed class FileSegment : Segment
         FlushedCrc = Crc32C.Append(FlushedCrc, GetSpan()[FlushedLength..length]);
         FlushedLength = length;
         return isNew;
+    }
+
+    /// <summary>Writes the summary of a sealed, durable segment. After a failure, the next start does.</summary>
+    public void Summarize(SegmentInfo info)
+    {
+        if (!_hasTriedSummary && _disk.Summaries is { } summaries && summaries.AppliesTo(info))
+        {
+            _hasTriedSummary = true;
+            if (summaries.MayWrite())
+            {
+                new SummaryFile(_disk.Files, Path, info).Write(this);
+                ReleasePages();
+            }
+        }
     }
 
     /// <summary>Replaces the memory of a sealed, durable segment with a mapping of its file.</summary>
@@ -201,6 +222,44 @@ internal sealed class FileSegment : Segment
 
     internal override void Prefetch(int offset, int length) => _region.Prefetch(offset, length);
 
+    internal override ReadOnlySpan<byte> ReadSummary(scoped ref byte[] buffer)
+    {
+        if (_summarized is not { } info)
+        {
+            return [];
+        }
+
+        var summary = new SummaryFile(_disk.Files, Path, info).Read(ref buffer);
+        if (summary.IsEmpty && IsUnverified)
+        {
+            FileSegmentStorage.ReportingCorruption(info, () => VerifyAndSummarize(info));
+        }
+
+        return summary;
+    }
+
+    private FileSegment VerifyAndSummarize(SegmentInfo info)
+    {
+        _disk.Summaries?.Delete(Path);
+        try
+        {
+            // Not through the mapping, where an unreadable page would end the process.
+            using var file = _disk.Files.Open(Path, FileMode.Open);
+            if (!_region.IsFile || SegmentFileCheck.Checksum(Path, file, info.Length) != info.Crc)
+            {
+                SegmentCheck.Verify(Path, GetSpan(), info);
+            }
+        }
+        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
+        {
+            throw Failure(info, Path, cause);
+        }
+
+        (IsUnverified, _hasTriedSummary) = (false, false);
+        Summarize(info);
+        return this;
+    }
+
     private SafeFileHandle OpenToWrite() =>
         _file is { IsClosed: false } ? _file : _file = _disk.Files.Open(Path, _file is null ? FileMode.Create : FileMode.Open);
 
@@ -273,9 +332,16 @@ internal sealed class FileSegment : Segment
     {
         using var file = OpenFile(info, path, disk);
         var segment = new FileSegment(info, path, info.Length, disk.Load(path, file, info.Length, mayCopy), file: null, disk);
-        SegmentCheck.Verify(path, segment.GetSpan(), info);
         segment._region.DisableReadAhead();
-        return segment;
+        if (disk.Summaries is { } summaries && summaries.AppliesTo(info))
+        {
+            // A copy in memory is verified now: the scrubber reads only the file, and a repair changes only that.
+            var hasSummary = segment._region.IsFile && new SummaryFile(disk.Files, path, info).IsCurrent();
+            segment.IsUnverified = hasSummary && summaries.TryDeferVerification();
+            (segment._summarized, segment._hasTriedSummary) = (info, hasSummary);
+        }
+
+        return segment.IsUnverified ? segment : segment.VerifyAndSummarize(info);
     }
 
     private static FileSegment OpenToAppend(SegmentInfo info, string path, int capacity, SegmentDisk disk)

@@ -61,7 +61,12 @@ internal sealed class FileSegmentStorage : ISegmentStorage
     /// <summary>While set, dropped segments are not spilled to disk. For the checkpoint's thread.</summary>
     public bool IsShortOfSpace { get; set; }
 
-    private SegmentDisk Disk => new(Files, _flush, Sweeper);
+    /// <summary>Only for a member, which has a scrubber. Without them, opening a segment verifies all of it.</summary>
+    public SegmentSummaries? Summaries { get; init; }
+
+    public bool HasUnverified => _segments.Any(static entry => entry.Value.IsUnverified);
+
+    private SegmentDisk Disk => new(Files, _flush, Sweeper) { Summaries = Summaries };
 
     /// <summary>Bytes of the segments in use, and how many of them are only in memory.</summary>
     public (long Total, long Unflushed) Usage()
@@ -181,6 +186,11 @@ internal sealed class FileSegmentStorage : ISegmentStorage
             Writing(_directory, () => Files.FlushDirectory(_directory));
         }
 
+        foreach (var info in manifest.Segments.Where(info => !_dropped.ContainsKey(info.Id)))
+        {
+            _segments.GetValueOrDefault(info.Id)?.Summarize(info);
+        }
+
         if (Files.IsPortable)
         {
             MapSealed(manifest);
@@ -196,6 +206,7 @@ internal sealed class FileSegmentStorage : ISegmentStorage
         }
 
         var named = manifest.AllSegments.Select(info => PathOf(info.Id)).ToHashSet();
+        Summaries?.DeleteAllExcept(named);
         var orphans = Directory.EnumerateFiles(_directory)
             .Where(file => IdOf(file) > 0 && !named.Contains(file))
             .ToList();
@@ -213,6 +224,11 @@ internal sealed class FileSegmentStorage : ISegmentStorage
 
     public SegmentInfo? VerifyNext(long after)
     {
+        if (!HasUnverified)
+        {
+            Summaries?.ClearMarker();
+        }
+
         var next = _segments.Values
             .Where(segment => segment.Id > after && segment.IsSealed && segment.FlushedLength == segment.Length)
             .MinBy(static segment => segment.Id);
@@ -222,11 +238,22 @@ internal sealed class FileSegmentStorage : ISegmentStorage
         }
 
         var info = SegmentInfos.Of(next, next.FlushedCrc);
-        ReportingCorruption(info, () =>
+        try
         {
-            VerifyUnlessDropped(next.Path, info);
-            return true;
-        });
+            ReportingCorruption(info, () =>
+            {
+                VerifyUnlessDropped(next.Path, info);
+                return true;
+            });
+        }
+        catch (SegmentCorruptedException)
+        {
+            // If no repair follows, the next start must see the corruption.
+            Summaries?.Delete(next.Path);
+            throw;
+        }
+
+        next.IsUnverified = false;
         return info;
     }
 
@@ -277,7 +304,7 @@ internal sealed class FileSegmentStorage : ISegmentStorage
         }
     }
 
-    private static T ReportingCorruption<T>(SegmentInfo info, Func<T> work)
+    internal static T ReportingCorruption<T>(SegmentInfo info, Func<T> work)
     {
         try
         {
@@ -319,6 +346,7 @@ internal sealed class FileSegmentStorage : ISegmentStorage
             }
         }
 
+        Summaries?.Delete(PathOf(id));
         Writing(PathOf(id), () => Files.DeleteMapped(PathOf(id)));
     }
 

@@ -7,6 +7,8 @@ namespace ActorEtcd.Persistence.Segments;
 /// <param name="Flush">A checked <c>fdatasync</c>.</param>
 internal readonly record struct SegmentDisk(PinnedDirectories Files, Action<SafeFileHandle> Flush, RegionSweeper Sweeper)
 {
+    public SegmentSummaries? Summaries { get; init; }
+
     /// <summary>Writable memory for the segment that has this path.</summary>
     public SegmentMemory Allocate(string path, int capacity) =>
         Files.IsPortable ? new PortableMemory(capacity, Path.GetDirectoryName(path)!, Sweeper) : MappedRegion.Allocate(capacity, Sweeper);

@@ -30,7 +30,7 @@ internal static class SegmentFileCheck
         SegmentCheck.Verify(path, bytes, info);
     }
 
-    private static uint Checksum(string path, SafeFileHandle file, int length)
+    public static uint Checksum(string path, SafeFileHandle file, int length)
     {
         var chunk = ArrayPool<byte>.Shared.Rent(Math.Min(length, ChunkBytes));
         try

@@ -12,8 +12,9 @@ internal static class DirectoryInspector
 {
     /// <param name="data">The directory.</param>
     /// <param name="hasSegmentFiles">False where the segments are kept in memory, as in the simulator.</param>
+    /// <param name="skipsSummarized">Leaves the segments that have a current summary to the member's scrubber.</param>
     /// <exception cref="DataDirForeignException">A newer release wrote the directory.</exception>
-    public static DirectoryState Inspect(DataDirectory data, bool hasSegmentFiles = true)
+    public static DirectoryState Inspect(DataDirectory data, bool hasSegmentFiles = true, bool skipsSummarized = false)
     {
         var (metadata, metadataFault) = Try(data.ReadMetadata);
         var (members, membersFault) = Try(() => MembersFile.Read(data));
@@ -30,7 +31,7 @@ internal static class DirectoryInspector
             : EtcdLeftover.IsSnapshot(data) ? PlacedSnapshot(data)
             : members is null ? Corrupt(membersFault!)
             : Quarantine.IsInterrupted(data) ? Corrupt("a crash interrupted the quarantine of its files")
-            : Verify(data, metadata, members, hasSegmentFiles);
+            : Verify(data, metadata, members, hasSegmentFiles, skipsSummarized);
         return state with
         {
             ClusterId = state.Condition == DirectoryCondition.Empty ? null : clusterId,
@@ -60,7 +61,8 @@ internal static class DirectoryInspector
             : new(DirectoryCondition.Empty);
     }
 
-    private static DirectoryState Verify(DataDirectory data, DataDirMetadata metadata, MembersFile members, bool hasSegmentFiles)
+    private static DirectoryState Verify(
+        DataDirectory data, DataDirMetadata metadata, MembersFile members, bool hasSegmentFiles, bool skipsSummarized)
     {
         try
         {
@@ -81,7 +83,8 @@ internal static class DirectoryInspector
             var store = checkpoint?.Store ?? StoreManifest.Empty;
             var isAlone = members.Known.Members.Keys.Concat(checkpoint?.Configuration.Members ?? []).All(id => id.Value == metadata.MemberId) && !data.HasLostLog;
             return isAlone && StoreCheck.FindNewerThan(store.Revision + entries, data, store) is { } newer ? Corrupt(newer)
-                : StoreCheck.FindCorrupt(data, store) is { } segment ? intact with { Condition = DirectoryCondition.Repairable, Fault = segment }
+                : StoreCheck.FindCorrupt(data, store, skipsSummarized) is { } segment
+                    ? intact with { Condition = DirectoryCondition.Repairable, Fault = segment }
                 : intact;
         }
         catch (WalCorruptedException other) when (other.IsOtherLog)

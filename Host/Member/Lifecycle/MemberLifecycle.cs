@@ -8,6 +8,7 @@ using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Persistence.EtcdData;
 using ActorEtcd.Persistence.Files;
 using ActorEtcd.Persistence.Import;
+using ActorEtcd.Persistence.Segments;
 using ActorEtcd.Store;
 using Akka.Event;
 
@@ -47,7 +48,7 @@ internal sealed class MemberLifecycle(StartupSettings settings)
         var data = DataDirectory.Lock(Files, settings.DataDirectory, settings.WalDirectory);
         try
         {
-            var state = DirectoryInspector.Inspect(data);
+            var state = DirectoryInspector.Inspect(data, skipsSummarized: MaySkipSegments(data));
             if (state.Condition == DirectoryCondition.Empty)
             {
                 settings.CheckInitialCluster?.Invoke();
@@ -102,6 +103,18 @@ internal sealed class MemberLifecycle(StartupSettings settings)
             : state with { Condition = DirectoryCondition.Corrupt, Fault = reason, ClusterId = failed.ClusterId, Self = failed.Self, Name = settings.Name };
         var underSameId = new MemberLifecycle(settings with { IsJoining = false }) { Tls = Tls, Time = Time, Log = Log };
         return underSameId.DecideAndActAsync(failed.Directory, state, cancellation);
+    }
+
+    private bool MaySkipSegments(DataDirectory data)
+    {
+        if (SegmentSummaries.IsMarked(data.SegmentsPath))
+        {
+            Log(LogLevel.InfoLevel, "verifying all segments, because the last run ended before it had verified them");
+            return false;
+        }
+
+        // A forced start removes the peers that could repair a segment later.
+        return !settings.ForceNewCluster;
     }
 
     private async Task ConvertAsync()

@@ -98,6 +98,11 @@ internal sealed partial class MemberLaunch
             await _membersWriter.DisposeAsync().ConfigureAwait(false);
         }
 
+        if (isGraceful)
+        {
+            _storage?.Segments.Summaries?.ClearMarker();
+        }
+
         _arbiter?.Dispose();
         _storage?.Dispose();
     }

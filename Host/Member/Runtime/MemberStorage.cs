@@ -32,7 +32,11 @@ internal sealed class MemberStorage : IDisposable
         {
             SkipsFsync = skipsFsync,
         };
-        Segments = new FileSegmentStorage(directory.SegmentsPath, _pinned.FlushData) { Files = _pinned };
+        Segments = new FileSegmentStorage(directory.SegmentsPath, _pinned.FlushData)
+        {
+            Files = _pinned,
+            Summaries = new SegmentSummaries(directory.SegmentsPath, _pinned),
+        };
         directory.Files = _unpinned.Through(_pinned);
     }
 

@@ -38,6 +38,19 @@ public sealed class ScrubActorSpec : LongTimeoutTestKit
         ExpectNoMsg(TimeSpan.FromMilliseconds(30));
     }
 
+    [Theory]
+    [InlineData(true, 2)]
+    [InlineData(false, 1)]
+    public void Scrubber_with_unverified_segments_reads_eight_times_as_fast(bool hasUnverified, int verified)
+    {
+        _storage.HasUnverified = hasUnverified;
+        Await(() => _storage.Asked.Count == 1);
+        ((TestScheduler)Sys.Scheduler).Advance(TimeSpan.FromMilliseconds(125));
+        Settle();
+
+        Assert.Equal(verified, _storage.Asked.Count);
+    }
+
     [Fact]
     public void Corrupt_segment_is_reported_to_the_parent()
     {
@@ -103,6 +116,8 @@ public sealed class ScrubActorSpec : LongTimeoutTestKit
         private readonly object _gate = new();
         private readonly List<long> _asked = [];
         private (long Id, Exception? Failure) _failing;
+
+        public bool HasUnverified { get; set; }
 
         public IReadOnlyList<long> Asked
         {

@@ -7,6 +7,8 @@ namespace ActorEtcd.Host.Server.Observability.Instruments;
 /// <summary>Measures the fsync latency of a segment storage.</summary>
 internal sealed class MeasuredSegmentStorage(ISegmentStorage inner, CommitMetrics commits) : ISegmentStorage
 {
+    bool ISegmentStorage.HasUnverified => inner.HasUnverified;
+
     public StoreManifest Flush(StoreManifest manifest)
     {
         var start = Stopwatch.GetTimestamp();
