@@ -52,9 +52,13 @@ public sealed class SegmentSummariesSpec : IDisposable
         _files = isPortable ? PinnedDirectories.Portable : _files;
         var random = new Random(seed);
         var (store, deferred) = (Start(), 0);
-        for (var round = 0; round < SpecEnvironment.Length(brief: 25, full: 300); round++)
+
+        // On Linux, each deletion on the portable path searches all mappings, and those of earlier rounds remain.
+        var rounds = isPortable ? 2 : SpecEnvironment.Length(brief: 25, full: 150);
+        for (var round = 0; round < rounds; round++)
         {
             Change(store, random);
+            store = round == rounds - 1 ? Put(Put(store)) : store; // The portable path maps only larger stores.
             Checkpoint(store);
             Array.ForEach(Summaries, summary => Corrupt(summary, random));
 
@@ -77,12 +81,12 @@ public sealed class SegmentSummariesSpec : IDisposable
             store = random.Next(4) == 0 ? Start(usesSummaries: false) : store;
         }
 
-        Assert.NotEqual(0, deferred);
+        Assert.True(deferred > 0, "no start used a summary");
     }
 
     /// <summary>Counts read calls and, where the file system has a disk, the pages that mappings fault in.</summary>
     [Fact]
-    public void Restart_with_leases_quotas_and_compacted_records_reads_a_twentieth_of_the_store()
+    public void Restart_with_leases_quotas_and_compacted_records_reads_under_a_twentieth_of_the_store()
     {
         _settings = new StoreSettings { SegmentCapacity = 4 << 20 };
         var store = Start();

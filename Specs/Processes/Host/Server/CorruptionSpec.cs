@@ -1,5 +1,6 @@
 using ActorEtcd.Specs.Host.Server;
 using ActorEtcd.Specs.Processes.Support;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
 namespace ActorEtcd.Specs.Processes.Host.Server;
@@ -26,6 +27,41 @@ public sealed class CorruptionSpec
         string segment = Directory.EnumerateFiles(Path.Combine(node.MemberDir, "segments")).Order(StringComparer.Ordinal).First();
         Flip(segment, offset: 100);
 
+        await RefusedAsync(node, segment, "offset");
+    }
+
+    [Fact]
+    public async Task Byte_that_the_disk_changed_behind_a_summary_stops_a_sole_member_once_and_is_then_refused()
+    {
+        using var node = new Node();
+        string segment = Path.Combine(node.MemberDir, "segments", "0000000000000001.seg");
+        string marker = Path.Combine(node.MemberDir, "segments", "unverified");
+        await using (ServerRun first = await node.ServeAsync("--snapshot-count", "5"))
+        {
+            await Poll.UntilAsync("a summary", TimeSpan.FromMinutes(3), async () =>
+            {
+                await node.PutAsync("key", new string('v', 1 << 20));
+                return File.Exists(segment + ".summary");
+            });
+            await first.EndAsync();
+        }
+
+        await using (ServerRun second = await node.ServeAsync())
+        {
+            await second.EndAsync();
+            Assert.False(File.Exists(marker));
+        }
+
+        DateTime written = File.GetLastWriteTimeUtc(segment);
+        Flip(segment, offset: 100);
+        File.SetLastWriteTimeUtc(segment, written);
+        await RefusedAsync(node, segment, "offset", "--force-new-cluster");
+        await File.WriteAllTextAsync(marker, "");
+        await RefusedAsync(node, segment, "offset");
+        File.Delete(marker);
+
+        await using ServerRun unaware = await ServerRun.ToEndAsync(node.Arguments());
+        Assert.True(File.Exists(marker), unaware.Log);
         await RefusedAsync(node, segment, "offset");
     }
 
@@ -78,15 +114,16 @@ public sealed class CorruptionSpec
         await run.KillAsync();
     }
 
-    private static async Task<ServerRun> RefusedAsync(Node node, string file, string reason)
+    private static async Task<ServerRun> RefusedAsync(Node node, string file, string reason, params string[] more)
     {
-        await using ServerRun run = await ServerRun.ToEndAsync(node.Arguments());
+        await using ServerRun run = await ServerRun.ToEndAsync(node.Arguments(more));
         Assert.True(await run.ExitCodeAsync() == 1, run.Log);
         string line = run.Errors[^1];
         Assert.StartsWith("actor-etcd: ", line, StringComparison.Ordinal);
         Assert.Contains(file, line, StringComparison.Ordinal);
         Assert.Contains(reason, line, StringComparison.Ordinal);
         Assert.DoesNotContain(run.Errors, other => other.Contains("\"error\"", StringComparison.Ordinal));
+        Assert.DoesNotContain("failed to repair", run.Log, StringComparison.Ordinal);
         Assert.Empty(run.Output);
         return run;
     }
