@@ -41,7 +41,7 @@ internal sealed class SegmentSummaries(string directory, PinnedDirectories files
         return _mayDefer && _isMarked;
     }
 
-    /// <summary>All segments are verified, or the member has stopped without a failure.</summary>
+    /// <summary>All segments are verified, or the member stops without a failure.</summary>
     public void ClearMarker() => _isMarked = _isMarked && !Try(() => files.Delete(_marker));
 
     public void Delete(string segmentPath)

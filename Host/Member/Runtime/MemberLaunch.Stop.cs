@@ -46,6 +46,12 @@ internal sealed partial class MemberLaunch
             return _drained ??= Task.Run(async () =>
             {
                 await CancelStartAsync().ConfigureAwait(false);
+                var isOrderlyStop = transfersLeadership && _node is not null;
+                if (isOrderlyStop)
+                {
+                    _storage?.Segments.Summaries?.ClearMarker();
+                }
+
                 var lingering = transfersLeadership ? LetPeerStopAsync() : Task.CompletedTask;
                 await (transfersLeadership ? TransferLeadershipAsync() : Task.CompletedTask).ConfigureAwait(false);
                 await (surface?.DrainAsync(DrainTimeout) ?? Task.CompletedTask).ConfigureAwait(false);
@@ -96,11 +102,6 @@ internal sealed partial class MemberLaunch
         if (_membersWriter is not null)
         {
             await _membersWriter.DisposeAsync().ConfigureAwait(false);
-        }
-
-        if (isGraceful)
-        {
-            _storage?.Segments.Summaries?.ClearMarker();
         }
 
         _arbiter?.Dispose();

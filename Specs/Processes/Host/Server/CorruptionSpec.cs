@@ -41,7 +41,7 @@ public sealed class CorruptionSpec
             await Poll.UntilAsync("a summary", TimeSpan.FromMinutes(3), async () =>
             {
                 await node.PutAsync("key", new string('v', 1 << 20));
-                return File.Exists(segment + ".summary");
+                return new FileInfo(segment + ".summary") is { Exists: true, Length: > 0 };
             });
             await first.EndAsync();
         }
