@@ -24,9 +24,9 @@ internal enum IncidentKind
 /// <param name="OtherRevision">Where that timeline ended then.</param>
 internal sealed record BackupIncident(IncidentKind Kind, long Revision, string Other, long OtherRevision)
 {
-    /// <summary>Whether the member has run since the two histories were one, so its disk was not put back.</summary>
+    /// <summary>Whether the other timeline may be that of a copy, so that this cluster has lost nothing.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool WasRunning { get; init; }
+    public bool MayBeOriginal { get; init; }
 
     public static Task<bool> IsAcceptedAsync(BackupArchive archive, string directory, CancellationToken cancellation) =>
         archive.ExistsAsync(ObjectNames.Acceptance(directory), cancellation);
@@ -44,8 +44,13 @@ internal sealed record BackupIncident(IncidentKind Kind, long Revision, string O
     public string Describe(string timeline, string source, bool hasOtherGrown = false)
     {
         var accept = $"etcdutl backup accept {source} --timeline {timeline}";
-        var recover = "To recover them in place of the writes since, unless you already have, stop all members and "
-            + $"run: actor-etcd recover --from {source} --choose {Other} --out FOLDER_OF_INIT. ";
+
+        // Recovering from a copy would put its data in place of the original's.
+        var advice = MayBeOriginal
+            ? "The backup cannot tell whose entries those are. To find out, and to get back any that were lost, "
+                + "follow 'Resolve an incident' in the manual. "
+            : "To recover them in place of the writes since, unless you already have, stop all members and "
+                + $"run: actor-etcd recover --from {source} --choose {Other} --out FOLDER_OF_INIT. ";
         var mayHaveLoss = OtherRevision > Revision && !hasOtherGrown;
         return Kind switch
         {
@@ -53,22 +58,17 @@ internal sealed record BackupIncident(IncidentKind Kind, long Revision, string O
                 $"a cluster began timeline {timeline} at revision {Revision} with data of timeline {Other}, which has "
                 + $"since grown beyond revision {OtherRevision}. So a cluster and its copy have both used this URL. "
                 + $"Stop the copy, or give it another backup URL. Then run: {accept}",
-            IncidentKind.Reverted when WasRunning =>
-                $"the cluster began timeline {timeline} at revision {Revision}, because timeline {Other} went on to "
-                + $"revision {OtherRevision} with other entries while its uploading member kept running. Unless "
-                + "machines were put back to snapshots, a cluster and its copy have both used this URL. "
-                + $"Stop the copy, or give it another backup URL. Then run: {accept}",
             IncidentKind.Reverted =>
                 $"the cluster began timeline {timeline} at revision {Revision}, because it lacks the last entries of "
                 + $"timeline {Other}, which reaches revision {OtherRevision}. If one of the two belongs to a copy, "
                 + "give the copy another backup URL. Otherwise the data was wiped, or put back to an earlier state. "
-                + $"{recover}After either step, or to accept their loss, run: {accept}",
+                + $"{advice}After either step, or to accept their loss, run: {accept}",
             IncidentKind.Copied =>
                 $"a cluster began timeline {timeline} at revision {Revision} with data of timeline {Other}, which "
                 + $"reached revision {OtherRevision}, but with other addresses. If it is a copy, give it another "
                 + "backup URL. "
                 + (mayHaveLoss
-                    ? $"If it replaces the original, it has lost writes. {recover}"
+                    ? $"If it replaces the original, it has lost writes. {advice}"
                         + $"After either step, or to accept their loss, run: {accept}"
                     : $"After that, or if the cluster has only moved, run: {accept}"),
             _ =>

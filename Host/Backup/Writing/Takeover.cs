@@ -85,7 +85,7 @@ internal sealed class Takeover(BackupContext context)
         var isStranger = origin is null && related[Relation.Foreign].Count() == tips.Length;
         var beforeWipe = tips.Where(tip => isStranger && IsLoss(tip) && tip.End.Revision > context.Feed.Last.Revision)
             .MaxBy(static tip => tip.End.Revision);
-        var incident = (rivals.Find(IsLoss) ?? beforeWipe) is { } lost ? RevertedFrom(lost)
+        var incident = (rivals.Find(IsLoss) ?? beforeWipe) is { } lost ? IncidentOf(IncidentKind.Reverted, lost)
             : origin is not null && HasMoved(origin) ? IncidentOf(IncidentKind.Copied, origin)
             : null;
         return new Choice(own, own is not null && incident is null && !isForced && CanContinue(own), incident);
@@ -101,18 +101,29 @@ internal sealed class Takeover(BackupContext context)
                 .All(other => other.Tree != tip.Tree);
     }
 
-    private BackupIncident RevertedFrom(ArchiveTip tip) => IncidentOf(IncidentKind.Reverted, tip) with
+    // A copy of the disks elects its own leader, so only more entries by a shared leader prove that any are missing.
+    private bool MayBeOriginalOf(RunTail other)
     {
-        WasRunning = Ancestry.SharedUpTo(context.Feed, tip.Tail) is { } shared
-            && context.Feed.Terms.At(shared)?.Term >= context.FirstTerm,
-    };
+        if (Ancestry.SharedUpTo(context.Feed, other) is not { } shared)
+        {
+            // A copy forgets the shared leaders after many elections. A wiped directory has no marker.
+            return context.Marker.IsSet(context.Source.ClusterId);
+        }
+
+        var terms = other.Run.Terms!;
+        var wasRunning = terms.At(shared)?.Term >= context.FirstTerm;
+        return wasRunning || terms.At(shared + 1) != terms.At(shared);
+    }
 
     private bool HasMoved(ArchiveTip tip) => Ancestry.HasMoved(context.Source, tip.Tail.Run);
 
     private bool IsInFuture(ArchiveTip tip) => tip.End.Time - context.UtcNow >= BackupContext.ClockLeadMax;
 
     private BackupIncident IncidentOf(IncidentKind kind, ArchiveTip? other) =>
-        new(kind, context.Feed.Last.Revision, other?.Tail.Run.Timeline ?? "", other?.End.Revision ?? 0);
+        new(kind, context.Feed.Last.Revision, other?.Tail.Run.Timeline ?? "", other?.End.Revision ?? 0)
+        {
+            MayBeOriginal = other is not null && MayBeOriginalOf(other.Tail),
+        };
 
     /// <param name="Own">The furthest tip that this member's log passes through.</param>
     private sealed record Choice(ArchiveTip? Own, bool Continues, BackupIncident? Incident);

@@ -1,6 +1,7 @@
 using ActorEtcd.Host.Backup.Format;
 using ActorEtcd.Host.Backup.Writing;
 using ActorEtcd.Host.Member.Backup;
+using ActorEtcd.Log;
 using ActorEtcd.Specs.Host.Tools.Restore;
 using ActorEtcd.Specs.Support;
 using Xunit;
@@ -149,19 +150,29 @@ public sealed class IncidentSpec
         Assert.Equal((id, false), ((await original.AssertRestorableAsync()).Id, original.Leader.Status.HasIncident));
     }
 
-    [Fact]
-    public async Task Cluster_that_kept_running_is_not_told_to_recover_from_a_copy_with_its_addresses()
+    [Theory]
+    [InlineData(false, 0)]
+    [InlineData(true, 0)]
+    [InlineData(true, TermHistory.TermsMax)]
+    public async Task Original_is_not_told_to_recover_from_a_copy_with_its_addresses(bool restarts, int copyElections)
     {
         var original = new BackupRig().Start(2);
         await original.RunAsync(puts: 1);
         await original.RunAsync();
-        await original.Clone().RunAsync(puts: 1);
+        var copy = original.Clone();
+        await copy.RunAsync(puts: 1);
+        for (var election = 0; election < copyElections; election++)
+        {
+            copy.Elect(0);
+        }
+
+        await copy.RunAsync(puts: 1);
 
         original.Elect(1);
-        await original.RunAsync();
+        await (restarts ? RestartAsync(original) : original.RunAsync());
 
         using var dir = await original.SaveAsync();
-        var message = (await BackupTool.RunAsync("verify", dir.Path)).Failed("a cluster and its copy");
+        var message = (await BackupTool.RunAsync("verify", dir.Path)).Failed("cannot tell whose entries");
         Assert.DoesNotContain("actor-etcd recover", message, StringComparison.Ordinal);
         Assert.False(original.Leader.HasLogged("actor-etcd recover"));
     }

@@ -193,14 +193,14 @@ incident() {
   while ! step 'Set up' 3 && ! grep -q 'backup accept' output; do sleep 0.5; done
   printed 'it lacks the last entries' 1
   timeline=$(grep -oP 'began timeline \K\w+' output)
-  recover=$(grep -oP 'actor-etcd recover .* --out' output)
+  other=$(grep -oP 'last entries of timeline \K\w+' output)
   step 'Resolve an incident' 1; printed 'accepted the incident' 1
   retry step 'Set up' 3
   retry grep -q 'was accepted' hosts/*/log
 
   # Accepting has deleted nothing, and the recovered cluster has no incident.
   crash hosts/*
-  eval "$recover cluster" <<< yes > output 2>&1
+  step 'Resolve an incident' 2
   page=restore paste_commands
   has /app/colour red
   retry step 'Set up' 3
