@@ -28,7 +28,7 @@ internal sealed record BackupCatalog(ImmutableArray<BackupTimeline> Timelines, I
                 problems.AddRange(found.Doubts.Select(static doubt => doubt with { Message = $"{doubt.Message}; it may belong to another timeline" }));
 
                 // Retention always keeps a run.
-                string[] markers = [ObjectNames.PrunedSuffix, ObjectNames.KeptSuffix];
+                string[] markers = [ObjectNames.PrunedSuffix, ObjectNames.KeptSuffix, ObjectNames.ReleasedSuffix];
                 if (found is { Timelines: [], Doubts: [] } && markers.SelectMany(found.Tree.RunsWith).Any())
                 {
                     problems.Add(new BackupProblem(BackupProblemKind.Missing, directory, $"all runs of {directory} are missing"));

@@ -6,7 +6,7 @@ namespace ActorEtcd.Host.Backup.Reading;
 /// <summary>
 /// A place where an uploader continued a timeline that it knew only from its disk. Either the whole cluster restarted,
 /// or a copy of its disks was started. Both read and write the same objects, so the state before may be the last one
-/// of another cluster, and retention keeps it until an operator releases it.
+/// of another cluster, and retention keeps it until it is released.
 /// </summary>
 /// <param name="At">The number of the slice that continues the timeline; at least 1.</param>
 /// <param name="Last">The last point that the earlier uploaders archived.</param>
@@ -17,6 +17,8 @@ internal sealed record ColdStart(BackupTimeline Timeline, int At, BackupPoint La
     public RunHeader Previous => Timeline.Slices[At - 1].Run;
 
     public string Id => Run.Run;
+
+    private long Week => Last.Time.UtcTicks / (7 * TimeSpan.TicksPerDay);
 
     /// <summary>Those that are not released, oldest first.</summary>
     public static IEnumerable<ColdStart> In(BackupTimeline timeline, RunTree tree, RunTail[] tails)
@@ -39,6 +41,17 @@ internal sealed record ColdStart(BackupTimeline Timeline, int At, BackupPoint La
             yield return new ColdStart(timeline, at, last);
         }
     }
+
+    /// <summary>
+    /// Those that have been followed by others in so many later weeks. A limit on their age would let a copy delete
+    /// its original's state by waiting, and one on their number by a crash loop. Those that changed the host count
+    /// apart, so that the restarts of a copy on another machine never displace its first start.
+    /// </summary>
+    public static IEnumerable<ColdStart> Displaced(IEnumerable<ColdStart> starts, int weeks) => starts
+        .OrderBy(static start => start.Last.Time)
+        .GroupBy(static start => start.Run.Host == start.Previous.Host)
+        .SelectMany(alike => alike.GroupBy(static start => start.Week).SkipLast(weeks))
+        .SelectMany(static week => week);
 
     /// <summary>The timeline as it would be without this start.</summary>
     public BackupTimeline TimelineBefore()

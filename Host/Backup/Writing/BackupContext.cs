@@ -46,6 +46,9 @@ internal sealed record BackupContext(BackupArchive Archive, IBackupSource Source
     /// <summary>A new base is due after this many log objects. That bounds each listing, and the requests of a restore.</summary>
     public int BaseObjects { get; init; } = 2000;
 
+    /// <summary>Retention releases a cold start when this many later weeks have had one too.</summary>
+    public int ColdStartWeeks { get; init; } = 12;
+
     public MergePolicy Merging { get; init; } = new();
 
     /// <summary>A new base is due at this age, so that retention can delete in small steps.</summary>

@@ -77,13 +77,21 @@ internal sealed class RetentionPass(BackupContext context, string directory)
             context.Log(LogLevel.InfoLevel, $"backup: retention deletes the revisions before {kept.Start.Revision}");
         }
 
-        var keepsOlderStates = expiring.Count < outside || released.Length < found.Kept.Length;
-        if (keepsOlderStates || retention > context.Retention)
+        if (retention > context.Retention)
         {
             context.Log(
                 LogLevel.InfoLevel,
-                "backup: retention keeps older states from before a cold start, because a restart of all members "
-                + "cannot be told from the start of a copy. 'etcdutl backup release' lists them, and lets them expire");
+                "backup: the longer retention from before a cold start still applies, because a restart of all members "
+                + "cannot be told from the start of a copy. 'etcdutl backup release' ends that");
+        }
+
+        // A start within the retention stays, because it also carries the retention that was set before it.
+        var all = found.Kept.SelectMany(found.ColdStartsIn).Concat(starts);
+        var displaced = ColdStart.Displaced(all, context.ColdStartWeeks);
+        foreach (var start in displaced.Except(starts.Where(start => start.At > outside)))
+        {
+            await start.ReleaseAsync(_archive, cancellation).ConfigureAwait(false);
+            context.Log(LogLevel.InfoLevel, $"backup: retention releases the kept revision {start.Last.Revision}");
         }
 
         await DeleteRunsAsync(tree, pruned, cancellation).ConfigureAwait(false);

@@ -39,9 +39,12 @@ internal sealed class BackupRig
 
     public int BaseObjects { get; init; } = 2000;
 
+    /// <summary>Null for the product's default.</summary>
+    public int? ColdStartWeeks { get; init; }
+
     public MergePolicy Merging { get; init; } = new();
 
-    public string? Host { get; init; }
+    public string? Host { get; set; }
 
     /// <summary>The source of nonces and of the ids in names.</summary>
     public Random Ids { get; init; } = new();
@@ -86,6 +89,7 @@ internal sealed class BackupRig
             ObjectBytes = ObjectBytes,
             BaseBytes = BaseBytes,
             BaseObjects = BaseObjects,
+            ColdStartWeeks = ColdStartWeeks,
             Merging = Merging,
         };
         clone.AddMembers(1, isForced);

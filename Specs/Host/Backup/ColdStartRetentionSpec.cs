@@ -56,6 +56,39 @@ public sealed class ColdStartRetentionSpec
         await AssertWindowAsync(copy);
     }
 
+    [Theory]
+    [InlineData(null, 1, 2, 7, false)]
+    [InlineData(null, 1, 1, 700, true)]
+    [InlineData(null, 1, 3, 0, true)]
+    [InlineData("copy-host", 1, 3, 7, true)]
+    [InlineData(null, 0, 2, 7, true)]
+    public async Task Cold_start_outside_the_retention_is_displaced_only_by_like_ones_in_enough_weeks(
+        string? host, int originalHours, int restarts, int daysApart, bool isKept)
+    {
+        var original = await RunningAsync(originalHours * Hour);
+        var last = (await original.TimelineAsync()).Slices[^1].Run.Run;
+        var copy = original.Clone(Hour);
+        copy.Host = host;
+        copy.Leader.Restart(0);
+
+        for (var restart = 0; restart < restarts; restart++)
+        {
+            copy.Clock.Advance(TimeSpan.FromDays(daysApart));
+            await ChurnAsync(copy, hours: 1);
+            await RestartAsync(copy);
+        }
+
+        await ChurnAsync(copy, hours: 1);
+
+        Assert.Equal(isKept, copy.Target.Names(last + ObjectNames.HeaderSuffix).Length == 1);
+        await (isKept ? AssertKeptAsync(original) : Task.CompletedTask);
+
+        // An original that still has its disk needs nothing from the backup.
+        await original.Leader.StopAsync(isGraceful: false);
+        await RestartAsync(original);
+        await original.AssertRestorableAsync();
+    }
+
     [Fact]
     public async Task Original_that_writes_again_after_the_retention_of_its_copy_has_an_intact_branch()
     {
@@ -236,7 +269,7 @@ public sealed class ColdStartRetentionSpec
 
     private static async Task<BackupRig> RunningAsync(TimeSpan retention, int members = 1)
     {
-        var rig = new BackupRig { Retention = retention }.Start(members);
+        var rig = new BackupRig { Retention = retention, ColdStartWeeks = 2 }.Start(members);
         await ChurnAsync(rig, hours: 2);
         return rig;
     }

@@ -109,7 +109,8 @@ internal sealed class RigMember(BackupRig rig, int rank) : IBackupSource
     {
         Status = new BackupStatus(Feed.Clock);
         var archive = new BackupArchive(rig.Target, Key) { Clock = Feed.Clock, Status = Status };
-        Uploader = new BackupUploader(new BackupContext(archive, this, Status, rig.Retention, (_, message) => Log.Enqueue(message))
+        var defaults = new BackupContext(archive, this, Status, rig.Retention, (_, message) => Log.Enqueue(message));
+        Uploader = new BackupUploader(defaults with
         {
             Host = rig.Host,
             Marker = _marker,
@@ -117,6 +118,7 @@ internal sealed class RigMember(BackupRig rig, int rank) : IBackupSource
             ObjectBytes = rig.ObjectBytes,
             BaseBytes = rig.BaseBytes,
             BaseObjects = rig.BaseObjects,
+            ColdStartWeeks = rig.ColdStartWeeks ?? defaults.ColdStartWeeks,
             Merging = rig.Merging,
         });
     }

@@ -30,7 +30,7 @@ internal sealed partial class BackupOracle
         string[] kinds =
         [
             "/segments/", "/log/", ObjectNames.HeaderSuffix, ObjectNames.BaseSuffix, ObjectNames.EndSuffix,
-            ObjectNames.PrunedSuffix, ObjectNames.KeptSuffix,
+            ObjectNames.PrunedSuffix, ObjectNames.KeptSuffix, ObjectNames.ReleasedSuffix,
         ];
         var names = rig.Target.Names(directory).ToLookup(name => kinds.First(kind => name.Contains(kind, StringComparison.Ordinal)));
         for (var subset = 1; subset < 1 << names.Count; subset++)

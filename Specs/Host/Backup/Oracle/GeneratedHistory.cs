@@ -60,6 +60,9 @@ internal sealed partial class GeneratedHistory
             FeedBytes = Has(BackupFaults.SmallFeed) ? 4096 : 1 << 20,
             Retention = Has(BackupFaults.ShortRetention) || _random.Next(5) == 0 ? _random.Next(1, 12) * Minute / 2 : TimeSpan.Zero,
             BaseObjects = _random.Next(3, 20),
+
+            // No history lasts for weeks, so half of those without clones release their cold starts at once.
+            ColdStartWeeks = seed % 3 == 1 ? 0 : null,
             Merging = _random.Next(3) == 0
                 ? new MergePolicy()
                 : new MergePolicy { Age = _random.Next(3) * Minute / 4, Interval = TimeSpan.Zero, ObjectsMin = 2, ObjectBytes = 1024 << _random.Next(4) },
