@@ -22,9 +22,13 @@ internal sealed class QuotaCompactor(EtcdNode node, NodeActors actors)
     /// <summary>Enough to halve any history down to nothing.</summary>
     private const int CompactionRoundsMax = 64;
 
+    private const int LargeDeleteKeys = 1000;
+
     private readonly Lock _compactionGate = new();
     private Task<EtcdError>? _compaction;
-    private long _bytesAfterCompaction;
+    private int _lastKeyCount;
+    private long _deletedAtRevision;
+    private long _baselineBytes;
     private long _bytesAwaitingSpace;
     private long _earlyCompactions;
 
@@ -32,33 +36,49 @@ internal sealed class QuotaCompactor(EtcdNode node, NodeActors actors)
     public long EarlyCompactions => Volatile.Read(ref _earlyCompactions);
 
     /// <summary>No compaction clears a fence, and the standby that set it still needs the newest history.</summary>
-    private bool IsFenced => node.Alarms.Any(static alarm => alarm.IsFence);
+    private bool IsFenced => !node.Alarms.IsEmpty && node.Alarms.Any(static alarm => alarm.IsFence);
 
-    /// <summary>Starts a compaction if one is due. Does not wait for it.</summary>
-    public void CompactIfNearQuota()
+    /// <summary>Starts a compaction if one is due, and returns whether it is. Does not wait for it.</summary>
+    public bool CompactIfNearQuota()
     {
-        var view = node.View;
-        if (node.MemoryQuota.NeedsCompaction)
+        lock (_compactionGate)
         {
-            _ = CompactOnceAsync(view);
-            return;
+            var view = node.View;
+            var isDue = !IsFenced && (node.MemoryQuota.NeedsCompaction || IsDue(view));
+            if (isDue)
+            {
+                _ = CompactOnceAsync(view);
+            }
+
+            return isDue;
+        }
+    }
+
+    private bool IsDue(StoreView view)
+    {
+        var (used, quota) = (node.UsedBytesOf(view), node.Settings.QuotaBytes);
+        var followsLargeDelete = _lastKeyCount - view.KeyCount >= LargeDeleteKeys;
+        _lastKeyCount = view.KeyCount;
+        if (used < quota / 5 * 4 || node.IsActiveStandby)
+        {
+            Volatile.Write(ref _baselineBytes, 0);
+            return false;
         }
 
-        var (live, quota) = (node.UsedBytesOf(view), node.Settings.QuotaBytes);
-        if (live < quota / 5 * 4 || node.IsActiveStandby || IsFenced)
+        // Otherwise its own tombstones would start the compaction after which a mistaken delete cannot be undone.
+        if (followsLargeDelete && node.Settings.AutoCompaction.HasRetention)
         {
-            Volatile.Write(ref _bytesAfterCompaction, 0);
-            return;
+            Volatile.Write(ref _baselineBytes, used);
+            _deletedAtRevision = view.Revision;
         }
 
-        // Current values alone may exceed the threshold. Compacting at every write would then leave watchers no history, so wait until
-        // half of the remaining space is used. An alarm stops that growth, and clears only when space is freed.
-        var after = Volatile.Read(ref _bytesAfterCompaction);
-        var isDue = live >= after + ((quota - after) / 2) || node.Alarms.Any(static a => a.Alarm == AlarmType.NoSpace);
-        if (isDue && view.CompactRevision < view.Revision)
-        {
-            _ = CompactOnceAsync(view);
-        }
+        // Current values alone may exceed the threshold. Compacting at every write would then leave watchers no
+        // history, so wait until half of the remaining space is used. An alarm stops that growth, and clears only when
+        // space is freed.
+        var baseline = Volatile.Read(ref _baselineBytes);
+        var hasGrown = used >= baseline + ((quota - baseline) / 2) && view.Revision > _deletedAtRevision;
+        var isFull = node.Alarms.Any(static alarm => alarm.Alarm == AlarmType.NoSpace);
+        return (hasGrown || isFull) && view.CompactRevision < view.Revision;
     }
 
     /// <returns>False if the write must wait for <see cref="MakeRoomAsync"/>.</returns>
@@ -172,7 +192,7 @@ internal sealed class QuotaCompactor(EtcdNode node, NodeActors actors)
                 await AwaitCompactionAsync().ConfigureAwait(false);
             }
 
-            Volatile.Write(ref _bytesAfterCompaction, node.UsedBytesOf(node.View));
+            Volatile.Write(ref _baselineBytes, node.UsedBytesOf(node.View));
             return EtcdError.None;
         }
         catch (EtcdException refusal)
