@@ -69,6 +69,9 @@ internal sealed partial class ApplyActor
             return;
         }
 
+        // One turn of the mailbox can run dozens of slices that read from disk. The request batcher, which each of them
+        // schedules, would wait for all, and every request with it.
+        InlineExecutor.ReleaseWaitingWork();
         try
         {
             var isMore = wasCompacting ? CompactSlice(store) : MoveSlice(store);

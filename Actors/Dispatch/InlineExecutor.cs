@@ -131,6 +131,26 @@ internal static class InlineExecutor
         }
     }
 
+    /// <summary>Called before a turn does slow work. What waits for the end of the turn moves to the pool.</summary>
+    public static void ReleaseWaitingWork()
+    {
+        if (Current is not { Running: not null } thread)
+        {
+            return;
+        }
+
+        if (thread.TakeNext() is { } next)
+        {
+            Queue(next);
+        }
+
+        QueueDeferred(thread);
+        if (thread.TakeCompletion(out var completion))
+        {
+            ThreadPool.UnsafeQueueUserWorkItem(completion, preferLocal: false);
+        }
+    }
+
     /// <summary>
     /// Runs a request's continuation at the end of this thread's chain, or on the pool if other work is waiting. The continuation is
     /// the caller's code, so it never runs inside an actor's turn.
