@@ -12,7 +12,7 @@ namespace ActorEtcd.Host.Server.Api.Services;
 
 /// <summary>
 /// <c>Maintenance.Snapshot</c>: streams the state as an etcd database, followed by its SHA-256. It reads an immutable view, so it
-/// blocks no writer, and is paced by the client. It buffers one chunk and the branch pages, under 1% of the file.
+/// blocks no writer, and is paced by the client. It buffers 1 MiB and the branch pages, under 1% of the file.
 /// </summary>
 internal sealed class SnapshotService(EtcdNode node, StorageMetrics storage, string version)
 {
@@ -54,7 +54,7 @@ internal sealed class SnapshotService(EtcdNode node, StorageMetrics storage, str
                 TaskCreationOptions.LongRunning,
                 TaskScheduler.Default);
         });
-        using var sending = new Sending(call, database.Length, EtcdExport.StorageVersion(_version).ToString(3));
+        await using var sending = new Sending(call, database.Length, EtcdExport.StorageVersion(_version).ToString(3));
         foreach (var block in database.Blocks(cancellation))
         {
             if (grant.Check() is not EtcdError.None and var refusal)
@@ -86,11 +86,52 @@ internal sealed class SnapshotService(EtcdNode node, StorageMetrics storage, str
         }
     }
 
-    /// <summary>Cuts the database into messages.</summary>
-    private sealed class Sending(GrpcCall call, long length, string storageVersion) : IDisposable
+    /// <summary>
+    /// Hashes one buffer while the other is filled and sent. Without SHA instructions, the hash takes as long as all
+    /// other work of a snapshot.
+    /// </summary>
+    private sealed class BackgroundHash : IAsyncDisposable
     {
-        private readonly byte[] _chunk = new byte[ChunkBytes];
+        private const int BufferBytes = 16 * ChunkBytes;
+
         private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        private byte[] _filling = new byte[BufferBytes];
+        private byte[] _hashed = new byte[BufferBytes];
+        private Task _hashing = Task.CompletedTask;
+        private int _length;
+
+        /// <summary>Where the next chunk goes. Only the last may be short.</summary>
+        public Memory<byte> Free => _filling.AsMemory(_length);
+
+        public async ValueTask AdvanceAsync(int count)
+        {
+            _length += count;
+            if (_length == BufferBytes)
+            {
+                await _hashing;
+                (_filling, _hashed, _length) = (_hashed, _filling, 0);
+                _hashing = Task.Run(() => _hash.AppendData(_hashed));
+            }
+        }
+
+        public async ValueTask<byte[]> CompleteAsync()
+        {
+            await _hashing;
+            _hash.AppendData(_filling, 0, _length);
+            return _hash.GetHashAndReset();
+        }
+
+        public async ValueTask DisposeAsync()
+        {
+            await _hashing;
+            _hash.Dispose();
+        }
+    }
+
+    /// <summary>Cuts the database into messages.</summary>
+    private sealed class Sending(GrpcCall call, long length, string storageVersion) : IAsyncDisposable
+    {
+        private readonly BackgroundHash _hash = new();
         private int _filled;
         private long _sent;
 
@@ -101,7 +142,7 @@ internal sealed class SnapshotService(EtcdNode node, StorageMetrics storage, str
             while (!rest.IsEmpty)
             {
                 var count = Math.Min(rest.Length, ChunkBytes - _filled);
-                rest[..count].CopyTo(_chunk.AsMemory(_filled));
+                rest[..count].CopyTo(_hash.Free[_filled..]);
                 rest = rest[count..];
                 _filled += count;
                 if (_filled == ChunkBytes && !await SendAsync())
@@ -121,19 +162,19 @@ internal sealed class SnapshotService(EtcdNode node, StorageMetrics storage, str
             }
 
             Invariant.Check(_sent == length, $"sent a database of {_sent} bytes, expected {length}");
-            var hash = _hash.GetHashAndReset();
+            var hash = await _hash.CompleteAsync();
             call.Respond(Message(hash, remaining: 0));
             await call.FlushAsync();
         }
 
-        public void Dispose() => _hash.Dispose();
+        public ValueTask DisposeAsync() => _hash.DisposeAsync();
 
         private async ValueTask<bool> SendAsync()
         {
             var before = _sent;
             _sent += _filled;
-            _hash.AppendData(_chunk, 0, _filled);
-            call.Respond(Message(_chunk.AsMemory(0, _filled), length - _sent));
+            call.Respond(Message(_hash.Free[.._filled], length - _sent));
+            await _hash.AdvanceAsync(_filled);
             _filled = 0;
             if (call.UnflushedBytes >= FlushBytes && !await call.FlushAsync())
             {
