@@ -18,6 +18,8 @@ namespace ActorEtcd.Checkpoints;
 /// </summary>
 internal sealed class SegmentFetchActor : UntypedActor, IWithTimers
 {
+    private const int ProgressSegments = 16;
+
     private readonly ISegmentStorage _storage;
     private readonly SegmentTransferSettings _settings;
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -179,6 +181,13 @@ internal sealed class SegmentFetchActor : UntypedActor, IWithTimers
         if (isLast)
         {
             Finish(transfer);
+        }
+        else if (transfer.Lacking.Count % ProgressSegments == 0)
+        {
+            _log.Info(
+                "{0} segments of the checkpoint at {1} remain to be fetched",
+                transfer.Lacking.Count,
+                transfer.Request.Manifest.Index);
         }
     }
 

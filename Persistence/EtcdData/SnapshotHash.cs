@@ -6,6 +6,7 @@ namespace ActorEtcd.Persistence.EtcdData;
 internal static class SnapshotHash
 {
     private const int SectorBytes = 512;
+    private const long ProgressBytes = 256L << 20;
 
     /// <summary>As in etcd, the length decides: whole sectors plus a hash.</summary>
     public static bool IsPresent(string path)
@@ -15,7 +16,7 @@ internal static class SnapshotHash
     }
 
     /// <exception cref="EtcdDataException">The hash does not match.</exception>
-    public static void Verify(string path)
+    public static void Verify(string path, Action<long>? progress = null)
     {
         using var file = Open(path);
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
@@ -31,6 +32,10 @@ internal static class SnapshotHash
 
             hash.AppendData(buffer, 0, count);
             rest -= count;
+            if (file.Position % ProgressBytes < count)
+            {
+                progress?.Invoke(file.Position);
+            }
         }
 
         var expected = new byte[SHA256.HashSizeInBytes];

@@ -42,12 +42,27 @@ internal sealed class SnapshotFetcher(
             : null;
     }
 
+    /// <summary>One pass over a snapshot's records, whose progress is logged with the verb.</summary>
+    public IEnumerable<StoreRecord> RecordsOf(EtcdDatabase database, string verb)
+    {
+        var bytes = 0L;
+        foreach (var record in database.Records())
+        {
+            yield return record;
+            if (bytes / SourceSnapshot.ProgressBytes != (bytes += record.Record.Length) / SourceSnapshot.ProgressBytes)
+            {
+                Report($"{verb} {bytes >> 20} MiB, up to revision {record.Revision.Main}");
+            }
+        }
+    }
+
     /// <summary>Compares every record. If one differs, the cluster is diverged afterwards.</summary>
     public async Task<SnapshotComparison> CompareRecordsAsync(Snapshot snapshot, CancellationToken cancellationToken)
     {
         var database = snapshot.Database;
+        var records = RecordsOf(database, "compared");
         var comparison = await node.RunLongAsync(
-            () => new SnapshotComparison(snapshot.ViewBefore, database.Records(), database.CompactRevision, cancellationToken), cancellationToken).ConfigureAwait(false);
+            () => new SnapshotComparison(snapshot.ViewBefore, records, database.CompactRevision, cancellationToken), cancellationToken).ConfigureAwait(false);
         if (comparison.DifferentRevision is { } different)
         {
             await calls.DivergeAsync(DiffersAt(different), cancellationToken).ConfigureAwait(false);
@@ -71,12 +86,13 @@ internal sealed class SnapshotFetcher(
             var length = await calls.OnSourceAsync(
                 client,
                 source => source.Header.ClusterId == view.Standby?.SourceClusterId
-                    ? SourceSnapshot.DownloadAsync(source, path, time, text => log(LogLevel.InfoLevel, $"standby: {text}"), cancellationToken)
+                    ? SourceSnapshot.DownloadAsync(source, path, time, Report, cancellationToken)
                     : throw new StandbyException("the endpoints in --standby-of belong to different clusters"),
                 cancellationToken).ConfigureAwait(false);
             Interlocked.Increment(ref _snapshots);
             log(LogLevel.InfoLevel, $"standby: downloaded a snapshot of {length} bytes from the source");
-            using var database = await node.RunLongAsync(() => SourceSnapshot.Open(path), cancellationToken).ConfigureAwait(false);
+            using var database = await node.RunLongAsync(() => SourceSnapshot.Open(path, Report), cancellationToken)
+                .ConfigureAwait(false);
             return await work(new Snapshot(database, view, users)).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is EtcdDataException or BboltCorruptedException or IOException or UnauthorizedAccessException)
@@ -101,6 +117,8 @@ internal sealed class SnapshotFetcher(
             log(LogLevel.WarningLevel, $"standby: cannot delete {settings.SnapshotPath}: {failure.Message}");
         }
     }
+
+    private void Report(string progress) => log(LogLevel.InfoLevel, $"standby: {progress}");
 
     /// <summary>A snapshot, and this member's state from before it was requested, which the snapshot must therefore include.</summary>
     public sealed record Snapshot(EtcdDatabase Database, StoreView ViewBefore, AuthState UsersBefore);

@@ -12,7 +12,10 @@ internal static class SourceSnapshot
     /// <summary>Left free for the member's own log and checkpoints.</summary>
     private const long SpareBytes = 128L << 20;
 
-    private const long ProgressBytes = 256L << 20;
+    public const long ProgressBytes = 256L << 20;
+
+    /// <summary>Gigabytes of dirty pages would stall the fsyncs of this member's WAL.</summary>
+    private const int FsyncBytes = 4 << 20;
 
     /// <summary>Long, because an ActorEtcd member reads its whole store before it sends the first byte. Keepalives detect a lost connection.</summary>
     private static readonly TimeSpan SilenceMax = TimeSpan.FromMinutes(5);
@@ -46,6 +49,11 @@ internal static class SourceSnapshot
             }
 
             file.Write(part.Blob.Span);
+            if (before / FsyncBytes != file.Position / FsyncBytes)
+            {
+                DurableFiles.Fsync(file);
+            }
+
             if (before / ProgressBytes != file.Position / ProgressBytes)
             {
                 progress($"downloaded {file.Position >> 20} MiB of the source's snapshot, {part.RemainingBytes >> 20} MiB remain");
@@ -54,9 +62,11 @@ internal static class SourceSnapshot
     }
 
     /// <exception cref="EtcdDataException">The file is incomplete or corrupt.</exception>
-    public static EtcdDatabase Open(string path)
+    public static EtcdDatabase Open(string path, Action<string> progress)
     {
-        SnapshotHash.Verify(SnapshotHash.IsPresent(path) ? path : throw new EtcdDataException("it ends without its checksum"));
+        SnapshotHash.Verify(
+            SnapshotHash.IsPresent(path) ? path : throw new EtcdDataException("it ends without its checksum"),
+            bytes => progress($"hashed {bytes >> 20} MiB of the source's snapshot"));
         return EtcdDatabase.Open(path);
     }
 

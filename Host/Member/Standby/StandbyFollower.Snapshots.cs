@@ -10,14 +10,12 @@ namespace ActorEtcd.Host.Member.Standby;
 /// <content>Snapshots of the source: the first copy, catching up after a compaction, and resuming.</content>
 internal sealed partial class StandbyFollower
 {
-    private const long ProgressBytes = 256L << 20;
-
     // Staged records enter the index in one log entry. If that exhausted the heap, it would do so at each start again.
     private bool FitsInMemory(EtcdDatabase database)
     {
         var free = SpaceUse.WithTombstones(_node.MemoryQuotaBytes) - ((long)database.Leases.Length * MemoryCost.Lease);
         HashSet<ulong> keys = [];
-        using var records = database.Records().GetEnumerator();
+        using var records = _fetcher.RecordsOf(database, "counted the keys of").GetEnumerator();
         while (free >= 0 && records.MoveNext())
         {
             var kv = KeyValue.Parse(records.Current.Record.Span);
@@ -61,14 +59,9 @@ internal sealed partial class StandbyFollower
 
             await Leases.SetLeasesAsync(database.Leases, cancellationToken).ConfigureAwait(false);
             var copy = new RecordCopy(request => _jobs.WriteAsync(request, cancellationToken), NewId(), view.Revision);
-            var bytes = 0L;
-            foreach (var record in comparison.NewerOf(database.Records()))
+            foreach (var record in comparison.NewerOf(_fetcher.RecordsOf(database, "copied")))
             {
                 await copy.AddAsync(record).ConfigureAwait(false);
-                if (bytes / ProgressBytes != (bytes += record.Record.Length) / ProgressBytes)
-                {
-                    _log(LogLevel.InfoLevel, $"standby: copied {bytes >> 20} MiB, up to revision {record.Revision.Main}");
-                }
             }
 
             await copy.CommitAsync(database.Revision, database.CompactRevision).ConfigureAwait(false);

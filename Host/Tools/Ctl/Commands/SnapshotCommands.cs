@@ -21,6 +21,9 @@ internal static class SnapshotCommands
     /// <summary>Gigabytes of dirty pages would stall the fsyncs of a member on the same disk.</summary>
     private const int FsyncBytes = 4 << 20;
 
+    /// <summary>Without a terminal for the progress bar, a line is logged after this many bytes.</summary>
+    private const int ProgressBytes = 256 << 20;
+
     private const int SectorBytes = 512;
     private const int ChecksumBytes = 32;
 
@@ -175,7 +178,7 @@ internal static class SnapshotCommands
             call.CompleteRequests();
             await foreach (var piece in call.ReadAllAsync(context.Console.Interrupted).ConfigureAwait(false))
             {
-                await file.WriteAsync(piece.Blob.Memory).ConfigureAwait(false);
+                file.Write(piece.Blob.Span);
                 long before = saved;
                 saved += piece.Blob.Length;
                 if (before / FsyncBytes != saved / FsyncBytes)
@@ -185,6 +188,11 @@ internal static class SnapshotCommands
 
                 version = piece.Version.Length > 0 ? piece.Version : version;
                 progress.Report(saved, saved + (long)piece.RemainingBytes);
+                if (before / ProgressBytes != saved / ProgressBytes && !context.Console.ErrorIsTerminal())
+                {
+                    var (size, remaining) = (UtlOutput.Bytes(saved), UtlOutput.Bytes((long)piece.RemainingBytes));
+                    Log(context, $"\"msg\":\"fetching snapshot\",\"size\":\"{size}\",\"remaining\":\"{remaining}\"");
+                }
             }
         }
         catch (GrpcCallException failure)
@@ -196,5 +204,5 @@ internal static class SnapshotCommands
     }
 
     private static void Log(CtlContext context, string fields)
-        => context.Error($"{{\"level\":\"info\",\"ts\":\"{LogWriter.Timestamp(DateTimeOffset.Now)}\",\"caller\":\"snapshot\",{fields}}}");
+        => context.Warn($"{{\"level\":\"info\",\"ts\":\"{LogWriter.Timestamp(DateTimeOffset.Now)}\",\"caller\":\"snapshot\",{fields}}}");
 }
