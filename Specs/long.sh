@@ -13,6 +13,7 @@
 #   buckets      the backup's runbooks and an arbiter on MinIO and SeaweedFS, with and without versioning
 #   tenants      two Kubernetes API servers under prefix quotas
 #   isolation    a Kubernetes API server while a member is cut off; needs root
+#   large        a store of four times its memory limit: restart, copies, and compaction under Kubernetes; needs root
 #   applications client libraries, and Patroni, Vault, Traefik, CoreDNS and Kubernetes through faults; needs root
 #   matrix       single faults under etcd's Go client, beside etcd, and on a pair with an arbiter; needs root
 #   pair         Patroni on two hosts with an arbiter, and a pair's throughput; needs root
@@ -40,6 +41,7 @@ part_guest() { "$root/Specs/Deployment/guest/run.sh"; }
 part_buckets() { with_program && "$root/Specs/Repo/Runbooks/buckets.sh" "$ACTOR_ETCD_BINARY"; }
 part_tenants() { with_program && "$root/Specs/Benchmarks/tenants.py" --ours "$ACTOR_ETCD_BINARY"; }
 part_isolation() { with_program && "$root/Specs/Benchmarks/isolation.py" --ours "$ACTOR_ETCD_BINARY"; }
+part_large() { with_program && "$root/Specs/Benchmarks/large.py" --ours "$ACTOR_ETCD_BINARY"; }
 part_format() { RunAnalyzers=true dotnet format "$root/ActorEtcd.sln" --verify-no-changes; }
 part_site() { "$root/docs/site/build.py"; }
 part_applications() { with_program && "$root/Specs/Applications/run.py" --ours "$ACTOR_ETCD_BINARY"; }
@@ -80,7 +82,7 @@ part_disk-errors() {
     ACTOR_ETCD_BINARY=$root/.cache/program-jit/actor-etcd "$root/test.sh" --filter FullyQualifiedName~DiskErrorSpec "$@"
 }
 
-all=(specs trimmed aspire model mutation deployment guest buckets tenants isolation applications matrix pair
+all=(specs trimmed aspire model mutation deployment guest buckets tenants isolation large applications matrix pair
   kubeadm installer arm64 portable format site disk-errors)
 parts=()
 while [ $# -gt 0 ] && [[ $1 != -* ]]; do

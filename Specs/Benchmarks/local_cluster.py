@@ -60,14 +60,14 @@ class LocalCluster:
     def path(self, name):
         return os.path.join(self.home, name)
 
-    def start(self, member, size=3, state="new"):
+    def start(self, member, size=3, state="new", flags=(), launcher=()):
         cluster = ",".join(f"m{other}={self.peer_urls[other]}" for other in range(size))
         with open(self.path(f"m{member}.log"), "a") as log:
             self.running[member] = subprocess.Popen(
-                [self.server, f"--name=m{member}", f"--data-dir=m{member}", f"--initial-cluster={cluster}",
+                [*launcher, self.server, f"--name=m{member}", f"--data-dir=m{member}", f"--initial-cluster={cluster}",
                  f"--initial-cluster-state={state}", f"--listen-client-urls={self.urls[member]}",
                  f"--advertise-client-urls={self.urls[member]}", f"--listen-peer-urls={self.listen_peer_urls[member]}",
-                 f"--initial-advertise-peer-urls={self.peer_urls[member]}", *self.flags],
+                 f"--initial-advertise-peer-urls={self.peer_urls[member]}", *self.flags, *flags],
                 cwd=self.home, stdout=log, stderr=log)
 
     def kill(self, member):

@@ -114,14 +114,18 @@ def run(cluster, greedy, modest):
     print(f"the modest tenant: {len(seconds)} requests without an error, the slowest {max(seconds):.2f} s")
 
 
+def installed_kubernetes():
+    if not os.path.isdir(f"{KUBERNETES}/bin"):
+        subprocess.run(["micromamba", "create", "-y", "-q", "-p", KUBERNETES, "-c", "conda-forge", "kubernetes-server=1.34"], check=True)
+    return f"{KUBERNETES}/bin"
+
+
 def read_options(description):
     parser = argparse.ArgumentParser(description=description)
     parser.add_argument("--ours", required=True, type=os.path.abspath, help="the actor-etcd program")
     parser.add_argument("--kube", default=os.environ.get("KUBE"), type=os.path.abspath, help="a directory with kube-apiserver (default: $KUBE, or 1.34 from conda-forge)")
     options = parser.parse_args()
-    if not options.kube and not os.path.isdir(f"{KUBERNETES}/bin"):
-        subprocess.run(["micromamba", "create", "-y", "-q", "-p", KUBERNETES, "-c", "conda-forge", "kubernetes-server=1.34"], check=True)
-    options.kube = options.kube or f"{KUBERNETES}/bin"
+    options.kube = options.kube or installed_kubernetes()
     return options
 
 

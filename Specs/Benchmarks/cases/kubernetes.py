@@ -31,10 +31,11 @@ def call(link, method, path, body=None):
         raise RuntimeError(f"{method} {path} failed: {error!r}") from error
     if response.status >= 300:
         raise RuntimeError(f"{method} {path} failed: {text[:300]}")
+    return text
 
 
 @contextlib.contextmanager
-def api_server(program, cluster):
+def api_server(program, cluster, more_flags=()):
     """Yields a function that connects to it."""
     port, context = free_ports(1)[0], cluster.tls_context()
     flags = f"""--bind-address=127.0.0.1 --advertise-address=127.0.0.1 --secure-port={port} --endpoint-reconciler-type=none
@@ -54,7 +55,8 @@ def api_server(program, cluster):
             call(link, "GET", "/readyz")
             call(link, "GET", NAMESPACE)
 
-    with open(cluster.path("api.log"), "w") as log, subprocess.Popen([program, *flags.split()], cwd=cluster.home, stdout=log, stderr=log) as process:
+    command = [program, *flags.split(), *more_flags]
+    with open(cluster.path("api.log"), "w") as log, subprocess.Popen(command, cwd=cluster.home, stdout=log, stderr=log) as process:
         try:
             cluster.retry(check_ready, pause=0.3)
             yield connect
