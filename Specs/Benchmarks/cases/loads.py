@@ -2,13 +2,14 @@
 import socket
 import time
 
+from grpc_connection import HTTP2_PREFACE, client_context
+
 # etcd's client connects while it measures, to every member. With more connections, its p99 would be that of the TLS handshakes.
 MANY = "--conns 9 --clients 1000"
 OBJECTS = "--key-size 60 --val-size 2048 --sequential-keys"
 ALL_KEYS = "0 :"  # The keys that `actor-etcd bench` writes are digits.
 SMALL_PUTS = "put --sequential-keys --key-space-size 100000 --val-size 256"
 TRANSACTIONS = "txn-put --conns 10 --clients 100 --key-space-size 5000 --val-size 4096"
-HTTP2_PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes([0, 0, 0, 4, 0, 0, 0, 0, 0])
 
 
 def requests(contender):
@@ -54,9 +55,7 @@ def watch(contender):
 
 
 def shake_hands(cluster, count):
-    context = cluster.tls_context()
-    context.set_alpn_protocols(["h2"])
-    context.set_ecdh_curve("X25519")  # What most clients offer. A machine's OpenSSL may prefer a much slower curve.
+    context = client_context(cluster)
     for _ in range(count):
         with socket.create_connection(("127.0.0.1", cluster.ports[0])) as plain:
             plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)

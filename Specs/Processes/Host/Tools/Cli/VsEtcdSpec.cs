@@ -20,6 +20,7 @@ public sealed class VsEtcdSpec
     [LongInlineData("watchers", 1)]
     [LongInlineData("light", 3)]
     [LongInlineData("failover", 3)]
+    [LongInlineData("reconnect", 3)]
     [LongInlineData("zones", 3)]
     [LongInlineData("throttled", 3)]
     public async Task Case_at_a_small_scale_prints_figures_of_both_servers(string name, int members)
