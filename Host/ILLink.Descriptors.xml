@@ -46,4 +46,20 @@
     <namespace fullname="Akka.Persistence.Serialization" />
     <namespace fullname="Akka.Persistence.Snapshot" />
   </assembly>
+  <assembly fullname="ActorEtcd.Backup">
+    <type fullname="ActorEtcd.Host.Backup.Arbiter.BucketRecords" />
+    <type fullname="ActorEtcd.Host.Backup.BackupActor" />
+    <type fullname="ActorEtcd.Host.Backup.BackupPlugin" />
+  </assembly>
+  <assembly fullname="ActorEtcd.Server">
+    <type fullname="ActorEtcd.Host.Embedding.ServerPlugin" />
+    <type fullname="ActorEtcd.Host.Logging.AkkaLastLogger" />
+    <type fullname="ActorEtcd.Host.Logging.AkkaLogActor" />
+    <type fullname="ActorEtcd.Host.Server.DueTimeScheduler" />
+    <type fullname="ActorEtcd.Host.Server.SleepingPinnedDispatcher" />
+  </assembly>
+  <assembly fullname="ActorEtcd.Tools">
+    <type fullname="ActorEtcd.Host.Tools.GrpcProxy.ProxyWatchHubActor" />
+    <type fullname="ActorEtcd.Host.Tools.GrpcProxy.WatchRangeActor" />
+  </assembly>
 </linker>

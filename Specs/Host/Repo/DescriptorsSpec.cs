@@ -16,6 +16,9 @@ public sealed partial class DescriptorsSpec
     private static readonly Assembly[] Cut =
         [typeof(ActorSystem).Assembly, typeof(Akka.Cluster.Cluster).Assembly, typeof(Akka.Persistence.Persistence).Assembly, typeof(RemoteSettings).Assembly];
 
+    private static readonly Assembly[] Own =
+        [Assembly.Load("ActorEtcd.Backup"), Assembly.Load("ActorEtcd.Server"), Assembly.Load("ActorEtcd.Tools")];
+
     /// <summary>Types named in reference configurations that members never instantiate.</summary>
     private static readonly HashSet<string> Unused =
     [
@@ -35,9 +38,27 @@ public sealed partial class DescriptorsSpec
     }
 
     [Fact]
-    public void Every_name_on_the_list_is_one_of_akka()
+    public void Own_types_that_are_created_by_reflection_are_kept()
     {
-        Assert.Equal([], Elements("type").Where(static name => !Cut.Any(assembly => assembly.GetType(name) is not null)));
+        string[] folders = ["hocon", "Host"];
+        string[] named = [.. folders
+            .Select(static folder => Path.Combine(Repository.Root, folder))
+            .SelectMany(static folder => Directory.EnumerateFiles(folder, "*", SearchOption.AllDirectories))
+            .Where(static file => Path.GetExtension(file) is ".cs" or ".conf")
+            .SelectMany(static file => OwnTypeName().Matches(File.ReadAllText(file)))
+            .Select(static match => match.Groups["type"].Value)];
+        var ofAkka = Own.SelectMany(static assembly => assembly.GetTypes())
+            .Where(static type => type.IsAssignableTo(typeof(ActorBase)) || type.IsAssignableTo(typeof(IExtensionId)))
+            .Select(static type => type.FullName!);
+        Assert.NotEmpty(named);
+        Assert.Equal([], named.Concat(ofAkka).Except(Elements("type")));
+    }
+
+    [Fact]
+    public void Every_name_on_the_list_exists()
+    {
+        Assembly[] all = [.. Cut, .. Own];
+        Assert.Equal([], Elements("type").Where(name => !all.Any(assembly => assembly.GetType(name) is not null)));
         Assert.Equal([], Elements("namespace").Where(static name => !Cut.Any(assembly => assembly.GetTypes().Any(type => type.Namespace == name))));
     }
 
@@ -80,4 +101,7 @@ public sealed partial class DescriptorsSpec
 
     [GeneratedRegex(@"^[^#\r\n]*?""(?<type>Akka\.[\w.+]+),\s*Akka", RegexOptions.Multiline)]
     private static partial Regex TypeName();
+
+    [GeneratedRegex(@"""(?<type>ActorEtcd\.[\w.+]+), *ActorEtcd\.(Backup|Server|Tools)""")]
+    private static partial Regex OwnTypeName();
 }
