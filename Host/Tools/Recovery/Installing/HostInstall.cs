@@ -1,3 +1,4 @@
+using ActorEtcd.Host.Tools.Output;
 using ActorEtcd.Host.Tools.Platform;
 using ActorEtcd.Host.Tools.Recovery.Sources;
 using ActorEtcd.Host.Tools.Restore;
@@ -18,6 +19,9 @@ internal sealed class HostInstall(
     /// <summary>That of the systemd unit.</summary>
     private const string WorkingDirectory = "/var/lib/etcd";
 
+    /// <summary>For a member's small files, its first writes and the smallest disk reserve.</summary>
+    private const long SpareBytes = 8 << 20;
+
     private readonly SettingsText _settings = SettingsText.Decode(bundle.Settings[SettingsText.FileName]);
     private readonly SettingsText _former = SettingsText.Read(Path.Combine(settingsDirectory, SettingsText.FileName));
 
@@ -32,6 +36,10 @@ internal sealed class HostInstall(
 
     /// <summary>Called before each change that replaces something; specs inject failures here.</summary>
     public Action? BeforeStep { get; init; }
+
+    /// <summary>What an unprivileged account can allocate in a directory; null if its volume does not say.</summary>
+    public Func<string, long?> FreeBytes { get; init; }
+        = static path => new DriveInfo(path) is { TotalSize: > 0 } volume ? volume.AvailableFreeSpace : null;
 
     /// <returns>What was done.</returns>
     public string Run(CancellationToken cancellation)
@@ -71,6 +79,7 @@ internal sealed class HostInstall(
 
         if (OnlyChecks)
         {
+            CheckSpace(swap);
             return $"{bundle.Name} can be installed";
         }
 
@@ -136,6 +145,22 @@ internal sealed class HostInstall(
             throw new EtcdDataException(
                 $"this host has its data in {former.Data} and its WAL in {former.Wal}, but the new settings name other "
                 + $"directories; copy the host's settings to the folder of {bundle.Name}, and recover again");
+        }
+    }
+
+    // The previous data is kept. An install that finds its disk full replaces nothing, but other hosts' may have.
+    private void CheckSpace(MemberSwap swap)
+    {
+        var checkpoint = bundle.Cluster.Checkpoint;
+        var data = checkpoint.Store.TotalBytes + checkpoint.State.Length - swap.StagedSegmentBytes;
+        foreach (var volume in swap.Volumes.Where(Directory.Exists))
+        {
+            var needed = SpareBytes + (volume == swap.SegmentVolume ? data : 0);
+            if (FreeBytes(volume) is { } free && free < needed)
+            {
+                throw new EtcdDataException($"{volume} has {UtlOutput.Bytes(free)} free, but the install needs "
+                    + $"{UtlOutput.Bytes(needed)}; nothing was replaced. Free some space or enlarge the volume");
+            }
         }
     }
 

@@ -41,6 +41,13 @@ internal sealed class MemberSwap
     /// <summary>The directories that get a subdirectory for what is replaced.</summary>
     public string[] Volumes => [_paths.Data, _paths.Wal, .. _links.Select(static link => link.Target)];
 
+    /// <summary>The one of them that receives the segments.</summary>
+    public string SegmentVolume
+        => _links.Find(link => link.Name == Path.GetFileName(_paths.Segments))?.Target ?? _paths.Data;
+
+    /// <summary>What an interrupted install has left there, and <see cref="Prepare"/> frees.</summary>
+    public long StagedSegmentBytes => ImportPaths.FilesIn(Staged.Segments).Sum(static one => new FileInfo(one).Length);
+
     private bool HasSeparateWal
         => !_paths.Wal.StartsWith(_paths.Member + Path.DirectorySeparatorChar, StringComparison.Ordinal);
 

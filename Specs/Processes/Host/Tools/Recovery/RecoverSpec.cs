@@ -5,6 +5,7 @@ using ActorEtcd.Host.Tools.Init;
 using ActorEtcd.Host.Tools.Platform;
 using ActorEtcd.Host.Tools.Recovery.Installing;
 using ActorEtcd.Host.Tools.Restore;
+using ActorEtcd.Persistence.EtcdData;
 using ActorEtcd.Persistence.Files;
 using ActorEtcd.Specs.Host.Tools.Recovery;
 using ActorEtcd.Specs.Host.Tools.Restore;
@@ -407,6 +408,29 @@ public sealed class RecoverSpec : IAsyncLifetime, IDisposable
         (await RunAsync(bundle, check)).Failed(Unseen);
         (await RunAsync(bundle, [.. check, "--replace-unseen"])).Succeeded();
         Assert.Equal(before, Fingerprint(At("host")));
+    }
+
+    [Theory]
+    [InlineData("host/data")]
+    [InlineData("host/segments")]
+    public async Task Check_refuses_a_volume_that_has_no_space_for_the_segments(string volume)
+    {
+        Directory.CreateDirectory(At("host/data/member"));
+        if (!Directory.Exists(At(volume)))
+        {
+            Directory.CreateDirectory(At(volume));
+            Directory.CreateSymbolicLink(At("host/data/member/segments"), At(volume));
+        }
+
+        using var input = new MemoryStream(await BundleAsync());
+        var check = new HostInstall(MemberBundle.Read(input), At("host/etc"), new(null), new(static _ => { }))
+        {
+            DataDirectory = At("host/data"),
+            OnlyChecks = true,
+            FreeBytes = static _ => 8 << 20,
+        };
+        var refusal = Assert.Throws<EtcdDataException>(() => check.Run(CancellationToken.None));
+        Assert.Matches($"{volume} has .* free, but the install needs", refusal.Message);
     }
 
     [Theory]
