@@ -447,7 +447,7 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
     }
 
     private void Capture(Pending<CapturedState> reply) =>
-        reply.TryComplete(new CapturedState(_views.Current, _applier.CaptureState(), _applier.Configuration));
+        reply.TryComplete(new(_views.Current, _applier.CaptureState(), _applier.Configuration) { Terms = _terms });
 
     private void EndCheckpoint(CheckpointTaken taken)
     {

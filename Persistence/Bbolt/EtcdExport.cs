@@ -2,8 +2,12 @@ using System.Text;
 using ActorEtcd.Apply;
 using ActorEtcd.Auth;
 using ActorEtcd.Lease;
+using ActorEtcd.Log;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
+using ActorEtcd.Persistence.Serialization;
+using ActorEtcd.Store;
+using ActorEtcd.V2;
 
 namespace ActorEtcd.Persistence.Bbolt;
 
@@ -34,6 +38,7 @@ internal static class EtcdExport
             new(EtcdSchema.AuthUsers, InOrder(state.State.Auth.Users.Values.Select(static user => Item(user.Name, AuthStateCodec.Encode(user))))),
             new(EtcdSchema.AuthRoles, InOrder(state.State.Auth.Roles.Values.Select(static role => Item(role.Name, AuthStateCodec.Encode(role))))),
             .. Quotas(state.State),
+            .. Manifest(state),
         ];
     }
 
@@ -52,6 +57,25 @@ internal static class EtcdExport
 
     private static BboltBucket[] Quotas(ReplicatedState state)
         => state.Quotas.IsEmpty ? [] : [new(EtcdSchema.Quotas, [Item(EtcdSchema.Quotas, QuotaCodec.Encode(state.Quotas))])];
+
+    private static BboltBucket[] Manifest(CapturedState state)
+    {
+        var (view, replicated, group) = state;
+        if (state.Terms is null && group.Epoch.IsNone)
+        {
+            return [];
+        }
+
+        // The terms tell a recovery that this file has every write of that log, but it lacks the v2 keys.
+        var hasV2Data = replicated.V2.Sum.Digest != V2State.Initial.Sum.Digest;
+        var head = ReplicatedStateCodec.Encode(new(replicated.Members, [], []) { Standby = replicated.Standby });
+        var store = StoreManifest.Empty with { Revision = view.Revision };
+        var manifest = new CheckpointManifest(view.AppliedIndex, view.AppliedTerm, group, store, head)
+        {
+            Terms = hasV2Data ? null : state.Terms?.Before(view.AppliedIndex + 1),
+        };
+        return [new(EtcdSchema.Manifest, [Item(EtcdSchema.Manifest, CheckpointManifestCodec.Encode(manifest))])];
+    }
 
     private static BboltItem[] Meta(CapturedState state, Version version)
     {

@@ -19,6 +19,9 @@ internal static class EtcdSchema
     /// <summary>Not in etcd, which ignores it: a bucket with all prefix quotas under one key of the same name.</summary>
     public const string Quotas = "actorEtcdQuotas";
 
+    /// <summary>Likewise, a checkpoint manifest without data, which says whose history the database has.</summary>
+    public const string Manifest = "actorEtcdManifest";
+
     public const string ConsistentIndex = "consistent_index";
     public const string Term = "term";
     public const string ConfState = "confState";

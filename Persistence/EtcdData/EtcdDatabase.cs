@@ -9,6 +9,7 @@ using ActorEtcd.Log;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
 using ActorEtcd.Persistence.Bbolt;
+using ActorEtcd.Persistence.Serialization;
 using ActorEtcd.Store;
 using ActorEtcd.Wire;
 
@@ -149,6 +150,21 @@ internal sealed class EtcdDatabase : IDisposable
     /// <summary>The prefix quotas of our own export. etcd keeps them without enforcing them, so they must not decide the entries of its log.</summary>
     /// <exception cref="BboltCorruptedException">They are malformed.</exception>
     public ImmutableArray<PrefixQuota> ReadQuotas() => Each(EtcdSchema.Quotas, static item => QuotaCodec.Decode(item.Value)).FirstOrDefault([]);
+
+    /// <summary>What our own export says of its cluster, or nulls. Read <see cref="Records"/> first.</summary>
+    /// <exception cref="BboltCorruptedException">It is malformed.</exception>
+    public (CheckpointManifest? Manifest, ReplicatedState? Head) ReadManifest()
+    {
+        return Each(EtcdSchema.Manifest, Read).FirstOrDefault();
+
+        // An etcd that is restored from our file keeps the bucket, and its own writes would pass for that history's.
+        (CheckpointManifest?, ReplicatedState?) Read(BboltItem item)
+        {
+            var manifest = CheckpointManifestCodec.Decode(item.Value);
+            var isOwn = (manifest.Index, manifest.Term, manifest.Store.Revision) == (ConsistentIndex, Term, Revision);
+            return isOwn ? (manifest, ReplicatedStateCodec.DecodeHead(manifest.State.Memory)) : default;
+        }
+    }
 
     public void Dispose() => _reader.Dispose();
 

@@ -182,6 +182,7 @@ public sealed class EtcdNodeSpec : NodeSpecBase
         Assert.Equal(new LeaseId(9), Assert.Single(captured.State.Leases).Id);
         Assert.Equal("one", captured.State.Members.Find(Self)!.Name);
         Assert.True(captured.Configuration.IsSoleVoter(Self));
+        Assert.Equal(captured.View.AppliedTerm, captured.Terms?.At(captured.View.AppliedIndex)?.Term);
     }
 
     [Fact]
