@@ -23,11 +23,8 @@ internal sealed class MemberSalvage(
     /// <summary>Whether the caller compares the source with those of the other members.</summary>
     public bool IsCompared { get; init; }
 
-    /// <summary>The id of the cluster that the member followed as a standby.</summary>
-    public ulong? StandbyOf { get; private set; }
-
-    /// <summary>The cluster id that a promoted standby has taken over.</summary>
-    public ulong? ReportedId { get; private set; }
+    /// <summary>Null unless the member is or was a standby's. The result is an ordinary cluster's.</summary>
+    public StandbyState? Standby { get; private set; }
 
     /// <summary>Whether the member may have had later entries.</summary>
     public bool HasLostTail { get; private set; }
@@ -140,9 +137,7 @@ internal sealed class MemberSalvage(
     /// <summary>Makes a standby's state that of an ordinary cluster, and returns what it was.</summary>
     private StandbyState? LeaveStandby(Applier applier)
     {
-        var standby = applier.Standby;
-        StandbyOf = standby is { IsActive: true } ? standby.SourceClusterId : null;
-        ReportedId = standby is { IsActive: false, IsDetached: false } ? standby.SourceClusterId : null;
+        var standby = Standby = applier.Standby;
         if (standby is { Phase: StandbyPhase.Loading })
         {
             throw new EtcdDataException($"{source.Member} belongs to a standby that had not finished its first copy of its source; there is nothing to restore");

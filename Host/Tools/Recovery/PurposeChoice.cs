@@ -23,9 +23,10 @@ internal static class PurposeChoice
     /// <summary>Single members have these on any machine.</summary>
     private static readonly string[] DefaultAddresses = ["localhost:2380", "0.0.0.0:2380"];
 
-    public static Purpose Of(UtlArguments arguments, MemberTable old, MemberTable next)
+    public static Purpose Of(UtlArguments arguments, MemberTable[] old, MemberTable next)
     {
-        var takesAddress = AddressesOf(old).Intersect(AddressesOf(next), StringComparer.OrdinalIgnoreCase).Any();
+        var takesAddress = old.SelectMany(AddressesOf)
+            .Intersect(AddressesOf(next), StringComparer.OrdinalIgnoreCase).Any();
         return arguments.Flags.Switch("copy") ? Purpose.Copy
             : arguments.Flags.Switch("replacement") || takesAddress ? Purpose.Replacement
             : Purpose.Undeclared;

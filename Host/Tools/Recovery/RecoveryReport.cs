@@ -121,7 +121,7 @@ internal sealed record RecoveryReport(SourceFacts[] Sources, RecoveryPlan Plan, 
         if (Plan.Chosen is { Kind: SourceKind.Snapshot } or { IsStandby: true })
         {
             yield return Plan.Chosen.IsStandby
-                ? "a standby has no v2 keys, and its users can be older than its keys: repeat recent revocations"
+                ? "a standby has no v2 keys, and its users and quotas can lag: repeat recent revocations"
                 : "a snapshot has no v2 keys";
         }
 

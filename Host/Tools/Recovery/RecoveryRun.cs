@@ -90,7 +90,10 @@ internal sealed class RecoveryRun(UtlArguments arguments, CtlConsole console, Re
             return report;
         }
 
-        var origin = await ConfirmAsync(output, selection.State.Members) switch
+        // A standby has addresses of its own, and the new cluster usually takes those of the one that it followed.
+        var followed = report.Sources.Where(one => one.Keys is not null && chosen.Follows(one));
+        MemberTable[] old = [.. followed.Append(chosen).Select(one => sources[one.Name].Members!)];
+        var origin = await ConfirmAsync(output, old) switch
         {
             Purpose.Replacement => Replacement.OriginOf(chosen, report.Sources, request.IsEarlierState),
             Purpose.Copy => new ClusterOrigin(IsCopy: true, chosen.Revision, []),
@@ -113,7 +116,7 @@ internal sealed class RecoveryRun(UtlArguments arguments, CtlConsole console, Re
         return report with { ClusterId = cluster.ClusterId, Steps = [.. StepsAtArbiter(chosen, origin), .. steps] };
     }
 
-    private async Task<Purpose> ConfirmAsync(IRecoveryOutput output, MemberTable old)
+    private async Task<Purpose> ConfirmAsync(IRecoveryOutput output, MemberTable[] old)
     {
         var purpose = PurposeChoice.Of(arguments, old, output.Members);
         if (purpose == Purpose.Replacement)
@@ -147,23 +150,29 @@ internal sealed class RecoveryRun(UtlArguments arguments, CtlConsole console, Re
             progress.Warn("the members have an ETCD_BACKUP_URL, which may hold later writes; give it as --from too");
         }
 
-        foreach (var standby in folder?.Standbys.Where(IsMissing) ?? [])
+        foreach (var standby in folder?.Standbys ?? [])
         {
-            progress.Warn($"the standby in {standby} may hold later writes; stop one of its members, fetch its data "
-                + "directory, and give that as --from too");
+            PlannedMember[] members = [.. MemberFolder.In(standby).Select(static one => one.Member)];
+            if (members is [var first, ..] && !members.Any(IsGiven))
+            {
+                var admin = ShellWord.Of(Path.Combine(arguments.Given("out")!, ClusterFolder.Admin, "env"));
+                progress.Warn($"the standby in {standby} may hold later writes; add --from {first.Name}.db after: "
+                    + $". {admin} && ETCDCTL_ENDPOINTS={first.ClientUrl} etcdctl snapshot save {first.Name}.db");
+            }
         }
 
-        bool IsMissing(string standby)
-            => !MemberFolder.In(standby).Any(member => sources.Any(source => source.Host == member.Name));
+        bool IsGiven(PlannedMember member)
+            => sources.Any(source => source.Host == member.Name || source.Addresses.Contains(member.PeerUrl));
     }
 
     private static RecoveryStep[] StepsAtArbiter(SourceFacts chosen, ClusterOrigin? origin)
     {
-        // Neither a standby nor a snapshot shows whether its source had an arbiter.
+        // Neither a standby nor a snapshot of 0.5.0 shows whether its source had an arbiter.
         var mayBePair = chosen.HasArbiter || chosen.IsStandby
-            || chosen is { Kind: SourceKind.Snapshot, Voters.Length: 2 };
+            || chosen is { Kind: SourceKind.Snapshot, Log.ClusterId: 0, Voters.Length: 2 };
         var retired = origin?.Replaced.FirstOrDefault(static log => log.Record != 0);
-        var clusterId = retired?.ClusterId ?? chosen.StandbyOf ?? chosen.Log.ClusterId;
+        var clusterId = retired?.ClusterId
+            ?? (chosen.IsStandby ? chosen.Standby!.SourceClusterId : chosen.Log.ClusterId);
         var byHand = $"delete {(clusterId == 0 ? "OLD-CLUSTER-ID" : $"{clusterId:x}")}/ below that arbiter's prefix. "
             + (retired is null && chosen.IsStandby ? "A pair that began as a standby has another id there. " : "")
             + "Otherwise one old member that returns can serve alone.";

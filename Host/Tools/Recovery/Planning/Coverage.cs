@@ -1,47 +1,41 @@
 namespace ActorEtcd.Host.Tools.Recovery.Planning;
 
-/// <summary>Whether one source has the writes of another. What cannot be shown counts as no.</summary>
+/// <summary>Whether one source has the writes of another: by their logs, or else by their states.</summary>
 internal static class Coverage
 {
+    // A copy of a machine's memory repeats the nonce, so only the archive's branches or the keys show its fork.
     public static bool Covers(this SourceFacts one, SourceFacts other)
     {
-        // A copy of a machine's memory repeats the nonce, so its branch would pass for the original's continuation.
         var areBranches = one.ArchiveDirectory is not null && one.ArchiveDirectory == other.ArchiveDirectory;
-        return one.Name == other.Name || (one, other) switch
-        {
-            (_, { Kind: SourceKind.Snapshot }) => HasPassed(one, other),
-            ({ Kind: SourceKind.Snapshot }, _) => IsSnapshotAfter(one, other),
-            ({ Log.Terms: null }, _) => one.Hash is not null && StateOf(one) == StateOf(other),
-            _ => (!areBranches && one.Log.Covers(other.Log)) || IsAheadOfStandby(one, other),
-        };
-
-        static (ulong, long, ulong?) StateOf(SourceFacts of) => (of.Log.ClusterId, of.Revision, of.Hash);
+        var isContradicted = (one.Kind == SourceKind.Snapshot || other.Kind == SourceKind.Snapshot)
+            && one.Log.SharedWith(other.Log) == other.Log.LastIndex && one.HasKeysOf(other, other.Revision) == false;
+        return one.Name == other.Name
+            || (!areBranches && !isContradicted && (one.Log.Covers(other.Log) || HasPassedStateOf(one, other)));
     }
 
     public static bool HasReplacedTailOf(this SourceFacts one, SourceFacts other)
-        => one.Name != other.Name && one.Log.SharedWith(other.Log) < other.Log.LastIndex;
-
-    // A snapshot has no nonce, and a cluster that restarted empty repeats its position. Only their keys differ.
-    private static bool HasPassed(SourceFacts one, SourceFacts snapshot) => one.IsReplayed && snapshot.IsReplayed
-        && one.Log.HasPositionOf(snapshot.Log)
-        && one.Revision >= snapshot.Revision
-        && (HaveSameKeys(one, snapshot, snapshot.Revision) ?? snapshot.Unusable is not null);
-
-    // A later term may be that of a disk image, and may lack acknowledged writes. A snapshot has no v2 keys.
-    private static bool IsSnapshotAfter(SourceFacts snapshot, SourceFacts other)
-        => snapshot.Log.LastTerm == other.Log.LastTerm && snapshot.Log.LastIndex > other.Log.LastIndex
-            && !other.HasV2Data && snapshot.Voters.SequenceEqual(other.Voters)
-            && HaveSameKeys(snapshot, other, other.Revision) == true;
-
-    // A standby has the revisions of its source. At an equal one, it may have a later revocation of access.
-    private static bool IsAheadOfStandby(SourceFacts one, SourceFacts other)
-        => one is { IsReplayed: true, IsStandby: false } && other.Follows(one)
-            && one.Log.ClusterId != other.Log.ClusterId && one.CommittedRevision > other.Revision
-            && HaveSameKeys(one, other, other.Revision) != false;
+        => one.Covers(other) && one.Log.SharedWith(other.Log) < other.Log.LastIndex;
 
     /// <summary>Null if either has no hash of that revision, as after a compaction.</summary>
-    private static bool? HaveSameKeys(SourceFacts one, SourceFacts other, long revision)
+    public static bool? HasKeysOf(this SourceFacts one, SourceFacts other, long revision)
         => one.KeyHashes.TryGetValue(revision, out var own) && other.KeyHashes.TryGetValue(revision, out var others)
             ? own == others
             : null;
+
+    // A cluster that restarted empty repeats ids and positions, so those only say where to look: the keys are the
+    // proof. Changes of users make no revision, and a standby may copy them ahead of the keys.
+    private static bool HasPassedStateOf(SourceFacts one, SourceFacts other)
+    {
+        var (own, others) = (one.Log, other.Log);
+        var isLater = (own.Terms is null || others.Terms is null) && one.Voters.SequenceEqual(other.Voters)
+            && (own.LastTerm, own.LastIndex).CompareTo((others.LastTerm, others.LastIndex)) >= 0;
+        var hasEntry = (others.Terms is null && own.HasPositionOf(others))
+            || (isLater && own.LastTerm == others.LastTerm);
+        var hasKeys = (one.Hash is not null && one.Hash == other.Hash)
+            || (one.HasKeysOf(other, other.Revision) == true && !other.HasV2Data);
+        var hasAccess = one.Access.Version >= other.Access.Version && (one.Access == other.Access || hasEntry
+            || (one.CommittedRevision, one.Access.Version).CompareTo((other.Revision, other.Access.Version)) > 0);
+        return (hasEntry || isLater || one.Follows(other) || other.Follows(one))
+            && one.Revision >= other.Revision && hasKeys && hasAccess;
+    }
 }

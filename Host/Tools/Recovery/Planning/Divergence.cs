@@ -30,19 +30,20 @@ internal static class Divergence
             return null;
         }
 
-        var alarms = sources.Where(IsWitness)
+        var alarms = sources.Where(other => !other.Alarms.IsEmpty && IsWitness(other))
             .SelectMany(static witness => witness.Alarms)
             .Where(static alarm => alarm.Alarm == AlarmType.Corrupt)
             .ToList();
         var isNamed = !member.IsNone && alarms.Exists(alarm => alarm.Member == member);
-        var mayBeMeant = alarms.Exists(alarm => alarm.Member.IsNone || (member.IsNone && !alarm.IsFence));
+        var isFromAnyMember = member.IsNone || source.IsStandby;
+        var mayBeMeant = alarms.Exists(alarm => alarm.Member.IsNone || (isFromAnyMember && !alarm.IsFence));
         return isNamed ? $"it has the state of member {member}, which a CORRUPT alarm names"
             : mayBeMeant ? "a CORRUPT alarm says that the members differ, but not whether this state is the right one"
             : null;
 
         // A member may have stopped before it got the alarm. An older source may show one from before its repair.
-        bool IsWitness(SourceFacts other) => !other.Alarms.IsEmpty
-            && (other.Name == source.Name || other.Log.Covers(source.Log) || other.Log.SharedWith(source.Log) >= index);
+        bool IsWitness(SourceFacts other) => other.Name == source.Name || source.Follows(other)
+            || other.Log.Covers(source.Log) || other.Log.SharedWith(source.Log) >= index;
     }
 
     // Only members vote: a timeline or a second copy of a directory repeats the state of one of them.

@@ -1,7 +1,7 @@
 namespace ActorEtcd.Host.Tools.Recovery.Planning;
 
 /// <summary>
-/// Recommends the candidate with the highest revision, unless it may be a copy. It never falls back to the next one:
+/// Recommends the candidate that is ahead of all others, unless it may be a copy. It never takes the next one:
 /// a cluster that has moved looks like a copy too, and the timeline that it left lacks all writes since.
 /// </summary>
 internal static class Recommendation
@@ -10,23 +10,17 @@ internal static class Recommendation
     public static SourceFacts? Among(IEnumerable<SourceFacts> candidates, SourceFacts[] all)
     {
         var rivals = candidates.Where(static one => one is { IsComplete: true, Origin: not { IsCopy: true } }).ToList();
-        var best = rivals.Where(one => !rivals.Exists(other => IsDeposed(one, other))).MaxBy(one => one.Revision);
-        var isClear = best is { Incident: null }
-            && !rivals.Exists(other => best.Log.HasForkedFrom(other.Log))
-            && !rivals.Exists(other => IsTied(best, other))
-            && !IsStranger(best, all);
-        return isClear ? best : null;
+        var best = rivals.Find(one => rivals.All(other => one.Covers(other) || IsAhead(one, other)));
+        return best is { Incident: null } && !IsStranger(best, all) ? best : null;
     }
 
-    // Changes of users and leases make no revision, so either may have the later ones.
-    private static bool IsTied(SourceFacts one, SourceFacts other)
-        => one.Revision == other.Revision && !one.Covers(other) && !IsDeposed(other, one);
-
     // A leader that lost its quorum can have the highest revision through writes that nobody acknowledged.
-    private static bool IsDeposed(SourceFacts one, SourceFacts by) => by.Log.ClusterId == one.Log.ClusterId
-        && by.Log.LastTerm > one.Log.LastTerm
-        && by.Revision >= one.CommittedRevision
-        && !by.Log.HasForkedFrom(one.Log);
+    private static bool IsAhead(SourceFacts one, SourceFacts other)
+    {
+        var isLaterTerm = one.Log.ClusterId == other.Log.ClusterId && one.Log.LastTerm > other.Log.LastTerm;
+        return !one.Log.HasForkedFrom(other.Log)
+            && (isLaterTerm ? one.Revision >= other.CommittedRevision : one.CommittedRevision > other.Revision);
+    }
 
     // An undeclared copy is a billion revisions ahead, and an unrelated cluster may share the backup URL.
     private static bool IsStranger(SourceFacts one, SourceFacts[] all) => !one.Addresses.IsEmpty

@@ -12,8 +12,8 @@ internal sealed record RecoveryRequest(
     public long? Revision { get; init; }
 
     /// <summary>Whether an earlier state is wanted, and the source does not end before it.</summary>
-    public bool IsWithin(SourceFacts source)
-        => source.IsComplete && (source.Time >= Time || source.Revision >= Revision);
+    public bool IsWithin(SourceFacts source) => source.IsComplete
+        && ((source.Kind == SourceKind.Timeline && source.Time >= Time) || source.Revision >= Revision);
 }
 
 /// <summary>The source to recover from, or the reason why the operator has to choose one.</summary>

@@ -22,12 +22,12 @@ internal sealed class RecoveryPlanner
     private RecoveryPlanner(IReadOnlyList<SourceFacts> sources, RecoveryRequest request)
     {
         (_request, _given) = (request, sources);
-        var logs = sources.Select(static source => source.Log);
+        var logs = sources.Select(WithCommitOfQuorum).ToList();
         _sources =
         [
             .. sources
                 .Select(source => source with { Log = source.Log.WithCommitsOf(logs) })
-                .OrderBy(static source => (!source.IsComplete, source.IsTorn, source.Kind, source.Member.Value)),
+                .OrderBy(static one => (!one.IsComplete, one.IsTorn, one.IsStandby, one.Kind, one.Member.Value)),
         ];
 
         // A replacement has no state from before it began, and a damaged one may lack what its original still has.
@@ -44,10 +44,13 @@ internal sealed class RecoveryPlanner
     private static bool IsQuorum(IEnumerable<MemberId> members, SourceFacts of)
         => RaftConfiguration.OfVoters(of.Voters).IsQuorum(members.Contains);
 
-    // A snapshot shows no sign of a copy, so the log that it continues is examined in its place.
-    private static SourceFacts LogOf(SourceFacts source, SourceFacts[] among) => among
-        .Where(one => source.Kind == SourceKind.Snapshot && one.Kind != SourceKind.Snapshot && source.Covers(one))
-        .MaxBy(static one => one.Log.LastIndex) ?? source;
+    // What a quorum has stored may have been acknowledged, even if no member had saved the commit index yet.
+    private SourceLog WithCommitOfQuorum(SourceFacts source)
+    {
+        var holders = _given.Where(other => other.Log.SharedWith(source.Log) == source.Log.LastIndex);
+        var isStored = IsQuorum(holders.Select(static holder => holder.Member), of: source);
+        return isStored ? source.Log with { CommitIndex = source.Log.LastIndex } : source.Log;
+    }
 
     private RecoveryPlan Follow(string name) => _sources.Single(source => source.Name == name) switch
     {
@@ -59,44 +62,50 @@ internal sealed class RecoveryPlanner
     private RecoveryPlan Choose()
     {
         // Taking the highest term or revision instead would prefer a busy staging copy to its original.
-        SourceFacts[] rivals = [.. _current.Where(source => !IsUnreadable(source) && !IsForkedTimeline(source))];
+        var rivals = Array.FindAll(_current, one => !IsUnreadable(one) && !IsForkedTimeline(one) && !IsNeedless(one));
         if (Array.Find(rivals, one => rivals.All(other => Reaches(one, other))) is not { } furthest)
         {
             return Ask("the sources are not proved to have one history", _current);
         }
 
-        return SignOfCopy(LogOf(furthest, rivals), rivals) is { } sign ? Ask(sign, _current)
+        return SignOfCopy(furthest, rivals) is { } sign ? Ask(sign, _current)
             : _request.IsEarlierState ? TakeEarlier(furthest, rivals)
             : TakeLatest(furthest);
 
         static bool IsUnreadable(SourceFacts source) => source is { HasLostEnd: true, Log.LastIndex: 0, Revision: < 2 };
-
-        // Snapshots and standbys are compared by their keys, and of several equal logs only one is replayed.
-        bool Reaches(SourceFacts one, SourceFacts other) => one.Covers(other) || rivals.Any(via =>
-            (one.Kind == SourceKind.Snapshot || via.IsStandby) && one.Covers(via) && via.Covers(other));
     }
 
-    private string? SignOfCopy(SourceFacts later, SourceFacts[] others)
-    {
-        // What a quorum has stored may have been acknowledged, even if no member had saved the commit index yet.
-        var overwritten = others.Where(one => later.Covers(one) && later.HasReplacedTailOf(one)).ToList();
-        return Array.Find(others, one => later.Covers(one) && !IsSameCluster(one, later)) is { } original
-                ? $"{later.Name} continues {original.Name}, but may belong to a copy"
-            : overwritten.Exists(one => IsQuorum(overwritten.Select(static other => other.Member), of: one))
-                ? $"{later.Name} lacks the last entries of a quorum's directories"
-            : Array.Find(others, one => MayBeImageOf(one, later)) is { } stopped
-                ? $"{later.Name} continues {stopped.Name} without a quorum's directories, which are old or were copied"
-            : null;
-    }
+    // Of several sources with one log, only the furthest is replayed, and so has a state to compare.
+    private bool Reaches(SourceFacts one, SourceFacts other) => one.Covers(other) || _current.Any(via =>
+        one.Log.SharedWith(other.Log) is null && via.Damage.IsEmpty && one.Covers(via) && via.Covers(other));
+
+    // A replay to an earlier state ends too soon to be compared with a standby or a snapshot, and needs neither.
+    private bool IsNeedless(SourceFacts source) => _current.Any(one => _request.IsWithin(one)
+        && (source.Follows(one) || (source.Log.Terms is null && one.Log.HasPositionOf(source.Log)))
+        && (one.HasKeysOf(source, _request.Revision ?? 0) ?? source.Unusable is not null));
+
+    // A snapshot or a standby has no record of incidents, so the timelines on the way to it are examined too.
+    private string? SignOfCopy(SourceFacts furthest, SourceFacts[] all) => (
+        from later in all.Where(one => one.Kind == SourceKind.Timeline && Reaches(furthest, one)).Prepend(furthest)
+        from earlier in all
+        where Reaches(later, earlier) || (later.Log.Terms is null && later.Voters.SequenceEqual(earlier.Voters))
+        let sign = !IsSameCluster(earlier, later) ? ", but may belong to a copy"
+            : MayBeImageOf(earlier, later) ? " without a quorum's directories, which are old or were copied"
+            : null
+        where sign is not null
+        select $"{later.Name} continues {earlier.Name}{sign}").FirstOrDefault();
 
     // A cluster commits nothing while a quorum is stopped, but images of its disks do. They begin with a cold start.
     private bool MayBeImageOf(SourceFacts earlier, SourceFacts later)
     {
-        var wentOn = later.Kind == SourceKind.Snapshot || later.Log.CommitIndex > later.Log.SharedWith(earlier.Log);
+        var wentOn = later.Follows(earlier) || (later.Log.LastTerm > earlier.Log.LastTerm && !earlier.Follows(later)
+            && later.Log.CommitIndex > (later.Log.SharedWith(earlier.Log) ?? 0));
+        var hasSameState = later.Hash is not null
+            && (later.Hash, later.Revision, later.Access) == (earlier.Hash, earlier.Revision, earlier.Access);
         var keptRunning = _sources.Any(backup => backup.RunningSinceTerm <= backup.Log.LastTermSharedWith(earlier.Log)
             && backup.Log.LastTermSharedWith(later.Log) == later.Log.LastTerm);
-        return earlier.Kind == SourceKind.Directory && later.Log.LastTerm > earlier.Log.LastTerm
-            && wentOn && !keptRunning && HasQuorumUpTo(earlier);
+        return earlier.Kind == SourceKind.Directory && wentOn && !hasSameState && !keptRunning
+            && HasQuorumUpTo(earlier);
     }
 
     private bool IsForkedTimeline(SourceFacts source) => source.Kind == SourceKind.Timeline && _given
@@ -109,17 +118,18 @@ internal sealed class RecoveryPlanner
 
     /// <summary>
     /// A copy of an idle cluster covers it too, and its writes would pass for the cluster's. So later leaders count
-    /// only if they have the same members, and their timeline is that of a directory or began without an incident.
+    /// only if they have the same members, and a directory knows them or they began at the same addresses.
     /// </summary>
     private bool IsSameCluster(SourceFacts earlier, SourceFacts later)
     {
         var hasSameVoters = earlier is not { Kind: SourceKind.Directory, Voters.IsEmpty: false }
             || later.Voters.IsEmpty || later.Log.SharedWith(earlier.Log) is null || IsQuorum(later.Voters, of: earlier);
-        var isNamed = later.Kind != SourceKind.Timeline || _sources.Any(source =>
+        var isNamed = later.Kind == SourceKind.Directory || later.Follows(earlier) || _sources.Any(source =>
             source.Kind == SourceKind.Directory && later.Log.SharedWith(source.Log) >= later.FirstIndex);
-        var hasSameAddresses = earlier.Kind != SourceKind.Timeline
+        var hasSameAddresses = earlier.Kind == SourceKind.Directory || earlier.IsStandby
+            || (earlier.Kind, later.Kind) is (SourceKind.Snapshot, SourceKind.Timeline)
             || (!earlier.Addresses.IsEmpty && earlier.Addresses.All(later.Addresses.Contains));
-        return later.Log.LastTerm == earlier.Log.LastTerm
+        return (later.Log.LastTerm == earlier.Log.LastTerm && !earlier.Follows(later))
             || (hasSameVoters && (isNamed || (later.Incident is null && hasSameAddresses)));
     }
 
@@ -144,16 +154,16 @@ internal sealed class RecoveryPlanner
         var doubt = cutOff is { IsTorn: true }
             ? "ends in a torn write, and may have had later writes unless a crash has caused that"
             : "is damaged, and may have had later writes; try to fetch it again";
-        return cutOff is null || HasQuorumUpTo(furthest) ? null : Ask($"{cutOff.Name} {doubt}", _current);
+        var isMadeUpFor = !furthest.IsStandby && HasQuorumUpTo(furthest);
+        return cutOff is null || isMadeUpFor ? null : Ask($"{cutOff.Name} {doubt}", _current);
     }
 
     private RecoveryPlan TakeEarlier(SourceFacts furthest, SourceFacts[] history)
     {
-        // A replaced tail gives a revision other writes than clients saw. A snapshot does not show whether it has
-        // replaced one. A timeline has the times, and the changes of users between two revisions.
+        // A replaced tail gives a revision other writes than clients saw. A timeline has the times, and the changes of
+        // users between two revisions.
         var chosen = history
-            .Where(source => source.IsComplete && !furthest.HasReplacedTailOf(source))
-            .Where(source => furthest.Kind != SourceKind.Snapshot || source.CommittedRevision >= _request.Revision)
+            .Where(source => source.IsComplete && !history.Any(other => other.HasReplacedTailOf(source)))
             .MaxBy(static source => (source.Kind == SourceKind.Timeline, source.Log.LastIndex));
         if (chosen is null)
         {
@@ -171,11 +181,11 @@ internal sealed class RecoveryPlanner
     {
         SourceFacts[] candidates = [.. among.Where(one => one.Unusable is null && !IsRedundant(one))];
         var best = Recommendation.Among(candidates.Where(one => !IsForkedTimeline(one)), among);
-        var mayBeCopy = best is not null && SignOfCopy(LogOf(best, among), among) is not null;
+        var mayBeCopy = best is not null && SignOfCopy(best, among) is not null;
         return new(null, reason) { Candidates = [.. candidates], Recommended = mayBeCopy ? null : best };
 
         bool IsRedundant(SourceFacts source) => among.Any(other => other.IsComplete
-            && other.Log.LastTerm == source.Log.LastTerm
+            && other.Log.LastTerm == source.Log.LastTerm && other.IsStandby == source.IsStandby
             && other.Covers(source)
             && (!source.Covers(other) || Array.IndexOf(among, other) < Array.IndexOf(among, source)));
     }
@@ -196,12 +206,12 @@ internal sealed class RecoveryPlanner
         return new(chosen, reason) { Losses = [later, .. alone, .. chosen.Damage, .. others.OfType<string>()] };
     }
 
-    private static string? LossOf(SourceFacts other, SourceFacts chosen)
+    private string? LossOf(SourceFacts other, SourceFacts chosen)
     {
         if (chosen.Log.SharedWith(other.Log) is not { } shared)
         {
             return chosen.Supersedes(other) ? $"whatever an earlier recovery gave up when it replaced {other.Name}"
-                : chosen.Covers(other) ? $"nothing of {other.Name}, as far as it can be compared without its log"
+                : Reaches(chosen, other) ? $"no key or user of {other.Name}, which was compared without its log"
                 : $"whatever only {other.Name} has: it has no history that can be compared";
         }
 

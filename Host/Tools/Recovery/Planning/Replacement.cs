@@ -15,10 +15,10 @@ internal static class Replacement
         var isWhole = chosen.IsComplete && !isEarlierState;
         var seen = sources.Where(IsReplaced)
             .OrderByDescending(source => (IsKept(source), source.Log.LastTerm, source.Log.LastIndex, source.Record))
-            .DistinctBy(source => (IsKept(source) ? "" : source.Identity, source.Record))
+            .DistinctBy(source => (IsKept(source) ? "" : source.Identity, source.Log.ClusterId, source.Record))
             .Select(source => new ReplacedLog(
                 source.Log.ClusterId,
-                [.. source.Log.Terms!.Starts.TakeLast(TermsMax)],
+                [.. source.Log.Terms?.Starts.TakeLast(TermsMax) ?? []],
                 source.Log.LastIndex,
                 IsKept(source),
                 source.Record));
@@ -26,17 +26,13 @@ internal static class Replacement
             .Select(log => log with { IsKept = log.IsKept && chosen.IsComplete });
         return new(IsCopy: false, chosen.Revision, [.. seen.Concat(inherited).Take(LogsMax)]);
 
-        bool IsKept(SourceFacts source) => isWhole && chosen.Covers(source);
-
-        bool IsSnapshotOf(SourceFacts source) => chosen is { Kind: SourceKind.Snapshot, Voters.IsEmpty: false }
-            && chosen.Voters.SequenceEqual(source.Voters);
+        bool IsKept(SourceFacts source) => isWhole && source.Log.Terms is not null && chosen.Covers(source);
 
         // Unrelated clusters may share a backup URL. They must lose neither their records nor their timelines.
-        bool IsReplaced(SourceFacts source) => source.Log is { ClusterId: not 0, Terms: not null }
+        bool IsReplaced(SourceFacts source) => source.Log.ClusterId != 0
             && (ClustersOf(source).Intersect(ClustersOf(chosen)).Any()
                 || chosen.Follows(source)
-                || IsSnapshotOf(source)
-                || (!source.IsStandby && (chosen.Covers(source) || source.Covers(chosen)) && !chosen.IsStandby));
+                || (chosen.Log.ClusterId == 0 && !chosen.Voters.IsEmpty && chosen.Voters.SequenceEqual(source.Voters)));
     }
 
     /// <summary>
@@ -45,10 +41,7 @@ internal static class Replacement
     /// </summary>
     public static bool Supersedes(this SourceFacts one, SourceFacts other) => (one.Origin?.Replaced ?? [])
         .Where(log => !log.Terms.IsEmpty && (log.IsKept || other.Kind == SourceKind.Timeline))
-        .Select(OutlineOf)
-        .Any(log => other.Kind == SourceKind.Snapshot
-            ? log.HasPositionOf(other.Log) && other.Revision <= one.Origin!.Revision
-            : log.Covers(other.Log));
+        .Any(log => OutlineOf(log).Covers(other.Log));
 
     private static SourceLog OutlineOf(ReplacedLog log)
         => new(log.ClusterId, new TermHistory(log.Terms), log.Terms[^1].Term, log.LastIndex, CommitIndex: 0);

@@ -44,7 +44,7 @@ internal sealed record SourceFacts(string Name, SourceKind Kind)
     /// <summary>What the recovery that made its cluster has recorded.</summary>
     public ClusterOrigin? Origin { get; init; }
 
-    /// <summary>The index at which a timeline begins.</summary>
+    /// <summary>The index at which a timeline begins, or the last term of a snapshot.</summary>
     public long FirstIndex { get; init; }
 
     /// <summary>The term after which a timeline is known to have no cold start.</summary>
@@ -56,16 +56,13 @@ internal sealed record SourceFacts(string Name, SourceKind Kind)
     /// <summary>How a timeline came about, if its cluster noticed that it was a copy or was rolled back.</summary>
     public string? Incident { get; init; }
 
-    /// <summary>The URLs of the members at the end of a timeline; empty if they are not recorded.</summary>
+    /// <summary>The members' URLs in a snapshot or at a timeline's end; empty if they are not recorded.</summary>
     public ImmutableArray<string> Addresses { get; init; } = [];
 
-    /// <summary>The id of the cluster that it follows. Only a replay shows that.</summary>
-    public ulong? StandbyOf { get; init; }
+    /// <summary>Null unless it is or was a standby. That of a log is known only after its replay.</summary>
+    public StandbyState? Standby { get; init; }
 
-    public bool IsStandby => StandbyOf is not null;
-
-    /// <summary>The id that a promoted standby reports instead of its log's. Only a replay shows that.</summary>
-    public ulong? ReportedId { get; init; }
+    public bool IsStandby => Standby is { IsActive: true };
 
     /// <summary>
     /// Whose state it has, and as of which index. A timeline has that of the uploader of the replayed base. The member
@@ -81,6 +78,9 @@ internal sealed record SourceFacts(string Name, SourceKind Kind)
 
     /// <summary>The hashes of its keys at the revisions of the sources, as far as its replay had those.</summary>
     public ImmutableDictionary<long, uint> KeyHashes { get; init; } = [];
+
+    /// <summary>A number that every change of authentication raises, and a digest of users and quotas.</summary>
+    public (ulong Version, ulong Digest) Access { get; init; }
 
     public bool HasV2Data { get; init; }
 
@@ -107,5 +107,6 @@ internal sealed record SourceFacts(string Name, SourceKind Kind)
     /// <summary>A revision that is known to be committed. An entry makes at most one.</summary>
     public long CommittedRevision => Revision - (Log.LastIndex - Log.CommitIndex);
 
-    public bool Follows(SourceFacts other) => StandbyOf == (other.ReportedId ?? other.Log.ClusterId);
+    public bool Follows(SourceFacts other) => IsStandby && !other.IsStandby
+        && Standby!.SourceClusterId == (other.Standby?.ReportedClusterId(other.Log.ClusterId) ?? other.Log.ClusterId);
 }

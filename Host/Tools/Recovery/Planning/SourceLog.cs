@@ -6,7 +6,7 @@ namespace ActorEtcd.Host.Tools.Recovery.Planning;
 /// The outline of a source's log. Terms and indexes alone prove nothing, because every copy of a cluster elects leaders
 /// and writes. Two logs share an entry only if they have it from a leadership with the same nonce.
 /// </summary>
-/// <param name="Terms">Up to the last entry. Null for snapshots, etcd, and archives before release 0.5.0.</param>
+/// <param name="Terms">Up to the last entry. Null for etcd, and for old snapshots and archives.</param>
 internal sealed record SourceLog(ulong ClusterId, TermHistory? Terms, long LastTerm, long LastIndex, long CommitIndex)
 {
     public static readonly SourceLog Unknown = new(0, null, 0, 0, 0);

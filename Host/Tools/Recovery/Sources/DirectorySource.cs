@@ -52,12 +52,15 @@ internal sealed class DirectorySource : RecoverySource
             Damage = [.. store.AllSegments.Select(_segments.DefectOf).OfType<string>(), .. replay.Losses],
             HasLostEnd = !replay.Losses.IsEmpty || replay.LooksTorn || files.WasRecovering,
             IsTorn = replay is { LooksTorn: true, Losses.IsEmpty: true } && !files.WasRecovering,
-            Unusable = RefusalOfTime(target),
+            Unusable = RefusalOfTime(target) is { } refusal && !MayBeStandby() ? refusal : null,
         };
         LastWriteIndex = files.HasOtherData || replay.LooksTorn ? null
             : replay.Losses.IsEmpty ? log.Entries.Reverse().Where(IsWrite).Select(IndexOf).FirstOrDefault(log.BaseIndex)
             : files.IsBlank ? 0
             : null;
+
+        // Only a replay shows whether it still follows, and so has no writes of its own.
+        bool MayBeStandby() => head?.Standby is not null || log.Entries.Any(one => CommandOf(one) is StandbyRequest);
 
         static long IndexOf(LogEntry entry) => entry.Index;
 
@@ -87,14 +90,13 @@ internal sealed class DirectorySource : RecoverySource
         {
             Revision = applier.Store.Revision,
             Hash = salvage.Losses is [] ? HashOf(applier) : null,
-            StandbyOf = salvage.StandbyOf,
-            ReportedId = salvage.ReportedId,
+            Standby = salvage.Standby,
             Damage = [.. salvage.Losses],
             HasLostEnd = Facts.HasLostEnd || salvage.HasLostTail,
         };
         if (target.Revision is not { } revision || revision == applier.Store.Revision)
         {
-            return Task.FromResult(applier);
+            return RefusalOfTime(target) is { } refusal ? throw Lacks(refusal) : Task.FromResult(applier);
         }
 
         var earlier = new MemberSalvage(_files, newStore(), _warn, _segments);

@@ -2,6 +2,7 @@ using ActorEtcd.Apply;
 using ActorEtcd.Host.Member.Import;
 using ActorEtcd.Host.Tools.Recovery.Planning;
 using ActorEtcd.Host.Tools.Restore;
+using ActorEtcd.Members;
 
 namespace ActorEtcd.Host.Tools.Recovery.Sources;
 
@@ -9,6 +10,9 @@ namespace ActorEtcd.Host.Tools.Recovery.Sources;
 internal abstract class RecoverySource(SourceFacts facts)
 {
     public SourceFacts Facts { get; set; } = facts;
+
+    /// <summary>Those of its replayed state.</summary>
+    public MemberTable? Members { get; set; }
 
     /// <summary>Builds the target's state, and adds what that shows to the facts.</summary>
     /// <param name="newStore">Gives an empty store, and discards the previous one.</param>

@@ -8,7 +8,7 @@ using ActorEtcd.V2;
 
 namespace ActorEtcd.Host.Tools.Recovery.Sources;
 
-/// <summary>A snapshot file of ActorEtcd or etcd. It has no log, only a position in one.</summary>
+/// <summary>A snapshot file of ActorEtcd or etcd. Since release 0.6.0, ours has the outline of its log.</summary>
 internal sealed class SnapshotSource(string path, RestoreTarget wanted) : RecoverySource(Describe(path, wanted))
 {
     public override Task<Applier> ReplayAsync(
@@ -19,7 +19,7 @@ internal sealed class SnapshotSource(string path, RestoreTarget wanted) : Recove
         var members = MemberTable.Of(0, database.Members.DistinctBy(static member => member.Id));
         var applier = newStore().Load(database, members, V2State.Initial);
         applier.Store.SetQuotas(database.ReadQuotas());
-        Facts = Facts with { StateFrom = (MemberId.None, 0), Alarms = [.. applier.Alarms] };
+        Facts = Facts with { StateFrom = (MemberId.None, database.ConsistentIndex), Alarms = [.. applier.Alarms] };
         return Task.FromResult(applier);
     }
 
@@ -30,10 +30,17 @@ internal sealed class SnapshotSource(string path, RestoreTarget wanted) : Recove
         // The revision is known only after the last record.
         _ = database.Records().Count();
         var hasTarget = target.Revision is null || target.Revision == database.Revision;
+        var (manifest, head) = database.ReadManifest();
+        var (index, members) = (database.ConsistentIndex, database.Members);
         return new SourceFacts(path, SourceKind.Snapshot)
         {
-            Log = new SourceLog(0, Terms: null, database.Term, database.ConsistentIndex, database.ConsistentIndex),
-            Voters = database.Configuration?.Voters ?? [],
+            Log = new SourceLog(head?.Members.ClusterId ?? 0, manifest?.Terms, database.Term, index, index),
+            FirstIndex = manifest?.Terms?.At(index)?.Index ?? index,
+            Voters = [.. members.Where(static one => !one.IsLearner).Select(static one => one.Id).Order()],
+            Addresses = [.. members.SelectMany(static one => one.PeerUrls.Concat(one.ClientUrls))],
+            Record = manifest?.Configuration.Epoch.Record ?? 0,
+            Origin = head?.Members.Origin,
+            Standby = head?.Standby,
             Revision = database.Revision,
             Time = File.GetLastWriteTimeUtc(path),
             Unusable = hasTarget ? RefusalOfTime(target) : $"it gives only revision {database.Revision}",

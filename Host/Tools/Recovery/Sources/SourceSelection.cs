@@ -16,6 +16,9 @@ namespace ActorEtcd.Host.Tools.Recovery.Sources;
 internal sealed class SourceSelection(
     SourceSet sources, RestoreTarget target, string scratchParent, RestoreProgress progress) : IDisposable
 {
+    /// <summary>The revisions at which each source's keys were to be hashed in its last replay.</summary>
+    private readonly Dictionary<string, long[]> _hashed = [];
+
     private ScratchStore? _scratch;
     private (string Name, Applier Applier)? _replayed;
 
@@ -37,8 +40,10 @@ internal sealed class SourceSelection(
                 .Concat(plan.Candidates)
                 .Concat(plan.Candidates.Append(plan.Chosen).SelectMany(PeersOf))
                 .Concat(PassedOver(request, plan))
-                .FirstOrDefault(static source => !source.IsReplayed) ?? plan.Chosen;
-            if (next is null || next.Name == _replayed?.Name)
+                .FirstOrDefault(static source => !source.IsReplayed)
+                ?? plan.Candidates.FirstOrDefault(one => RevisionsFor(one).Except(_hashed[one.Name]).Any())
+                ?? (plan.Chosen?.Name == _replayed?.Name ? null : plan.Chosen);
+            if (next is null)
             {
                 return plan;
             }
@@ -49,12 +54,25 @@ internal sealed class SourceSelection(
 
     public void Dispose() => _scratch?.Dispose();
 
-    // The log of a damaged directory does not bound its revision, nor does that of a standby.
+    // The log of a damaged directory does not bound its revision, nor does that of a standby. A snapshot may
+    // contradict the keys of a log that covers it.
     private static bool IsInexact(SourceFacts source, RecoveryPlan plan)
     {
         var isOfOtherCluster = plan.Chosen is { } chosen && chosen.Log.ClusterId != source.Log.ClusterId;
-        return source.HasLostEnd || (source.Kind == SourceKind.Directory && isOfOtherCluster);
+        return source.HasLostEnd || source.Kind == SourceKind.Snapshot
+            || (source.Kind == SourceKind.Directory && isOfOtherCluster);
     }
+
+    // All clusters are equal at revision 1.
+    private static ImmutableDictionary<long, uint> KeyHashesOf(StoreView view, long[] revisions) => revisions
+        .Where(revision => revision > 1 && revision >= view.CompactRevision && revision <= view.Revision)
+        .Distinct()
+        .ToImmutableDictionary(static at => at, at => view.HashKvOfSource(at, at, bumpedRevision: 0));
+
+    // Enabling authentication is the only change that does not raise its revision.
+    private static (ulong, ulong) AccessOf(Applier state) => (
+        (2 * state.Auth.Revision) + (state.Auth.IsEnabled ? 1UL : 0),
+        StateHash.Mix(state.Auth.Digest, state.Store.Quotas.Digest));
 
     // The planner takes directories with the same log for equal, which only their hashes can prove.
     private IEnumerable<SourceFacts> PeersOf(SourceFacts? source) => source is { Kind: SourceKind.Directory }
@@ -77,12 +95,15 @@ internal sealed class SourceSelection(
         try
         {
             var applier = await source.ReplayAsync(NewStore, target, cancellation);
+            var revisions = _hashed[source.Facts.Name] = RevisionsFor(source.Facts);
             source.Facts = source.Facts with
             {
                 Keys = applier.Store.View.KeyCount,
-                KeyHashes = KeyHashesOf(applier.Store.View),
+                KeyHashes = KeyHashesOf(applier.Store.View, revisions),
+                Access = AccessOf(applier),
                 HasV2Data = applier.V2.State.Sum.Digest != V2State.Initial.Sum.Digest,
             };
+            source.Members = applier.Members;
             _replayed = (source.Facts.Name, applier);
         }
         catch (Exception refusal) when (refusal is NotRestorableException or EtcdDataException)
@@ -94,17 +115,15 @@ internal sealed class SourceSelection(
         }
     }
 
-    // Each hash reads all keys, and only snapshots and standbys need them. All clusters are equal at revision 1.
-    private ImmutableDictionary<long, uint> KeyHashesOf(StoreView view)
-    {
-        var all = sources.Facts;
-        var hasSeveralClusters = all.DistinctBy(static source => source.Log.ClusterId).Count() > 1;
-        return (hasSeveralClusters ? all : [])
-            .Select(static source => source.Revision)
-            .Where(revision => revision > 1 && revision >= view.CompactRevision && revision <= view.Revision)
-            .Distinct()
-            .ToImmutableDictionary(static at => at, at => view.HashKvOfSource(at, at, bumpedRevision: 0));
-    }
+    // Each hash reads all keys, so two logs get none. A directory's revision is exact only after its own replay.
+    private long[] RevisionsFor(SourceFacts source) =>
+    [
+        .. from other in sources.Facts
+           let hasSnapshot = source.Kind == SourceKind.Snapshot || other.Kind == SourceKind.Snapshot
+           where other.Name != source.Name && (hasSnapshot || other.Log.SharedWith(source.Log) is null)
+           from revision in new[] { source.Revision, Math.Min(source.Revision, other.Revision) }
+           select Math.Min(revision, target.Revision ?? revision),
+    ];
 
     private StateImport NewStore()
     {

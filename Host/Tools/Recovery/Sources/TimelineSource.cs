@@ -43,8 +43,7 @@ internal sealed class TimelineSource(
                     Alarms = [.. applier.Alarms],
                     Hash = isAtEnd ? HashOf(applier) : null,
                     Record = applier.Configuration.Epoch.Record,
-                    StandbyOf = standby is { IsActive: true } ? standby.SourceClusterId : null,
-                    ReportedId = standby is { IsActive: false, IsDetached: false } ? standby.SourceClusterId : null,
+                    Standby = standby,
                     Damage = damage.Count == 0 ? [] : [.. damage, $"writes after revision {point.Revision} are lost"],
                 };
                 return applier;

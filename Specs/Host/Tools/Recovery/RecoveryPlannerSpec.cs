@@ -41,7 +41,8 @@ public sealed class RecoveryPlannerSpec
     [InlineData("aa", "aaa aabb", Unproved)]
     [InlineData("aa", "aa aabb", MayBeCopy)]
     [InlineData("aa|a", "aa aabb", MayBeCopy)]
-    [InlineData("aa|a aa|a", "aabb", "last entries of a quorum's directories")]
+    [InlineData("aa|a aa|a", "aabb", Unproved)]
+    [InlineData("aa|a aa|a aa|b", "", Unproved)]
     [InlineData("aa aa", "aabb", MayBeImage)]
     [InlineData("aa aa aabb", "", MayBeImage)]
     [InlineData("A", "A aaa", Unproved)]
@@ -128,23 +129,74 @@ public sealed class RecoveryPlannerSpec
         }
     }
 
-    [Fact]
-    public void Standby_needs_a_choice_only_if_it_may_be_ahead()
+    [Theory]
+    [InlineData("aa", 1, "m1")]
+    [InlineData("aa", 0, "m1")]
+    [InlineData("aa", 2, null)]
+    [InlineData("aaa", 1, "m1")]
+    [InlineData("aaa", 0, "m1")]
+    [InlineData("aaa", 2, "m9")]
+    [InlineData("aaaa", 1, "m9")]
+    [InlineData("aaaa", 0, null)]
+    [InlineData("AA", 1, null)]
+    [InlineData("AAAA", 1, null)]
+    public void Standby_and_its_source_are_compared_by_their_keys_and_users(string log, uint users, string? chosen)
     {
-        var standby = Member(2, "A") with { Log = Member(2, "A").Log with { ClusterId = 8 }, StandbyOf = 7 };
-        AssertAsks(Unproved, Member(1, "aaa|aa"), standby with { Revision = 3 });
-        Assert.Equal("m1", Plan(Member(1, "aaa|aa"), standby with { Revision = 2 }).Chosen?.Name);
+        var standby = Hashed(Standby(log)) with { Access = (users, users) };
+        Assert.Equal(chosen, Plan(standby, Hashed(Member(1, "aaa")) with { Access = (1, 1) }).Chosen?.Name);
+    }
+
+    [Fact]
+    public void Standby_that_is_ahead_does_not_win_over_v2_keys_a_quorum_a_lost_end_or_an_alarm()
+    {
+        var (member, standby) = (Hashed(Member(1, "aa")), Hashed(Standby("aaa")) with { Voters = [new(9)] });
+        var alarmed = member with { Alarms = [new(new(1), AlarmType.Corrupt)] };
+        AssertAsks(Unproved, member with { HasV2Data = true }, standby);
+        AssertAsks(MayBeImage, member, Member(2, "aa"), standby);
+        AssertAsks("may have had later writes", member with { HasLostEnd = true }, standby);
+        AssertAsks("is damaged", Divergence.Mark([alarmed, standby with { StateFrom = (standby.Member, 3) }]));
+    }
+
+    [Fact]
+    public void Standby_whose_revision_is_compacted_needs_a_choice()
+        => AssertAsks(Unproved, Member(1, "AAAA"), Hashed(Standby("aa")));
+
+    [Theory]
+    [InlineData("aaab", "aa", "m1")]
+    [InlineData("aa|a", "aabb", "db")]
+    [InlineData("AAAA", "aa", null)]
+    [InlineData("aaa", "aabb", null)]
+    [InlineData("aa aa", "aabb", null)]
+    public void Snapshot_with_a_manifest_is_compared_by_its_log(string members, string log, string? chosen)
+        => Assert.Equal(chosen, Plan([.. Sources(members, ""), Source("db", SourceKind.Snapshot, log)]).Chosen?.Name);
+
+    [Fact]
+    public void Snapshot_with_other_keys_or_from_other_addresses_needs_a_choice_despite_its_log()
+    {
+        var snapshot = Hashed(Source("db", SourceKind.Snapshot, "aab")) with { Addresses = ["m1"] };
+        AssertAsks(Unproved, Member(1, "aab") with { KeyHashes = snapshot.KeyHashes.SetItem(3, 0) }, snapshot);
+        AssertAsks(MayBeCopy, Timeline(1, "aa") with { Addresses = ["production"] }, snapshot);
+        Assert.Equal("db", Plan(Timeline(1, "aa") with { Addresses = ["m1"] }, snapshot).Chosen?.Name);
+    }
+
+    [Fact]
+    public void Restart_after_the_directories_of_a_quorum_needs_no_choice_if_it_changed_nothing()
+    {
+        SourceFacts[] same = [.. Sources("aa aa", "aab").Select(static one => one with { Hash = 5, Revision = 2 })];
+        Assert.Equal("t1", Plan(same).Chosen?.Name);
+        AssertAsks(MayBeImage, same[0], same[1], same[2] with { Hash = 6 });
+        AssertAsks(MayBeImage, same[0], same[1], same[2] with { Access = (1, 0) });
     }
 
     [Theory]
     [InlineData("aa", "m1")]
     [InlineData("aaa", "m1")]
     [InlineData("aaaa", "db")]
-    [InlineData("aaab", null)]
+    [InlineData("aaab", "db")]
     [InlineData("AA", null)]
     [InlineData("AAAA", null)]
     [InlineData("aabb", null)]
-    public void Snapshot_is_compared_by_its_position_and_its_keys(string log, string? chosen)
+    public void Snapshot_without_a_manifest_is_compared_by_its_position_and_its_keys(string log, string? chosen)
         => Assert.Equal(chosen, Plan(Hashed(Member(1, "aaa")), Snapshot(log)).Chosen?.Name);
 
     [Fact]
@@ -160,7 +212,9 @@ public sealed class RecoveryPlannerSpec
     public void Replacement_supersedes_only_what_its_recovery_has_seen()
     {
         var next = ReplacementOf(Member(1, "aaa"));
-        Assert.Equal(next.Name, Plan(Member(2, "aa"), Timeline(1, "aaa"), Snapshot("aa"), next).Chosen?.Name);
+        var snapshot = Source("db", SourceKind.Snapshot, "aa");
+        Assert.Equal(next.Name, Plan(Member(2, "aa"), Timeline(1, "aaa"), snapshot, next).Chosen?.Name);
+        AssertAsks(Unproved, Snapshot("AA"), next);
         Assert.Equal("t9", Plan(Timeline(1, "aaa"), ReplacementOf(next)).Chosen?.Name);
         AssertAsks(Unproved, Timeline(1, "AA"), next);
         AssertAsks(Unproved, Timeline(1, "aaa"), next with { Origin = null });
@@ -283,8 +337,8 @@ public sealed class RecoveryPlannerSpec
     [Fact]
     public void Replacement_retires_the_record_of_a_pair_that_reported_another_id_or_has_compacted_the_snapshot()
     {
-        var pair = Member(1, "aaa") with { Record = 5, ReportedId = 4 };
-        SourceFacts[] choices = [Standby("AAAA") with { StandbyOf = 4 }, Snapshot("aa")];
+        var pair = Member(1, "aaa") with { Record = 5, Standby = new(StandbyPhase.Promoted, 4) };
+        SourceFacts[] choices = [Standby("AAAA", of: 4), Snapshot("aa")];
         Assert.All(choices, chosen =>
             Assert.Contains(ReplacementOf(chosen, pair).Origin!.Replaced, static log => log.Record == 5));
     }
@@ -329,7 +383,8 @@ public sealed class RecoveryPlannerSpec
     public void Snapshot_of_a_possible_copy_is_neither_chosen_nor_recommended()
     {
         SourceFacts[] seconds = [Member(2, "aa|a"), Timeline(2, "aabb") with { Incident = "a copy" }];
-        var plans = seconds.Select(static one => Plan(Hashed(Member(1, "aa|a")), Hashed(one), Snapshot("aabbb")));
+        SourceFacts[] snapshots = [Snapshot("aabbb"), Source("db", SourceKind.Snapshot, "aabbb")];
+        var plans = seconds.SelectMany(_ => snapshots, (one, db) => Plan(Hashed(Member(1, "aa|a")), Hashed(one), db));
         Assert.All(plans, static plan => Assert.Null(plan.Chosen ?? plan.Recommended));
     }
 
@@ -337,13 +392,14 @@ public sealed class RecoveryPlannerSpec
     public void Compacted_log_covers_only_a_snapshot_that_cannot_give_the_wanted_state()
     {
         AssertAsks(Unproved, Member(1, "AAA"), Snapshot("aa"));
-        Assert.Equal("m1", Plan(Member(1, "aaa"), Snapshot("aa") with { Unusable = "no times" }).Chosen?.Name);
+        SourceFacts[] sources = [Member(1, "aaaa"), Snapshot("aa") with { Unusable = "it gives only revision 2" }];
+        Assert.Equal("m1", RecoveryPlanner.Plan(sources, new(IsEarlierState: true) { Revision = 3 }).Chosen?.Name);
     }
 
     [Fact]
-    public void Standby_with_the_same_keys_may_have_later_changes_of_users()
+    public void Standby_with_the_same_keys_and_other_quotas_needs_a_choice()
     {
-        var plan = Plan(Hashed(Member(1, "aaa")), Hashed(Standby("aaa")));
+        var plan = Plan(Hashed(Member(1, "aaa")), Hashed(Standby("aaa")) with { Access = (0, 1) });
         Assert.Null(plan.Chosen ?? plan.Recommended);
     }
 
@@ -385,8 +441,11 @@ public sealed class RecoveryPlannerSpec
         };
     }
 
-    private static SourceFacts Standby(string log)
-        => Member(9, log) with { Log = Member(9, log).Log with { ClusterId = 20 }, StandbyOf = 7 };
+    private static SourceFacts Standby(string log, ulong of = 7) => Member(9, log) with
+    {
+        Log = Member(9, log).Log with { ClusterId = 20 },
+        Standby = new(StandbyPhase.Following, of),
+    };
 
     private static SourceFacts Snapshot(string log)
     {
