@@ -5,6 +5,7 @@ using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Tools.Recovery.Planning;
 using ActorEtcd.Specs.Host.Member.Import;
+using ActorEtcd.Specs.Host.Support;
 using ActorEtcd.Specs.Host.Tools.Recovery;
 using ActorEtcd.Specs.Host.Tools.Restore;
 using ActorEtcd.Specs.Processes.Host.Cluster;
@@ -31,6 +32,12 @@ internal sealed class ClusterLife(string root, Random random)
     /// <summary>The directories after a CORRUPT alarm, which names the member of the first.</summary>
     public string[] Alarmed { get; private set; } = [];
 
+    /// <summary>A snapshot of production's standby, and later its directory.</summary>
+    public List<Remnant> Standbys { get; } = [];
+
+    /// <summary>The address of one of production's members.</summary>
+    public string PeerUrl { get; private set; } = "";
+
     private string Archive => Path.Combine(root, "backup");
 
     public async Task<List<Remnant>> RunAsync(int seed)
@@ -43,18 +50,20 @@ internal sealed class ClusterLife(string root, Random random)
             LogFileBytes = LogFileBytes,
             MemberArguments = ["--backup-url", Archive],
         });
+        PeerUrl = cluster.Members[0].Settings.PeerUrl;
         var night = await RunAndCrashAsync(cluster, Era.Early);
         var early = _acknowledged;
         var last = await RunAndCrashAsync(cluster, Era.Production);
         var production = _acknowledged;
 
-        Func<Task>[] accidents = [CopyAsync, RevertAsync, RecoverAsync];
+        Func<Task>[] accidents = [CopyAsync, RevertAsync, () => RecoverAsync(Era.Recovered, "--replacement")];
         random.Shuffle(accidents);
         foreach (var accident in accidents)
         {
             await accident();
         }
 
+        await RecoverAsync(Era.Rehearsal, "--copy");
         await RaiseAlarmAsync(cluster);
         return _remnants;
 
@@ -79,14 +88,14 @@ internal sealed class ClusterLife(string root, Random random)
             await RunAndCrashAsync(cluster, Era.Reverted);
         }
 
-        async Task RecoverAsync()
+        async Task RecoverAsync(Era era, string purpose)
         {
-            var settings = MemberSettings.Alone(root, "recovered");
+            var settings = MemberSettings.Alone(root, $"{era}");
             var sources = last.Select(static remnant => $"--from={remnant.Path}");
-            string[] flags = ["--yes", "--replacement", .. BackupTool.FlagsOf(settings)];
+            string[] flags = ["--yes", purpose, .. BackupTool.FlagsOf(settings)];
             (await RecoverTool.RunAsync([.. sources, .. flags])).Succeeded();
             _acknowledged = production;
-            await RunAloneAsync(settings, Era.Recovered);
+            await RunAloneAsync(settings, era);
         }
     }
 
@@ -111,8 +120,13 @@ internal sealed class ClusterLife(string root, Random random)
         await SaveSnapshotAsync(order[0]);
         await CrashAsync(order[0], isQuorum: false);
 
-        if (era == Era.Production)
+        await using var standby = era == Era.Production ? await StandbyOfAsync(cluster.Members[order[1]]) : null;
+        if (standby is not null)
         {
+            await standby.StartAndWaitAsync();
+            await standby.AssertFollowsAsync(cluster.Members[order[1]]);
+            var file = await standby.SaveSnapshotAsync(root);
+            Standbys.Add(new Remnant(file, SourceKind.Snapshot, _acknowledged) { IsStandby = true });
             await WriteAndArchiveAsync(cluster.Members[order[1]], era);
             BeforeMistake = (DateTimeOffset.UtcNow, _acknowledged.Values.Max());
         }
@@ -121,6 +135,13 @@ internal sealed class ClusterLife(string root, Random random)
         var leader = await cluster.LeaderAsync() ?? order[1];
         await WriteAsync(cluster.Members[leader], era);
         await SaveSnapshotAsync(leader);
+        if (standby is not null)
+        {
+            await standby.AssertFollowsAsync(cluster.Members[leader]);
+            await standby.TerminateAsync();
+            Standbys.Add(new(standby.Settings.DataDir, SourceKind.Directory, _acknowledged) { IsStandby = true });
+        }
+
         await CrashAsync(order[1..].Single(place => place != leader), isQuorum: true);
         await using (var channel = await cluster.Members[leader].ConnectAsync())
         {
@@ -143,6 +164,21 @@ internal sealed class ClusterLife(string root, Random random)
         }
     }
 
+    /// <summary>It will lack the night's revisions, and have a role that the member which has failed lacks.</summary>
+    private async Task<ActorEtcdProcess> StandbyOfAsync(MemberProcess source)
+    {
+        var role = new AuthRoleAddRequest { Name = $"{Era.Production}/role" };
+        await using var channel = await source.ConnectAsync();
+        await channel.OnceAsync(AuthMethods.RoleAdd, role, "etcdserver: role name already exists");
+        var revision = _acknowledged.Values.Max();
+        await channel.OnceAsync(
+            EtcdMethods.Compact,
+            new CompactionRequest { Revision = revision },
+            "etcdserver: mvcc: required revision has been compacted");
+        _acknowledged = _acknowledged.Add(role.Name, (await source.AllAsync()).Header.Revision + 1);
+        return await AloneAsync(MemberSettings.Alone(root, "standby"), ["--standby-of", source.Endpoint]);
+    }
+
     private async Task RaiseAlarmAsync(ChaosCluster cluster)
     {
         await cluster.StartAllAsync();
@@ -159,12 +195,16 @@ internal sealed class ClusterLife(string root, Random random)
         }
     }
 
-    private async Task RunAloneAsync(MemberSettings settings, Era era, params string[] flags)
+    private async Task<ActorEtcdProcess> AloneAsync(MemberSettings settings, string[] flags)
     {
         var hocon = Path.Combine(root, "small-wal.conf");
         await File.WriteAllTextAsync(hocon, $"akka.persistence.journal.etcd-wal.segment-bytes = {LogFileBytes}");
-        await using var member = new ActorEtcdProcess(
-            settings with { ExtraArguments = ["--backup-url", Archive, "--hocon-file", hocon, .. flags] });
+        return new ActorEtcdProcess(settings with { ExtraArguments = ["--hocon-file", hocon, .. flags] });
+    }
+
+    private async Task RunAloneAsync(MemberSettings settings, Era era, params string[] flags)
+    {
+        await using var member = await AloneAsync(settings, ["--backup-url", Archive, .. flags]);
         await member.StartAndWaitAsync();
 
         // Enough to overtake production.

@@ -1,4 +1,6 @@
 using ActorEtcd.Host.Tools.Recovery.Planning;
+using ActorEtcd.Persistence.Import;
+using ActorEtcd.Specs.Host.Member.Import;
 using ActorEtcd.Specs.Host.Tools.Recovery;
 using ActorEtcd.Specs.Processes.Host.Cluster;
 
@@ -17,8 +19,13 @@ internal sealed record Disaster(Era[] History, Remnant[] Sources)
 
     public IEnumerable<string> Flags => Sources.Select(static source => $"--from={source.Path}");
 
-    /// <summary>Whether one cluster and its replacement wrote all sources, and none is damaged.</summary>
-    public bool IsPlain => Sources.All(source => !source.IsDamaged && source.Eras.All(History.Contains));
+    /// <summary>
+    /// Whether one cluster and its replacement wrote all sources, and none is damaged. A standby must be of the era of
+    /// the latest other source: a compaction or a recovery between the two leaves no revision to compare.
+    /// </summary>
+    public bool IsPlain => Sources.All(source => !source.IsDamaged && source.Eras.All(History.Contains))
+        && Sources.GroupBy(static one => one.IsStandby, static one => one.Eras.Max())
+            .DistinctBy(static eras => eras.Max()).Count() == 1;
 
     /// <summary>
     /// Whether the directories of a quorum are given, one of them from before a restart of the whole cluster that
@@ -29,7 +36,7 @@ internal sealed record Disaster(Era[] History, Remnant[] Sources)
         get
         {
             var original = Sources.Where(static one => !one.Eras.Contains(Era.Recovered)).ToList();
-            var directories = original.FindAll(static one => one.Kind == SourceKind.Directory);
+            var directories = original.FindAll(static one => one is { Kind: SourceKind.Directory, IsStandby: false });
             return directories.DistinctBy(static one => one.Path.Split('-')[^1]).Count() > 1
                 && directories.Exists(old => original.Exists(one => one.Eras.Max() > old.Eras.Max()));
         }
@@ -39,6 +46,7 @@ internal sealed record Disaster(Era[] History, Remnant[] Sources)
     {
         var history = Histories[random.Next(Histories.Length)];
         List<Remnant> sources = [];
+        var standbys = remnants.FindAll(one => one.IsStandby && IsOwn(one) && random.Next(4) == 0);
         while (sources.Count == 0)
         {
             Add(random.Next(4), one => one.Kind == SourceKind.Directory && IsOwn(one));
@@ -49,6 +57,7 @@ internal sealed record Disaster(Era[] History, Remnant[] Sources)
         // A wrong directory can be noticed only beside a right one from after the fork.
         var addsWrong = random.Next(6) == 0 && sources.Any(one => one.Kind == SourceKind.Directory && IsLate(one));
         Add(addsWrong ? 1 : 0, one => one.Kind == SourceKind.Directory && !IsOwn(one));
+        sources.AddRange(standbys);
         var victim = random.Next(sources.Count);
         if (random.Next(3) == 0 && sources[victim].Kind != SourceKind.Snapshot)
         {
@@ -64,8 +73,8 @@ internal sealed record Disaster(Era[] History, Remnant[] Sources)
 
         bool IsLate(Remnant remnant) => remnant.Eras.Contains(history[^1]);
 
-        void Add(int count, Func<Remnant, bool> fits)
-            => sources.AddRange(remnants.Where(fits).OrderBy(_ => random.Next()).Take(count));
+        void Add(int count, Func<Remnant, bool> fits) => sources.AddRange(
+            remnants.Where(one => !one.IsStandby && fits(one)).OrderBy(_ => random.Next()).Take(count));
     }
 
     /// <summary>The writes of the history that an intact source of it holds.</summary>
@@ -79,6 +88,7 @@ internal sealed record Disaster(Era[] History, Remnant[] Sources)
     public string? FaultOf(string directory, long toRevision = long.MaxValue)
     {
         var (keys, view) = RecoverTool.Read(directory);
+        keys = [.. keys, .. Restored.Read(new ImportPaths(directory, null)).Applier.Auth.Roles.Keys];
         var wanted = Required().Where(write => write.Value <= toRevision).Select(static write => write.Key);
         return wanted.Except(keys).FirstOrDefault() is { } lost ? $"{lost} is lost"
             : keys.FirstOrDefault(key => !IsOwn(key)) is { } foreign ? $"{foreign} is of another history"

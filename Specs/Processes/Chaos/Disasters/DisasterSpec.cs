@@ -1,10 +1,12 @@
-using System.Text.Json;
+using System.Collections.Immutable;
 using ActorEtcd.Host.Tools.Init;
 using ActorEtcd.Host.Tools.Recovery.Planning;
 using ActorEtcd.Persistence.Import;
 using ActorEtcd.Specs.Host.Member.Import;
 using ActorEtcd.Specs.Host.Tools.Recovery;
 using ActorEtcd.Specs.Processes.Host.Cluster;
+using ActorEtcd.Specs.Processes.Host.Member.Standby;
+using ActorEtcd.Specs.Processes.Support;
 using ActorEtcd.Specs.Support;
 using Xunit;
 using Xunit.Abstractions;
@@ -14,11 +16,12 @@ namespace ActorEtcd.Specs.Processes.Chaos.Disasters;
 /// <summary>
 /// <c>recover</c> on generated disasters. The result has every acknowledged write that an intact source of the history
 /// holds and none of another history, or the command refuses and offers a candidate that gives such a result.
-/// It refuses no plain disaster, except for a torn WAL and for sources that a disk image could have left as well.
+/// It refuses no plain disaster, except for a torn WAL and for old copies of a quorum's directories.
 /// </summary>
 public sealed class DisasterSpec(ITestOutputHelper output)
 {
     private int _refusals;
+    private int _plainRefusals;
     private int _earlierStates;
 
     [Fact]
@@ -35,7 +38,7 @@ public sealed class DisasterSpec(ITestOutputHelper output)
         {
             using var scratch = new TempDir();
             var random = new Random(seeds.Next());
-            var disaster = await Disaster.DrawAsync(remnants, random, scratch.Path);
+            var disaster = await Disaster.DrawAsync([.. remnants, .. life.Standbys], random, scratch.Path);
             plain += disaster.IsPlain ? 1 : 0;
             await CheckLatestAsync(disaster, Path.Combine(scratch.Path, "latest"));
             if (random.Next(4) == 0 && disaster.Required() is [_, ..] writes)
@@ -45,24 +48,38 @@ public sealed class DisasterSpec(ITestOutputHelper output)
             }
         }
 
+        var refusals = _refusals;
+        output.WriteLine($"{count} disasters, {plain} plain, {refusals} refusals, {_plainRefusals} of plain ones");
         Remnant[] directories = [.. remnants.Where(static remnant => remnant.Kind == SourceKind.Directory)];
         foreach (var fetched in directories.Where(static remnant => remnant.Eras.Max() <= Era.Production))
         {
             await CheckInstallAsync(fetched, directories);
         }
 
-        await CheckRollbackAsync(remnants, $"--to-revision={life.BeforeMistake.Revision}");
-        await CheckRollbackAsync(remnants, $"--to-time={life.BeforeMistake.Time.UtcDateTime:O}");
+        var ofProduction = remnants.FindAll(static one => one.Eras.Max() == Era.Production);
+        var ofNight = remnants.First(static one => one.Kind == SourceKind.Snapshot);
+        var everything = new Disaster([Era.Early, Era.Production], [.. ofProduction, ofNight, .. life.Standbys]);
+        await CheckOrdinaryAsync(everything);
+        foreach (var sources in new[] { ofProduction.FindAll(IsBackup), [.. everything.Sources] })
+        {
+            await CheckRollbackAsync(sources, directories, $"--to-revision={life.BeforeMistake.Revision}");
+            await CheckRollbackAsync(sources, directories, $"--to-time={life.BeforeMistake.Time.UtcDateTime:O}");
+        }
+
+        await CheckCopyAsync(ofProduction.Find(IsBackup)!, directories);
+        await CheckNewVolumeAsync(everything with { Sources = [.. ofProduction.Where(IsBackup), .. life.Standbys] });
+        var outdated = ofProduction.First(static one => one.Kind == SourceKind.Directory);
+        await CheckReplacementAsync(everything with { Sources = [outdated, .. life.Standbys] }, life.PeerUrl);
         await CheckAlarmAsync(life.Alarmed);
-        output.WriteLine($"{count} disasters, {plain} plain, {_refusals} refusals, {_earlierStates} earlier states");
+        output.WriteLine($"{_earlierStates} earlier states");
         Assert.Equal(before, RecoverTool.Fingerprint(root.Path));
-        Assert.NotEqual(0, _refusals);
+        Assert.NotEqual(0, refusals);
         Assert.NotEqual(0, _earlierStates);
 
         // The shares depend on the timing of elections, which no seed repeats.
         if (SpecEnvironment.IsLong)
         {
-            Assert.InRange(_refusals, 1, count * 3 / 4);
+            Assert.InRange(refusals, 1, count * 3 / 4);
         }
     }
 
@@ -95,17 +112,51 @@ public sealed class DisasterSpec(ITestOutputHelper output)
         }
     }
 
+    [Fact]
+    public async Task Recovery_from_what_a_cluster_of_etcd_leaves_needs_no_choice()
+    {
+        var seed = SpecEnvironment.NextSeed();
+        output.WriteLine($"seed {seed}");
+        using var root = new TempDir();
+        var random = new Random(seed);
+        await using var cluster = await ThreeNodeCluster.StartAsync(ServerKind.Etcd);
+        var members = cluster.Members.OrderBy(_ => random.Next()).ToList();
+        ImmutableDictionary<string, long> holds = [];
+        await WriteAsync(members[0]);
+        var snapshot = new Remnant(await members[0].SaveSnapshotAsync(root.Path), SourceKind.Snapshot, holds);
+        await WriteAsync(members[0]);
+        await members[0].TerminateAsync();
+        var outdated = DirectoryOf(members[0]);
+        await WriteAsync(members[1]);
+        await Task.WhenAll(members[1].KillAsync(), members[2].KillAsync());
+        await CheckOrdinaryAsync(new([Era.Early], [snapshot, .. members[1..].Select(DirectoryOf), outdated]));
+
+        Remnant DirectoryOf(MemberProcess member) => new(member.Settings.DataDir, SourceKind.Directory, holds);
+
+        async Task WriteAsync(MemberProcess member)
+        {
+            for (var left = random.Next(1, 10); left > 0; left--)
+            {
+                var key = $"{Era.Early}/{holds.Count}";
+                holds = holds.Add(key, await member.PutAsync(key, key));
+            }
+        }
+    }
+
+    private static bool IsBackup(Remnant remnant) => remnant.Kind == SourceKind.Timeline;
+
     private static Task<EtcdctlResult> RecoverAsync(Disaster disaster, string directory, params string[] flags)
         => RecoverTool.RunAsync([.. disaster.Flags, "--yes", "-wjson", "--data-dir", directory, .. flags]);
 
-    // A snapshot does not show whether a term that no log has is the cluster's or a disk image's.
-    private static bool HasSnapshotOfUnknownLeader(JsonElement report)
+    private static Task<EtcdctlResult> BundleAsync(string folder, IEnumerable<Remnant> sources, params string[] flags)
     {
-        var terms = report.GetProperty("sources").EnumerateArray().ToLookup(
-            static source => source.GetProperty("kind").ValueEquals("snapshot"),
-            static source => source.TryGetProperty("term", out var term) ? term.GetInt64() : (long?)null);
-        return terms[true].Max() > terms[false].Max();
+        InitCommand.Run(["--member=m1=10.0.0.1", "--out", folder], DateTimeOffset.UtcNow);
+        var given = sources.Select(static source => $"--from={source.Path}");
+        return RecoverTool.RunAsync([.. given, .. flags, "--yes", "--out", folder]);
     }
+
+    private static Task<byte[]> ReadBundleAsync(string folder)
+        => File.ReadAllBytesAsync(Directory.GetFiles(folder, "*.bundle", SearchOption.AllDirectories).Single());
 
     /// <summary>No host loses a write that no source had, although a copy among them has higher revisions.</summary>
     private static async Task CheckInstallAsync(Remnant fetched, Remnant[] hosts)
@@ -113,9 +164,7 @@ public sealed class DisasterSpec(ITestOutputHelper output)
         using var scratch = new TempDir();
         var folder = Path.Combine(scratch.Path, "cluster");
         var copy = hosts.Single(static host => host.Eras.Contains(Era.Staging));
-        InitCommand.Run(["--member=m1=10.0.0.1", "--out", folder], DateTimeOffset.UtcNow);
-        string[] sources = ["--from", fetched.Path, "--from", copy.Path, "--choose", fetched.Path];
-        (await RecoverTool.RunAsync([.. sources, "--yes", "--out", folder])).Succeeded();
+        (await BundleAsync(folder, [fetched, copy], "--choose", fetched.Path)).Succeeded();
         var seen = fetched.Holds.SetItems(copy.Holds);
         foreach (var host in hosts.Where(host => host == fetched || !host.Holds.Keys.All(seen.ContainsKey)))
         {
@@ -124,13 +173,11 @@ public sealed class DisasterSpec(ITestOutputHelper output)
     }
 
     /// <summary>The hosts have writes that the backup lacks. Only those of its own history are given up.</summary>
-    private static async Task CheckRollbackAsync(List<Remnant> remnants, string target)
+    private static async Task CheckRollbackAsync(List<Remnant> sources, Remnant[] hosts, string target)
     {
         using var scratch = new TempDir();
         var folder = Path.Combine(scratch.Path, "cluster");
-        var backup = remnants.First(static one => one.Kind == SourceKind.Timeline && one.Eras.Contains(Era.Production));
-        InitCommand.Run(["--member=m1=10.0.0.1", "--out", folder], DateTimeOffset.UtcNow);
-        var result = await RecoverTool.RunAsync("--from", backup.Path, target, "--yes", "--out", folder);
+        var result = await BundleAsync(folder, sources, target);
 
         // After an election at that very time, the backup cannot tell the revision.
         if (result.ExitCode != 0 && result.All.Contains("is uncertain", StringComparison.Ordinal))
@@ -139,19 +186,65 @@ public sealed class DisasterSpec(ITestOutputHelper output)
         }
 
         result.Succeeded();
-        foreach (var host in remnants.Where(static remnant => remnant.Kind == SourceKind.Directory))
+        foreach (var host in hosts)
         {
             await InstallAsync(folder, host, host.Eras.Max() <= Era.Production ? "is installed" : "has not seen");
         }
     }
 
+    /// <summary>A declared copy is not recommended for its higher revision, and replaces no host's data.</summary>
+    private static async Task CheckCopyAsync(Remnant backup, Remnant[] hosts)
+    {
+        using var scratch = new TempDir();
+        var folder = Path.Combine(scratch.Path, "cluster");
+        var copy = hosts.Single(static host => host.Eras.Contains(Era.Rehearsal));
+        (await BundleAsync(folder, [backup], "--copy")).Succeeded();
+        foreach (var host in hosts.Where(static host => host.Eras.Max() == Era.Production))
+        {
+            var report = (await RecoverTool.RunAsync("--from", copy.Path, "--from", host.Path, "-wjson")).Report();
+            Assert.Equal(host.Path, report.GetProperty("recommended").GetString());
+            await InstallAsync(folder, host, "that of a copy");
+        }
+    }
+
+    /// <summary>An address of the old cluster declares a replacement, even if its standby is chosen.</summary>
+    private static async Task CheckReplacementAsync(Disaster disaster, string peerUrl)
+    {
+        using var scratch = new TempDir();
+        string[] flags = [$"--initial-cluster=default={peerUrl}", $"--initial-advertise-peer-urls={peerUrl}"];
+        (await RecoverAsync(disaster, scratch.Path, flags)).Succeeded();
+        var origin = Restored.Read(new ImportPaths(scratch.Path, null)).Applier.Members.Origin;
+        Assert.False(origin?.IsCopy);
+    }
+
+    /// <summary>Root owns a new volume. A change of account affects the whole process, so this starts one.</summary>
+    private static async Task CheckNewVolumeAsync(Disaster disaster)
+    {
+        using var scratch = new TempDir();
+        var (folder, data) = (Path.Combine(scratch.Path, "cluster"), Path.Combine(scratch.Path, "volume"));
+        (await BundleAsync(folder, disaster.Sources)).Succeeded();
+        if (OperatingSystem.IsLinux())
+        {
+            File.SetUnixFileMode(scratch.Path, File.GetUnixFileMode(scratch.Path) | UnixFileMode.OtherExecute);
+            Directory.CreateDirectory($"{data}/lost+found", UnixFileMode.UserRead | UnixFileMode.UserExecute);
+        }
+
+        // Another account may be unable to load the assemblies of a JIT build.
+        var user = SpecEnvironment.ActorEtcdBinary is null ? "" : "daemon";
+        await using var install = new ChildProcess(
+            ActorEtcdProcess.Executable(),
+            ["recover", "install", $"--user={user}", $"--data-dir={data}", $"--config-dir={data}.etc"]);
+        await install.Input.BaseStream.WriteAsync(await ReadBundleAsync(folder));
+        Assert.True(await install.ExitCodeAsync() == 0, install.Log);
+        Assert.Null(disaster.FaultOf(data));
+    }
+
     private static async Task InstallAsync(string folder, Remnant host, string expected)
     {
-        var file = Directory.GetFiles(folder, "*.bundle", SearchOption.AllDirectories).Single();
         var data = $"{folder}.{Path.GetFileName(host.Path)}";
         await DirectoryCopy.MakeAsync(host.Path, data);
         var result = await RecoverTool.RunAsync(
-            await File.ReadAllBytesAsync(file), "install", "--user=", $"--data-dir={data}", $"--config-dir={data}.etc");
+            await ReadBundleAsync(folder), "install", "--user=", $"--data-dir={data}", $"--config-dir={data}.etc");
         Assert.True(result.All.Contains(expected, StringComparison.Ordinal), $"over {host.Path}: {result.All}");
     }
 
@@ -163,6 +256,20 @@ public sealed class DisasterSpec(ITestOutputHelper output)
             Assert.DoesNotContain($"Chosen: {directories[0]}", result.Output, StringComparison.Ordinal);
             Assert.DoesNotContain($"Recommended: {directories[0]}", result.Output, StringComparison.Ordinal);
             Assert.Contains("which a CORRUPT alarm names", result.Output, StringComparison.Ordinal);
+        }
+    }
+
+    /// <summary>All that one disaster leaves, and every two of those sources, or in a long run every subset.</summary>
+    private async Task CheckOrdinaryAsync(Disaster all)
+    {
+        for (var mask = 1; mask < 1 << all.Sources.Length; mask++)
+        {
+            var disaster = all with { Sources = [.. all.Sources.Where((_, at) => (mask & (1 << at)) != 0)] };
+            if (SpecEnvironment.IsLong || disaster.Sources.Length == 2 || disaster.Sources.Length == all.Sources.Length)
+            {
+                using var scratch = new TempDir();
+                await CheckLatestAsync(disaster, Path.Combine(scratch.Path, "latest"));
+            }
         }
     }
 
@@ -179,11 +286,11 @@ public sealed class DisasterSpec(ITestOutputHelper output)
         }
 
         _refusals++;
+        _plainRefusals += disaster.IsPlain ? 1 : 0;
         Assert.False(Path.Exists(directory) || report.TryGetProperty("chosen", out _), result.Errors);
         var reason = report.GetProperty("reason").ToString();
         var isInDoubt = reason.Contains("torn write", StringComparison.Ordinal)
-            || (disaster.HasOutdatedQuorum && reason.Contains("without a quorum's", StringComparison.Ordinal))
-            || HasSnapshotOfUnknownLeader(report);
+            || (disaster.HasOutdatedQuorum && reason.Contains("without a quorum's", StringComparison.Ordinal));
         Assert.True(!disaster.IsPlain || isInDoubt, $"{disaster} needs no choice\n{result.Errors}");
 
         string[] candidates = report.TryGetProperty("candidates", out var listed)

@@ -19,13 +19,18 @@ internal enum Era
 
     /// <summary>The result of a first recovery of production, which clients have used.</summary>
     Recovered,
+
+    /// <summary>A recovery of production that was declared as a copy, but was given the same backup URL.</summary>
+    Rehearsal,
 }
 
 /// <summary>A directory, a backup or a snapshot, as it was at some moment.</summary>
-/// <param name="Holds">The acknowledged keys that it certainly has, and their revisions.</param>
+/// <param name="Holds">The acknowledged keys and roles that it certainly has, and their first revisions.</param>
 internal sealed record Remnant(string Path, SourceKind Kind, ImmutableDictionary<string, long> Holds)
 {
     public bool IsDamaged { get; init; }
+
+    public bool IsStandby { get; init; }
 
     public IEnumerable<Era> Eras => Holds.Keys.Select(EraOf).Distinct();
 
